@@ -100,7 +100,7 @@ func TestClusterSurvivesKills(t *testing.T) {
 	coordinator := f.start(t, "a", coordinate)
 	f.awaitBlocked(first)
 	f.awaitBlocked(second)
-	first.kill() // it holds cases
+	first.kill() // it dies with unacknowledged cases
 
 	// progress lets cases run up to a limit, and returns once some of them are recorded.
 	progress := func(limit int) {
@@ -129,7 +129,7 @@ func TestClusterSurvivesKills(t *testing.T) {
 	second.kill()
 
 	progress(900)
-	coordinator.kill() // the next one starts with two servers
+	coordinator.kill() // the next coordinator must start although one NATS server is down
 	f.set("limit", "1000")
 	f.wantComplete(f.start(t, "a", coordinate), 1000)
 	third.wantExit(exitOK, "this worker ran")
@@ -152,7 +152,7 @@ func TestCredentialsAndTLS(t *testing.T) {
 	p := f.start(t, "a", tls+url+" -cases 20 -junit junit.xml")
 	f.wantComplete(p, 20)
 	if strings.Contains(p.String(), "secret") {
-		t.Error("the output contains the password")
+		t.Errorf("the command printed\n%s\nwant no occurrence of the password \"secret\"", p)
 	}
 }
 

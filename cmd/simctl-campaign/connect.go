@@ -17,7 +17,7 @@ import (
 const (
 	// clientName, followed by the campaign's name, identifies a connection in NATS monitoring.
 	clientName = "simctl campaign "
-	// requestTimeout limits a request to NATS. One that is sent during an election may get no response.
+	// requestTimeout limits a request to NATS. A request sent during a leader election may get no response.
 	requestTimeout = 5 * time.Second
 	// maxOutage is the time after which a process gives up on NATS.
 	maxOutage = 5 * time.Minute
@@ -104,9 +104,10 @@ func retry(ctx context.Context, out *console, op func() error) error {
 	}
 }
 
-// permanent reports whether an operation would fail again. Most errors of a cluster end with its next election.
+// permanent reports whether an operation would fail again. Most errors of a NATS cluster are transient: they end
+// with its next leader election.
 func permanent(err error) bool {
-	const replicasNotSupported = 10074 // by a single server
+	const replicasNotSupported = 10074 // JetStream's error code when a single server is asked for replicas
 	var api *jetstream.APIError
 	if errors.As(err, &api) {
 		return slices.Contains([]jetstream.ErrorCode{jetstream.JSErrCodeJetStreamNotEnabled,

@@ -29,14 +29,14 @@ type coordinator struct {
 	id       string
 	started  time.Time
 
-	ledger  *ledger // nil after an error
-	claimed uint64  // a revision of the state that this coordinator wrote
+	ledger  *ledger // nil after an error, until load succeeds
+	claimed uint64  // the revision of the state with which this coordinator last claimed the campaign
 	saved   time.Time
 
 	phase     phase
 	shrunkAt  time.Time       // when the search ended, or a finding was last shrunk
 	checkedAt time.Time       // when the queue was last compared with the state
-	missing   map[string]bool // the subjects of the tasks that the queue lacked then
+	missing   map[string]bool // NATS subjects of the tasks that were missing from the queue at checkedAt
 
 	counted uint64 // cases counted since this coordinator started
 	workers map[string]workerStatus
@@ -75,7 +75,8 @@ func (c *coordinator) load(ctx context.Context) error {
 		return err
 	}
 	c.claimed, c.saved = l.revision, time.Now()
-	// This takes long enough for a running coordinator to save again, so it must follow the claim.
+	// Load the corpus only after the claim: it is slow, and meanwhile a running coordinator would save again, which
+	// would make the claim's compare-and-set fail.
 	if err := l.load(ctx); err != nil {
 		return err
 	}
@@ -152,7 +153,8 @@ func (c *coordinator) advance(ctx context.Context) error {
 	if next == searching && (c.complete() || o.For > 0 && time.Since(c.started) >= o.For) {
 		next, c.shrunkAt = shrinking, time.Now()
 	}
-	// This allows for a worker that fails at the end of its shrinking, and for the runs that follow the limit.
+	// The timeout covers two attempts, in case a worker dies just before it finishes shrinking, plus the lease until
+	// redelivery and a margin for the runs that continue past the limit of -shrink.
 	timeout := 2*o.Shrink + o.Lease + 5*time.Minute
 	if left := len(c.unshrunk(0)); next == shrinking && (left == 0 || time.Since(c.shrunkAt) > timeout) {
 		if left > 0 {
@@ -211,7 +213,7 @@ func (c *coordinator) issue(ctx context.Context) error {
 	return c.store.enqueue(ctx, tasks)
 }
 
-// requeue queues the tasks again that have neither a message nor a result: those of a coordinator that failed between
+// requeue queues again the tasks that have neither a message nor a result: those of a coordinator that failed between
 // saving and queueing, and those that a worker of an earlier build took. A task must be missing twice in a row, since
 // its result may be in flight.
 func (c *coordinator) requeue(ctx context.Context) error {
@@ -248,7 +250,7 @@ func (c *coordinator) requeue(ctx context.Context) error {
 // record saves results and acknowledges them.
 func (c *coordinator) record(ctx context.Context, messages []jetstream.Msg) error {
 	known := len(c.ledger.state.Causes)
-	var workers []string // of the cases that were counted
+	var workers []string // the worker of each case that was counted
 	for _, m := range messages {
 		r, err := decode[result](m.Data())
 		if err != nil {

@@ -62,7 +62,7 @@ func TestResultsCountOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s := c.status(); s.Cases != 3 || s.Busy != 111 || len(s.Findings) != 1 || s.Findings[0].Cases != 1 {
-		t.Errorf("status = %+v, want 3 cases that took 111ns, of which one failed", s)
+		t.Errorf("status() = %+v, want 3 cases that took 111ns, of which one failed", s)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestLostCasesAreRequeued(t *testing.T) {
 		return nil
 	})
 	if ctx.Err() == nil {
-		t.Error("the coordinator ended before it queued the three cases")
+		t.Error("run() returned before it queued the three outstanding cases, want them requeued")
 	}
 	stop()
 }

@@ -14,9 +14,9 @@ import (
 type ledger struct {
 	store    *store
 	state    state
-	revision uint64             // of the state in the bucket; 0: there is none
+	revision uint64             // the state's revision in the bucket; 0 if it was never saved
 	findings map[string]finding // by id, for state.Causes
-	features map[string]bool    // of the corpus
+	features map[string]bool    // all features in the corpus
 	growth   []growthPoint      // one for each entry of the corpus
 }
 
@@ -61,7 +61,7 @@ func (l *ledger) save(ctx context.Context) error {
 	return nil
 }
 
-// renew starts a search with a new identity. It keeps the corpus, and continues with new numbers.
+// renew starts a search with a new identity. It keeps the corpus, and does not reuse the numbers of counted cases.
 func (l *ledger) renew(id identity) {
 	l.state = state{Identity: id, Last: l.state.Last, Outstanding: l.state.Outstanding}
 }

@@ -10,7 +10,7 @@
 // acknowledge a number. JetStream delivers a number again if its worker stops responding, so a case runs at least once.
 // The coordinator counts a result only if its number is outstanding, and saves the counts together with the
 // outstanding numbers by one compare-and-set before it acknowledges the result. So a case is counted exactly once.
-// After any error of NATS the coordinator loads its state again, just as after a crash.
+// After any NATS error the coordinator loads its state again, just as after a crash.
 package main
 
 import (
@@ -140,7 +140,7 @@ func campaign(ctx context.Context, o campaignflags.Options, program []string, ou
 	return err
 }
 
-// defaultName makes the name of a scenario or test a valid name of a campaign.
+// defaultName derives a valid campaign name from the name of a scenario or test.
 func defaultName(name string) string {
 	name = regexp.MustCompile(`[^A-Za-z0-9_-]+`).ReplaceAllString(name, "-")
 	return cmp.Or(name[:min(len(name), 100)], "campaign")
@@ -218,7 +218,7 @@ func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *sub
 	working, stop := context.WithCancelCause(ctx)
 	var local sync.WaitGroup
 	if o.Parallel > 0 {
-		// The coordinator replaces the handles in its store after an error.
+		// The worker needs its own store, since the coordinator replaces its store's handles after an error.
 		w := &runner{store: s.clone(), subject: sub, out: out, parallel: o.Parallel, local: true}
 		local.Go(func() {
 			if err := w.run(working); err != nil {
@@ -237,7 +237,7 @@ func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *sub
 	if last.Phase != finished {
 		last.Phase = stopped
 	}
-	if ctx.Err() != nil { // findings matter more than the interruption
+	if ctx.Err() != nil { // if there are findings, the exit status reports them and not the interruption
 		return cmp.Or(r.finish(last), err)
 	}
 	last.Err = err

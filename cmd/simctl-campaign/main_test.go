@@ -93,7 +93,7 @@ func (f fake) has(name string) bool {
 func (f fake) set(name, text string) {
 	file := filepath.Join(f.dir, name)
 	temporary := fmt.Sprint(file, ".", time.Now().UnixNano())
-	if os.WriteFile(temporary, []byte(text), 0o644) == nil { // on an error the test has ended, or will time out
+	if os.WriteFile(temporary, []byte(text), 0o644) == nil { // an error means that the test has ended, or will time out
 		_ = os.Rename(temporary, file)
 	}
 }
@@ -121,7 +121,7 @@ func startProcess(t testing.TB, cmd *exec.Cmd) *process {
 	t.Helper()
 	p := &process{t: t, cmd: cmd, done: make(chan struct{})}
 	cmd.Stdout, cmd.Stderr = p, p
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // if the test times out
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // do not outlive a test that times out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func (p *process) exited() bool {
 	}
 }
 
-// await waits for output that matches a pattern, and returns its last group.
+// await waits for output that matches a pattern, and returns the last submatch.
 func (p *process) await(pattern string) string {
 	p.t.Helper()
 	var match []string

@@ -45,7 +45,7 @@ func curve(s status) string {
 	fmt.Fprintf(&path, "M0 %d", size)
 	var number uint64
 	for _, p := range s.Growth {
-		number = min(max(number, p.Number), s.Total) // cases end out of order
+		number = min(max(number, p.Number), s.Total) // cases finish out of order, so keep the x coordinate monotonic
 		fmt.Fprintf(&path, "H%dV%d", size*number/max(s.Total, 1), size-size*p.States/s.States)
 	}
 	fmt.Fprintf(&path, "H%d", size)

@@ -14,7 +14,7 @@ import (
 // identity identifies a search. Only results of equal identities can be combined.
 type identity struct{ Build, Input string }
 
-// difference describes how other differs.
+// difference describes a campaign's identity id in contrast to this process's identity other, for an error message.
 func (id identity) difference(other identity) string {
 	if id.Build != other.Build {
 		return fmt.Sprintf("has build %.12s, and this is build %.12s", id.Build, other.Build)
@@ -42,7 +42,7 @@ type plan struct {
 // state is what the coordinator saves atomically.
 type state struct {
 	Identity    identity
-	Coordinator string // the last one that started
+	Coordinator string // ID of the coordinator that last claimed the campaign
 
 	Last        uint64 // the highest number that was issued
 	Outstanding ranges // the numbers that were issued and not yet counted
@@ -55,7 +55,7 @@ type state struct {
 
 // cause counts the cases that failed with the same cause as a finding.
 type cause struct {
-	Finding string // its id
+	Finding string // the finding's id
 	Cases   uint64
 }
 
@@ -67,7 +67,7 @@ type finding struct {
 	Shrunk *worker.Shrunk `json:",omitempty"`
 }
 
-// id is equal for equal causes in the same search.
+// id returns a hash of the search's identity and the cause, so failures with the same cause share a finding.
 func (f finding) id() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s", f.Identity.Build, f.Identity.Input, f.Cause))
 	return fmt.Sprintf("%x", sum[:6])
@@ -88,8 +88,8 @@ type result struct {
 	Shrunk  *worker.Shrunk `json:",omitempty"`
 }
 
-// truncated returns an oversized result without its cases. Failing instead would stop each worker that the task is
-// redelivered to.
+// truncated returns an oversized result without its cases. Treating such a result as an error would stop every
+// worker to which the task is redelivered.
 func (r result) truncated() result {
 	const note = "the case is too large for max_payload of NATS"
 	r.Entry = nil

@@ -11,7 +11,7 @@ import (
 	"tribune/cmd/internal/campaignflags"
 )
 
-// report turns the statuses of a campaign into lines and files. Only latest is safe for concurrent use.
+// report turns the statuses of a campaign into lines and files. Only the method latest is safe for concurrent use.
 type report struct {
 	dir, junit string
 	out        *console
@@ -19,7 +19,7 @@ type report struct {
 	status     atomic.Pointer[status]
 }
 
-// newReport checks, before a long search, that its results can be written.
+// newReport returns a report. It checks that the output files are writable, so that a long search cannot fail at its end.
 func newReport(o campaignflags.Options, out *console) (*report, error) {
 	if err := os.MkdirAll(o.Report, 0o755); err != nil {
 		return nil, badInput("-report: %w", err)

@@ -32,9 +32,9 @@ type runner struct {
 
 	name     string
 	plan     atomic.Pointer[plan]
-	revision uint64      // of the plan
-	corpus   uint64      // the sequence number of the last entry that the subject has
-	shrinks  atomic.Bool // it is time to look for a finding to shrink
+	revision uint64      // the plan's revision in the bucket
+	corpus   uint64      // the sequence number of the last corpus entry that was sent to the subject
+	shrinks  atomic.Bool // set by each poll: the next free goroutine checks the queue for a finding to shrink
 	cases    atomic.Uint64
 }
 
@@ -90,8 +90,8 @@ func (w *runner) await(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A plan that had finished before this worker started is that of an earlier search. So is, for a local
-		// worker, a plan of another identity.
+		// Skip a plan left by an earlier search: one that had already finished when this worker started or, for a
+		// local worker, one with another identity.
 		if first && p.Phase == finished || w.local && p.Identity != w.subject.identity() {
 			w.revision = revision
 		}
@@ -225,7 +225,7 @@ func (w *runner) shrink(ctx context.Context, m jetstream.Msg) error {
 
 func (w *runner) report(ctx context.Context, r result) error {
 	r.Identity, r.Worker = w.subject.identity(), w.name
-	// A finding is stored together with its smaller case, and a message has headers.
+	// Allow less than half of max_payload: a finding is stored in one message with its shrunk case and the headers.
 	if limit := w.store.conn.MaxPayload() * 2 / 5; int64(len(encode(r))) > limit {
 		w.out.warnf("omitting a case of more than %d bytes; raise max_payload of NATS", limit)
 		r = r.truncated()

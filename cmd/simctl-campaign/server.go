@@ -21,7 +21,7 @@ type embedded struct {
 	lock *os.File
 }
 
-// startServer starts a server on loopback with its data in a folder. Port 0 means any.
+// startServer starts a server on loopback with its data in a folder. Port 0 selects a free port.
 func startServer(ctx context.Context, dir string, port int, out *console) (*embedded, error) {
 	lock, err := lockFolder(dir)
 	if err != nil {
@@ -77,7 +77,8 @@ func (e *embedded) close() {
 	_ = e.lock.Close() // never written
 }
 
-// lockFolder creates a folder and locks it until the file is closed. NATS does not notice a second server in its folder.
+// lockFolder creates a folder and locks it until the returned file is closed. NATS itself does not prevent two servers
+// from using the same folder.
 func lockFolder(dir string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, badInput("-data: %w", err)

@@ -13,8 +13,8 @@ import (
 // status describes a campaign at one moment. Its slices are never changed.
 type status struct {
 	Name, Build   string
-	Cases         uint64 // of this build
-	Total         uint64 // of all builds
+	Cases         uint64 // cases run by this build
+	Total         uint64 // cases run by this and earlier builds
 	Busy, Elapsed time.Duration
 	States        int
 	Growth        []growthPoint
@@ -22,7 +22,7 @@ type status struct {
 
 	// The remaining fields are set only by a coordinator.
 	Phase    phase
-	Err      error // why it ended early
+	Err      error // why the campaign ended early
 	Unshrunk int
 	Rate     float64       // cases per second
 	Left     time.Duration // 0: unknown
@@ -32,7 +32,7 @@ type status struct {
 type workerStatus struct {
 	Name  string
 	Cases uint64
-	Last  time.Time // of its last result
+	Last  time.Time // when its last result was recorded
 }
 
 // startMessage describes whether the campaign is new or resumed.
@@ -102,7 +102,7 @@ func (g group) files() map[string]string {
 	return all
 }
 
-// plainWord matches what a shell passes on unchanged.
+// plainWord matches a word that needs no quoting in a shell.
 var plainWord = regexp.MustCompile(`^[\w./:=+,@-]+$`)
 
 // Replay returns the command that runs the smallest case from a folder.

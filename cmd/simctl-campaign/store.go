@@ -171,10 +171,10 @@ func publish[R record](ctx context.Context, s *store, part string, r R) error {
 	return nil
 }
 
-// readCorpus calls add for each entry after a sequence number, which it advances.
+// readCorpus calls add for each corpus entry after the sequence number *last, and advances *last.
 func (s *store) readCorpus(ctx context.Context, last *uint64, add func(worker.Entry) error) error {
 	for {
-		// With a subject, the stream skips entries that an operator has deleted.
+		// With a subject, GetMsg returns the next existing message, and so skips entries that an operator has deleted.
 		m, err := s.corpus.GetMsg(ctx, *last+1, jetstream.WithGetMsgSubject(s.subject("corpus")))
 		if errors.Is(err, jetstream.ErrMsgNotFound) {
 			return nil

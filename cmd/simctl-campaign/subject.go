@@ -50,7 +50,7 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 	// error.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	err = cmd.Start()
-	_, _ = childRequests.Close(), childResponses.Close() // unused here
+	_, _ = childRequests.Close(), childResponses.Close() // the child has its own copies
 	if err != nil {
 		return nil, errors.Join(inputError{err}, requests.Close(), responses.Close())
 	}
@@ -67,7 +67,7 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 	case <-s.done:
 		err = badInput("%w before it began to search; a test must exist and call Systems.Find", s.err)
 	case <-ctx.Done():
-		_ = cmd.Process.Signal(syscall.SIGTERM) // it does not read requests yet
+		_ = cmd.Process.Signal(syscall.SIGTERM) // the subject is not yet reading requests, so it would miss their EOF
 		err = ctx.Err()
 	}
 	s.close()

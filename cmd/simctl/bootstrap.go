@@ -2,7 +2,7 @@
 
 package main
 
-// Whatever this file imports is compiled twice on the first run.
+// Keep the imports few: the first run compiles them twice, with the standard and with the deterministic runtime.
 import "tribune/sim/launch"
 
 func main() { launch.Ensure("tribune/cmd/simctl", false) }

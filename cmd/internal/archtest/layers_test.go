@@ -41,10 +41,10 @@ func TestImportsGoDown(t *testing.T) {
 	_, packages := parseModule(t)
 	for pkg, files := range packages {
 		if strings.Contains(files[0].Doc.Text(), "\nDeprecated: ") {
-			continue // an old import path forwards to wherever its code is now
+			continue // a deprecated package only forwards to its new location, which may be in any layer
 		}
 		if moduleLayers.layer(pkg) < 0 {
-			t.Errorf("%s is in no layer", pkg)
+			t.Errorf("package %s is in no layer, want it listed in moduleLayers", pkg)
 		}
 		seen := map[string]bool{}
 		var visit func(dep, chain string)
@@ -52,7 +52,7 @@ func TestImportsGoDown(t *testing.T) {
 			seen[dep] = true
 			for _, s := range []stack{moduleLayers, agentLayers} {
 				if i := s.layer(pkg); i >= 0 && s.layer(dep) > i {
-					t.Errorf("import of a higher layer: %s", chain)
+					t.Errorf("the import chain %s reaches a higher layer, want imports to go only down (ARCHITECTURE.md)", chain)
 					return
 				}
 			}

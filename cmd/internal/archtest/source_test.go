@@ -49,7 +49,7 @@ func TestPackagesAreDocumented(t *testing.T) {
 	_, packages := parseModule(t)
 	for pkg, files := range packages {
 		if !slices.ContainsFunc(files, func(f *ast.File) bool { return f.Doc != nil }) {
-			t.Errorf("%s has no package comment", pkg)
+			t.Errorf("package %s has no package comment, want one", pkg)
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestNoMutablePackageState checks the code that all simulated agents of one process share. It has no init functions,
-// and its package-level variables get their value where they are declared and are never assigned to.
+// TestNoMutablePackageState checks the packages that all simulated agents of one process share. They must have no init
+// functions, and their package-level variables must be initialized in their declaration and never assigned to.
 func TestNoMutablePackageState(t *testing.T) {
 	fset, packages := parseModule(t)
 	for pkg, files := range packages {
@@ -20,7 +20,7 @@ func TestNoMutablePackageState(t *testing.T) {
 		for _, f := range files {
 			for _, decl := range f.Decls {
 				if fn, ok := decl.(*ast.FuncDecl); ok && fn.Recv == nil && fn.Name.Name == "init" {
-					t.Errorf("%v: init function", fset.Position(fn.Pos()))
+					t.Errorf("%v: found an init function, want none", fset.Position(fn.Pos()))
 				}
 				vars, ok := decl.(*ast.GenDecl)
 				if !ok || vars.Tok != token.VAR {
@@ -29,7 +29,7 @@ func TestNoMutablePackageState(t *testing.T) {
 				for _, spec := range vars.Specs {
 					v := spec.(*ast.ValueSpec)
 					if v.Values == nil && !embeds(vars.Doc) && !embeds(v.Doc) {
-						t.Errorf("%v: package-level variable %s has no value", fset.Position(v.Pos()), v.Names[0])
+						t.Errorf("%v: package-level variable %s has no initializer, want one", fset.Position(v.Pos()), v.Names[0])
 					}
 					for _, name := range v.Names {
 						globals[name.Name] = v
@@ -42,7 +42,7 @@ func TestNoMutablePackageState(t *testing.T) {
 			for _, id := range assigned(f) {
 				// The parser resolves only the names that are declared in the same file.
 				if v := globals[id.Name]; v != nil && (id.Obj == nil || id.Obj.Decl == v) {
-					t.Errorf("%v: assignment to package-level variable %s", fset.Position(id.Pos()), id)
+					t.Errorf("%v: assignment to package-level variable %s, want it to stay constant", fset.Position(id.Pos()), id)
 				}
 			}
 		}

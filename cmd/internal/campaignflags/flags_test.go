@@ -43,7 +43,7 @@ func TestCheck(t *testing.T) {
 	} {
 		o, f := parse(t, strings.Fields(args))
 		if err := o.Check(f); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
-			t.Errorf("Check(%q) = %v, want an error with %q", args, err, want)
+			t.Errorf("Check(%q) = %v, want an error with %q (nil if empty)", args, err, want)
 		}
 	}
 }
@@ -69,6 +69,6 @@ func TestArgsRoundTrip(t *testing.T) {
 	want, f := parse(t, []string{"-mutant", "m", "-renew", "-for", "90m", "-http", "", "-report", "-a b"})
 	args := Args(f)
 	if got, _ := parse(t, args); *got != *want || len(args) != 4 {
-		t.Errorf("Args = %q, which parse as %+v; want 4 that parse as %+v", args, got, want)
+		t.Errorf("Args() = %q, which parse as %+v; want 4 that parse as %+v", args, got, want)
 	}
 }

@@ -39,13 +39,13 @@ type batch struct {
 	line     *progress.Line
 
 	mu        sync.Mutex        // guards the fields below
-	summaries []*report.Summary // of each job; nil: not run
+	summaries []*report.Summary // indexed like jobs; nil if the job has not run
 	done      int
 	failed    int
 	virtual   time.Duration
 }
 
-// run executes the runs and returns their summaries in the order of the jobs, without those that were canceled.
+// run executes the jobs and returns their summaries in order, omitting canceled jobs.
 func (b *batch) run(ctx context.Context, jobs []job) ([]report.Summary, error) {
 	b.jobs = jobs
 	b.started = time.Now()
@@ -114,7 +114,7 @@ func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report
 }
 
 // reconcileRerun chooses between the summaries of a failed run and of its repetition, which has already printed its
-// output, and returns further lines to print. The error is that of the repetition.
+// output, and returns further lines to print. err is the repetition's error.
 func reconcileRerun(first, rerun report.Summary, err error) (keep report.Summary, output string) {
 	if died := (*runner.Death)(nil); err != nil && !errors.As(err, &died) && rerun.Unreported == "" {
 		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)

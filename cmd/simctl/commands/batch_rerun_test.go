@@ -27,7 +27,7 @@ func TestRepeatedFailure(t *testing.T) {
 		rerun       report.Summary
 		err         error
 		wantOutput  string // "": no further output
-		check, text string // of the last verdict, which must be a failure
+		check, text string // expected in the last verdict, which must be a failure
 	}{
 		{"identical rerun", reported(func(*report.Summary) {}), nil, "", "linearizable", "x is lost"},
 		{"interrupted", report.Summary{Error: "signal: killed"}, context.Canceled,
@@ -47,14 +47,14 @@ func TestRepeatedFailure(t *testing.T) {
 	} {
 		keep, output := reconcileRerun(first, c.rerun, c.err)
 		if (output == "") != (c.wantOutput == "") || !strings.Contains(output, c.wantOutput) {
-			t.Errorf("%s: output = %q, want %q", c.name, output, c.wantOutput)
+			t.Errorf("%s: reconcileRerun() output = %q, want %q", c.name, output, c.wantOutput)
 		}
 		last := keep.Verdicts[len(keep.Verdicts)-1]
 		if keep.OK || last.OK || last.Check != c.check || !strings.Contains(last.Text, c.text) {
 			t.Errorf("%s: reconcileRerun() = %+v, want a failure of %s: %s", c.name, keep, c.check, c.text)
 		}
 		if keep.Report != c.rerun.Report {
-			t.Errorf("%s: the report is %q, want %q", c.name, keep.Report, c.rerun.Report)
+			t.Errorf("%s: reconcileRerun().Report = %q, want %q", c.name, keep.Report, c.rerun.Report)
 		}
 	}
 }

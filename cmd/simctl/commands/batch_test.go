@@ -25,7 +25,7 @@ func TestBriefRunPrintsOnlyFailures(t *testing.T) {
 	for want, times := range map[string]int{"canary, seed 1": 1, "canary, seed 2": 1, "FAILED linearizable": 2,
 		"partition, seed": 0, "\n2 of 4 runs as expected": 1} {
 		if got := strings.Count(text, want); got != times {
-			t.Errorf("%q is printed %d times, want %d:\n%s", want, got, times, text)
+			t.Errorf("simctl run -brief printed %q %d times, want %d:\n%s", want, got, times, text)
 		}
 	}
 	summary, err := os.ReadFile(list)

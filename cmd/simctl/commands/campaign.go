@@ -21,11 +21,11 @@ import (
 	"tribune/sim/worker"
 )
 
-// campaignProgram runs campaigns. It has a module of its own in the folder cmd.
+// campaignProgram runs campaigns. It is a separate module, in cmd/simctl-campaign.
 const campaignProgram = "simctl-campaign"
 
-// runCampaign checks the input, and replaces this process by campaignProgram. That starts the program which runs the
-// cases: a test binary, or simctl with this command again.
+// runCampaign checks the input, and replaces this process by campaignProgram. campaignProgram in turn starts the
+// subject, which runs the cases: either a test binary, or simctl campaign again, as a worker.
 func (c *Console) runCampaign(ctx context.Context, args []string) error {
 	f := flags("campaign", "[options] FILE|TEST",
 		`Explores a scenario in a search that can be stopped and continued, and that other
@@ -77,8 +77,8 @@ with its data in a folder. The same command continues the campaign. See docs/cam
 	return fmt.Errorf("start %s: %w", program, syscall.Exec(program, argv, os.Environ()))
 }
 
-// scenarioSubject returns the command that runs the cases of a scenario. A mutant's build serves them itself, so that
-// the campaign records that build's identity.
+// scenarioSubject returns the command that runs the cases of a scenario. For a mutant the command is the mutant's
+// binary, so that the campaign records the identity of that build.
 func scenarioSubject(file, mutant string) ([]string, error) {
 	binary, err := buildMutant(mutant)
 	if err == nil && binary == "" {
@@ -103,7 +103,8 @@ func testSubject(binary, test string) ([]string, error) {
 	return []string{binary, "-test.run=" + strings.Join(levels, "/")}, nil
 }
 
-// findCampaignProgram returns campaignProgram from the folder of this program, where packages put it, or builds it.
+// findCampaignProgram returns the path of campaignProgram. It looks next to this executable, where release packages
+// install it; otherwise it builds the program from source, and without sources it searches PATH.
 func (c *Console) findCampaignProgram(ctx context.Context) (string, error) {
 	if self, err := os.Executable(); err == nil {
 		if program, err := exec.LookPath(filepath.Join(filepath.Dir(self), campaignProgram)); err == nil {

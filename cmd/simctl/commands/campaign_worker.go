@@ -13,8 +13,8 @@ import (
 	"tribune/sim/worker"
 )
 
-// serveCampaign runs cases of a scenario for the campaign that has started this process. A mutant is already part of
-// this build.
+// serveCampaign runs cases of a scenario for the campaign that has started this process. The mutant, if any, is
+// already compiled into this binary; its name only labels the campaign and the suggested commands.
 func serveCampaign(ctx context.Context, from spec.Scenario, mutant string) error {
 	build, err := launch.Identity("")
 	if err != nil {

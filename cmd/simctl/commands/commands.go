@@ -100,7 +100,7 @@ func Run(c Console, args []string) (status int) {
 		c.usage()
 		return exitOK
 	}
-	if args[0] == "points" { // its older name
+	if args[0] == "points" { // former name of the triggers command
 		args = append([]string{"triggers"}, args[1:]...)
 	}
 	all := commands()
@@ -135,7 +135,7 @@ func (c *Console) status(ctx context.Context, name string, err error) int {
 		return exitFailed
 	}
 	for _, e := range unjoin(err) {
-		if ctx.Err() == nil || !errors.Is(e, ctx.Err()) { // errors besides the interruption
+		if ctx.Err() == nil || !errors.Is(e, ctx.Err()) { // the interruption itself is reported below
 			c.printError("simctl %s: %s", name, strings.TrimPrefix(e.Error(), errInput.Error()+": "))
 		}
 	}

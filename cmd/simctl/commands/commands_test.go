@@ -184,10 +184,10 @@ func TestMistypedCommand(t *testing.T) {
 	}
 }
 
-func TestListOfMutantsHasItsMeasurements(t *testing.T) {
+func TestMutantsListShowsMeasurements(t *testing.T) {
 	got := mustRun(t, []string{"mutants", "-list", "blind-cas"})
 	if !strings.Contains(got, "| partition | linearizable | 1 | 1m0s |") {
-		t.Errorf("the output lacks the mutant's row:\n%s", got)
+		t.Errorf("simctl mutants -list blind-cas printed\n%s\nwant a row with partition, linearizable, 1 and 1m0s", got)
 	}
 }
 
@@ -264,7 +264,7 @@ func TestFullDiskIsAnError(t *testing.T) {
 func TestExplainEachScenario(t *testing.T) {
 	files, err := filepath.Glob("../../../scenarios/*.yaml")
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no scenarios: %v", err)
+		t.Fatalf("Glob(scenarios/*.yaml) = %v, %v; want at least one file", files, err)
 	}
 	if _, _, got := simctl(append([]string{"explain", "-seed", "3"}, files...)...); got != exitOK {
 		t.Errorf("simctl explain = status %d, want 0", got)
@@ -304,7 +304,7 @@ func TestWarningOfLateFaults(t *testing.T) {
 		warning := out.String()
 		if (warning == "") != (c.wantWarning == "") || !strings.Contains(warning,
 			c.wantWarning) || c.wantWarning != "" && !strings.Contains(warning, file) {
-			t.Errorf("warning for duration %s = %q, want %q", c.duration, warning, c.wantWarning)
+			t.Errorf("warnLateFaults() with duration %s printed %q, want %q", c.duration, warning, c.wantWarning)
 		}
 	}
 }

@@ -19,7 +19,7 @@ type corpus struct{ file *os.File }
 
 // corpusEntry is a line of a corpus.
 type corpusEntry struct {
-	Case    string // as a scenario file
+	Case    string // in the format of a scenario file
 	Reached []string
 	Of      string `json:",omitempty"` // the scenario that was explored, if the case has another name
 }

@@ -38,8 +38,8 @@ func (o runOptions) buildAgent() (binary string, err error) {
 // runFunc executes runs and returns their summaries.
 type runFunc func(context.Context, []job) ([]report.Summary, error)
 
-// covering wraps run to write the profile of -cover, if that option is given.
-func (o runOptions) covering(run runFunc) runFunc {
+// withCoverage wraps run to write the profile of -cover, if that option is given.
+func (o runOptions) withCoverage(run runFunc) runFunc {
 	if o.cover == "" {
 		return run
 	}
@@ -49,7 +49,7 @@ func (o runOptions) covering(run runFunc) runFunc {
 			return nil, err
 		}
 		summary, err := run(collector.Context(ctx), jobs)
-		// The runs before an interruption are worth keeping.
+		// Write the coverage of the completed runs even after an interruption.
 		if werr := o.writeCover(context.WithoutCancel(ctx), collector); werr != nil {
 			err = errors.Join(err, fmt.Errorf("-cover %s: %w", o.cover, werr))
 		}

@@ -112,7 +112,7 @@ func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
 	return started
 }
 
-// each runs the jobs and prints their results in order, and then a verdict.
+// each runs the jobs and prints their results in order, and then a summary.
 func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Summary, error) {
 	var all []report.Summary
 	started := time.Now()
@@ -147,7 +147,8 @@ func (o runOptions) runJob(ctx context.Context, j job) (report.Summary, error) {
 	return o.finish(ctx, e, "")
 }
 
-// finish waits for an execution, prints its result, writes its report if one is due, and closes it.
+// finish waits for an execution, prints its result, and closes it. It writes a report if the run failed or
+// -report is given.
 func (o runOptions) finish(ctx context.Context, e *execution, position string) (report.Summary, error) {
 	defer e.close()
 	s, seed := e.run.Plan.Scenario, e.run.Plan.Seed

@@ -35,7 +35,7 @@ func runProcess(t *testing.T, wantStatus int, args string) string {
 }
 
 func TestRunOutput(t *testing.T) {
-	for name, faults := range map[string]string{ // beside the directory of each run
+	for name, faults := range map[string]string{ // written to the parent of each run's working directory
 		"leader.yaml":  "{kind: kill, target: leader}",
 		"trigger.yaml": "{kind: kill, target: follower, at: 8s}, {kind: kill, target: here, on: snapshot-sent}",
 	} {
@@ -79,7 +79,7 @@ func TestParallelRunsPrintInOrder(t *testing.T) {
 	want := stable.FindAllString(runProcess(t, exitOK, args+"1"), -1)
 	got := stable.FindAllString(runProcess(t, exitOK, args+"3"), -1)
 	if len(got) != 9 || !slices.Equal(got, want) {
-		t.Errorf("three runs at once printed\n%q\nwant three lines each, as one at a time:\n%q", got, want)
+		t.Errorf("simctl run -parallel 3 printed\n%q\nwant 9 lines, the same as with -parallel 1:\n%q", got, want)
 	}
 }
 

@@ -68,7 +68,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 	return nil
 }
 
-// measure executes the runs of some studies. With a folder, finished runs are kept there.
+// measure executes the runs of the studies. If dir is not empty, finished runs are saved in a journal there.
 func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, dir string, resume bool) (
 	[]paper.Section, error) {
 	if dir != "" {
@@ -76,7 +76,7 @@ func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, 
 		if err != nil {
 			return nil, err
 		}
-		defer func() { _ = journal.Close() }() // each run was synced
+		defer func() { _ = journal.Close() }() // nothing can be lost: the journal syncs after each run
 		if n := journal.Len(); n > 0 {
 			fmt.Fprintf(os.Stderr, "%s has %d finished runs\n", dir, n)
 		}

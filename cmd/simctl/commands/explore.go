@@ -128,12 +128,12 @@ type exploration struct {
 	explorer *explore.Explorer[spec.Scenario]
 	begin    time.Time
 
-	mu      sync.Mutex // guards virtual, which runs add to
+	mu      sync.Mutex // guards virtual, which concurrent runs update
 	virtual time.Duration
 
 	cases int // the maximum number to run; 0: no limit
 	exploreStats
-	groups  map[string][]string // files of similar failures
+	groups  map[string][]string // files of the failed cases, by cause
 	differs *spec.Scenario      // the case that gave two different runs
 	line    *progress.Line
 	corpus  *corpus // nil: new cases are not kept
@@ -145,8 +145,8 @@ type exploration struct {
 type exploreStats struct {
 	runs     int
 	kept     int // cases that reached new states
-	reached  int // states
-	blocks   int // states of coverage counters
+	reached  int // distinct states reached
+	blocks   int // distinct coverage counter states reached
 	failures int
 	novel    int // sequences of turns that were new in the last run
 }
@@ -187,7 +187,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 		return err
 	}
 	if x.differs != nil {
-		x.err = errors.Join(x.err, x.diverged(ctx))
+		x.err = errors.Join(x.err, x.locateDivergence(ctx))
 	}
 	x.summary()
 	if x.runs == 0 && x.err == nil && errors.Is(limited.Err(), context.DeadlineExceeded) && ctx.Err() == nil {
@@ -209,7 +209,7 @@ func (x *exploration) loadCorpus() error {
 	}
 	err = c.read(x.scenario.Name, func(s spec.Scenario, reached []string) {
 		if s.Name != x.scenario.Name && !x.options.guide.shipped {
-			return // it descends from a shipped scenario, whose bounds it needs
+			return // the case derives from a shipped scenario, whose bounds are only loaded with -shipped
 		}
 		x.explorer.Add(s, reached)
 		if x.options.guide.branch || x.options.guide.coverage { // the corpus stores neither branch points nor coverage
@@ -223,7 +223,7 @@ func (x *exploration) loadCorpus() error {
 	return nil
 }
 
-// record records the result of a run. It is called for every run, in their order.
+// record updates the statistics and the corpus, and reports a failure. It is called for every run, in case order.
 func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.runs++
 	x.reached += len(r.New)
@@ -231,7 +231,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.novel = r.Novel
 	if r.Kept {
 		x.kept++
-		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // a case from the corpus has no new features
+		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip a seeded case that reached nothing new
 			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
 		}
 	}
@@ -288,10 +288,10 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 	}
 }
 
-// diverged repeats a case that gave two different runs. It executes two runs with traces, to find the
+// locateDivergence repeats a case that gave two different runs. It executes two runs with traces, to find the
 // first event that differs.
-func (x *exploration) diverged(ctx context.Context) error {
-	binary, err := buildMutant(x.options.mutant) // without counters
+func (x *exploration) locateDivergence(ctx context.Context) error {
+	binary, err := buildMutant(x.options.mutant) // a build without coverage counters
 	if err != nil {
 		return err
 	}

@@ -53,9 +53,9 @@ func TestFailureLine(t *testing.T) {
 		text := x.Out.(*strings.Builder).String()
 		file := filepath.Join(x.options.dir, "tiny-blind-cas-4.yaml")
 		if text != c.want+file+"\n" || x.err != nil {
-			t.Errorf("%s: record() had the error %v and printed\n%s\nwant\n%s%s", c.name, x.err, text, c.want, file)
+			t.Errorf("%s: record() set err = %v and printed\n%s\nwant no error and\n%s%s", c.name, x.err, text, c.want, file)
 		}
-		// An unknown option is only reported if all options before it are known.
+		// Check that the printed command parses: the appended -frob is reported only if all options before it are valid.
 		_, line, _ := strings.Cut(text, "simctl ")
 		_, stderr, _ := simctl(append(strings.Fields(line), "-frob")...)
 		if !strings.Contains(stderr, "-frob") {
@@ -86,7 +86,7 @@ func TestWriteUniqueDoesNotOverwrite(t *testing.T) {
 			t.Fatalf("writeUnique(%q) = %s, %v; want %s", c.text, file, err, c.file)
 		}
 		if text, err := os.ReadFile(file); err != nil || string(text) != c.text {
-			t.Errorf("%s holds %q, want %q: %v", file, text, c.text, err)
+			t.Errorf("ReadFile(%s) = %q, %v; want %q", file, text, err, c.text)
 		}
 	}
 }
@@ -102,7 +102,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 		}
 		before = append(before, append(line, '\n')...)
 	}
-	torn := append(slices.Clone(before), `{"Case": "name: ti`...) // as a full disk leaves it
+	torn := append(slices.Clone(before), `{"Case": "name: ti`...) // a last line truncated by a full disk
 	if err := os.WriteFile(x.options.corpus, torn, 0o600); err != nil {
 		t.Fatal(err)
 	}

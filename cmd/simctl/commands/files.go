@@ -18,8 +18,8 @@ const (
 	scenarioExt = ".yaml"
 )
 
-// readScenario finds a scenario by a file name or by its name alone, and returns the name
-// of its file and the text. An existing file takes precedence over a shipped scenario.
+// readScenario finds a scenario by path or by bare name, such as "storm", and returns its file name
+// and contents. An existing file takes precedence over a shipped scenario.
 func readScenario(name string) (file string, text []byte, err error) {
 	dir, base := filepath.Split(name)
 	byName := dir == "" || filepath.Clean(dir) == scenarioDir
@@ -62,8 +62,8 @@ func missing(file string, err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || serr == nil && info.IsDir()
 }
 
-// namedScenarios lists the files of all scenarios that are found by name: the ones in the folder, and the
-// shipped ones without a file of that name there.
+// namedScenarios lists the files of all scenarios that can be run by name: those in scenarioDir, and the
+// shipped scenarios that no file there overrides.
 func namedScenarios() []string {
 	files, _ := filepath.Glob(filepath.Join(scenarioDir, "*"+scenarioExt)) // the pattern is well formed
 	shipped, _ := fs.Glob(scenarios.Shipped(), "*"+scenarioExt)

@@ -58,10 +58,10 @@ func TestListOfNamedScenarios(t *testing.T) {
 	for _, want := range []string{"scenarios/mine.yaml", "mine of my own.\n", "scenarios/storm.yaml",
 		"storm of my own.\n", "\npartition.yaml "} {
 		if !strings.Contains(got, want) {
-			t.Errorf("%q is missing in\n%s", want, got)
+			t.Errorf("simctl list printed\n%s\nwant it to contain %q", got, want)
 		}
 	}
 	if strings.Contains(got, "\nstorm.yaml") {
-		t.Errorf("a scenario that a file replaces is listed:\n%s", got)
+		t.Errorf("simctl list printed\n%s\nwant no shipped storm.yaml, which scenarios/storm.yaml overrides", got)
 	}
 }

@@ -20,9 +20,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// load reads scenarios, and replaces each name in files by the name of its file. A duration
-// replaces the length of the fault phase. It is an error if no fault of a file can fire
-// in that time: the run would pass and prove nothing.
+// load reads scenarios, and replaces each name in files by the name of its file. A positive duration overrides the
+// length of the fault phase. It is then an error if no fault of a file can fire in that time: the run would pass and
+// prove nothing.
 func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 	var all []*spec.Scenario
 	for i, name := range files {
@@ -61,7 +61,7 @@ func lateFaults(s spec.Scenario) []spec.Fault {
 	})
 }
 
-// warnLateFaults prints the faults of scenarios that never fire.
+// warnLateFaults warns about each scenario's faults that are due after the fault phase.
 func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	for i, s := range all {
 		if late := lateFaults(*s); len(late) > 0 {
@@ -80,7 +80,7 @@ func describeFaults(faults []spec.Fault) string {
 	return strings.Join(all, ", ")
 }
 
-// timeVar defines an option for a time. Its error message points out that a unit is required.
+// timeVar defines a duration flag. Its error message points out that a unit is required.
 func timeVar(f *flag.FlagSet, t *time.Duration, name, usage string) {
 	f.Var((*timeValue)(t), name, usage)
 }
@@ -143,7 +143,8 @@ func seedRange(text string) ([]uint64, error) {
 	return seeds, nil
 }
 
-// writable checks, before long runs, that a file can be written after them.
+// writable checks an output file up front, so that a long run does not fail at its end. It rejects YAML files, which
+// are probably scenarios that the option consumed by mistake.
 func writable(option, name string) error {
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
 		return fmt.Errorf("%w: %s needs the name of a file to write, and %s is a scenario", errInput, option, name)
@@ -151,8 +152,8 @@ func writable(option, name string) error {
 	return checkCreatable(option, name)
 }
 
-// checkCreatable checks that a file can be written: it is not a folder, and its own folder exists and is writable.
-// The name "" is valid.
+// checkCreatable checks that a file can be written: it is an existing writable file, or its parent folder exists and
+// is writable. An empty name, for an option that was not given, is accepted.
 func checkCreatable(option, name string) error {
 	if name == "" {
 		return nil

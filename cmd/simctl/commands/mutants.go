@@ -73,7 +73,7 @@ all scenarios and storms are tried against them.`)
 		return err
 	}
 	if o.generate {
-		return c.generated(ctx, o, names)
+		return c.runGenerated(ctx, o, names)
 	}
 	wanted, err := o.check(names)
 	if err != nil {
@@ -109,7 +109,7 @@ all scenarios and storms are tried against them.`)
 	return newMutantSuite(c, o, baseline, wanted, files).run(ctx)
 }
 
-// check checks the options, and returns the wanted mutants.
+// check validates the options, and returns the named mutants, or mutants.All if there are no names.
 func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 	switch {
 	case o.parallel < 1 || o.rate < 0 || o.bound < 1:
@@ -130,8 +130,8 @@ func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 	return slices.DeleteFunc(all, func(m mutants.Mutant) bool { return !slices.Contains(names, m.Name) }), nil
 }
 
-// loadBaseline returns the earlier measurements. Without a file, these are the ones of this release for -list, and
-// otherwise none.
+// loadBaseline returns the earlier measurements. Without -rates, it returns the rates of this release for -list,
+// and empty rates otherwise.
 func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 	switch {
 	case o.rates == "" && o.list:
@@ -180,7 +180,7 @@ func (o mutantsOptions) command() string {
 	return line + " -rates scenarios/mutants/rates.json -update NAME..."
 }
 
-// buildMutant builds the program with a mutant. Without a name, it returns "": this program.
+// buildMutant builds the program with a mutant. If name is empty it returns "", which stands for this program.
 func buildMutant(name string) (binary string, err error) {
 	if name == "" {
 		return "", nil
@@ -190,13 +190,14 @@ func buildMutant(name string) (binary string, err error) {
 		return "", err
 	}
 	build := launch.Options{Package: simctlPackage, Patches: patches}
-	if _, generated := mutate.PackageOf(name); generated { // progress of parallel builds of written mutants would interleave
+	// Handwritten mutants are built in parallel, so their progress lines would interleave.
+	if _, generated := mutate.PackageOf(name); generated {
 		build.Progress = progress.New(os.Stderr)
 	}
 	return launch.Build(build)
 }
 
-// mutantPatches returns the patches of a written or generated mutant, and none for "".
+// mutantPatches returns the patches of a handwritten or generated mutant, and none for "".
 func mutantPatches(name string) ([]overlay.Patch, error) {
 	if name == "" {
 		return nil, nil
@@ -211,7 +212,7 @@ func mutantPatches(name string) ([]overlay.Patch, error) {
 	return m.Patches, nil
 }
 
-// mutantOf returns the mutant of a name.
+// mutantOf returns the handwritten mutant with the given name.
 func mutantOf(name string) (mutants.Mutant, error) {
 	var known []string
 	for _, m := range append(mutants.All(), mutants.Escaped()...) {

@@ -37,7 +37,7 @@ type generateOptions struct {
 	results  string
 }
 
-// maxStorms limits -storms: the counters of each run stay in memory.
+// maxStorms limits -storms: each run's counts of the mutants that it reached stay in memory.
 const maxStorms = 10_000
 
 func (o *generateOptions) define(f *flag.FlagSet) {
@@ -86,7 +86,8 @@ func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err erro
 	return nil
 }
 
-// generatedRuns returns the runs that are available against generated mutants: each scenario with its own seed, and storms.
+// generatedRuns returns the runs that generated mutants are tested with: one for each scenario, with its default
+// seed, and -storms runs for each storm scenario.
 func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
 	files := namedScenarios()
 	if o.dir != scenarioDir {
@@ -137,8 +138,8 @@ func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
 	return runs, nil
 }
 
-// generated is the command mutants -generate.
-func (c *Console) generated(ctx context.Context, o mutantsOptions, names []string) error {
+// runGenerated implements simctl mutants -generate.
+func (c *Console) runGenerated(ctx context.Context, o mutantsOptions, names []string) error {
 	runs, err := o.generatedRuns()
 	if err != nil {
 		return err
@@ -260,7 +261,7 @@ func generatedByName(all []mutate.Mutant, names []string) ([]mutate.Mutant, erro
 	return found, nil
 }
 
-// generatedPatches returns the patches of a generated mutant of the package with that name.
+// generatedPatches returns the patches of the named generated mutant. pkg is the base name of its package.
 func generatedPatches(pkg, name string) ([]overlay.Patch, error) {
 	sources, err := launch.ModuleDir(simctlPackage)
 	if err != nil {

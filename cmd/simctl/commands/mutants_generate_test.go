@@ -42,16 +42,16 @@ func TestGenerateRejectsBadInput(t *testing.T) {
 	}
 	for _, name := range []string{name, "nowhere.None-drop-012345"} {
 		if _, err := buildMutant(name); !errors.Is(err, errInput) {
-			t.Errorf("buildMutant(%q) = %v, want bad input", name, err)
+			t.Errorf("buildMutant(%q) = %v, want errInput", name, err)
 		}
 		_, err := guideOptions{coverage: true}.subject(spec.Scenario{}, name, 1, io.Discard)
 		if !errors.Is(err, errInput) || !strings.Contains(err.Error(), "no generated mutant") {
-			t.Errorf("subject with -coverage and the mutant %s: %v, want no generated mutant of that name", name, err)
+			t.Errorf("subject(%q) with -coverage = %v, want errInput with %q", name, err, "no generated mutant")
 		}
 	}
 }
 
-// evenCatcher catches the mutants with even numbers. Its storms fail without a mutant.
+// evenCatcher is a fake scoring.Executor that catches the even-numbered mutants. Storms fail in its baseline.
 type evenCatcher struct{ mutants int }
 
 func (e evenCatcher) Baseline(_ context.Context, r scoring.Run) (scoring.Trial, error) {
@@ -99,19 +99,19 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 		fmt.Sprintf(" run -mutant %s -seed 1 locks.yaml\n", all[0].Name),
 	} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("the output lacks %q:\n%s", want, out.String())
+			t.Errorf("score() printed\n%s\nwant it to contain %q", out.String(), want)
 		}
 	}
 	rates, err := mutants.ReadRates(o.rates)
 	page := mutants.Table(rates)
 	for _, want := range []string{"-generate -sample 3 -seed 7 -storms 2 -bound 5 -only ", "Raw score: 2 of 3"} {
 		if err != nil || !strings.Contains(page, want) {
-			t.Errorf("the page for the recorded score lacks %q; error %v", want, err)
+			t.Errorf("Table(ReadRates()) =\n%s\nerror %v; want it to contain %q", page, err, want)
 		}
 	}
 }
 
-func TestGenerateLeavesOutTheCanary(t *testing.T) {
+func TestGenerateOmitsCanaryByDefault(t *testing.T) {
 	for only, want := range map[string]bool{"": false, "canary": true} {
 		o := mutantsOptions{dir: scenarioDir, generateOptions: generateOptions{only: only}}
 		runs, err := o.generatedRuns()

@@ -24,23 +24,23 @@ type scorePrinter struct {
 	equivalent map[string]string
 	wanted     []mutate.Mutant
 	bound      int
-	width      int // of the longest name
+	width      int // length of the longest mutant name
 
-	failed      int           // runs of the baseline
-	baselineCPU time.Duration // also of saved runs
+	failed      int           // number of baseline runs that failed
+	baselineCPU time.Duration // CPU time of the baseline, including runs loaded from the journal
 
-	mu       sync.Mutex // guards the fields below, which describe the current phase
-	unit     string
-	done, of int
-	saved    int // done from the journal before the first run; not used for the estimate
-	runs     int
-	started  time.Time
+	mu          sync.Mutex // guards the fields below, which describe the current phase
+	unit        string
+	done, total int
+	saved       int // items that came from the journal before the first real run; excluded from the estimate
+	runs        int
+	started     time.Time
 }
 
-// newScorePrinter prints the heading, and follows the runs of m.
+// newScorePrinter prints the heading, and sets m.Ran to update the progress line.
 func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []mutate.Mutant) *scorePrinter {
 	p := &scorePrinter{Console: c, line: progress.New(c.Err), equivalent: mutants.Equivalent(), wanted: wanted,
-		bound: m.Bound, unit: "runs without a mutant", of: runs}
+		bound: m.Bound, unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
 		p.width = max(p.width, len(m.Name))
 	}
@@ -76,13 +76,14 @@ func (p *scorePrinter) show() {
 		return
 	}
 	p.line.Show(func() string {
-		left := progress.Left(time.Since(p.started), p.done-p.saved-1, p.of-p.saved-1) // the first began earlier
-		return fmt.Sprintf("  %d of %d %s done, %s made; %s", p.done, p.of, p.unit, text.Count(p.runs, "run"),
+		// The first item began before p.started, so the estimate leaves it out.
+		left := progress.Left(time.Since(p.started), p.done-p.saved-1, p.total-p.saved-1)
+		return fmt.Sprintf("  %d of %d %s done, %s made; %s", p.done, p.total, p.unit, text.Count(p.runs, "run"),
 			cmp.Or(left, "no estimate yet"))
 	})
 }
 
-// baseline notes a run without a mutant.
+// baseline records a run without a mutant, and prints it if it failed.
 func (p *scorePrinter) baseline(r scoring.Run, t scoring.Trial) {
 	p.baselineCPU += t.CPU
 	if !t.Passed {
@@ -96,8 +97,9 @@ func (p *scorePrinter) baseline(r scoring.Run, t scoring.Trial) {
 // beginMutants begins the phase after the baseline.
 func (p *scorePrinter) beginMutants() {
 	p.line.Clear()
-	p.printf("%d of %d runs pass without a mutant; each mutant gets at most %d of them\n\n", p.of-p.failed, p.of, p.bound)
-	p.unit, p.done, p.of, p.runs = "mutants", 0, len(p.wanted), 0
+	p.printf("%d of %d runs pass without a mutant; each mutant gets at most %d of them\n\n",
+		p.total-p.failed, p.total, p.bound)
+	p.unit, p.done, p.total, p.runs = "mutants", 0, len(p.wanted), 0
 }
 
 // result prints the result of a mutant.

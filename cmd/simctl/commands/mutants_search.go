@@ -16,7 +16,8 @@ import (
 	"tribune/sim/progress"
 )
 
-// startSpacing is the distance between the numbers of the first cases of two starts, and so the limit of -bound.
+// startSpacing separates the case numbers of the independent searches of -starts: search i begins at case
+// i*startSpacing+1. It is therefore also the maximum of -bound.
 const startSpacing = 1_000_000
 
 // checkStarts checks the options of a comparison of searches.
@@ -84,12 +85,12 @@ func (x comparison) mutant(ctx context.Context, m mutants.Mutant) error {
 			*kind.costs = append(*kind.costs, cost)
 		}
 	}
-	x.print(compared(plain, guided))
+	x.print(summarizeCosts(plain, guided))
 	return nil
 }
 
-// compared summarizes the costs of both kinds of search; one may be empty.
-func compared(plain, guided explore.Costs) string {
+// summarizeCosts summarizes the costs of both kinds of search; one may be empty.
+func summarizeCosts(plain, guided explore.Costs) string {
 	var b strings.Builder
 	if len(plain) > 0 {
 		fmt.Fprintf(&b, "  plain:  %v\n", plain)
@@ -104,7 +105,7 @@ func compared(plain, guided explore.Costs) string {
 	return b.String()
 }
 
-// search runs one search, with an empty corpus. Builds do not count.
+// search runs one search, with an empty corpus, and returns its cost, which excludes the time for building.
 func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, guided bool,
 	label string) (explore.Cost, error) {
 	var guide guideOptions
@@ -129,7 +130,7 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 			})
 		})
 		for i, s := range inner.Related {
-			e.Seed(stormCase{first + 2*uint64(i) + 1, s}) // every other case
+			e.Seed(stormCase{first + 2*uint64(i) + 1, s}) // seeded cases alternate with generated ones
 		}
 		err = errors.Join(e.Explore(ctx), ctx.Err())
 		return cases, found, err

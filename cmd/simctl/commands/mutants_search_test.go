@@ -20,7 +20,7 @@ func TestConflictingSearchOptions(t *testing.T) {
 		"run -likelihood 5 -v canary":                 "does not go with -v",
 	} {
 		if _, stderr, _ := simctl(strings.Fields(line)...); !strings.Contains(stderr, want) {
-			t.Errorf("simctl %s: %q, want %q", line, stderr, want)
+			t.Errorf("simctl %s: stderr = %q, want it to contain %q", line, stderr, want)
 		}
 	}
 }
@@ -28,9 +28,9 @@ func TestConflictingSearchOptions(t *testing.T) {
 func TestComparisonHasARatioOnlyIfBothMediansAreKnown(t *testing.T) {
 	plain := explore.Costs{{Cases: 40, Time: 8 * time.Second, Found: true}}
 	for _, found := range []bool{true, false} {
-		got := compared(plain, explore.Costs{{Cases: 9, Time: 2 * time.Second, Found: found}})
+		got := summarizeCosts(plain, explore.Costs{{Cases: 9, Time: 2 * time.Second, Found: found}})
 		if strings.Contains(got, "guided takes 0.25 times as long") != found {
-			t.Errorf("compared(guided search found it: %t) =\n%s\nwant a ratio: %[1]t", found, got)
+			t.Errorf("summarizeCosts() with guided Found %t =\n%s\nwant a ratio: %[1]t", found, got)
 		}
 	}
 }

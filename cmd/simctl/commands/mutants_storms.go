@@ -27,17 +27,17 @@ type storms struct {
 	failed   error
 }
 
-// corpus explores storms without a bug, with as many runs as each mutant gets, and returns the runs that
+// corpus explores storms without a mutant, with as many runs as each mutant gets, and returns the runs that
 // reached new states. It explores only once, for all mutants.
 func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
 	s.once.Do(func() { s.failed = s.explore(ctx, s.subject("")) })
 	return s.baseline, s.failed
 }
 
-// explore keeps the runs that reached new states. A nondeterministic run is an error, since it would
-// invalidate the comparison with a mutant.
+// explore stores in s.baseline the passing runs that reached new states. A nondeterministic run is an error, since it
+// would invalidate the comparison with a mutant.
 func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]) (err error) {
-	const repeatEvery = 50 // cases, from the first on
+	const repeatEvery = 50 // run every 50th case twice, starting with the first
 	options := explore.Options{First: 1, Last: s.bound, Parallel: s.parallel, KeepGoing: true, Again: repeatEvery}
 	e := explore.New(subject, options, func(r explore.Run[stormCase]) {
 		switch {
@@ -61,7 +61,7 @@ func (s *storms) search(ctx context.Context, binary string, corpus []explore.Run
 		t := subject.trial(r.Number)
 		virtual += t.Virtual
 		if r.Outcome.Failure != "" {
-			check := r.Outcome.Failure // of a run that ended without a result
+			check := r.Outcome.Failure // fallback for a run that ended without a result
 			if len(t.Checks) > 0 {
 				check = t.Checks[0]
 			}
@@ -86,7 +86,7 @@ type stormCase struct {
 	spec.Scenario
 }
 
-// stormSubject is search.Subject for finding the first storm that fails with a mutant. A storm counts
+// stormSubject wraps search.Subject to find the first storm that fails with a mutant. A storm counts
 // only if it passes without the mutant.
 type stormSubject struct {
 	inner search.Subject

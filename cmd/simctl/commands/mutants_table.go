@@ -98,7 +98,7 @@ func (t *suiteTable) row(c mutantResult) {
 	}
 }
 
-// before returns the earlier rate.
+// before returns the cell of the column "before": the mutant's rate in the baseline.
 func (t *suiteTable) before(c mutantResult) string {
 	baseline, known := t.baseline.Of(c.mutant.Name)
 	switch {
@@ -110,7 +110,7 @@ func (t *suiteTable) before(c mutantResult) string {
 	return fmt.Sprintf("%.2f", baseline.Rate)
 }
 
-// total returns the virtual time of the runs up to the first that caught the mutant.
+// total returns the sum of the trials' virtual times.
 func total(trials []mutants.Trial) (sum time.Duration) {
 	for _, t := range trials {
 		sum += t.Virtual

@@ -53,7 +53,7 @@ func TestCrashCatchesAMutant(t *testing.T) {
 func TestNamedMutants(t *testing.T) {
 	o := mutantsOptions{parallel: 1, bound: 1}
 	if all, err := o.check(nil); err != nil || len(all) != len(mutants.All()) {
-		t.Errorf("check(nil) = %d mutants, %v; want all", len(all), err)
+		t.Errorf("check(nil) = %d mutants, %v; want %d", len(all), err, len(mutants.All()))
 	}
 	escaped := mutants.Escaped()[0].Name
 	named, err := o.check([]string{escaped, "blind-cas"})

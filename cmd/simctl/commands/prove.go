@@ -18,7 +18,7 @@ import (
 type perturbation struct {
 	name    string
 	perturb launch.Perturb
-	hogs    int // busy processes on the same machine
+	hogs    int // number of goroutines that spin in this process during the run, to load the CPUs
 }
 
 func perturbations() []perturbation {
@@ -118,7 +118,7 @@ func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, s
 			return false, "", err
 		}
 		defer func() { _ = file.Close() }() // already unlinked
-		got, err := p.perturbed(ctx, s, seed, d, file)
+		got, err := p.runPerturbed(ctx, s, seed, d, file)
 		if err != nil {
 			return false, "", err
 		}
@@ -144,7 +144,7 @@ func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, s
 	return equal, want, nil
 }
 
-func (p *proof) perturbed(ctx context.Context, s spec.Scenario, seed uint64, d perturbation,
+func (p *proof) runPerturbed(ctx context.Context, s spec.Scenario, seed uint64, d perturbation,
 	file *os.File) (string, error) {
 	stop := make(chan struct{})
 	var hogs sync.WaitGroup

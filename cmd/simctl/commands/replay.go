@@ -85,7 +85,7 @@ must crash again, in the same way.`)
 }
 
 // rebuild returns the program for repeating a reported run, with the mutant from the command line or else
-// from the report. It prints a warning if another program executed the run.
+// from the report. It prints a warning if the report was made by a different build.
 func (c *Console) rebuild(made report.Made, mutant string) (binary string, err error) {
 	if binary, err = buildMutant(cmp.Or(mutant, made.Mutant)); err != nil {
 		return "", err

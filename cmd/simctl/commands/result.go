@@ -79,7 +79,7 @@ func (o runOptions) printExercised(v verdict.Verdict, e exercise.Summary) {
 	}
 }
 
-// printPass prints a run that passed among many seeds: its checks in one row.
+// printPass prints the short form of a passing run, for -seeds: all checks in one row.
 func (o runOptions) printPass(r verdict.Result) {
 	var checks []string
 	for _, v := range r.Verdicts {
@@ -106,7 +106,7 @@ func (o runOptions) printFindings(all []page.Finding) {
 	}
 }
 
-// printRow prints a label and a text, which wraps below its first word unless -details is given.
+// printRow prints a label and a text. The text wraps with a hanging indent, unless -details is given.
 func (o runOptions) printRow(label, text string) { o.printWords(label, strings.Split(text, " ")) }
 
 // printList is printRow for a text that wraps only after its commas.
@@ -139,7 +139,8 @@ func (c *Console) printDeath(d *runner.Death) {
 	}
 }
 
-// printSummary prints the verdict of all runs, and how to see the report of the first that failed, or else of the first.
+// printSummary prints PASS or FAIL for all runs, and how to get the report of the first failed run or, if all passed,
+// of the first run.
 func (o runOptions) printSummary(all []report.Summary) {
 	failed := slices.DeleteFunc(slices.Clone(all), func(j report.Summary) bool { return j.OK })
 	o.println()
@@ -176,7 +177,8 @@ func warningsOf(all []report.Summary) (n int) {
 	return n
 }
 
-// invocation returns the command that starts this program again. A binary of go run is temporary.
+// invocation returns the command that starts this program again. A binary that go run built is temporary, so for
+// one it returns the go run command.
 func invocation(arg0 string) string {
 	if !goRunBinary.MatchString(arg0) {
 		return shellQuote(arg0)

@@ -96,7 +96,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if o.brief {
 		run = (&batch{options: o}).run
 	}
-	summary, err := o.covering(run)(ctx, o.jobs(all, files, given))
+	summary, err := o.withCoverage(run)(ctx, o.jobs(all, files, given))
 	if err := errors.Join(err, o.write(summary)); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (
 	return jobs
 }
 
-// warn prints the faults of scenarios that never fire, or that end early.
+// warn warns about faults that never fire, and about those that the end of the fault phase cuts short.
 func (c *Console) warn(files []string, all []*spec.Scenario) {
 	c.warnLateFaults(files, all)
 	for i, s := range all {
@@ -163,7 +163,7 @@ func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
 	return all, nil
 }
 
-// flags returns the given options that change a run.
+// flags returns the command-line options that affect the outcome of a run, for a command that repeats it.
 func (o runOptions) flags() []string {
 	var all []string
 	if o.duration > 0 {
@@ -219,7 +219,7 @@ func writeReport(dir, binary string, run report.Run, recording *os.File) (err er
 type display struct {
 	console  *Console
 	plan     spec.Plan
-	position string // of the run among several; "": there is only one
+	position string // prefix of the progress line, such as "run 2 of 5"; empty for a single run
 	line     *progress.Line
 }
 

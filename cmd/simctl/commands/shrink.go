@@ -109,8 +109,8 @@ func (a *attempts) add(what string, fails bool) {
 	})
 }
 
-// writeShrunk writes the smaller scenario to a file. It took long to find, so it is printed if the file cannot
-// be written.
+// writeShrunk writes the smaller scenario to a file. If that fails it prints the scenario, so that the result of a
+// long search is not lost.
 func (c *Console) writeShrunk(file string, text []byte) error {
 	err := os.WriteFile(file, text, 0o644)
 	if err != nil {
@@ -120,7 +120,7 @@ func (c *Console) writeShrunk(file string, text []byte) error {
 	return nil
 }
 
-// shrunkFileName chooses the default name of the smaller scenario's file, and checks that the file can be written.
+// shrunkFileName sets *out, if it is empty, to the input file's name with "-small", and checks that *out is writable.
 func shrunkFileName(out *string, file string) error {
 	if *out == "" {
 		ext := filepath.Ext(file)

@@ -74,7 +74,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 		return fmt.Errorf("%w: %s: %w", errInput, rest[0], err)
 	}
 	for _, name := range filter.Nodes {
-		if name != "-" && !seen[name] { // - is the world itself
+		if name != "-" && !seen[name] { // "-" selects the events that belong to no node
 			delete(seen, "") // events of the world have no node
 			known := slices.Sorted(maps.Keys(seen))
 			return fmt.Errorf("%w: -node: there is no node %q; there are %s", errInput, name, strings.Join(known, ", "))

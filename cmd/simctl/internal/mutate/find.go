@@ -39,7 +39,7 @@ type finder struct {
 	// The current position of the walk.
 	file     string
 	source   *source
-	function string // "kv.Set"
+	function string // qualified name, such as "kv.Set"
 
 	found []Mutant // without the hashes in their names
 	codes []string // for each mutant, the tokens that it changes
@@ -77,7 +77,7 @@ func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
 	}
 	parent := ancestors[len(ancestors)-1]
 	if s, ok := n.(ast.Stmt); ok {
-		if _, branch := s.(*ast.IfStmt); !branch && f.telemetry(s) { // an if may begin with a statement that matters
+		if _, branch := s.(*ast.IfStmt); !branch && f.onlyTelemetry(s) { // an if's init statement may have mutants
 			return false
 		}
 		if f.droppable(s, ancestors) {
@@ -93,7 +93,7 @@ func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
 	}
 	condition := isCondition(e, ancestors)
 	if condition {
-		if branch, ok := parent.(*ast.IfStmt); ok && f.telemetry(branch) {
+		if branch, ok := parent.(*ast.IfStmt); ok && f.onlyTelemetry(branch) {
 			return false
 		}
 		f.add(e, Mutant{Operator: Negate, open: "Not", span: f.span(e), literal: edit{f.span(e), f.negated(e)}})
@@ -166,9 +166,9 @@ func (f *finder) droppable(s ast.Stmt, ancestors []ast.Node) bool {
 	return false
 }
 
-// compare adds the mutant of a comparison, which may be a whole condition.
+// compare adds the mutant of a comparison. If e is a whole condition, == and != are left to Negate.
 func (f *finder) compare(e *ast.BinaryExpr, condition bool) {
-	if _, ok := f.info.TypeOf(e).(*types.Basic); !ok { // the switch returns a plain bool
+	if _, ok := f.info.TypeOf(e).(*types.Basic); !ok { // mutantswitch's functions return bool, not a named boolean type
 		return
 	}
 	at := f.fset.Position(e.OpPos).Offset
@@ -187,8 +187,8 @@ func (f *finder) compare(e *ast.BinaryExpr, condition bool) {
 	f.add(e, m)
 }
 
-// shiftsConstant reports whether e contains a shift like 1<<n. It takes its type from the other operand of a
-// comparison, but not from the other argument of a generic function.
+// shiftsConstant reports whether e contains a shift like 1<<n. Such a shift takes its type from the other operand
+// of a comparison, but not from the other argument of a generic function, so it cannot be passed to mutantswitch.Less.
 func (f *finder) shiftsConstant(e ast.Expr) bool {
 	for n := range ast.Preorder(e) {
 		shift, ok := n.(*ast.BinaryExpr)
@@ -228,17 +228,17 @@ func (f *finder) clock(call *ast.CallExpr, parent ast.Node) {
 		literal: edit{f.span(reading), text + ".Round(0)"}})
 }
 
-// telemetry reports whether a statement only logs or updates metrics. For an if, only its branches count.
-func (f *finder) telemetry(s ast.Stmt) bool {
+// onlyTelemetry reports whether a statement only logs or updates metrics. For an if, only its branches count.
+func (f *finder) onlyTelemetry(s ast.Stmt) bool {
 	var call *ast.CallExpr
 	switch s := s.(type) {
 	case *ast.BlockStmt:
 		return len(s.List) > 0 && !slices.ContainsFunc(s.List, func(s ast.Stmt) bool {
 			branch, ok := s.(*ast.IfStmt)
-			return !f.telemetry(s) || ok && (branch.Init != nil || calls(branch.Cond))
+			return !f.onlyTelemetry(s) || ok && (branch.Init != nil || containsCall(branch.Cond))
 		})
 	case *ast.IfStmt:
-		return f.telemetry(s.Body) && (s.Else == nil || f.telemetry(&ast.BlockStmt{List: []ast.Stmt{s.Else}}))
+		return f.onlyTelemetry(s.Body) && (s.Else == nil || f.onlyTelemetry(&ast.BlockStmt{List: []ast.Stmt{s.Else}}))
 	case *ast.DeferStmt:
 		call = s.Call
 	case *ast.ExprStmt:
@@ -248,7 +248,7 @@ func (f *finder) telemetry(s ast.Stmt) bool {
 		return false
 	}
 	if literal, ok := call.Fun.(*ast.FuncLit); ok {
-		return f.telemetry(literal.Body)
+		return f.onlyTelemetry(literal.Body)
 	}
 	callee := f.callee(call)
 	if callee == nil || callee.Pkg() == nil {
@@ -258,8 +258,8 @@ func (f *finder) telemetry(s ast.Stmt) bool {
 		callee.Pkg().Path() == path.Dir(f.file) && filepath.Base(f.fset.Position(callee.Pos()).Filename) == metricsFile
 }
 
-// calls reports whether an expression contains a call, which may have effects.
-func calls(e ast.Expr) bool {
+// containsCall reports whether an expression contains a call, which may have effects.
+func containsCall(e ast.Expr) bool {
 	for n := range ast.Preorder(e) {
 		if _, ok := n.(*ast.CallExpr); ok {
 			return true
@@ -315,7 +315,7 @@ func (f *finder) named() []Mutant {
 	return f.found
 }
 
-// tokens returns code without its comments and its layout.
+// tokens returns the tokens of code separated by spaces, so that comments and formatting do not affect a mutant's name.
 func tokens(code string) string {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(code)), []byte(code), nil, 0)
@@ -324,7 +324,7 @@ func tokens(code string) string {
 		switch _, tok, literal := s.Scan(); {
 		case tok == token.EOF:
 			return b.String()
-		case tok == token.COMMA || tok == token.SEMICOLON: // line breaks add them
+		case tok == token.COMMA || tok == token.SEMICOLON: // skipped: wrapping a line adds or removes them
 		case tok.IsLiteral():
 			b.WriteString(literal + " ")
 		default:

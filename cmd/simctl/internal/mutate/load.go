@@ -18,8 +18,8 @@ import (
 	"strings"
 )
 
-// listed is a package in the output of go list.
-type listed struct {
+// listedPackage is a package in the output of go list.
+type listedPackage struct {
 	ImportPath, Dir string
 	Export          string // the file with its export data
 	GoFiles         []string
@@ -27,7 +27,7 @@ type listed struct {
 }
 
 // Load returns all mutants of the packages, by package, file and position; a mutant precedes those within its code.
-// The packages must have different names. Load runs the go command in dir, which compiles them for their types.
+// The packages must have different names. Load runs the go command in dir, which compiles them to get their types.
 func Load(ctx context.Context, dir string, packages ...string) ([]Mutant, error) {
 	fset := token.NewFileSet()
 	wanted, imports, err := list(ctx, fset, dir, packages)
@@ -53,7 +53,8 @@ func Load(ctx context.Context, dir string, packages ...string) ([]Mutant, error)
 }
 
 // list returns the packages sorted by path, and an importer of them and their dependencies.
-func list(ctx context.Context, fset *token.FileSet, dir string, packages []string) ([]listed, types.Importer, error) {
+func list(ctx context.Context, fset *token.FileSet, dir string,
+	packages []string) ([]listedPackage, types.Importer, error) {
 	args := []string{"list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles,DepOnly"}
 	cmd := exec.CommandContext(ctx, "go", append(args, packages...)...)
 	cmd.Dir = dir
@@ -63,10 +64,10 @@ func list(ctx context.Context, fset *token.FileSet, dir string, packages []strin
 	if err != nil {
 		return nil, nil, fmt.Errorf("go list: %w\n%s", err, bytes.TrimSpace(stderr.Bytes()))
 	}
-	var wanted []listed
+	var wanted []listedPackage
 	exports := map[string]string{}
 	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
-		var p listed
+		var p listedPackage
 		if err := d.Decode(&p); err != nil {
 			return nil, nil, fmt.Errorf("go list: %w", err)
 		}
@@ -75,12 +76,12 @@ func list(ctx context.Context, fset *token.FileSet, dir string, packages []strin
 			wanted = append(wanted, p)
 		}
 	}
-	slices.SortFunc(wanted, func(a, b listed) int { return strings.Compare(a.ImportPath, b.ImportPath) })
+	slices.SortFunc(wanted, func(a, b listedPackage) int { return strings.Compare(a.ImportPath, b.ImportPath) })
 	lookup := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
 	return wanted, importer.ForCompiler(fset, "gc", lookup), nil
 }
 
-func mutantsOf(fset *token.FileSet, imports types.Importer, p listed) ([]Mutant, error) {
+func mutantsOf(fset *token.FileSet, imports types.Importer, p listedPackage) ([]Mutant, error) {
 	var files []*ast.File
 	var texts []string
 	for _, name := range p.GoFiles {

@@ -1,9 +1,9 @@
 // Package mutate makes mechanical mutants of Go packages.
 //
-// [Load] finds all mutants of some packages, and [Sample] selects some at random. A build for each would take
-// far longer than its runs, so [Schemata] compiles any number of them into one binary, each behind a switch
-// (Untch, Offutt and Harrold: Mutation analysis using mutant schemata, ISSTA 1993). Its processes select a
-// mutant when they start, and can count how often they reach each one.
+// [Load] finds all mutants of some packages, and [Sample] selects some at random. Building each mutant would
+// take far longer than running it, so [Schemata] compiles any number of them into one binary, each behind a switch
+// (Untch, Offutt and Harrold: Mutation analysis using mutant schemata, ISSTA 1993). The binary selects a
+// mutant at startup, and can count how often it reaches each mutant.
 package mutate
 
 import (
@@ -22,8 +22,8 @@ type Operator string
 const (
 	// Negate negates the condition of an if, of a for, or of a case in a switch without a tag.
 	Negate Operator = "negate"
-	// Drop removes a statement other than a declaration or a control structure. It keeps panics, and returns outside
-	// an if without an else, since a function might lose its terminating statement.
+	// Drop removes a statement other than a declaration or a control structure. It never removes a panic, and removes
+	// a return only from an if without an else, since otherwise a function might lose its terminating statement.
 	Drop Operator = "drop"
 	// Compare exchanges < and <=, > and >=, and also == and != where that is not the same as Negate.
 	Compare Operator = "compare"
@@ -47,9 +47,9 @@ type Mutant struct {
 
 	source  *source
 	literal edit   // the change as a person would write it
-	open    string // the switch's function that encloses the change, such as "Less"; "" for a statement
-	span    span   // of the code that it encloses
-	comma   span   // of a comparison's operator, which becomes the comma between two arguments
+	open    string // the mutantswitch function that wraps the code, such as "Less"; "" for a statement
+	span    span   // the code that is wrapped
+	comma   span   // a comparison's operator, which becomes the comma between the function's arguments
 }
 
 // source is a Go file.

@@ -93,7 +93,7 @@ func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 			patched[p.File] = p.New
 		}
 		var switcher *types.Package
-		check := func(p listed) (*types.Package, error) {
+		check := func(p listedPackage) (*types.Package, error) {
 			var files []*ast.File
 			for _, name := range p.GoFiles {
 				var text any // nil: read the file
@@ -114,7 +114,7 @@ func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 			})}
 			return config.Check(p.ImportPath, fset, files, nil)
 		}
-		if switcher, err = check(listed{ImportPath: switchPackage, GoFiles: []string{"switch.go"}}); err != nil {
+		if switcher, err = check(listedPackage{ImportPath: switchPackage, GoFiles: []string{"switch.go"}}); err != nil {
 			return err
 		}
 		for _, p := range all {
@@ -193,7 +193,7 @@ func TestSample(t *testing.T) {
 	}
 	rest := slices.Delete(slices.Clone(all), subset[0].Line, subset[0].Line+1)
 	if got := Sample(rest, 99, 1); !slices.Equal(got, subset[1:]) {
-		t.Error("removing one mutant has changed the rest of the sample")
+		t.Errorf("Sample(99) after removing the first sampled mutant = %v, want the rest of the sample %v", got, subset[1:])
 	}
 	common := slices.DeleteFunc(Sample(all, 100, 2), func(m Mutant) bool { return !slices.Contains(subset, m) })
 	if len(common) > 25 {

@@ -18,14 +18,14 @@ import (
 var switchSource string
 
 const (
-	// switchPackage lies below sim, whose variables all simulated processes share.
+	// switchPackage is under sim because the package variables there are shared by all simulated processes.
 	switchPackage = "tribune/sim/mutantswitch"
-	switchName    = "_mutant" // in the files that import it
+	switchName    = "_mutant" // the import name of switchPackage in mutated files
 )
 
 // Schemata returns the patches for a binary that contains all the mutants, which must be in the order of [Load]. A
 // mutant's number is its index. The binary behaves like the original unless its environment contains the result of
-// [Select]. All code stays on its line.
+// [Select]. Line numbers are preserved.
 func Schemata(mutants []Mutant) []overlay.Patch { return patches(mutants, -1) }
 
 // Patches returns the patches for a binary that always has this mutant.
@@ -84,7 +84,7 @@ func Select(n int) string { return fmt.Sprint("TRIBUNE_MUTANT=", n) }
 // Hits are the counters of one mutant in a process.
 type Hits struct {
 	Reached uint64 // executions of its code
-	Changed uint64 // those in which the mutant would have made a difference, such as equal operands of <
+	Changed uint64 // executions in which the mutant would have made a difference, such as equal operands of <
 }
 
 // Count calls run, which runs a binary of [Schemata] with an additional environment variable, and returns the hits of
@@ -96,7 +96,7 @@ func Count(n int, run func(env string) error) (hits []Hits, err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close(), os.Remove(f.Name())) }()
 	hits = make([]Hits, n)
-	// A sparse file would turn a full disk into a crash of the run.
+	// Allocate the file's blocks now: the run maps the file, and a write to a hole would crash it if the disk is full.
 	if _, err := f.WriteAt(make([]byte, binary.Size(hits)), 0); err != nil {
 		return nil, err
 	}

@@ -17,16 +17,16 @@ import (
 	"sync"
 )
 
-// A Journal keeps trials in a file, as lines of JSON, so that a measurement continues where another ended.
+// A Journal keeps trials in a file, as lines of JSON, so that an interrupted measurement can be resumed.
 type Journal struct {
 	mu     sync.Mutex // guards the fields below
 	file   *os.File
 	trials map[key]Trial
 }
 
-// key identifies a trial, given the sources.
+// key identifies a trial within the journal of one version of the sources.
 type key struct {
-	Run    string // the scenario's name, the seed, and a hash of the order
+	Run    string // the scenario's name, the seed, and a hash of the runner.Order
 	Mutant string `json:",omitempty"`
 }
 
@@ -42,8 +42,8 @@ func keyOf(r Run, mutant string) (key, error) {
 	return key{fmt.Sprintf("%s %d %x", r.Order.Scenario.Name, r.Order.Seed, sum[:8]), mutant}, err
 }
 
-// OpenJournal opens or creates the journal in dir for Tribune's sources and a list of packages to mutate. Each version
-// of them has a file of its own.
+// OpenJournal opens or creates the journal in dir for Tribune's sources and a list of packages to mutate. The file
+// is named by a hash of both, so a change to either starts a new journal.
 func OpenJournal(dir string, sources fs.FS, packages []string) (*Journal, error) {
 	version, err := versionOf(sources, packages)
 	if err != nil {
@@ -63,7 +63,7 @@ func OpenJournal(dir string, sources fs.FS, packages []string) (*Journal, error)
 	return j, nil
 }
 
-// read reads all lines. It skips one that a crash has cut short, so that its run is repeated.
+// read reads all lines. It skips a line that a crash has truncated, so that run is repeated.
 func (j *Journal) read() error {
 	text, err := io.ReadAll(j.file)
 	if err != nil {
@@ -106,8 +106,8 @@ func (j *Journal) put(k key, t Trial) error {
 	return err
 }
 
-// versionOf returns a hash of all that decides the result of a run, other than its scenario. The binary's hash would
-// not do: it embeds the scenarios, the recorded score and the list of equivalent mutants.
+// versionOf returns a hash of everything that determines the result of a run, other than its scenario. The binary's
+// hash would change too often: it embeds the scenarios, the recorded score and the list of equivalent mutants.
 func versionOf(sources fs.FS, packages []string) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, runtime.Version(), packages)

@@ -20,7 +20,7 @@ import (
 
 // Processes is the Executor that executes each run in a process of a binary with mutate.Schemata.
 type Processes struct {
-	// Binary returns the binary. It is called for each run, so a measurement that needs none builds nothing.
+	// Binary returns the binary. It is called for each run, so nothing is built if the journal has all trials.
 	Binary func() (string, error)
 	// Mutants is the number of mutants in it.
 	Mutants int
@@ -63,7 +63,7 @@ func (p Processes) run(ctx context.Context, r Run, env string, limit time.Durati
 	return t, result, err
 }
 
-// exit is the end of a process.
+// exit describes how a process ended.
 type exit struct {
 	cpu    time.Duration
 	killed bool // by SIGKILL
@@ -90,10 +90,11 @@ func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (T
 		}
 	case !errors.As(err, &death):
 		return t, err
-	case end.killed && limit > 0 && end.cpu > limit/2, // Linux samples the time for the limit, but not for the report
+		// Linux enforces the CPU limit with sampled times, so the reported time of a process that hit it may be lower.
+	case end.killed && limit > 0 && end.cpu > limit/2,
 		strings.Contains(death.Output, "virtual time stands still"):
 		t.Hung = true
-	case end.killed && death.Output == "": // says nothing about the mutant
+	case end.killed && death.Output == "": // killed from outside, probably by the OOM killer: not the mutant's fault
 		return t, fmt.Errorf("%w; if the machine is short of memory, repeat the command with a smaller -parallel", err)
 	default:
 		t.Violated = []string{verdict.Run}

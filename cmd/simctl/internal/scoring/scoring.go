@@ -1,8 +1,8 @@
 // Package scoring runs scenarios against generated mutants.
 //
-// A baseline executes each run once without a mutant, and counts where each mutant would have made a
-// difference. Since runs are deterministic, a run without such a place is the same run with the mutant, and
-// can be skipped. Of the others the most promising come first, until one fails.
+// A baseline executes each run once without a mutant, and counts how often each mutant would have changed what
+// the code does. Since runs are deterministic, a run with a count of zero would be identical with the mutant, and
+// is skipped. The remaining runs are tried with the mutant, the most promising first, until one fails.
 package scoring
 
 import (
@@ -33,17 +33,17 @@ type Trial struct {
 	// Violated are the checks that found a violation which the scenario does not expect. A run can also fail because a
 	// check gave up, an expected violation is missing, or no trigger fired; none of these shows a bug.
 	Violated []string `json:",omitempty"`
-	// Hung reports whether the run was ended for taking too long.
+	// Hung reports whether the run was killed for taking too long.
 	Hung bool `json:",omitempty"`
 	// CPU is the processor time of the run's process.
 	CPU time.Duration
-	// Fingerprint is the hash of its events.
+	// Fingerprint is the hash of the run's events.
 	Fingerprint string `json:",omitempty"`
 
-	// The rest is set only without a mutant.
+	// The remaining fields are set only by runs without a mutant.
 
-	Events           uint64   `json:",omitempty"` // of the world: a cost that is the same on all machines
-	ClockJump        bool     `json:",omitempty"` // a wall clock was set
+	Events           uint64   `json:",omitempty"` // number of simulated events: a machine-independent cost
+	ClockJump        bool     `json:",omitempty"` // a clock-jump fault was injected
 	Reached, Changed []uint64 `json:",omitempty"` // mutate.Hits of each mutant
 }
 
@@ -60,9 +60,9 @@ func cpuLimit(baseline time.Duration) time.Duration { return 5*baseline + 10*tim
 
 // A Measurement executes the runs for a score. Call Baseline before Test.
 type Measurement struct {
-	All      []mutate.Mutant // of the executor's binary, by number
+	All      []mutate.Mutant // the mutants in the executor's binary, indexed by number
 	Executor Executor
-	Journal  *Journal // runs that it has are not repeated
+	Journal  *Journal // runs found in the journal are not repeated
 	Bound    int      // maximum number of runs for a mutant
 	Parallel int
 	// Ran is called after each run that was executed, concurrently.
@@ -94,26 +94,26 @@ func (m *Measurement) Baseline(ctx context.Context, runs []Run, done func(Run, T
 type Result struct {
 	Mutant  mutate.Mutant
 	Outcome mutants.Outcome
-	// Reached is the number of runs that reach its code, Candidates the number in which it makes a
-	// difference, and Tried the number of those that were executed with it.
+	// Reached is the number of runs that reach the mutated code, Candidates the number in which the mutant makes a
+	// difference, and Tried the number of candidates that were executed with the mutant.
 	Reached, Candidates, Tried int
-	// Diverged is the number of tried runs whose events differ from those without it. If none does, no check that
-	// watches the agent from outside can catch it with these runs.
+	// Diverged is the number of tried runs whose events differ from the baseline's. If it is zero, no check that
+	// observes the agent from outside can catch the mutant with these runs.
 	Diverged int
 	// CPU is the processor time of the tried runs.
 	CPU time.Duration
-	// By is the run that caught it, and Checks are the violated checks.
+	// By is the run that caught the mutant, and Checks are the violated checks.
 	By     Run
 	Checks []string
 }
 
-// Test tests some of the mutants, and returns their results in the same order. It calls done after each, one call at a
+// Test tests the given mutants, and returns their results in the same order. It calls done after each, one call at a
 // time. The results do not depend on m.Parallel.
-func (m *Measurement) Test(ctx context.Context, some []mutate.Mutant, done func(Result)) ([]Result, error) {
-	results := make([]Result, len(some))
-	err := each(ctx, m.Parallel, len(some), func(ctx context.Context, i int) (err error) {
-		if results[i], err = m.test(ctx, slices.Index(m.All, some[i])); err != nil {
-			return fmt.Errorf("mutant %s: %w", some[i].Name, err)
+func (m *Measurement) Test(ctx context.Context, wanted []mutate.Mutant, done func(Result)) ([]Result, error) {
+	results := make([]Result, len(wanted))
+	err := each(ctx, m.Parallel, len(wanted), func(ctx context.Context, i int) (err error) {
+		if results[i], err = m.test(ctx, slices.Index(m.All, wanted[i])); err != nil {
+			return fmt.Errorf("mutant %s: %w", wanted[i].Name, err)
 		}
 		return nil
 	}, func(i int) { done(results[i]) })
@@ -158,7 +158,7 @@ func (m *Measurement) test(ctx context.Context, n int) (Result, error) {
 
 // candidates returns the runs in which mutant n makes a difference, the most promising first: those with the
 // most differences for their cost. A clock mutant shows only if a wall clock jumps, so such runs precede all
-// others. Storms and other scenarios take turns, so that many similar runs do not use up the bound.
+// others. Storms alternate with other scenarios, so that many similar runs do not use up the bound.
 func (m *Measurement) candidates(n int) []baseline {
 	runs := slices.DeleteFunc(slices.Clone(m.passed), func(b baseline) bool { return b.Changed[n] == 0 })
 	density := func(b baseline) float64 { return float64(b.Changed[n]) / float64(max(b.Events, 1)) }
@@ -174,7 +174,7 @@ func (m *Measurement) candidates(n int) []baseline {
 	return append(alternate(first), alternate(rest)...)
 }
 
-// alternate reorders runs so that storms and others take turns while there are both.
+// alternate reorders runs so that storms and other scenarios alternate until one kind runs out.
 func alternate(runs []baseline) []baseline {
 	var now, next, all []baseline
 	for _, b := range runs {

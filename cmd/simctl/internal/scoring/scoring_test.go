@@ -36,31 +36,31 @@ func sources() fstest.MapFS {
 type fake struct {
 	baselines map[string]Trial
 	trials    map[string]Trial // by "mutant file"; others pass
-	failAfter int              // runs; 0: never
+	failAfter int              // return errInterrupted after this many runs; 0: never
 
-	mu   sync.Mutex
-	made []string
+	mu       sync.Mutex
+	executed []string
 }
 
 var errInterrupted = errors.New("interrupted")
 
-func (f *fake) note(name string) error {
+func (f *fake) record(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.failAfter > 0 && len(f.made) == f.failAfter {
+	if f.failAfter > 0 && len(f.executed) == f.failAfter {
 		return errInterrupted
 	}
-	f.made = append(f.made, name)
+	f.executed = append(f.executed, name)
 	return nil
 }
 
 func (f *fake) Baseline(_ context.Context, r Run) (Trial, error) {
-	return f.baselines[r.File], f.note(r.File)
+	return f.baselines[r.File], f.record(r.File)
 }
 
 func (f *fake) Mutant(_ context.Context, r Run, n int, _ time.Duration) (Trial, error) {
 	name := fmt.Sprint(n, " ", r.File)
-	return f.trials[name], f.note(name)
+	return f.trials[name], f.record(name)
 }
 
 func newFake() *fake {
@@ -81,7 +81,7 @@ func newFake() *fake {
 	}
 }
 
-// measure returns a line for each mutant of newFake.
+// measure runs a measurement with f and a journal in dir, and returns a summary line for each mutant.
 func measure(t *testing.T, f *fake, dir string, parallel int) ([]string, error) {
 	t.Helper()
 	journal, err := OpenJournal(dir, sources(), nil)
@@ -125,10 +125,10 @@ func TestOutcomesAndOrderOfRuns(t *testing.T) {
 		f := newFake()
 		got, err := measure(t, f, t.TempDir(), parallel)
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
-			t.Errorf("%d in parallel: error %v, results (-want +got):\n%s", parallel, err, diff)
+			t.Errorf("Test() with Parallel %d: error %v, want nil; results (-want +got):\n%s", parallel, err, diff)
 		}
-		if got := strings.Join(f.made, ","); parallel == 1 && got != wantRuns {
-			t.Errorf("the runs were %s, want %s", got, wantRuns)
+		if got := strings.Join(f.executed, ","); parallel == 1 && got != wantRuns {
+			t.Errorf("Baseline() and Test() executed the runs %s, want %s", got, wantRuns)
 		}
 	}
 }
@@ -136,11 +136,11 @@ func TestOutcomesAndOrderOfRuns(t *testing.T) {
 func TestInterruptedMeasurementContinues(t *testing.T) {
 	whole := newFake()
 	want, _ := measure(t, whole, t.TempDir(), 1)
-	for n := 1; n < len(whole.made); n++ {
+	for n := 1; n < len(whole.executed); n++ {
 		dir, first, second, third := t.TempDir(), newFake(), newFake(), newFake()
 		first.failAfter = n
 		if _, err := measure(t, first, dir, 1); !errors.Is(err, errInterrupted) {
-			t.Fatalf("interrupted after %d runs: error %v", n, err)
+			t.Fatalf("measure() interrupted after %d runs = %v, want errInterrupted", n, err)
 		}
 		j, err := OpenJournal(dir, sources(), nil)
 		if err != nil {
@@ -150,12 +150,13 @@ func TestInterruptedMeasurementContinues(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := measure(t, second, dir, 1)
-		if made := slices.Concat(first.made, second.made); err != nil || !slices.Equal(got, want) ||
-			!slices.Equal(made, whole.made) {
-			t.Errorf("continued after %d runs: %q, %v, by the runs %q; want %q by %q", n, got, err, made, want, whole.made)
+		if executed := slices.Concat(first.executed, second.executed); err != nil || !slices.Equal(got, want) ||
+			!slices.Equal(executed, whole.executed) {
+			t.Errorf("measure() resumed after %d runs = %q, %v, executing %q; want %q, executing %q",
+				n, got, err, executed, want, whole.executed)
 		}
-		if _, err := measure(t, third, dir, 1); err != nil || len(third.made) > 0 {
-			t.Errorf("repeating a complete measurement made the runs %q, error %v; want none", third.made, err)
+		if _, err := measure(t, third, dir, 1); err != nil || len(third.executed) > 0 {
+			t.Errorf("measure() with a complete journal executed the runs %q, error %v; want none", third.executed, err)
 		}
 	}
 }
@@ -172,7 +173,7 @@ func TestVersionOfSources(t *testing.T) {
 		files := sources()
 		files[name] = &fstest.MapFile{Data: []byte("changed")}
 		if got, err := versionOf(files, nil); err != nil || (got != base) != matters {
-			t.Errorf("after a change of %s: version %s, %v, before %s; want a difference: %t", name, got, err, base, matters)
+			t.Errorf("versionOf() with %s changed = %s, %v; want different from %s: %t", name, got, err, base, matters)
 		}
 	}
 }
@@ -181,7 +182,7 @@ func TestKeyDependsOnScenario(t *testing.T) {
 	a, _ := keyOf(Run{Order: runner.Order{Scenario: spec.Scenario{Name: "x"}}}, "m")
 	b, _ := keyOf(Run{Order: runner.Order{Scenario: spec.Scenario{Name: "x", Storm: true}}}, "m")
 	if a == b {
-		t.Errorf("two scenarios with one name have the same key %v", a)
+		t.Errorf("keyOf() = %v for two different scenarios with the same name, want different keys", a)
 	}
 }
 
@@ -210,8 +211,8 @@ func TestTrialOf(t *testing.T) {
 		{what: "no trigger that fired", result: verdict.Result{Verdicts: empty, Missed: make([]nemesis.Miss, 1)}},
 		{what: "a panic", err: death("panic: no"), want: Trial{Violated: []string{verdict.Run}}},
 		{what: "the watchdog", err: death("tribune: virtual time stands still at 1"), want: Trial{Hung: true}},
-		{what: "the limit", err: death(""), end: exit{limit, true}, want: Trial{Hung: true, CPU: limit}},
-		{what: "a kill by someone else", err: death(""), end: exit{killed: true}, fails: true},
+		{what: "killed at the CPU limit", err: death(""), end: exit{limit, true}, want: Trial{Hung: true, CPU: limit}},
+		{what: "killed from outside", err: death(""), end: exit{killed: true}, fails: true},
 		{what: "a missing binary", err: os.ErrNotExist, fails: true},
 	} {
 		got, err := trialOf(c.result, c.err, c.end, limit)
