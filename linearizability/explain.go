@@ -30,8 +30,8 @@ const (
 // Anomaly is a contradiction in a history, described in a sentence.
 type Anomaly struct {
 	Kind AnomalyKind   `json:"kind"`
-	Key  string        `json:"key"`  // or a group of keys, or "lock"
-	At   time.Duration `json:"at"`   // the call of the first of Ops
+	Key  string        `json:"key"`  // a key, a transaction's group of keys joined by "+", or "lock"
+	At   time.Duration `json:"at"`   // the call time of Ops[0]
 	Text string        `json:"text"` // a sentence, without the full stop
 	// Ops are the IDs of the operations involved. The first one is the operation with the
 	// impossible result.
@@ -42,9 +42,9 @@ type Anomaly struct {
 const maxAnomalies = 200
 
 // Explain describes the contradictions in a history that Check found not to be
-// linearizable. For each key of the result it lists contradictions between few operations,
-// in the order of their time. If it finds none, it searches for a small set of operations
-// without a valid order, for up to limit of real time per key.
+// linearizable. For each key of the result it lists contradictions between two or three
+// operations, in time order. If it finds none, it searches for a small set of operations without a
+// valid order, for up to limit of real time per key.
 func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 	var all []Anomaly
 	for _, key := range r.Keys {
@@ -68,10 +68,10 @@ func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 type explainer struct {
 	key     string
 	history []Op
-	ops     []int          // the operations on the key
-	writers map[string]int // by value
+	ops     []int          // checkIndexes in history of the operations on the key
+	writers map[string]int // the write of each value
 	refused map[string]int // writes that certainly took no effect, by value
-	first   map[string]int // the read that returned first, by value
+	first   map[string]int // the earliest read to return each value
 	writes  evidence       // writes that certainly took effect
 	reads   evidence
 	deletes []int // deletes that may have taken effect
@@ -95,7 +95,7 @@ func newExplainer(key string, history []Op, ops []int) *explainer {
 		o := history[i]
 		switch {
 		case o.Kind == Get:
-			r.reads = append(r.reads, proof{i, o.Call, o.Return, value(o)})
+			r.reads = append(r.reads, observation{i, o.Call, o.Return, value(o)})
 			if earlier, ok := r.first[o.Seen]; o.Found && (!ok || o.Return < history[earlier].Return) {
 				r.first[o.Seen] = i
 			}
@@ -108,7 +108,7 @@ func newExplainer(key string, history []Op, ops []int) *explainer {
 			}
 			// A delete-cas of a missing entry also reports success.
 			if o.Outcome == OK && o.Kind != DeleteCAS {
-				r.writes = append(r.writes, proof{i, o.Call, o.Return, value(o)})
+				r.writes = append(r.writes, observation{i, o.Call, o.Return, value(o)})
 			}
 		}
 	}
@@ -122,7 +122,7 @@ func (o Op) refused() bool {
 	return (o.Kind == CAS || o.Kind == DeleteCAS) && o.Outcome == OK && !o.Done
 }
 
-// value returns the key's content right after an operation, "" for no entry.
+// value returns the key's content right after an operation: "=" followed by the value, or "" for no entry.
 func value(o Op) string {
 	if o.Kind == Get && o.Found {
 		return "=" + o.Seen
@@ -137,30 +137,30 @@ func value(o Op) string {
 // writes are no evidence against other reads: otherwise one stale read would make the later
 // correct ones look wrong.
 func (r *explainer) anomalies() []Anomaly {
-	byWrites := r.readAnomalies(func(i int) *Anomaly {
+	againstWrites := r.readAnomalies(func(i int) *Anomaly {
 		if r.history[i].Found {
-			return r.value(i, r.writes)
+			return r.checkValue(i, r.writes)
 		}
-		return r.notFound(i, r.writes)
+		return r.checkNotFound(i, r.writes)
 	})
 	wrong := map[int]bool{} // by ID
-	for _, a := range byWrites {
+	for _, a := range againstWrites {
 		wrong[a.Ops[0]] = true
 	}
-	r.reads = slices.DeleteFunc(r.reads, func(p proof) bool { return wrong[r.history[p.op].ID] })
-	byReads := r.readAnomalies(func(i int) *Anomaly {
+	r.reads = slices.DeleteFunc(r.reads, func(p observation) bool { return wrong[r.history[p.op].ID] })
+	againstReads := r.readAnomalies(func(i int) *Anomaly {
 		switch {
 		case wrong[r.history[i].ID]:
 			return nil
 		case r.history[i].Found:
-			return r.value(i, r.reads)
+			return r.checkValue(i, r.reads)
 		}
-		return r.notFound(i, r.reads)
+		return r.checkNotFound(i, r.reads)
 	})
-	for _, a := range byReads {
+	for _, a := range againstReads {
 		wrong[a.Ops[0]] = true
 	}
-	all := slices.Concat(byWrites, byReads, r.indexes(wrong), r.conditions())
+	all := slices.Concat(againstWrites, againstReads, r.checkIndexes(wrong), r.checkConditions())
 	slices.SortStableFunc(all, func(a, b Anomaly) int { return cmp.Compare(a.At, b.At) })
 	return all[:min(len(all), maxAnomalies)]
 }
@@ -188,8 +188,8 @@ func (r *explainer) anomaly(kind AnomalyKind, ops []int, format string, args ...
 	return a
 }
 
-// value checks a read that returned a value, against writes or against other reads.
-func (r *explainer) value(i int, by evidence) *Anomaly {
+// checkValue checks a read that returned a value, against writes or against other reads.
+func (r *explainer) checkValue(i int, by evidence) *Anomaly {
 	o := r.history[i]
 	w, written := r.writers[o.Seen]
 	if !written {
@@ -242,8 +242,8 @@ func (r *explainer) staleRead(i, witness, x int) *Anomaly {
 		r.describeOverwrite(x), seconds(after.Return), note)
 }
 
-// notFound checks a read that found no entry. It is wrong if there is an earlier value and no delete since.
-func (r *explainer) notFound(i int, by evidence) *Anomaly {
+// checkNotFound checks a read that found no entry. It is wrong if there is an earlier value and no delete since.
+func (r *explainer) checkNotFound(i int, by evidence) *Anomaly {
 	o := r.history[i]
 	var last time.Duration = -1 // the return of the last delete that may have taken effect
 	for _, d := range r.deletes {
@@ -273,7 +273,7 @@ func (r *explainer) notFound(i int, by evidence) *Anomaly {
 		r.describeRead(i), shown.Client, shown.Value, seconds(shown.Return))
 }
 
-// unread reports whether no read returned the write's value, or a later one, by a given time.
+// unread reports whether no read ever returned the write's value, and none returned a later value by the given time.
 func (r *explainer) unread(write int, by time.Duration) bool {
 	start := r.history[write].Call
 	for _, p := range r.reads {

@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// proof is an operation that proves a key's content at some moment between call and end.
-type proof struct {
+// observation is an operation that proves a key's content at some moment between call and end.
+type observation struct {
 	op        int
 	call, end time.Duration
 	value     string
 }
 
-// evidence is a list of proofs, sorted by their calls.
-type evidence []proof
+// evidence is a list of observations, sorted by call time.
+type evidence []observation
 
 func (e evidence) sort() {
-	slices.SortStableFunc(e, func(a, b proof) int { return cmp.Compare(a.call, b.call) })
+	slices.SortStableFunc(e, func(a, b observation) int { return cmp.Compare(a.call, b.call) })
 }
 
-// between returns the first operation to end among the proofs of a different value that
-// began after one time and ended before another; -1 if there is none.
+// between considers the observations that lie strictly within the interval (after, before) and whose value differs
+// from other. It returns the history index of the one that ended first, or -1 if there is none.
 func (e evidence) between(after, before time.Duration, other string) int {
-	first, _ := slices.BinarySearchFunc(e, after, func(p proof, t time.Duration) int {
+	first, _ := slices.BinarySearchFunc(e, after, func(p observation, t time.Duration) int {
 		if p.call <= t {
 			return -1
 		}
@@ -45,14 +45,14 @@ func (e evidence) between(after, before time.Duration, other string) int {
 	return e[best].op
 }
 
-// indexes checks the indexes that reads returned: they grow with time, and each belongs to one
+// checkIndexes checks the indexes that reads returned: they grow with time, and each belongs to one
 // value. It skips reads that are already known to be wrong, given by their IDs.
-func (r *explainer) indexes(wrong map[int]bool) []Anomaly {
+func (r *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}
 	byValue := map[string]int{}
 	sorted := slices.Clone(r.reads)
-	slices.SortStableFunc(sorted, func(a, b proof) int { return cmp.Compare(a.end, b.end) })
+	slices.SortStableFunc(sorted, func(a, b observation) int { return cmp.Compare(a.end, b.end) })
 	// highest[i] is the read with the highest index among the first i+1 of sorted.
 	var highest []int
 	for _, p := range sorted {
@@ -82,7 +82,7 @@ func (r *explainer) indexes(wrong map[int]bool) []Anomaly {
 	}
 	for _, p := range r.reads {
 		o := r.history[p.op]
-		n, _ := slices.BinarySearchFunc(sorted, p.call, func(s proof, t time.Duration) int {
+		n, _ := slices.BinarySearchFunc(sorted, p.call, func(s observation, t time.Duration) int {
 			if s.end < t {
 				return -1
 			}
@@ -100,8 +100,8 @@ func (r *explainer) indexes(wrong map[int]bool) []Anomaly {
 	return all
 }
 
-// conditions finds conditional changes that took effect though their condition was false.
-func (r *explainer) conditions() []Anomaly {
+// checkConditions finds conditional changes that took effect though their condition was false.
+func (r *explainer) checkConditions() []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}
 	for _, i := range r.ops {

@@ -10,15 +10,15 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// reduction is a set of operations without a valid order, to be minimized. Two steps keep a
-// valid order valid, so a set that is invalid after them was invalid before: cutting the history
-// at a moment, which gives pending operations an unknown outcome, and removing operations that
-// change nothing.
+// reduction is a set of operations without a valid order, to be minimized. It is reduced in two ways:
+// by cutting the history at a moment, which gives pending operations an unknown outcome, and by
+// removing operations that change nothing. Both preserve linearizability, so if the reduced set
+// is not linearizable, neither is the original.
 type reduction struct {
 	ops  []int                             // indexes into the history
 	id   func(i int) int                   // the ID of an operation
-	call func(i int) time.Duration         // the call of an operation
-	end  func(i int) (time.Duration, bool) // false: its outcome is unknown
+	call func(i int) time.Duration         // the call time of an operation
+	end  func(i int) (time.Duration, bool) // the return time; false if the outcome is unknown
 	// check returns porcupine's result for the operations as known at a time.
 	check func(ops []int, at time.Duration, limit time.Duration) porcupine.CheckResult
 	// removable returns the operations of a set that can be removed.
@@ -189,7 +189,7 @@ func ExplainTxns(history []Txn, r Result, limit time.Duration) []Anomaly {
 		var found []Anomaly
 		for key := range strings.SplitSeq(name, "+") {
 			ops = append(ops, groups[key]...)
-			found = append(found, onKey(history, key)...)
+			found = append(found, keyAnomalies(history, key)...)
 		}
 		slices.Sort(ops)
 		if len(found) == 0 {
@@ -203,9 +203,9 @@ func ExplainTxns(history []Txn, r Result, limit time.Duration) []Anomaly {
 	return all
 }
 
-// onKey checks the steps of transactions on one key. A linearizable history of transactions
-// is linearizable for each key.
-func onKey(history []Txn, key string) []Anomaly {
+// keyAnomalies returns the anomalies among the transactions' steps on one key. They are anomalies of the whole
+// history, because a linearizable history of transactions is also linearizable for each key.
+func keyAnomalies(history []Txn, key string) []Anomaly {
 	var ops []Op
 	var all []int
 	for _, t := range history {
@@ -318,7 +318,7 @@ func ExplainLock(history []LockOp, r Result, limit time.Duration) []Anomaly {
 				known = append(known, o)
 			}
 			all, w := lockCalls(known)
-			return porcupine.CheckOperationsTimeout(lockModel(w), closed(all), limit)
+			return porcupine.CheckOperationsTimeout(lockModel(w), withEndOfHistory(all), limit)
 		},
 		removable: func(ops []int) []int {
 			return slices.DeleteFunc(slices.Clone(ops), func(i int) bool {
@@ -433,7 +433,7 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 			ops = append(ops, i)
 		}
 	}
-	// Removing reads leaves more writes that were never read.
+	// Two passes: once reads are removed, the writes that only they observed become removable.
 	for pass := 0; pass < 2 && len(ops) > maxVisualizedOps; pass++ {
 		removable := removableOps(history, ops)
 		ops = slices.DeleteFunc(ops, func(i int) bool {

@@ -38,6 +38,7 @@ func remove(client int, call, ret time.Duration) op {
 	return op{Client: client, Key: "x", Kind: linearizability.Delete, Outcome: ok, Call: call * ms, Return: ret * ms}
 }
 
+// lost returns o with an unknown outcome, as if its response had been lost.
 func lost(o op) op {
 	o.Outcome = unknown
 	return o
@@ -219,7 +220,7 @@ func TestAnomaliesAreContradictions(t *testing.T) {
 		r := linearizability.Check(h, linearizability.DefaultBudget)
 		all := linearizability.Explain(h, r, time.Minute)
 		if (r.Verdict == linearizability.Violated) != (len(all) > 0) {
-			t.Fatalf("Check() = %s, but Explain() found %d anomalies", r.Verdict, len(all))
+			t.Fatalf("Check() = %s and Explain() found %d anomalies, want anomalies if and only if violated", r.Verdict, len(all))
 		}
 		for _, a := range all {
 			found++
@@ -230,12 +231,12 @@ func TestAnomaliesAreContradictions(t *testing.T) {
 				}
 			}
 			if linearizability.Check(reduced, linearizability.DefaultBudget).Verdict != linearizability.Violated {
-				t.Fatalf("%s: %s\nbut there is a valid order: %+v", a.Kind, a.Text, reduced)
+				t.Fatalf("Check(%+v) is not violated, want violated as Explain() reported %s: %s", reduced, a.Kind, a.Text)
 			}
 		}
 	})
 	if found < 20 {
-		t.Errorf("only %d anomalies in all runs, want at least 20", found)
+		t.Errorf("Explain() found %d anomalies in all runs, want at least 20", found)
 	}
 }
 
@@ -253,7 +254,7 @@ func TestFocusEndsAtContradiction(t *testing.T) {
 		t.Errorf("Focus() = %s with %d operations, want violated with 200 to 220", f.Verdict, f.Ops)
 	}
 	if !strings.Contains(f.Visualization(), "1500") {
-		t.Error("Visualization() lacks the stale read of 1500")
+		t.Error("Focus().Visualization() does not contain \"1500\", want it to show the stale read of that value")
 	}
 }
 
@@ -307,7 +308,7 @@ func TestExplainTxns(t *testing.T) {
 			r := linearizability.CheckTxns(c.history, linearizability.DefaultBudget)
 			all := linearizability.ExplainTxns(c.history, r, time.Minute)
 			if len(all) == 0 || all[0].Text != c.text || !slices.Equal(all[0].Ops, ids(c.ops)) {
-				t.Errorf("verdict %s, anomalies %+v; want operations %v and the text\n%s", r.Verdict, all, ids(c.ops), c.text)
+				t.Errorf("ExplainTxns() = %+v (verdict %s); want operations %v and the text\n%s", all, r.Verdict, ids(c.ops), c.text)
 			}
 		})
 	}
@@ -370,7 +371,7 @@ func TestExplainLock(t *testing.T) {
 			r := linearizability.CheckLock(c.history, linearizability.DefaultBudget)
 			all := linearizability.ExplainLock(c.history, r, time.Minute)
 			if len(all) == 0 || all[0].Text != c.text || !slices.Equal(all[0].Ops, ids(c.ops)) {
-				t.Errorf("verdict %s, anomalies %+v; want operations %v and the text\n%s", r.Verdict, all, ids(c.ops), c.text)
+				t.Errorf("ExplainLock() = %+v (verdict %s); want operations %v and the text\n%s", all, r.Verdict, ids(c.ops), c.text)
 			}
 		})
 	}

@@ -24,9 +24,9 @@ type Kind string
 const (
 	Get       Kind = "get"
 	Put       Kind = "put"
-	CAS       Kind = "cas" // put if the entry's index is Index; 0: if there is no entry
+	CAS       Kind = "cas" // put if the entry's index equals Op.Index, or if that is 0 and there is no entry
 	Delete    Kind = "delete"
-	DeleteCAS Kind = "delete-cas" // delete if the entry's index is Index
+	DeleteCAS Kind = "delete-cas" // delete if the entry's index equals Op.Index
 )
 
 // Outcome is the client's knowledge of an operation's effect.
@@ -45,7 +45,7 @@ type Op struct {
 	Client  int           `json:"client"`
 	Key     string        `json:"key"`
 	Kind    Kind          `json:"kind"`
-	Mode    string        `json:"mode,omitempty"` // of a get: consistent, default, stale
+	Mode    string        `json:"mode,omitempty"` // a get's consistency mode: consistent, default or stale
 	Value   string        `json:"value,omitempty"`
 	Index   uint64        `json:"index,omitempty"` // the index that a CAS requires
 	Outcome Outcome       `json:"outcome"`
@@ -54,12 +54,12 @@ type Op struct {
 	Error   string        `json:"error,omitempty"`
 
 	// The result.
-	Done     bool   `json:"done,omitempty"`      // of a CAS or DeleteCAS: it took effect
-	Found    bool   `json:"found,omitempty"`     // of a get: there is an entry
-	Seen     string `json:"seen,omitempty"`      // its value
-	SeenAt   uint64 `json:"seen_at,omitempty"`   // its index; 0: the client did not see it
+	Done     bool   `json:"done,omitempty"`      // the CAS or DeleteCAS took effect
+	Found    bool   `json:"found,omitempty"`     // the get found an entry
+	Seen     string `json:"seen,omitempty"`      // the value that the get returned
+	SeenAt   uint64 `json:"seen_at,omitempty"`   // the index that the get returned; 0 if unknown
 	ServedBy string `json:"served_by,omitempty"` // the server that responded
-	Life     int    `json:"life,omitempty"`      // of a get: the incarnation of the server; 0 if unknown
+	Life     int    `json:"life,omitempty"`      // the incarnation of the server that served the get; 0 if unknown
 
 	// The age of a get's result, according to the server.
 	Contact     time.Duration `json:"contact,omitempty"`   // time since the server's last contact with the leader
@@ -83,7 +83,7 @@ type Result struct {
 	Ops     int                // number of operations checked
 	Keys    []string           // the keys with a history that is not linearizable
 	Relaxed []string           // keys checked without refused operations, since the full search exceeded its budget
-	checked map[string]checked // the searches of Keys
+	checked map[string]checked // the search of each key in Keys, for Visualization
 }
 
 type checked struct {
@@ -91,8 +91,8 @@ type checked struct {
 	info  porcupine.LinearizationInfo
 }
 
-// Check checks a history, key by key: objects that are each linearizable are linearizable
-// together. It skips reads without a response and writes that failed, since they constrain
+// Check checks a history, key by key: linearizability is local, so a history is linearizable if
+// each key's history is. It skips reads without a response and writes that failed, since they constrain
 // nothing. The budget is for each key.
 func Check(history []Op, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]checked{}}
@@ -105,7 +105,7 @@ func Check(history []Op, budget Budget) Result {
 		r.Ops++
 	}
 	model := register()
-	for _, key := range sorted(byKey) {
+	for _, key := range sortedKeys(byKey) {
 		history := prune(byKey[key])
 		result, info := budget.search(model, operations(history))
 		if result == porcupine.Unknown {
@@ -125,7 +125,7 @@ func (r *Result) check(name string, model porcupine.Model, operations []porcupin
 	r.add(name, checked{model, info}, result)
 }
 
-// add adds the verdict for one object to the result.
+// add merges the verdict for one object into the result.
 func (r *Result) add(name string, c checked, verdict porcupine.CheckResult) {
 	switch verdict {
 	case porcupine.Illegal:
@@ -158,7 +158,7 @@ func (r Result) Visualization() string {
 	return b.String()
 }
 
-func sorted[V any](m map[string]V) []string {
+func sortedKeys[V any](m map[string]V) []string {
 	keys := make([]string, 0, len(m))
 	for k := range m {
 		keys = append(keys, k)
@@ -208,7 +208,7 @@ func withoutRefusals(history []Op) []Op {
 }
 
 // operations converts a key's history to porcupine's form. An operation with an unknown
-// outcome may take effect at any later time. Its client continues under a new number,
+// outcome may take effect at any later time. Its client continues under a new client ID,
 // since porcupine requires the operations of a client to be sequential.
 func operations(history []Op) []porcupine.Operation {
 	number := map[int]int{}
@@ -234,7 +234,7 @@ func operations(history []Op) []porcupine.Operation {
 }
 
 // entry is the state of a key. Its index is that of the last write. The response to a write
-// does not contain the index, so it is 0, unknown, until the first read.
+// does not contain the index, so it is 0 (unknown) until the first read.
 type entry struct {
 	exists bool
 	value  string

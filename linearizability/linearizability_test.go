@@ -154,9 +154,9 @@ func TestForgedValueIsFound(t *testing.T) {
 	})
 }
 
-// hard returns a history that needs a long search: many concurrent writes, and at the end a read of a
+// hardHistory returns a history that needs a long search: many concurrent writes, and at the end a read of a
 // value that was never written.
-func hard(writes int) []op {
+func hardHistory(writes int) []op {
 	var all []op
 	for i := range writes {
 		all = append(all, op{
@@ -170,26 +170,26 @@ func hard(writes int) []op {
 
 func TestSearchStopsAtItsBudget(t *testing.T) {
 	for range 2 {
-		if r := linearizability.Check(hard(30), 10_000); r.Verdict != linearizability.Undecided {
+		if r := linearizability.Check(hardHistory(30), 10_000); r.Verdict != linearizability.Undecided {
 			t.Errorf("Check() with too small a budget = %s, want undecided", r.Verdict)
 		}
 	}
-	if r := linearizability.Check(hard(6), 100_000); r.Verdict != linearizability.Violated {
+	if r := linearizability.Check(hardHistory(6), 100_000); r.Verdict != linearizability.Violated {
 		t.Errorf("Check() with a sufficient budget = %s, want violated", r.Verdict)
 	}
 }
 
 func TestVisualizationShowsViolatedKey(t *testing.T) {
-	h := append(hard(30), // key x stays undecided
+	h := append(hardHistory(30), // key x stays undecided
 		op{Client: 1, Key: "y", Kind: linearizability.Put, Value: "y1", Outcome: ok, Call: 0, Return: 1},
 		op{Client: 1, Key: "y", Kind: linearizability.Get, Found: true, Seen: "another", Outcome: ok, Call: 2, Return: 3})
 	if page := linearizability.Check(h, 10_000).Visualization(); !strings.Contains(page, "another at 0") {
-		t.Error("Visualization() does not show the read of the violated key y")
+		t.Error("Visualization() does not contain \"another at 0\", want it to show the read of the violated key y")
 	}
 }
 
 func BenchmarkSearch(b *testing.B) {
 	for b.Loop() {
-		linearizability.Check(hard(30), 1_000_000)
+		linearizability.Check(hardHistory(30), 1_000_000)
 	}
 }

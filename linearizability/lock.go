@@ -35,23 +35,23 @@ type LockOp struct {
 
 	// The result.
 	Done   bool   `json:"done,omitempty"`
-	Gone   bool   `json:"gone,omitempty"`   // of an acquire: refused, since the session has ended
-	Holder string `json:"holder,omitempty"` // of a read: a session; empty: none
-	Token  uint64 `json:"token,omitempty"`  // of a read: the LockIndex
+	Gone   bool   `json:"gone,omitempty"`   // the acquire was refused because the session has ended
+	Holder string `json:"holder,omitempty"` // the session that the read saw holding the lock; empty if none
+	Token  uint64 `json:"token,omitempty"`  // the fencing token (LockIndex) that the read returned
 }
 
 // CheckLock checks the history of one lock and its sessions. Initially the lock is free, its
 // token is 0 and all sessions are alive.
 //
 // A session may expire at any moment. It then stays ended, and its lock becomes free. Any
-// live session can acquire a free lock. That is refused only during a lock-delay: the
-// last holder's session ended, and the lock was not acquired since. Each acquisition has the
-// next token.
+// live session can acquire a free lock. It may be refused only during a lock-delay, that is, if the
+// last holder's session ended and the lock has not been acquired since. Each acquisition
+// increments the token.
 func CheckLock(history []LockOp, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]checked{}}
 	all, facts := lockCalls(history)
 	r.Ops = len(all)
-	if r.check("lock", lockModel(facts), closed(all), budget); r.Verdict != Undecided {
+	if r.check("lock", lockModel(facts), withEndOfHistory(all), budget); r.Verdict != Undecided {
 		return r
 	}
 	all = slices.DeleteFunc(all, func(c call) bool {
@@ -59,7 +59,7 @@ func CheckLock(history []LockOp, budget Budget) Result {
 		return o.Kind == LockAcquire && o.Outcome == OK && !o.Done && !o.Gone
 	})
 	r = Result{Verdict: Holds, Ops: r.Ops, Relaxed: []string{"lock"}, checked: map[string]checked{}}
-	r.check("lock", lockModel(facts), closed(all), budget)
+	r.check("lock", lockModel(facts), withEndOfHistory(all), budget)
 	return r
 }
 
@@ -129,7 +129,7 @@ type lock struct {
 	delayed  bool   // the lock-delay may still last
 	reads    int    // number of reads so far
 	sessions string // per session, perSession bytes: the number of remaining proofs that it is alive, or sessionEnded
-	closed   bool
+	closed   bool   // endOfHistory was applied: the remaining operations with an unknown outcome have no effect
 }
 
 const (
@@ -151,7 +151,8 @@ func (l lock) withStatus(session int, status string) lock {
 	return l
 }
 
-// prove consumes a proof that a session is alive, and reports whether the session has not ended.
+// prove decrements the number of remaining responses that prove a session alive. It returns false if the session
+// has already ended.
 func (l lock) prove(session int) (lock, bool) {
 	status := l.statusOf(session)
 	if status == sessionEnded {

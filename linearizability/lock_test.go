@@ -179,7 +179,7 @@ func TestSearchIsShortWithManyUnknownAcquisitions(t *testing.T) {
 		lost.Done, lost.Outcome = false, unknown
 		history = append(history, lost)
 	}
-	// One of them had the second token; the history does not show which.
+	// One of the unknown acquisitions got token 2; the history does not show which.
 	history = append(history, acquire(1, "last", 10, 11), read("last", 3, 12, 13))
 	if r := linearizability.CheckLock(history, 10_000); r.Verdict != linearizability.Holds {
 		t.Errorf("CheckLock() = %s, want holds", r.Verdict)

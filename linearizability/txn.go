@@ -17,12 +17,12 @@ type Verb string
 // The steps, named as in Consul's transaction API.
 const (
 	StepSet            Verb = "set"
-	StepCAS            Verb = "cas" // set if the entry's index is Index; 0: if there is no entry
+	StepCAS            Verb = "cas" // set if the entry's index equals Step.Index, or if that is 0 and there is no entry
 	StepGet            Verb = "get" // fails if there is no entry
 	StepGetOrEmpty     Verb = "get-or-empty"
 	StepDelete         Verb = "delete"
 	StepDeleteCAS      Verb = "delete-cas"
-	StepCheckIndex     Verb = "check-index"      // fails unless the entry's index is Index
+	StepCheckIndex     Verb = "check-index"      // fails unless the entry's index equals Step.Index
 	StepCheckNotExists Verb = "check-not-exists" // fails if there is an entry
 )
 
@@ -33,10 +33,10 @@ type Step struct {
 	Value string `json:"value,omitempty"`
 	Index uint64 `json:"index,omitempty"` // the index that a condition requires
 
-	// The result, if the transaction was done.
-	Found  bool   `json:"found,omitempty"`   // of a get: there is an entry
-	Seen   string `json:"seen,omitempty"`    // its value
-	SeenAt uint64 `json:"seen_at,omitempty"` // of a get, set or CAS: the entry's index
+	// The result, if the transaction committed.
+	Found  bool   `json:"found,omitempty"`   // the get found an entry
+	Seen   string `json:"seen,omitempty"`    // the value that the get returned
+	SeenAt uint64 `json:"seen_at,omitempty"` // the entry's index, returned by a get, set or CAS
 }
 
 // Txn is a transaction as its client saw it: all of its steps took effect, or none. All values
@@ -45,7 +45,7 @@ type Txn struct {
 	ID      int           `json:"id"` // see Op.ID
 	Client  int           `json:"client"`
 	Steps   []Step        `json:"steps"`
-	Done    bool          `json:"done,omitempty"` // false: refused, because a step failed
+	Done    bool          `json:"done,omitempty"` // the transaction committed; false if a step failed
 	Outcome Outcome       `json:"outcome"`
 	Call    time.Duration `json:"call"`
 	Return  time.Duration `json:"return"`
@@ -59,7 +59,7 @@ type Txn struct {
 func CheckTxns(history []Txn, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]checked{}}
 	groups := group(history)
-	for _, name := range sorted(groups) {
+	for _, name := range sortedKeys(groups) {
 		r.Ops += len(groups[name])
 		r.check(name, txnModel(strings.Split(name, "+")), calls(groups[name]), budget)
 	}
@@ -90,7 +90,7 @@ func group(history []Txn) map[string][]Txn {
 		}
 	}
 	members := map[string][]string{}
-	for _, key := range sorted(root) {
+	for _, key := range sortedKeys(root) {
 		members[find(key)] = append(members[find(key)], key)
 	}
 	groups := map[string][]Txn{}
@@ -107,9 +107,9 @@ func (t Txn) writes() bool {
 	})
 }
 
-// endOfHistory is a sentinel operation after all operations that returned. Before it, an operation with an
-// unknown outcome took effect; after it, such an operation is unconstrained. So the search need
-// not place ineffective operations among all the moments at which they could have been tried.
+// endOfHistory is a sentinel operation after all operations that returned. An operation with an
+// unknown outcome that is ordered before the sentinel took effect; one ordered after it did not. This spares
+// the search from trying every position for operations that had no effect.
 type endOfHistory struct{}
 
 // calls converts a group's history to porcupine's form, followed by endOfHistory.
@@ -118,7 +118,7 @@ func calls(history []Txn) []porcupine.Operation {
 	for _, t := range history {
 		all = append(all, call{t.Client, t.Call, t.Return, t.Outcome, t})
 	}
-	return closed(all)
+	return withEndOfHistory(all)
 }
 
 // call is an operation of any model.
@@ -129,9 +129,9 @@ type call struct {
 	input   any
 }
 
-// closed converts a history to porcupine's form and appends endOfHistory. Each operation with an unknown outcome gets
-// its own client, since porcupine requires the operations of a client to be sequential.
-func closed(history []call) []porcupine.Operation {
+// withEndOfHistory converts a history to porcupine's form and appends endOfHistory. Each operation with an unknown
+// outcome gets its own client, since porcupine requires the operations of a client to be sequential.
+func withEndOfHistory(history []call) []porcupine.Operation {
 	next := 0
 	last := time.Duration(0)
 	for _, c := range history {
@@ -157,20 +157,20 @@ func closed(history []call) []porcupine.Operation {
 	})
 }
 
-// txnState is the state of a group of keys, sorted.
+// txnState is the state of a group of keys.
 type txnState struct {
-	keys    []string
-	entries []keyState // by key
+	keys    []string   // sorted
+	entries []keyState // indexed like keys
 	latest  uint64     // the highest index known in the group so far
-	closed  bool
+	closed  bool       // endOfHistory was applied
 }
 
-// keyState is the state of a key in a txnState. While its index is unknown, it is above latest and,
-// if before is not 0, below before. All writes of a transaction have the same index.
+// keyState is the state of a key in a txnState. An unknown index is known to be greater than the
+// field latest and, unless the field before is 0, less than before. All writes of a transaction have the same index.
 type keyState struct {
 	entry
 	before uint64
-	writer int // the number of the transaction that wrote it, in order, while the index is unknown
+	writer int // while the index is unknown: the sequence number of the transaction that wrote the entry
 }
 
 func txnModel(keys []string) porcupine.Model {
@@ -230,7 +230,7 @@ func (l txnState) step(t Txn) []txnState {
 func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 	next := l
 	next.entries = slices.Clone(l.entries)
-	written := map[int]uint64{} // the transaction's index by key, as far as its response contains it
+	written := map[int]uint64{} // for each written key, the index in the response; 0 if unknown
 	for _, s := range t.Steps {
 		i, _ := slices.BinarySearch(l.keys, s.Key)
 		_, ownWrite := written[i]
@@ -256,7 +256,7 @@ func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 }
 
 // stampWrites marks the entries that a transaction wrote with its index if that is known, and
-// otherwise with a number that connects them.
+// otherwise with a common writer number, so that learning the index of one entry resolves all of them.
 func (l *txnState) stampWrites(written map[int]uint64, index uint64) {
 	writer := 1
 	for _, e := range l.entries {

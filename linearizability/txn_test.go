@@ -72,7 +72,7 @@ func TestTxnVerdicts(t *testing.T) {
 		}},
 		{"refused transaction has no effect", holds,
 			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))), done(2, 4, 5, get("x", "x1", 5))}},
-		{"refused transaction leaves its first step", violated,
+		{"first step of a refused transaction takes effect", violated,
 			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))), done(2, 4, 5, get("x", "x2", 6))}},
 		{"refused though its conditions hold", violated,
 			[]txn{both, refused(done(2, 2, 3, checkIndex("x", 5), casStep("y", "y2", 5, 0)))}},

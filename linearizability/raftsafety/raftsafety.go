@@ -3,8 +3,8 @@
 // and against the conditions of its proof: votes, terms and entries are persisted.
 //
 // Its input is the visible state of all servers at one moment, sampled repeatedly. It misses a
-// state that lasts only between two observations; but a vote persists until the next vote, and an
-// entry until it is compacted.
+// state that begins and ends between two observations. Votes and entries are rarely missed: a vote
+// stays visible until the next vote, and an entry until it is compacted.
 package raftsafety
 
 import (
@@ -36,7 +36,7 @@ type Observation struct {
 	Term      uint64
 	First     uint64 // first index of its log; 0: empty
 	Last      uint64
-	End       uint64 // last index of its log and its newest snapshot together
+	End       uint64 // last index of its log or of its newest snapshot, whichever is higher
 	Committed uint64
 	Applied   uint64
 
@@ -54,13 +54,13 @@ type Observation struct {
 // Monitor checks the servers of one group. Use it from one goroutine at a time.
 type Monitor struct {
 	reporter     Reporter
-	leaders      map[uint64]string       // by term
-	votes        map[ballot]string       // the candidate's address
+	leaders      map[uint64]string       // the leader of each term
+	votes        map[ballot]string       // the address of the candidate that got each vote
 	entries      map[uint64]Entry        // committed entries, by index
-	sums         map[uint64]uint64       // hashes of their data, by index
+	sums         map[uint64]uint64       // hashes of the committed entries' data, by index
 	commits      []commit                // sorted by index
 	incarnations map[string]*incarnation // by server
-	disks        map[string]disk         // by ID
+	disks        map[string]disk         // by server ID
 }
 
 // commit records that the log was committed up to an index in a term or before it.
@@ -84,7 +84,7 @@ type incarnation struct {
 	deferred []func(now Observation)
 }
 
-// disk is the state that must survive a server's process.
+// disk is the state that must survive a restart: the current term, and the term of the last vote.
 type disk struct{ term, vote uint64 }
 
 // New returns a monitor without observations.
@@ -141,8 +141,8 @@ func (m *Monitor) readLog(inc *incarnation, o Observation) {
 }
 
 // checkIndexes checks that the indexes of a process do not decrease, and that its log and snapshot
-// reach its applied index. They may end before it while a snapshot is installed, so only a second
-// observation in a row counts.
+// reach its applied index. The log may end earlier while a snapshot is being installed, so that is
+// reported only if two consecutive observations show it.
 func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 	if inc.shortLogs++; o.End >= o.Applied {
 		inc.shortLogs = 0
@@ -161,8 +161,8 @@ func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 	inc.applied = o.Applied
 }
 
-// checkPersistence checks that a server's term and votes survive its processes, and that it votes once per
-// term. It may forget a first term that ended with an empty log, since no other server knew it.
+// checkPersistence checks that a server's term and votes survive restarts, and that it votes once per
+// term. A server may forget term 1, in which it bootstrapped, since no other server knew of that term.
 func (m *Monitor) checkPersistence(o Observation) {
 	d := m.disks[o.ID]
 	if o.Term < d.term && d.term > 1 {

@@ -78,7 +78,7 @@ func checkObservations(t *testing.T, cases []raftCase) {
 				m.Observe(all)
 			}
 			if c.want == "" && len(got.names) > 0 || c.want != "" && !slices.Contains(got.names, c.want) {
-				t.Errorf("violations of %q, want %q", got.names, c.want)
+				t.Errorf("Observe() reported the violations %q, want %q", got.names, c.want)
 			}
 		})
 	}
@@ -190,9 +190,9 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	other := voted(server(3, 3), 3, 3)
 	for _, c := range []struct {
 		name       string
-		first      observation            // while the disk is unresponsive
-		now, later string                 // the violations then, and once the log can be read
-		then       raftsafety.Observation // once the log can be read
+		first      observation            // observed while the disk is unresponsive
+		now, later string                 // the violations expected after first, and after then
+		then       raftsafety.Observation // observed once the log can be read
 	}{
 		{"a leader", observation{unresponsive(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
 		{"a second leader", observation{unresponsive(leader(2, 2)), asLeader(server(1, 3, 2, 2))},
@@ -222,12 +222,12 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 				t.Errorf("Observe() reported %d new leaders, want any: %t", len(elected), c.first[0].Leader)
 			}
 			if names := strings.Join(slices.Compact(got.names), ", "); names != c.now {
-				t.Errorf("violations of %q while the disk is unresponsive, want %q", names, c.now)
+				t.Errorf("Observe() reported the violations %q while the disk is unresponsive, want %q", names, c.now)
 			}
 			m.Observe(observation{c.then})
 			m.Observe(observation{c.then})
 			if names := strings.Join(slices.Compact(got.names), ", "); names != c.later {
-				t.Errorf("violations of %q once the log can be read, want %q", names, c.later)
+				t.Errorf("Observe() reported the violations %q once the log can be read, want %q", names, c.later)
 			}
 		})
 	}

@@ -34,11 +34,11 @@ func TestQuantilesAreMeasuredValues(t *testing.T) {
 		s := spread.Of(all)
 		for _, q := range []time.Duration{s.P50, s.P90, s.P99, s.Max} {
 			if !slices.Contains(all, q) {
-				t.Fatalf("quantile %v is not among the values %v", q, all)
+				t.Fatalf("Of(%v) has the quantile %v, want one of the input values", all, q)
 			}
 		}
 		if s.P50 > s.P90 || s.P90 > s.P99 || s.P99 > s.Max || s.Max != slices.Max(all) {
-			t.Fatalf("summary = %+v of %v, want ascending quantiles and the maximum", s, all)
+			t.Fatalf("Of(%v) = %+v, want ascending quantiles and the maximum", all, s)
 		}
 	})
 }

@@ -73,9 +73,9 @@ func Behind(history []linearizability.Op, mode string, limit time.Duration) []st
 	return OlderThan(history, mode, limit)
 }
 
-// TooOld reports reads that were too old. A consistent read must be fresh. The age of a stale read
-// is at most the server's time since its last contact with the leader (X-Consul-LastContact), and
-// at most max_stale, plus lag.
+// TooOld reports reads that were too old. A consistent read must be fresh. A stale read may be as old as
+// the time since the server's last contact with the leader (X-Consul-LastContact), capped by
+// max_stale if that is set, plus lag.
 func TooOld(history []linearizability.Op, lag time.Duration) []string {
 	return checkAges(history, func(o linearizability.Op) time.Duration {
 		switch {
@@ -100,7 +100,7 @@ func OlderThan(history []linearizability.Op, mode string, limit time.Duration) [
 	})
 }
 
-// checkAges reports reads above the age that allowed returns.
+// checkAges reports each read whose age exceeds allowed(read).
 func checkAges(history []linearizability.Op, allowed func(linearizability.Op) time.Duration) []string {
 	all := keys(history)
 	var violations []string

@@ -27,14 +27,14 @@ const never = time.Duration(math.MaxInt64)
 // key is the known history of writes to one key.
 type key struct {
 	writes        []linearizability.Op     // writes that may have taken effect
-	version       map[string]uint64        // by value, from reads
-	known         map[string]time.Duration // by value: a time at which it had certainly been written
-	overwrittenBy map[string]*change       // by value: the first write after it; a cache of overwritten
+	version       map[string]uint64        // the version of each value, as reads returned it
+	known         map[string]time.Duration // for each value, a time by which it had certainly been written
+	overwrittenBy map[string]*change       // caches the result of overwritten for each value
 }
 
 // change is the acknowledged write that replaced a value.
 type change struct {
-	at time.Duration // its acknowledgement; never: there is none
+	at time.Duration // when it was acknowledged; never if there is no such write
 	by linearizability.Op
 }
 

@@ -28,6 +28,7 @@ func remove(call, ret time.Duration) op {
 	return op{Client: 1, Key: "x", Kind: linearizability.Delete, Outcome: ok, Call: call, Return: ret}
 }
 
+// lost returns o with an unknown outcome, as if its response had been lost.
 func lost(o op) op {
 	o.Outcome = unknown
 	return o
@@ -107,7 +108,7 @@ func TestAgeIsTimeSinceValueWasOverwritten(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := versions.Measure(c.history)["stale"]
 			if s.Age.Max != c.want || (s.Fresh == s.Reads) != (c.want == 0) {
-				t.Errorf("the oldest read is %v old, %d of %d fresh; want %v", s.Age.Max, s.Fresh, s.Reads, c.want)
+				t.Errorf("Measure() = maximum age %v, %d of %d reads fresh; want maximum age %v", s.Age.Max, s.Fresh, s.Reads, c.want)
 			}
 		})
 	}
@@ -127,7 +128,7 @@ func TestOlderThan(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := versions.OlderThan(append(overwritten, c.read), "default", 10); len(got) != c.want {
-				t.Errorf("%d violations, want %d: %q", len(got), c.want, got)
+				t.Errorf("OlderThan() = %q, want %d violations", got, c.want)
 			}
 		})
 	}
@@ -156,7 +157,7 @@ func TestTooOld(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := versions.TooOld(c.history, 10); len(got) != c.want {
-				t.Errorf("%d violations, want %d: %q", len(got), c.want, got)
+				t.Errorf("TooOld() = %q, want %d violations", got, c.want)
 			}
 		})
 	}
@@ -201,7 +202,7 @@ func TestOrderReportsReadsThatWentBack(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			got := strings.Join(versions.Order(c.history), "\n")
 			if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
-				t.Errorf("violations %q, want %q", got, c.want)
+				t.Errorf("Order() = %q, want %q", got, c.want)
 			}
 		})
 	}
