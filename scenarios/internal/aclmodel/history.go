@@ -40,10 +40,10 @@ func (d Decision) String() string {
 // A Response is what one request revealed about its token.
 type Response struct {
 	NotFound  bool       // the agent did not know the token
-	Decisions []Decision // otherwise; all must follow from the same version
+	Decisions []Decision // if the token was found; one version must explain all of them
 
 	Horizon time.Duration // the response must reflect the changes acknowledged before this time
-	Index   uint64        // and those up to this index of the log
+	Index   uint64        // the response must reflect the changes up to this log index
 	Return  time.Duration
 }
 
@@ -52,9 +52,9 @@ type Verdict int
 
 // The verdicts.
 const (
-	Explained   Verdict = iota // by a version that may have been in effect
-	WrongRights                // by no version
-	Outdated                   // only by a version that had been replaced
+	Explained   Verdict = iota // a version that may have been in effect explains the response
+	WrongRights                // no version explains the response
+	Outdated                   // only a version that had already been replaced explains the response
 	Missing                    // the token was not found although it existed
 )
 

@@ -52,7 +52,7 @@ func (r role) link() link   { return link{r.ID, r.Name} }
 
 type linkable interface{ link() link }
 
-// lookup finds an object by its ID or, without one, by its name.
+// lookup finds an object by the link's ID or, if that is empty, by its name.
 func lookup[T linkable](table map[string]T, l link) (T, bool) {
 	for id, object := range table {
 		if l.ID == "" && object.link().Name == l.Name {
@@ -63,7 +63,7 @@ func lookup[T linkable](table map[string]T, l link) (T, bool) {
 	return object, found
 }
 
-// resolveLinks completes the links of a request.
+// resolveLinks fills in the missing ID or name of each link in a request, and removes duplicates.
 func resolveLinks[T linkable](table map[string]T, kind string, links []link) ([]link, error) {
 	var resolved []link
 	for _, l := range links {
@@ -116,11 +116,11 @@ func (s state) viewRole(r role) role {
 	return r
 }
 
-// aclTarget is the object of a write. The description identifies the write.
+// aclTarget identifies the object of an ACL write. Each write has a unique Description, which its signature uses.
 type aclTarget struct {
 	kind string // "policy", "role" or "token"
 	id   string // empty for a creation
-	cas  uint64 // of an update; 0: none
+	cas  uint64 // the ModifyIndex that an update requires; 0: unconditional
 }
 
 func aclSignature(verb, kind, subject string) string { return verb + " " + kind + " " + subject }
@@ -139,7 +139,7 @@ func (t aclTarget) stale(old indexes) (response, bool) {
 		old.ModifyIndex), t.cas != 0 && t.cas != old.ModifyIndex
 }
 
-// admitNamed checks the write of a policy or a role, and returns the response if it is refused.
+// admitNamed validates a write of a policy or a role. If it is refused, admitNamed returns the response and true.
 func admitNamed[T linkable](table map[string]T, t aclTarget, name string, old indexes) (response, bool) {
 	switch existing, taken := lookup(table, link{Name: name}); {
 	case t.id != "" && old.CreateIndex == 0:
@@ -258,7 +258,7 @@ func noToken() response { return fail(http.StatusForbidden, "ACL not found") }
 
 type tokenClone struct {
 	id          string
-	Description string // empty: that of the original
+	Description string // if empty, the original token's description is kept
 }
 
 func (c tokenClone) signature() string { return aclSignature("clone", "token", c.id+c.Description) }
@@ -310,7 +310,7 @@ func (g aclGet) apply(s *step) response {
 	return fail(http.StatusNotFound, "Requested %s does not exist", g.kind).at(0)
 }
 
-// tokenGet reads a token by its accessor, or as the token of the request.
+// tokenGet reads a token by its accessor ID, or by its secret through /v1/acl/token/self.
 type tokenGet struct {
 	accessor, secret string
 	expanded         bool

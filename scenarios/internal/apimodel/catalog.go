@@ -61,13 +61,13 @@ type definition struct {
 	Interval, DeregisterCriticalServiceAfter duration `json:",omitzero"`
 }
 
-// duration is text in JSON, and a number in the log.
+// duration is a time.Duration that is encoded as a string in JSON, and as a number in the raft log.
 type duration time.Duration
 
 // MarshalJSON implements json.Marshaler.
 func (d duration) MarshalJSON() ([]byte, error) { return marshal(time.Duration(d).String()), nil }
 
-// withDefaults returns the check as the HTTP API completes it.
+// withDefaults returns the check with the defaults that the HTTP API fills in.
 func (c check) withDefaults() check {
 	c.CheckID = cmp.Or(c.CheckID, c.Name)
 	switch {
@@ -233,7 +233,7 @@ func (s *step) putService(name string, v service) service {
 	if v.indexes = old.indexes; same(v, old) {
 		return old
 	}
-	s.touch(name, v.ID) // the instance may leave its service
+	s.touch(name, v.ID) // touch the old service too, since the instance may move to another one
 	v.indexes = s.stamp(old.indexes)
 	s.services[key] = v
 	s.touch(name, v.ID)

@@ -62,7 +62,8 @@ func (s *script) read(mode, value string, index uint64) *Op {
 	return o
 }
 
-// block appends a blocking query that waits up to 10 s, and leaves the time at its call.
+// block appends a blocking query with a wait of 10 s that returns after took. The script's time does not advance to
+// the return, so the following operations are concurrent with the query.
 func (s *script) block(after uint64, took time.Duration, value string, index uint64) {
 	o := s.read(Consistent, value, index)
 	o.Request, o.Return = o.Blocking(after, 10*second), o.Call+took
@@ -81,7 +82,7 @@ func (s *script) expire(id string) {
 	s.commit(sessionCommand, fields{"Op": "destroy", "Session": fields{"ID": id}})
 }
 
-// loseLock destroys the session x while it holds the lock, and leaves the session y for the caller.
+// loseLock destroys the session x while it holds the lock. It also creates the session y, for the caller to use.
 func (s *script) loseLock() {
 	s.session("x", "")
 	s.session("y", "")
@@ -101,12 +102,13 @@ func (s *script) token() string {
 	return body
 }
 
+// disturb marks the whole history as affected by faults.
 func (s *script) disturb() { s.Disturbed = []Span{{0, time.Hour}} }
 
 func TestCheck(t *testing.T) {
 	tests := map[string]struct {
 		script func(*script)
-		want   string // a part of the only violation; empty: there is none
+		want   string // a substring of the single expected violation; empty if none is expected
 	}{
 		"read of the last write": {func(s *script) { s.read(Consistent, "1", s.write(setA("1"))) }, ""},
 		"consistent read of an old value": {func(s *script) {
@@ -266,9 +268,9 @@ func TestGeneratorIsEffective(t *testing.T) {
 		if s.changed {
 			changes[kind]++
 		}
-		if _, isRegister := w.(register); !isRegister { // Check and Checks mean the same
+		if _, isRegister := w.(register); !isRegister { // a registration's Check and Checks share a signature
 			if earlier, seen := requests[w.signature()]; seen && earlier != r.String() {
-				t.Errorf("the requests %s and %s have the same signature", earlier, r)
+				t.Errorf("signature() = %q for both %s and %s, want different signatures", w.signature(), earlier, r)
 			}
 			requests[w.signature()] = r.String()
 		}
@@ -276,7 +278,7 @@ func TestGeneratorIsEffective(t *testing.T) {
 	t.Logf("writes: %v; those that change the state: %v", all, changes)
 	for kind, n := range all {
 		if 20*changes[kind] < n || changes[kind] == n {
-			t.Errorf("%d of %d requests %s change the state, want at least 5 %% but not all", changes[kind], n, kind)
+			t.Errorf("Next(): %d of %d %s requests change the state, want at least 5 %% but not all", changes[kind], n, kind)
 		}
 	}
 }

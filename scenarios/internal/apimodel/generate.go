@@ -12,7 +12,7 @@ import (
 // Features selects the optional parts of the API that a [Generator] uses.
 type Features struct {
 	ACLs      bool
-	Autopilot bool // its settings are still the defaults, and no other client changes them
+	Autopilot bool // set only if the autopilot configuration is the default and no other client changes it
 }
 
 // A Generator generates the requests of all clients of one history. It is not safe for concurrent use.
@@ -26,13 +26,13 @@ type Generator struct {
 	indexes map[string]uint64   // the last ModifyIndex seen in a response, by the name of the object
 	holders map[string]string   // the last lock holder seen in a response, by key
 
-	// Registrations differ from the previous one in a single field, or in none.
+	// The last generated version of each object. The next one differs from it in at most one field.
 	nodes    map[string]node
 	services map[string]service
 	checks   map[string]check
 }
 
-// NewGenerator returns a generator that draws from rng.
+// NewGenerator returns a generator that takes its random numbers from rng.
 func NewGenerator(rng *rand.Rand, f Features) *Generator {
 	return &Generator{
 		rng: rng, features: f, nextStateless: rng.IntN(100),
@@ -43,8 +43,8 @@ func NewGenerator(rng *rand.Rand, f Features) *Generator {
 
 // choice is a way to generate a request, with its relative frequency.
 type choice struct {
-	weight int
-	draw   func() request
+	weight   int
+	generate func() request
 }
 
 func (g *Generator) choose(choices ...choice) request {
@@ -56,7 +56,7 @@ func (g *Generator) choose(choices ...choice) request {
 	for n >= choices[0].weight {
 		n, choices = n-choices[0].weight, choices[1:]
 	}
-	return choices[0].draw()
+	return choices[0].generate()
 }
 
 func weightIf(enabled bool, weight int) int {
@@ -140,7 +140,7 @@ func (g *Generator) Learn(o Op) {
 		}
 	case sessionRead:
 		if r == (sessionRead{}) && o.mode != Stale {
-			g.ids["session"] = nil // most have ended
+			g.ids["session"] = nil // most remembered sessions have ended; the list replaces them
 		}
 		g.learn(body)
 	case queryWrite:
@@ -176,7 +176,7 @@ func (g *Generator) learn(v any) {
 		index, _ := v["ModifyIndex"].(float64)
 		for _, name := range []string{"Key", "CheckID", "AccessorID", "UpgradeVersionTag", "Address", "ID"} {
 			if text := field(v, name); text != "" && index > 0 {
-				g.indexes[subject(v, name)] = uint64(index)
+				g.indexes[indexKey(v, name)] = uint64(index)
 				break
 			}
 		}
@@ -194,8 +194,9 @@ func (g *Generator) learn(v any) {
 	}
 }
 
-// subject returns the name under which the index of an object is kept, given the first of its fields that is set.
-func subject(object map[string]any, name string) string {
+// indexKey returns the name under which the index of an object is kept, given the first of its identifying
+// fields that is set.
+func indexKey(object map[string]any, name string) string {
 	switch {
 	case name == "UpgradeVersionTag":
 		return "autopilot"
@@ -218,7 +219,7 @@ func (g *Generator) forget(kind, id string) {
 	g.ids[kind] = slices.DeleteFunc(g.ids[kind], func(known string) bool { return known == id })
 }
 
-// unknownID is the ID of no object.
+// unknownID is a well-formed ID that no object has.
 const unknownID = "dead0000-0000-4000-8000-000000000000"
 
 // id picks the ID of an object that probably exists.
@@ -243,7 +244,7 @@ func (g *Generator) unique() string {
 
 func (g *Generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
-// anyCase sometimes spells a name with capitals.
+// anyCase sometimes converts a name to upper case, except for NodePrefix, to test case-insensitive lookups.
 func (g *Generator) anyCase(name string) string {
 	if !g.oneIn(10) {
 		return name
@@ -263,9 +264,9 @@ func rarely[T any](g *Generator, n int, unusual, usual T) T {
 
 // pickUpToTwo picks up to two items, which may be equal.
 func pickUpToTwo[T any](g *Generator, items ...T) []T {
-	var drawn []T
+	var picked []T
 	for range g.rng.IntN(3) {
-		drawn = append(drawn, pick(g, items...))
+		picked = append(picked, pick(g, items...))
 	}
-	return drawn
+	return picked
 }

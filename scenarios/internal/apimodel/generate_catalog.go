@@ -22,7 +22,7 @@ func (g *Generator) nodeName() string {
 	return g.anyCase(NodePrefix + pick(g, "a", "a", "a", "b", "ab"))
 }
 
-// serviceName sometimes has a capital, as long as the name keeps the marker.
+// serviceName picks a service name, and sometimes converts the part after Marker to upper case.
 func (g *Generator) serviceName() string {
 	name := pick(g, serviceNames...)
 	return rarely(g, 12, Marker+strings.ToUpper(name[len(Marker):]), name)
@@ -49,7 +49,7 @@ func (g *Generator) node() node {
 	}
 	n.Node, n.Address = name, cmp.Or(n.Address, "192.0.2.7")
 	if g.nodes[fold(name)] = n; g.oneIn(6) {
-		n.ID = g.anyCase(pick(g, nodeIDs...)) // which renames a node that has it
+		n.ID = g.anyCase(pick(g, nodeIDs...)) // if another node has this ID, the registration renames that node
 	}
 	return n
 }

@@ -10,13 +10,13 @@ import (
 // catalogRead is a read under /v1/catalog or /v1/health.
 type catalogRead struct {
 	route string // such as "catalog/service/"
-	name  string // of a node, a service or a state, if the route ends in a slash
+	name  string // the node, service or health state to read, if the route ends in a slash
 
 	tags               []string
-	rack               string // required in the node's metadata
+	rack               string // if set, only nodes with this value of the metadata key "rack" match
 	near               string
 	passing, effective bool
-	filtered           bool // with the route's expression in filters
+	filtered           bool // send filters[route] as the filter parameter
 }
 
 // The tag and the rack that the filter expressions select.
@@ -84,15 +84,15 @@ func (i instance) flat() catalogInstance {
 		v.Tags, v.TaggedAddresses, v.Weights, v.Meta, v.Port, v.SocketPath, v.EnableTagOverride, v.indexes}
 }
 
-// instances returns the instances of a service, or of all if the name is empty, by node and ID.
+// instances returns the instances of a service, or of all services if name is empty, sorted by node and ID.
 func (s state) instances(name string) []instance {
 	var all []instance
 	for _, key := range sortedKeys(s.services) {
 		if v := s.services[key]; name == "" || strings.EqualFold(v.Service, name) {
-			of := func(id string) []check {
+			checksOf := func(id string) []check {
 				return s.checksWhere(func(c check) bool { return on(c.Node, c.ServiceID) == on(key.node, id) })
 			}
-			all = append(all, instance{s.nodes[key.node], v, append(of(""), of(v.ID)...)})
+			all = append(all, instance{s.nodes[key.node], v, append(checksOf(""), checksOf(v.ID)...)})
 		}
 	}
 	return all
@@ -115,7 +115,7 @@ func hasTag(tags []string, tag string) bool {
 func (r catalogRead) apply(s *step) response {
 	resp := r.read(s.state)
 	if r.near != "" {
-		resp.indexed = false // new coordinates change the order, but wake no query
+		resp.indexed = false // new coordinates change the order, but do not wake a blocking query
 	}
 	return resp
 }
@@ -190,6 +190,7 @@ func (r catalogRead) checks(s state, field func(check) string) []check {
 	return nearestFirst(s, r.near, found, func(c check) string { return c.Node })
 }
 
+// makeEffective applies the parameter effective: all checks of a node whose agent has failed count as critical.
 func (r catalogRead) makeEffective(s state, checks []check) {
 	for i, c := range checks {
 		if r.effective && c.Status != critical && s.checks[on(c.Node, serfHealth)].Status == critical {

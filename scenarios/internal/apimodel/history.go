@@ -23,7 +23,7 @@ const (
 type Request struct {
 	request request
 	mode    string
-	index   uint64 // of a blocking query
+	index   uint64 // the index parameter of a blocking query
 	wait    time.Duration
 }
 
@@ -87,7 +87,7 @@ type Op struct {
 	Call, Return  time.Duration
 
 	Status    int    // 0: there was no response
-	Body      []byte // without a response: the error
+	Body      []byte // the response body, or the error's text if there was no response
 	Index     uint64 // X-Consul-Index
 	Abandoned bool   // the client was stopped before the response
 }
@@ -99,26 +99,26 @@ func (o Op) String() string {
 
 // Entry is a committed entry of the raft log.
 type Entry struct {
-	Index     uint64 // as clients see it
+	Index     uint64 // the index as the API reports it
 	Term      uint64
 	Command   []byte        // nil for raft's own entries
 	Committed time.Duration // a time by which it was committed
 	Restored  *uint64       // if the entry completes a restore: the index of the snapshot
 }
 
-// Span is a period of true time.
+// Span is a period of true time, that is, the simulation's time and not that of a server's clock.
 type Span struct{ From, To time.Duration }
 
 // Clocks bounds the errors of the servers' clocks.
 type Clocks struct {
 	Epoch            time.Time     // the true wall-clock time at time 0
 	Offset           time.Duration // the largest error of a wall clock
-	Slowest, Fastest float64       // rates
+	Slowest, Fastest float64       // bounds on the rate of a clock; 1 is exact
 }
 
 // earliest returns the minimum true time that passes while a server measures d.
 func (c Clocks) earliest(d time.Duration) time.Duration {
-	return time.Duration(float64(d)/c.Fastest) - time.Millisecond // for rounding
+	return time.Duration(float64(d)/c.Fastest) - time.Millisecond // the margin allows for rounding
 }
 
 // latest returns the maximum true time that passes while a server measures d.
@@ -127,7 +127,7 @@ func (c Clocks) latest(d time.Duration) time.Duration { return time.Duration(flo
 // History records the operations of one [Generator], with the log and the faults of the run.
 type History struct {
 	Ops    []Op
-	Log    []Entry // from the first entry on
+	Log    []Entry // the complete log, starting with its first entry
 	End    time.Duration
 	Clocks Clocks
 
@@ -173,7 +173,7 @@ func (h History) Check() ([]Violation, error) {
 	}
 	err := c.checkOrder()
 	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Property == Responses }) {
-		c.checkTimes() // these compare the model with the clock, so the model must be right
+		c.checkTimes() // the timing checks rely on the model's versions, which are valid only if all responses match
 	}
 	return c.violations, err
 }
@@ -184,7 +184,7 @@ func (c *checker) violate(p Property, format string, args ...any) {
 	}
 }
 
-// addElections treats each change of leaders as a fault.
+// addElections marks the time around each change of leader as disturbed and stalled, like a fault.
 func (c *checker) addElections() {
 	const before, after = 15 * time.Second, 5 * time.Second
 	var elections []Span

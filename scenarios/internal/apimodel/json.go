@@ -11,7 +11,8 @@ import (
 // canonical returns JSON with sorted keys and without the fields that are zero or empty. Other text is returned as is.
 func canonical(text []byte) string { return message{}.canonical(text) }
 
-// canonical returns the part of a response that the model describes.
+// canonical returns the canonical form of the part of a response that the model describes: it drops m.ignored and,
+// if m.shared is set, the objects of other clients.
 func (m message) canonical(text []byte) string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -36,12 +37,12 @@ func (m message) canonical(text []byte) string {
 }
 
 const (
-	opaqueField   = "Hash"  // of an ACL object; the hash function is not documented
-	shuffledField = "Nodes" // of the result of a prepared query
+	opaqueField   = "Hash"  // an ACL object's hash, which is ignored because its function is not documented
+	shuffledField = "Nodes" // a prepared query's result, which is sorted because the server shuffles it
 )
 
-// prune removes the empty fields in a JSON value, and reports whether the value is then empty itself. Fields begin
-// with a capital, and the keys of the model's maps do not.
+// prune removes the empty fields in a JSON value, and reports whether the value is then empty itself. It tells struct
+// fields from map keys by their first letter: only fields are capitalized.
 func prune(v any) (empty bool) {
 	switch v := v.(type) {
 	case map[string]any:

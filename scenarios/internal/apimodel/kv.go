@@ -72,7 +72,7 @@ func (w kvWrite) apply(s *step) response {
 	return ok(done)
 }
 
-// writeKey reports whether the condition of the write holds.
+// writeKey applies a write if its condition holds, and reports whether it does.
 func (s *step) writeKey(w kvWrite) (bool, error) {
 	old, exists := s.keys[w.Key]
 	next := old
@@ -204,7 +204,7 @@ func (r kvRead) list(s *step) response {
 	return ok(tree).at(index)
 }
 
-// reap is the leader's removal of the records of old deletions and lost locks.
+// reap applies the leader's tombstone GC: it removes the tombstones and ends the lock-delays up to an index.
 func (s *step) reap(upTo uint64) {
 	maps.DeleteFunc(s.tombstones, func(_ string, index uint64) bool { return index <= upTo })
 	for key, l := range s.lost {

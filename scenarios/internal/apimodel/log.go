@@ -26,7 +26,7 @@ const (
 	aclBatchCommand   = 72
 	guardedCommand    = 73 // wraps a command with its token
 
-	optionalCommand = 128 // a flag
+	optionalCommand = 128 // flag bit in the type, which the model ignores
 )
 
 // command holds the fields of all commands that identify a request or that the leader chooses.
@@ -63,11 +63,11 @@ type command struct {
 type version struct {
 	state
 	index                uint64
-	notBefore, committed time.Duration // bounds of the time of the commit
+	notBefore, committed time.Duration // lower and upper bound on the time of the commit
 
-	outcome             // of the client's write; empty if the write is the leader's
+	outcome             // the outcome of the client's write; empty if the leader issued the write
 	expired   string    // the ID of the session that expired
-	unchanged []outcome // of the following entries that changed nothing
+	unchanged []outcome // the outcomes of the following entries that left the state unchanged
 }
 
 // outcome is the model's response to an entry.
@@ -76,7 +76,7 @@ type outcome struct {
 	response  response
 }
 
-// replay computes the versions.
+// replay applies the log to the model, and records in c.versions the state after each entry that changes it.
 func (c *checker) replay() error {
 	writes := map[string][]*observation{}
 	for _, o := range c.ops {
@@ -114,7 +114,7 @@ func (c *checker) replay() error {
 	return nil
 }
 
-// decode returns no command for an entry that cannot concern the model.
+// decode decodes a log entry. It returns a nil command if the entry cannot concern the model.
 func decode(data []byte, handle *codec.MsgpackHandle) (kind byte, _ *command, _ error) {
 	if len(data) == 0 {
 		return 0, nil, nil
@@ -192,8 +192,8 @@ func (cmd *command) identifyACL(in *inputs) string {
 	return aclSignature("set", kind, description)
 }
 
-// applyLeaderCommand applies a command that the leader issued itself, not a client. It returns the ID of a session
-// that expires.
+// applyLeaderCommand applies a command that the leader issued itself, not a client. If the command expires a
+// session, it returns the session's ID.
 func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
 	switch kind {
 	case sessionCommand:

@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-// autopilot has the settings that do not affect a cluster. The others keep their defaults.
+// autopilot has the settings that the model may change without affecting the cluster. The others keep their defaults.
 type autopilot struct {
 	RedundancyZoneTag, UpgradeVersionTag string
 	DisableUpgradeMigration              bool
@@ -15,7 +15,7 @@ type autopilot struct {
 
 const autopilotPath = "/v1/operator/autopilot/configuration"
 
-// autopilotWrite replaces the settings. Its UpgradeVersionTag identifies it.
+// autopilotWrite replaces the settings. Each write has a unique UpgradeVersionTag, which identifies it in the log.
 type autopilotWrite struct {
 	autopilot
 	cas *uint64
@@ -97,7 +97,7 @@ func (r coordinateRead) apply(s *step) response {
 type stateless struct {
 	method, target, body string
 	status               int
-	text                 string // a part of the error
+	text                 string // a substring of the expected error; if empty, the body is not compared
 }
 
 func (r stateless) encode() message {

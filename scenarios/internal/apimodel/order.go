@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// An event is an operation for porcupine, whose state is the number of a version.
+// An event is the input of a porcupine operation. The state of the porcupine model is an index into checker.versions.
 type event struct {
 	op      *observation // nil: a write of the leader, or the end of the history
 	version int          // the version that the leader's write produces
@@ -22,7 +22,8 @@ const ended = -1
 // maxSteps bounds the search. As the order of writes is given, a valid history needs a few steps for each operation.
 const maxSteps = 2_000_000
 
-// checkOrder checks all responses.
+// checkOrder checks that the ordered operations are linearizable with respect to c.versions, and that each other
+// definite response matches some version. It returns an error if the search exceeds maxSteps.
 func (c *checker) checkOrder() error {
 	logged := map[string]bool{}
 	history := []porcupine.Operation{{Input: event{version: ended}, Call: math.MaxInt64 - 1, Return: math.MaxInt64 - 1}}
@@ -89,8 +90,9 @@ func (c *checker) step(at int, e event) (possible bool, next int) {
 	}
 }
 
-// refuteOrder looks for an operation that fits no version as new as those that had been seen before its call. This finds
-// most violations without a search, which takes long to fail if many operations are concurrent.
+// refuteOrder looks for an operation that matches no version at least as new as those observed by operations that
+// returned before its call. This finds most violations without porcupine's search, which is slow to fail if many
+// operations are concurrent.
 func (c *checker) refuteOrder() (refuted bool) {
 	ops := slices.DeleteFunc(slices.Clone(c.ops), func(o *observation) bool { return !o.definite || !o.ordered })
 	slices.SortStableFunc(ops, func(a, b *observation) int { return cmp.Compare(a.Return, b.Return) })

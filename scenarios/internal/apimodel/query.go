@@ -25,10 +25,10 @@ type serviceQuery struct {
 	OnlyPassing           bool
 	IgnoreCheckIDs, Tags  []string
 	NodeMeta, ServiceMeta map[string]string
-	Failover              struct{ Datacenters []string } // none of them exists
+	Failover              struct{ Datacenters []string } // the generator names only datacenters that do not exist
 }
 
-// queryWrite creates, updates or deletes a query. Its TTL identifies a definition.
+// queryWrite creates, updates or deletes a query. Each definition has a unique DNS TTL, which identifies it in the log.
 type queryWrite struct {
 	verb string
 	query
@@ -64,7 +64,7 @@ func (w queryWrite) apply(s *step) response {
 	case q.Name == "" && q.Session == "":
 		return refuse("Must be bound to a session")
 	case w.verb == "update" && !exists && q.Session != "" && s.checkSessionExists(q.Session) != nil:
-		return refuse("") // either reason
+		return refuse("") // both the query and the session are missing, so accept either error
 	case w.verb == "update" && !exists:
 		return unknown
 	case q.Session != "" && s.checkSessionExists(q.Session) != nil:
@@ -115,7 +115,7 @@ func (r queryRead) apply(s *step) response {
 type queryExecute struct {
 	name    string
 	explain bool
-	single  bool // with the limit 1
+	single  bool // send limit=1
 }
 
 func (e queryExecute) encode() message {
@@ -160,7 +160,8 @@ func (e queryExecute) apply(s *step) response {
 	return r
 }
 
-// resolve returns the query with a name, or else the template with the longest prefix of it, filled in.
+// resolve returns the query with a name, or else the template whose name is its longest prefix. A template's
+// variables are interpolated.
 func (s state) resolve(name string) query {
 	q, found := s.queryByName(name)
 	for _, t := range s.queries {

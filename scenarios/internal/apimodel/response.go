@@ -14,11 +14,11 @@ import (
 type observation struct {
 	Op
 	message   message
-	signature string // of a write
-	body      string // canonical
+	signature string // identifies a write in the log; empty for a read
+	body      string // the response body in canonical form
 
 	definite bool // the response comes from the state, not from a fault
-	ordered  bool // it must be linearizable
+	ordered  bool // the operation must be linearizable
 
 	mismatches map[int]string // caches checker.mismatch, by version
 }
@@ -47,7 +47,8 @@ func (c *checker) observe(op Op) {
 	case sessionRenew:
 		o.ordered = true
 	case txnWrite:
-		o.ordered = quiet || !bytes.Contains(o.Body, []byte("due to lock delay")) // which a deposed leader may report
+		// A deposed leader may report a lock-delay from its stale state, so during faults that error is not ordered.
+		o.ordered = quiet || !bytes.Contains(o.Body, []byte("due to lock delay"))
 	case write:
 		o.ordered = true
 	default:
@@ -155,15 +156,15 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 	return all
 }
 
-// delayMayLast reports whether a lock-delay can have lasted until a time. A server that restarts starts it again.
+// delayMayLast reports whether a lock-delay can have lasted until a time. A server restart starts the delay anew.
 func (c *checker) delayMayLast(l lostLock, t time.Duration) bool {
 	limit := c.Clocks.latest(l.delay) + latency
 	end, found := c.quietFor(c.versions[c.versionAt(l.index)].committed, limit)
 	return !found || t <= end || !c.quiet(t-limit, t+limit)
 }
 
-// wrongIndex checks X-Consul-Index. A client that blocks on it must miss no change and see none twice, so the result
-// must be the same in all versions since this index.
+// wrongIndex checks X-Consul-Index. It returns why the index is wrong, or "". A client that blocks on the index must
+// miss no change and see none twice, so the result must be the same in all versions since that index.
 func (c *checker) wrongIndex(o *observation, at int, in inputs, r response) string {
 	v := &c.versions[at]
 	switch {

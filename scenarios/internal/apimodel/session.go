@@ -30,7 +30,7 @@ type sessionCreate struct {
 	Name, Node    string
 	Behavior, TTL string
 	LockDelay     string         `json:",omitzero"`
-	NodeChecks    []string       `json:",omitzero"` // nil: serfHealth
+	NodeChecks    []string       `json:",omitzero"` // nil means the default, serfHealth
 	Checks        []string       `json:",omitzero"` // the former name of NodeChecks
 	ServiceChecks []serviceCheck `json:",omitzero"`
 }

@@ -16,7 +16,7 @@ import (
 type request interface {
 	// encode returns the HTTP request, without the parameters for consistency and blocking.
 	encode() message
-	// apply executes the request. It changes nothing if it returns an error.
+	// apply executes the request. It changes nothing if the response is an error.
 	apply(*step) response
 }
 
@@ -32,11 +32,11 @@ type message struct {
 	method, path string
 	query        url.Values
 	body         []byte
-	token        string // if not the client's own
+	token        string // overrides the client's token, if set
 
 	shared  bool     // the response lists objects of other clients, too
-	ignored []string // fields of the response
-	opaque  bool     // only the status is known
+	ignored []string // top-level fields of the response that are not compared
+	opaque  bool     // only the status is compared
 }
 
 func get(path string, query url.Values) message {
@@ -55,7 +55,7 @@ func marshal[T any](v T) []byte {
 	return b
 }
 
-// params returns the parameters in a list of names and values whose value is not empty.
+// params builds query parameters from alternating names and values. It omits those with an empty value.
 func params(pairs ...string) url.Values {
 	q := url.Values{}
 	for pair := range slices.Chunk(pairs, 2) {
@@ -70,10 +70,10 @@ func params(pairs ...string) url.Values {
 type response struct {
 	status int
 	bodies [][]byte // in JSON; any of them is correct
-	text   string   // without bodies: the body, or a part of it if it is an error
+	text   string   // if bodies is nil: the exact body, or a substring of it for an error
 
 	indexed bool   // X-Consul-Index must rise with every change of the response
-	index   uint64 // its value; 0 if that depends on objects of other clients
+	index   uint64 // the expected X-Consul-Index; 0 if it depends on objects of other clients
 }
 
 func ok[Body any](body Body) response {
@@ -92,7 +92,7 @@ func refuse(format string, args ...any) response {
 // apiError returns an error with the API's text, which may begin with a capital.
 func apiError(format string, args ...any) error { return fmt.Errorf(format, args...) }
 
-// at returns r as the response to a query that can block.
+// at marks r as the response to a query that can block, with the expected X-Consul-Index (see response.index).
 func (r response) at(index uint64) response {
 	r.indexed, r.index = true, index
 	return r
@@ -101,7 +101,7 @@ func (r response) at(index uint64) response {
 type indexes struct{ CreateIndex, ModifyIndex uint64 }
 
 // state is the replicated state. Its values are replaced, never modified, so a shallow copy of the maps is a snapshot.
-// Names in the catalog ignore case, and are in lower case where they are keys.
+// Names in the catalog ignore case, so they are lower-cased when used as map keys.
 type state struct {
 	keys       map[string]entry
 	tombstones map[string]uint64 // index of the deletion of a key or a tree
@@ -151,10 +151,10 @@ type step struct {
 
 // inputs is what the outcome of a request depends on, besides the state.
 type inputs struct {
-	index      uint64    // of the write
-	id, secret string    // for a new object
-	now        time.Time // by the server's clock
-	asOf       uint64    // the index up to which the leader had applied lost locks
+	index      uint64    // the log index of the write
+	id, secret string    // the IDs that the leader chose for a new object
+	now        time.Time // the time on the server's clock
+	asOf       uint64    // the index at which the leader checked lock-delays; a lock lost after it cannot be acquired
 	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
 }
 

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// latency bounds the time that an undisturbed cluster needs beyond a nominal time: for the network, for a commit,
-// and for the period of a task of the leader.
+// latency is the tolerance for how late an undisturbed cluster may be. It covers network delays, a commit, and one
+// period of the leader's background tasks.
 const latency = 2 * time.Second
 
 // checkTimes checks the timing properties. The end of a lock-delay and the expiry of a token show in responses, and
@@ -72,9 +72,9 @@ func (c *checker) lastingChange(o *observation, in inputs, seen response) (chang
 	return change
 }
 
-// checkSession checks that a session expires two TTLs after its last renewal. The first version is its creation.
+// checkSession checks that a session expires two TTLs after its last renewal. versions[0] is its creation.
 func (c *checker) checkSession(n session, versions []version) {
-	earliest, latest := versions[0].notBefore, versions[0].committed // bounds of the last renewal
+	earliest, latest := versions[0].notBefore, versions[0].committed // bounds on the time of the last renewal
 	for _, o := range c.ops {
 		if r, renews := o.request.(sessionRenew); renews && fold(r.id) == n.ID && o.Status != http.StatusNotFound {
 			if latest = max(latest, o.Return); o.Status == http.StatusOK {

@@ -11,7 +11,7 @@ import (
 // txn is a transaction that only reads.
 type txn []txnOp
 
-// txnWrite is a transaction that writes. Its first operation names a key that identifies it.
+// txnWrite is a transaction that writes. Its first operation names a unique key, which identifies it in the log.
 type txnWrite struct{ txn }
 
 func (t txnWrite) signature() string { return "txn " + t.txn[0].KV.Key }
@@ -62,7 +62,7 @@ type txnResponse struct {
 	Errors  []txnError
 }
 
-// metaFields repeat the headers in the body of some responses.
+// metaFields are the fields in some response bodies that duplicate HTTP headers.
 var metaFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel"}
 
 func (t txn) encode() message {
@@ -120,7 +120,7 @@ func (op txnOp) apply(s *step) ([]txnResult, error) {
 	return nil, nil
 }
 
-// inTxn returns the entries that an operation returns. Only the get verbs return values.
+// inTxn applies a KV operation as part of a transaction, and returns its results. Only the get verbs return values.
 func (w kvWrite) inTxn(s *step) ([]entry, error) {
 	e, found := s.keys[w.Key]
 	switch {
@@ -161,8 +161,8 @@ var unmetConditions = map[string]string{
 	"unlock":     "failed to unlock key %q, lock isn't held, or is held by another session",
 }
 
-// admit checks the condition of a verb on an object of the catalog. The stored index is 0 if the object is missing.
-func admit(verb, object string, stored, given uint64) error {
+// checkCondition checks the condition of a verb on a catalog object. The stored index is 0 if the object is missing.
+func checkCondition(verb, object string, stored, given uint64) error {
 	switch {
 	case verb == "get" && stored == 0:
 		return errors.New(object + " doesn't exist")
@@ -179,7 +179,7 @@ func (op nodeOp) apply(s *step) ([]txnResult, error) {
 	if op.Verb == "get" && op.Node.ID != "" {
 		n, _ = s.nodeByID(op.Node.ID)
 	}
-	if err := admit(op.Verb, fmt.Sprintf("node %q", op.Node.Node), n.ModifyIndex, op.Node.ModifyIndex); err != nil {
+	if err := checkCondition(op.Verb, fmt.Sprintf("node %q", op.Node.Node), n.ModifyIndex, op.Node.ModifyIndex); err != nil {
 		return nil, err
 	}
 	switch op.Verb {
@@ -199,7 +199,7 @@ func (op serviceOp) apply(s *step) ([]txnResult, error) {
 	id := cmp.Or(op.Service.ID, op.Service.Service)
 	v := s.services[on(op.Node, id)]
 	object := fmt.Sprintf("service %q on node %q", id, op.Node)
-	if err := admit(op.Verb, object, v.ModifyIndex, op.Service.ModifyIndex); err != nil {
+	if err := checkCondition(op.Verb, object, v.ModifyIndex, op.Service.ModifyIndex); err != nil {
 		return nil, err
 	}
 	switch op.Verb {
@@ -219,7 +219,7 @@ func (op checkOp) apply(s *step) ([]txnResult, error) {
 	c := op.Check.withDefaults()
 	key := on(c.Node, c.CheckID)
 	object := fmt.Sprintf("check %q on node %q", c.CheckID, c.Node)
-	if err := admit(op.Verb, object, s.checks[key].ModifyIndex, c.ModifyIndex); err != nil {
+	if err := checkCondition(op.Verb, object, s.checks[key].ModifyIndex, c.ModifyIndex); err != nil {
 		return nil, err
 	}
 	switch op.Verb {

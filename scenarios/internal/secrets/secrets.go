@@ -19,13 +19,13 @@ type Stage int
 const (
 	Plaintext Stage = iota
 	Installed       // key and certificates are present, and nothing is verified
-	Outgoing
-	Enforced
+	Outgoing        // outgoing traffic is encrypted and verified; plaintext is still accepted
+	Enforced        // incoming traffic is verified too
 )
 
 // The settings of every agent.
 const (
-	GossipKey = "c2ltdWxhdGVkIGdvc3NpcCBrZXkgMDEyMzQ1Njc4OTA=" // stays in encrypt after a rotation
+	GossipKey = "c2ltdWxhdGVkIGdvc3NpcCBrZXkgMDEyMzQ1Njc4OTA=" // the configuration keeps it after a key rotation
 	HTTPSPort = 8501
 	CAFile    = "/ca.pem"
 	CertFile  = "/cert.pem"
@@ -39,7 +39,7 @@ const margin = 10 * 365 * 24 * time.Hour
 type Agent struct {
 	Stage  Stage
 	Cert   pki.Pair
-	Config *config.Config // of the latest process, which reads it again at a reload
+	Config *config.Config // the configuration of the agent's latest process, which rereads it on a reload
 
 	identity    pki.Identity
 	autoEncrypt bool
@@ -48,13 +48,13 @@ type Agent struct {
 // Store holds the secrets of a run.
 type Store struct {
 	Agents map[string]*Agent
-	Names  []string // of all agents
+	Names  []string // the keys of Agents, servers first
 
 	ca pki.Pair
 }
 
-// New returns the secrets of a run, or nil if it has no encryption. Every second client agent uses
-// auto_encrypt towards the servers.
+// New returns the secrets of a run, or nil if it has no encryption. Every second client agent gets
+// its RPC certificate from the servers by auto_encrypt.
 func New(p *spec.Plan) *Store {
 	stage := Enforced
 	switch p.Scenario.Agent.Encryption {
@@ -83,12 +83,12 @@ func New(p *spec.Plan) *Store {
 
 func must(pair pki.Pair, err error) pki.Pair {
 	if err != nil {
-		panic(err) // all inputs are this package's own
+		panic(err) // the inputs come from this package, so an error is a bug
 	}
 	return pair
 }
 
-// Issue returns a certificate for an agent that is valid on every clock.
+// Issue returns an agent's certificate, valid for so long that no clock fault can invalidate it.
 func (s *Store) Issue(name string) pki.Pair {
 	return s.IssueBetween(name, time.Now().Add(-margin), time.Now().Add(margin))
 }
