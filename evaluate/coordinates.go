@@ -15,7 +15,7 @@ import (
 	"tribune/sim"
 )
 
-// estimator is the client of a member's network coordinate: serf's or Tribune's.
+// estimator maintains a member's network coordinate. It is either serf's implementation or Tribune's.
 type estimator interface {
 	Coordinate() *coordinate.Coordinate
 	Advertisement() position.Advertisement
@@ -38,17 +38,17 @@ func (s serfEstimator) Update(name string, other position.Advertisement, rtt tim
 
 // trial is a run of coordinates over a matrix of round-trip times.
 type trial struct {
-	truth [][]float64 // seconds; 0: not measured
+	truth [][]float64 // true round-trip times in seconds; 0: not measured
 	// In each cycle, each member probes a random member. memberlist has one cycle per second.
 	cycles      int
-	serf        coordinate.Config        // of serf's members
+	serf        coordinate.Config        // configuration of the members that use serf's estimator
 	tribune     func(member int) bool    // reports whether a member uses Tribune's estimator
 	malicious   func(member int) bool    // reports whether a member advertises random coordinates
 	loss        float64                  // share of probes that are lost
 	jitter      float64                  // mean of an additional exponential delay, in seconds
 	noisy       bool                     // measurements are as noisy as Seattle's
 	change      func(cycle int, t trial) // may change truth before a cycle
-	scored      func(i, j int) bool      // pairs that count
+	scored      func(i, j int) bool      // reports whether a pair of members is included in the error
 	checkpoints []float64                // cycles after which the error is measured
 }
 
@@ -128,7 +128,7 @@ func (t trial) probe(r *rand.Rand, all []estimator) {
 	}
 }
 
-// sampleNoise draws a measurement relative to the median of its path. The quantiles were measured
+// sampleNoise returns a random ratio of a measurement to the median of its path. The quantiles were measured
 // in the Seattle network over time.
 func sampleNoise(r *rand.Rand) float64 {
 	quantiles := []struct{ p, factor float64 }{{0, .5}, {.1, .67}, {.5, 1}, {.9, 4.1}, {.99, 20}, {1, 40}}
@@ -159,7 +159,7 @@ func (t trial) errors(all []estimator) (errs []float64) {
 	return errs
 }
 
-// last returns the value of a series at its end.
+// last returns a function that selects the final value of the named series.
 func last(name string) func(Series) float64 {
 	return func(s Series) float64 { return s[name][len(s[name])-1] }
 }
@@ -173,8 +173,8 @@ func measured(name string) [][]float64 {
 	return m.Seconds
 }
 
-// spread distributes members evenly over some regions of AWS.
-func spread(regions []int, members int) [][]float64 {
+// regionMatrix returns the round-trip times of a cluster with the given number of members in each of some AWS regions.
+func regionMatrix(regions []int, members int) [][]float64 {
 	aws := measured("aws")
 	truth := make([][]float64, len(regions)*members)
 	for i := range truth {
@@ -186,7 +186,7 @@ func spread(regions []int, members int) [][]float64 {
 	return truth
 }
 
-// liveDuration is how long the agents' own gossip runs, in seconds. It must be one of a trial's checkpoints.
+// liveDuration is how long the live case runs real gossip, in seconds. It must be one of a trial's checkpoints.
 const liveDuration = 300
 
 // clusterJitter is the mean additional delay in synthetic clusters, in seconds.
@@ -208,9 +208,9 @@ func describe(network string) string {
 func roundTripsOf(network string) (truth [][]float64, jitter float64) {
 	switch network {
 	case "sites":
-		return spread([]int{0, 7, 13}, 20), clusterJitter
+		return regionMatrix([]int{0, 7, 13}, 20), clusterJitter
 	case "lan":
-		return spread([]int{0}, 60), clusterJitter
+		return regionMatrix([]int{0}, 60), clusterJitter
 	}
 	return measured(network), 0
 }

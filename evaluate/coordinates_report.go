@@ -155,7 +155,7 @@ func difference(a, b []float64) []float64 {
 	return values
 }
 
-// at returns the value of a series at a cycle.
+// at returns a function that selects the value of the named series at a cycle.
 func at(name string, cycle float64) func(Series) float64 {
 	return func(s Series) float64 {
 		for i, c := range s["cycle"] {
@@ -209,7 +209,8 @@ func errorLines(r *Results, series string) (lines []paper.Line) {
 	return lines
 }
 
-// convergenceTable uses one threshold for all estimators. With separate ones, the less accurate would seem faster.
+// convergenceTable tabulates the cycles until the error stays below a threshold. All estimators share that threshold:
+// if each were measured against its own final error, a less accurate one would seem faster.
 func convergenceTable(r *Results) paper.Table {
 	t := paper.Table{
 		Name:  "coordinates-times",

@@ -33,15 +33,15 @@ func lifeguard(alpha int) detector {
 	return detector{name: "Lifeguard", probe: true, suspicion: true, buddy: true, alpha: alpha}
 }
 
-// Lifeguard's parameters in the paper's tables.
+// The parameters used in the tables of the Lifeguard paper (Dadgar et al., DSN 2018).
 const (
 	alpha = 5
 	beta  = 6 // longest suspicion timeout, relative to the one with all confirmations
 )
 
-// configure sets memberlist's settings. The Buddy System has no setting, so to disable it the member's wire removes
-// the suspicion from the probe.
-func (d detector) configure(c *memberlist.Config, w *wire) {
+// configure sets memberlist's settings. The Buddy System has no setting, so to disable it the member's transport
+// removes the suspicion from the probe.
+func (d detector) configure(c *memberlist.Config, w *faultyTransport) {
 	c.SuspicionMult = d.alpha
 	c.SuspicionMaxTimeoutMult = 1
 	c.AwarenessMaxMultiplier = 1
@@ -58,8 +58,8 @@ func (d detector) configure(c *memberlist.Config, w *wire) {
 
 // failure is one member's report that another has failed.
 type failure struct {
-	by, of string
-	at     time.Duration
+	reporter, failed string
+	at               time.Duration
 }
 
 type failures struct {
@@ -90,7 +90,7 @@ func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
 	found := &failures{}
 	p, err := newPool(w, members, func(m *member, name string) (err error) {
 		c := m.settings(name)
-		d.configure(c, m.wire)
+		d.configure(c, m.transport)
 		c.Events = listener{w, name, found}
 		m.list, err = memberlist.Create(c)
 		return err
@@ -101,8 +101,8 @@ func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
 // anomalies is the Interval experiment of the Lifeguard paper: some members send and receive
 // nothing for repeated periods.
 type anomalies struct {
-	members, slow int
-	blocked, open time.Duration
+	members, slow int           // size of the pool, and number of members that are blocked
+	blocked, open time.Duration // length of each block, and of the pause between blocks
 	duration      time.Duration
 	cut           bool // packets are lost instead of held
 }
@@ -121,7 +121,7 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 		slow[p[i].node.Name()] = true
 		ended.Go(func() {
 			for w.Now()-started < a.duration {
-				release := p[i].wire.block(a.cut)
+				release := p[i].transport.block(a.cut)
 				time.Sleep(a.blocked)
 				release()
 				time.Sleep(a.open)
@@ -133,11 +133,11 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 	defer found.mu.Unlock()
 	all, healthy := 0.0, 0.0
 	for _, f := range found.all {
-		if slow[f.of] {
+		if slow[f.failed] {
 			continue
 		}
 		all++
-		if !slow[f.by] {
+		if !slow[f.reporter] {
 			healthy++
 		}
 	}
@@ -148,14 +148,14 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 // bytesSent counts the bytes that all members have sent.
 func bytesSent(p pool) (n int) {
 	for _, m := range p {
-		m.wire.mu.Lock()
-		n += m.wire.bytes
-		m.wire.mu.Unlock()
+		m.transport.mu.Lock()
+		n += m.transport.bytes
+		m.transport.mu.Unlock()
 	}
 	return n
 }
 
-// settings returns the anomalies over which false positives are summed: the paper's ones, with members unblocked for a
+// settings returns the anomalies over which false positives are summed: those of the paper, with members unblocked for a
 // quarter of a second in between. A quick study has a single one.
 func settings(quick bool) (all []anomalies) {
 	if quick {
@@ -250,7 +250,7 @@ func measureDetection(w *sim.World, d detector, members, count int) (Series, err
 			times = nil
 			found.mu.Lock()
 			for _, f := range found.all {
-				if f.of == victim.Name() && f.at > killed {
+				if f.failed == victim.Name() && f.at > killed {
 					times = append(times, (f.at - killed).Seconds())
 				}
 			}

@@ -40,10 +40,10 @@ func publishedCurves() map[string][]float64 {
 func (anomalies) all() bool { return true }
 
 // sum adds up a metric of a detector over some settings, seed by seed.
-func sum(r *Results, d detector, metric string, of func(anomalies) bool) []float64 {
+func sum(r *Results, d detector, metric string, include func(anomalies) bool) []float64 {
 	var total []float64
 	for _, a := range settings(r.Quick) {
-		if !of(a) {
+		if !include(a) {
 			continue
 		}
 		values := r.Each(a.name()+" "+d.name, last(metric))
@@ -82,7 +82,7 @@ func reportDetection(r *Results) paper.Section {
 	s.Claims = append(detectionClaims(r), lossClaims(r)...)
 	s.Tables = []paper.Table{detectionTable(r)}
 	s.Figures = []paper.Figure{lossFigure(r)}
-	if !r.Quick { // which has one setting of anomalies
+	if !r.Quick { // a quick study has only one anomaly setting, too few to plot
 		s.Figures = append(s.Figures, detectionFigure(r))
 	}
 	return s
@@ -187,8 +187,8 @@ func detectionFigure(r *Results) paper.Figure {
 		measuredLine := paper.Line{Name: d.name, Colour: i, Points: true}
 		published := paper.Line{Name: d.name + ", published", Colour: i, Model: true}
 		for k, slow := range blockedCounts() {
-			of := func(a anomalies) bool { return a.slow == slow }
-			found, swim := stat.Mean(sum(r, d, "false", of), nil), stat.Mean(sum(r, detectors()[0], "false", of), nil)
+			include := func(a anomalies) bool { return a.slow == slow }
+			found, swim := stat.Mean(sum(r, d, "false", include), nil), stat.Mean(sum(r, detectors()[0], "false", include), nil)
 			if found > 0 && swim > 0 { // the axis is logarithmic
 				measuredLine.X = append(measuredLine.X, float64(slow))
 				measuredLine.Y = append(measuredLine.Y, found/swim)

@@ -14,10 +14,10 @@ import (
 	"tribune/sim/simnet"
 )
 
-// dissemination is a run of serf's events through a pool.
+// dissemination is an experiment that measures how serf's user events spread through a pool.
 type dissemination struct {
 	members   int
-	loss      float64 // share of packets
+	loss      float64 // share of packets that are lost
 	failed    float64 // share of members that are killed just before the events
 	relayed   bool    // events are relayed by memberlist, without serf
 	probeless bool    // without a failure detector, and so without messages about suspects; only if relayed
@@ -65,8 +65,8 @@ func addLoss(w *sim.World, share float64) {
 const (
 	eventCount = 10
 	eventPause = time.Second            // between two events; gossip to dead members continues for 30 s
-	eventWait  = 3 * time.Second        // after the last one
-	gridStep   = 100 * time.Millisecond // of the curve
+	eventWait  = 3 * time.Second        // after the last event
+	gridStep   = 100 * time.Millisecond // sampling interval of the curve of members reached over time
 	gridSteps  = 30
 )
 
@@ -147,14 +147,14 @@ func (d dissemination) run(w *sim.World) (Series, error) {
 // packets counts the packets of all members.
 func packets(p pool) (n int) {
 	for _, m := range p {
-		m.wire.mu.Lock()
-		n += m.wire.sent
-		m.wire.mu.Unlock()
+		m.transport.mu.Lock()
+		n += m.transport.sent
+		m.transport.mu.Unlock()
 	}
 	return n
 }
 
-// shares returns the shares of members for which the time is measured.
+// shares returns, by series name, the shares of the members for which the time to reach them is measured.
 func shares() map[string]float64 {
 	return map[string]float64{"50": .5, "99": .99, "99.99": .9999}
 }
@@ -205,7 +205,7 @@ func summarize(events [][]float64, alive int) Series {
 // takes half a kilobyte.
 const maxSerfMembers = 1000
 
-// largeMemory is the memory limit of a run with a larger pool in bytes.
+// largeMemory is the memory limit, in bytes, of a run with more than maxSerfMembers members.
 const largeMemory = 9 << 30
 
 // hasSerfCounterpart reports whether the same pool is also measured with serf, to compare both.
@@ -246,7 +246,8 @@ func disseminationCases(quick bool) (cases []Case) {
 		case quick || d.members > 100:
 			c.Seeds = 3
 		case d.members < 100 && d.loss+d.failed > 0:
-			c.Seeds = 200 // an event misses at most one member in 300; ten seeds cannot distinguish that from one in 1,000
+			// Events miss at most one member in 300, and ten seeds cannot distinguish that from one in 1,000.
+			c.Seeds = 200
 		}
 		if d.members > maxSerfMembers {
 			c.Memory = largeMemory

@@ -12,7 +12,7 @@ import (
 	"tribune/netmodel/epidemic"
 )
 
-// Gossip of memberlist in a local network.
+// memberlist's default gossip settings for a LAN.
 const (
 	gossipNodes    = 3
 	gossipInterval = .2 // seconds
@@ -98,7 +98,7 @@ type comparison struct {
 	model   Series
 }
 
-// predict spreads events in the exact model.
+// predict returns the series that the model epidemic.Gossip predicts for this case.
 func (d dissemination) predict() Series {
 	g := epidemic.Gossip{
 		Members: d.members, Fanout: gossipNodes, Limit: epidemic.Limit(d.multiplier(), d.members),
@@ -123,7 +123,7 @@ func (d dissemination) formula(share float64) float64 {
 	return float64(epidemic.ConvergenceRound(d.members, gossipNodes, d.loss, d.failed, share)) * gossipInterval
 }
 
-// measured returns the values of a series, of all events.
+// measured returns the values of a series, pooled over all seeds and events.
 func (c comparison) measured(series string) []float64 { return c.results.Pooled(c.name(), series) }
 
 func (c comparison) claims() (claims []paper.Claim) {
@@ -167,13 +167,13 @@ func (c comparison) reached(d dissemination) float64 {
 	return stat.Mean(c.results.Each(d.name(), last("reached")), nil)
 }
 
-// hasControl reports whether the study has a control experiment: the same case without one cause.
+// hasControl reports whether the study includes d as a control experiment for this case.
 func (c comparison) hasControl(d dissemination) bool {
 	return d != c.dissemination && slices.Contains(disseminations(c.results.Quick), d)
 }
 
 // crowdedOut explains late or missing events by the failure detector's messages, and reports whether the control
-// experiment shows this. Without one the text is empty.
+// experiment shows this. The text is empty if there is no control experiment.
 func (c comparison) crowdedOut() (text string, shown bool) {
 	control := c.dissemination
 	control.probeless = true
@@ -244,7 +244,7 @@ func disseminationTable(all []comparison) paper.Table {
 	return t
 }
 
-// curveFigure shows the largest pool that was measured with loss, too.
+// curveFigure plots the share of members reached over time, for the largest pool that was also measured with loss.
 func curveFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-curve", X: "seconds since the event", Y: "share of the members",
@@ -266,7 +266,7 @@ func curveFigure(all []comparison) paper.Figure {
 		loss := fmt.Sprintf("%.0f %% loss", c.loss*100)
 		l := band(c.results, c.name(), "time", "curve")
 		l.Name, l.Colour = "measured, "+loss, colour
-		if c.probeless { // the curve with messages about suspects is shown beside it, and has the models
+		if c.probeless { // the models are plotted only once, with the case that has probes
 			l.Name += ", no probes"
 			f.Lines = append(f.Lines, l)
 			colour++
@@ -306,7 +306,7 @@ func sizeFigure(all []comparison) paper.Figure {
 	return f
 }
 
-// epidemicClaims compare the pure models with the theory they are named after.
+// epidemicClaims compare the abstract models of package epidemic with their published analyses.
 func epidemicClaims() (claims []paper.Claim) {
 	const n, runs = 1000, 100
 	for _, c := range []struct {

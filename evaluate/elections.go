@@ -23,7 +23,7 @@ type group struct {
 	world   *sim.World
 	servers []*sim.Node
 	timeout time.Duration
-	elected chan string // each new leader
+	elected chan string // receives the name of each new leader
 }
 
 const (

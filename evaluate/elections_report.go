@@ -16,7 +16,7 @@ func electionStudy() Study {
 	return Study{Name: "election", Title: "Elections", Cases: electionCases, Report: reportElections}
 }
 
-// model samples the time without a leader of hashicorp/raft as implemented.
+// model returns a sorted sample of the time without a leader, from the model of hashicorp/raft's timers.
 func model(servers int) []float64 {
 	r := rand.New(rand.NewPCG(uint64(servers), 1))
 	times := make([]float64, 20_000)
@@ -59,7 +59,7 @@ func reportElections(r *Results) paper.Section {
 		each := func(s Series) float64 { return stat.Mean(s["times"], nil) }
 		expected := stat.Mean(want, nil)
 		ongaro := 1 + 1/float64(servers)
-		slack := max(.15, 3*stat.StdErr(stat.StdDev(want, nil), float64(len(got)))) // few elections vary more
+		slack := max(.15, 3*stat.StdErr(stat.StdDev(want, nil), float64(len(got)))) // wider for a small sample
 		s.Claims = append(s.Claims, paper.Claim{
 			Text: "mean time without a leader as implemented", Of: name, Source: "model of hashicorp/raft's timers",
 			Published: fmt.Sprintf("%.2f T", expected), Kind: paper.Prediction,

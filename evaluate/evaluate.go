@@ -39,7 +39,7 @@ type Study struct {
 type Case struct {
 	Name  string
 	Seeds int
-	Model netmodel.Model // of the network; nil: netmodel.LAN
+	Model netmodel.Model // the network model; nil: netmodel.LAN
 	Run   func(w *sim.World) (Series, error)
 	// Usual is the expected processor time of a run; 0 means a second. The remaining time is estimated from
 	// it, and long runs begin first.
@@ -80,7 +80,7 @@ func (r *Results) Each(name string, metric func(Series) float64) []float64 {
 	return values
 }
 
-// Pooled returns the values of one series of a case, of all seeds together.
+// Pooled returns the values of one series of a case, concatenated over all seeds.
 func (r *Results) Pooled(name, series string) []float64 {
 	var values []float64
 	for _, s := range r.All(name) {

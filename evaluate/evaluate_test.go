@@ -34,7 +34,7 @@ func TestSameSeedSameNumbers(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(found[0], found[1]) {
-		t.Errorf("second run of the seed = %v, want %v as in the first", found[1], found[0])
+		t.Errorf("second Run() with seed 7 = %v, want %v as in the first", found[1], found[0])
 	}
 }
 

@@ -23,8 +23,8 @@ const (
 	crcHeader   = 5 // bytes: the type and a CRC-32, which receivers do not require
 )
 
-// wire is a member's transport, with which an experiment can block or filter packets.
-type wire struct {
+// faultyTransport wraps a member's transport, so that an experiment can block, filter and count its packets.
+type faultyTransport struct {
 	memberlist.NodeAwareTransport
 	packets chan *memberlist.Packet
 	done    chan struct{}
@@ -35,17 +35,17 @@ type wire struct {
 	noBuddy bool                      // a probe of a suspect does not carry the suspicion
 	blocked chan struct{}             // closed when the member is unblocked; nil: it is not blocked
 	cut     bool                      // packets are lost while it is blocked; otherwise they wait
-	sent    int                       // packets
+	sent    int                       // number of packets sent
 	bytes   int
 }
 
-func newWire(t memberlist.NodeAwareTransport) *wire {
-	w := &wire{NodeAwareTransport: t, packets: make(chan *memberlist.Packet), done: make(chan struct{})}
+func newFaultyTransport(t memberlist.NodeAwareTransport) *faultyTransport {
+	w := &faultyTransport{NodeAwareTransport: t, packets: make(chan *memberlist.Packet), done: make(chan struct{})}
 	go w.receive()
 	return w
 }
 
-func (w *wire) receive() {
+func (w *faultyTransport) receive() {
 	for {
 		select {
 		case p := <-w.NodeAwareTransport.PacketCh():
@@ -65,7 +65,7 @@ func (w *wire) receive() {
 
 // block delays everything that the member sends and receives until the returned function is called. With cut,
 // packets are dropped instead.
-func (w *wire) block(cut bool) (release func()) {
+func (w *faultyTransport) block(cut bool) (release func()) {
 	c := make(chan struct{})
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -78,8 +78,9 @@ func (w *wire) block(cut bool) (release func()) {
 	}
 }
 
-// wait waits while the member is blocked, and reports whether a packet is lost instead.
-func (w *wire) wait() (lost bool) {
+// wait blocks until the member is unblocked. If the member is cut off instead, wait returns true at once, and the
+// caller drops the packet.
+func (w *faultyTransport) wait() (lost bool) {
 	w.mu.Lock()
 	blocked, cut := w.blocked, w.cut
 	w.mu.Unlock()
@@ -94,10 +95,10 @@ func (w *wire) wait() (lost bool) {
 }
 
 // PacketCh implements memberlist.Transport.
-func (w *wire) PacketCh() <-chan *memberlist.Packet { return w.packets }
+func (w *faultyTransport) PacketCh() <-chan *memberlist.Packet { return w.packets }
 
 // WriteToAddress implements memberlist.NodeAwareTransport.
-func (w *wire) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
+func (w *faultyTransport) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
 	if w.wait() {
 		return time.Now(), nil
 	}
@@ -115,7 +116,7 @@ func (w *wire) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error
 }
 
 // DialAddressTimeout implements memberlist.NodeAwareTransport.
-func (w *wire) DialAddressTimeout(to memberlist.Address, timeout time.Duration) (net.Conn, error) {
+func (w *faultyTransport) DialAddressTimeout(to memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	if w.wait() {
 		time.Sleep(timeout)
 		return nil, os.ErrDeadlineExceeded
@@ -124,13 +125,13 @@ func (w *wire) DialAddressTimeout(to memberlist.Address, timeout time.Duration) 
 }
 
 // Shutdown implements memberlist.Transport.
-func (w *wire) Shutdown() error {
+func (w *faultyTransport) Shutdown() error {
 	w.once.Do(func() { close(w.done) })
 	return w.NodeAwareTransport.Shutdown()
 }
 
 // filter removes messages from a packet; the result may be empty.
-func (w *wire) filter(b []byte) []byte {
+func (w *faultyTransport) filter(b []byte) []byte {
 	if w.keep == nil && !w.noBuddy {
 		return b
 	}

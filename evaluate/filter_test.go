@@ -23,7 +23,7 @@ func TestSplitUndoesJoin(t *testing.T) {
 		}
 		for i := range all {
 			if !bytes.Equal(got[i], all[i]) {
-				t.Fatalf("message %d is %x, want %x", i, got[i], all[i])
+				t.Fatalf("split(join())[%d] = %x, want %x", i, got[i], all[i])
 			}
 		}
 	})
@@ -32,7 +32,7 @@ func TestSplitUndoesJoin(t *testing.T) {
 func TestProbesWithoutSuspicion(t *testing.T) {
 	ping, same, other := message(pingMsg, "a"), message(suspectMsg, "a"), message(suspectMsg, "b")
 	withCRC := append([]byte{hasCRCMsg, 1, 2, 3, 4}, join([][]byte{ping, same})...)
-	w := &wire{noBuddy: true}
+	w := &faultyTransport{noBuddy: true}
 	for _, c := range []struct {
 		name         string
 		packet, want []byte
@@ -47,7 +47,7 @@ func TestProbesWithoutSuspicion(t *testing.T) {
 			t.Errorf("%s: filter() = %x, want %x", c.name, got, c.want)
 		}
 	}
-	w = &wire{keep: func(m []byte) bool { return m[0] != suspectMsg }}
+	w = &faultyTransport{keep: func(m []byte) bool { return m[0] != suspectMsg }}
 	if got := w.filter(same); len(got) != 0 {
 		t.Errorf("filter(rejected message) = %x, want an empty packet", got)
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 // introduce makes all members of memberlist known to each other without messages. Each gets a copy of every member's
-// own node state, in random order. In a pool of 5,000 members, 25 million messages would take several times as long
-// as the measurement, and the members' broadcast queues would take a fifth of the memory.
+// own node state, in random order. In a pool of 5,000 members, joining by gossip would take 25 million messages and
+// several times as long as the measurement, and the members' broadcast queues would take a fifth of the memory.
 func (p pool) introduce(r *rand.Rand) {
 	selfStates := make([]reflect.Value, len(p))
 	names := make([]reflect.Value, len(p))

@@ -35,7 +35,7 @@ func TestContinue(t *testing.T) {
 	}
 
 	if n, err := measure(false, 1, 2); n != 0 || err != nil {
-		t.Fatalf("in an empty folder: %d finished runs, %v; want 0 and no error", n, err)
+		t.Fatalf("Run() in an empty folder: Journal.Len() = %d, error %v; want 0 and no error", n, err)
 	}
 	want, all := found, linesOf(t, file)
 	if len(all) != 1+4+1 {
@@ -43,17 +43,18 @@ func TestContinue(t *testing.T) {
 	}
 	replaceLines(t, file, append(all[:3:3], all[3][:20]))
 	if n, err := measure(true, 1, 2); n != 2 || err != nil || !reflect.DeepEqual(found, want) {
-		t.Errorf("after resuming: %d finished runs, %v, results %v; want 2 runs and %v", n, err, found, want)
+		t.Errorf("Run() after resuming: Journal.Len() = %d, error %v, results %v; want 2, nil and %v", n, err, found, want)
 	}
 	if n, err := measure(true, 1, 2, 3); n != 4 || err != nil || len(linesOf(t, file)) != 1+6+1 {
-		t.Errorf("one more seed: %d finished runs, %v, journal %q; want 4, and 6 runs in the journal", n, err, linesOf(t, file))
+		t.Errorf("Run() with one more seed: Journal.Len() = %d, error %v, journal %q; want 4, nil and 6 runs",
+			n, err, linesOf(t, file))
 	}
 
 	changed := linesOf(t, file)
 	changed[0] = `{"build":"earlier","quick":true}` + "\n"
 	replaceLines(t, file, changed)
 	if _, err := measure(true, 1, 2); err != nil || !reflect.DeepEqual(found, want) {
-		t.Errorf("with another build's runs: %v, results %v; want %v", err, found, want)
+		t.Errorf("Run() with another build's runs: error %v, results %v; want %v", err, found, want)
 	}
 	if _, err := measure(true, 1, 4); err == nil || !strings.Contains(err.Error(), "another build") ||
 		!strings.Contains(err.Error(), "2 are missing") {
@@ -64,7 +65,7 @@ func TestContinue(t *testing.T) {
 	}
 
 	if n, err := measure(false, 1); n != 0 || err != nil || len(linesOf(t, file)) != 1+2+1 {
-		t.Errorf("without resume: %d finished runs, %v, journal %q; want 0, and 2 runs in the journal",
+		t.Errorf("Run() without resume: Journal.Len() = %d, error %v, journal %q; want 0, nil and 2 runs",
 			n, err, linesOf(t, file))
 	}
 	if old, err := os.ReadFile(filepath.Join(dir, "runs.old.jsonl")); err != nil || string(old) != strings.Join(changed, "") {

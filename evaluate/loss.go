@@ -17,7 +17,7 @@ type lossy struct {
 	alpha   int // memberlist's SuspicionMult
 }
 
-// defaultAlpha is the alpha of memberlist in a local network. Consul and Tribune use it.
+// defaultAlpha is memberlist's default SuspicionMult for a LAN. Consul and Tribune use it.
 const defaultAlpha = 4
 
 func (l lossy) name() string {
@@ -35,10 +35,10 @@ func (l lossy) run(w *sim.World) (Series, error) {
 	time.Sleep(duration)
 	found.mu.Lock()
 	defer found.mu.Unlock()
-	// Each incident is reported to all members; it counts once per minute and member.
+	// Every member reports each false death, so count a victim at most once per minute.
 	incidents := map[string]bool{}
 	for _, f := range found.all {
-		incidents[fmt.Sprint(f.of, f.at/time.Minute)] = true
+		incidents[fmt.Sprint(f.failed, f.at/time.Minute)] = true
 	}
 	return Series{"incidents": {float64(len(incidents)) / float64(len(p)) / duration.Hours()}}, nil
 }

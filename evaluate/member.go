@@ -20,12 +20,12 @@ import (
 // member is a member of a gossip pool: a process of a node that runs serf, or memberlist
 // alone.
 type member struct {
-	node  *sim.Node
-	addr  netip.AddrPort
-	wire  *wire
-	list  *memberlist.Memberlist // without serf
-	serf  *serf.Serf
-	relay *relay // of events, without serf
+	node      *sim.Node
+	addr      netip.AddrPort
+	transport *faultyTransport
+	list      *memberlist.Memberlist // nil if the member runs serf
+	serf      *serf.Serf
+	relay     *relay // forwards events if the member runs without serf
 }
 
 const gossipPort = 7946
@@ -45,7 +45,7 @@ func newPool(w *sim.World, n int, start func(m *member, name string) error) (poo
 	return p, p.introduceAll(w)
 }
 
-// startPool starts members one by one: start creates each member's serf or memberlist once its wire exists.
+// startPool starts members one by one: start creates each member's serf or memberlist once its transport exists.
 func startPool(w *sim.World, n int, start func(m *member, name string) error) (pool, error) {
 	var p pool
 	r := w.Stream("starts")
@@ -84,7 +84,7 @@ func (m *member) listen(ctx context.Context, n host.Network) error {
 	}
 	packets, err := n.ListenPacket(ctx, "udp", m.addr.String())
 	if err == nil {
-		m.wire = newWire(gossip.NewTransport(streams, packets, n.Dial, m.addr))
+		m.transport = newFaultyTransport(gossip.NewTransport(streams, packets, n.Dial, m.addr))
 	}
 	return err
 }
@@ -92,21 +92,23 @@ func (m *member) listen(ctx context.Context, n host.Network) error {
 // settle waits until the messages about new members have ended.
 func (p pool) settle() { time.Sleep(10*time.Second + time.Duration(len(p))*20*time.Millisecond) }
 
-// introduceAll introduces all members to each other. Gossip is off meanwhile: n members would send
-// n messages about each member.
+// introduceAll introduces all members to each other. Gossip is filtered out meanwhile, since otherwise each of the
+// n members would gossip about every other one.
 func (p pool) introduceAll(w *sim.World) error {
 	for _, m := range p {
-		m.wire.mu.Lock()
-		m.wire.keep = func(message []byte) bool {
+		m.transport.mu.Lock()
+		m.transport.keep = func(message []byte) bool {
 			switch message[0] {
 			case suspectMsg, aliveMsg, deadMsg, userMsg:
 				return false
 			}
 			return true
 		}
-		m.wire.mu.Unlock()
+		m.transport.mu.Unlock()
 	}
-	notified := 0 // member records since the last garbage collection; the world's count of events underestimates them
+	// The world schedules garbage collections by its event count, which misses the memory that joins allocate. So count
+	// the member records transferred since the last collection, and collect explicitly.
+	notified := 0
 	for range 2 { // in the first round a member discovers only earlier members
 		for _, m := range p[1:] {
 			if err := m.join(p[0]); err != nil {
@@ -123,9 +125,9 @@ func (p pool) introduceAll(w *sim.World) error {
 		if n := m.members().NumMembers(); n != len(p) {
 			return fmt.Errorf("%s knows %d of %d members", m.node.Name(), n, len(p))
 		}
-		m.wire.mu.Lock()
-		m.wire.keep = nil
-		m.wire.mu.Unlock()
+		m.transport.mu.Lock()
+		m.transport.keep = nil
+		m.transport.mu.Unlock()
 	}
 	return nil
 }
@@ -167,11 +169,11 @@ func (m *member) fire(event string) error {
 	return m.serf.UserEvent(event, make([]byte, 64), false)
 }
 
-// settings returns memberlist's LAN configuration with the member's wire as transport.
+// settings returns memberlist's LAN configuration with the member's transport.
 func (m *member) settings(name string) *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = name
-	c.Transport = m.wire
+	c.Transport = m.transport
 	c.BindAddr, c.BindPort = m.addr.Addr().String(), gossipPort
 	c.AdvertiseAddr, c.AdvertisePort = c.BindAddr, c.BindPort
 	c.EnableCompression = false // expensive, and useless for small messages

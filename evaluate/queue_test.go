@@ -31,7 +31,7 @@ func TestFailedRunCancelsOthers(t *testing.T) {
 			t.Errorf("run() = %v, want %v", err, broken)
 		}
 		if n := canceled.Load(); n != 2 {
-			t.Errorf("%d other runs were started, want 2", n)
+			t.Errorf("run() canceled %d other runs, want 2", n)
 		}
 	})
 }
@@ -63,14 +63,14 @@ func TestLargeRunsAreSerialized(t *testing.T) {
 		q.execute = func(_ context.Context, o runRequest) (outcome, error) {
 			if o.Case == "large" {
 				if large.Add(1) > 1 {
-					t.Error("two large runs at a time")
+					t.Error("run() executed two large runs concurrently, want one at a time")
 				}
 				defer large.Add(-1)
 			}
 			mu.Lock()
 			started = append(started, time.Duration(o.Seed)*time.Second)
 			mu.Unlock()
-			time.Sleep(2 * time.Duration(o.Seed) * time.Second) // the machine is slow
+			time.Sleep(2 * time.Duration(o.Seed) * time.Second) // each run takes twice its expected time
 			return outcome{Found: Series{"seed": {float64(o.Seed)}}}, nil
 		}
 		found := make([]Series, 6)
@@ -83,7 +83,7 @@ func TestLargeRunsAreSerialized(t *testing.T) {
 			q.jobs = append(q.jobs, j)
 		}
 		startTime := time.Now()
-		var estimates []time.Duration // of the whole time
+		var estimates []time.Duration // estimates of the total time
 		if err := q.run(t.Context(), func(p Progress) {
 			if p.Done > 0 {
 				estimates = append(estimates, time.Since(startTime)+p.Left)

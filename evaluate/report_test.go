@@ -19,7 +19,8 @@ func TestSettles(t *testing.T) {
 	}
 }
 
-// TestLimitExplainsOnlyMissedMembers has slow events in each case, which the message limit does not explain.
+// TestLimitExplainsOnlyMissedMembers checks that the retransmit limit can explain members that an event misses, but
+// never slow events, which all cases here have.
 func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
 	pool := dissemination{members: 30, failed: .25}
 	control := dissemination{members: 30, failed: .25, doubled: true}
@@ -40,7 +41,8 @@ func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
 		}}
 		claims := comparison{pool, results, model}.claims()
 		if time, share := claims[0].Verdict(), claims[1].Verdict(); time != paper.Differs || share != c.want {
-			t.Errorf("%s: time %v and share %v, want %v and %v", c.name, time, share, paper.Differs, c.want)
+			t.Errorf("%s: claims() has the verdicts %v for the time and %v for the share, want %v and %v",
+				c.name, time, share, paper.Differs, c.want)
 		}
 	}
 }

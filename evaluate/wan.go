@@ -34,8 +34,8 @@ func wanMinutes() []float64 { return []float64{1, 2, 5, 10, 15, 30, 60} }
 
 // placement puts datacenters into random regions of a cloud. Server i is in datacenter i/serversPerDatacenter.
 type placement struct {
-	rtt     [][]float64 // between all regions
-	regions []int       // by datacenter
+	rtt     [][]float64 // round-trip times between all regions, in seconds
+	regions []int       // the region of each datacenter
 }
 
 func place(w *sim.World, rtt [][]float64) placement {
@@ -116,7 +116,7 @@ type federation struct {
 	servers []*server.Server
 }
 
-// start starts a server. A matrix takes the region of a host from the number that ends its name.
+// start starts a server. Its name ends in its region's number, from which netmodel's latency matrix places it.
 func (f *federation) start(i, region int) error {
 	c := config.Default()
 	c.NodeName = fmt.Sprintf("s%d-r%d", i, region+1)

@@ -23,7 +23,7 @@ func drawPlot(p *plot.Plot, c draw.Canvas) {
 	c.FillText(style, vg.Point{X: c.Min.X + height - style.FontExtents().Descent, Y: data.Center().Y}, label)
 }
 
-// steps returns the round values up to a power of ten.
+// steps returns the multiples of a power of ten at which ticks may be placed.
 func steps() []float64 { return []float64{1, 2, 5, 10} }
 
 // maxIntervals is the largest number of intervals between the ticks of a linear axis.
@@ -36,7 +36,7 @@ func roundAxis(a *plot.Axis) {
 	}
 	power := math.Pow(10, math.Floor(math.Log10((a.Max-a.Min)/maxIntervals)))
 	step := power * steps()[slices.IndexFunc(steps(), func(s float64) bool { return (a.Max-a.Min)/(s*power) <= maxIntervals })]
-	const slack = 1e-6 // of a step, for rounding errors
+	const slack = 1e-6 // fraction of a step that is tolerated as rounding error
 	first, last := math.Floor(a.Min/step+slack), math.Ceil(a.Max/step-slack)
 	a.Min, a.Max = first*step, last*step
 	digits := decimals(step)
@@ -47,13 +47,14 @@ func roundAxis(a *plot.Axis) {
 	a.Tick.Marker = ticks
 }
 
-// decimals returns the number of decimals of 1, 2 or 5 times a power of ten.
+// decimals returns the number of decimal places needed to print x, which is 1, 2 or 5 times a power of ten.
 func decimals(x float64) int { return max(0, int(-math.Floor(math.Log10(x)+1e-6))) }
 
-// labelledDecades is the length of a logarithmic axis in powers of ten up to which all its ticks have labels.
+// labelledDecades is the span, in powers of ten, below which a logarithmic axis labels all its ticks. A longer axis
+// labels only the powers of ten.
 const labelledDecades = 2.5
 
-// roundLogAxis does the same for a logarithmic axis: ticks are at 1, 2 and 5 times the powers of ten.
+// roundLogAxis is like roundAxis for a logarithmic axis: ticks are at 1, 2 and 5 times the powers of ten.
 func roundLogAxis(a *plot.Axis) {
 	a.Scale = plot.LogScale{}
 	const slack = 1e-6
@@ -65,7 +66,7 @@ func roundLogAxis(a *plot.Axis) {
 				tick.Label = strconv.FormatFloat(tick.Value, 'f', decimals(tick.Value), 64)
 			}
 			if tick.Value <= a.Min*(1+slack) {
-				ticks = ticks[:0] // this one is nearer to the lowest value
+				ticks = ticks[:0] // start the axis at the last tick that is not above the minimum
 			}
 			if ticks = append(ticks, tick); tick.Value >= a.Max*(1-slack) && len(ticks) > 1 {
 				a.Min, a.Max = ticks[0].Value, tick.Value

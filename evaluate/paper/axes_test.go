@@ -11,7 +11,7 @@ func TestAxesEndAtRoundValues(t *testing.T) {
 	for _, c := range []struct {
 		low, high float64
 		log       bool
-		want      string // labels of the ticks; "-": without one
+		want      string // the tick labels; "-" for an unlabeled tick
 	}{
 		{0, 1, false, "0.0 0.2 0.4 0.6 0.8 1.0"},
 		{4, 24, false, "0 5 10 15 20 25"},
@@ -39,10 +39,11 @@ func TestAxesEndAtRoundValues(t *testing.T) {
 			labels = append(labels, tick.Label)
 		}
 		if got := strings.Join(labels, " "); got != c.want {
-			t.Errorf("%v to %v: ticks %s, want %s", c.low, c.high, got, c.want)
+			t.Errorf("rounding the axis %v to %v (log: %t): ticks = %s, want %s", c.low, c.high, c.log, got, c.want)
 		}
 		if a.Min != ticks[0].Value || a.Max != ticks[len(ticks)-1].Value || a.Min > c.low || a.Max < c.high {
-			t.Errorf("%v to %v: axis from %v to %v, want it to cover the range and end at ticks", c.low, c.high, a.Min, a.Max)
+			t.Errorf("rounding the axis %v to %v (log: %t) = %v to %v, want it to cover the range and end at ticks",
+				c.low, c.high, c.log, a.Min, a.Max)
 		}
 	}
 }

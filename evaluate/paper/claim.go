@@ -24,7 +24,7 @@ func (k Kind) String() string {
 	return [...]string{"Published figures", "Predictions of our models", "Goals of Tribune"}[k]
 }
 
-// column returns the heading for their expected values.
+// column returns the heading of the column of expected values for claims of this kind.
 func (k Kind) column() string { return [...]string{"published", "predicted", "goal"}[k] }
 
 // Claim is a statement with its expected value, and the value measured here.
@@ -34,9 +34,9 @@ type Claim struct {
 	Source    string
 	Published string    // the expected value, whatever the Kind
 	Values    []float64 // the measurements, one per seed
-	Format    string    // of a value, such as "%.2f s"; empty: "%.3f"
-	// The mean must lie between Low and High. Tolerance justifies these bounds. "At most High" is the text
-	// for a Low of 0 or of negative infinity.
+	Format    string    // the fmt format of a value, such as "%.2f s"; empty: "%.3f"
+	// The mean must lie between Low and High. Tolerance justifies these bounds. If Low is 0 or
+	// negative infinity, the range is printed as "at most High".
 	Low, High float64
 	Tolerance string
 	// Explanation is the difference between the library and the source that accounts for a value outside

@@ -10,7 +10,7 @@ import (
 // claimSet holds the claims of one kind.
 type claimSet struct {
 	Kind    Kind
-	Section // has only claims
+	Section // only its field Claims is set
 }
 
 // byKind splits claims by their kind, and omits kinds without claims.

@@ -31,7 +31,7 @@ type Line struct {
 	Low, High []float64
 	Model     bool // dashed: theory, not a measurement
 	Points    bool // with marks at the points
-	Colour    int  // of the palette; lines that belong together share one
+	Colour    int  // index into the palette; related lines share a colour
 }
 
 // Add appends a point with the ends of its error bar.
@@ -49,7 +49,7 @@ func palette(i int) color.NRGBA {
 	return all[i%len(all)]
 }
 
-// fontSize is that of all text in figures, in points.
+// fontSize is the size of all text in figures, in points.
 const fontSize = 10
 
 // SVG draws the figure.
@@ -69,7 +69,7 @@ func (f Figure) SVG() ([]byte, error) {
 	p.Add(grid)
 	names := newLegend(p.Legend)
 	for _, l := range f.Lines {
-		add := add
+		add := addLine
 		if len(f.Rows) > 0 && !l.Model {
 			add = addPoints
 		}
@@ -106,8 +106,8 @@ func (f Figure) SVG() ([]byte, error) {
 	return bytes.ReplaceAll(b.Bytes(), []byte(family), []byte(family+",Arial,Helvetica,sans-serif")), nil
 }
 
-// add adds a line to a plot.
-func add(p *plot.Plot, names *legend, l Line) error {
+// addLine adds a line to a plot and to its legend.
+func addLine(p *plot.Plot, names *legend, l Line) error {
 	colour := palette(l.Colour)
 	if len(l.Low) > 0 {
 		var edge plotter.XYs

@@ -20,7 +20,7 @@ import (
 type Report struct {
 	Title    string
 	Abstract template.HTML // below the title
-	Command  string        // repeats the measurements
+	Command  string        // the command line that repeats the measurements
 	Sections []Section
 }
 
@@ -49,7 +49,7 @@ var page string
 // renderedSection is a section with its figures as images.
 type renderedSection struct {
 	Section
-	Images []template.HTML // of the figures, in their order
+	Images []template.HTML // the SVG of each figure, indexed like Figures
 	Sets   []claimSet
 }
 

@@ -11,7 +11,7 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// TestIntervalCoversTheMean draws many samples with a known mean.
+// TestIntervalCoversTheMean checks the interval's coverage on many random samples with a known mean.
 func TestIntervalCoversTheMean(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	const trials = 300
@@ -26,7 +26,7 @@ func TestIntervalCoversTheMean(t *testing.T) {
 		}
 	}
 	if share := float64(covered) / trials; math.Abs(share-.95) > .04 {
-		t.Errorf("the 95 %% interval covers the mean in %.0f %% of the samples, want 91 to 99 %%", share*100)
+		t.Errorf("Interval() covers the mean in %.0f %% of the samples, want 91 to 99 %%", share*100)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestReport(t *testing.T) {
 		}
 		for _, part := range wanted {
 			if !strings.Contains(string(text), part) {
-				t.Errorf("%s lacks %q", name, part)
+				t.Errorf("Write() wrote %s =\n%s\nwant it to contain %q", name, text, part)
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func TestKindsAreCountedSeparately(t *testing.T) {
 	}
 	for _, want := range []string{"Published figures<td>0<td>0<td>1", "Goals of Tribune<td>2<td>0<td>0", "<th>goal"} {
 		if !strings.Contains(string(page), want) {
-			t.Errorf("index.html lacks %q", want)
+			t.Errorf("Write() wrote index.html =\n%s\nwant it to contain %q", page, want)
 		}
 	}
 }
