@@ -52,18 +52,18 @@ func LogNormal(median time.Duration, sigma float64) Dist {
 // tail, which is cut off at a thousand times scale.
 func Pareto(scale time.Duration, alpha float64) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
-		// The quantile function needs a single draw for each packet.
+		// Invert the CDF, so that each packet consumes exactly one random number.
 		x := distuv.Pareto{Xm: 1, Alpha: alpha}.Quantile(r.Float64())
 		return time.Duration(float64(scale) * min(x, 1000))
 	})
 }
 
 // Empirical draws from measured durations with equal probability, and interpolates between
-// neighbouring ones. Without any it draws 0.
+// neighbouring ones. Without measurements it returns 0.
 func Empirical(measured []time.Duration) Dist {
 	sorted := slices.Sorted(slices.Values(measured))
 	return DistFunc(func(r *rand.Rand) time.Duration {
-		// Draw even if there is nothing to choose, so that each packet needs one draw.
+		// Consume a random number even without measurements, so that each packet consumes exactly one.
 		at := r.Float64() * float64(max(len(sorted)-1, 0))
 		if len(sorted) == 0 {
 			return 0
@@ -114,7 +114,7 @@ type GilbertElliott struct {
 	LossGood, LossBad float64 // probability of loss in each state
 }
 
-// Start implements Loss; a link begins good.
+// Start implements Loss; a link begins in the good state.
 func (g GilbertElliott) Start() Chain { return &gilbertElliott{GilbertElliott: g} }
 
 type gilbertElliott struct {

@@ -1,5 +1,5 @@
 // Package netmodel provides pure models of networks: distributions of latency, loss processes, and
-// matrices of measured round-trip times. A model draws only from the generator that it is given. It
+// matrices of measured round-trip times. A model uses only the random generator that it is given. It
 // depends neither on the agent nor on the simulator, and uses no clock.
 package netmodel
 

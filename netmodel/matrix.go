@@ -29,7 +29,7 @@ type Matrix struct {
 	pairs   map[[2]string]pair
 }
 
-// pair is a measured round trip.
+// pair holds the round-trip statistics of a pair of regions.
 type pair struct{ shortest, average, deviation time.Duration }
 
 // Named returns the model with a name used in scenarios: "lan", "wan", "geo:aws" or "geo:gcp".

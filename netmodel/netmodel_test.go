@@ -39,7 +39,8 @@ func TestMomentsOfDistributions(t *testing.T) {
 	} {
 		mean, deviation := stat.MeanStdDev(samples(c.dist, n), nil)
 		if math.Abs(mean-c.mean) > 0.02*c.mean || math.Abs(deviation-c.deviation) > 0.06*c.mean {
-			t.Errorf("%s: mean %.4f, deviation %.4f; want %.4f and %.4f", c.name, mean, deviation, c.mean, c.deviation)
+			t.Errorf("%s: Draw() has mean %.4f, deviation %.4f; want %.4f and %.4f",
+				c.name, mean, deviation, c.mean, c.deviation)
 		}
 	}
 }
@@ -51,7 +52,7 @@ func TestDistributionsAreNotNegative(t *testing.T) {
 	} {
 		for _, x := range samples(d, 10_000) {
 			if x < 0 {
-				t.Fatalf("sample of %v = %v, want >= 0", d, x)
+				t.Fatalf("%v.Draw() = %v, want >= 0", d, x)
 			}
 		}
 	}
@@ -80,7 +81,7 @@ func TestLossRatesAndBursts(t *testing.T) {
 	if rate, burst := measure(netmodel.Bernoulli(0.2)); math.Abs(rate-0.2) > 0.005 || math.Abs(burst-1.25) > 0.02 {
 		t.Errorf("Bernoulli(0.2): rate %.3f, mean burst %.2f; want 0.2 and 1.25", rate, burst)
 	}
-	// Bad for a fifth of the time, for ten packets each.
+	// The link is in the bad state for a fifth of the time, for ten packets on average.
 	if rate, burst := measure(netmodel.GilbertElliott{ToBad: 0.025, ToGood: 0.1, LossBad: 1}); math.Abs(rate-0.2) > 0.01 ||
 		math.Abs(burst-10) > 0.5 {
 		t.Errorf("GilbertElliott: rate %.3f, mean burst %.2f; want 0.2 and 10", rate, burst)
@@ -116,7 +117,7 @@ func TestMatrix(t *testing.T) {
 		want     time.Duration
 	}{{"s1", "s2", 50 * time.Millisecond}, {"c2", "s3", 60 * time.Millisecond}, {"host", "s1", 500 * time.Microsecond}} {
 		if got := m.Link(c.from, c.to).Latency.Draw(r); got != c.want {
-			t.Errorf("latency from %s to %s = %v, want %v", c.from, c.to, got, c.want)
+			t.Errorf("Link(%s, %s).Latency.Draw() = %v, want %v", c.from, c.to, got, c.want)
 		}
 	}
 	for _, bad := range []string{"", "from,to,avg_ms\n", "from,to,avg_ms\nx,y,fast\n", "from,to,avg_ms\nx,y,-1\n"} {
@@ -140,14 +141,16 @@ func TestMeasuredNetworks(t *testing.T) {
 		for i, row := range m.Seconds {
 			for j := range i {
 				if row[j] != m.Seconds[j][i] {
-					t.Fatalf("%s: pair %d, %d is not symmetric", c.name, i, j)
+					t.Fatalf("Measured(%q): Seconds[%d][%d] = %v, want %v as in the reverse direction",
+						c.name, i, j, row[j], m.Seconds[j][i])
 				}
 				all = append(all, row[j]*1000)
 			}
 		}
 		slices.Sort(all)
 		if median := all[len(all)/2]; len(m.Seconds) != c.hosts || math.Abs(median/c.median-1) > .03 {
-			t.Errorf("%s: %d hosts, median %.1f ms, want %d and %.1f", c.name, len(m.Seconds), median, c.hosts, c.median)
+			t.Errorf("Measured(%q) = %d hosts, median %.1f ms; want %d and %.1f",
+				c.name, len(m.Seconds), median, c.hosts, c.median)
 		}
 		if got := m.Link("n1", "n2").Latency.Draw(nil).Seconds(); math.Abs(got*2-m.Seconds[0][1]) > 1e-8 {
 			t.Errorf("%s: latency from n1 to n2 = %v s, want %v s", c.name, got, m.Seconds[0][1]/2)

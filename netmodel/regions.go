@@ -33,9 +33,9 @@ func (m *Matrix) between(from, to string) Link {
 
 // Sites is a model of several sites, such as datacenters, each in a region of a matrix.
 type Sites struct {
-	Model                         // within a site
-	Matrix  *Matrix               // between sites
-	Regions []string              // by site
+	Model                         // the model of links within a site
+	Matrix  *Matrix               // the model of links between sites
+	Regions []string              // the region of each site
 	SiteOf  func(host string) int // index into Regions
 }
 

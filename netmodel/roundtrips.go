@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// The matrices of single hosts; the first lines of each file name origin and licence.
+// Matrices of round-trip times between individual hosts. The first lines of each file name its origin and licence.
 var (
 	//go:embed data/planetlab.txt.gz
 	planetLab []byte
@@ -23,7 +23,8 @@ var (
 )
 
 // RoundTrips are measured round-trip times between all pairs of hosts, in seconds. They are
-// symmetric; 0 is a pair that was not measured. As a Model, host number 1 is the first row.
+// symmetric; 0 is a pair that was not measured. Used as a Model, it selects a host's row by the
+// number at the end of its name, starting at 1.
 type RoundTrips struct {
 	Called  string // the model's name
 	Seconds [][]float64

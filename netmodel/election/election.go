@@ -12,7 +12,7 @@ import (
 // follower's timer fires every U(T, 2T), regardless of heartbeats, and it becomes a candidate only if the last
 // heartbeat is then at least T old.
 func Expiry(r *rand.Rand) float64 {
-	at := -20 - 2*r.Float64() // the timer has run for long, so that its phase is random
+	at := -20 - 2*r.Float64() // start the timer long before the last heartbeat, so that its phase is random
 	for at < 1 {
 		at += 1 + r.Float64()
 	}
@@ -36,7 +36,7 @@ func Leaderless(r *rand.Rand, servers int) float64 {
 func heartbeatAge(r *rand.Rand) float64 {
 	for {
 		interval := 1 + r.Float64()
-		if r.Float64()*2 < interval { // a random moment lies in a long interval more often
+		if r.Float64()*2 < interval { // rejection sampling: a random moment is more likely to fall in a long interval
 			return interval * r.Float64() / 10
 		}
 	}

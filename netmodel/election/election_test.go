@@ -49,12 +49,12 @@ func TestExpiry(t *testing.T) {
 	all := samples(200_000, election.Expiry)
 	for _, x := range []float64{1.1, 1.3, 1.6, 2, 2.4, 2.8} {
 		if got := stat.CDF(x, stat.Empirical, all, nil); math.Abs(got-expired(x)) > .005 {
-			t.Errorf("share of followers that time out before %.1f T = %.4f, want %.4f", x, got, expired(x))
+			t.Errorf("P(Expiry() < %.1f T) = %.4f, want %.4f", x, got, expired(x))
 		}
 	}
 }
 
-// TestLeaderless compares with the distribution of the order statistic.
+// TestLeaderless compares samples with the exact distribution of the time at which a majority has timed out.
 func TestLeaderless(t *testing.T) {
 	// The age of the last heartbeat has the density (1 - P(interval < a)) / mean interval.
 	crashed := func(x float64) (p float64) {
@@ -73,7 +73,7 @@ func TestLeaderless(t *testing.T) {
 				want += combinations(servers-1, k) * math.Pow(p, float64(k)) * math.Pow(1-p, float64(servers-1-k))
 			}
 			if got := stat.CDF(x, stat.Empirical, all, nil); math.Abs(got-want) > .006 {
-				t.Errorf("%d servers: %.4f have a leader before %.1f T, want %.4f", servers, got, x, want)
+				t.Errorf("P(Leaderless(%d) < %.1f T) = %.4f, want %.4f", servers, x, got, want)
 			}
 		}
 	}
@@ -98,8 +98,8 @@ func TestOngarosFormula(t *testing.T) {
 	} {
 		p, e := election.SplitRate(c.n, c.available, c.latency), election.Downtime(c.n, c.available, c.latency, 0)
 		if math.Abs(p-c.split) > .001 || math.Abs(e-c.expect) > .01*c.expect {
-			t.Errorf("n=%d, s=%d, l=%v: split %.4f, time %.3f; want %.4f, %.3f", c.n, c.available, c.latency, p, e, c.split,
-				c.expect)
+			t.Errorf("SplitRate(%d, %d, %v) = %.4f and Downtime() = %.3f; want %.4f and %.3f",
+				c.n, c.available, c.latency, p, e, c.split, c.expect)
 		}
 	}
 }

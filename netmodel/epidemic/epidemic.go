@@ -26,10 +26,10 @@ func (d Direction) String() string {
 	return map[Direction]string{Push: "push", Pull: "pull", PushPull: "push-pull"}[d]
 }
 
-// Spread has every member call fanout random other members in each round, with anti-entropy's
-// rule that no member loses interest. It returns the number of informed members after each
-// round, beginning with 1 for the source. A contact fails with probability
-// loss, below 1.
+// Spread simulates anti-entropy: in each round every member contacts fanout random other members,
+// and no member ever stops spreading the update. It returns the number of informed members after each
+// round, beginning with 1 for the source. A contact fails with probability loss, which
+// must be below 1.
 func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (known []int) {
 	informed := make([]bool, n)
 	informed[0] = true
@@ -61,7 +61,7 @@ func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (known []int
 	return known
 }
 
-// randomPeer draws a member that is not i.
+// randomPeer returns a random one of n members other than i.
 func randomPeer(r *rand.Rand, n, i int) int {
 	k := r.IntN(n - 1)
 	if k >= i {

@@ -35,7 +35,7 @@ func TestSpreadFollowsItsRecurrence(t *testing.T) {
 			before, now := 1-float64(known[i-1])/n, 1-float64(known[i])/n
 			want := epidemic.Next(before, n, d)
 			if slack := 5 * math.Sqrt(want*(1-want)/n+1e-9); math.Abs(now-want) > slack+1e-4 {
-				t.Errorf("%v, round %d: uninformed share = %.4f, want %.4f", d, i, now, want)
+				t.Errorf("Spread(%v), round %d: uninformed share = %.4f, want %.4f", d, i, now, want)
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func TestLossSlowsSpreading(t *testing.T) {
 	}
 }
 
-// TestRumours compares with the tables of Demers et al. for 1,000 sites.
+// TestRumours compares residue and traffic with the tables of Demers et al. for 1,000 sites.
 func TestRumours(t *testing.T) {
 	const n, runs = 1000, 60
 	blind := func(k int) epidemic.Rumour { return epidemic.Rumour{Direction: epidemic.Push, Coin: true, K: k} }
@@ -83,15 +83,16 @@ func TestRumours(t *testing.T) {
 		residue, traffic = residue/float64(runs-died), traffic/float64(runs-died)
 		t.Logf("%s: residue %.4f, traffic %.2f, %d died", c.name, residue, traffic, died)
 		if math.Abs(traffic-c.traffic) > .15 || math.Abs(residue-c.residue) > .12*c.residue+.0006 {
-			t.Errorf("%s: residue %.4f, traffic %.2f; published %.4f, %.2f", c.name, residue, traffic, c.residue, c.traffic)
+			t.Errorf("%s: Run() = mean residue %.4f, traffic %.2f; want the published %.4f and %.2f",
+				c.name, residue, traffic, c.residue, c.traffic)
 		}
 		if c.rumour.Direction == epidemic.Push && math.Abs(math.Exp(-traffic)/residue-1) > .15 {
-			t.Errorf("%s: residue %.4f is not e^-%.2f", c.name, residue, traffic)
+			t.Errorf("%s: Run() = mean residue %.4f, want e^-traffic = e^-%.2f", c.name, residue, traffic)
 		}
 	}
 }
 
-// TestConvergence compares the formula with the values on serf's page.
+// TestConvergence compares the formula with the values of the convergence simulator in serf's documentation.
 func TestConvergence(t *testing.T) {
 	for _, c := range []struct {
 		n, fanout    int
@@ -107,7 +108,7 @@ func TestConvergence(t *testing.T) {
 	} {
 		for i, share := range []float64{.5, .99, .9999} {
 			if got := epidemic.ConvergenceRound(c.n, c.fanout, c.loss, c.failed, share); got != c.want[i] {
-				t.Errorf("n=%d, fan-out %d, loss %v, failed %v: share %v reached after %d rounds, want %d",
+				t.Errorf("ConvergenceRound(%d, %d, %v, %v, %v) = %d, want %d",
 					c.n, c.fanout, c.loss, c.failed, share, got, c.want[i])
 			}
 		}

@@ -22,11 +22,12 @@ type Gossip struct {
 	Helpers int
 }
 
-// Limit returns the number of messages that each of n members sends about an event in memberlist (util.go).
+// Limit returns the number of messages that each of n members sends about an event, like memberlist's
+// retransmitLimit.
 func Limit(multiplier, n int) int { return multiplier * int(math.Ceil(math.Log10(float64(n+1)))) }
 
-// Run spreads an event from one member. It returns the times at which live members learned it, in order and in
-// intervals. Members that never learn it are missing.
+// Run spreads an event from one member. It returns the times at which live members learned it, sorted and in
+// units of the gossip interval. Members that never learn it are omitted.
 func (g Gossip) Run(r *rand.Rand) (times []float64) {
 	live := g.Members - g.Failed
 	informed := make([]bool, live)
@@ -94,7 +95,7 @@ func (g Gossip) Run(r *rand.Rand) (times []float64) {
 	return times
 }
 
-// randomPeers draws k different members that are not excluded, or all if there are fewer.
+// randomPeers returns k distinct random members that are not excluded, or all if there are fewer.
 func randomPeers(r *rand.Rand, n, k int, excluded ...int) []int {
 	out := slices.Clone(excluded)
 	for len(out) < min(n, len(excluded)+k) {

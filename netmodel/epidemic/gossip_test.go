@@ -7,9 +7,9 @@ import (
 	"tribune/netmodel/epidemic"
 )
 
-// TestGossipTakesTheExpectedTime compares with a pure birth process. If k of n members are informed, each sends
-// messages at a rate, and a message reaches a new member with probability (n-k)/(n-1). The expected time until all
-// are informed is then 2 H(n-1) (n-1) / (n rate), with the harmonic number H.
+// TestGossipTakesTheExpectedTime compares Run with a pure birth process. If k of n members are informed, each sends
+// rate messages per interval, and a message reaches a new member with probability (n-k)/(n-1). The expected time until
+// all are informed is then 2 H(n-1) (n-1) / (n rate), with the harmonic number H.
 func TestGossipTakesTheExpectedTime(t *testing.T) {
 	const runs = 60
 	for _, c := range []struct {
@@ -33,7 +33,7 @@ func TestGossipTakesTheExpectedTime(t *testing.T) {
 		}
 		t.Logf("%+v: %.3f, %.3f", c, got, want)
 		if math.Abs(got/want-1) > .06 {
-			t.Errorf("%+v: all informed after %.2f intervals, want %.2f", c, got, want)
+			t.Errorf("%+v: Run() informed all members after %.2f intervals, want %.2f", c, got, want)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestGossipStops(t *testing.T) {
 		g := epidemic.Gossip{Members: members, Fanout: 3, Limit: limit, Failed: failed}
 		r, reached, started := generator(6), 0.0, 0.0
 		for range runs {
-			if times := g.Run(r); len(times) > members/2 { // otherwise it ended with the first few members
+			if times := g.Run(r); len(times) > members/2 { // skip events that died out among the first few members
 				reached += float64(len(times)) / (members - failed)
 				started++
 			}
@@ -58,14 +58,14 @@ func TestGossipStops(t *testing.T) {
 		}
 		t.Logf("%d: %.4f, %.4f", limit, reached, want)
 		if math.Abs(reached-want) > .005 {
-			t.Errorf("%d messages each: %.4f of the members informed, want %.4f", limit, reached, want)
+			t.Errorf("Run() with Limit %d informed %.4f of the live members, want %.4f", limit, reached, want)
 		}
 	}
 }
 
-// TestGossipDrawsDifferentMembers counts the members of a small pool that an event misses. Each other member sends 8
+// TestGossipPicksDistinctMembers counts the members of a small pool that an event misses. Each other member sends 8
 // messages, to 3, 3 and 2 different members, and each message arrives with probability .75.
-func TestGossipDrawsDifferentMembers(t *testing.T) {
+func TestGossipPicksDistinctMembers(t *testing.T) {
 	const runs = 20_000
 	g := epidemic.Gossip{Members: 30, Fanout: 3, Limit: 8, Loss: .25}
 	r, missed := generator(8), 0.0
@@ -75,6 +75,6 @@ func TestGossipDrawsDifferentMembers(t *testing.T) {
 	want := math.Pow((1-.75*3/29)*(1-.75*3/29)*(1-.75*2/29), 29)
 	t.Logf("%.5f, %.5f", missed, want)
 	if math.Abs(missed/want-1) > .1 {
-		t.Errorf("an event misses %.5f of the members, want %.5f", missed, want)
+		t.Errorf("Run() misses %.5f of the members, want %.5f", missed, want)
 	}
 }
