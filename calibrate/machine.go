@@ -35,7 +35,7 @@ func (m Machine) model(l Link) netmodel.Model {
 	return netmodel.Uniform{Called: "calibration", Each: link}
 }
 
-// sync returns the distribution of fsync durations; nil means zero.
+// sync returns the distribution of fsync durations, or nil if fsyncs take no time.
 func (m Machine) sync() netmodel.Dist {
 	if len(m.Sync) == 0 {
 		return nil
@@ -46,7 +46,7 @@ func (m Machine) sync() netmodel.Dist {
 // costMeter measures the costs of a machine.
 type costMeter struct {
 	file   *os.File // the file to sync
-	offset int64    // of the next write
+	offset int64    // file offset of the next write
 	client http.Client
 	costs  Machine
 }

@@ -39,11 +39,11 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 	}
 	for kind, count := range plan.Counts {
 		if len(first.Samples[kind]) != count {
-			t.Errorf("%s: %d samples, want %d", kind, len(first.Samples[kind]), count)
+			t.Errorf("simulate() took %[2]d samples of %[1]s, want %[3]d", kind, len(first.Samples[kind]), count)
 		}
 		for _, d := range first.Samples[kind] {
 			if d < minimum[kind] || d > 20*minimum[kind] {
-				t.Errorf("%s took %v, want 1 to 20 times %v", kind, d, minimum[kind])
+				t.Errorf("simulate() measured %s = %v, want 1 to 20 times %v", kind, d, minimum[kind])
 			}
 		}
 	}
@@ -73,13 +73,14 @@ func TestRouter(t *testing.T) {
 		r.route(header(protocolTCP, a, b, 1, 2), now.Add(time.Duration(i)*time.Microsecond))
 	}
 	if n := len(r.waiting); math.Abs(float64(n)/count-0.75) > 0.03 {
-		t.Errorf("%d of %d packets were queued, want about 75 %%", n, count)
+		t.Errorf("route() queued %d of %d packets, want about 75 %%", n, count)
 	}
 	var last packet
 	for r.waiting.Len() > 0 {
 		p := r.next()
 		if p.number < last.number || p.due.Before(last.due) {
-			t.Fatalf("packet %d arrived after %d", p.number, last.number)
+			t.Fatalf("next() returned TCP packet %d after %d, want them in order and with increasing due times",
+				p.number, last.number)
 		}
 		last = p
 	}
@@ -94,13 +95,13 @@ func TestRouter(t *testing.T) {
 		last = p
 	}
 	if !overtaken {
-		t.Error("no datagram overtook another")
+		t.Error("next() returned all UDP datagrams in order, want some reordered")
 	}
 	for _, data := range [][]byte{nil, {0x60}, header(udp, a, "224.0.0.1", 1, 2)} {
 		r.route(data, now)
 	}
 	if len(r.waiting) > 0 {
-		t.Error("a packet to an unknown address was not dropped")
+		t.Errorf("route() queued %d packets that are malformed or for an unknown address, want 0", len(r.waiting))
 	}
 }
 
@@ -131,7 +132,7 @@ func TestVerdicts(t *testing.T) {
 			t.Errorf("compare() = %s at distance %.3f, want %s", got.verdict, got.distance, c.want)
 		}
 		if explained := explanations([]comparison{got}) != ""; explained == (c.want == same) {
-			t.Errorf("explanations() of the verdict %s is not empty: %t; want the opposite", got.verdict, explained)
+			t.Errorf("explanations() for the verdict %s is non-empty: %t, want %t", got.verdict, explained, !explained)
 		}
 	}
 }
@@ -145,11 +146,11 @@ func TestTableIsMarkdown(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if len(lines) != 3 {
-		t.Fatalf("the table has %d lines, want 3:\n%s", len(lines), out.String())
+		t.Fatalf("write() printed %d lines, want 3:\n%s", len(lines), out.String())
 	}
 	for _, word := range []string{"5ms ± 1ms, 2 % loss", "get", "1.5 ms", "2.00 s", "0.00", "same"} {
 		if !strings.Contains(lines[2], word) {
-			t.Errorf("%q is missing in %s", word, lines[2])
+			t.Errorf("write() printed the row %q, want it to contain %q", lines[2], word)
 		}
 	}
 	for _, line := range lines {

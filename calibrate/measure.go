@@ -38,13 +38,13 @@ type probe struct {
 }
 
 const (
-	timeout       = 20 * time.Second      // timeout of a request
-	settleTimeout = 2 * time.Minute       // timeout for a healthy cluster
-	pollInterval  = 10 * time.Millisecond // polling interval
+	timeout       = 20 * time.Second // timeout of a request
+	settleTimeout = 2 * time.Minute  // limit on waiting for the cluster to become healthy
+	pollInterval  = 10 * time.Millisecond
 )
 
-// Reads of a large value, and the idle time after which TCP resets its congestion window (RFC 5681,
-// section 4.1).
+// Parameters of the Bulk measurement. Each read follows at least idleTime of silence, after which TCP
+// resets its congestion window (RFC 5681, section 4.1).
 const (
 	bulkKey  = "calibrate/bulk"
 	bulkSize = 100 << 10

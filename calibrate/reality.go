@@ -40,8 +40,8 @@ type realResults struct {
 	Late    []time.Duration // how much later than due the router delivered each packet
 }
 
-// roles maps the command lines of helper processes to their functions. The first process runs the router and starts
-// the second one in the prober's namespace, which starts the agents.
+// roles maps the argument of each helper process to its main function. The -measure process runs the router and starts
+// the -probe process in the prober's namespace, which in turn starts the agents.
 func roles() map[string]func(context.Context, reality) (realResults, error) {
 	return map[string]func(context.Context, reality) (realResults, error){"-measure": measureReal, "-probe": probeMain}
 }
@@ -61,8 +61,8 @@ func runRole(role func(context.Context, reality) (realResults, error)) error {
 	return json.NewEncoder(os.Stdout).Encode(results)
 }
 
-// niceness is the nice value of the real agents, the probe and the router. It is low, so that other
-// processes on the machine do not affect the measurements.
+// niceness is the nice value of the real agents, the probe and the router. It gives them high priority, so that
+// other processes on the machine do not affect the measurements.
 const niceness = -15
 
 // delegate runs a role in another process, which exits with this one. wrapper is a command prefix.

@@ -19,15 +19,15 @@ import (
 )
 
 // router connects namespaces. It reads the IP packets that each of them sends to its TUN device,
-// draws their delay or loss from the model of a link, and writes them to the device of their
+// samples their delay or loss from the model of a link, and writes them to the device of their
 // destination. As in the simulated network, packets of one TCP stream do not overtake each other.
 type router struct {
-	link     netmodel.Link // between all machines
+	link     netmodel.Link // the model of the link between any two machines
 	devices  []unix.PollFd
 	deviceOf map[netip.Addr]int // index of the device for an address
 	direct   netip.Addr         // the address without delays and losses
 	wires    map[[2]netip.Addr]*wire
-	streams  map[stream]time.Time // arrival of the last packet of each stream
+	streams  map[stream]time.Time // due time of the last packet of each stream
 	waiting  queue
 	queued   int             // number of packets so far
 	late     []time.Duration // lateness of delivered packets

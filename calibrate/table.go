@@ -54,7 +54,7 @@ const (
 // bound is the accepted relative difference of a quantile.
 const bound = 0.15
 
-// resolution is an accepted absolute difference, since computing takes no time in the simulator.
+// resolution is the absolute difference that is accepted on top of bound, since computing takes no time in the simulator.
 const resolution = 0.001 // seconds
 
 // compare compares two samples.

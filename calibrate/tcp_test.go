@@ -18,7 +18,8 @@ import (
 	"tribune/netmodel"
 )
 
-// selectedLoss drops the packets with given sequence numbers, in the direction of the first packet.
+// selectedLoss drops the packets at the given positions, counted from 1, in the direction of the first packet. The
+// other direction loses nothing.
 type selectedLoss struct {
 	lost    []int
 	started *bool
@@ -49,7 +50,7 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 		t.Skip(reason)
 	}
 	const handshake = 2 // number of packets before the first one with data
-	const full = 1448   // bytes of a packet
+	const full = 1448   // payload bytes of a full TCP segment
 	for _, c := range []struct {
 		name   string
 		writes []int // bytes
@@ -100,10 +101,10 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 			}
 			t.Log(took)
 			slices.Sort(took)
-			// The machine adds a delay. The kernel's timers alone add up to 4 ms, and up to 32 ms
-			// for timeouts above 256 ms. The lower quartile excludes busy moments.
+			// Allow for lateness: the kernel's timers alone add up to 4 ms, and up to 32 ms for timeouts
+			// above 256 ms. Taking the lower quartile discards the runs in which the machine was busy.
 			if d := took[len(took)/4]; d < c.want-time.Millisecond || d > c.want+15*time.Millisecond+c.want/16 {
-				t.Errorf("the last byte arrived after %v, want %v", d, c.want)
+				t.Errorf("timeLossyTransfer() = %v (lower quartile), want about %v", d, c.want)
 			}
 		})
 	}
