@@ -1,5 +1,5 @@
-# Everything here is also plain `go build`, `go run` and `go test`; this file
-# only gives the common lines a name.
+# The targets are shortcuts for common `go build`, `go run` and `go test` commands;
+# nothing requires make.
 
 .PHONY: all dist docs test test-long check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
@@ -7,8 +7,8 @@ all: bin/tribune bin/simctl
 bin/tribune: FORCE
 	go build -trimpath -o $@ ./cmd/tribune
 
-# simctl builds itself with the runtime overlay when it finds that it lacks it;
-# asked to build itself to a file it does so ahead of time.
+# simctl needs the patched runtime, and normally rebuilds itself with it on first use.
+# `simctl build` does that ahead of time.
 bin/simctl: FORCE
 	go run ./cmd/simctl build -o $@
 
@@ -33,9 +33,9 @@ test-long:
 check:
 	./.ci/run
 
-# Real clients against real agents on loopback (docs/interop.md). As root in a
-# container it installs what is missing; elsewhere that is left to you, since on
-# Debian some of the packages also start a service. What is missing is skipped.
+# Tests real clients against real agents on loopback (docs/interop.md). As root in a
+# container it installs the missing clients. Elsewhere install them yourself, since some
+# Debian packages also start a service. Tests of missing clients are skipped.
 INTEROP = dnsutils unbound haproxy python3-consul patroni postgresql
 interop:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s $(INTEROP) >/dev/null 2>&1; then \
@@ -43,47 +43,47 @@ interop:
 	go test -tags interop -count 1 -timeout 30m -v ./impl/interop
 	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript' ./impl/interop -secure
 
-# The own tests of Consul's Go client, copied from the module cache and run unmodified
-# against the agent under the name of consul. impl/interop/suite.txt lists those that are out of
-# scope.
+# Runs the test suite of Consul's Go client, copied unmodified from the module cache, against
+# the agent installed as "consul". impl/interop/suite.txt lists the tests that are out of scope.
 client-suite:
 	go test -tags interop -count 1 -timeout 40m -run SuiteOfOfficialClient -v ./impl/interop
 
-# The simulator against real agents in network namespaces (docs/calibration.md), in a
-# quarter of an hour. It needs root and iproute2, which it installs where it may; a
-# machine that cannot do it is skipped.
+# Compares the simulator with real agents in network namespaces (docs/calibration.md), in about
+# 15 minutes. It needs root and iproute2, which it installs on Debian. On a machine that lacks
+# them, it skips the measurements.
 calibrate:
 	@if ! command -v ip >/dev/null && [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends iproute2; fi
 	go test -tags calibrate -count 1 -run Linux -v ./calibrate
 	go run ./calibrate
 
-# The web UI and the reports in a real browser. As root on Debian it installs Chromium;
-# elsewhere that is left to you.
+# Tests the web UI and the reports in a real browser. As root on Debian it installs Chromium;
+# elsewhere install it yourself.
 browser:
 	@if command -v chromium >/dev/null || command -v chromium-browser >/dev/null || command -v google-chrome >/dev/null; then :; \
 	elif [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium fonts-dejavu-core; fi
 	go -C impl/interop/browser test -count 1 -timeout 30m -v .
 
-# Programs that know nothing of the harness, in the simulated world (docs/harness.md): those of
-# this module, then those whose libraries have a module of their own. The first time takes a
-# quarter of an hour, most of it to build etcd and NATS.
+# Tests unmodified programs in the simulated world (docs/harness.md): first the examples in this
+# module, then those in separate modules. The first run takes about 15 minutes, mostly to build
+# etcd and NATS.
 examples:
 	go test -count 1 ./examples/...
 	go test -race -count 1 ./examples/races
 	examples/run libraries ./...
 	examples/run released ./...
 
-# Bugs of released libraries, found again (docs/library-bugs.md), and not in the releases that fix them.
+# Reproduces known bugs of released libraries (docs/library-bugs.md), and checks that the releases
+# with the fixes pass.
 found:
 	examples/run found ./...
 	FIXED=1 examples/run found ./...
 	examples/run found/etcd .
 	FIXED=1 examples/run found/etcd .
 
-# Leaves each patch of the runtime out in turn and sees that something differs: a quarter
-# of an hour on two cores.
+# Checks that each runtime patch is needed: omits one at a time, and expects a canary to notice.
+# Takes about 15 minutes on two cores.
 canaries:
 	TRIBUNE_LONG=1 TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
 
@@ -95,27 +95,27 @@ libraries:
 mutants:
 	go run ./cmd/simctl mutants
 
-# How reliably mutants are caught, held against what was measured before.
+# Measures the mutants' detection rates, and compares them with the recorded ones.
 rates:
 	go run ./cmd/simctl mutants -rate 10 -rates scenarios/mutants/rates.json
 
 prove:
 	go run ./cmd/simctl prove -seeds 1..50 scenarios/storm.yaml
 
-# ONLY=DNS takes the benchmarks whose names match; COUNT=6 is what benchstat wants to
-# compare two of these.
+# ONLY=DNS selects the benchmarks whose names match. COUNT=6 gives benchstat enough samples to
+# compare two results.
 ONLY ?= .
 COUNT ?= 1
 bench:
 	go test -run '^$$' -bench '$(ONLY)' -benchtime 1x -count $(COUNT) -timeout 1h ./bench
 
-# The agent over real sockets and a real disk (bench/README.md).
+# Benchmarks the agent over real sockets and a real disk (bench/README.md).
 bench-agent:
 	go test -run '^$$' -bench '$(ONLY)' -count $(COUNT) -timeout 1h ./bench/agent
 
-# Tribune, etcd and Consul under the same load, in a quarter of an hour (bench/README.md). As root
-# on Debian it installs etcd, without starting its service. CONSUL names Consul's program; without it
-# Consul is left out.
+# Benchmarks Tribune, etcd and Consul under the same load, in about 15 minutes (bench/README.md).
+# As root on Debian it installs etcd, without starting its service. Set CONSUL to the path of the
+# consul binary to include Consul.
 bench-report:
 	@if ! command -v etcd >/dev/null && [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ]; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends etcd-server; fi
