@@ -68,7 +68,7 @@ func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 type explainer struct {
 	key     string
 	history []Op
-	ops     []int          // checkIndexes in history of the operations on the key
+	ops     []int          // indexes in history of the operations on the key
 	writers map[string]int // the write of each value
 	refused map[string]int // writes that certainly took no effect, by value
 	first   map[string]int // the earliest read to return each value
