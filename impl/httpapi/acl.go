@@ -15,7 +15,7 @@ import (
 
 // aclAPI has the endpoints of access control (Consul API: ACLs).
 type aclAPI struct {
-	*ACL    // nil: disabled
+	*ACL    // nil if ACLs are disabled
 	backend request.Backend
 	agent   Agent
 }
@@ -149,7 +149,7 @@ func (h aclAPI) authorize(_ http.ResponseWriter, r *http.Request) (any, error) {
 	return nonNil(requests), nil
 }
 
-// rightsInDatacenter returns the rights of a request's token in the datacenter that it names.
+// rightsInDatacenter returns the rights of a request's token in the datacenter that ?dc names.
 func (h aclAPI) rightsInDatacenter(r *http.Request) (*acl.Authorizer, error) {
 	q := r.URL.Query()
 	dc := datacenter(q)

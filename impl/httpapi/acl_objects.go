@@ -26,7 +26,7 @@ func readACLs[Item any](h aclAPI, w http.ResponseWriter, r *http.Request,
 	return nonNil(resp.Items), err
 }
 
-// readACL is readACLs for one object. If there is none, it returns missing.
+// readACL is readACLs for one object. If the object does not exist, it returns the error missing.
 func readACL[Item any](h aclAPI, w http.ResponseWriter, r *http.Request,
 	m request.Method[api.ACLRequest, api.List[Item]], req api.ACLRequest, missing error) (any, error) {
 	items, err := readACLs(h, w, r, m, req)
@@ -59,8 +59,8 @@ func (h aclAPI) write(r *http.Request, req api.ACLApplyRequest) (_ any, err erro
 	}
 }
 
-// objectID returns the ID in a path such as /v1/acl/policy/ID. Only a PUT, which then creates an
-// object, may have none.
+// objectID returns the ID in a path such as /v1/acl/policy/ID. Only a PUT may omit the ID, in which case
+// it creates an object.
 func objectID(r *http.Request, kind string) (string, error) {
 	id := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/v1/acl/"+kind), "/")
 	if id == "" && r.Method != http.MethodPut {

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Agent is the agent itself, with its gossip pool.
+// Agent provides the operations on the local agent and its LAN gossip pool.
 type Agent interface {
 	// Self returns the complete description of the agent, which takes time to collect.
 	Self() api.AgentSelf
@@ -54,7 +54,7 @@ func (s agentAPI) self(http.ResponseWriter, *http.Request) (any, error) {
 	return s.Agent.Self(), nil
 }
 
-// allSegments is the segment that Consul's command line requests.
+// allSegments is the value of ?segment that Consul's CLI sends by default.
 const allSegments = "_all"
 
 func (s agentAPI) members(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -83,15 +83,15 @@ func (s agentAPI) join(w http.ResponseWriter, r *http.Request) (any, error) {
 		return joinWAN(w, r, s.wan, address)
 	}
 	if err := s.Agent.Join(r.Context(), address); err != nil {
-		return nil, consulList(strings.TrimPrefix(err.Error(), "joining "+address+": "))
+		return nil, multiError(strings.TrimPrefix(err.Error(), "joining "+address+": "))
 	}
 	return done(w, nil)
 }
 
-// consulList is an error in Consul's format for lists of errors.
-type consulList string
+// multiError formats a single error as Consul does, in the style of hashicorp/go-multierror.
+type multiError string
 
-func (l consulList) Error() string {
+func (l multiError) Error() string {
 	return "1 error occurred:\n\t* " + strings.ToUpper(string(l[:1])) + string(l[1:]) + "\n\n"
 }
 

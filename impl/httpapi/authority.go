@@ -60,12 +60,12 @@ func (s authorityAPI) leaf(w http.ResponseWriter, r *http.Request) (any, error) 
 		return nil, err
 	}
 	if err := rightsOf(r).Check(acl.Service, acl.Write, service); err != nil {
-		return nil, err // the agent may have the certificate already, and then no server checks the token
+		return nil, err // checked here because no server sees the token if the certificate is cached
 	}
 	leaf, err := s.Authority.Leaf(r.Context(), service, o)
 	if err != nil {
 		return nil, err
 	}
-	writeIndex(w, leaf.ModifyIndex) // the other headers do not apply
+	writeIndex(w, leaf.ModifyIndex) // the other headers of writeMeta do not apply to a certificate
 	return leaf, nil
 }

@@ -77,7 +77,7 @@ type (
 	rightsKey       struct{}
 )
 
-// token returns the secret of a request, or else the agent's default token.
+// token returns the ACL token of a request or, if it has none, the agent's default token.
 func token(r *http.Request, q url.Values) string {
 	if secret := explicitToken(r, q); secret != "" {
 		return secret
@@ -107,7 +107,8 @@ func (c *ACL) defaultPolicy() string {
 	return c.DefaultPolicy
 }
 
-// serveAuthorized runs the handler of e if the request's token has the right that e declares.
+// serveAuthorized runs the handler of e if the request's token has the right that e declares. If the token's
+// rights change while the handler blocks, the result is discarded and the request is authorized and run again.
 func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Request, q url.Values) (any, error) {
 	if s.ACL != nil {
 		if secret := s.ACL.DefaultToken(); secret != "" {
@@ -142,7 +143,7 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 	}
 }
 
-// recheckInterval is how often the token of a waiting request is resolved again.
+// recheckInterval is how often the token of a blocking request is resolved again.
 const recheckInterval = time.Second
 
 // current reports whether a secret still has the rights a.
@@ -151,7 +152,7 @@ func (c *ACL) current(ctx context.Context, secret string, a *acl.Authorizer) boo
 	return err == nil && latest.Version() == a.Version() && latest.Accessor() == a.Accessor()
 }
 
-// whileCurrent returns a context that ends when a secret no longer has the rights a.
+// whileCurrent returns a context that is canceled when a secret no longer has the rights a.
 func (c *ACL) whileCurrent(ctx context.Context, secret string, a *acl.Authorizer) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup

@@ -110,7 +110,7 @@ func (b backend) EventList(context.Context, api.EventListRequest) (api.List[api.
 	return listOf(b, api.UserEvent{})
 }
 
-// locals is the agent's own state: a service and a check.
+// locals is a fake local state with one service and one check.
 type locals struct{ backend }
 
 func (b locals) AddService(api.ServiceDefinition, bool) error          { return b.err }
@@ -130,7 +130,7 @@ func (b locals) Flush(context.Context)                                       {}
 func (b locals) Changed() <-chan struct{}                                    { return nil }
 func (b locals) Health(func(api.AgentService) bool) []api.AgentServiceHealth { return nil }
 
-// failures returns the possible errors behind the API.
+// failures returns nil and a sample of the errors that a backend can return.
 func failures() []error {
 	return []error{
 		nil, fault.New(fault.Internal, "broken"), fault.New(fault.NoLeader, fault.TextNoLeader),

@@ -58,19 +58,19 @@ func decodeWrite(r *http.Request, request any, o *api.WriteOptions) error {
 	return nil
 }
 
-// decodeStrictly reads JSON and refuses unknown keys. json.Decoder can do that too, but not with
-// exceptions for the keys that Consul knows and that are not kept here.
+// decodeStrictly decodes JSON and rejects unknown keys. Decoder.DisallowUnknownFields would also reject
+// the keys that Consul accepts and Tribune ignores (see ignoredKeys).
 func decodeStrictly(raw json.RawMessage, into any) error {
 	if err := json.Unmarshal(raw, into); err != nil {
 		return err
 	}
 	if key := unknownKey(raw, reflect.TypeOf(into)); key != "" {
-		return fmt.Errorf("json: unknown field %q", key) // the text of json.Decoder, and so of Consul
+		return fmt.Errorf("json: unknown field %q", key) // json.Decoder's message, which Consul returns
 	}
 	return nil
 }
 
-// unknownKey returns a key in the JSON of a type that belongs to no field, "" if there is none.
+// unknownKey returns a key in raw that matches no field of t or of its nested types, or "" if there is none.
 func unknownKey(raw json.RawMessage, t reflect.Type) string {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -127,8 +127,8 @@ func unknownKeyIn(raw json.RawMessage, t reflect.Type) string {
 	return ""
 }
 
-// ignoredKeys returns the keys of an object that Consul knows, or its official client sends, and that
-// are ignored here: of the service mesh, other datacenters, Consul Enterprise and older versions.
+// ignoredKeys returns the space-separated keys that Tribune ignores in an object although Consul accepts them
+// or its official client sends them. They belong to the service mesh, peering, Consul Enterprise or older versions.
 func ignoredKeys(object reflect.Type) string {
 	switch object {
 	case reflect.TypeFor[api.RegisterRequest]():

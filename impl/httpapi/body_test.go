@@ -10,7 +10,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// put sends a JSON body to the whole API.
+// put sends a JSON body to target, a method and a path, and returns the response.
 func put(target, body string) *httptest.ResponseRecorder {
 	method, path, _ := strings.Cut(target, " ")
 	w := httptest.NewRecorder()
@@ -43,13 +43,13 @@ func TestUnknownKeys(t *testing.T) {
 	}
 	w := put("PUT /v1/txn", `[{"KV": {"Verb": "set", "Key": "a", "Flag": 1}}]`)
 	if w.Code != 400 || w.Body.String() != `Failed to parse body: json: unknown field "Flag"` {
-		t.Errorf("transaction with an unknown field = %d %s, want 400 with its name", w.Code, w.Body)
+		t.Errorf("PUT /v1/txn with the unknown field Flag = %d %s, want 400 and an error that names it", w.Code, w.Body)
 	}
 }
 
 func TestKeysKnownToConsul(t *testing.T) {
 	for _, c := range []struct{ target, body string }{
-		// for a session Consul accepts every key
+		// Consul accepts any key in a session.
 		{"PUT /v1/session/create", `{"Nam": "any", "ServiceChecks": [{"Id": "c"}]}`},
 		{"PUT /v1/catalog/register",
 			`{"node": "n", "ADDRESS": "a", "check": {"Definition": {"any": 1, "TTL": "1s"}}, "nodemeta": {"any": "x"}}`},

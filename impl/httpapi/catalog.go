@@ -89,8 +89,8 @@ func (s catalogAPI) catalogDatacenters(_ http.ResponseWriter, r *http.Request) (
 	return s.WAN.Datacenters(r.Context())
 }
 
-// request reads the parameters of a read. The name is the path after prefix. what describes the name in the
-// error if it is missing.
+// request parses the parameters of a catalog query and the name that follows prefix in the path. If the name
+// is missing, the error is "Missing <what>".
 func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.CatalogRequest, name string, err error) {
 	if request.QueryOptions, err = options(r); err != nil {
 		return request, "", err
@@ -129,7 +129,7 @@ func listResponse[Item any](w http.ResponseWriter, resp api.List[Item], err erro
 	return nonNil(resp.Items), err
 }
 
-// nonNil returns a list for JSON: never nil, which would be null.
+// nonNil replaces a nil list with an empty one, so that it is encoded as [] and not as null.
 func nonNil[Item any](list []Item) []Item {
 	if list == nil {
 		return []Item{}
@@ -321,7 +321,7 @@ func instancesJSON(instances []api.CheckServiceNode) ([]byte, error) {
 	return append(list, ']'), nil
 }
 
-// instanceJSON encodes an instance, unless it has its JSON already.
+// instanceJSON encodes an instance, and caches the result in instance.JSON if that is not nil.
 func instanceJSON(instance api.CheckServiceNode) ([]byte, error) {
 	if instance.JSON != nil {
 		if cached := instance.JSON.Load(); cached != nil {

@@ -16,7 +16,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-func TestKeysWithParentPaths(t *testing.T) {
+func TestPathTraversalInKeys(t *testing.T) {
 	good := []string{"a", "a/b/", "con..fig", "..a/b..", "a...b", "a%20b", "a%25b", "foo:bar", "%C3%A7", "",
 		"a//b", "baz%252Fqux", "a/%25zz"}
 	bad := []string{"../a", "a/../b", "a/..", "..", "..%2F..%2Fetc%2Fpasswd", "a/%2E%2E/b", "%252e%252e%252fetc",
@@ -31,7 +31,7 @@ func TestKeysWithParentPaths(t *testing.T) {
 				h.ServeHTTP(w, httptest.NewRequest(method, "/v1/kv/"+key+"?recurse", nil))
 				refused := w.Code == 500 && strings.HasPrefix(w.Body.String(), "invalid key name ")
 				if want := check && i >= len(good); refused != want || want && (f.get.Recurse || f.applied.Op != "") {
-					t.Errorf("%s %s with the check of keys %t = %d %s; want refused: %t",
+					t.Errorf("%s %s with CheckKeys = %t: response = %d %s; want refused: %t",
 						method, key, check, w.Code, w.Body, want)
 				}
 			}
@@ -50,7 +50,8 @@ func TestEndlessBody(t *testing.T) {
 		r.ContentLength = -1
 		h.ServeHTTP(w, r)
 		if w.Code != want || size-body.Len() > 9<<20 {
-			t.Errorf("%d bytes: status %d, want %d; %d bytes were read", size, w.Code, want, size-body.Len())
+			t.Errorf("PUT of %d bytes = %d after reading %d bytes, want %d after at most 9 MiB",
+				size, w.Code, size-body.Len(), want)
 		}
 	}
 }
@@ -60,12 +61,12 @@ func TestRefusedPutDoesNotReachStore(t *testing.T) {
 		var f fake
 		do(&f, "PUT", "/v1/kv/a"+query, "v")
 		if f.applied.Op != "" {
-			t.Errorf("%s was applied as %+v", query, f.applied)
+			t.Errorf("PUT /v1/kv/a%s applied %+v, want no write", query, f.applied)
 		}
 	}
 }
 
-func TestTimesBelowZeroMeanDefault(t *testing.T) {
+func TestNonPositiveDurationsMeanDefault(t *testing.T) {
 	for query, want := range map[string]api.QueryOptions{
 		"?wait=-1s&index=5":  {MinQueryIndex: 5},
 		"?wait=0s":           {},
@@ -95,7 +96,7 @@ func TestSpellingsOfSeparator(t *testing.T) {
 	}
 }
 
-func TestOrderOfTokens(t *testing.T) {
+func TestTokenPrecedence(t *testing.T) {
 	tokenOf := func(query string, headers ...string) string {
 		var f fake
 		h := httpapi.New(httpapi.Config{KV: &f, Logger: slog.New(slog.DiscardHandler)})
@@ -134,7 +135,7 @@ func TestInvalidCacheControl(t *testing.T) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
 		if w.Code != want {
-			t.Errorf("Cache-Control %q: response = %d %s, want %d", header, w.Code, w.Body, want)
+			t.Errorf("GET with Cache-Control %q: response = %d %s, want %d", header, w.Code, w.Body, want)
 		}
 	}
 }
@@ -156,12 +157,13 @@ func TestContentTypes(t *testing.T) {
 			t.Errorf("%s %s: Content-Type = %q, want %q", c.method, c.target, got, c.want)
 		}
 		if strings.HasPrefix(c.want, "text") && h.Get("X-Content-Type-Options") != "nosniff" {
-			t.Errorf("%s %s: no protection against content sniffing", c.method, c.target)
+			t.Errorf("%s %s: X-Content-Type-Options = %q, want nosniff",
+				c.method, c.target, h.Get("X-Content-Type-Options"))
 		}
 	}
 }
 
-func TestLimitsOfHeaders(t *testing.T) {
+func TestMetaHeadersAreClamped(t *testing.T) {
 	h := do(&fake{meta: &api.QueryMeta{LastContact: -time.Second}}, "GET", "/v1/kv/a", "").Header
 	if h.Get("X-Consul-Index") != "1" || h.Get("X-Consul-LastContact") != "0" ||
 		h.Values("X-Consul-Effective-Consistency") != nil {
@@ -172,7 +174,7 @@ func TestLimitsOfHeaders(t *testing.T) {
 func TestRedirectKeepsMethod(t *testing.T) {
 	r := do(&fake{}, "PUT", "/v1/kv?cas=3", "")
 	if got := r.Header.Get("Location"); r.StatusCode != http.StatusTemporaryRedirect || got != "/v1/kv/?cas=3" {
-		t.Errorf("response = %d to %q, want 307 to /v1/kv/?cas=3", r.StatusCode, got)
+		t.Errorf("PUT /v1/kv?cas=3 = %d to %q, want 307 to /v1/kv/?cas=3", r.StatusCode, got)
 	}
 }
 
@@ -230,7 +232,7 @@ func TestEnterpriseParameters(t *testing.T) {
 	}
 }
 
-func TestFormOfSelf(t *testing.T) {
+func TestAgentSelfKeys(t *testing.T) {
 	var got map[string]map[string]any
 	if err := json.NewDecoder(do(&fake{}, "GET", "/v1/agent/self", "").Body).Decode(&got); err != nil {
 		t.Fatal(err)
@@ -248,7 +250,7 @@ func TestFormOfSelf(t *testing.T) {
 			keys = slices.Sorted(maps.Keys(got[section]))
 		}
 		if have := strings.Join(keys, " "); have != want {
-			t.Errorf("keys of section %q = %s, want %s", section, have, want)
+			t.Errorf("GET /v1/agent/self: keys of section %q = %s, want %s", section, have, want)
 		}
 	}
 }

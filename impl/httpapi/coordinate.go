@@ -47,7 +47,7 @@ func (s coordinateAPI) datacenters(_ http.ResponseWriter, r *http.Request) (any,
 	if err != nil {
 		return nil, err
 	}
-	o.Datacenter = "" // as in Consul: the list covers all
+	o.Datacenter = "" // as in Consul: the list covers all datacenters
 	return s.Coordinate.CoordinateDatacenters(r.Context(), o)
 }
 
@@ -57,7 +57,7 @@ func (s coordinateAPI) nodes(w http.ResponseWriter, r *http.Request) (any, error
 		return nil, err
 	}
 	resp, err := s.Coordinate.CoordinateNodes(r.Context(), api.CoordinateRequest{QueryOptions: o})
-	return listResponse(w, ofSegment(resp, r), err)
+	return listResponse(w, filterBySegment(resp, r), err)
 }
 
 func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -70,7 +70,7 @@ func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error)
 		return nil, fault.New(fault.Invalid, "Missing node name")
 	}
 	resp, err := s.Coordinate.CoordinateNode(r.Context(), api.CoordinateRequest{Node: name, QueryOptions: o})
-	if resp = ofSegment(resp, r); err == nil && len(resp.Items) == 0 {
+	if resp = filterBySegment(resp, r); err == nil && len(resp.Items) == 0 {
 		writeMeta(w, resp.QueryMeta)
 		w.WriteHeader(http.StatusNotFound)
 		return nil, nil
@@ -78,8 +78,8 @@ func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error)
 	return listResponse(w, resp, err)
 }
 
-// ofSegment keeps the coordinates of one segment, if the request names one.
-func ofSegment(resp api.List[api.NodeCoordinate], r *http.Request) api.List[api.NodeCoordinate] {
+// filterBySegment keeps the coordinates of one segment, if the request names one.
+func filterBySegment(resp api.List[api.NodeCoordinate], r *http.Request) api.List[api.NodeCoordinate] {
 	if q := r.URL.Query(); q.Has("segment") {
 		resp.Items = slices.DeleteFunc(resp.Items, func(c api.NodeCoordinate) bool { return c.Segment != q.Get("segment") })
 	}

@@ -44,7 +44,7 @@ func (s eventAPI) eventFire(_ http.ResponseWriter, r *http.Request) (any, error)
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {
 		return nil, fault.New(fault.Internal, "Request body too large, max size: %d bytes",
-			maxEvent) // with Consul's status
+			maxEvent) // status 500, as in Consul
 	}
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (s eventAPI) eventFire(_ http.ResponseWriter, r *http.Request) (any, error)
 	})
 }
 
-// eventList has its own parameter since-ltime, for the events after a Lamport time.
+// eventList also accepts ?since-ltime, a Tribune extension that selects the events after a Lamport time.
 func (s eventAPI) eventList(w http.ResponseWriter, r *http.Request) (any, error) {
 	o, err := options(r)
 	if err != nil {
@@ -84,6 +84,6 @@ func (s eventAPI) eventList(w http.ResponseWriter, r *http.Request) (any, error)
 		return nil, err
 	}
 	writeFiltered(w, resp.QueryMeta)
-	writeIndex(w, resp.Index) // the other headers do not apply
+	writeIndex(w, resp.Index) // the other headers of writeMeta do not apply to events
 	return resp.Items, nil
 }

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// events records its requests.
+// events is a fake httpapi.Events that records the last request.
 type events struct {
 	request string
 	err     error
@@ -65,7 +65,8 @@ func TestEvents(t *testing.T) {
 				httptest.NewRequest(c.method, c.target, strings.NewReader(c.body)))
 			b, _ := io.ReadAll(w.Body)
 			if w.Code != c.status || !strings.Contains(string(b), c.want) || e.request != c.request {
-				t.Errorf("got %d %s, request %q; want %d %s, request %q", w.Code, b, e.request, c.status, c.want, c.request)
+				t.Errorf("%s %s = %d %s, backend request %q; want %d %s, backend request %q",
+					c.method, c.target, w.Code, b, e.request, c.status, c.want, c.request)
 			}
 			if index := w.Header().Get("X-Consul-Index"); c.want == "[]" && index != "7" {
 				t.Errorf("X-Consul-Index = %q, want 7", index)

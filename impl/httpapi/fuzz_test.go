@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// FuzzRequest checks the properties of every response, for any request and any error behind the API:
+// FuzzRequest checks the properties of every response, for any request and any backend error:
 // no panic, a status, valid JSON if the header says so, and a useful text with every error.
 func FuzzRequest(f *testing.F) {
 	for _, s := range []struct{ method, target, body string }{
@@ -52,10 +52,10 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, method, target, body string, outcome byte) {
 		u, err := url.ParseRequestURI(target)
 		if err != nil {
-			return // net/http responds to it
+			return // net/http rejects such a request before the handler runs
 		}
 		ctx, cancel := context.WithCancel(context.Background())
-		cancel() // nothing blocks
+		cancel() // so that blocking queries return at once
 		r := (&http.Request{Method: method, URL: u, Header: http.Header{}, Body: http.NoBody,
 			RemoteAddr: "192.0.2.1:1", ContentLength: int64(len(body))}).WithContext(ctx)
 		r.Body = struct {

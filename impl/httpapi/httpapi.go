@@ -64,7 +64,7 @@ type Config struct {
 	Local      Local
 	ACL        *ACL            // nil: access control is disabled
 	WAN        WAN             // nil: there is one datacenter
-	Backend    request.Backend // for requests that none of the interfaces has
+	Backend    request.Backend // serves the requests that the interfaces above do not cover
 
 	Logger  *slog.Logger
 	Metrics *metrics.Registry // served at /v1/agent/metrics, and receives the handlers' own metrics; may be nil
@@ -74,10 +74,10 @@ type Config struct {
 // Settings are the parts of the agent's configuration that change its responses.
 type Settings struct {
 	MaxValueSize int            // largest KV value, in bytes
-	MaxTxnLen    int            // largest transaction, in bytes; at least MaxValueSize applies
-	QueryTimes   api.QueryTimes // of blocking queries served by the agent itself
+	MaxTxnLen    int            // largest transaction, in bytes; raised to MaxValueSize if smaller
+	QueryTimes   api.QueryTimes // wait times of the blocking queries that the agent serves itself
 	Pretty       bool           // always indent JSON
-	CheckKeys    bool           // refuse keys that look like paths to a parent folder
+	CheckKeys    bool           // refuse keys with a ".." segment, or a leading or trailing space
 	AnyCharacter bool           // accept unprintable characters in paths
 	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
 	Translated   bool           // Catalog and Query give the WAN addresses of other datacenters
@@ -96,7 +96,7 @@ type server struct {
 	prefix  []endpoint
 	latency func(methodAndPath ...string) metrics.Times
 
-	encoding chan struct{} // holds an item for each chunk of a long list that is being encoded
+	encoding chan struct{} // semaphore that limits how many chunks of long lists are encoded at once
 }
 
 type endpoint struct {
@@ -239,7 +239,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer func(started time.Time) {
-		s.latency(r.Method, label(e.path)).Took(time.Since(started))
+		s.latency(r.Method, pathLabel(e.path)).Took(time.Since(started))
 		s.Logger.Debug("Request finished", "method", r.Method, "url", loggedPath(r), "from", r.RemoteAddr, "latency",
 			time.Since(started))
 	}(time.Now())
@@ -253,9 +253,8 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// refuseEnterprise refuses requests for a part of the catalog that only Consul Enterprise has: a response
-// for the whole catalog would be wrong. The default part is accepted, since clients sometimes name
-// it.
+// refuseEnterprise refuses requests that name a namespace or partition, which only Consul Enterprise has.
+// Ignoring the name would return the wrong data. The name "default" is accepted, since some clients send it.
 func refuseEnterprise(q url.Values, h http.Header) error {
 	for _, part := range []struct{ parameter, header, what string }{
 		{"ns", "X-Consul-Namespace", "Namespaces"}, {"partition", "X-Consul-Partition", "Partitions"},
@@ -273,7 +272,7 @@ func refuseEnterprise(q url.Values, h http.Header) error {
 }
 
 // The texts for unknown paths. Clients match on the first one to detect the features of an agent
-// (Terraform's provider, for one).
+// (for example, Terraform's provider).
 const (
 	textNoEndpoint = "Invalid URL path: not a recognized HTTP API endpoint\n"
 	textNoVersion  = "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'\n"
@@ -298,7 +297,7 @@ func (s *server) unknownPath(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// done responds to a request without a result.
+// done sends an empty 200 response if err is nil, and otherwise returns err.
 func done(w http.ResponseWriter, err error) (any, error) {
 	if err == nil {
 		w.Header().Set("Content-Type", "application/json")
@@ -307,7 +306,7 @@ func done(w http.ResponseWriter, err error) (any, error) {
 	return nil, err
 }
 
-// respond sends a text.
+// respond sends a plain-text response.
 func (s *server) respond(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -339,7 +338,8 @@ func (s *server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	s.respond(w, code, err.Error())
 }
 
-// loggedPath hides the ID in the path of a token: callers mistake its secret for its accessor.
+// loggedPath returns the request's path for the log. It hides the ID in /v1/acl/token/ID, because callers
+// sometimes send the secret instead of the accessor ID.
 func loggedPath(r *http.Request) string {
 	const tokens = "/v1/acl/token/"
 	if id, ok := strings.CutPrefix(r.URL.Path, tokens); ok && id != "self" {
@@ -357,7 +357,7 @@ const (
 // drain reads the rest of a body that is too large. A client that is still sending when the
 // connection closes would report a broken connection instead of the error (hashicorp/consul#3358).
 func drain(w http.ResponseWriter, r *http.Request) {
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(drainTime)) // unsupported by a recorder
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(drainTime)) // best effort
 	// An error means that the client has gone, or that the body has ended.
 	_, _ = io.CopyN(io.Discard, r.Body, maxDrain)
 }

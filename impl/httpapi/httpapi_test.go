@@ -16,13 +16,13 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// fake returns the responses of a test and records its requests.
+// fake is a backend that returns canned responses and records the requests that it receives.
 type fake struct {
 	get     api.KVRequest
 	keys    api.KVKeysRequest
 	applied api.KVApplyRequest
 	entries []api.DirEntry
-	meta    *api.QueryMeta // nil: the package variable meta
+	meta    *api.QueryMeta // if nil, the package variable meta is used
 	err     error
 	refuse  bool
 
@@ -97,8 +97,8 @@ func do(f *fake, method, target, body string) *http.Response {
 	return w.Result()
 }
 
-// exchange is a request with Consul's response: a status, and a part of the body; an empty text
-// requires an empty body.
+// exchange is a request and the response that Consul gives to it. The body must contain want, or be
+// empty if want is.
 type exchange struct {
 	name, method, target, body string
 	fake                       fake
@@ -231,7 +231,7 @@ func TestHeadersOfReads(t *testing.T) {
 			"X-Consul-Query-Backend": "blocking-query",
 		} {
 			if got := h.Get(name); got != want {
-				t.Errorf("header %s = %q, want %q", name, got, want)
+				t.Errorf("GET /v1/kv/a: header %s = %q, want %q", name, got, want)
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// keyringAPI manages the keys of gossip (Consul API: Keyring Operator).
+// keyringAPI manages the gossip encryption keys (Consul API: Keyring Operator).
 type keyringAPI struct{ backend request.Backend }
 
 func (h keyringAPI) endpoints() []endpoint {

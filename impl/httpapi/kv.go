@@ -34,7 +34,7 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 	return s.kvGet(w, r, key, q, o)
 }
 
-// isStored reports whether a key with a prefix exists. Transactions store keys that checkKey
+// isStored reports whether any key begins with prefix. Transactions store keys that checkKey
 // refuses, and these must remain readable and removable.
 func (s *server) isStored(r *http.Request, prefix string, o api.QueryOptions) bool {
 	o.MinQueryIndex = 0
@@ -42,8 +42,8 @@ func (s *server) isStored(r *http.Request, prefix string, o api.QueryOptions) bo
 	return err == nil && len(resp.Keys) > 0
 }
 
-// checkKey refuses keys that would be paths to a parent folder, even after being unescaped once
-// more, and keys that begin or end with a space. The status and the first words equal Consul's since
+// checkKey refuses keys that have a ".." path segment, as they are or after being unescaped once
+// more, and keys that begin or end with a space. The status and the start of the message match Consul's since
 // 1.21.5 (hashicorp/consul#22822, #22850).
 func checkKey(key string) error {
 	if key != strings.Trim(key, " ") {
@@ -99,7 +99,7 @@ func (s *server) kvGet(w http.ResponseWriter, r *http.Request, key string, q url
 
 func (s *server) kvKeys(w http.ResponseWriter, r *http.Request, prefix string, q url.Values,
 	o api.QueryOptions) (any, error) {
-	separator := q.Get("seperator") // as Consul once spelt it
+	separator := q.Get("seperator") // Consul's original misspelling, which it still accepts
 	if q.Has("separator") {
 		separator = q.Get("separator")
 	}
@@ -163,8 +163,7 @@ func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOpt
 const textLimit = "Value exceeds %d byte limit. See " +
 	"https://developer.hashicorp.com/docs/agent/config/config-files#kv_max_value_size."
 
-// value reads the body of a PUT. It allocates no memory for an announced length before the bytes
-// arrive.
+// value reads the body of a PUT. It does not preallocate by Content-Length, which the client controls.
 func (s *server) value(r *http.Request) ([]byte, error) {
 	tooLarge := func(size string) error {
 		return fault.New(fault.TooLarge, "Request body(%s bytes) too large, max size: %d bytes. "+textLimit, size,
@@ -215,7 +214,7 @@ func (s *server) kvApply(r *http.Request, request api.KVApplyRequest) (any, erro
 	return resp.OK, nil
 }
 
-// exclusive refuses contradictory parameters.
+// exclusive returns an error if more than one of the named parameters is present.
 func exclusive(q url.Values, names ...string) error {
 	given := 0
 	for _, name := range names {

@@ -64,7 +64,7 @@ func (s localAPI) endpoints() []endpoint {
 	}
 }
 
-// decodeTree reads a definition from a body.
+// decodeTree decodes a JSON body into the generic map that package definition parses.
 func decodeTree(r *http.Request) (map[string]any, error) {
 	var tree map[string]any
 	err := decode(r, &tree)
@@ -320,7 +320,7 @@ func (s localAPI) healthByID(w http.ResponseWriter, r *http.Request) (any, error
 	return s.health(w, r, found, "", found[0])
 }
 
-// unknownService is the health of an unknown service, with null in its place.
+// unknownService is the health response for an unknown service ID, in which Service is null.
 type unknownService struct {
 	AggregatedStatus string
 	Service          *api.AgentService
@@ -353,7 +353,7 @@ type plainCheck struct {
 	Definition json.RawMessage
 }
 
-// noDefinition shows the fields of an empty definition.
+// noDefinition is the JSON of an empty check definition, with all fields present.
 const noDefinition = `{"Interval":"0s","Timeout":"0s","DeregisterCriticalServiceAfter":"0s","HTTP":"",` +
 	`"Header":null,"Method":"","Body":"",` +
 	`"TLSServerName":"","TLSSkipVerify":false,"TCP":"","TCPUseTLS":false,"UDP":"","GRPC":"","OSService":"",` +

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// unhealthyAgent has a service with several states of health.
+// unhealthyAgent reports one service instance for each health status in states.
 type unhealthyAgent struct {
 	locals
 	states []string

@@ -32,6 +32,8 @@ func (s metricsAPI) metrics(w http.ResponseWriter, r *http.Request) (any, error)
 	return nil, nil
 }
 
-// label returns an endpoint's path in the form of Consul's metrics: "v1_kv_" stands for all paths
+// pathLabel returns an endpoint's path in the form of Consul's metrics: "v1_kv_" stands for all paths
 // below /v1/kv/.
-func label(path string) string { return strings.ReplaceAll(strings.TrimPrefix(path, "/"), "/", "_") }
+func pathLabel(path string) string {
+	return strings.ReplaceAll(strings.TrimPrefix(path, "/"), "/", "_")
+}

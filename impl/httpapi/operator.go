@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Operator lists and changes the raft group for an operator.
+// Operator is the backend of the /v1/operator endpoints for raft, autopilot and usage.
 type Operator interface {
 	RaftConfiguration(context.Context, api.QueryOptions) (api.RaftConfiguration, error)
 	RemovePeer(context.Context, api.RaftPeerRequest) (api.WriteResponse, error)
@@ -53,7 +53,7 @@ func (s operatorAPI) raft(_ http.ResponseWriter, r *http.Request) (any, error) {
 	return c, err
 }
 
-// peer reads the server named in a request.
+// peer returns a request for the raft peer that ?id or ?address names.
 func peer(r *http.Request) api.RaftPeerRequest {
 	q := r.URL.Query()
 	return api.RaftPeerRequest{ID: q.Get("id"), Address: q.Get("address"),
@@ -125,7 +125,7 @@ func (s operatorAPI) health(_ http.ResponseWriter, r *http.Request) (any, error)
 	return h, nil
 }
 
-// groupState is the health of the group with its servers by ID.
+// groupState is the response of /v1/operator/autopilot/state. Servers is keyed by ID.
 type groupState struct {
 	Healthy                    bool
 	FailureTolerance           int

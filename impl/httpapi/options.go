@@ -12,8 +12,8 @@ import (
 	"tribune/impl/fault"
 )
 
-// options reads the parameters of every read (Consul API: Consistency Modes, Blocking Queries). As
-// in Consul, a wait below or equal to zero means the default, and such a max_stale is ignored.
+// options parses the parameters common to all reads (Consul API: Consistency Modes, Blocking Queries). As
+// in Consul, a non-positive wait means the default, and a non-positive max_stale is ignored.
 func options(r *http.Request) (api.QueryOptions, error) {
 	q := r.URL.Query()
 	o := api.QueryOptions{Datacenter: datacenter(q), Token: token(r, q)}
@@ -80,8 +80,8 @@ func parseCacheControl(header string) (o api.CacheOptions, err error) {
 	return o, nil
 }
 
-// explicitToken returns the secret that a request carries, in Consul's order: parameter, Consul's
-// header, RFC 6750's header.
+// explicitToken returns the secret that a request carries, in Consul's order of precedence: ?token,
+// X-Consul-Token, then a bearer token (RFC 6750).
 func explicitToken(r *http.Request, q url.Values) string {
 	if t := q.Get("token"); t != "" {
 		return t
@@ -96,8 +96,8 @@ func explicitToken(r *http.Request, q url.Values) string {
 	return ""
 }
 
-// number reads an optional unsigned parameter. An invalid number is an error with strconv's text
-// and status 500, as in Consul. So is an empty one, since ?cas must not mean ?cas=0.
+// number parses an optional unsigned parameter. An invalid number yields strconv's error and status 500,
+// as in Consul. An empty value is invalid too, since ?cas must not mean ?cas=0.
 func number(q url.Values, name string) (n uint64, given bool, err error) {
 	if !q.Has(name) {
 		return 0, false, nil

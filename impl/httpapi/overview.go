@@ -11,7 +11,7 @@ import (
 )
 
 // overviewEndpoints returns the summaries that the web UI shows; Consul does not have them. They lie
-// below the paths of the data that they summarize, so that blocking those paths blocks them too.
+// below the paths of the data that they summarize, so that denying access to those paths also covers them.
 func overviewEndpoints(b request.Backend) []endpoint {
 	get := []string{"GET"}
 	return []endpoint{

@@ -11,8 +11,8 @@ import (
 )
 
 // refusesCharacters reports whether a request is refused for unprintable characters in its path.
-// Bodies and files can store names with such characters, so requests that remove an entry, or that
-// refer to a registration of this agent, are exempt.
+// Such names can still be created through a request body or a configuration file, so requests that remove
+// an entry, or that refer to a registration of this agent, are exempt.
 func refusesCharacters(r *http.Request) bool {
 	path := r.URL.Path
 	return strings.ContainsFunc(path, func(c rune) bool { return !unicode.IsPrint(c) }) &&
@@ -60,7 +60,7 @@ func skipSegments(path string, n int) string {
 	return path
 }
 
-// isLocalID reports whether this agent has a service or a check with an ID.
+// isLocalID reports whether this agent has a service or a check with the given ID.
 func (s *server) isLocalID(id string) bool {
 	return slices.ContainsFunc(s.Local.Checks(), func(c api.HealthCheck) bool { return c.CheckID == id }) ||
 		slices.ContainsFunc(s.Local.Services(), func(n api.AgentService) bool { return n.ID == id })

@@ -34,7 +34,7 @@ func (s queryAPI) endpoints() []endpoint {
 	}
 }
 
-// queryPath is the prefix of the ID of a query, or of its name and an action.
+// queryPath is the prefix of /v1/query/ID, /v1/query/NAME/execute and /v1/query/NAME/explain.
 const queryPath = "/v1/query/"
 
 // queryMethods returns the methods of a path below queryPath. Only GET executes or explains a
@@ -126,11 +126,11 @@ func (s queryAPI) executeRequest(r *http.Request, name string) (api.QueryExecute
 // queryExecuteResponse is the result of an execution.
 type queryExecuteResponse struct {
 	api.QueryResult
-	PeerName string // of the other cluster; always empty
+	PeerName string // always empty, since cluster peering is not supported
 	metaInBody
 }
 
-// queryExplainResponse is the query for a name.
+// queryExplainResponse holds the prepared query that a name resolves to.
 type queryExplainResponse struct {
 	Query api.PreparedQuery
 	metaInBody

@@ -10,15 +10,15 @@ import (
 	"tribune/impl/api"
 )
 
-// statusResponse is a response with its own status.
+// statusResponse is a handler's result that is sent with the given status code instead of 200.
 type statusResponse struct {
 	status int
 	value  any
 }
 
-// A list with more items than longList is written in chunks of about chunkSize bytes. So a slow
-// client uses little memory, and unread parts take no time: many slow readers of many keys would
-// otherwise keep a leader busy.
+// A list of more than longList items is encoded and written in chunks of about chunkSize bytes. A slow
+// client then pins only one chunk in memory, and items that it never reads are never encoded. Otherwise
+// many slow readers of long lists could keep a leader busy.
 const (
 	longList  = 500
 	chunkSize = 64 << 10
@@ -97,11 +97,11 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, l
 		}
 		chunk.Reset()
 	}
-	_, _ = io.WriteString(w, after) // as above
+	_, _ = io.WriteString(w, after) // an error means that the client has gone
 }
 
-// fill adds items to a chunk until it is full, and returns the index of the next item. A few chunks
-// are encoded at a time: many at once would delay all other work of the process.
+// fill adds items to a chunk until it is full, and returns the index of the next item. The semaphore
+// s.encoding limits concurrent calls, so that encoding cannot starve the rest of the process.
 func (s *server) fill(chunk *bytes.Buffer, list reflect.Value, from int, between string, pretty bool) (int, error) {
 	s.encoding <- struct{}{}
 	defer func() { <-s.encoding }()

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// TestLongList compares a list that is sent in chunks with its JSON.
+// TestLongList checks that a list sent in chunks equals the output of encoding/json.
 func TestLongList(t *testing.T) {
 	f := &fake{}
 	for i := range 3000 {
@@ -37,7 +37,7 @@ func TestLongList(t *testing.T) {
 	}
 }
 
-// chunkRecorder is a client that records the size of the longest write.
+// chunkRecorder is an http.ResponseWriter that records the size of the longest write.
 type chunkRecorder struct {
 	httptest.ResponseRecorder
 	longest int
@@ -59,7 +59,8 @@ func TestLongListsTakeLittleMemory(t *testing.T) {
 	httpapi.New(httpapi.Config{KV: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
 		httptest.NewRequest("GET", "/v1/kv/?recurse", nil))
 	if all := w.Body.Len(); all < 4<<20 || w.longest > 100<<10 {
-		t.Errorf("got %d bytes in writes of up to %d, want at least 4 MB in writes of at most 100 KB", all, w.longest)
+		t.Errorf("GET /v1/kv/?recurse wrote %d bytes, up to %d per write; want at least 4 MiB, at most 100 KiB per write",
+			all, w.longest)
 	}
 }
 
@@ -105,7 +106,7 @@ func TestInstances(t *testing.T) {
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, httptest.NewRequest("GET", target, nil))
 			if got := w.Body.String(); got != want {
-				t.Errorf("%d instances, %s: %.1000s\nwant %.1000s", n, target, got, want)
+				t.Errorf("with %d instances, GET %s = %.1000s\nwant %.1000s", n, target, got, want)
 			}
 		}
 	}

@@ -71,7 +71,7 @@ func (d *delay) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// maxDelay is far above the limit for sessions and fits into a duration.
+// maxDelay caps a numeric delay so that it cannot overflow a time.Duration. It is far above any valid lock delay.
 const maxDelay = 24 * time.Hour
 
 // sessionBody is the body of a request to create a session.

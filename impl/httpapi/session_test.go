@@ -24,7 +24,7 @@ func (s *sessions) SessionApply(_ context.Context, r api.SessionApplyRequest) (a
 	return api.SessionApplyResponse{}, nil
 }
 
-// create creates a session and returns it, or the text of the refusal.
+// create creates a session and returns it, or the error message.
 func create(t *testing.T, body string) (api.Session, string) {
 	t.Helper()
 	var s sessions

@@ -16,7 +16,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// serveRequest sends a request to the whole API over a backend.
+// serveRequest sends a request to a handler whose backend never fails.
 func serveRequest(method, target, body string) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
 	handler(nil).ServeHTTP(w, httptest.NewRequest(method, target, strings.NewReader(body)))
@@ -41,7 +41,7 @@ func TestEmptyValues(t *testing.T) {
 	}
 }
 
-// registered records registrations.
+// registered is a backend that records the last service and catalog registrations.
 type registered struct {
 	backend
 	service api.ServiceDefinition

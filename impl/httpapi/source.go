@@ -8,8 +8,8 @@ import (
 	"tribune/impl/api"
 )
 
-// source returns the location for sorting by distance: ?near names a node; _agent stands for this
-// agent's.
+// source returns the origin from which results are sorted by distance. ?near names a node, and
+// ?near=_agent means this agent's node.
 func source(r *http.Request, a Agent) api.Source {
 	from := api.Source{Node: r.URL.Query().Get("near"), IP: clientIP(r)}
 	if from.Node == api.NearAgent {

@@ -83,8 +83,8 @@ func txnStatus(resp api.TxnResponse) int {
 	return http.StatusOK
 }
 
-// fillEmpty makes a response without errors show its list of results, and services with all fields that
-// Consul shows.
+// fillEmpty adds the empty values that Consul encodes: [] for the results of a successful transaction, and
+// the mesh objects of each service.
 func fillEmpty(resp *api.TxnResponse) {
 	if len(resp.Errors) == 0 {
 		resp.Results = nonNil(resp.Results)

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// transact sends a transaction to an API over a backend with failing read-only transactions.
+// transact sends a transaction to a handler whose backend fails all read-only transactions.
 func transact(query, body string) *http.Response {
 	h := httpapi.New(httpapi.Config{Txn: backend{&fake{}}, Logger: slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10, MaxTxnLen: 1000}})

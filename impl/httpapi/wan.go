@@ -15,7 +15,7 @@ type WAN interface {
 	// Datacenters lists the agent's own datacenter, then the others by distance.
 	Datacenters(context.Context) ([]string, error)
 	Members() []api.Member
-	// Join returns a warning for each datacenter with which requests do not work both ways.
+	// Join returns a warning for each datacenter to or from which requests cannot be forwarded.
 	Join(ctx context.Context, address string) (warnings []string, err error)
 	ForceLeave(name string, prune bool) error
 }
@@ -41,8 +41,8 @@ func joinWAN(w http.ResponseWriter, r *http.Request, pool WAN, address string) (
 	return struct{ Warnings []string }{warnings}, err
 }
 
-// addRemoteUsage adds the datacenters that usage lacks. As in Consul, it leaves out those that do
-// not respond.
+// addRemoteUsage queries the datacenters that are missing from usage, and adds their results. As in Consul,
+// it omits datacenters that do not respond.
 func (s operatorAPI) addRemoteUsage(ctx context.Context, o api.QueryOptions, usage map[string]api.Usage) error {
 	names, err := s.WAN.Datacenters(ctx)
 	responses := make([]api.UsageResponse, len(names))
