@@ -19,7 +19,7 @@ type reply struct {
 	entries       []entry
 	authority     []dns.RR
 	authoritative bool
-	subnet        bool // made for the client's network, not for every client
+	subnet        bool // depends on the client's subnet, so resolvers must not reuse it for other subnets
 }
 
 // entry is a part of the answer with its additional records. Additional records of earlier entries
@@ -34,7 +34,7 @@ type location struct {
 	ip   netip.Addr
 }
 
-// answer returns the records for instances, in the given order.
+// answer returns the records for instances, preserving their order.
 func (r *request) answer(instances []api.CheckServiceNode, ttl time.Duration) reply {
 	if r.q.Qtype == dns.TypeSRV {
 		return reply{entries: r.srvRecords(instances, ttl)}
@@ -51,7 +51,7 @@ func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration
 	}
 	listed := make(map[target]bool, len(instances))
 	seen := make(map[string]bool, len(instances)) // names with additional records
-	described := map[string]bool{}                // nodes with their metadata
+	described := map[string]bool{}                // nodes whose metadata has been added
 	entries := make([]entry, 0, len(instances))
 	for _, n := range instances {
 		p := r.namedLocation(n)
@@ -146,7 +146,7 @@ func (r *request) location(n api.CheckServiceNode, qtype uint16) (p location, of
 	if ip, ok := parseIP(serviceAddr); ok {
 		return location{ip: ip}, false
 	}
-	// A service whose address is its own name is on its node.
+	// If the service's address is the queried name itself, use the node's IP address to avoid a CNAME loop.
 	if serviceAddr != "" && !(isIP && dns.CanonicalName(serviceAddr) == r.name) {
 		return hostLocation(serviceAddr), false
 	}
@@ -171,7 +171,7 @@ func (r *request) nodeAddress(qtype uint16, n *api.Node) string {
 
 func parseIP(text string) (netip.Addr, bool) {
 	if text == "" {
-		return netip.Addr{}, false // without the cost of an error
+		return netip.Addr{}, false // avoids allocating a parse error
 	}
 	ip, err := netip.ParseAddr(text)
 	return ip.Unmap().WithZone(""), err == nil
@@ -245,16 +245,16 @@ func weight(n api.CheckServiceNode) uint16 {
 	return uint16(min(max(w, 0), 1<<16-1))
 }
 
-// verbatim is the prefix of metadata keys that are omitted from the record, which then holds only the value.
-const verbatim = "rfc1035-"
+// verbatimPrefix marks metadata keys whose TXT record holds only the value, without "KEY=".
+const verbatimPrefix = "rfc1035-"
 
-// metadata returns a TXT record for each key, as "KEY=VALUE" in the form of RFC 1464, where "`"
-// quotes.
+// metadata returns a "KEY=VALUE" TXT record for each key, in the format of RFC 1464, whose escape character
+// is "`".
 func metadata(name string, meta map[string]string, ttl time.Duration) []dns.RR {
 	var records []dns.RR
 	for _, key := range slices.Sorted(maps.Keys(meta)) {
 		text := meta[key]
-		if !strings.HasPrefix(strings.ToLower(key), verbatim) {
+		if !strings.HasPrefix(strings.ToLower(key), verbatimPrefix) {
 			text = attribute(key) + "=" + strings.ReplaceAll(text, "`", "``")
 		}
 		records = append(records, &dns.TXT{Hdr: header(name, dns.TypeTXT, ttl), Txt: characterStrings(text)})
@@ -262,8 +262,7 @@ func metadata(name string, meta map[string]string, ttl time.Duration) []dns.RR {
 	return records
 }
 
-// attribute quotes the characters with a meaning in a key (RFC 1464): the quote
-// itself, "=", and blanks at either end.
+// attribute escapes the special characters of a key (RFC 1464): "`", "=", and leading and trailing whitespace.
 func attribute(key string) string {
 	core := strings.Trim(key, " \t")
 	before, after, _ := strings.Cut(key, core)

@@ -9,8 +9,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// listTimeout is short, since search domains turn every misspelled host name into a name that may
-// be a datacenter's.
+// listTimeout limits the wait for the list of datacenters. It is short because, with our domain as a search
+// domain, every misspelled host name arrives as NAME.DOMAIN, which looks like a datacenter.
 const listTimeout = time.Second
 
 // remote reports whether the query is about another datacenter.

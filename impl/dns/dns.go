@@ -48,8 +48,8 @@ type Execute func(ctx context.Context, name string, client netip.Addr, o api.Que
 // Executed is the result of a prepared query.
 type Executed struct {
 	Instances  []api.CheckServiceNode // best first
-	Datacenter string                 // of the instances; empty: the datacenter of the query
-	TTL        time.Duration          // set by the query; negative: none
+	Datacenter string                 // where the instances are; if empty, the queried datacenter
+	TTL        time.Duration          // the query's TTL, or negative if it sets none
 	api.QueryMeta
 }
 

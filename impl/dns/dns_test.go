@@ -67,26 +67,27 @@ const (
 		"blue.web.service.consul. 0 SRV 1 3 80 n1.node.dc1.consul."
 )
 
-type answer struct {
+// response is a DNS response with its sections as text.
+type response struct {
 	Rcode                    string
 	Answer, Authority, Extra string
 }
 
-func answerOf(m *miekg.Msg) answer {
-	return answer{miekg.RcodeToString[m.Rcode], text(m.Answer), text(m.Ns), text(m.Extra)}
+func responseOf(m *miekg.Msg) response {
+	return response{miekg.RcodeToString[m.Rcode], text(m.Answer), text(m.Ns), text(m.Extra)}
 }
 
-// testCase is a question with its expected answer.
+// testCase is a question with its expected response.
 type testCase struct {
 	name  string
 	qtype uint16
-	want  answer
+	want  response
 }
 
 const ok, nxdomain = "NOERROR", "NXDOMAIN"
 
-// checkAnswers sends the questions to a server with the sample catalog, and compares the answers.
-func checkAnswers(t *testing.T, cases []testCase) {
+// checkResponses sends the questions to a server with the sample catalog, and compares the responses.
+func checkResponses(t *testing.T, cases []testCase) {
 	for _, c := range cases {
 		t.Run(c.name+" "+miekg.TypeToString[c.qtype], func(t *testing.T) {
 			inWorld(t, sampleCatalog(), func(d *dns.Config) {
@@ -96,7 +97,7 @@ func checkAnswers(t *testing.T, cases []testCase) {
 				d.Execute = execute
 			}, func(w *world) {
 				m, _ := w.exchange(query(c.name, c.qtype).SetEdns0(4096, false), false)
-				if diff := cmp.Diff(c.want, answerOf(m)); diff != "" {
+				if diff := cmp.Diff(c.want, responseOf(m)); diff != "" {
 					t.Errorf("response for %s (-want +got):\n%s", c.name, diff)
 				}
 			})
@@ -108,131 +109,131 @@ func TestServiceNames(t *testing.T) {
 	web := func(name string) string {
 		return name + " 0 A 10.0.0.1\n" + name + " 0 A 10.1.0.2"
 	}
-	checkAnswers(t, []testCase{
-		{"web.service.consul", miekg.TypeA, answer{ok, web("web.service.consul."), "", ""}},
-		{"WEB.Service.dc1.CONSUL", miekg.TypeA, answer{ok, web("WEB.Service.dc1.CONSUL."), "", ""}},
-		{"web.service.DC1.dc.consul", miekg.TypeA, answer{ok, web("web.service.DC1.dc.consul."), "", ""}},
-		{"web.service.consul", miekg.TypeAAAA, answer{ok, "web.service.consul. 0 AAAA fd00::3", "", ""}},
+	checkResponses(t, []testCase{
+		{"web.service.consul", miekg.TypeA, response{ok, web("web.service.consul."), "", ""}},
+		{"WEB.Service.dc1.CONSUL", miekg.TypeA, response{ok, web("WEB.Service.dc1.CONSUL."), "", ""}},
+		{"web.service.DC1.dc.consul", miekg.TypeA, response{ok, web("web.service.DC1.dc.consul."), "", ""}},
+		{"web.service.consul", miekg.TypeAAAA, response{ok, "web.service.consul. 0 AAAA fd00::3", "", ""}},
 		{"web.service.consul", miekg.TypeANY,
-			answer{ok, web("web.service.consul.") + "\nweb.service.consul. 0 AAAA fd00::3", "", ""}},
+			response{ok, web("web.service.consul.") + "\nweb.service.consul. 0 AAAA fd00::3", "", ""}},
 		{"blue.web.service.consul", miekg.TypeSRV,
-			answer{ok, blueSRV, "", "0a010002.addr.dc1.consul. 0 A 10.1.0.2\nn1.node.dc1.consul. 0 A 10.0.0.1" + n1Meta}},
-		{"v1.2.web.service.consul", miekg.TypeA, answer{ok, "v1.2.web.service.consul. 0 A 10.0.0.1", "", ""}},
-		{"fast.blue.web.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"odd.service.consul", miekg.TypeSRV, answer{ok, "odd.service.consul. 0 SRV 1 3 7 0a000005.addr.dc1.consul.",
+			response{ok, blueSRV, "", "0a010002.addr.dc1.consul. 0 A 10.1.0.2\nn1.node.dc1.consul. 0 A 10.0.0.1" + n1Meta}},
+		{"v1.2.web.service.consul", miekg.TypeA, response{ok, "v1.2.web.service.consul. 0 A 10.0.0.1", "", ""}},
+		{"fast.blue.web.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"odd.service.consul", miekg.TypeSRV, response{ok, "odd.service.consul. 0 SRV 1 3 7 0a000005.addr.dc1.consul.",
 			"", "0a000005.addr.dc1.consul. 0 A 10.0.0.5"}},
-		{"_web._fast.service.consul", miekg.TypeA, answer{ok, "_web._fast.service.consul. 0 A 10.1.0.2", "", ""}},
-		{"_db._tcp.service.consul", miekg.TypeA, answer{ok, "_db._tcp.service.consul. 0 A 10.0.0.1", "", ""}},
-		{"_db._tcp.dc1.consul", miekg.TypeSRV, answer{ok, "_db._tcp.dc1.consul. 0 SRV 1 3 5432 n1.node.dc1.consul.",
+		{"_web._fast.service.consul", miekg.TypeA, response{ok, "_web._fast.service.consul. 0 A 10.1.0.2", "", ""}},
+		{"_db._tcp.service.consul", miekg.TypeA, response{ok, "_db._tcp.service.consul. 0 A 10.0.0.1", "", ""}},
+		{"_db._tcp.dc1.consul", miekg.TypeSRV, response{ok, "_db._tcp.dc1.consul. 0 SRV 1 3 5432 n1.node.dc1.consul.",
 			"", "n1.node.dc1.consul. 0 A 10.0.0.1" + n1Meta}},
-		{"_db._udp.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"sick.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"missing.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"web.service.dc2.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"db.service.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
-		{"db.service.consul", miekg.TypeTXT, answer{ok, "", soa, ""}},
-		{"db.service.consul", miekg.TypeSOA, answer{ok, "", soa, ""}},
+		{"_db._udp.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"sick.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"missing.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"web.service.dc2.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"db.service.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
+		{"db.service.consul", miekg.TypeTXT, response{ok, "", soa, ""}},
+		{"db.service.consul", miekg.TypeSOA, response{ok, "", soa, ""}},
 	})
 }
 
 func TestHostNameAsAddressIsAlias(t *testing.T) {
-	checkAnswers(t, []testCase{
-		{"far.service.consul", miekg.TypeA, answer{ok, "far.service.consul. 0 CNAME far.example.com.", "", ""}},
-		{"far.service.consul", miekg.TypeSRV, answer{ok, "far.service.consul. 0 SRV 1 3 443 far.example.com.", "",
+	checkResponses(t, []testCase{
+		{"far.service.consul", miekg.TypeA, response{ok, "far.service.consul. 0 CNAME far.example.com.", "", ""}},
+		{"far.service.consul", miekg.TypeSRV, response{ok, "far.service.consul. 0 SRV 1 3 443 far.example.com.", "",
 			strings.TrimPrefix(n1Meta, "\n")}},
 		{"alias.service.consul", miekg.TypeA,
-			answer{ok, "alias.service.consul. 0 CNAME db.service.consul.\ndb.service.consul. 0 A 10.0.0.1", "", ""}},
-		{"self.service.consul", miekg.TypeA, answer{ok, "self.service.consul. 0 A 10.0.0.1", "", ""}},
-		{"round.service.consul", miekg.TypeA, answer{ok,
+			response{ok, "alias.service.consul. 0 CNAME db.service.consul.\ndb.service.consul. 0 A 10.0.0.1", "", ""}},
+		{"self.service.consul", miekg.TypeA, response{ok, "self.service.consul. 0 A 10.0.0.1", "", ""}},
+		{"round.service.consul", miekg.TypeA, response{ok,
 			"about.service.consul. 0 CNAME round.service.consul.\nround.service.consul. 0 CNAME about.service.consul.", "", ""}},
 	})
 }
 
 func TestNameWithAddressesIsNotAlias(t *testing.T) {
-	checkAnswers(t, []testCase{
-		{"mixed.service.consul", miekg.TypeA, answer{ok, "mixed.service.consul. 0 A 10.1.0.7", "", ""}},
-		{"mixed.service.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
-		{"mixed.service.consul", miekg.TypeTXT, answer{ok, "", soa, ""}},
-		{"tagged.service.consul", miekg.TypeA, answer{ok, "tagged.service.consul. 0 A 10.1.0.8", "", ""}},
-		{"tagged.service.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
-		{"n6.node.consul", miekg.TypeA, answer{ok, "n6.node.consul. 7 A 10.0.0.6", "", ""}},
-		{"n6.node.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
+	checkResponses(t, []testCase{
+		{"mixed.service.consul", miekg.TypeA, response{ok, "mixed.service.consul. 0 A 10.1.0.7", "", ""}},
+		{"mixed.service.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
+		{"mixed.service.consul", miekg.TypeTXT, response{ok, "", soa, ""}},
+		{"tagged.service.consul", miekg.TypeA, response{ok, "tagged.service.consul. 0 A 10.1.0.8", "", ""}},
+		{"tagged.service.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
+		{"n6.node.consul", miekg.TypeA, response{ok, "n6.node.consul. 7 A 10.0.0.6", "", ""}},
+		{"n6.node.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
 	})
 }
 
 func TestNodeAndAddressNames(t *testing.T) {
-	checkAnswers(t, []testCase{
-		{"n1.node.consul", miekg.TypeA, answer{ok, "n1.node.consul. 7 A 10.0.0.1", "",
+	checkResponses(t, []testCase{
+		{"n1.node.consul", miekg.TypeA, response{ok, "n1.node.consul. 7 A 10.0.0.1", "",
 			"n1.node.consul. 7 TXT \"as `it` is\"\nn1.node.consul. 7 TXT \"rack=a=7\""}},
 		{"n1.node.dc1.dc.consul", miekg.TypeTXT,
-			answer{ok, "n1.node.dc1.dc.consul. 7 TXT \"as `it` is\"\nn1.node.dc1.dc.consul. 7 TXT \"rack=a=7\"", "", ""}},
-		{"n1.node.consul", miekg.TypeANY, answer{ok,
+			response{ok, "n1.node.dc1.dc.consul. 7 TXT \"as `it` is\"\nn1.node.dc1.dc.consul. 7 TXT \"rack=a=7\"", "", ""}},
+		{"n1.node.consul", miekg.TypeANY, response{ok,
 			"n1.node.consul. 7 A 10.0.0.1\nn1.node.consul. 7 TXT \"as `it` is\"\nn1.node.consul. 7 TXT \"rack=a=7\"", "", ""}},
-		{"n2.node.consul", miekg.TypeAAAA, answer{ok, "n2.node.consul. 7 AAAA fd00::2", "", ""}},
-		{"n3.node.consul", miekg.TypeA, answer{ok, "", soa, ""}},
+		{"n2.node.consul", miekg.TypeAAAA, response{ok, "n2.node.consul. 7 AAAA fd00::2", "", ""}},
+		{"n3.node.consul", miekg.TypeA, response{ok, "", soa, ""}},
 		{"host.example.com.node.consul", miekg.TypeA,
-			answer{ok, "host.example.com.node.consul. 7 CNAME elsewhere.example.com.", "", ""}},
-		{"n9.node.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"n1.node.dc2.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"0a000001.addr.consul", miekg.TypeA, answer{ok, "0a000001.addr.consul. 7 A 10.0.0.1", "", ""}},
-		{"0A000001.addr.dc1.consul", miekg.TypeA, answer{ok, "0A000001.addr.dc1.consul. 7 A 10.0.0.1", "", ""}},
-		{"0a000001.addr.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
+			response{ok, "host.example.com.node.consul. 7 CNAME elsewhere.example.com.", "", ""}},
+		{"n9.node.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"n1.node.dc2.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"0a000001.addr.consul", miekg.TypeA, response{ok, "0a000001.addr.consul. 7 A 10.0.0.1", "", ""}},
+		{"0A000001.addr.dc1.consul", miekg.TypeA, response{ok, "0A000001.addr.dc1.consul. 7 A 10.0.0.1", "", ""}},
+		{"0a000001.addr.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
 		{"fd000000000000000000000000000003.addr.consul", miekg.TypeAAAA,
-			answer{ok, "fd000000000000000000000000000003.addr.consul. 7 AAAA fd00::3", "", ""}},
-		{"0a0001.addr.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"invalid.addr.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"a.0a000001.addr.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+			response{ok, "fd000000000000000000000000000003.addr.consul. 7 AAAA fd00::3", "", ""}},
+		{"0a0001.addr.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"invalid.addr.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"a.0a000001.addr.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 	})
 }
 
 func TestPreparedQueries(t *testing.T) {
-	checkAnswers(t, []testCase{
-		{"best.query.consul", miekg.TypeA, answer{ok, "best.query.consul. 12 A 10.0.0.1", "", ""}},
-		{"_best._tcp.query.dc1.consul", miekg.TypeA, answer{ok, "_best._tcp.query.dc1.consul. 12 A 10.0.0.1", "", ""}},
-		{"dotted.name.query.consul", miekg.TypeA, answer{ok, "dotted.name.query.consul. 5 A 10.0.0.1", "", ""}},
-		{"empty.query.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"missing.query.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"broken.query.consul", miekg.TypeA, answer{"SERVFAIL", "", "", ""}},
+	checkResponses(t, []testCase{
+		{"best.query.consul", miekg.TypeA, response{ok, "best.query.consul. 12 A 10.0.0.1", "", ""}},
+		{"_best._tcp.query.dc1.consul", miekg.TypeA, response{ok, "_best._tcp.query.dc1.consul. 12 A 10.0.0.1", "", ""}},
+		{"dotted.name.query.consul", miekg.TypeA, response{ok, "dotted.name.query.consul. 5 A 10.0.0.1", "", ""}},
+		{"empty.query.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"missing.query.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"broken.query.consul", miekg.TypeA, response{"SERVFAIL", "", "", ""}},
 	})
 }
 
-func TestDomainAndEmptyNames(t *testing.T) {
-	checkAnswers(t, []testCase{
-		{"consul", miekg.TypeSOA, answer{ok, soa, "consul. 7 NS n1.node.dc1.consul.", "n1.node.dc1.consul. 7 A 10.0.0.1"}},
-		{"consul", miekg.TypeNS, answer{ok, "consul. 7 NS n1.node.dc1.consul.", "", "n1.node.dc1.consul. 7 A 10.0.0.1"}},
-		{"consul", miekg.TypeANY, answer{ok, "consul. 30 SOA ns.consul. hostmaster.consul. 1 3600 600 86400 30\n" +
+func TestApexAndEmptyNonTerminals(t *testing.T) {
+	checkResponses(t, []testCase{
+		{"consul", miekg.TypeSOA, response{ok, soa, "consul. 7 NS n1.node.dc1.consul.", "n1.node.dc1.consul. 7 A 10.0.0.1"}},
+		{"consul", miekg.TypeNS, response{ok, "consul. 7 NS n1.node.dc1.consul.", "", "n1.node.dc1.consul. 7 A 10.0.0.1"}},
+		{"consul", miekg.TypeANY, response{ok, "consul. 30 SOA ns.consul. hostmaster.consul. 1 3600 600 86400 30\n" +
 			"consul. 7 NS n1.node.dc1.consul.", "", "n1.node.dc1.consul. 7 A 10.0.0.1"}},
-		{"consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"web.service.other.org", miekg.TypeAAAA, answer{ok, "web.service.other.org. 0 AAAA fd00::3", "", ""}},
-		{"odd.service.other.org", miekg.TypeSRV, answer{ok,
+		{"consul", miekg.TypeA, response{ok, "", soa, ""}},
+		{"web.service.other.org", miekg.TypeAAAA, response{ok, "web.service.other.org. 0 AAAA fd00::3", "", ""}},
+		{"odd.service.other.org", miekg.TypeSRV, response{ok,
 			"odd.service.other.org. 0 SRV 1 3 7 0a000005.addr.dc1.other.org.", "", "0a000005.addr.dc1.other.org. 0 A 10.0.0.5"}},
-		{"service.consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"dc1.consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"dc.consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"dc1.dc.consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"service.dc1.dc.consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"_tcp.service.consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"service.dc2.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"unknown.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"web.connect.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"web.virtual.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
-		{"web.ingress.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"service.consul", miekg.TypeA, response{ok, "", soa, ""}},
+		{"dc1.consul", miekg.TypeA, response{ok, "", soa, ""}},
+		{"dc.consul", miekg.TypeA, response{ok, "", soa, ""}},
+		{"dc1.dc.consul", miekg.TypeA, response{ok, "", soa, ""}},
+		{"service.dc1.dc.consul", miekg.TypeA, response{ok, "", soa, ""}},
+		{"_tcp.service.consul", miekg.TypeA, response{ok, "", soa, ""}},
+		{"service.dc2.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"unknown.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"web.connect.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"web.virtual.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"web.ingress.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 	})
 }
 
-func TestForeignNames(t *testing.T) {
-	checkAnswers(t, []testCase{
-		{"1.0.0.10.in-addr.arpa", miekg.TypePTR, answer{ok, "1.0.0.10.in-addr.arpa. 7 PTR n1.node.dc1.consul.", "", ""}},
+func TestReverseAndOutOfZoneNames(t *testing.T) {
+	checkResponses(t, []testCase{
+		{"1.0.0.10.in-addr.arpa", miekg.TypePTR, response{ok, "1.0.0.10.in-addr.arpa. 7 PTR n1.node.dc1.consul.", "", ""}},
 		{"2.0.1.10.in-addr.arpa", miekg.TypePTR,
-			answer{ok, "2.0.1.10.in-addr.arpa. 7 PTR Web.service.dc1.consul.", "", ""}},
-		{"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa", miekg.TypePTR, answer{ok,
+			response{ok, "2.0.1.10.in-addr.arpa. 7 PTR Web.service.dc1.consul.", "", ""}},
+		{"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa", miekg.TypePTR, response{ok,
 			"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa. 7 PTR n3.node.dc1.consul.", "", ""}},
-		{"9.0.0.10.in-addr.arpa", miekg.TypePTR, answer{nxdomain, "", soa, ""}},
-		{"fd00::3.in-addr.arpa", miekg.TypePTR, answer{"REFUSED", "", "", ""}},
-		{"0.0.10.in-addr.arpa", miekg.TypePTR, answer{"REFUSED", "", "", ""}},
-		{"1.0.0.10.in-addr.arpa", miekg.TypeA, answer{"REFUSED", "", "", ""}},
-		{"example.com", miekg.TypeA, answer{"REFUSED", "", "", ""}},
-		{"consul", miekg.TypeAXFR, answer{"NOTIMP", "", "", ""}},
+		{"9.0.0.10.in-addr.arpa", miekg.TypePTR, response{nxdomain, "", soa, ""}},
+		{"fd00::3.in-addr.arpa", miekg.TypePTR, response{"REFUSED", "", "", ""}},
+		{"0.0.10.in-addr.arpa", miekg.TypePTR, response{"REFUSED", "", "", ""}},
+		{"1.0.0.10.in-addr.arpa", miekg.TypeA, response{"REFUSED", "", "", ""}},
+		{"example.com", miekg.TypeA, response{"REFUSED", "", "", ""}},
+		{"consul", miekg.TypeAXFR, response{"NOTIMP", "", "", ""}},
 	})
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// opt returns the OPT record of the answer, if the query had one (RFC 6891, 6.1.1). It repeats the
-// client's network, and states whether the answer is meant for that network alone (RFC 7871, 7.2.1).
+// opt returns the OPT record of the response, if the query had one (RFC 6891, 6.1.1). It echoes the EDNS
+// Client Subnet option, with a scope that says whether the answer is specific to that subnet (RFC 7871, 7.2.1).
 func (r *request) opt(forSubnet bool) []dns.RR {
 	queryOPT := r.msg.IsEdns0()
 	if queryOPT == nil {
@@ -36,7 +36,7 @@ func subnet(o *dns.OPT) *dns.EDNS0_SUBNET {
 	return nil
 }
 
-// source returns the client's address: the one given by its resolver, or else the sender's.
+// source returns the client's address: the EDNS Client Subnet if the query has one, or else the sender's IP.
 func (r *request) source() netip.Addr {
 	if o := r.msg.IsEdns0(); o != nil {
 		if s := subnet(o); s != nil && s.SourceNetmask > 0 {

@@ -29,7 +29,7 @@ func genService(rt *rapid.T) randomService {
 	d := randomService{settings: dns.DefaultSettings()}
 	n := rapid.SampledFrom([]int{0, 1, 2, 3, 4, 8, 30, 120}).Draw(rt, "instances")
 	for i := range n {
-		nodeID := rapid.IntRange(0, n).Draw(rt, "node") // determines everything about the node
+		nodeID := rapid.IntRange(0, n).Draw(rt, "node") // the node's name, address and metadata derive from it
 		node := api.Node{
 			Node: fmt.Sprintf("node%d", nodeID), Address: fmt.Sprintf("10.1.0.%d", nodeID),
 			Meta: map[string]string{"role": strings.Repeat("x", nodeID)},
@@ -141,11 +141,11 @@ func (d randomService) limit() int {
 
 func TestAnswersEqualModelAndFitClient(t *testing.T) {
 	catalog := &fake{}
-	inWorld(t, catalog, nil, func(w *world) { rapid.Check(w.T, func(rt *rapid.T) { answersFit(rt, w, catalog) }) })
+	inWorld(t, catalog, nil, func(w *world) { rapid.Check(w.T, func(rt *rapid.T) { checkAgainstModel(rt, w, catalog) }) })
 }
 
-// answersFit compares the answers to a query for generated instances with the model.
-func answersFit(rt *rapid.T, w *world, catalog *fake) {
+// checkAgainstModel compares the answers to a query for generated instances with the model.
+func checkAgainstModel(rt *rapid.T, w *world, catalog *fake) {
 	d := genService(rt)
 	q := query("web.service.consul", d.qtype)
 	if d.edns > 0 {
@@ -197,7 +197,7 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 		if srv, ok := rr.(*miekg.SRV); ok && !slices.ContainsFunc(m.Extra, func(e miekg.RR) bool {
 			return e.Header().Name == srv.Target
 		}) {
-			rt.Fatalf("%v has no address in the additional section", srv)
+			rt.Fatalf("additional section = %v, want an address for the target of %v", m.Extra, srv)
 		}
 	}
 }
@@ -225,11 +225,11 @@ func manyServiceInstances(n int) *fake {
 	return f
 }
 
-func TestAnswerLongerThanStreamAllows(t *testing.T) {
+func TestAnswerExceedsTCPMessageLimit(t *testing.T) {
 	inWorld(t, manyServiceInstances(3000), func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, size := w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 		if size > 65535 || size < 65535-200 || m.Truncated || len(m.Answer) != len(m.Extra) {
-			t.Errorf("%d bytes, TC %v, %d answers, %d additional; want nearly 65535 bytes, no TC, equal counts",
+			t.Errorf("SRV over TCP = %d bytes, TC %v, %d answers, %d additional; want nearly 65535, no TC, equal counts",
 				size, m.Truncated, len(m.Answer), len(m.Extra))
 		}
 	})
@@ -282,7 +282,7 @@ func TestAnswerMayReachExactLimit(t *testing.T) {
 				for _, size := range []int{whole - 1, whole, whole + 1} {
 					m, got := w.exchange(query("web.service.consul", qtype).SetEdns0(uint16(size), false), false)
 					if m.Truncated != (size < whole) || got > size || size >= whole && got != whole {
-						t.Errorf("type %d, plain %v, limit %d: got %d of %d bytes, TC %v; want truncation only if needed",
+						t.Errorf("type %d, uncompressed %v, limit %d: got %d of %d bytes, TC %v; want truncation only if needed",
 							qtype, plain, size, got, whole, m.Truncated)
 					}
 				}

@@ -8,8 +8,8 @@ import (
 	"tribune/impl/dns"
 )
 
-// FuzzDatagram sends arbitrary datagrams. The server must survive, answer every message with a
-// header that is not itself an answer, and send valid messages within the client's limit.
+// FuzzDatagram sends arbitrary datagrams. The server must not crash, must respond to every message that has
+// a complete header and is not itself a response, and must send valid messages within the client's size limit.
 func FuzzDatagram(f *testing.F) {
 	const header, response = 12, 0x80
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -21,7 +21,7 @@ type transport struct {
 // request is a query in progress.
 type request struct {
 	*Server
-	*rules                 // as they were when the query arrived
+	*rules                 // the settings in effect when the query arrived
 	ctx    context.Context // for catalog lookups
 	msg    *dns.Msg
 	q      dns.Question
@@ -30,7 +30,7 @@ type request struct {
 	client netip.Addr
 	tcp    bool
 
-	datacenter string // that the answer is about
+	datacenter string // the datacenter that the answer describes
 
 	chain           []string // the names whose CNAME records led to this one
 	recursorsFailed bool     // no recursor answered
@@ -68,7 +68,7 @@ func (t transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
 	r.domain = t.domainOf(r.name)
 	m := r.respond()
 	t.write(w, m)
-	if _, reverse := arpa(r.name); reverse {
+	if _, reverse := parseReverseName(r.name); reverse {
 		t.metrics.reverse.Took(time.Since(started))
 	} else {
 		t.metrics.domain.Took(time.Since(started))
@@ -83,7 +83,7 @@ func (t transport) write(w dns.ResponseWriter, m *dns.Msg) {
 	}
 }
 
-// respond returns the answer to the query.
+// respond returns the response to the query.
 func (r *request) respond() *dns.Msg {
 	if rcode := r.invalidRcode(); rcode != dns.RcodeSuccess {
 		return r.fit(reply{rcode: rcode})
@@ -91,7 +91,7 @@ func (r *request) respond() *dns.Msg {
 	if r.domain != "" {
 		return r.fit(r.find())
 	}
-	if a, ok := arpa(r.name); ok && (r.q.Qtype == dns.TypePTR || r.q.Qtype == dns.TypeANY) {
+	if a, ok := parseReverseName(r.name); ok && (r.q.Qtype == dns.TypePTR || r.q.Qtype == dns.TypeANY) {
 		if found := r.reverse(a); found.rcode == dns.RcodeSuccess || len(r.recursors) == 0 {
 			return r.fit(found)
 		}
@@ -172,7 +172,8 @@ func (r *request) find() reply {
 
 // failed returns the answer for a failed lookup, by the kind of its error.
 func (r *request) failed(err error) reply {
-	if strings.HasSuffix(err.Error(), fault.TextNoPath) { // it has no kind of its own: HTTP gives it status 500
+	// An unknown datacenter is recognized by its message: the error has no fault.Kind, since HTTP must return 500.
+	if strings.HasSuffix(err.Error(), fault.TextNoPath) {
 		return reply{rcode: dns.RcodeNameError}
 	}
 	switch fault.Of(err) {

@@ -73,7 +73,7 @@ func (r *request) healthy(n api.CheckServiceNode) bool {
 // statusOf returns the worst status of an instance's checks.
 func statusOf(n api.CheckServiceNode) string {
 	worst := api.HealthPassing
-	for i := range n.Checks { // checks are large to copy
+	for i := range n.Checks { // by index, to avoid copying each check
 		worst = health.Worse(worst, n.Checks[i].Status)
 	}
 	return worst

@@ -22,10 +22,10 @@ const (
 // question is a parsed name.
 type question struct {
 	kind kind
-	name string   // of a service, a node or a query, or an address in hexadecimal
-	tags []string // required of an instance
+	name string   // the service, node or query name, or an address in hexadecimal
+	tags []string // tags that an instance must have
 
-	datacenter string // empty: the agent's
+	datacenter string // if empty, the agent's datacenter
 }
 
 // grammar holds the settings of the parser.
@@ -33,7 +33,7 @@ type grammar struct {
 	severalTags bool
 }
 
-// parse parses a lower-case name in domain. The last possible keyword decides the kind of the name,
+// parse parses a lower-case name in domain. The rightmost keyword decides the kind of the name,
 // so that a service may be called "node".
 func (g grammar) parse(name, domain string) question {
 	labels := dns.SplitDomainName(name)

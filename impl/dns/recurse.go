@@ -15,7 +15,7 @@ import (
 	"tribune/impl/system"
 )
 
-// maxChain limits the chains of our own names that are followed.
+// maxChain limits how many CNAME records are followed within our domains.
 const maxChain = 3
 
 // recurse returns the answer of a recursor.
@@ -113,7 +113,7 @@ func (r *request) exchange(ctx context.Context, query *dns.Msg) (*dns.Msg, error
 	return nil, errors.Join(errs...)
 }
 
-// queryRecursor queries one recursor. The query gets a new random ID, against forged responses.
+// queryRecursor queries one recursor. The query gets a new random ID, to make responses hard to spoof.
 func (r *request) queryRecursor(ctx context.Context, at netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.RecursorTimeout)
 	defer cancel()
@@ -146,8 +146,7 @@ func (r *request) queryRecursor(ctx context.Context, at netip.AddrPort, query *d
 	}
 }
 
-// isResponseTo reports whether a message is the answer to a query, and not a late answer to another one or a
-// forged one.
+// isResponseTo reports whether m matches the ID and question of query. Late or spoofed responses do not.
 func isResponseTo(m, query *dns.Msg) bool {
 	if !m.Response || m.Id != query.Id || len(m.Question) != 1 {
 		return false

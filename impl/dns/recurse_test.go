@@ -27,7 +27,7 @@ func (u *upstream) record(what string) {
 	u.queries = append(u.queries, what)
 }
 
-// received lists the queries that it received.
+// received returns the queries recorded so far.
 func (u *upstream) received() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -273,7 +273,7 @@ func TestUnresolvedHostName(t *testing.T) {
 	})
 }
 
-func TestLimitOfAliasChain(t *testing.T) {
+func TestCNAMEChainLimit(t *testing.T) {
 	catalog := &fake{}
 	for i := range 9 {
 		next := fmt.Sprintf("s%d.service.consul", i+1)

@@ -15,8 +15,8 @@ import (
 	"tribune/impl/api"
 )
 
-// arpa parses the address in a lower-case name under in-addr.arpa or ip6.arpa.
-func arpa(name string) (netip.Addr, bool) {
+// parseReverseName parses the address in a lower-case name under in-addr.arpa or ip6.arpa.
+func parseReverseName(name string) (netip.Addr, bool) {
 	if digits, ok := strings.CutSuffix(name, ".in-addr.arpa."); ok {
 		parts := strings.Split(digits, ".")
 		slices.Reverse(parts)
@@ -44,15 +44,15 @@ const (
 	isolatedTimeout = 20 * time.Millisecond // while no server is alive
 )
 
-// reverse answers with the node that has an address, or else the service with an instance there, or
-// else dns.RcodeNameError.
+// reverse answers a PTR query with the node at address a, or else with a service that has an instance at a, or
+// else with NXDOMAIN.
 func (r *request) reverse(a netip.Addr) reply {
 	r.domain = r.domains[0]
 	if len(r.recursors) > 0 {
 		var cancel context.CancelFunc
 		r.ctx, cancel = context.WithTimeout(r.ctx, reverseTimeout)
 		defer cancel()
-		slow := time.AfterFunc(isolatedTimeout, func() { // Isolated costs too much for every query
+		slow := time.AfterFunc(isolatedTimeout, func() { // Isolated is too expensive to call on every query
 			if r.config.Isolated != nil && r.config.Isolated() {
 				cancel()
 			}
@@ -73,7 +73,7 @@ func (r *request) reverse(a netip.Addr) reply {
 	return reply{authoritative: true, entries: []entry{{answer: []dns.RR{ptr}}}}
 }
 
-// nodeAt returns the name of the first node with an address.
+// nodeAt returns the name of the first node whose address is a, or "" if there is none.
 func (r *request) nodeAt(a netip.Addr) (string, error) {
 	var nodes []api.Node
 	err := r.read("nodes", func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
@@ -94,8 +94,8 @@ func (r *request) nodeAt(a netip.Addr) (string, error) {
 	return "", nil
 }
 
-// addressFilter returns a filter for the instances that may be at an address, in any notation: the
-// usual one, IPv6 with the same last group, or IPv6 that ends in IPv4. It narrows the result of
+// addressFilter returns a filter that matches every notation of a, and possibly other addresses: the
+// canonical form, any IPv6 address with the same last group, and IPv6 with a dotted quad. It narrows the result of
 // servers that ignore api.CatalogRequest.Address.
 func addressFilter(a netip.Addr) string {
 	b := a.As16()
@@ -103,7 +103,7 @@ func addressFilter(a netip.Addr) string {
 	return fmt.Sprintf("ServiceAddress == %q or ServiceAddress matches `(?i):0*%s(%%|$)|:.*[.]`", a, lastGroup)
 }
 
-// serviceAt returns the name of the first service with an instance at an address of its own.
+// serviceAt returns the name of the first service with an instance whose service address is a, or "".
 func (r *request) serviceAt(a netip.Addr) (string, error) {
 	var services map[string][]string
 	err := r.read("services", func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {

@@ -17,14 +17,14 @@ import (
 	"tribune/impl/system"
 )
 
-// Time limits for clients and the catalog.
+// Timeouts and size limits.
 const (
-	firstQueryTimeout = 5 * time.Second  // from a TCP connection to its first query
-	idleTimeout       = 10 * time.Second // between queries (RFC 7766, 6.2.3)
-	writeTimeout      = 5 * time.Second  // to send an answer over TCP
-	lookupTimeout     = 5 * time.Second  // to find an answer; resolvers do not wait longer
-	acceptPause       = 50 * time.Millisecond
-	queryMaxSize      = 4096 // largest query over UDP, in bytes, as announced in our OPT records
+	firstQueryTimeout = 5 * time.Second       // from a TCP connection to its first query
+	idleTimeout       = 10 * time.Second      // between queries (RFC 7766, 6.2.3)
+	writeTimeout      = 5 * time.Second       // to send an answer over TCP
+	lookupTimeout     = 5 * time.Second       // to find an answer; resolvers do not wait longer
+	acceptPause       = 50 * time.Millisecond // after a failed Accept
+	queryMaxSize      = 4096                  // largest query over UDP, in bytes, as announced in our OPT records
 )
 
 // Server answers DNS queries over UDP and TCP.
@@ -34,7 +34,7 @@ type Server struct {
 	rules   atomic.Pointer[rules]
 	metrics serverMetrics
 
-	ctx  context.Context // ends when the server closes
+	ctx  context.Context // canceled when the server closes
 	stop context.CancelFunc
 	wait sync.WaitGroup
 
@@ -127,7 +127,7 @@ func (s *Server) bind(ctx context.Context, address string) error {
 	return err
 }
 
-// serve returns once d answers queries.
+// serve starts d in a goroutine, and returns once d is serving or has failed.
 func (s *Server) serve(d *dns.Server) error {
 	started := make(chan error, 2)
 	d.NotifyStartedFunc = func() { started <- nil }
@@ -168,7 +168,7 @@ func (s *Server) listensOn(at netip.AddrPort) (bool, error) {
 	return false, nil
 }
 
-// reaches reports whether packets to an address arrive at a bound socket.
+// reaches reports whether packets sent to at arrive at a local socket that listens on bound.
 func (s *Server) reaches(at, bound netip.AddrPort) (bool, error) {
 	if at.Port() != bound.Port() {
 		return false, nil
@@ -234,15 +234,14 @@ func ignoreClosed(err error) error {
 	return err
 }
 
-// listener accepts streams that end with the server, with time limits for slow peers.
+// listener accepts TCP connections that have a write timeout and are closed when ctx is canceled.
 type listener struct {
 	net.Listener
 	ctx context.Context
 }
 
-// Accept pauses after an error. The library retries at once, which would keep an agent without free
-// file descriptors busy with that alone. After the end of the server, Accept returns an error that
-// makes the library stop.
+// Accept pauses after an error, because miekg/dns retries at once and would spin while the process is out
+// of file descriptors. After the server is closed, Accept returns net.ErrClosed, which stops the retries.
 func (l listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {

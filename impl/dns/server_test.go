@@ -22,7 +22,7 @@ func TestRcodesOfInvalidQueries(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		set  func(*miekg.Msg)
-		want int // -1: no answer
+		want int // the rcode, or -1 for no response
 	}{
 		{"opcode UPDATE", func(m *miekg.Msg) { m.Opcode = miekg.OpcodeUpdate }, miekg.RcodeNotImplemented},
 		{"opcode NOTIFY", func(m *miekg.Msg) { m.Opcode = miekg.OpcodeNotify }, miekg.RcodeNotImplemented},
@@ -175,7 +175,7 @@ func (w *world) flood() net.Conn {
 	return c
 }
 
-func TestClientWithoutReadsIsDisconnected(t *testing.T) {
+func TestClientThatDoesNotReadIsDisconnected(t *testing.T) {
 	inWorld(t, manyServiceInstances(3000), nil, func(w *world) {
 		defer w.flood().Close()
 		if n := w.machine.Stack().Streams(); n != 1 {
@@ -236,7 +236,7 @@ func TestCloseDoesNotWaitForClients(t *testing.T) {
 			t.Errorf("Close() took %v and returned %v, want nil at once", time.Since(started), err)
 		}
 		if _, err := w.client.Dial(w.Context(), "tcp", serverAddr.String()); err == nil {
-			t.Error("a closed server accepts streams")
+			t.Error("Dial() after Close() succeeded, want an error")
 		}
 		if err := w.server.Close(); err != nil {
 			t.Errorf("second Close() = %v, want nil", err)
@@ -256,7 +256,7 @@ func TestFailedStartReleasesAllSockets(t *testing.T) {
 				Datacenter: "dc1", Catalog: sampleCatalog(), Settings: dns.DefaultSettings()}
 		}
 		if _, err := dns.Start(t.Context(), config()); err == nil {
-			t.Error("Start() succeeded although the UDP port is in use")
+			t.Error("Start() on a UDP port in use succeeded, want an error")
 		}
 		if err := taken.Close(); err != nil {
 			t.Fatal(err)

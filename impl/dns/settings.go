@@ -12,27 +12,27 @@ import (
 	"time"
 )
 
-// Settings can be replaced by Apply while the server runs: dns_config and recursors of Consul's
-// configuration.
+// Settings correspond to dns_config and recursors in Consul's configuration. Apply can replace them while
+// the server runs.
 type Settings struct {
 	AllowStale bool          // any server may answer, not only the leader
-	MaxStale   time.Duration // an older answer is replaced by the leader's
+	MaxStale   time.Duration // a staler result is read again from the leader
 
 	NodeTTL time.Duration
-	// ServiceTTL is by service name; "PREFIX*" stands for all names with that prefix, and the
-	// longest match counts.
+	// ServiceTTL is keyed by service name. "PREFIX*" matches all names with that prefix; an exact match
+	// takes precedence, then the longest prefix.
 	ServiceTTL map[string]time.Duration
 
 	OnlyPassing        bool // exclude instances with a warning
 	EnableTruncate     bool // set the TC bit
-	UDPAnswerLimit     int  // records for a client limited to 512 bytes; 0: no limit
-	ARecordLimit       int  // addresses in an answer; 0: no limit
-	DisableCompression bool // of names
-	NodeMetaTXT        bool // add the metadata of nodes to other answers
+	UDPAnswerLimit     int  // maximum records for a client limited to 512 bytes; 0: no limit
+	ARecordLimit       int  // maximum addresses in an answer; 0: no limit
+	DisableCompression bool // do not compress names in messages
+	NodeMetaTXT        bool // add node metadata as TXT records to the additional section
 
 	SOA SOA
 
-	Recursors        []string // IP or IP:PORT, of port 53 by default
+	Recursors        []string // IP or IP:PORT; the default port is 53
 	RecursorTimeout  time.Duration
 	RecursorStrategy Strategy
 
@@ -41,7 +41,7 @@ type Settings struct {
 	SeveralTags bool
 }
 
-// SOA holds the numbers of the domain's SOA record, in seconds.
+// SOA holds the timers of the domain's SOA record, in seconds.
 type SOA struct {
 	Refresh, Retry, Expire uint32
 	MinTTL                 uint32 // caching time of negative answers

@@ -51,13 +51,13 @@ func TestSettings(t *testing.T) {
 			func(m *miekg.Msg) bool { return len(m.Answer) == 5 && !m.Truncated }},
 		{"no udp_answer_limit", func(s *dns.Settings) { s.UDPAnswerLimit = 0 }, "web.service.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return len(m.Answer) == 5 }},
-		{"a_record_limit is no truncation", func(s *dns.Settings) { s.ARecordLimit, s.EnableTruncate = 2, true },
+		{"a_record_limit does not set TC", func(s *dns.Settings) { s.ARecordLimit, s.EnableTruncate = 2, true },
 			"web.service.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return len(m.Answer) == 2 && !m.Truncated }},
-		{"a_record_limit is not for SRV", func(s *dns.Settings) { s.ARecordLimit, s.UDPAnswerLimit = 2, 0 },
+		{"a_record_limit does not apply to SRV", func(s *dns.Settings) { s.ARecordLimit, s.UDPAnswerLimit = 2, 0 },
 			"web.service.consul", miekg.TypeSRV,
 			func(m *miekg.Msg) bool { return len(m.Answer) == 5 }},
-		{"service_ttl of the name", func(s *dns.Settings) {
+		{"service_ttl with an exact match", func(s *dns.Settings) {
 			s.ServiceTTL = ttls("*", 1, "w*", 2, "Web", 3, "we*",
 				4)
 		}, "web.service.consul", miekg.TypeA,
@@ -66,7 +66,7 @@ func TestSettings(t *testing.T) {
 			s.ServiceTTL = ttls("*", 1, "w*", 2, "WE*", 4, "webs*", 5)
 		}, "web.service.consul", miekg.TypeSRV,
 			func(m *miekg.Msg) bool { return m.Answer[0].Header().Ttl == 4 && m.Extra[0].Header().Ttl == 4 }},
-		{"service_ttl of all", func(s *dns.Settings) { s.ServiceTTL = ttls("*", 1, "x*", 2) }, "web.service.consul",
+		{"service_ttl with a wildcard", func(s *dns.Settings) { s.ServiceTTL = ttls("*", 1, "x*", 2) }, "web.service.consul",
 			miekg.TypeA,
 			func(m *miekg.Msg) bool { return m.Answer[0].Header().Ttl == 1 }},
 		{"node_ttl in whole seconds", func(s *dns.Settings) { s.NodeTTL = 1900 * time.Millisecond },
@@ -75,7 +75,7 @@ func TestSettings(t *testing.T) {
 		{"node_ttl above the largest TTL", func(s *dns.Settings) { s.NodeTTL = 200 * 365 * 24 * time.Hour },
 			"na.node.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return m.Answer[0].Header().Ttl == 1<<31-1 }},
-		{"the SOA's numbers", func(s *dns.Settings) {
+		{"soa timers", func(s *dns.Settings) {
 			s.SOA = dns.SOA{Refresh: 1, Retry: 2, Expire: 3, MinTTL: 4}
 		}, "x.service.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return text(m.Ns) == "consul. 4 SOA ns.consul. hostmaster.consul. 1 1 2 3 4" }},
@@ -184,7 +184,7 @@ func TestApplyWhileRunning(t *testing.T) {
 		}
 		s.UDPAnswerLimit = -1
 		if err := w.server.Apply(s); err == nil {
-			t.Error("Apply() accepted a negative limit")
+			t.Error("Apply() with UDPAnswerLimit -1 succeeded, want an error")
 		}
 		if m := w.lookup("web.service.consul", miekg.TypeA); len(m.Answer) != 1 {
 			t.Errorf("response after a failed Apply() = %v, want one answer", m)

@@ -30,16 +30,16 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// fake is a catalog with the content of a test. Like the real one, it ignores the case of names and
+// fake is an in-memory catalog. Like the real one, it ignores the case of names and
 // tags.
 type fake struct {
-	mu        sync.Mutex // guards asked and hang
+	mu        sync.Mutex // guards reads and hang
 	nodes     []api.Node
 	instances []api.CheckServiceNode
 	err       error
 	staleness time.Duration // age of stale answers
 	reads     []api.QueryOptions
-	hang      bool // until the context ends
+	hang      bool // reads block until their context is canceled
 }
 
 func (f *fake) begin(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
@@ -119,7 +119,7 @@ func (f *fake) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List
 	return resp, err
 }
 
-// instance returns an instance on a node, with a check in a state.
+// instance returns an instance of s on n, with a passing serf check and a service check with the given status.
 func instance(n api.Node, s api.NodeService, status string) api.CheckServiceNode {
 	return api.CheckServiceNode{Node: &n, Service: &s, Checks: []api.HealthCheck{
 		{Node: n.Node, CheckID: api.SerfCheckID, Status: api.HealthPassing},
@@ -182,7 +182,7 @@ func (w *world) lookup(name string, qtype uint16) *miekg.Msg {
 	return m
 }
 
-// exchange sends a query and returns the answer with its size.
+// exchange sends a query and returns the response and its size in bytes.
 func (w *world) exchange(m *miekg.Msg, tcp bool) (*miekg.Msg, int) {
 	w.Helper()
 	packed, err := m.Pack()
@@ -191,7 +191,7 @@ func (w *world) exchange(m *miekg.Msg, tcp bool) (*miekg.Msg, int) {
 	}
 	b := w.send(packed, tcp)
 	if b == nil {
-		w.Fatalf("no answer to %v", m.Question)
+		w.Fatalf("query %v got no response, want one", m.Question)
 	}
 	a := new(miekg.Msg)
 	if err := a.Unpack(b); err != nil {
@@ -203,7 +203,7 @@ func (w *world) exchange(m *miekg.Msg, tcp bool) (*miekg.Msg, int) {
 	return a, len(b)
 }
 
-// send sends bytes and returns the answer, nil if none arrives.
+// send sends bytes and returns the response, or nil if none arrives.
 func (w *world) send(packed []byte, tcp bool) []byte {
 	w.Helper()
 	const timeout = 30 * time.Second
