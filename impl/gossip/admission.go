@@ -23,7 +23,7 @@ type admission struct {
 	admit func(api.Member) error // may be nil
 	moves *moves
 
-	returned atomic.Bool // a member that this agent joined lists this agent as left
+	returned atomic.Bool // set if a peer's member list says that this agent has left
 
 	mu       sync.Mutex
 	admitted map[string][]byte // encoded tags by member; nil in a small pool
@@ -111,7 +111,7 @@ func (a *admission) check(nodes []*memberlist.Node) error {
 	defer a.mu.Unlock()
 	if a.admitted != nil {
 		for _, n := range nodes {
-			a.admitted[n.Name] = n.Meta // memberlist keeps it too
+			a.admitted[n.Name] = n.Meta // no copy is needed: memberlist retains the same slice
 		}
 	}
 	return nil
@@ -124,7 +124,7 @@ func (a *admission) forget(name string) {
 	delete(a.admitted, name)
 }
 
-// packedTags is the first byte of tags in msgpack, serf's tagMagicByte. Other data are a role.
+// packedTags is serf's tagMagicByte, which precedes msgpack-encoded tags. Metadata without it is a plain role name.
 const packedTags = 255
 
 // decodeTags decodes tags as serf encodes them.

@@ -59,7 +59,7 @@ func TestAdmissionOfLargePool(t *testing.T) {
 		"an invalid address": {Name: "b", Addr: net.IP{10}, Meta: all[0].Meta},
 	} {
 		if a.NotifyAlive(bad) == nil || a.NotifyMerge(append(all[:n:n], bad)) == nil {
-			t.Errorf("%s: the member was admitted, want an error", name)
+			t.Errorf("%s: NotifyAlive() or NotifyMerge() = nil, want an error from both", name)
 		}
 		if err := a.NotifyAlive(all[1]); err != nil {
 			t.Errorf("%s: NotifyAlive() of an admitted member = %v, want nil", name, err)

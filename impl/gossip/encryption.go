@@ -17,7 +17,7 @@ type Encryption struct {
 	Key string // base64; the first key of a new keyring
 	Dir string // existing directory of the keyring files; empty: keys are kept in memory
 
-	// These two are set only while encryption is rolled out on a running cluster.
+	// AcceptPlaintext and SendPlaintext are set only while encryption is rolled out on a running cluster.
 	AcceptPlaintext bool
 	SendPlaintext   bool
 }
@@ -44,7 +44,7 @@ func openKeyring(c Config) (*keyring.Keyring, error) {
 	}
 	file := path.Join(e.Dir, lanKeyringFile)
 	if c.WAN {
-		// Keys change in all pools together, so those of the LAN are newer than the configured key.
+		// Keys are rotated in all pools together, so the LAN keyring is at least as current as the configured key.
 		lan, err := keyring.ReadFile(file)
 		if err != nil {
 			return nil, err

@@ -33,7 +33,7 @@ func TestFire(t *testing.T) {
 				w.Errorf("event %d = %+v, want event%[1]d with its payload and a Lamport time", i, e)
 			}
 		}
-		<-got[2] // its channel held one event; new ones must still arrive
+		<-got[2] // drain the overflowed channel, whose capacity is 1; later events must still arrive
 		if err := w.at(3).Fire("last", nil); err != nil {
 			w.Error(err)
 		}

@@ -5,7 +5,7 @@
 // current state. So no event can be missed.
 //
 // The pool reconnects automatically after an outage of all agents, and after a start in separate
-// groups: rejoin.go.
+// groups; see rejoin.go.
 package gossip
 
 import (
@@ -43,11 +43,11 @@ type Config struct {
 	Bind      string         // "IP:PORT", TCP and UDP
 	Advertise netip.AddrPort // address for other agents
 	Tags      map[string]string
-	Transport memberlist.NodeAwareTransport // nil: on Bind
-	PeersFile string                        // keeps the addresses of members; "" to keep none
+	Transport memberlist.NodeAwareTransport // if nil, the pool listens on Bind
+	PeersFile string                        // file that saves members' addresses across restarts; may be empty
 	WAN       bool                          // slower timing, for a pool across datacenters
-	// Admit, if set, refuses an agent by returning an error with the reason. It is called under the
-	// library's locks, so it must not call the Pool.
+	// Admit, if set, refuses an agent by returning an error with the reason. It is called under
+	// memberlist's locks, so it must not call the Pool.
 	Admit func(api.Member) error
 	// Events, if set, receives the events fired by agents of the pool, including this one. Gossip
 	// does not block: an event is dropped if the channel is full.
@@ -63,14 +63,14 @@ type Settings struct {
 	// Reconnect is the time for which the agent tries to reach failed members, and members known
 	// from its last run. After that they are removed. 0: DefaultReconnect.
 	Reconnect time.Duration
-	Rejoin    bool           // also reconnect to the members from before the agent left
-	Allowed   []netip.Prefix // networks of members; none: all
+	Rejoin    bool           // after a graceful leave, reconnect to the former members at the next start
+	Allowed   []netip.Prefix // networks from which members may join; if empty, all
 	Timing    Timing
 
 	Encryption Encryption
 }
 
-// Timing holds the times and factors of gossip (Consul documentation: Agent Configuration,
+// Timing holds memberlist's intervals and multipliers (Consul documentation: Agent Configuration,
 // gossip_lan). Zero means memberlist's default.
 type Timing struct {
 	GossipInterval time.Duration
@@ -125,9 +125,9 @@ type Pool struct {
 	events      chan serf.Event
 	fired       chan<- api.RawEvent
 	count       map[serf.EventType]metrics.Counter // events by type
-	changed     chan struct{}                      // for the pool's user
-	servers     chan struct{}                      // for the pool's user
-	wake        chan struct{}                      // for maintain
+	changed     chan struct{}                      // returned by Changed
+	servers     chan struct{}                      // returned by ServersChanged
+	wake        chan struct{}                      // wakes maintain when members change
 	stop        context.CancelFunc
 	maintainer  sync.WaitGroup
 	wait        sync.WaitGroup
@@ -191,7 +191,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 	sc.LeavePropagateDelay = leavePropagation
 	sc.MinQueueDepth = 4096
 	sc.QueueDepthWarning = queueWarning
-	sc.DisableCoordinates = true // serf then leaves memberlist's Ping delegate alone
+	sc.DisableCoordinates = true // otherwise serf would replace our Ping delegate
 	mc := memberlist.DefaultLANConfig()
 	if c.WAN {
 		mc = memberlist.DefaultWANConfig()
@@ -207,8 +207,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 	}
 	mc.Transport = t
 	mc.Ping = ping{p.position, &p.coordinates, &p.acked, p.codec, c.Logger}
-	// memberlist would compress each message, and use 80 KB of memory to make a ping smaller. That
-	// is useless in a local network.
+	// Compression allocates 80 KB for each message, even a ping, which is not worth it on a LAN.
 	mc.EnableCompression = c.WAN
 	mc.DeadNodeReclaimTime = time.Nanosecond // 0 means never; admission enforces reclaimAfter
 	mc.Logger = logging.Std(c.Logger)
@@ -219,7 +218,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 	return sc
 }
 
-// counters counts events in the pool, by serf's types.
+// counters returns a counter for each type of serf event that is measured.
 func counters(c Config) map[serf.EventType]metrics.Counter {
 	r := c.Metrics
 	network := metrics.Labels{"network": "lan"}
@@ -292,7 +291,7 @@ func (p *Pool) notifyChanged() {
 	signal(p.wake)
 }
 
-// signal wakes the reader of a channel, or makes it check again if it is busy.
+// signal does a non-blocking send on c, which has a buffer of one, so that notifications coalesce.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -325,7 +324,7 @@ func (p *Pool) forwardEvent(e serf.UserEvent) {
 }
 
 // Fire sends an event to all agents of the pool, including this one. The error is fault.TooLarge if
-// the event exceeds serf's limit (512 bytes with its name and frame).
+// the event exceeds serf's limit (512 bytes, including its name and encoding overhead).
 func (p *Pool) Fire(name string, payload []byte) error {
 	// serf refuses events only for their size.
 	return fault.Wrap(fault.TooLarge, p.serf.UserEvent(name, payload, false))
@@ -382,7 +381,7 @@ func member(m serf.Member) api.Member {
 }
 
 // Join contacts agents of the pool by "HOST", "HOST:PORT", or an IPv6 address in brackets; the port
-// defaults to this agent's. It returns the number of agents that are members now, and an error if there are none.
+// defaults to this agent's. It returns how many of the agents were joined, and an error if none was.
 func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	var targets []string
 	var failures []error
@@ -396,7 +395,7 @@ func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	n := 0
 	for _, a := range targets {
 		if n > 0 && p.Size() > largePool && p.isLiveMember(a) {
-			n++ // a join transfers all members, which is costly in a large pool: do not repeat it
+			n++ // already a member; skip the join, whose full state transfer is costly in a large pool
 			continue
 		}
 		if _, err := p.serf.Join([]string{a}, true); err != nil {
@@ -418,7 +417,7 @@ func (p *Pool) isLiveMember(a string) bool {
 	})
 }
 
-// joinInOneLine joins errors in one line; serf's errors are lists themselves.
+// joinInOneLine is like errors.Join, but flattens serf's multierrors and separates the messages with "; ".
 func joinInOneLine(errs []error) error {
 	var all error
 	for _, err := range errs {
@@ -466,8 +465,8 @@ func (p *Pool) Leave() error {
 }
 
 // Remove moves a failed member to "left"; with prune it removes the member. A live member refutes
-// that and stays, even with prune: serf would never list it again while it is alive, since it only
-// announces members that were dead. An unknown name is an error.
+// the leave and stays. It is never pruned, because memberlist reports a join only for a member that it
+// considered dead, so serf would not list it again. An unknown name is an error.
 func (p *Pool) Remove(name string, prune bool) error {
 	status, othersAlive := 0, 0
 	for _, m := range p.serf.Members() {
@@ -498,7 +497,7 @@ func (p *Pool) Coordinate() *api.Coordinate { return (*api.Coordinate)(p.positio
 // Stats returns serf's own statistics, for display.
 func (p *Pool) Stats() map[string]string { return withResets(p.serf.Stats(), p.position.Resets()) }
 
-// Close stops without a message to the members, which detect it by their probes.
+// Close shuts the pool down without announcing a leave, so the other members see this agent fail.
 func (p *Pool) Close() error {
 	p.shutdownMu.Lock()
 	defer p.shutdownMu.Unlock()

@@ -31,7 +31,7 @@ type world struct {
 	machines map[int]*lab.Machine
 	pools    map[int]*gossip.Pool
 	admit    func(api.Member) error
-	tags     map[string]string // of the next agents; nil: defaults of the tests
+	tags     map[string]string // tags of the agents started next; if nil, a datacenter and an ID
 
 	events chan<- api.RawEvent
 }
@@ -93,7 +93,7 @@ func (w *world) startWith(i int, s gossip.Settings) *gossip.Pool {
 	return p
 }
 
-const peersFile = "/peers.json" // of each machine
+const peersFile = "/peers.json" // on each machine's disk
 
 func (w *world) close(i int) {
 	w.Helper()
@@ -164,7 +164,7 @@ func TestJoin(t *testing.T) {
 		select {
 		case <-w.at(1).Changed():
 		default:
-			w.Error("no notification that members changed")
+			w.Error("Changed() is not ready after the joins, want a notification")
 		}
 	})
 }
@@ -318,11 +318,11 @@ func TestForceLeave(t *testing.T) {
 			if err := w.at(1).Remove(r.name, r.prune); err != nil {
 				w.Errorf("Remove(%s, %t) = %v, want nil", r.name, r.prune, err)
 			}
-			time.Sleep(5 * time.Second) // a live member refutes it before the next step
+			time.Sleep(5 * time.Second) // let a live member refute its removal before the next one
 		}
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 3; i++ {
-			w.wantView(i, alive(1, 2, 3)+" node04:left") // the live ones have refuted it
+			w.wantView(i, alive(1, 2, 3)+" node04:left") // node02 and node03 have refuted their removal
 		}
 	})
 }
@@ -402,7 +402,7 @@ func TestRestartOfManyAgents(t *testing.T) {
 func TestManyAgentsLeaveAndReturn(t *testing.T) {
 	for _, c := range []struct {
 		n         int
-		emptyDisk bool // on return
+		emptyDisk bool // the agents restart without their peers file
 	}{{20, false}, {40, false}, {40, true}} {
 		n := c.n
 		inWorld(t, func(w *world) {

@@ -12,12 +12,12 @@ import (
 	"tribune/impl/internal/keyring"
 )
 
-// Keys are changed by a query of this package instead of serf's KeyManager, which rewrites the
-// keyring file in place and responds without syncing it: a crash could lose every key, or a key that the other
-// members then use.
+// Keys are changed with a custom serf query instead of serf's KeyManager, which rewrites the keyring
+// file in place and responds without syncing it. With KeyManager, a crash could lose every key, or an
+// acknowledged key that the other members go on to use.
 const (
 	keyQueryName   = "tribune:keyring"
-	keyQueryRounds = 4  // queries and responses are datagrams
+	keyQueryRounds = 4  // attempts for each query, since queries and responses travel over UDP
 	keyQueryBuffer = 16 // a dropped query is repeated by its sender
 )
 
@@ -120,8 +120,9 @@ func (p *Pool) respondToKeyQuery(q *serf.Query) error {
 	return q.Respond(payload)
 }
 
-// superseded reports whether a later query is known. Gossip reorders messages, and a member that was
-// alone delivers all its old ones to the first that joins; they must not bring back a removed key.
+// superseded reports whether a query with a later Lamport time has been seen. Gossip reorders messages, and a
+// member that was alone sends all its queued queries to the first peer that joins. Applying those stale
+// queries could bring back a removed key.
 func (p *Pool) superseded(q *serf.Query) bool {
 	next, err := strconv.ParseUint(p.serf.Stats()["query_time"], 10, 64)
 	return err == nil && uint64(q.LTime)+1 < next
@@ -146,7 +147,7 @@ func (p *Pool) Keyring(ctx context.Context, r keyring.Request) keyring.Response 
 	return p.queryKeys(ctx, keyQuery{Op: r.Op, Key: key}, r.RelayFactor)
 }
 
-// queryKeys repeats a query until all live members have responded.
+// queryKeys repeats a query until all live members have responded, at most keyQueryRounds times.
 func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8) keyring.Response {
 	payload, err := p.codec.Encode(query)
 	if err != nil {

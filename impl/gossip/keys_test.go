@@ -80,7 +80,7 @@ func TestWrongKeyCanBeCorrected(t *testing.T) {
 		w.startEncrypted(1, keyA)
 		w.startEncrypted(2, keyB)
 		if _, err := w.at(2).Join(w.Context(), []string{addr(1).String()}); err == nil {
-			w.Error("Join with another key succeeded")
+			w.Error("Join() with a different key succeeded, want an error")
 		}
 		w.wantView(1, alive(1))
 		w.wantView(2, alive(2))
@@ -152,7 +152,7 @@ func TestFullKeyringCanBeListed(t *testing.T) {
 			w.changeKey(keyring.Install, keyring.NewKey())
 		}
 		if r := w.keyring(keyring.Install, keyA); r.Error == "" {
-			w.Error("Keyring(install) beyond the limit succeeded")
+			w.Error("Keyring(install) on a full keyring succeeded, want an error")
 		}
 		if r := w.keyring(keyring.List, ""); len(r.Keys) != keyring.MaxKeys {
 			w.Errorf("Keyring(list) = %+v, want %d keys", r, keyring.MaxKeys)
@@ -160,7 +160,8 @@ func TestFullKeyringCanBeListed(t *testing.T) {
 	})
 }
 
-// Unguarded, memberlist panics on either message.
+// TestDamagedEncryptionVersion sends a datagram and a stream with encryption version 0. memberlist would
+// panic on either if the pool's sockets did not reject them.
 func TestDamagedEncryptionVersion(t *testing.T) {
 	block, err := aes.NewCipher(bytes.Repeat([]byte("a"), 16))
 	if err != nil {

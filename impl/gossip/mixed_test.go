@@ -16,10 +16,10 @@ import (
 )
 
 // consul imitates the way a Consul agent refuses members: every member
-// must be in its own network segment, which is empty (agent/consul/merge.go).
+// must be in the agent's network segment, whose name is empty (agent/consul/merge.go).
 type consul struct {
 	pool   *serf.Serf
-	reason string // the reason of a refusal
+	reason string // why the last member was refused
 }
 
 // NotifyMerge implements serf.MergeDelegate.

@@ -14,19 +14,19 @@ import (
 
 // memberlist accepts a new address for a name only after the old address has failed, and ignores
 // announcements that come earlier. An agent that restarts with another address, as pods do,
-// therefore repeats its announcement until the members have it.
+// therefore repeats its announcement until the members list it at the new address.
 
 const (
 	// reclaimAfter is the time for which a failed member's name is reserved for its node ID.
 	reclaimAfter = 30 * time.Second
-	// moveAttempts limits the announcements. The old address may be in use by a copy of this agent.
+	// moveAttempts limits the announcements, which never succeed if a clone of this agent runs at the old address.
 	moveAttempts = 60
 )
 
 // moves tracks changes of address, of this agent and of failed members.
 type moves struct {
-	id       string        // of this agent's node
-	address  string        // of this agent
+	id       string        // this agent's node ID
+	address  string        // this agent's gossip address
 	outdated chan struct{} // receives when a member lists this agent at another address
 
 	mu     sync.Mutex
@@ -88,10 +88,11 @@ func (p *Pool) announceMove(ctx context.Context, isServer bool) {
 			return
 		case <-p.admission.moves.outdated:
 		}
+		// A join transfers the full member list, so wait longer in large pools.
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Duration(min(1+p.Size()/largePool, 10)) * time.Second): // a join sends all members
+		case <-time.After(time.Duration(min(1+p.Size()/largePool, 10)) * time.Second):
 		}
 		peers := slices.DeleteFunc(p.members(), func(m serf.Member) bool {
 			return m.Status != serf.StatusAlive || address(m) == p.self

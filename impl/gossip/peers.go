@@ -12,9 +12,8 @@ import (
 	"tribune/impl/system"
 )
 
-// peers is the file with the addresses of the other members, as a JSON list. A second file has the
-// members from before the agent left, which are used only with Settings.Rejoin. It must have one
-// caller at a time.
+// peers persists the addresses of the other members as a JSON list. When the agent leaves, the list moves
+// to a file with leftSuffix, which is read only with Settings.Rejoin. It is not safe for concurrent use.
 type peers struct {
 	file string // "": no file
 	last []byte // the file's content; nil: it does not exist
@@ -39,7 +38,7 @@ func (p *peers) save(addresses []string) error {
 // noPeers is the text of a file without addresses.
 const noPeers = "[]"
 
-// leftSuffix is appended to the file's name for the second file.
+// leftSuffix ends the name of the file that lists the members at the time the agent left.
 const leftSuffix = ".left"
 
 // load returns the addresses. With rejoin, if there are none, it returns the addresses from
@@ -57,7 +56,7 @@ func (p *peers) load(rejoin bool) (addresses []string, err error) {
 	return addresses, err
 }
 
-// read returns the addresses in a file, and its text; nil if there is none.
+// read returns the addresses in a file and its raw content. Both are nil if the file does not exist.
 func (p *peers) read(file string) (addresses []string, text []byte, err error) {
 	text, err = os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -86,7 +85,7 @@ func parsePeers(b []byte) ([]string, error) {
 	return addresses, nil
 }
 
-// forget empties the file, and moves its content to the second one.
+// forget moves the addresses to the file with leftSuffix, and leaves an empty list in the main file.
 func (p *peers) forget() error {
 	if p.last != nil && string(p.last) != noPeers {
 		if err := system.ReplaceFile(p.file+leftSuffix, p.last); err != nil {

@@ -74,9 +74,9 @@ func TestCoordinatesWithSerfMembers(t *testing.T) {
 			for k := 1; k <= stock+ours; k++ {
 				c, ok := s.GetCachedCoordinate(name(k))
 				if !ok {
-					t.Errorf("serf's member %d has no coordinate of %s", i+1, name(k))
+					t.Errorf("member %d: GetCachedCoordinate(%s) found nothing, want a coordinate", i+1, name(k))
 				} else if slices.Max(c.Vec) == 0 && slices.Min(c.Vec) == 0 {
-					t.Errorf("the coordinate of %s was never updated", name(k))
+					t.Errorf("member %d: GetCachedCoordinate(%s) is the origin, want an updated coordinate", i+1, name(k))
 				}
 			}
 		}

@@ -13,8 +13,8 @@ import (
 const (
 	reachPeriod = time.Minute
 	minAckRatio = .5
-	// reachPeriods is the number of bad periods in a row before the warning: dead members are also
-	// probed until they are declared failed.
+	// reachPeriods is the number of bad periods in a row before the warning. One is not enough, since
+	// probes of crashed members also go unacknowledged until those are declared failed.
 	reachPeriods = 2
 )
 

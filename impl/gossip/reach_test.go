@@ -23,7 +23,7 @@ func TestWarningOfUnansweredProbes(t *testing.T) {
 	}{{"alone", 1, 0, false}, {"good", 4, 0, false}, {"some loss", 4, .1, false}, {"much loss", 4, .5, true}} {
 		t.Run(c.name, func(t *testing.T) {
 			lab.Test(t, func(t *testing.T, l *lab.Lab) {
-				var logged bytes.Buffer // of the first member
+				var logged bytes.Buffer // the first member's log
 				var pools []*gossip.Pool
 				l.Net().Add(simnet.Lose("loss", simnet.Of(simnet.UDP, nil), netmodel.Bernoulli(c.loss)))
 				for i := 1; i <= c.members; i++ {
@@ -54,7 +54,7 @@ func TestWarningOfUnansweredProbes(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 				if got := strings.Contains(logged.String(), "few gossip probes"); got != c.warns {
-					t.Errorf("warned = %t, want %t\n%s", got, c.warns, logged.String())
+					t.Errorf("log has the warning about unanswered probes = %t, want %t\n%s", got, c.warns, logged.String())
 				}
 			})
 		})

@@ -12,8 +12,8 @@ import (
 )
 
 // After a start, an agent tries to reach the members that it knew, at once and then at growing
-// intervals, until it has met each of them or they are due for removal. One member is not enough:
-// after an outage of all agents, two groups that were started separately would never meet.
+// intervals, until each of them is a member again or Settings.Reconnect has passed. Reaching one member is not
+// enough: after an outage of all agents, two groups that were started separately would never merge.
 const (
 	minRejoinBackoff = time.Second
 	maxRejoinBackoff = 30 * time.Second // serf's own interval for failed members
@@ -45,13 +45,13 @@ const (
 // announcement.
 func (p *Pool) maintain(ctx context.Context, lost []string) {
 	start := time.Now()
-	wasMember := len(lost) > 0 // other members may remember this agent, which an operator may have removed
+	wasMember := len(lost) > 0 // if so, an operator may have force-removed this agent while it was down
 	backoff := minRejoinBackoff
 	next := time.NewTimer(0)
 	defer next.Stop()
 	reannounce := time.NewTimer(firstReannounce)
 	defer reannounce.Stop()
-	var save <-chan time.Time // nil: members of a large pool have not changed since the file was written
+	var save <-chan time.Time // fires when a large pool's delayed write of the peers file is due; nil if none is
 	for {
 		select {
 		case <-ctx.Done():
@@ -97,8 +97,8 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 	}
 }
 
-// joinLost tries to join each of the lost members. Members learn of each other, so members that have
-// appeared meanwhile need no call.
+// joinLost tries to join each of the lost members. It skips those that an earlier join has
+// already brought into the pool.
 func (p *Pool) joinLost(ctx context.Context, lost []string) {
 	for _, a := range lost {
 		if ctx.Err() != nil {
@@ -122,7 +122,7 @@ func (p *Pool) announce() {
 	if len(live) == 0 {
 		return
 	}
-	// Events fired meanwhile are not old: ignoring them would also lose the next ones.
+	// ignoreOld must be false, or serf would drop user events that are still on their way to this agent.
 	if _, err := p.serf.Join(live[rand.IntN(len(live)):][:1], false); err != nil {
 		p.log.Info("a member does not answer", "error", err)
 	}

@@ -151,7 +151,7 @@ func FuzzPeersFile(f *testing.F) {
 		}
 		for _, a := range addresses {
 			if _, err := netip.ParseAddrPort(a); err != nil {
-				t.Errorf("ParsePeers() accepted the invalid address %q", a)
+				t.Errorf("ParsePeers(%q) returned the invalid address %q, want an error", b, a)
 			}
 		}
 	})

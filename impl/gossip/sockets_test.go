@@ -18,7 +18,7 @@ import (
 	"tribune/impl/gossip"
 )
 
-// distance returns the round-trip time of two members: points on a square of 100 ms, each with its own access
+// distance returns the round-trip time of two members: points in a square with sides of 100 ms, each with its own access
 // delay. One pair in five takes a detour.
 func distance(a, b int) time.Duration {
 	point := func(i int) (x, y, access float64) {
@@ -40,7 +40,7 @@ func distance(a, b int) time.Duration {
 type delayedConn struct {
 	net.PacketConn
 	from int
-	wait *sync.WaitGroup // for delayed datagrams
+	wait *sync.WaitGroup // counts the datagrams that have not been sent yet
 }
 
 // listenDelayed opens the port of a member, and delays its datagrams by half of the distance.
@@ -131,7 +131,7 @@ func TestCoordinatesOverSockets(t *testing.T) {
 		coordinates(t, 1, members, none), coordinates(t, 2, members, none), coordinates(t, 3, members, ours),
 	}
 	time.Sleep(warmUp)
-	// Relative errors by cluster, and by the number of members of a pair that are ours in the mixed one.
+	// errs[k][n] holds the relative errors in cluster k, for pairs of which n members are ours in the mixed cluster.
 	var errs [3][3][]float64
 	for range int(measured / pause) {
 		for k, now := range clusters {
@@ -161,7 +161,7 @@ func TestCoordinatesOverSockets(t *testing.T) {
 			pairs, median[2], median[0], median[1])
 		noise := math.Abs(median[0]-median[1]) / 2
 		if limit := (median[0]+median[1])/2*1.1 + 2*noise; median[2] > limit {
-			t.Errorf("%s: the median error is %.4f, above the limit of %.4f", pairs, median[2], limit)
+			t.Errorf("%s: median error = %.4f, want at most %.4f", pairs, median[2], limit)
 		}
 	}
 }

@@ -18,19 +18,19 @@ import (
 const (
 	tagRole       = "role"
 	tagDatacenter = "dc"
-	tagPort       = "port"    // of a server: its server port
-	tagID         = "id"      // of the node
-	tagServerID   = "raft_id" // of a server: its ID in the raft group, if different
-	tagExpect     = "expect"  // of a server: its bootstrap_expect
+	tagPort       = "port"    // a server's RPC port
+	tagID         = "id"      // the node ID
+	tagServerID   = "raft_id" // a server's raft ID, if it differs from the node ID
+	tagExpect     = "expect"  // a server's bootstrap_expect
 
-	tagSegment = "segment" // in Consul: the network segment, empty in its free edition
+	tagSegment = "segment" // in Consul: the network segment, empty in the Community Edition
 
 	roleServer = "consul"
 	roleClient = "node"
 )
 
-// Tags returns the tags of an agent; port is a server's server port, "" for a client agent; at is
-// the address of its gossip port for other agents.
+// Tags returns the tags of an agent whose advertised gossip address is at. port is the RPC port of a
+// server, or "" for a client agent.
 func Tags(datacenter, id, build string, at netip.AddrPort, port string) map[string]string {
 	tags := map[string]string{tagRole: roleClient, tagDatacenter: datacenter, tagID: id, "build": build,
 		"vsn": "2", "vsn_min": "2", "vsn_max": "3", tagSegment: segmentTag(at)}
@@ -43,9 +43,9 @@ func Tags(datacenter, id, build string, at netip.AddrPort, port string) map[stri
 
 // Server is a server, as known from gossip.
 type Server struct {
-	Name    string // of its node
-	ID      string // in the raft group
-	Address string // of its server port
+	Name    string // node name
+	ID      string // raft ID
+	Address string // IP and RPC port
 	Status  int    // such as StatusAlive
 	Expect  int    // its bootstrap_expect; 0: it joins an existing group
 	Old     bool   // runs release 0.1.0
@@ -73,10 +73,10 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 // leader of Consul adds every server in the pool to its raft group, so neither may enter the
 // other's pool. Consul refuses members of another network segment, with a message in its log and to
 // the user who runs the join: "Member 's1' part of wrong segment 'Tribune at 10.0.0.1:8301 ...'".
-// All members of Consul have the tag; members of Tribune 0.1.0 do not.
+// All Consul agents have the segment tag; agents of Tribune 0.1.0 do not.
 const segmentPrefix = "Tribune at "
 
-// segmentTag returns the segment of an agent: the text that users see on Consul's side.
+// segmentTag returns the value of an agent's segment tag, worded to be read in Consul's error message.
 func segmentTag(at netip.AddrPort) string {
 	return segmentPrefix + at.String() +
 		", which is not Consul: run it as a cluster of its own and move data with 'tribune migrate'"

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/system"
 )
 
-// transport connects memberlist with the network: datagrams and streams of one port.
+// transport implements memberlist's transport on a UDP socket and a TCP listener with the same port.
 type transport struct {
 	advertise netip.AddrPort
 	dial      func(ctx context.Context, network, address string) (net.Conn, error)
@@ -22,7 +22,7 @@ type transport struct {
 	streams   net.Listener
 	packetCh  chan *memberlist.Packet
 	streamCh  chan net.Conn
-	ctx       context.Context // ends when the transport shuts down
+	ctx       context.Context // canceled when the transport shuts down
 	stop      context.CancelFunc
 	once      sync.Once
 	wait      sync.WaitGroup
@@ -62,7 +62,7 @@ func listen(ctx context.Context, bind string, advertise netip.AddrPort,
 	return NewTransport(streams, packets, system.Dial, advertise), nil
 }
 
-// NewTransport returns a transport on open sockets, and with a function that opens connections to other members.
+// NewTransport returns a transport that serves the given sockets, and connects to other members with dial.
 func NewTransport(streams net.Listener, packets net.PacketConn,
 	dial func(ctx context.Context, network, address string) (net.Conn, error),
 	advertise netip.AddrPort) memberlist.NodeAwareTransport {
@@ -118,7 +118,7 @@ func (t *transport) accept() {
 	}
 }
 
-// pause keeps a failing socket from using all processor time.
+// pause sleeps after a socket error, to avoid a busy loop.
 func (t *transport) pause() {
 	select {
 	case <-t.ctx.Done():
@@ -163,7 +163,7 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 	return dialed{conn, t}, nil
 }
 
-// dialed is a connection that ends with the transport. Otherwise a call that waits for a silent
+// dialed is a connection that Shutdown closes. Otherwise a call that waits for a silent
 // member, such as serf.Join, would continue for ten seconds, and delay Close.
 type dialed struct {
 	net.Conn

@@ -14,24 +14,24 @@ const (
 	dimensions = 8 // as in serf
 	unknowns   = dimensions + 1
 
-	maxPeers = 64  // members that a coordinate is fitted to
-	warmUp   = 100 // probes of Vivaldi before the first fit
+	maxPeers = 64  // the coordinate is fitted to at most this many members
+	warmUp   = 100 // probes that only Vivaldi uses; its result is the fit's starting point
 
-	step            = .2  // applied share of a Gauss-Newton step
-	damping         = .01 // of the steps, relative to the sum of weights
+	step            = .2  // fraction of each Gauss-Newton step that is applied
+	damping         = .01 // Levenberg damping factor, relative to the sum of weights
 	outlierResidual = .15 // relative residual above which a probe counts less
 
-	// Shorter round trips, in seconds, are weighed as if they took this long. The second value
-	// applies in every coarseEvery-th step: it lets a whole site move.
-	minRTT      = .003
-	coarse      = .05
-	coarseEvery = 4
+	// Round trips shorter than minRTT seconds are weighted as if they took minRTT. Every coarseEvery-th step
+	// uses coarseMinRTT instead, which weakens the pull of nearby members so that a whole site can move.
+	minRTT       = .003
+	coarseMinRTT = .05
+	coarseEvery  = 4
 
 	gravity   = 150   // serf's pull to the origin
 	heightMin = 10e-6 // as in serf
 
-	// After this many residuals in a row with the same sign, older probes are dropped: the member's
-	// own paths have changed.
+	// After this many residuals in a row with the same sign, older probes are dropped, because this
+	// member's network paths have probably changed.
 	shiftWindow = 8
 )
 
@@ -55,7 +55,7 @@ type peer struct {
 	rtts   [3]float64 // the last round trips, newest first
 	count  int        // number of valid entries in rtts
 	rtt    float64    // their median
-	last   int        // number of its last probe
+	last   int        // value of fit.probes when it was last probed
 }
 
 func (f *fit) start(c *coordinate.Coordinate) {
@@ -63,8 +63,8 @@ func (f *fit) start(c *coordinate.Coordinate) {
 	f.offset = c.Height + c.Adjustment
 }
 
-// coordinate returns the offset as the sum of a height and an adjustment, since a height cannot be
-// negative.
+// coordinate converts the fit to serf's format. It splits the offset into a height and an adjustment,
+// since a height cannot be negative.
 func (f *fit) coordinate(err float64) *coordinate.Coordinate {
 	height := max(f.offset, heightMin)
 	return &coordinate.Coordinate{Vec: slices.Clone(f.at[:]), Error: err, Height: height, Adjustment: f.offset - height}
@@ -140,7 +140,7 @@ func (f *fit) improve() {
 	}
 	floor := minRTT
 	if f.probes%coarseEvery == 0 {
-		floor = coarse
+		floor = coarseMinRTT
 	}
 	var a [unknowns * unknowns]float64
 	var b [unknowns]float64
@@ -195,7 +195,8 @@ func (f *fit) slope(p *peer) (slope [unknowns]float64, length float64) {
 	return slope, length
 }
 
-// solve replaces b by the solution of a x = b. a is symmetric and given by its upper half.
+// solve replaces b by the solution of a x = b. a is symmetric, and only its upper triangle is read.
+// It reports false if a is not positive definite.
 func solve(a *[unknowns * unknowns]float64, b *[unknowns]float64) bool {
 	t, ok := lapack64.Potrf(blas64.Symmetric{N: unknowns, Stride: unknowns, Data: a[:], Uplo: blas.Upper})
 	if ok {

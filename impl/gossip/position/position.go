@@ -30,7 +30,7 @@ const (
 	// maxProbeError bounds the error of one probe for Vivaldi, in seconds, which limits the harm by a
 	// member with a false coordinate.
 	maxProbeError = 1
-	// shortestRTT is the shortest round trip, in seconds. Clocks may measure 0.
+	// shortestRTT is the lower bound on a round trip, in seconds, since a coarse clock may measure 0.
 	shortestRTT = 1e-6
 
 	// compareWindow is the number of probes on which the estimators are compared, and
@@ -39,10 +39,10 @@ const (
 	minCompared   = 20
 	// compareEvery is the number of probes between two choices.
 	compareEvery = 4
-	// switchRatio is the share of the fit's error that Vivaldi's must stay below to replace it.
+	// switchRatio adds hysteresis: Vivaldi replaces the fit only if its error is below this fraction of the fit's.
 	switchRatio = .8
 
-	errorMax = 1.5 // serf's limit
+	errorMax = 1.5 // serf's upper bound on a coordinate's error
 )
 
 // Advertisement holds the coordinates that a member advertises.

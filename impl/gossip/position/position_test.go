@@ -22,6 +22,7 @@ type estimator interface {
 	Update(name string, other position.Advertisement, rtt time.Duration) error
 }
 
+// stock adapts serf's unmodified client to estimator.
 type stock struct{ *coordinate.Client }
 
 func (s stock) Coordinate() *coordinate.Coordinate { return s.GetCoordinate() }
@@ -54,8 +55,8 @@ func newSerfClient(t *testing.T) estimator {
 // network is a table of round-trip times in seconds.
 type network [][]float64
 
-// internet returns members at random points on a sphere of 100 ms, each behind an access path, with
-// detours: the round trip of a fifth of the pairs takes up to twice as long as their positions imply.
+// internet places members at random points on a sphere with a radius of 100 ms, each with an access delay.
+// A fifth of the pairs take a detour: their round trip is up to twice as long as their positions imply.
 func internet(n int) network {
 	r := rand.New(rand.NewPCG(1, 2))
 	type point struct{ x, y, z, access float64 }
@@ -106,7 +107,7 @@ func (n network) probe(all []estimator, cycles int, advertised func(member int) 
 		for i := range all {
 			if j := r.IntN(len(all)); j != i {
 				rtt := time.Duration((n[i][j] + r.ExpFloat64()*.0001) * float64(time.Second))
-				_ = all[i].Update(fmt.Sprint(j), advertised(j), rtt) // it refuses false coordinates
+				_ = all[i].Update(fmt.Sprint(j), advertised(j), rtt) // implausible coordinates are rejected
 			}
 		}
 	}
@@ -135,7 +136,7 @@ func TestErrorAgainstSerf(t *testing.T) {
 		name   string
 		truth  network
 		share  int     // every share-th member is ours
-		better float64 // the error must stay below this share of serf's, plus slack
+		better float64 // the error must stay below serf's times this factor, plus slack
 		slack  float64
 	}{
 		{"internet", internet(n), 1, .7, 0},
@@ -163,11 +164,13 @@ func TestErrorAgainstSerf(t *testing.T) {
 			before, now := c.truth.median(old, isSerf), c.truth.median(all, isSerf)
 			t.Logf("%s, among serf's members: %.4f, then %.4f", c.name, before, now)
 			if now > before*1.2+c.slack {
-				t.Errorf("%s: the median error among serf's members is %.4f, without ours %.4f", c.name, now, before)
+				t.Errorf("%s: median error among serf's members = %.4f, want at most %.4f (%.4f without our members)",
+					c.name, now, before*1.2+c.slack, before)
 			}
 		}
 		if now > before*c.better+c.slack {
-			t.Errorf("%s: the median error is %.4f, serf's is %.4f", c.name, now, before)
+			t.Errorf("%s: median error = %.4f, want at most %.4f (serf's is %.4f)",
+				c.name, now, before*c.better+c.slack, before)
 		}
 	}
 }
@@ -197,7 +200,7 @@ func TestFalseCoordinates(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestUpdateRejectsInvalidInput(t *testing.T) {
 	good := newClient(t).Coordinate()
 	changed := func(f func(c *coordinate.Coordinate)) *coordinate.Coordinate {
 		c := good.Clone()
@@ -276,7 +279,7 @@ func TestWireFormat(t *testing.T) {
 		var decoded position.Advertisement
 		roundTrip(advertised, &decoded)
 		if !reflect.DeepEqual(decoded, advertised) {
-			t.Errorf("%+v was decoded as %+v", advertised, decoded)
+			t.Errorf("round trip of an Advertisement = %+v, want %+v", decoded, advertised)
 		}
 	}
 	var decoded position.Advertisement
