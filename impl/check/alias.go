@@ -39,7 +39,7 @@ const (
 const typeAlias = "alias"
 
 // alias mirrors the checks of a service and its node, or of a node alone. It has the worst of their
-// statuses. Aliases that are checks of a node are not mirrored.
+// statuses. It skips node-level alias checks, which could form a cycle with it.
 type alias struct {
 	config   Config
 	d        api.CheckDefinition
@@ -88,7 +88,7 @@ func (a *alias) followNode(ctx context.Context) {
 		case retry > minRetry: // a single failure may be an election
 			a.report(result{api.HealthCritical, fmt.Sprintf("Failure checking aliased node or service: %s", err)})
 		}
-		r.MinQueryIndex = 0 // the first successful response counts even without a change
+		r.MinQueryIndex = 0 // do not block on the retry, so that recovery is reported at once
 		select {
 		case <-time.After(retry):
 		case <-ctx.Done():

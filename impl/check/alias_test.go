@@ -11,7 +11,7 @@ import (
 	"tribune/impl/api"
 )
 
-// registry is an agent's or a catalog's state for one node.
+// registry is a fake check.Local and check.Catalog that holds the services and checks of one node.
 type registry struct {
 	mu          sync.Mutex
 	changed     chan struct{}
@@ -150,13 +150,13 @@ func TestAliasHasWorstMirroredStatus(t *testing.T) {
 				r.set(newCheck(node, "b", "db", api.HealthWarning))
 				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
 				r.set(newCheck(node, "e", "db", api.HealthPassing))
-				r.set(newCheck(node, "z", "web", api.HealthCritical)) // of another service
+				r.set(newCheck(node, "z", "web", api.HealthCritical)) // another service's check
 				w.wantNoResult()
 				r.set(newCheck(node, "e", "db", api.HealthCritical))
 				w.want(<-w.reports, api.HealthCritical, `Aliased check "check e" failing: status: critical`)
 				r.set(newCheck(node, "e", "db", api.HealthPassing))
 				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
-				r.set(newCheck(node, "disk", "", api.HealthCritical)) // of the node
+				r.set(newCheck(node, "disk", "", api.HealthCritical)) // a node check
 				w.want(<-w.reports, api.HealthCritical, `Aliased check "check disk" failing: status: critical`)
 				r.change(func() {
 					r.services = []string{"web"}
@@ -249,7 +249,7 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 		w.lab.Rest()
 		received := r.requests()
 		if len(received) != 12 {
-			t.Errorf("%d reads in ten minutes, want 12", len(received))
+			t.Errorf("NodeChecks() was called %d times in ten minutes, want 12", len(received))
 		}
 		for i, q := range received {
 			if q.Node != "there" || q.Token != "secret" || !q.AllowStale || q.MaxStaleDuration == 0 ||
@@ -275,7 +275,7 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		before := len(r.requests())
 		time.Sleep(time.Hour)
 		if tries := len(r.requests()) - before; tries < 50 || tries > 80 {
-			t.Errorf("%d reads in an hour, want 50 to 80", tries)
+			t.Errorf("NodeChecks() was called %d times in an hour of errors, want 50 to 80", tries)
 		}
 		w.wantNoResult()
 		r.change(func() { r.err = nil })
@@ -306,7 +306,7 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 		start := time.Now()
 		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		if took := time.Since(start); took > 2*time.Second {
-			t.Errorf("took %v, want at most 2s", took)
+			t.Errorf("the alias passed %v after the catalog recovered, want at most 2s", took)
 		}
 		w.stopPromptly(k)
 	})

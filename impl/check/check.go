@@ -4,8 +4,8 @@
 // There are three kinds of checks:
 //
 //   - A probe tests its target at an interval: http.go, socket.go (TCP, UDP, HTTP/2
-//     ping), grpc.go, script.go. A result counts after enough equal ones in a row:
-//     thresholds.go.
+//     ping), grpc.go, script.go. The status changes only after a configured number of
+//     consecutive successes or failures: thresholds.go.
 //   - A TTL check receives its status from a client, and turns critical if no update
 //     arrives in time: ttl.go.
 //   - An alias mirrors the checks of another service or node: alias.go.
@@ -72,8 +72,8 @@ type Check struct {
 // result is the outcome of one run.
 type result struct{ status, output string }
 
-// probe runs a test once. It returns soon after the context has ended; the result then does not
-// count if the check was stopped.
+// probe tests a target once. It returns soon after the context is done. If that is because the check was
+// stopped, the result is discarded.
 type probe func(context.Context) result
 
 // Validate returns an error of kind fault.Invalid for an invalid definition. The texts are
@@ -113,7 +113,7 @@ func isProbe(d api.CheckDefinition) bool {
 
 func isAlias(d api.CheckDefinition) bool { return d.AliasNode != "" || d.AliasService != "" }
 
-// Start runs a check until it is stopped. A probe first runs after a random part of its interval,
+// Start runs a check until it is stopped. A probe first runs after a random fraction of its interval,
 // which spreads out checks that were registered together. The errors are those of Validate.
 func (c Config) Start(d api.CheckDefinition) (*Check, error) {
 	if err := c.Validate(d); err != nil {

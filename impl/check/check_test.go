@@ -85,7 +85,7 @@ func TestFirstRunIsWithinInterval(t *testing.T) {
 		}
 		for i, n := range thirds {
 			if n == 0 {
-				w.Errorf("none of %d checks ran first in part %d of the interval: %v", count, i, thirds)
+				w.Errorf("first runs of %d checks by third of the interval = %v, want some in third %d", count, thirds, i)
 			}
 		}
 	})
@@ -96,7 +96,7 @@ func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 		running := 0
 		w.commands(func(context.Context, system.Command) (int, error) {
 			if running++; running > 1 {
-				w.Error("two runs of the check overlap")
+				w.Error("a run started before the previous one ended, want one run at a time")
 			}
 			time.Sleep(7 * time.Second)
 			running--

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/api"
 )
 
-// serveGRPC serves the health of a healthy server with a failing service "down".
+// serveGRPC starts a gRPC health server. The server is SERVING, and its service "down" is NOT_SERVING.
 func (w *world) serveGRPC(address string, options ...grpc.ServerOption) {
 	w.Helper()
 	l := w.listen(address)
@@ -59,7 +59,7 @@ func TestGRPCStatus(t *testing.T) {
 func TestGRPCServerPassesRightAfterRestart(t *testing.T) {
 	inWorld(t, func(w *world) {
 		k := w.start(api.CheckDefinition{GRPC: "10.0.0.2:1000", Interval: 10 * time.Second})
-		for range 10 { // long enough for a client with growing back-off
+		for range 10 { // long enough that a reused connection would be in a long backoff
 			if r := <-w.reports; r.status != api.HealthCritical {
 				t.Errorf("check result = %+v, want critical", r)
 			}

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/system"
 )
 
-// userAgent is the User-Agent of these requests.
+// userAgent is the default User-Agent of HTTP checks.
 const userAgent = "Consul Health Check"
 
 // http requests a URL: status 2xx is passing, 429 (too many requests) a warning, every other one
@@ -63,7 +63,7 @@ func request(ctx context.Context, d api.CheckDefinition) (*http.Request, error) 
 		}
 	}
 	if host := r.Header.Get("Host"); host != "" {
-		r.Host = host // the only header that a client does not send from Header
+		r.Host = host // net/http ignores Host in r.Header
 	}
 	return r, nil
 }

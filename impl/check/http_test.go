@@ -175,7 +175,8 @@ func TestHTTPOverTLS(t *testing.T) {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		if w.config.TLS.ServerName != "" || w.config.TLS.InsecureSkipVerify {
-			t.Error("a check changed the shared TLS configuration")
+			t.Errorf("after the checks, Config.TLS has ServerName %q and InsecureSkipVerify %t, want them unset",
+				w.config.TLS.ServerName, w.config.TLS.InsecureSkipVerify)
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // statusAfter is a simple reference for thresholds: it applies the documentation's rules to the
-// list of all results. The first status counts from its first run, if no other preceded it.
+// list of all results. A streak that begins with the first result meets every threshold.
 func statusAfter(d api.CheckDefinition, results []string) string {
 	last := results[len(results)-1]
 	streak := 0

@@ -23,7 +23,7 @@ func (c Config) connect(ctx context.Context, address string, t *tls.Config) (net
 	}
 	secure := tls.Client(conn, t)
 	if err := secure.HandshakeContext(ctx); err != nil {
-		_ = conn.Close() // the first error is returned
+		_ = conn.Close() // the handshake error is the one to report
 		return nil, err
 	}
 	return secure, nil
@@ -55,9 +55,9 @@ func (c Config) tcp(d api.CheckDefinition) probe {
 	}
 }
 
-// interruptOnEnd interrupts reads and writes of a connection when the context ends, unless the returned
-// function is called before.
-func interruptOnEnd(ctx context.Context, conn net.Conn) func() bool {
+// interruptOnDone interrupts reads and writes on conn when ctx is done, unless the returned function is
+// called first.
+func interruptOnDone(ctx context.Context, conn net.Conn) func() bool {
 	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 }
 
@@ -79,7 +79,7 @@ func (c Config) probeUDP(ctx context.Context, address string) error {
 		return err
 	}
 	defer conn.Close()
-	defer interruptOnEnd(ctx, conn)()
+	defer interruptOnDone(ctx, conn)()
 	if _, err := conn.Write(nil); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (c Config) h2ping(d api.CheckDefinition) probe {
 			return result{api.HealthCritical, fmt.Sprintf("Failed to dial to %s: %s", d.H2PING, err)}
 		}
 		defer conn.Close()
-		defer interruptOnEnd(ctx, conn)()
+		defer interruptOnDone(ctx, conn)()
 		if err := ping(conn); err != nil {
 			return result{api.HealthCritical, fmt.Sprintf("HTTP2 ping failed: %s", err)}
 		}

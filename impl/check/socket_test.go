@@ -170,7 +170,7 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 	})
 }
 
-// An HTTP/1 server takes the preface of an HTTP/2 client for a request.
+// An HTTP/1 server parses the HTTP/2 client preface as a request.
 func TestHTTP1ServerFailsH2PING(t *testing.T) {
 	inWorld(t, func(w *world) {
 		plain := false

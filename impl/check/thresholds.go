@@ -6,12 +6,12 @@ import (
 	"tribune/impl/api"
 )
 
-// thresholds derives the status of a check from the results of its probe. Passing and warning need
-// enough successes in a row, critical enough failures. Fewer failures may be enough for a warning.
-// The first result counts at once.
+// thresholds derives the status of a check from the results of its probe. A passing or warning result takes
+// effect after toPass consecutive successes. Consecutive failures make the check a warning after toWarn, and
+// critical after toFail. The first result takes effect at once.
 type thresholds struct {
-	toPass, toWarn, toFail int // in a row
-	successes, failures    int // in a row
+	toPass, toWarn, toFail int
+	successes, failures    int // lengths of the current streaks
 }
 
 func newThresholds(d api.CheckDefinition) *thresholds {
@@ -22,7 +22,7 @@ func newThresholds(d api.CheckDefinition) *thresholds {
 	}
 }
 
-// add counts a result and returns the new status of the check, "" if it is unchanged.
+// add counts a result and returns the status to report, or "" if no threshold has been reached.
 func (t *thresholds) add(status string) string {
 	if status != api.HealthCritical {
 		t.successes++

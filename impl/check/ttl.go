@@ -15,7 +15,7 @@ type ttl struct {
 	config Config
 	id     string
 	ttl    time.Duration
-	limit  int // bytes of an output
+	limit  int // maximum size of the output, in bytes
 	timer  *time.Timer
 
 	mu      sync.Mutex

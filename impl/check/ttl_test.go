@@ -19,7 +19,7 @@ func TestTTLExpires(t *testing.T) {
 			t.Errorf("the check expired after %v, want %v", r.at, ttl)
 		}
 		time.Sleep(time.Hour)
-		w.wantNoResult() // a single report is enough
+		w.wantNoResult() // the expiry is reported only once
 		for _, status := range []string{api.HealthPassing, api.HealthWarning, api.HealthCritical} {
 			if _, err := k.Touch(status, "I am "+status); err != nil {
 				t.Error(err)

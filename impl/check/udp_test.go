@@ -51,7 +51,7 @@ func TestUDP(t *testing.T) {
 		t.Errorf("result with a reply = %+v after %v, want success within 30s", f, time.Since(start))
 	}
 	if <-from; <-from == nil {
-		t.Error("nothing was sent the second time")
+		t.Error("the server received no datagram from the second probe, want one")
 	}
 	if err := p.Close(); err != nil {
 		t.Error(err)
@@ -78,7 +78,7 @@ func TestStopUDPCheckWhileWaiting(t *testing.T) {
 		t.Error(err)
 	}
 	cancel(errors.New("stopped"))
-	<-done // the test would hang otherwise
+	<-done // hangs if the probe ignores the cancellation
 	if err := p.Close(); err != nil {
 		t.Error(err)
 	}

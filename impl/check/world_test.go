@@ -61,7 +61,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 		f(w)
 		w.lab.Rest()
 		if open := agent.Stack().Streams(); open != 0 {
-			t.Errorf("%d connections are left open", open)
+			t.Errorf("Streams() after the test = %d, want 0", open)
 		}
 	})
 }
@@ -96,7 +96,7 @@ func (w *world) firstResult(d api.CheckDefinition) report {
 
 func (w *world) want(got report, status, output string) {
 	w.Helper()
-	got.output = regexp.MustCompile(`10\.0\.0\.1:\d+->`).ReplaceAllString(got.output, "") // the port differs
+	got.output = regexp.MustCompile(`10\.0\.0\.1:\d+->`).ReplaceAllString(got.output, "") // ephemeral port
 	if got.status != status || got.output != output {
 		w.Errorf("check result = %s %q, want %s %q", got.status, got.output, status, output)
 	}
@@ -108,7 +108,7 @@ func (w *world) wantNoResult() {
 	w.lab.World.WaitIdle() // without advancing the clock: a TTL may be about to expire
 	select {
 	case r := <-w.reports:
-		w.Errorf("unexpected result: %+v", r)
+		w.Errorf("UpdateCheck() was called with %+v, want no call", r)
 	default:
 	}
 }
