@@ -66,7 +66,7 @@ func (t *table) MayAddCheck(a *acl.Authorizer, d api.CheckDefinition) error {
 	return cmp.Or(t.mayWrite(a, d.ServiceID), t.mayTakeCheckID(a, cmp.Or(d.CheckID, d.Name)))
 }
 
-// mayTakeCheckID checks the right to use a check ID. Reserved IDs are the node's. The caller holds mu.
+// mayTakeCheckID checks the right to use a check ID. Reserved IDs need node:write. The caller holds mu.
 func (t *table) mayTakeCheckID(a *acl.Authorizer, id string) (err error) {
 	if strings.EqualFold(id, api.SerfCheckID) || strings.EqualFold(id, api.NodeMaintenanceID) ||
 		strings.HasPrefix(strings.ToLower(id), api.ServiceMaintenance) {
@@ -80,7 +80,7 @@ func (t *table) mayTakeCheckID(a *acl.Authorizer, id string) (err error) {
 	return err
 }
 
-// mayWrite checks the right to write the service with an ID or, if there is none, the node. The
+// mayWrite checks the right to write a service or, if it is unknown, the node. The
 // caller holds mu.
 func (t *table) mayWrite(a *acl.Authorizer, serviceID string) error {
 	if n := t.services[serviceID]; n != nil {

@@ -26,7 +26,8 @@ func (s *syncer) compare(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if n := remote.Node; n != nil && n.ID != "" && !strings.EqualFold(n.ID, s.node.ID) {
-		// Another node took the name while this agent seemed dead. Registering this one removes it.
+		// Another node took the name while this agent seemed dead. Registering this node will remove that node
+		// with its services and checks, so treat them as absent.
 		remote.Services, checks.Items = nil, nil
 	}
 	s.nodeSynced = remote.Node != nil && sameNode(*remote.Node, s.node)
@@ -49,7 +50,7 @@ func (s *syncer) compareServices(remote []api.NodeService) {
 			s.services[r.ID] = &service{NodeService: r, syncState: syncState{deleted: true}}
 		case !n.deleted:
 			if n.EnableTagOverride && !slices.Equal(n.Tags, r.Tags) {
-				n.Tags = slices.Clone(r.Tags) // another client may set them
+				n.Tags = slices.Clone(r.Tags) // with EnableTagOverride, the catalog's tags win
 				s.notify()
 			}
 			n.synced = n.Same(r)

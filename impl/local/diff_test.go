@@ -32,7 +32,7 @@ func TestForeignCatalogChangesAreReverted(t *testing.T) {
 			EnableTagOverride: true, Weights: api.Weights{Passing: 1, Warning: 1}}})
 		a.catalog.take()
 		time.Sleep(2 * time.Minute)
-		// (The node lost its metadata in the last registration.)
+		// The last direct registration also cleared the node's metadata.
 		a.wantWrites("deregister stray, register web1 with alive critical, deregister lost")
 		if n := a.Services(); n[0].ID != "db" || !slices.Equal(n[0].Tags, []string{"b"}) {
 			t.Errorf("Services() = %+v, want db with tag b first", n)
@@ -81,7 +81,8 @@ func TestAgentTakesNameBack(t *testing.T) {
 	}
 }
 
-// A starting agent has everything to write, and must not choose at random where to begin.
+// At startup both a comparison and a push are due. The comparison must always come first, or the push would
+// overwrite the tags that EnableTagOverride protects.
 func TestStartComparesBeforeWriting(t *testing.T) {
 	db := api.ServiceDefinition{Name: "db", Tags: []string{"a"}, EnableTagOverride: true}
 	for range 20 {

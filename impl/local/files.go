@@ -20,8 +20,8 @@ import (
 	"tribune/impl/system"
 )
 
-// The directories, below the agent's own. A file's name is the hash of its subject's ID, since an
-// ID may hold any character.
+// The subdirectories of Config.Dir. Each file is named by the SHA-256 of its service or check ID, since an
+// ID may contain any character.
 const (
 	servicesDir   = "services"
 	checksDir     = "checks"
@@ -40,14 +40,14 @@ func (f files) file(dir, id string) string {
 }
 
 func (f files) saveService(d api.ServiceDefinition) error {
-	d.Check, d.Checks = nil, nil // these have files of their own
+	d.Check, d.Checks = nil, nil // checks are saved in separate files
 	return f.save(servicesDir, d.ID, d)
 }
 
 func (f files) saveCheck(d api.CheckDefinition) error { return f.save(checksDir, d.CheckID, d) }
 
-// concurrentWrites is the number of files written at a time. A file system commits concurrent syncs
-// together.
+// concurrentWrites is the number of files written at a time. Concurrency pays because
+// file systems batch concurrent fsyncs into one journal commit.
 const concurrentWrites = 32
 
 // saveChecks saves checks with distinct IDs.
@@ -96,8 +96,8 @@ func (f files) deleteChecks(ids ...string) error {
 	return errors.Join(f.remove(ttlResultsDir, ids...), f.remove(checksDir, ids...))
 }
 
-// deleteOrphanCheck removes a check without a service. The process may have ended because the
-// service could not be removed durably; the service would then come back without the check.
+// deleteOrphanCheck removes a check whose service is gone. It first syncs the services directory, because
+// the service's removal may not be durable yet: after a power failure it would come back without the check.
 func (f files) deleteOrphanCheck(id string) error {
 	if err := system.SyncDir(path.Join(f.dir, servicesDir)); err != nil {
 		return fmt.Errorf("remove the check %q: %w", id, err)
@@ -115,14 +115,14 @@ func (f files) remove(dir string, ids ...string) error {
 			return fmt.Errorf("remove the registration of %q: %w", id, err)
 		}
 	}
-	// Even if no file existed: an earlier removal may not be durable.
+	// Sync even if no file existed, since an earlier removal may not be durable.
 	if err := system.SyncDir(path.Join(f.dir, dir)); err != nil {
 		return fmt.Errorf("remove the registration of %q: %w", ids[0], err)
 	}
 	return nil
 }
 
-// lacksService reports whether a service is known to have no file, under either of its names.
+// lacksService reports whether a service is known to have no file, under its SHA-256 name or the legacy MD5 name.
 func (f files) lacksService(id string) bool {
 	legacy := path.Join(f.dir, servicesDir, fmt.Sprintf("%x", md5.Sum([]byte(id))))
 	return !slices.ContainsFunc([]string{f.file(servicesDir, id), legacy}, func(name string) bool {
@@ -161,7 +161,7 @@ func readAll[Record any, Pointer interface {
 			complete = false
 			continue
 		}
-		if len(e.Name()) == hex.EncodedLen(md5.Size) { // of Consul before 1.11
+		if len(e.Name()) == hex.EncodedLen(md5.Size) { // an MD5 name, written by Consul before 1.11
 			newer, err := f.rename(name, f.file(dir, Pointer(&r).id()))
 			if err != nil {
 				return nil, false, err
@@ -175,8 +175,8 @@ func readAll[Record any, Pointer interface {
 	return found, complete, nil
 }
 
-// rename gives a file its current name, under which it is later replaced and removed. It reports
-// whether a newer file with that name exists.
+// rename moves a file from its legacy name to current, the name under which it is later replaced and removed.
+// If current already exists, rename does nothing and reports that there is a newer file.
 func (f files) rename(name, current string) (newer bool, err error) {
 	if _, err := os.Stat(current); err == nil {
 		return true, nil

@@ -145,8 +145,8 @@ func (s *State) Reload(d Definitions) error {
 	if err := Validate(s.prober, d); err != nil {
 		return err
 	}
-	keepServices := map[string]bool{} // services
-	keepChecks := map[string]bool{}   // checks, on their own or in a service's definition
+	keepServices := map[string]bool{}
+	keepChecks := map[string]bool{} // includes the checks embedded in service definitions
 	for _, n := range d.Services {
 		n.ID = cmp.Or(n.ID, n.Name)
 		keepServices[n.ID] = true
@@ -181,7 +181,7 @@ func (s *State) Reload(d Definitions) error {
 			errs = append(errs, s.removeService(n.ID))
 		}
 	}
-	// before checks are removed, so that no service is without checks
+	// Add the new checks before removing the old ones: a service without checks would count as passing.
 	errs = append(errs, s.defineServices(d.Services), s.defineChecks(d.Checks))
 	for _, c := range checks {
 		if c.fromConfig && !c.deleted && !keepChecks[c.CheckID] {

@@ -16,7 +16,7 @@ func TestConfigurationOverridesDisk(t *testing.T) {
 		if n := a.Services(); len(n) != 1 || n[0].Port != 2 {
 			t.Errorf("Services() = %+v, want one service on port 2", n)
 		}
-		a.restart(local.Definitions{}) // definitions of a file are not saved
+		a.restart(local.Definitions{}) // definitions from the configuration are not persisted
 		if n := a.Services(); len(n) != 0 {
 			t.Errorf("Services() = %+v, want none", n)
 		}
@@ -112,7 +112,7 @@ func TestReloadKeepsOtherChecksOfService(t *testing.T) {
 		if got, want := a.summary(), "web1[api=passing beside=passing inside=passing] node[]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
-		// A check may move out of the definition and into it.
+		// A check may move between a service's definition and the top level.
 		a.must(a.Reload(local.Definitions{Services: []api.ServiceDefinition{web(named("beside"))},
 			Checks: []api.CheckDefinition{ofWeb(named("inside"))}}))
 		if got, want := a.summary(), "web1[api=passing beside=passing inside=passing] node[]"; got != want {

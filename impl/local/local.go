@@ -52,7 +52,7 @@ type Prober interface {
 
 // Config holds the settings and dependencies of a State.
 type Config struct {
-	Node    api.Node      // this agent's: name, ID, address, datacenter, tagged addresses, metadata
+	Node    api.Node      // this agent's node
 	Token   func() string // for registrations without a token
 	Dir     string        // directory for registrations
 	Catalog Catalog
@@ -156,12 +156,12 @@ func (s *State) SetDiscardOutput(discard bool) {
 // Sync schedules a full comparison with the catalog.
 func (s *State) Sync() { trigger(s.sync.full) }
 
-// Flush waits until the catalog has received all changes, or an attempt has failed, for at most ten
-// seconds and until the context ends. (Consul also tries to write a change to the catalog before it
-// responds.)
+// Flush waits until the catalog has received all changes or an attempt has failed. It gives up after ten
+// seconds, or when ctx is done. It lets the HTTP API write a change to the catalog before responding, as
+// Consul does.
 func (s *State) Flush(ctx context.Context) { s.sync.flush(ctx) }
 
-// push writes pending changes to the catalog now.
+// push wakes the syncer to write pending changes to the catalog. It does not wait.
 func (s *State) push() { trigger(s.sync.pushNow) }
 
 func trigger(c chan<- struct{}) {

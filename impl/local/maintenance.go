@@ -15,7 +15,7 @@ const (
 		"default message."
 )
 
-// ServiceMaintenance takes a service out of use by a critical check, or puts it back.
+// ServiceMaintenance enables or disables maintenance mode for a service, by adding or removing a critical check.
 func (s *State) ServiceMaintenance(id string, on bool, reason, token string) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -28,8 +28,8 @@ func (s *State) ServiceMaintenance(id string, on bool, reason, token string) err
 	})
 }
 
-// NodeMaintenance takes all services of this agent out of use by a critical check of the node, or
-// puts them back.
+// NodeMaintenance enables or disables maintenance mode for all services of this agent, by adding or
+// removing a critical node check.
 func (s *State) NodeMaintenance(on bool, reason, token string) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()

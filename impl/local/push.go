@@ -17,7 +17,7 @@ import (
 // then the node. It continues after an error, so that one refused registration does not delay the
 // others. The comparison that follows an error finds the remaining differences again.
 func (s *syncer) pushAll(ctx context.Context) error {
-	if s.config.Tokens != nil { // the token of a service may not change the node along with it
+	if s.config.Tokens != nil { // with ACLs the node goes first, since a service's token may lack node:write
 		if err := s.pushNode(ctx); err != nil {
 			return err
 		}
@@ -75,7 +75,7 @@ func (s *syncer) token(kind agenttoken.Kind) string {
 	return s.config.Tokens.Get(kind)
 }
 
-// tokenFor returns the token for a service or check: its own, if it has one.
+// tokenFor returns the token of a service or check or, if it has none, the agent's token for its source.
 func (s *syncer) tokenFor(explicit string, fromConfig bool) string {
 	if fromConfig {
 		return cmp.Or(explicit, s.token(agenttoken.FileRegistration))
@@ -124,7 +124,7 @@ func (s *syncer) pushService(ctx context.Context, id string) error {
 }
 
 // addChecks adds the checks of a service to its registration, so that the service never appears
-// without them. It includes checks already in the catalog, which may have lost the node meanwhile.
+// without them. It includes synced checks too, since the catalog may have dropped the node since then.
 // It excludes checks registered with another token. The caller holds mu.
 func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map[*check]api.HealthCheck {
 	sent := map[*check]api.HealthCheck{}
@@ -178,7 +178,7 @@ func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 		n.synced = false
 	}
 	for c := range sent {
-		s.dirtyChecks[c.CheckID] = true // with a token of its own it is not sent with the service
+		s.dirtyChecks[c.CheckID] = true // pushService omits checks whose token differs from the service's
 	}
 	s.mu.Unlock()
 	return s.pushService(ctx, serviceID)
@@ -188,7 +188,8 @@ func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 	s.mu.Lock()
 	n := s.services[c.ServiceID]
-	// The checks of a removed service go with it: without them it would count as passing.
+	// The checks of a removed service are deregistered with the service. If they went first, it would
+	// count as passing in between.
 	skip := s.checks[c.CheckID] != c || !c.deleted || n != nil && n.deleted
 	s.mu.Unlock()
 	if skip {
@@ -196,8 +197,8 @@ func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 	}
 	r := api.DeregisterRequest{CheckID: c.CheckID}
 	if n == nil && c.ServiceID != api.ServerServiceName {
-		// The catalog got the check's service between the reads of services and of checks.
-		// Both must go: without its check the service would count as passing.
+		// The check's service was added to the catalog between compare's reads of services and of checks.
+		// Deregister the service too: without its check it would count as passing.
 		r.ServiceID = c.ServiceID
 	}
 	return s.deregister(ctx, c.definition.Token, r, func() { s.deleteCheck(c) })
@@ -220,7 +221,7 @@ func (s *syncer) register(ctx context.Context, r api.RegisterRequest, done func(
 	if err == nil {
 		s.logSynced(r)
 	} else if strings.Contains(err.Error(), textNoService) {
-		return err // even as a denial, it is for pushChecks to handle
+		return err // pushChecks handles this error, even if its kind is fault.Denied
 	}
 	return s.finish(err, func() {
 		s.nodeSynced = maps.Equal(r.NodeMeta, s.node.Meta) // the metadata may have changed meanwhile
@@ -228,7 +229,7 @@ func (s *syncer) register(ctx context.Context, r api.RegisterRequest, done func(
 	})
 }
 
-// logSynced logs a registration in Consul's words, which scripts wait for.
+// logSynced logs a registration with Consul's messages, because scripts wait for them.
 func (s *syncer) logSynced(r api.RegisterRequest) {
 	if !r.SkipNodeUpdate {
 		s.logNodeSynced()

@@ -133,7 +133,7 @@ func checksOf(p Prober, d api.ServiceDefinition, fromConfig bool) ([]api.CheckDe
 			return nil, err
 		}
 	}
-	last := map[string]int{} // index of the definition that counts, by ID
+	last := map[string]int{} // index of the last definition with each ID
 	for i, c := range all {
 		last[c.CheckID] = i
 	}
@@ -184,8 +184,8 @@ func (s *State) putCheck(d api.CheckDefinition, fromConfig bool) error {
 	return s.startProbe(c)
 }
 
-// newCheck returns the check of a definition, or nil if an equal one exists, which then continues. If
-// the existing one differs, its probe is stopped before the new check takes its ID.
+// newCheck creates a check from a definition. If a check with an identical definition exists, newCheck leaves
+// it running and returns nil. If the existing check differs, newCheck stops its probe.
 func (s *State) newCheck(d api.CheckDefinition, fromConfig bool) *check {
 	s.mu.Lock()
 	old := s.checks[d.CheckID]
@@ -259,7 +259,7 @@ func (s *State) removeService(id string) error {
 			c.probe.Stop()
 		}
 	}
-	// All in one step: without its checks the service would count as passing.
+	// Mark the service and its checks in one critical section: without its checks it would count as passing.
 	s.mu.Lock()
 	s.services[id].syncState = syncState{deleted: true}
 	s.dirtyServices[id] = true

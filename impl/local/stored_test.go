@@ -43,7 +43,7 @@ func TestLoadConsulRegistrations(t *testing.T) {
 			a.must(host.ReplaceFile(a.disk, "/data/"+name, []byte(text)))
 		}
 		const all = "db[pg=critical] web-1[service:web-1=critical] node[job=warning]"
-		for range 2 { // the second start reads the files of the first
+		for range 2 { // the second start reads the files as the first one renamed them
 			a.start(local.Definitions{})
 			a.settle()
 			if got := a.summary(); got != all {
@@ -65,7 +65,7 @@ func TestLoadConsulRegistrations(t *testing.T) {
 		a.must(a.RemoveCheck("job"))
 		a.restart(local.Definitions{})
 		if got := a.summary(); got != "node[]" {
-			t.Errorf("state = %s, want an empty node", got)
+			t.Errorf("summary() after the removals = %s, want node[]", got)
 		}
 	})
 }

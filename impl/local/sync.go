@@ -12,19 +12,19 @@ import (
 	"tribune/impl/fault"
 )
 
-// Times of anti-entropy (Consul documentation: Anti-Entropy).
+// Intervals and timeouts of anti-entropy (Consul documentation: Anti-Entropy).
 const (
 	// syncInterval is the time between full comparisons with the catalog in a cluster of up to
 	// scaleAt agents. Each doubling of the cluster adds an interval.
 	syncInterval = time.Minute
 	scaleAt      = 128
-	// firstRetry is the delay after a first failure, and maxRetry after several.
+	// The delay after a failure starts at firstRetry and doubles up to maxRetry.
 	firstRetry = time.Second
 	maxRetry   = 15 * time.Second
-	// syncTimeout bounds one request to the catalog.
+	// syncTimeout bounds one sync: the comparison and all pushes that follow it.
 	syncTimeout = 30 * time.Second
-	// flushTimeout bounds the wait for a change to reach the catalog. It is longer than requests
-	// wait for a new leader.
+	// flushTimeout bounds the wait for a change to reach the catalog. It exceeds the time for which
+	// a request waits for a leader election.
 	flushTimeout = 10 * time.Second
 )
 
@@ -73,15 +73,15 @@ func (s *syncer) pendingFlushes() (all []chan struct{}) {
 	}
 }
 
-// scale returns the interval for a cluster of the given size.
-func scale(members int) time.Duration {
+// scaledInterval returns the time between full comparisons for a cluster of the given size.
+func scaledInterval(members int) time.Duration {
 	if members <= scaleAt {
 		return syncInterval
 	}
 	return syncInterval * time.Duration(math.Ceil(math.Log2(float64(members))-math.Log2(scaleAt))+1)
 }
 
-// stagger adds up to a sixteenth, so that agents that started together spread out.
+// stagger adds a random jitter of up to d/16, so that agents that started together spread out.
 func stagger(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
 
 // run compares with the catalog at once, at intervals, and some time after a failure. It pushes
@@ -122,7 +122,7 @@ func (s *syncer) run(ctx context.Context) {
 			retry = min(2*retry, maxRetry)
 			compared = false
 		case !compared:
-			compareTimer.Reset(stagger(scale(s.config.Members())))
+			compareTimer.Reset(stagger(scaledInterval(s.config.Members())))
 			compared, retry = true, firstRetry
 		}
 		outputs.Reset(s.nextOutput())
@@ -135,7 +135,7 @@ func (s *syncer) sync(ctx context.Context, compare bool) error {
 	defer cancel()
 	if compare {
 		switch err := s.compare(ctx); {
-		case fault.Of(err) == fault.Denied: // registrations may have valid tokens of their own
+		case fault.Of(err) == fault.Denied: // push anyway: services and checks may have their own valid tokens
 			return errors.Join(fmt.Errorf("the agent token: %w", err), s.pushAll(ctx))
 		case err != nil:
 			return err
@@ -144,8 +144,8 @@ func (s *syncer) sync(ctx context.Context, compare bool) error {
 	return s.pushAll(ctx)
 }
 
-// nextOutput marks the outputs that are due for a push, and returns the time until the next one is
-// due.
+// nextOutput marks the checks whose delayed output (Config.OutputDelay) is due for a push, and returns the
+// time until the next one is due.
 func (s *syncer) nextOutput() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()

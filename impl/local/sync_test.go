@@ -125,8 +125,8 @@ func TestRemovalDuringRegistration(t *testing.T) {
 	})
 }
 
-// A registration may be delayed on its way until its service was removed from the agent, and the
-// agent has read the catalog's services but not yet its checks.
+// A delayed registration of a service that the agent no longer has may reach the catalog after the agent has
+// read the catalog's services, but before it reads the checks.
 func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		a.settle()
@@ -231,7 +231,7 @@ func TestDelayedOutputReachesCatalog(t *testing.T) {
 		if got := catalogOutput(); got != "new" || !a.InSync() {
 			t.Errorf("output in the catalog = %q, InSync() = %t; want new and true", got, a.InSync())
 		}
-		// An output written by another client does not stay either.
+		// An output that another client writes to the catalog is reverted.
 		c := api.HealthCheck{CheckID: "up", Name: "Service 'web' check", ServiceID: "web1", Type: "http",
 			Interval: "1s", Status: api.HealthPassing, Output: "forged"}
 		if _, err := a.catalog.Register(t.Context(), api.RegisterRequest{Node: node, SkipNodeUpdate: true,
@@ -280,11 +280,11 @@ func TestDeregisterCriticalServiceAfter(t *testing.T) {
 		a.must(a.Touch("alive", api.HealthCritical, ""))
 		time.Sleep(9 * time.Minute)
 		if len(a.Services()) != 1 {
-			t.Fatal("the service was deregistered too early")
+			t.Fatalf("Services() after 9m of critical status = %v, want web1", a.Services())
 		}
 		time.Sleep(2 * time.Minute)
 		if len(a.Services()) != 0 {
-			t.Error("the service is still registered, want it deregistered")
+			t.Errorf("Services() after 11m of critical status = %v, want none", a.Services())
 		}
 		a.catalog.take()
 	})
@@ -310,8 +310,8 @@ func steps() *rapid.Generator[[]step] {
 
 // model is the expected set of registrations.
 type model struct {
-	services map[string]int    // ports
-	checks   map[string]string // statuses
+	services map[string]int    // port by service ID
+	checks   map[string]string // status by check ID
 }
 
 // do applies a step to the agent and to the model.
@@ -416,8 +416,8 @@ func (m model) compare(a *agent) error {
 	}
 	if remote.Node == nil || remote.Node.Address != "10.0.0.1" || !maps.Equal(services, m.services) ||
 		!maps.Equal(checks, m.checks) {
-		return fmt.Errorf("the catalog has %+v, %v and %v\nthe agent has %v and %v", remote.Node, services, checks,
-			m.services, m.checks)
+		return fmt.Errorf("catalog = node %+v, services %v, checks %v\nwant address 10.0.0.1, services %v, checks %v",
+			remote.Node, services, checks, m.services, m.checks)
 	}
 	if !a.InSync() {
 		return errors.New("InSync() = false, want true")

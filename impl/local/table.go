@@ -23,7 +23,7 @@ type table struct {
 	byService     map[string]map[string]*check // checks by service ID, "" for the node, then by check ID
 	dirtyServices idSet                        // services to examine in the next push
 	dirtyChecks   idSet
-	nextDue       time.Time // no check is due earlier; zero: none is due
+	nextDue       time.Time // lower bound on all check.due times; zero if no output is delayed
 }
 
 func newTable(node api.Node, discard bool) *table {
@@ -52,7 +52,7 @@ func (s *idSet) take() []string {
 type service struct {
 	api.NodeService
 	token       string
-	definedTags []string // with EnableTagOverride, Tags follows the catalog
+	definedTags []string // the definition's tags; with EnableTagOverride, Tags follows the catalog instead
 	// fromConfig is set if the configuration defines the service, not a client of the API.
 	fromConfig bool
 	syncState
@@ -69,7 +69,7 @@ type check struct {
 	syncState
 }
 
-// syncState is the sync state of an entry.
+// syncState tracks whether a service or check has been written to the catalog.
 type syncState struct {
 	synced  bool // the catalog has the current version
 	deleted bool // to be removed from the catalog, and then here
@@ -160,9 +160,8 @@ func (t *table) has(serviceID string) bool {
 	return n != nil && !n.deleted
 }
 
-// insert adds a service, if n is not nil, and checks in one step, so that the service never appears
-// without its checks. A service equal to the catalog's needs no push; existing checks keep their
-// status.
+// insert atomically adds the service n, which may be nil, and the given checks, so that the service never
+// appears without its checks. A service equal to the catalog's needs no push; existing checks keep their status.
 func (t *table) insert(n *service, checks ...*check) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

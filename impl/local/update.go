@@ -10,7 +10,7 @@ import (
 )
 
 // reapEvery is the time between searches for services that have been critical for too long. minReap
-// is the shortest time that counts as too long.
+// is the lower bound on DeregisterCriticalServiceAfter.
 const (
 	reapEvery = 30 * time.Second
 	minReap   = time.Minute
@@ -27,7 +27,8 @@ func (s *State) UpdateCheck(id, status, output string) {
 	if c == nil || c.deleted || c.Status == status && c.Output == output {
 		return
 	}
-	// A new check is critical, so one that never passes never changes its status. Its first output gives the cause.
+	// A check starts as critical, so a check that always fails never changes status. Push its first output
+	// without OutputDelay, since that output explains the failure.
 	firstCause := status != api.HealthPassing && c.Output == "" && c.due.IsZero()
 	c.Output = output
 	if c.Status == status && s.config.OutputDelay > 0 && !firstCause {

@@ -121,7 +121,7 @@ func (s *fakeCatalog) take() string {
 	return list
 }
 
-// probes are checks with results set by a test.
+// probes is a fake local.Prober that logs which probes are started and stopped.
 type probes struct {
 	state  *local.State
 	log    []string
@@ -156,7 +156,7 @@ func (p probe) Stop() {
 	}
 }
 
-// Touch keeps eight bytes.
+// Touch truncates the output to eight bytes.
 func (p probe) Touch(status, output string) (string, error) {
 	output = output[:min(len(output), 8)]
 	p.all.state.UpdateCheck(p.d.CheckID, status, output)
@@ -238,7 +238,7 @@ func (a *agent) wantWrites(want string) {
 	a.Helper()
 	a.settle()
 	if got := a.catalog.take(); got != want {
-		a.Errorf("written to the catalog: %s\nwant: %s", got, want)
+		a.Errorf("catalog writes = %q, want %q", got, want)
 	}
 }
 
@@ -250,13 +250,13 @@ func (a *agent) wantWritesInAnyOrder(want ...string) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
-		a.Errorf("written to the catalog: %q\nwant: %q", got, want)
+		a.Errorf("sorted catalog writes = %q, want %q", got, want)
 	}
 }
 
 func (a *agent) wantProbeCalls(want string) {
 	a.Helper()
 	if got := a.probes.take(); got != want {
-		a.Errorf("probes: %s\nwant: %s", got, want)
+		a.Errorf("probe calls = %q, want %q", got, want)
 	}
 }
