@@ -20,7 +20,7 @@ func MakeDir(fsys FS, name string, perm fs.FileMode) error {
 	if err := fsys.MkdirAll(name, perm); err != nil {
 		return err
 	}
-	// Even for an existing directory: a killed process may not have reached this sync.
+	// Sync even if the directory existed: the process that created it may have been killed before its sync.
 	if err := fsys.SyncDir(parent); err != nil && !errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("creating %s: %w", name, err)
 	}
@@ -56,11 +56,11 @@ func readAll(f File) ([]byte, error) {
 
 // ReplaceFile replaces the content of a file durably and atomically: a crash leaves either the old
 // content or the new one. It writes a temporary file beside it, which only a crash leaves behind
-// and the next call overwrites. A file must have one caller at a time.
+// and the next call overwrites. Calls for the same file must not run concurrently.
 func ReplaceFile(fsys FS, name string, data []byte) error {
 	temp := name + ".tmp"
 	if err := writeSynced(fsys, temp, data); err != nil {
-		_ = fsys.Remove(temp) // the first error is returned
+		_ = fsys.Remove(temp) // the write error is the one to report
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
 	if err := fsys.Rename(temp, name); err != nil {

@@ -1,6 +1,6 @@
-// Package host has interfaces to a machine: a network, a disk, and commands. A program of package harness may take its
-// machine as a [Host]; a new one just uses packages net and os. Tests use the Host of a simulated machine to reach it
-// from outside. [Real] is the machine of this process.
+// Package host has interfaces to a machine: a network, a disk, and commands. A program that runs under package
+// harness may receive its machine as a [Host], but new programs should just use packages net and os. Tests use the
+// Host of a simulated machine to reach its network and disk. [Real] is the machine of this process.
 //
 // # Durability rules of FS
 //

@@ -61,7 +61,7 @@ type realFS struct{}
 func (realFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	f, err := os.OpenFile(name, flag, perm)
 	if err != nil {
-		return nil, err // not f: a nil *os.File would be a File that is not nil
+		return nil, err // returning f would wrap a nil *os.File in a non-nil interface
 	}
 	return f, nil
 }

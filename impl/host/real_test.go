@@ -102,7 +102,7 @@ func names(t *testing.T, dir string) []string {
 func wantContent(t *testing.T, name, want string) {
 	t.Helper()
 	if got, err := host.ReadFile(host.Real().FS(), name); err != nil || string(got) != want {
-		t.Errorf("%s holds %.40q, %v; want %.40q", name, got, err, want)
+		t.Errorf("ReadFile(%s) = %.40q, %v; want %.40q", name, got, err, want)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestFailedReplaceFileKeepsOldFile(t *testing.T) {
 			t.Errorf("directory entries after a failed %s = %q, want only f", op, got)
 		}
 	}
-	// After a failed sync of the directory, the new name may or may not survive a crash: an error.
+	// After a failed sync of the directory the new name may not survive a crash, so ReplaceFile must fail.
 	name := path.Join(t.TempDir(), "f")
 	if err := host.ReplaceFile(broken{host.Real().FS(), "syncdir", syscall.EIO}, name, nil); !errors.Is(err, syscall.EIO) {
 		t.Errorf("ReplaceFile() with a failing SyncDir = %v, want EIO", err)
@@ -253,7 +253,7 @@ func TestMakeDirInUnreadableParent(t *testing.T) {
 	if err := host.MakeDir(fsys, path.Join(parent, "data"), 0o700); err != nil {
 		t.Error(err)
 	}
-	// If permissions do not apply to this user (root), the error is injected.
+	// Permissions do not apply to root, so also test with an injected permission error.
 	if err := host.MakeDir(broken{fsys, "syncdir", fs.ErrPermission}, path.Join(parent, "more", "data"),
 		0o700); err != nil {
 		t.Error(err)
@@ -395,6 +395,6 @@ func TestExpandTemplate(t *testing.T) {
 		t.Errorf("Expand(unknown interface) = %q, %v; want an empty string", got, err)
 	}
 	if _, err := n.Expand("{{ GetNothing }}"); err == nil {
-		t.Error("Expand() accepted an unknown function")
+		t.Error("Expand({{ GetNothing }}) succeeded, want an error for the unknown function")
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 // Disk is a host.FS in memory that guarantees no more than the interface's durability rules. In a
 // power failure it loses any unsynced sector of a file and any unsynced name of a directory,
-// independently. After a failed sync the bytes look written, but are not.
+// independently. After a failed sync, reads return the written bytes, but they are not durable.
 type Disk struct {
 	mu      sync.Mutex
 	live    map[string]*inode // the state that programs see, by clean path

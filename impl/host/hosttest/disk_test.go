@@ -54,7 +54,7 @@ func TestSyncedDataSurvivesPowerFailure(t *testing.T) {
 		}
 		for i, b := range got {
 			if old := grow(synced, len(written))[i]; b != old && b != written[i] {
-				t.Fatalf("byte %d is %d: neither the synced %d nor the written %d", i, b, old, written[i])
+				t.Fatalf("ReadFile(): byte %d = %d, want %d (synced) or %d (written)", i, b, old, written[i])
 			}
 		}
 	})
@@ -185,7 +185,7 @@ func TestReplaceFileSurvivesPowerFailure(t *testing.T) {
 				t.Fatalf("done %t: content = %.20q, %v; want the new one or, if not done, the old one", done, got, err)
 			}
 			if err := host.ReplaceFile(d, "/f", []byte("next")); err != nil {
-				t.Fatalf("the state after the power failure prevents a retry: %v", err)
+				t.Fatalf("ReplaceFile() after the power failure = %v, want nil", err)
 			}
 		})
 }

@@ -20,8 +20,8 @@ type file struct {
 	closed bool
 }
 
-// lock locks the disk and returns a function to unlock it, or an error if the operation is
-// impossible.
+// lock locks the disk and returns a function to unlock it, or an error if the file is closed
+// or was opened before a power failure.
 func (f *file) lock(op string) (unlock func(), err error) {
 	f.disk.mu.Lock()
 	switch {
@@ -60,7 +60,7 @@ func (f *file) checkAccess(op string, allowed bool, at int64) error {
 	return nil
 }
 
-// readAt requires the lock.
+// readAt is ReadAt for a caller that holds Disk.mu.
 func (f *file) readAt(b []byte, at int64) (int, error) {
 	if err := f.checkAccess("read", f.reads, at); err != nil {
 		return 0, err
@@ -101,7 +101,7 @@ func (f *file) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// writeAt requires the lock.
+// writeAt is WriteAt for a caller that holds Disk.mu.
 func (f *file) writeAt(b []byte, at int64) (int, error) {
 	if err := f.checkAccess("write", f.writes, at); err != nil {
 		return 0, err

@@ -1,10 +1,9 @@
 // Package hosttest has a network and a disk for unit tests of code that uses package host.
 //
 // The network joins several hosts in one process, without latency or loss; a test can cut off
-// hosts. The disk loses all unsynced data that its rules allow in a power failure. Both are made
-// for bubbles of testing/synctest: every wait blocks durably, in that package's sense. Latency, loss and disk
-// timing belong to
-// the simulator.
+// hosts. In a power failure, the disk loses a random part of the unsynced data. Both work inside
+// testing/synctest bubbles, because every wait is durably blocking in that package's sense. For latency,
+// packet loss and disk timing, use the simulator.
 //
 // Deprecated: Use the machines of [tribune/harness/lab], which also serve packages net and os.
 package hosttest

@@ -35,7 +35,7 @@ func (s *record) add(what string, outcome any) {
 	s.lines = append(s.lines, fmt.Sprintf("%s: %v", what, outcome))
 }
 
-// kind returns the properties of an error that programs test for.
+// kind names the errno or sentinel error that err matches, or returns "done" for nil.
 func kind(err error) string {
 	for _, k := range []struct {
 		is   error
@@ -409,7 +409,7 @@ func TestMakeDirSurvivesPowerFailure(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := host.MakeDir(d, "/there/a/b", 0o700); err != nil {
-				t.Fatalf("the state after the power failure prevents a retry: %v", err)
+				t.Fatalf("MakeDir() after the power failure = %v, want nil", err)
 			}
 		})
 }
