@@ -25,7 +25,7 @@ type builder struct {
 	texts map[string]int
 
 	tables eventTables
-	rows   map[int]int // of operations in the page, by ID
+	rows   map[int]int // row in Data.Ops by operation ID
 }
 
 // PictureFile is the name of the file beside the page with porcupine's visualization, if that is too
@@ -88,7 +88,7 @@ func (b *builder) text(s string) int64 {
 	return int64(i)
 }
 
-// node returns the index of a node in Data.Nodes; -1 for the world itself.
+// node returns the index of a node in Data.Nodes; -1 if it has no lane, as for events of the world.
 func (b *builder) node(name string) int {
 	if i, ok := b.nodes[name]; ok {
 		return i
@@ -135,7 +135,7 @@ func number(name string) (string, int) {
 	return prefix, n
 }
 
-// read reads the trace.
+// read reads the trace, and derives the nodes, their states and their clocks from it.
 func (b *builder) read(from io.Reader) error {
 	seen := map[string]bool{}
 	for _, o := range b.run.Ops {
@@ -192,7 +192,7 @@ func (b *builder) op(o Op) []int64 {
 	}
 }
 
-// verdicts returns the run's verdicts with rows instead of operations.
+// verdicts returns the run's verdicts, with the operation IDs in findings replaced by rows of Data.Ops.
 func (b *builder) verdicts() []Verdict {
 	all := append([]Verdict{}, b.run.Verdicts...)
 	for i := range all {

@@ -1,6 +1,6 @@
 package page
 
-// Version is the version of the format of Data. It changes with the meaning of a field.
+// Version is the version of the format of Data. It increases when the meaning of a field changes.
 const Version = 1
 
 // Data is the page's data, a block of JSON in the element with the ID "data". docs/report.md
@@ -28,7 +28,7 @@ type Data struct {
 	PictureFile string          `json:"picture_file,omitempty"` // its file name, if it is too large for the page
 	Died        *Death          `json:"died,omitempty"`         // set if the process ended without a result
 
-	Likelihood *Likelihood `json:"likelihood,omitempty"` // of the failure, if it was measured
+	Likelihood *Likelihood `json:"likelihood,omitempty"` // set if the likelihood of the failure was measured
 }
 
 // Death describes a run whose process crashed or was killed before it had a result.
@@ -58,7 +58,7 @@ type Facts struct {
 // Verdict is the result of a check.
 type Verdict struct {
 	Check    string    `json:"check"`
-	Means    string    `json:"means"` // the meaning of the check
+	Means    string    `json:"means"` // what the check verifies
 	Expected string    `json:"expected"`
 	Got      string    `json:"got"`
 	OK       bool      `json:"ok"`
@@ -71,7 +71,7 @@ type Finding struct {
 	Kind string `json:"kind"`
 	Text string `json:"text"`
 	At   int64  `json:"at"`
-	Ops  []int  `json:"ops,omitempty"` // first the operation with the impossible result
+	Ops  []int  `json:"ops,omitempty"` // the operation with the impossible result comes first
 }
 
 // Node is a lane of the timeline.
@@ -113,17 +113,17 @@ type Clock struct {
 	Node   int     `json:"node"`
 	At     int64   `json:"at"`
 	Offset int64   `json:"offset"`
-	Rate   float64 `json:"rate"` // in units of true time
+	Rate   float64 `json:"rate"` // relative to true time; 1 is accurate
 }
 
-// Table has rows of numbers, and Columns with their meanings. A row needs a tenth of the space of
+// Table holds rows of numbers; Columns names their fields. A row needs a tenth of the space of
 // an object with field names, which keeps long runs small.
 type Table struct {
 	Columns []string  `json:"columns"`
 	Rows    [][]int64 `json:"rows"`
 }
 
-// Sample describes the messages and log lines in the page.
+// Sample describes which of the run's operations, messages and events the page includes.
 type Sample struct {
 	AllMessages bool     `json:"all_messages"`
 	AllEvents   bool     `json:"all_events"`

@@ -2,7 +2,7 @@
 // bands, operations with their outcomes, messages, and findings as sentences.
 //
 // A [Run] has the facts known to the runner; all other data come from the run's trace. [Build]
-// combines both to [Data], and [Write] writes the page.
+// combines the two into [Data], and [Write] writes the page.
 //
 //   - run.go: the input; build.go: its conversion.
 //   - data.go: the page's data, as JSON; likelihood.go: the part on how likely a failure was.

@@ -111,7 +111,7 @@ func (b *builder) clocks() []Clock {
 	return clocks
 }
 
-// level returns the importance of an event; 3 is an error.
+// level returns the severity of an event, from 0 (debug) to 3 (error).
 func level(e trace.Event) int {
 	switch e.Kind {
 	case trace.DiskFail, trace.Check:
@@ -142,8 +142,8 @@ func describe(e trace.Event) string {
 	return text
 }
 
-// wanted selects the events to list. Operations, faults and clocks are excluded, since the
-// page shows them in other ways.
+// wanted reports whether an event belongs in Data.Events. Clients' operations, injected faults and clock changes
+// do not, since the page has separate tables for them.
 func (b *builder) wanted(e trace.Event, injected map[string]bool) bool {
 	switch e.Kind {
 	case trace.Op:

@@ -38,7 +38,7 @@ func TestEmptyRunHasEmptyLists(t *testing.T) {
 	}
 	for _, list := range []string{"verdicts", "nodes", "faults", "lives", "reigns", "clocks", "texts", "replay"} {
 		if !strings.Contains(string(b), `"`+list+`":[]`) {
-			t.Errorf("%s is not an empty list in %s", list, b)
+			t.Errorf("Build() of an empty run = %s, want %s to be []", b, list)
 		}
 	}
 }

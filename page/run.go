@@ -24,7 +24,7 @@ type Run struct {
 	// Group returns the heading, such as a datacenter, under which the lane of a node is shown. It may be nil.
 	Group func(node string) string
 
-	Settings string // a file that repeats the run
+	Settings string // the text of a scenario file that reproduces the run
 	Plan     string // a description of the run; may be empty
 	// Replay has commands for further analysis. The page adapts those that begin with "simctl
 	// trace" or "simctl debug", or have the option -harness.debug, to the selected moment.
@@ -40,7 +40,7 @@ type Op struct {
 	ID             int    // unique in the run
 	Client, Server string // names; Server is empty if it does not matter
 	Kind, Key      string
-	Outcome        string // one of the constants
+	Outcome        string // Done, Unmet, Refused or Unknown
 	Call, Return   time.Duration
 	What, Answer   string // descriptions of the request and of its result
 	Error          string

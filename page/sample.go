@@ -45,7 +45,7 @@ func (b *builder) message(e trace.Event) []int64 {
 	}
 }
 
-// candidates lists intervals, the most important first.
+// candidates lists the windows whose messages are worth keeping, the most important first.
 func (b *builder) candidates() []Window {
 	const near = 500 * time.Millisecond
 	var all []Window
@@ -78,8 +78,8 @@ func (b *builder) candidates() []Window {
 	return all
 }
 
-// fitting selects intervals in order until the limit of messages is reached. The result is sorted
-// by time, without overlaps.
+// fitting greedily selects candidates in order, and skips those that would bring the total above limit
+// messages. The result is sorted by time, without overlaps.
 func (b *builder) fitting(candidates []Window, limit int) []Window {
 	taken := []Window{}
 	n := 0
@@ -97,7 +97,7 @@ func (b *builder) fitting(candidates []Window, limit int) []Window {
 	return taken
 }
 
-// without removes the intervals already taken, sorted by time, from a window.
+// without returns the parts of w that are not covered by taken, which must be sorted by time.
 func without(w Window, taken []Window) []Window {
 	var parts []Window
 	for _, t := range taken {
@@ -131,7 +131,8 @@ func within(windows []Window, at time.Duration) bool {
 	return i < len(windows) && windows[i].From <= int64(at)
 }
 
-// events selects events: errors first, then warnings, then events in the windows, then the rest.
+// events fills in Data.Events. If there are more than maxEvents, it keeps the most severe ones; being inside
+// one of the windows counts as one and a half levels of severity.
 func (b *builder) events(windows []Window) {
 	injected := b.faultTexts()
 	var all []trace.Event

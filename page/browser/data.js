@@ -56,8 +56,8 @@ function faultClass(kind) {
   return "other";
 }
 
-// offsetAt returns the offset of a node's clock at a time, in nanoseconds; null if the node has no
-// clock changes.
+// offsetAt returns the offset of a node's clock at a time, in nanoseconds; null if the clock has not
+// been changed by then.
 function offsetAt(node, at) {
   let c = null;
   for (const next of node.clocks) {
@@ -77,7 +77,8 @@ function stateAt(node, at) {
   return node.states.find((l) => l.from <= at && at < l.until);
 }
 
-// firstFrom returns the first item with a value at or above a limit, by bisection.
+// firstFrom returns the index of the first item whose value is at least limit, or items.length if there is
+// none. It does a binary search, so items must be sorted by value.
 function firstFrom(items, value, limit) {
   let low = 0;
   let high = items.length;

@@ -23,7 +23,7 @@ function heading(text, kind) {
   return make("h2", {}, text, make("small", {}, kind));
 }
 
-// Details shows the selected item at the side.
+// Details shows the selected item in the side panel.
 class Details {
   constructor(element, app) {
     this.element = element;
@@ -77,7 +77,7 @@ class Details {
     return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.slice(0, 12).map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${o.outcome})`, o, 0]))];
   }
 
-  // list creates a list of moments: [time, text, item, level].
+  // list creates a clickable list from rows of [time, text, item, level].
   list(rows) {
     return make("ul", { class: "lines" }, ...rows.map(([at, text, item, level]) => make("li", {},
       make("button", { class: "level" + level, onclick: () => this.app.choose(item, true) }, make("time", {}, seconds(at, 4)), text))));

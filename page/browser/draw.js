@@ -1,6 +1,6 @@
 "use strict";
 
-// A scene has the parameters of drawing: { ctx, run, filter, view, plan, colors, chosen, hits }. Drawing
+// A scene holds the state that the draw functions share: { ctx, run, filter, view, plan, colors, chosen, hits }. Drawing
 // adds the position of each clickable item to hits.
 
 const FONT = '11px system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif';
@@ -38,7 +38,7 @@ function hit(scene, x, y, width, height, item) {
   scene.hits.push({ x, y, width, height, item });
 }
 
-// itemAt returns the last item drawn at a position, with some tolerance.
+// itemAt returns the last item drawn at a position, with a horizontal tolerance of two pixels.
 function itemAt(scene, x, y) {
   const near = 2;
   for (let i = scene.hits.length - 1; i >= 0; i--) {
@@ -48,8 +48,8 @@ function itemAt(scene, x, y) {
   return null;
 }
 
-// bar returns the pixels of an interval, cut at the edges of the timeline and wide enough to be visible;
-// null if it is outside the window.
+// bar returns the x and width in pixels of a time interval, clipped to the timeline and at least minWidth wide,
+// or null if the interval is outside the window.
 function bar(view, from, until, minWidth = 1) {
   if (until < view.from || from > view.until) return null;
   const x = Math.max(view.x(from), view.left);
@@ -66,7 +66,7 @@ function label(ctx, text, x, y, width) {
   ctx.fillText(fits ? text : text.slice(0, letters - 1) + "…", x, y);
 }
 
-// drawHealed marks the second phase, which has no faults.
+// drawHealed shades the part of the run after the fault phase.
 function drawHealed(scene) {
   const { ctx, run, view, plan, colors } = scene;
   if (!run.run.healed) return;
@@ -154,7 +154,7 @@ function drawState(scene, lane, interval) {
   hit(scene, b.x, y, b.width, height, interval);
 }
 
-// plate draws a readable text on a hatched background.
+// plate draws text in an opaque box, so that it is readable on a hatched background.
 function plate(scene, text, x, y) {
   const { ctx, colors } = scene;
   const width = ctx.measureText(text).width + 8;
@@ -308,7 +308,7 @@ function drawFlag(scene, f) {
   hit(scene, x - 4, RULER - 11, 8, 10, f);
 }
 
-// drawFindings marks the first operation of each finding, even if operations are shown as columns.
+// drawFindings marks the first operation of each finding, even if operations are shown as a histogram.
 function drawFindings(scene) {
   const { ctx, run, view, plan, colors } = scene;
   ctx.strokeStyle = colors.bad;

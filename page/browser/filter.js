@@ -4,8 +4,8 @@
 const OUTCOMES = ["done", "condition not met", "refused", "unknown"];
 const KINDS = ["faults", "leaders", "clocks", "disk errors", "logs", "notes"];
 
-// A Filter selects the visible items. It searches texts once for each change of the search words, and not
-// for each drawing.
+// A Filter selects the visible items. It stores the result in each item's shown field, so that texts are
+// searched once per change of the filter and not once per frame.
 class Filter {
   constructor(run) {
     this.run = run;
@@ -49,7 +49,8 @@ class Filter {
     this.run.nodes.forEach((n) => { n.shownOps = n.ops.filter((o) => o.shown); n.shownEvents = n.events.filter((e) => e.shown); });
   }
 
-  // lane reports whether a node has a lane. If a node is selected, these are the node and its peers.
+  // lane reports whether a node has a lane. When filtering by node, only that node, the servers, and nodes with
+  // visible operations have one.
   lane(node) {
     if (!this.node || node.name === this.node || node.role === "server") return true;
     return node.shownOps.length > 0;

@@ -27,8 +27,8 @@ function layout(run, filter) {
   return { lanes, height: y + 4, byNode: new Map(lanes.filter((l) => l.node).map((l) => [l.node.id, l])) };
 }
 
-// packFaults assigns a row to each fault, and returns the number of rows. If there are too many at one
-// time, the last row has the rest.
+// packFaults assigns a row to each fault, and returns the number of rows. If more than FAULT_ROWS faults
+// overlap, the extra ones share the last row.
 function packFaults(faults) {
   const free = [];
   for (const f of faults) {
@@ -40,7 +40,7 @@ function packFaults(faults) {
   return free.length;
 }
 
-// laneAt returns the lane at a height.
+// laneAt returns the lane at a y coordinate.
 function laneAt(plan, y) {
   return plan.lanes.find((l) => y >= l.y && y < l.y + l.height);
 }

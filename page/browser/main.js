@@ -36,7 +36,7 @@ class App {
     this.redraw();
   }
 
-  // redraw draws once before the next refresh of the screen, however often it is called.
+  // redraw schedules one draw for the next animation frame, however often it is called.
   redraw() {
     if (this.pending) return;
     this.pending = true;
@@ -72,7 +72,7 @@ class App {
       const ops = item.ops.slice(0, 3).map((i) => this.run.ops[i]);
       const from = Math.min(item.at, ...ops.map((o) => o.call));
       const until = Math.max(item.at, ...ops.slice(0, 1).map((o) => o.end), ...ops.slice(1).map((o) => Math.min(o.end, item.at + SECOND)));
-      // The cause may be much earlier. Then only the moment of the finding is shown.
+      // If the operations involved began more than 5 s earlier, show only the moment of the finding.
       if (item.at - from > 5 * SECOND) this.view.reveal(item.at - 0.2 * SECOND, until);
       else this.view.reveal(from, until);
       this.chart.scrollIntoView({ block: "nearest" });
@@ -85,7 +85,7 @@ class App {
     this.view.set(at - half, at + half);
   }
 
-  // zoom keeps the position of the selected item, if it is in the window.
+  // zoom zooms around the selected item if it is in the window, and otherwise around the centre.
   zoom(factor) {
     const at = this.chosen ? moment(this.chosen) : null;
     if (at !== null && at >= this.view.from && at <= this.view.until) this.view.zoom(factor, at);
@@ -129,11 +129,11 @@ class App {
   }
 }
 
-// listen connects the mouse and touch events.
+// listen installs the handlers for pointer and window events.
 function listen(app) {
   const { chart, view } = app;
   chart.addEventListener("wheel", (e) => {
-    if (e.offsetX < view.left) return; // over the names the page scrolls
+    if (e.offsetX < view.left) return; // over the lane labels, let the page scroll
     e.preventDefault();
     if (e.shiftKey || Math.abs(e.deltaX) > Math.abs(e.deltaY)) view.move(((e.deltaX || e.deltaY) / view.width) * view.length);
     else view.zoom(Math.exp(e.deltaY * 0.0018), view.t(e.offsetX));
@@ -149,7 +149,7 @@ function listen(app) {
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => app.setTheme(app.theme));
 }
 
-// drag moves the window, or selects one on the ruler. Without a movement it is a click.
+// drag pans the window or, on the ruler, selects a new one. If the pointer does not move, it selects an item.
 function drag(app, down) {
   const { chart, view } = app;
   const time = view.t(down.offsetX);
@@ -168,9 +168,9 @@ function drag(app, down) {
   });
 }
 
-// brush selects a window by dragging; a click moves the window there.
+// brush selects a window by dragging; a click centres the window there. time converts an x coordinate to a time.
 function brush(app, canvas, down, time) {
-  const scale = time; // the initial scale, since the window changes meanwhile
+  const scale = time;
   const from = scale(down.offsetX);
   let to = from;
   follow(canvas, down, (e) => { to = scale(down.offsetX + e.clientX - down.clientX); }, (e) => {
@@ -220,7 +220,7 @@ function brief(run, item) {
   }
 }
 
-// keys connects the keyboard.
+// keys installs the keyboard shortcuts.
 function keys(app) {
   const { view } = app;
   const actions = {
@@ -246,7 +246,7 @@ function cycle(select, values) {
   select.dispatchEvent(new Event("change"));
 }
 
-// controls connects the buttons and fields above the chart.
+// controls installs the handlers of the buttons and fields above the chart.
 function controls(app) {
   const { filter, run, view } = app;
   const on = (id, event, f) => document.getElementById(id).addEventListener(event, f);

@@ -1,7 +1,6 @@
 "use strict";
 
-// drawOps draws the operations of a client, one by one if there is space, and otherwise as columns with
-// their number.
+// drawOps draws the operations of a client, one by one if there is space, and otherwise as a histogram.
 function drawOps(scene, lane) {
   const { view } = scene;
   const ops = lane.node.shownOps;
@@ -12,7 +11,8 @@ function drawOps(scene, lane) {
   else for (let i = first; i < last; i++) drawOp(scene, lane, ops[i]);
 }
 
-// drawDensity draws columns. Rare outcomes are drawn on top, since they matter most.
+// drawDensity draws a histogram of ops[first..last), stacked by outcome. Outcomes other than "done" are on top and
+// have a larger minimum height, since they matter most.
 function drawDensity(scene, lane, ops, first, last) {
   const { ctx, view, colors } = scene;
   const pixels = 3;

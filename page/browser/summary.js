@@ -116,8 +116,8 @@ function writeMore(app) {
   if (run.plan) fold("Plan", false, make("pre", {}, run.plan));
 }
 
-// pictureFrame shows porcupine's page in a sandboxed frame. Its script can access neither this page nor
-// the network. It is loaded when it is opened.
+// pictureFrame shows porcupine's page in a sandboxed frame, whose script can access neither this page nor
+// the network. The frame is loaded when it first becomes visible.
 function pictureFrame(html) {
   const frame = make("iframe", { sandbox: "allow-scripts", title: "porcupine", loading: "lazy" });
   const observer = new IntersectionObserver((seen) => {

@@ -27,7 +27,7 @@ class View {
     this.changed();
   }
 
-  // zoom changes the length of the window and keeps the position of a time.
+  // zoom multiplies the window's length by factor, and keeps the time at in the same place on the screen.
   zoom(factor, at = (this.from + this.until) / 2) {
     const length = Math.min(this.length * factor, this.end);
     const share = (at - this.from) / this.length;
@@ -46,7 +46,8 @@ class View {
   }
 }
 
-// ticks returns round times in a window, with about the given distance in pixels.
+// ticks returns round times in the window, at least the given number of pixels apart, and the number of
+// decimals that their labels need.
 function ticks(view, pixels) {
   const step = roundStep((view.length / (view.width - view.left)) * pixels);
   const all = [];
@@ -55,7 +56,7 @@ function ticks(view, pixels) {
   return { all, digits };
 }
 
-// roundStep returns the next round step: 1, 2 or 5 times a power of ten.
+// roundStep rounds min up to 1, 2 or 5 times a power of ten.
 function roundStep(min) {
   const power = 10 ** Math.floor(Math.log10(min));
   return [1, 2, 5, 10].map((n) => n * power).find((n) => n >= min);
