@@ -15,7 +15,8 @@ type agingResult struct {
 	used     time.Time
 }
 
-// readAging reads an aging result.
+// readAging returns the cached result if it satisfies the request's cache options and index, and otherwise
+// fetches a new one. If the servers are unreachable, it falls back to a result no older than StaleIfError.
 func readAging[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
 	f fetch[Response]) (Response, api.QueryMeta, error) {
 	id := key(kind, r)
@@ -61,7 +62,7 @@ func (c *Cache) lookup(id string, now time.Time) (agingResult, bool) {
 	return *e, true
 }
 
-// store stores a result, unless a newer one is stored, and removes unread ones.
+// store stores a result, unless a newer one is stored, and evicts results that have not been read for idleTTL.
 func (c *Cache) store(id string, e agingResult) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -3,15 +3,15 @@
 //
 // There are two kinds of results:
 //
-//   - Refreshed results: after the first read, the agent follows the result with one
-//     blocking query at a time for all its readers, and serves later reads from
+//   - Refreshed results: after the first read, the agent keeps the result current with one
+//     blocking query that all its readers share, and serves later reads from
 //     memory. The age is 0 while servers respond, else the time since the last response.
 //     Readers may wait for a change as on a server. See refresh.go.
 //   - Aging results: the agent stores a result, and fetches it again for a reader that
 //     wants a newer one. See age.go.
 //
 // Results are stored per request, with its token, and removed after three days without a reader.
-// All fetches are stale reads: the stored result may be old anyway, and this spares the leader.
+// All fetches are stale reads: the stored result may be old anyway, and this takes load off the leader.
 package cache
 
 import (
@@ -51,7 +51,7 @@ type Cache struct {
 	aging  map[string]*agingResult
 	closed bool
 
-	ctx  context.Context // ends when the cache closes
+	ctx  context.Context // canceled when the cache closes
 	stop context.CancelFunc
 	wait sync.WaitGroup
 }
@@ -87,7 +87,7 @@ func (c *Cache) Close() {
 	c.wait.Wait()
 }
 
-// HealthOfService implements Source; the result is kept fresh.
+// HealthOfService implements Source with a refreshed result.
 func (c *Cache) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
 	if !r.Cache.Use {
 		return c.source.HealthOfService(ctx, r)
@@ -104,7 +104,7 @@ func (c *Cache) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.
 		}))
 }
 
-// ServiceNodes implements Source; the result is kept fresh.
+// ServiceNodes implements Source with a refreshed result.
 func (c *Cache) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
 	if !r.Cache.Use {
 		return c.source.ServiceNodes(ctx, r)
@@ -121,7 +121,7 @@ func list[Item any](resp api.List[Item], meta api.QueryMeta, err error) (api.Lis
 	return api.List[Item]{Items: slices.Clone(resp.Items), QueryMeta: meta}, err
 }
 
-// Services implements Source; the result ages.
+// Services implements Source with an aging result.
 func (c *Cache) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
 	if !r.Cache.Use {
 		return c.source.Services(ctx, r)
@@ -154,7 +154,7 @@ func fetchOnce[Response any](ctx context.Context, c *Cache, r api.CatalogRequest
 	return resp, *meta, err
 }
 
-// key identifies requests with the same result.
+// key returns the cache key of a request, which omits the fields that do not affect the result.
 func key(kind string, r api.CatalogRequest) string {
 	r.QueryOptions = api.QueryOptions{
 		Datacenter: r.Datacenter, Token: r.Token, Filter: r.Filter, Cache: api.CacheOptions{Rights: r.Cache.Rights},

@@ -20,8 +20,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// catalog is a source with one response to every request: the index is the name of a node and of a
-// service. It blocks like a server.
+// catalog is a fake Source that blocks like a server. Each response has a single node or service, which is
+// named after the current index.
 type catalog struct {
 	mu       sync.Mutex
 	index    uint64
@@ -200,12 +200,12 @@ func TestReadersShareJSON(t *testing.T) {
 		}
 		first := read()
 		if read() != first {
-			w.Error("two readers of one result do not share its JSON")
+			w.Error("two HealthOfService() calls returned different JSON pointers, want the same one")
 		}
 		w.catalog.set(11, nil)
 		synctest.Wait()
 		if read() == first {
-			w.Error("a changed result has the JSON of the old one")
+			w.Error("HealthOfService() after a change returned the old JSON pointer, want a new one")
 		}
 	})
 }

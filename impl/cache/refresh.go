@@ -85,7 +85,7 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 	case e.response == nil:
 		return nil, e.meta, ctx.Err()
 	case !e.unreachableSince.IsZero():
-		return e.response, hit(e.meta, time.Since(e.unreachableSince)), nil // also after a wait without a change
+		return e.response, hit(e.meta, time.Since(e.unreachableSince)), nil // a hit even if the reader waited
 	case isHit:
 		return e.response, hit(e.meta, 0), nil
 	}
@@ -95,7 +95,7 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 }
 
 // isUnreachable reports whether an error means that no server could be reached. Only then may a stored
-// result replace the response. After any other error, the stored result would be returned forever.
+// result replace the response. Other errors, such as a denial, may be permanent and must reach the reader.
 func isUnreachable(err error) bool {
 	switch fault.Of(err) {
 	case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
@@ -104,9 +104,9 @@ func isUnreachable(err error) bool {
 	return false
 }
 
-// refresh follows a result until the cache closes, until it has no more readers, until the first fetch fails,
-// or until a server refuses a later one. The fetch after a failed one does not
-// block, because its response shows at once that servers are back.
+// refresh keeps a result current until the cache closes, the result goes unread for idleTTL, the first fetch
+// fails, or a server rejects a later one. A retry after a failure does not block, so that the cache notices
+// at once when the servers are back.
 func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetch[Response]) {
 	r.MinQueryIndex = 0
 	r.MaxQueryTime = api.MaxWait

@@ -1,10 +1,10 @@
-// Package connlimit limits the connections of a client, that is an IP address, to an HTTP server
+// Package connlimit limits the number of connections to an HTTP server from each client IP address
 // (Consul documentation: Agent Configuration, limits.http_max_conns_per_client).
 //
-// A connection counts from its accept until its close. A connection over the limit gets status 429 with the
-// limit and the time to wait, is then closed, and does not count. The HTTP server responds to up to a hundred
-// of them at a time for each client, after their request. Further ones get the same response at once, without
-// their request being read. That costs the agent almost nothing, but TLS clients cannot read it.
+// A connection counts from Accept until Close. A connection over the limit does not count; it gets status 429,
+// with the limit and a Retry-After header, and is then closed. Up to 100 such connections per client go through
+// the HTTP server, which reads the request before it responds. Beyond that, the listener writes the response
+// itself without reading the request. That is much cheaper, but TLS clients cannot read the plaintext response.
 package connlimit
 
 import (
@@ -22,15 +22,15 @@ import (
 )
 
 const (
-	maxRefusing    = 100                   // connections of a client that the HTTP server refuses at a time
+	maxRefusing    = 100                   // over-limit connections per client that the HTTP server handles at once
 	retryAfter     = "1"                   // seconds
 	refusalTimeout = 10 * time.Millisecond // to respond to a connection without reading its request
 )
 
-// Settings are the limit and its exception.
+// Settings configure a Limit.
 type Settings struct {
-	Max            int  // connections of a client; 0 or less: no limit
-	ExemptLoopback bool // clients on this machine have no limit
+	Max            int  // maximum connections per client; 0 or less means no limit
+	ExemptLoopback bool // Max does not apply to loopback clients
 }
 
 // Limit counts the connections of clients.
@@ -50,7 +50,7 @@ type client struct {
 	logged   bool // a warning was logged, and open has not fallen below half the limit since
 }
 
-// New returns a limit without connections.
+// New returns a Limit, and registers its metrics with r.
 func New(s Settings, log *slog.Logger, r *metrics.Registry) *Limit {
 	l := &Limit{
 		settings: s, log: log, clients: map[netip.Addr]*client{},
@@ -104,8 +104,8 @@ func (l listener) Accept() (net.Conn, error) {
 	}
 }
 
-// refuse responds to a connection over the limit without reading its request, and closes it. An error
-// means that the client has gone.
+// refuse responds to a connection over the limit without reading its request, and closes it. Errors
+// are ignored, since they mean that the client has gone.
 func refuse(c net.Conn, limit int) {
 	text := refusal(limit)
 	_ = c.SetWriteDeadline(time.Now().Add(refusalTimeout))
@@ -134,8 +134,8 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// admit counts a connection. It returns nil and the limit if too many connections of the client are
-// being refused already.
+// admit counts a connection. If the client is over the limit and already has maxRefusing
+// connections awaiting a 429, it returns nil and the limit.
 func (l *Limit) admit(c net.Conn) (*conn, int) {
 	from, err := netip.ParseAddrPort(c.RemoteAddr().String())
 	if err != nil {

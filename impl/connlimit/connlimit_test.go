@@ -225,7 +225,8 @@ func TestExemptLoopback(t *testing.T) {
 			}
 			first, second := w.dial(loopback), w.dial(loopback)
 			if r, _ := w.request(second); (r.StatusCode == 200) != exempt {
-				w.Errorf("ExemptLoopback %t: status over the limit from loopback = %d", exempt, r.StatusCode)
+				w.Errorf("ExemptLoopback %t: status over the limit from loopback = %d, want 200 if exempt, else 429",
+					exempt, r.StatusCode)
 			}
 			for _, c := range []net.Conn{remote1, remote2, first, second} {
 				w.close(c)
@@ -249,7 +250,7 @@ func TestSetLimit(t *testing.T) {
 }
 
 // TestCountEqualsModel opens and closes connections of three clients in random order and compares
-// with its own count.
+// the Limit with a model that counts them.
 func TestCountEqualsModel(t *testing.T) {
 	const limit = 3
 	rapid.Check(t, func(rt *rapid.T) {

@@ -14,7 +14,7 @@
 // # The index of a list
 //
 // A list has no raft index. Its index is derived from the ID of its last event (Index), so it
-// identifies the last event that a reader has seen, not their number. It does not grow: a read
+// identifies the last event that a reader has seen and does not count events. It is not monotonic: a read
 // blocks while the index equals the reader's.
 //
 //   - event.go fires and receives events.
@@ -41,7 +41,7 @@ import (
 const Queue = 1024
 
 const (
-	// wirePrefix distinguishes Consul's events from those of other programs in the same pool.
+	// wirePrefix is Consul's prefix for user events. It distinguishes them from other serf events, such as NewLeader.
 	wirePrefix = "consul:event:"
 	// NewLeader is the event with which a new leader announces itself to all agents; its payload is
 	// the server's name. Consul's servers send the same event.
@@ -57,7 +57,7 @@ type Config struct {
 	Datacenter string
 	// Services lists the agent's own services, to apply the filters of events; nil: none.
 	Services func() []api.AgentService
-	// Restored is called for the event of that name; it may be nil.
+	// Restored is called when the event [Restored] arrives; it may be nil.
 	Restored func()
 	// Fire sends a raw event to all agents of the pool, this one included.
 	Fire func(name string, payload []byte) error
@@ -69,7 +69,7 @@ type Config struct {
 	// Internal has handlers of internal events by name, which the agent does not list. Run calls
 	// them; they must not block.
 	Internal map[string]func(api.UserEvent)
-	Query    api.QueryTimes // of blocking queries
+	Query    api.QueryTimes // wait times of blocking queries
 	Logger   *slog.Logger
 }
 
@@ -77,7 +77,7 @@ type Config struct {
 type Events struct {
 	config   Config
 	list     list
-	internal list // internal events; in their own list, so that they do not push out others
+	internal list // a separate list, so that internal events do not evict user events
 }
 
 // New returns an empty Events.
@@ -118,7 +118,7 @@ func Send(ev api.UserEvent, fire func(name string, payload []byte) error) error 
 	return fire(wirePrefix+ev.Name, payload)
 }
 
-// validate returns an error in Consul's words for an invalid event.
+// validate returns an error with Consul's message for an invalid event.
 func validate(ev api.UserEvent) error {
 	if ev.Name == "" {
 		return fault.New(fault.Internal, "User event name is missing")

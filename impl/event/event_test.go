@@ -85,7 +85,7 @@ func TestFilters(t *testing.T) {
 		{Service: "db", Tags: []string{"primary"}}}
 	for _, c := range []struct {
 		node, service, tag string
-		want               string // nodes
+		want               string // the nodes that list the event
 	}{
 		{"", "", "", "web1 web2 db1"},
 		{"^web", "", "", "web1 web2"},
@@ -148,7 +148,7 @@ func TestInvalidEvents(t *testing.T) {
 	}
 }
 
-// TestWireFormat checks the wire format, which agents of Consul in the same pool read.
+// TestWireFormat checks that events are sent in Consul's wire format.
 func TestWireFormat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p pool
@@ -327,18 +327,18 @@ func TestBlockingQuery(t *testing.T) {
 		time.AfterFunc(5*time.Second, func() { fire(t, e, api.UserEvent{Name: "b"}) })
 		time.AfterFunc(10*time.Second, func() { fire(t, e, api.UserEvent{Name: "a"}) })
 		if n, took := wait(t.Context(), "a", event.Index(first.ID)); n != "2" || took != 10*time.Second {
-			t.Errorf("wait for the next event of a name: %s events after %v, want 2 after 10s", n, took)
+			t.Errorf("EventList() blocking on the current index = %s events after %v, want 2 after 10s", n, took)
 		}
 		if n, took := wait(t.Context(), "a", event.Index(first.ID)); n != "2" || took != 0 {
-			t.Errorf("wait for a past event: %s events after %v, want 2 at once", n, took)
+			t.Errorf("EventList() with an outdated index = %s events after %v, want 2 at once", n, took)
 		}
 		if n, took := wait(t.Context(), "none", 1); n != "0" || took < time.Minute || took > 64*time.Second {
-			t.Errorf("wait without an event: %s events after %v, want 0 after a minute", n, took)
+			t.Errorf("EventList() blocking without a new event = %s events after %v, want 0 after a minute", n, took)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, took := wait(ctx, "none", 1); took != time.Second {
-			t.Errorf("a canceled read waited for %v, want 1s", took)
+			t.Errorf("EventList() with a context timeout of 1s took %v, want 1s", took)
 		}
 	})
 }
@@ -357,7 +357,7 @@ func FuzzReceive(f *testing.F) {
 			}
 			for _, ev := range resp.Items {
 				if _, err := uuid.ParseUUID(ev.ID); err != nil || ev.Name == "" {
-					t.Errorf("listed event %+v has no valid ID or no name", ev)
+					t.Errorf("EventList() returned %+v, want a UUID and a name", ev)
 				}
 			}
 		})

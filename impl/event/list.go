@@ -26,7 +26,7 @@ type list struct {
 	changed chan struct{} // closed and replaced at each event
 }
 
-// add appends an event, unless its ID is already listed.
+// add appends an event, unless its ID is already listed, and reports whether it did.
 func (l *list) add(ev api.UserEvent) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -55,8 +55,8 @@ func (l *list) snapshot(keep func(api.UserEvent) bool) ([]api.UserEvent, <-chan 
 	return found, l.changed
 }
 
-// Index returns the index of a list by the ID of its last event: the XOR of the ID's halves, as in
-// Consul's client; 1 for an invalid UUID, and for an empty list.
+// Index returns the index of a list whose last event has the given ID. As in Consul's client, it is the XOR
+// of the UUID's halves. An invalid UUID yields 1, which is also the index of an empty list.
 func Index(id string) uint64 {
 	b, err := uuid.ParseUUID(id)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 // that must not be called.
 type compiler struct {
 	scanner
-	scope      []variable // in the order of the slots of type variables
+	scope      []variable // scope[i] describes slot i of a variables array
 	depth      int
 	regexpSize int
 }

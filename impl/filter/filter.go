@@ -11,7 +11,7 @@
 //	value      = string | number | name { "." name }
 //
 // This is the language of github.com/hashicorp/go-bexpr, which the tests use as a reference. The
-// library itself does not fit: its parser takes exponential time in the depth of parentheses and
+// library itself is unsuitable: its parser takes exponential time in the depth of parentheses and
 // drops the leading slash of a quoted value, and it finds type errors only in the terms that it
 // evaluates. Here an expression is compiled against the type of the items, in one pass.
 package filter
@@ -25,9 +25,9 @@ import (
 // Limits on an expression.
 const (
 	maxLength      = 256 << 10 // bytes
-	maxDepth       = 1000      // of parentheses and "not"
+	maxDepth       = 1000      // nesting of parentheses and "not"
 	maxCollections = 3         // nested "any" and "all"; each multiplies the work
-	maxRegexpSize  = 300_000   // of all regular expressions, with repetitions expanded
+	maxRegexpSize  = 300_000   // total size of the regular expressions, with repetitions expanded
 )
 
 // By returns a function that keeps the items that match an expression; an empty one matches all. A

@@ -64,7 +64,7 @@ func isNameByte(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_' || c == '/' || c == '-'
 }
 
-// valueStart lists what a value can begin with, in Consul's words.
+// valueStart lists what a value can begin with, exactly as Consul's error message does.
 const valueStart = `"-", "0", "\"", "` + "`" + `", [ \t\r\n], [1-9] or [a-zA-Z]`
 
 // name reads an identifier or an integer.

@@ -16,8 +16,8 @@ type selector struct {
 
 // step leads into a struct, a map or a list.
 type step struct {
-	index int           // of a field or an element, or anyElement
-	key   reflect.Value // in a map
+	index int           // index of a struct field or a list element, or anyElement
+	key   reflect.Value // map key
 }
 
 const anyElement = -1

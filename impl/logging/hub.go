@@ -13,7 +13,7 @@ import (
 type Hub struct {
 	*hub
 	next slog.Handler
-	with []func(slog.Handler) slog.Handler // the calls of WithAttrs and WithGroup, for listeners
+	with []func(slog.Handler) slog.Handler // the WithAttrs and WithGroup calls, replayed on each listener's handler
 }
 
 // hub is the state that a Hub shares with the handlers derived from it.
@@ -39,8 +39,8 @@ func NewHub(next slog.Handler, minLevel slog.Level) *Hub {
 // SetLevel changes the level of forwarded lines.
 func (h *Hub) SetLevel(minLevel slog.Level) { h.level.Set(minLevel) }
 
-// maxUnread is the number of lines that a listener may be behind. It loses further lines, since
-// logging never waits for a listener.
+// maxUnread is the number of lines buffered for each listener. Further lines are dropped, since logging
+// must never block on a listener.
 const maxUnread = 512
 
 // Listen returns all further lines at or above a level, in the format of a handler, until stop is
@@ -92,7 +92,7 @@ func (h *Hub) Handle(ctx context.Context, r slog.Record) error {
 		for _, with := range h.with {
 			to = with(to)
 		}
-		_ = to.Handle(ctx, r.Clone()) // its Write does not fail
+		_ = to.Handle(ctx, r.Clone()) // listener.Write never fails
 	}
 	if r.Level < h.level.Level() || !h.next.Enabled(ctx, r.Level) {
 		return nil

@@ -74,7 +74,7 @@ func (b *bridge) Log(l hclog.Level, msg string, args ...any) {
 	}
 	args = slices.Clone(args)
 	for i, a := range args {
-		// hclog's type for a format with its values.
+		// Expand the result of hclog.Fmt, a format string followed by its arguments.
 		if f, ok := a.(hclog.Format); ok && len(f) > 0 {
 			args[i] = fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
 		}
@@ -136,7 +136,7 @@ func (w *lines) Write(p []byte) (int, error) {
 			}
 		}
 	}
-	if ctx := context.Background(); w.to.Enabled(ctx, at) { // most lines are for debugging
+	if ctx := context.Background(); w.to.Enabled(ctx, at) { // skip the copy for debug lines, which are the majority
 		w.to.Log(ctx, at, string(text))
 	}
 	return len(p), nil

@@ -63,7 +63,7 @@ func (r *Registry) CollectProcess(push Push) error {
 	settings := gometrics.DefaultConfig(Prefix)
 	settings.BlockedPrefixes = blockedPrefixes()
 	settings.EnableHostname = false
-	settings.EnableRuntimeMetrics = false // Process adds them
+	settings.EnableRuntimeMetrics = false // Registry.Process adds them
 	all := append(gometrics.FanoutSink{byPeer(peers, libraries), p.libraries}, sinks...)
 	if _, err := gometrics.NewGlobal(settings, all); err != nil {
 		return fmt.Errorf("collecting library metrics: %w", err)
@@ -97,7 +97,7 @@ func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 	return families, err
 }
 
-// defines reports whether the agent has its own metric of a name, in Prometheus' form.
+// defines reports whether the agent has its own metric with the given Prometheus name.
 func (r *Registry) defines(name string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -31,7 +31,7 @@ func TestProcessAndLibraryMetricsAreIncluded(t *testing.T) {
 		"\nconsul_raft_leader_lastContact{quantile=\"0.99\"} 12\n", "\nconsul_memberlist_health_score{network=\"lan\"} 2\n",
 	} {
 		if !strings.Contains(got, want) {
-			t.Errorf("%q is missing in\n%s", want, got)
+			t.Errorf("WriteText() =\n%s\nwant it to contain %q", got, want)
 		}
 	}
 	s := mustSummary(t, r)
@@ -95,7 +95,7 @@ func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 		for b := make([]byte, 65536); missing() != ""; {
 			n, _, err := servers[name].ReadFrom(b)
 			if err != nil {
-				t.Fatalf("%s: %s was not sent: %v\n%s", name, missing(), err, received)
+				t.Fatalf("%s: ReadFrom() = %v; want a line that matches %s, got only:\n%s", name, err, missing(), received)
 			}
 			received += string(b[:n]) + "\n"
 		}

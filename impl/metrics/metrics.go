@@ -2,10 +2,10 @@
 // shown in the two forms of /v1/agent/metrics, for Prometheus and as JSON, under the names
 // of Consul's documentation (Agent telemetry).
 //
-// Each agent has a Registry of its own, since many agents run in one process. A metric is never removed. Gauges
-// are read by a function on request, so they neither
-// age nor vanish. Durations are histograms, in milliseconds as in Consul: unlike Consul's
-// summaries they can be aggregated across agents, and are not NaN without observations.
+// Each agent has a Registry of its own, since many agents run in one process. A metric is never removed.
+// Gauges are computed by a callback at each scrape, so they never go stale or expire. Durations are histograms,
+// in milliseconds as in Consul. Unlike Consul's summaries they can be aggregated across agents, and are not NaN
+// without observations.
 //
 // raft, serf and memberlist report to the global instance of hashicorp/go-metrics, which
 // drops everything by default. CollectProcess adds their metrics and the metrics of the
@@ -68,7 +68,7 @@ type Registry struct {
 	pushed   atomic.Pointer[gometrics.Metrics] // nil: metrics are sent nowhere
 
 	mu          sync.Mutex
-	definitions map[string]Definition // by their names for Prometheus
+	definitions map[string]Definition // keyed by Prometheus name
 }
 
 // New returns a registry without any metrics.
@@ -97,8 +97,8 @@ func (r *Registry) define(kind Kind, name, help string, fixed Labels, variable [
 // Counter counts events.
 type Counter interface{ Inc() }
 
-// Counter adds a counter. The same name may be added again with different values of
-// its labels, which may be nil; so may a gauge's.
+// Counter adds a counter; labels may be nil. A counter or gauge may be added again under the same name with
+// different label values.
 func (r *Registry) Counter(name, help string, labels Labels) Counter {
 	d := r.define(KindCounter, name, help, labels, nil)
 	c := prometheus.NewCounter(prometheus.CounterOpts{Name: d.Prometheus(), Help: help, ConstLabels: labels})
@@ -124,7 +124,7 @@ func (r *Registry) Gauge(name, help string, labels Labels, read func() float64) 
 		ConstLabels: labels}, read))
 }
 
-// bounds returns the upper bounds of the buckets of times, in milliseconds. The last
+// bounds returns the upper bounds of the histogram buckets, in milliseconds. The last
 // two are for blocking queries, which wait for up to ten minutes.
 func bounds() []float64 {
 	return []float64{0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000, 60000, 600000}
@@ -147,8 +147,7 @@ func (r *Registry) Times(name, help string) Times {
 	return r.TimesBy(name, help)()
 }
 
-// TimesBy adds a histogram for each set of values of the labels. The returned function
-// finds it.
+// TimesBy adds a histogram with labels. The returned function selects the series with the given label values.
 func (r *Registry) TimesBy(name, help string, labels ...string) func(values ...string) Times {
 	d := r.define(KindTime, name, help, nil, labels)
 	v := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: d.Prometheus(), Help: help, Buckets: bounds()}, labels)

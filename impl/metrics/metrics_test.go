@@ -118,7 +118,7 @@ func TestDuplicateMetricPanics(t *testing.T) {
 	r.Counter("a", "a", nil)
 	defer func() {
 		if recover() == nil {
-			t.Error("the metric was accepted, want a panic")
+			t.Error("a second Counter(\"a\") returned, want a panic")
 		}
 	}()
 	r.Counter("a", "a", nil)

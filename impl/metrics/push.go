@@ -14,15 +14,17 @@ import (
 // Push specifies where metrics are sent (Consul documentation: Agent Configuration, telemetry).
 // Addresses are HOST:PORT; an empty one is not used.
 type Push struct {
-	Statsd    string       // over UDP
-	Statsite  string       // over TCP
-	DogStatsd string       // over UDP, with labels as tags
-	Tags      []string     // more tags for DogStatsd
-	HostName  string       // in the names of gauges for statsd and statsite, and once more in JSON; empty: left out
-	Logger    *slog.Logger // nil: slog.Default
+	Statsd    string   // over UDP
+	Statsite  string   // over TCP
+	DogStatsd string   // over UDP, with labels as tags
+	Tags      []string // more tags for DogStatsd
+	// HostName, if not empty, is inserted into the names of gauges for statsd and statsite. Summary lists
+	// each gauge both with and without it.
+	HostName string
+	Logger   *slog.Logger // nil: slog.Default
 }
 
-// sinks returns a sender for each address.
+// sinks returns a sink for each configured address.
 func (p Push) sinks(dog *dogStatsd) ([]gometrics.MetricSink, error) {
 	var sinks []gometrics.MetricSink
 	add := func(s gometrics.MetricSink) {

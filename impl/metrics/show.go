@@ -33,11 +33,11 @@ func (r *Registry) WriteText(w io.Writer) error {
 
 // Summary holds all metrics in the form of Consul's JSON (Consul API: Agent, View
 // Metrics). The agent's own metrics count from its start; those of libraries cover
-// the last ten seconds, as all do in Consul.
+// the last ten seconds, as all metrics do in Consul.
 type Summary struct {
 	Timestamp string
 	Gauges    []Gauge
-	Points    []struct{} // Consul's API has them; there are none
+	Points    []struct{} // always empty; present for compatibility with Consul
 	Counters  []Sample
 	Samples   []Sample
 }

@@ -12,7 +12,7 @@ import (
 
 import gometrics "github.com/hashicorp/go-metrics"
 
-func TestUserTextMakesNoMetricName(t *testing.T) {
+func TestUserInputDoesNotAppearInMetricNames(t *testing.T) {
 	r := New()
 	if err := r.CollectProcess(Push{}); err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestUserTextMakesNoMetricName(t *testing.T) {
 	} {
 		var b strings.Builder
 		if err := write(&b); err != nil || strings.Contains(b.String(), "secret") || !strings.Contains(b.String(), want) {
-			t.Errorf("error %v, want %q and no name with \"secret\" in:\n%s", err, want, &b)
+			t.Errorf("WriteText() or Dump() = %v, wrote:\n%s\nwant %q and no name with \"secret\"", err, &b, want)
 		}
 	}
 }
@@ -42,11 +42,11 @@ func TestDogStatsdAddressIsRetried(t *testing.T) {
 	r.Gauge("members", "members", nil, func() float64 { return 3 })
 	push := Push{DogStatsd: "127.0.0.1:99999", Logger: slog.New(slog.NewTextHandler(&log, nil))}
 	if err := r.CollectProcess(push); err != nil {
-		t.Fatalf("CollectProcess with an address that does not resolve: %v", err)
+		t.Fatalf("CollectProcess() with an address that does not resolve = %v, want nil", err)
 	}
 	r.PushGauges()
 	if n := strings.Count(log.String(), "retrying"); n != 1 {
-		t.Errorf("%d warnings, want 1:\n%s", n, &log)
+		t.Errorf("log has %d warnings about retrying, want 1:\n%s", n, &log)
 	}
 
 	server, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -61,7 +61,7 @@ func TestDogStatsdAddressIsRetried(t *testing.T) {
 	}
 	for b := make([]byte, 65536); !bytes.Contains(b, []byte("consul.members:3|g")); {
 		if _, _, err := server.ReadFrom(b); err != nil {
-			t.Fatalf("the gauge was not sent: %v", err)
+			t.Fatalf("ReadFrom() after PushGauges() = %v, want a datagram with consul.members:3|g", err)
 		}
 	}
 }
