@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -49,17 +50,21 @@ func (s *sysLog) Write(line []byte) (int, error) {
 }
 
 // severityOf returns the syslog severity of a log line, and the line without its time and level. JSON
-// lines are returned unchanged, with severity info.
+// lines are returned unchanged.
 func severityOf(line string) (severity int, text string) {
 	const info = 6 // the default severity
-	if strings.HasPrefix(line, "{") {
-		return info, line
+	severities := map[string]int{"TRACE": 7, "DEBUG": 7, "INFO": info, "WARN": 4, "ERROR": 3}
+	var entry struct {
+		Level string `json:"@level"`
+	}
+	if json.Unmarshal([]byte(line), &entry) == nil {
+		return cmp.Or(severities[strings.ToUpper(entry.Level)], info), line
 	}
 	_, rest, ok := strings.Cut(line, "[")
 	level, text, closed := strings.Cut(rest, "]")
-	number, known := map[string]int{"TRACE": 7, "DEBUG": 7, "INFO": info, "WARN": 4, "ERROR": 3}[level]
+	severity, known := severities[level]
 	if !ok || !closed || !known {
 		return info, line
 	}
-	return number, strings.TrimSpace(text)
+	return severity, strings.TrimSpace(text)
 }

@@ -25,7 +25,8 @@ func TestLinesReachSystemLog(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
 		{"2026-12-19T18:34:55.376Z [WARN]  agent: a member failed: member=s2\n",
 			`^<132>\w{3} [ \d]\d \d\d:\d\d:\d\d consul\[\d+\]: agent: a member failed: member=s2$`},
-		{`{"@level":"error"}` + "\n", `^<134>.* consul\[\d+\]: \{"@level":"error"\}$`},
+		{`{"@level":"error"}` + "\n", `^<131>.* consul\[\d+\]: \{"@level":"error"\}$`},
+		{`{"@message":"[WARN]"}` + "\n", `^<134>.* consul\[\d+\]: \{"@message":"\[WARN\]"\}$`},
 	} {
 		console.Reset()
 		if n, err := l.Write([]byte(c.line)); n != len(c.line) || err != nil || console.String() != c.line {

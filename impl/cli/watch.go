@@ -130,6 +130,8 @@ func (c *call) printChange(change watch.Change) error {
 	if err := json.Indent(&b, change.Data, "", "    "); err != nil {
 		return err
 	}
-	_, err := b.WriteTo(c.Stdout)
-	return errors.Join(err, errShown)
+	if _, err := b.WriteTo(c.Stdout); err != nil {
+		return err
+	}
+	return errShown
 }

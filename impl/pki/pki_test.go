@@ -71,8 +71,12 @@ func TestServiceCertificateExpiresWithItsRoot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, err := pki.Parse(leaf.Cert); err != nil || !c.NotAfter.Equal(r.NotAfter) {
-		t.Errorf("Sign(TTL 72h) with a root of 1h: NotAfter = %v, want the root's %v (error: %v)", c.NotAfter, r.NotAfter, err)
+	c, err := pki.Parse(leaf.Cert)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !c.NotAfter.Equal(r.NotAfter) {
+		t.Errorf("Sign(TTL 72h) with a root of 1h: NotAfter = %v, want the root's %v", c.NotAfter, r.NotAfter)
 	}
 }
 

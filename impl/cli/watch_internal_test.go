@@ -1,0 +1,18 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"testing"
+
+	"tribune/impl/watch"
+)
+
+func TestPrintChangeReportsFailedWrite(t *testing.T) {
+	r, w := io.Pipe()
+	_ = r.Close() // makes each write fail
+	c := call{Env: Env{Stdout: w}}
+	if err := c.printChange(watch.Change{Data: []byte("null")}); !errors.Is(err, io.ErrClosedPipe) || errors.Is(err, errShown) {
+		t.Errorf("printChange() to a closed pipe = %v, want only %v", err, io.ErrClosedPipe)
+	}
+}
