@@ -1,4 +1,4 @@
-// Command bolt serves the values of a bbolt database by HTTP. Its test runs two independent nodes.
+// Command bolt serves the values of a bbolt database over HTTP. Its test runs two independent nodes.
 package main
 
 import (
@@ -37,8 +37,8 @@ func main() {
 	log.Fatal(values.Serve(store{db}))
 }
 
-// open opens the database and checks it. It also syncs the directory, because bbolt does not: the
-// name of a new database would not be durable.
+// open opens the database and checks it. It also syncs the directory, because bbolt does not: a
+// power failure could otherwise lose a newly created database file.
 func open() (*bbolt.DB, error) {
 	db, err := bbolt.Open("values.db", 0o600, nil)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Command members joins a memberlist cluster and serves the names of its members by HTTP.
+// Command members joins a memberlist cluster and serves the names of its members over HTTP.
 package main
 
 import (
@@ -44,7 +44,7 @@ func main() {
 			names = append(names, x.Name)
 		}
 		slices.Sort(names)
-		_, _ = io.WriteString(w, strings.Join(names, ",")) // the client notices a failure
+		_, _ = io.WriteString(w, strings.Join(names, ",")) // a write error means that the client is gone
 	})
 	log.Fatal(http.ListenAndServe(":8080", nil))
 }

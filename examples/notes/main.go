@@ -37,7 +37,7 @@ func read(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 	default:
-		_, _ = w.Write(note) // the client notices a failure
+		_, _ = w.Write(note) // a write error means that the client is gone
 	}
 }
 
@@ -51,7 +51,7 @@ func write(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// store replaces a note as a whole.
+// store replaces a note atomically, by renaming a temporary file.
 func store(name string, note []byte) error {
 	f, err := os.CreateTemp(*folder, ".new-*")
 	if err != nil {
@@ -73,7 +73,7 @@ func store(name string, note []byte) error {
 	return nil
 }
 
-// syncFolder makes the names in the folder durable.
+// syncFolder makes the folder's directory entries durable.
 func syncFolder() error {
 	d, err := os.Open(*folder)
 	if err != nil {

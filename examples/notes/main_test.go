@@ -28,7 +28,7 @@ func systems() harness.Systems {
 	return harness.Systems{"notes": notes(), "synced": notes("-sync")}
 }
 
-// generate reads or writes a note. Each node has its own.
+// generate returns a read or a write. The key is the node's name, because each node stores a separate note.
 func generate(c *harness.Client) linearizability.Op {
 	if c.Rand().IntN(2) == 0 {
 		return linearizability.Op{Kind: linearizability.Get, Key: c.At}
@@ -70,7 +70,7 @@ func TestPowerFailureLosesNotes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if f == nil {
-		t.Fatal("no case lost a note")
+		t.Fatal("Find(notes) = nil, want a case that loses a note")
 	}
 	t.Log(f)
 	if n := len(f.Smallest.Case.Faults); n != 1 {

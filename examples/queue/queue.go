@@ -1,7 +1,7 @@
 // Package queue is a job queue with a deliberate bug. queue_test.go shows how to check a system
 // that is not a key/value store.
 //
-// A worker takes a job for a limited time, the lease, and reports when it is done. After the lease
+// A worker takes a job for a limited time, the lease, and reports when it is done. When the lease expires,
 // another worker gets the job. The queue writes each change as a line to the disk, and syncs it
 // before it responds. But it keeps leases only in memory, which is the bug: a restarted process has lost them, and
 // hands out jobs that are still in progress.
@@ -76,7 +76,7 @@ func Run(ctx context.Context, h host.Host, log *slog.Logger) error {
 }
 
 // open reads the file, which has a line "+NAME" or "-NAME" for each change. A torn last line was never
-// acknowledged. It is removed, so that the next line does not continue it.
+// acknowledged. It is removed, so that the next change is not appended to it.
 func (q *Queue) open(fs host.FS) error {
 	if err := host.MakeDir(fs, dir, 0o755); err != nil {
 		return err
@@ -143,7 +143,7 @@ func (q *Queue) take(w http.ResponseWriter, _ *http.Request) {
 	for _, j := range q.jobs {
 		if time.Now().After(j.until) { // the bug: after a restart no job has a lease
 			j.until = time.Now().Add(Lease)
-			_, _ = fmt.Fprint(w, j.name) // the worker notices a failure
+			_, _ = fmt.Fprint(w, j.name) // a write error means that the worker is gone
 			return
 		}
 	}

@@ -78,13 +78,13 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	return nil
 }
 
-// check finds jobs that were handed out during another lease, or after they were done. A lease
-// begins after the call of its take, and the second take hands out the job before it returns, so
-// delays cause no false positives. A fast or jumping clock of the queue would, but the faults here
-// do not change clocks.
+// check finds jobs that were handed out during another lease, or after they were done. It measures
+// from the call of the first take to the return of the second, an upper bound of the time between them on the
+// server, so network delays cause no false positives. A fast or jumping clock on the server would cause some, but
+// the faults here do not change clocks.
 func check(history []linearizability.Op) (anomalies []linearizability.Anomaly) {
-	taken := map[string]int{}    // the last take of each job
-	finished := map[string]int{} // the report that a job is done
+	taken := map[string]int{}    // by job: history index of its last take
+	finished := map[string]int{} // by job: history index of its done operation
 	for i, o := range history {  // in order of return
 		if o.Outcome != linearizability.OK {
 			continue
@@ -121,14 +121,14 @@ func TestFindFindsQueueBug(t *testing.T) {
 		t.Fatal(err)
 	}
 	if f == nil {
-		t.Fatal("no failure in a hundred cases")
+		t.Fatal("Find(queue) = nil, want a failing case")
 	}
 	t.Log(f)
 	if n := len(f.Smallest.Case.Faults); n != 1 {
 		t.Errorf("the smallest case has %d faults, want one", n)
 	}
-	if !strings.HasPrefix(f.Smallest.Problem, "two workers have the same job") {
-		t.Errorf("the smallest case fails for another reason: %s", f.Smallest.Problem)
+	if want := "two workers have the same job"; !strings.HasPrefix(f.Smallest.Problem, want) {
+		t.Errorf("Smallest.Problem = %q, want prefix %q", f.Smallest.Problem, want)
 	}
 }
 

@@ -12,16 +12,16 @@ import (
 // subFS is the file system below a directory.
 type subFS struct {
 	host.FS
-	at string
+	root string
 }
 
 func (r subFS) OpenFile(name string, flag int, perm fs.FileMode) (host.File, error) {
-	return r.FS.OpenFile(r.at+name, flag, perm)
+	return r.FS.OpenFile(r.root+name, flag, perm)
 }
 
-func (r subFS) MkdirAll(name string, perm fs.FileMode) error { return r.FS.MkdirAll(r.at+name, perm) }
-func (r subFS) Stat(name string) (fs.FileInfo, error)        { return r.FS.Stat(r.at + name) }
-func (r subFS) SyncDir(name string) error                    { return r.FS.SyncDir(r.at + name) }
+func (r subFS) MkdirAll(name string, perm fs.FileMode) error { return r.FS.MkdirAll(r.root+name, perm) }
+func (r subFS) Stat(name string) (fs.FileInfo, error)        { return r.FS.Stat(r.root + name) }
+func (r subFS) SyncDir(name string) error                    { return r.FS.SyncDir(r.root + name) }
 
 func TestTornLineIsRemoved(t *testing.T) {
 	disk := subFS{host.Real().FS(), t.TempDir()}
@@ -48,7 +48,7 @@ func TestTornLineIsRemoved(t *testing.T) {
 			got += j.name
 		}
 		if got != want {
-			t.Errorf("the queue has %q, want %q", got, want)
+			t.Errorf("jobs after open() = %q, want %q", got, want)
 		}
 		q.add(httptest.NewRecorder(), httptest.NewRequest("POST", "/add?job=second", nil))
 	}

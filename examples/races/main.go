@@ -45,7 +45,7 @@ func main() {
 	log.Fatal(http.ListenAndServe(":8080", nil))
 }
 
-// lock locks a mutex, unless -bug names it.
+// lock locks a mutex, unless the -bug flag equals name.
 func lock(name string, m *sync.Mutex) (unlock func()) {
 	if *bug == name {
 		return func() {}
@@ -94,7 +94,7 @@ func read(w http.ResponseWriter, r *http.Request) {
 	if t := contentType.Load(); t != nil {
 		w.Header().Set("Content-Type", *t)
 	}
-	_, _ = io.WriteString(w, value) // the client notices a failure
+	_, _ = io.WriteString(w, value) // a write error means that the client is gone
 }
 
 func write(w http.ResponseWriter, r *http.Request) {

@@ -1,5 +1,5 @@
-// Command raft is a replicated store: hashicorp/raft with its own transport, log store and
-// snapshots, and HTTP in front of it.
+// Command raft is a replicated store: hashicorp/raft with its standard transport, log store and
+// snapshot store, behind an HTTP API.
 package main
 
 import (
@@ -50,11 +50,11 @@ type server struct {
 	state *state
 }
 
-// Get implements values.Store. It first appends a barrier to the log, so the value is not older
-// than the request.
+// Get implements values.Store. It first appends a barrier to the log, so that the read sees every
+// write that was committed before the request.
 func (s *server) Get(key string) (string, error) {
 	if err := s.raft.Barrier(timeout).Error(); err != nil {
-		return "", refused(err)
+		return "", markNotApplied(err)
 	}
 	return s.state.get(key), nil
 }
@@ -65,11 +65,11 @@ func (s *server) Put(key, value string) error {
 	if err != nil {
 		return err
 	}
-	return refused(s.raft.Apply(entry, timeout).Error())
+	return markNotApplied(s.raft.Apply(entry, timeout).Error())
 }
 
-// refused wraps the errors by which raft reports that it did nothing.
-func refused(err error) error {
+// markNotApplied wraps err in values.ErrWrongNode if raft rejected the request without applying it.
+func markNotApplied(err error) error {
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrEnqueueTimeout) {
 		return fmt.Errorf("%w: %w", values.ErrWrongNode, err)
 	}
@@ -116,8 +116,8 @@ func start(fsm raft.FSM) (*raft.Raft, error) {
 	return r, nil
 }
 
-// syncDirectory makes the names of a new log and of the snapshot directory durable; their libraries
-// leave that to the caller. A server that has truncated its log and then loses its snapshots ends
+// syncDirectory makes the directory entries of the log and the snapshot directory durable; the libraries
+// leave that to the caller. A server that has truncated its log and then loses its snapshots fails
 // with "log not found".
 func syncDirectory() error {
 	d, err := os.Open(".")

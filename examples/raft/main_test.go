@@ -30,8 +30,8 @@ func systems() harness.Systems {
 	return harness.Systems{"raft": s}
 }
 
-// report returns the state of a server. It runs in the server's process, where running is that
-// server's raft.
+// report returns the state of a server. It runs in the server's process, so the variable running
+// holds that server's raft instance.
 func report(string) harness.State {
 	r := running.Load()
 	if r == nil {

@@ -24,14 +24,14 @@ import (
 
 const (
 	port              = "7000"
-	heartbeatInterval = 100 * time.Millisecond // interval of heartbeats
+	heartbeatInterval = 100 * time.Millisecond // between the primary's heartbeats
 	requestTimeout    = 200 * time.Millisecond // timeout of a request to the other node
 	failoverTimeout   = 500 * time.Millisecond // time without contact before the backup takes over
 )
 
 // State is the state of a node.
 type State struct {
-	Epoch   int // number of the current primary's term
+	Epoch   int // incremented by each failover
 	Primary string
 	Value   string
 }
@@ -46,7 +46,7 @@ type Node struct {
 	lastContact time.Time // last contact with the primary
 }
 
-// Run runs a node on a host until ctx ends. The node named first is the initial primary.
+// Run runs a node on a host until ctx ends. first is the name of the initial primary.
 func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, first string) error {
 	n := &Node{
 		name: name, other: other, lastContact: time.Now(), state: State{Epoch: 1, Primary: first},
@@ -97,7 +97,7 @@ func (n *Node) respond(w http.ResponseWriter) {
 		http.Error(w, "not primary", http.StatusMisdirectedRequest)
 		return
 	}
-	_ = json.NewEncoder(w).Encode(n.state) // the client notices a failure
+	_ = json.NewEncoder(w).Encode(n.state) // a write error means that the client is gone
 }
 
 // replicate sends the state to the other node, and adopts that node's state if it is newer.
@@ -144,10 +144,10 @@ func (n *Node) merge(w http.ResponseWriter, r *http.Request) {
 		n.state = theirs
 		n.lastContact = time.Now()
 	}
-	_ = json.NewEncoder(w).Encode(n.state) // the other node notices a failure
+	_ = json.NewEncoder(w).Encode(n.state) // a write error means that the other node is gone
 }
 
-// watch sends the primary's heartbeats, and lets the backup take over without them.
+// watch sends heartbeats while the node is primary. While it is backup, watch promotes it if heartbeats stop.
 func (n *Node) watch(ctx context.Context, log *slog.Logger) {
 	for t := time.Tick(heartbeatInterval); ; {
 		select {

@@ -78,14 +78,14 @@ func TestFindFindsRegisterBug(t *testing.T) {
 		t.Fatal(err)
 	}
 	if f == nil {
-		t.Fatal("no failure in a hundred cases")
+		t.Fatal("Find(register) = nil, want a failing case")
 	}
 	t.Log(f)
 	if n := len(f.Smallest.Case.Faults); n != 1 {
 		t.Errorf("the smallest case has %d faults, want one", n)
 	}
-	if !strings.HasPrefix(f.Smallest.Problem, "not linearizable") {
-		t.Errorf("the smallest case fails for another reason: %s", f.Smallest.Problem)
+	if want := "not linearizable"; !strings.HasPrefix(f.Smallest.Problem, want) {
+		t.Errorf("Smallest.Problem = %q, want prefix %q", f.Smallest.Problem, want)
 	}
 }
 

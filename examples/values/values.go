@@ -1,4 +1,4 @@
-// Package values serves a key/value store by HTTP: PUT /KEY stores a value, GET /KEY reads it. The
+// Package values serves a key/value store over HTTP: PUT /KEY stores a value, GET /KEY reads it. The
 // examples use it with different stores.
 package values
 
@@ -45,6 +45,6 @@ func respond(w http.ResponseWriter, value string, err error) {
 	case value == "":
 		http.Error(w, "no such key", http.StatusNotFound)
 	default:
-		_, _ = io.WriteString(w, value) // the client notices a failure
+		_, _ = io.WriteString(w, value) // a write error means that the client is gone
 	}
 }

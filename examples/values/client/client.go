@@ -18,14 +18,14 @@ import (
 
 // System describes nodes that share one store. Each key must be linearizable.
 func System(nodes []string, main func(node string) sim.Main) harness.System {
-	// Set the older field Draw, so that callers can override either Draw or Generate.
+	// Draw, the older name of Generate, applies only if Generate is nil. Setting it lets callers override either field.
 	return harness.System{Nodes: nodes, Main: main, Draw: Generate, Do: do}
 }
 
 // Independent describes independent nodes. Each node has a key of its own.
 func Independent(nodes []string, main func(node string) sim.Main) harness.System {
 	s := System(nodes, main)
-	s.Draw = func(c *harness.Client) linearizability.Op {
+	s.Draw = func(c *harness.Client) linearizability.Op { // Draw, not Generate: see System
 		o := Generate(c)
 		o.Key = c.At
 		return o
@@ -64,7 +64,7 @@ func Finds(t *testing.T, all harness.Systems, system string) {
 	t.Log(f)
 }
 
-// Generate reads or writes one of three keys.
+// Generate returns a random read or write of one of three keys.
 func Generate(c *harness.Client) linearizability.Op {
 	key := []string{"x", "y", "z"}[c.Rand().IntN(3)]
 	if c.Rand().IntN(2) == 0 {
