@@ -7,9 +7,10 @@ import (
 )
 
 // Abort ends the process after a panic of the simulator's own code, such as an event in the event queue. The first
-// line of the output names that code; the stack follows. Call it in a deferred function with the result of recover.
-// Otherwise the panic would end only the node on whose goroutine the code runs, and leave locks of the world
-// locked.
+// line of the output contains code, a description of what panicked; the stack follows.
+//
+// Call it in a deferred function with the result of recover. Otherwise the panic would end only the node on whose
+// goroutine the code runs, and leave the world's mutexes locked.
 func Abort(code string, value any) {
 	text := fmt.Sprintf("tribune: %s panics: %v\n%s", code, value, debug.Stack())
 	OutOfBand(func() { // the node's own standard error and exit are simulated

@@ -14,7 +14,7 @@ type Call struct {
 	stack  [6]unsafe.Pointer // Args that point into the stack
 }
 
-// Calls that Linux does not have. The first ones are calls of package internal/poll to the runtime.
+// Pseudo system calls, which Linux does not have. The Poll calls replace the runtime hooks of package internal/poll.
 // Their arguments are a descriptor, then 'r', 'w' or the sum of both, then the time until a
 // deadline (0: no deadline; negative: it has passed).
 const (
@@ -87,7 +87,7 @@ func (c Call) Buffer(arg int, n uintptr) []byte {
 	return c.memory(arg, n)
 }
 
-// Fill passes b, a prefix of the result of Buffer, to the caller.
+// Fill copies b, a prefix of the result of Buffer, to the caller's memory if Buffer returned a temporary buffer.
 func (c Call) Fill(arg int, b []byte) {
 	if c.stack[arg] != nil {
 		c.Write(arg, b)

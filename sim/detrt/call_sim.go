@@ -30,7 +30,7 @@ func (n *Node) SetKernel(k Kernel) {
 	})
 }
 
-// Leaked returns the descriptors of nodes that finalizers have closed since the last call, sorted.
+// Leaked returns the simulated descriptors that finalizers have closed since the last call, sorted.
 // Finalizers run in Collect.
 func Leaked() []uintptr {
 	all := simTakeLeaked()
@@ -39,7 +39,7 @@ func Leaked() []uintptr {
 }
 
 // Handles reports whether the node's process handles or ignores a signal (package os/signal). If it
-// does neither, the signal may have to end the process; that is the caller's task.
+// does neither, the caller must apply the signal's default action.
 func (n *Node) Handles(s syscall.Signal) bool { return simHandles(n.tag, int(s)) }
 
 // Signal delivers a signal to a process that handles it. A paused process receives it after Resume.

@@ -12,7 +12,7 @@
 // The patches also add a concept that Go does not have: a node. A Node is a tag that goroutines and
 // timers inherit from the goroutine that starts them. It has a clock with an offset and a rate, so
 // time.Now, Sleep, timers and tickers of all its code are skewed and drift together. It has a
-// stream of random numbers, so the draws of one node never change those of another. And it can be
+// stream of random numbers, so the random choices of one node never change those of another. And it can be
 // paused or frozen.
 //
 // A Schedule decides the order in which the goroutines of a node run; its documentation describes

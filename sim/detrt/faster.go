@@ -9,13 +9,13 @@ import (
 //go:embed runtime_faster.go.txt
 var runtimeFaster string
 
-// Faster returns the patches that only make runs faster, by a sixth. They belong together: if one
+// Faster returns the patches that only make runs faster, by about a sixth. They belong together: if one
 // of them does not fit a Go version, the build uses none of them.
 func Faster() []overlay.Patch { return faster }
 
 // faster has patches that remove work. While one thread runs at a time, channels and timers need no
-// locks against other threads. A goroutine with such a lock is only marked as holding a lock, so
-// that it is not stopped.
+// locks against other threads. Taking such a lock only marks the goroutine as holding a lock, so
+// that it is not preempted.
 var faster = []overlay.Patch{{
 	Name: "runtime-faster",
 	Why:  "the functions that the other patches of this list call",

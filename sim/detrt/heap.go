@@ -10,7 +10,7 @@ import (
 var runtimeHeap string
 
 // heap has the patches that give a run its own part of the heap, so that objects have the same
-// addresses in each run of a seed. Programs print, sort and hash addresses.
+// addresses in each run of a seed. This matters because programs print, sort and hash addresses.
 var heap = []overlay.Patch{{
 	Name: "heap",
 	Why:  "the function that begins the run's part of the heap",
@@ -54,7 +54,8 @@ var heap = []overlay.Patch{{
 //go:embed runtime_identity.go.txt
 var runtimeIdentity string
 
-// identities has the patches that keep the identities of objects. The patch identity-hash of each Go release uses them.
+// identities has the patches that give an object an identity: a deterministic number that maps hash in place of its
+// address. The patch identity-hash of each Go release uses it.
 var identities = []overlay.Patch{{
 	Name: "identity",
 	Why:  "the functions that the other patches of identities call",

@@ -9,8 +9,8 @@ import (
 //go:embed runtime_race.go.txt
 var runtimeRace string
 
-// processRaces has the patches that make the race detector check each process separately if processes have their
-// own package-level variables. Otherwise they have no effect.
+// processRaces has the patches that make the race detector check each simulated process separately. They take
+// effect only if processes have their own package-level variables (SetVariables).
 var processRaces = []overlay.Patch{{
 	Name: "race-processes",
 	Why:  "the functions that the other patches for the race detector call",

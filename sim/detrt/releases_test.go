@@ -29,7 +29,7 @@ func TestPatchesFit(t *testing.T) {
 		version, _, _ := strings.Cut(string(text), "\n")
 		t.Run(version, func(t *testing.T) {
 			patches, err := Patches(version)
-			if err != nil { // also lists the patches that do not fit a new release
+			if err != nil { // unsupported release: continue with the newest patches, to list those that do not fit
 				t.Error(err)
 				if patches, err = Patches(releases[len(releases)-1].newest); err != nil {
 					t.Fatal(err)

@@ -18,12 +18,12 @@ type Options struct {
 }
 
 // Schedule decides the order in which the goroutines of a node run. In every kind, the next node to
-// run, and the next goroutine of the world, are drawn uniformly.
+// run, and the next goroutine of the world, are chosen uniformly at random.
 //
-// With "shuffle", or "", the next goroutine is drawn uniformly from the runnable ones whenever a
+// With "shuffle", or "", the next goroutine is chosen uniformly from the runnable ones whenever a
 // goroutine waits or yields. A goroutine keeps running until then, so its work between two waits is
-// one step in each such schedule. Only a busy loop is preempted, in every kind: 100,000 operations on
-// locks or channels at one moment of virtual time cost 10 ms and the turn.
+// atomic. The exception, in every kind, is a busy loop: after 100,000 operations on locks or channels
+// at one moment of virtual time, the goroutine is preempted and virtual time advances by 10 ms.
 //
 // The other kinds also have scheduling points, at which a goroutine can lose its turn: before it
 // locks a mutex, sends, receives, closes or selects, even if it would not have to wait. Between two
@@ -32,25 +32,25 @@ type Options struct {
 //
 // "pct" is the scheduler of Burckhardt, Kothari, Musuvathi and Nagarakatti, A Randomized Scheduler
 // with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010. Each goroutine has a random priority,
-// and the runnable one with the highest priority runs. At Depth-1 steps, drawn in advance, the
+// and the runnable one with the highest priority runs. At Depth-1 random steps, the change points, the
 // priority of the running goroutine falls below all others. A bug that needs Depth steps in a
 // certain order, among n goroutines and k steps, appears with a probability of at least
-// 1/(n*k^(Depth-1)), whereas a uniform draw must make the right choice at each of many turns. Two things differ
-// from the paper, because these programs do not end:
+// 1/(n*k^(Depth-1)), whereas a uniform scheduler must make the right choice at each of many turns. Two things
+// differ from the paper, because servers do not terminate:
 //
-//   - Each node has its own priorities. Nodes share no memory. With common priorities most change
+//   - Each node has its own priorities, since nodes share no memory. With common priorities most change
 //     points would have no effect, and one node would starve another. A goroutine that yields
 //     (runtime.Gosched) waits for others, so it gets the lowest priority of its node.
 //   - The steps of a node (points and turns) are divided into windows. Each window has new
 //     priorities for all goroutines, and new change points: Depth-1 changes among millions of steps
 //     would have no effect. The k of the bound is the size of the window. A bug has a new chance in
-//     each window, if its steps fit into one. So each process of a node draws its own size, a power
+//     each window, if its steps fit into one. So each process of a node picks a random size, a power
 //     of two from 16 to 16384. Windows also prevent starvation, because priorities change. The
 //     bound of the paper does not cover a bug whose steps lie in different windows.
 type Schedule struct {
 	Kind   string `yaml:"kind"`   // shuffle, walk or pct
 	Depth  int    `yaml:"depth"`  // for pct, 1 to 16; with 1, only new windows change priorities; 0: 3
-	Window int    `yaml:"window"` // for pct, in steps; 0: each process of a node draws its own
+	Window int    `yaml:"window"` // for pct, in steps; 0: a random size for each process
 }
 
 // Limits of a Schedule.
@@ -129,8 +129,8 @@ type Turns struct {
 	Count     uint64
 	Preempted uint64   // turns lost at a scheduling point
 	Order     uint64   // hash of the goroutines in order of their turns; equal for equal interleavings
-	Pairs     Features // start functions of two successive turns of a node
-	Windows   Features // start functions of four successive turns of a node
+	Pairs     Features // entry functions of the goroutines of two successive turns of a node
+	Windows   Features // entry functions of the goroutines of four successive turns of a node
 }
 
 // Features is a set of features as a bitmap of their hashes. Several features may share a bit. Only

@@ -20,7 +20,7 @@ func TestScheduleTextRoundTrip(t *testing.T) {
 		"pct:3:100": {Kind: "pct", Window: 100},
 	} {
 		if got := want.String(); got != text {
-			t.Errorf("%+v is formatted as %s, want %s", want, got, text)
+			t.Errorf("%#v.String() = %s, want %s", want, got, text)
 		}
 	}
 }

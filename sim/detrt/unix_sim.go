@@ -23,7 +23,7 @@ func nanotime() int64
 //go:linkname simNanotime runtime.simNanotime
 func simNanotime() int64
 
-// redirectAll redirects functions that libraries use without package syscall or package time.
+// redirectAll redirects to the simulation the functions by which libraries bypass packages syscall and time.
 //
 // Most system calls of golang.org/x/sys/unix use package syscall anyway. Calls that cannot fail, such as
 // unix.Getpid, are written in assembler in a module, which an overlay of the standard library does not
@@ -43,12 +43,12 @@ func redirectAll() error {
 }
 
 // redirect replaces the beginning of a function by a jump to another function with the same parameters.
-// It changes a copy of the page and then replaces the page, because the page may be in use, and
-// processors may have cached it.
+// It changes a copy of the page and then replaces the page, because other threads may be executing
+// code in that page, and CPUs may have cached its instructions.
 func redirect(from, to uintptr) error {
-	const page, longest = 4096, 8
+	const page, maxJumpSize = 4096, 8
 	first := from &^ (page - 1)
-	size := int(from+longest-first+page-1) &^ (page - 1)
+	size := int(from+maxJumpSize-first+page-1) &^ (page - 1)
 	changed, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
 	if err != nil {
 		return err

@@ -27,6 +27,7 @@ func SetVariables(v Variables) {
 	for i := range unchanged {
 		unchanged[i] = true
 	}
+	// Split the pieces at page boundaries. kept has the offset of each part in a process's private copy.
 	var at, size, kept []uintptr
 	var end uintptr
 	for _, p := range v.Pieces {
@@ -55,6 +56,7 @@ func SetVariables(v Variables) {
 			done += size[i]
 		}
 	}
+	// A cold page holds only per-process variables that still have their initial values.
 	cold := make([]bool, len(varBytes))
 	for number := range cold {
 		cold[number] = unchanged[number] && varBytes[number] == page

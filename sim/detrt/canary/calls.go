@@ -117,7 +117,7 @@ var (
 	gate    sync.Mutex
 )
 
-// perNodeVariables has nodes change a variable, and wait for a lock in another one.
+// perNodeVariables has each node increment its own copy of counter while it holds its own copy of gate.
 func perNodeVariables(out io.Writer) {
 	for i := range 3 {
 		n := detrt.NewNode(fmt.Sprint(i), uint64(i))

@@ -5,9 +5,9 @@ import (
 	"runtime"
 )
 
-// The patches for system calls and signals. The list omits patches without which another patch does
-// not compile, and two more: call-random has an effect only on Linux 6.11 or later, and TestWorld of
-// package sim needs variables-later.
+// init adds the patches for system calls, signals, variables, limits and statistics to neededBy. It omits patches
+// that others need in order to compile, and two more: call-random has an effect only on Linux 6.11 or later, and
+// variables-later is covered by TestWorld of package sim.
 func init() {
 	maps.Copy(neededBy, map[string]string{
 		"call-three":                   "calls",

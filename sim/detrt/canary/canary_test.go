@@ -35,7 +35,7 @@ func build(t *testing.T, omit ...string) string {
 	return binary
 }
 
-// perturbations must not change a run.
+// perturbations are changes to the real process that must not change a run.
 var perturbations = []struct {
 	name string
 	launch.Perturb
@@ -59,7 +59,7 @@ func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt
 	outcomes := map[string][]string{}
 	for _, p := range perturbations {
 		if name == "addresses" && (p.Ticker > 0 || p.ExtraGC > 0) {
-			continue // a goroutine outside the run allocates memory, too, and each collection sorts the free memory
+			continue // these change addresses: the ticker allocates memory, and a collection reorders free memory
 		}
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{
@@ -93,7 +93,8 @@ func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
 				got := fingerprints(t, binary, c.name, uint64(seed+1), schedule, time.Minute)
 				for outcome := range got {
 					if len(got) != 1 || strings.HasPrefix(outcome, "run ") {
-						t.Errorf("seed %d, %v: the outcomes differ, by perturbation: %v", seed+1, schedule, got)
+						t.Errorf("seed %d, %v: perturbations by outcome = %v, want a single, successful outcome",
+							seed+1, schedule, got)
 						break
 					}
 				}
@@ -146,11 +147,11 @@ func TestWatchdogNamesStuckNode(t *testing.T) {
 		Binary: build(t), Main: "stuck", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: time.Second,
 	})
 	if err == nil {
-		t.Error("the run ended without an error")
+		t.Error("launch.Output(stuck) error = nil, want the watchdog to abort the run")
 	}
 	for _, want := range []string{"virtual time stands still at 0 ns", "node culprit", "main.spinForever"} {
 		if !strings.Contains(stderr.String(), want) {
-			t.Errorf("the report lacks %q:\n%s", want, stderr.String())
+			t.Errorf("stderr:\n%s\nwant it to contain %q", stderr.String(), want)
 		}
 	}
 }
@@ -297,7 +298,8 @@ func TestLongEveryPatchIsNeeded(t *testing.T) {
 			want := fingerprints(t, all, neededBy[name], 1, schedule, watch)
 			got := fingerprints(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule, watch)
 			if maps.EqualFunc(want, got, slices.Equal) {
-				t.Errorf("without the patch %s, the canary %s has the same outcomes", name, neededBy[name])
+				t.Errorf("outcomes of canary %s without patch %s = %v, want them to differ from those with the patch",
+					neededBy[name], name, got)
 			}
 			t.Logf("%d outcomes: %v", len(got), got)
 		})

@@ -108,7 +108,7 @@ func consensus(out io.Writer) {
 	}
 }
 
-// pipes is a listener with pipes as connections.
+// pipes is a net.Listener that accepts the connections sent on the channel.
 type pipes chan net.Conn
 
 func (p pipes) Accept() (net.Conn, error) { return <-p, nil }

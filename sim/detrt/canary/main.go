@@ -80,7 +80,7 @@ func main() {
 func input(seed uint64, s detrt.Schedule) []byte {
 	b, err := json.Marshal(detrt.Options{Seed: seed, Schedule: s})
 	if err != nil {
-		panic(err) // numbers and a string have a JSON form
+		panic(err) // Options can always be marshaled
 	}
 	return b
 }

@@ -34,8 +34,8 @@ func nodeCanaries() []canary {
 	}
 }
 
-// clocks has three nodes with skew and drift sleep, tick and use each kind of timer. It prints all
-// times by the clock of the node and by the clock of the world.
+// clocks uses each kind of timer on three nodes with different skew and drift. It prints each time
+// on both the node's clock and the world's clock.
 func clocks(out io.Writer) {
 	for i := range 3 {
 		n := detrt.NewNode(fmt.Sprint("n", i), uint64(i))
@@ -124,8 +124,7 @@ func idle(io.Writer) {
 	_, _ = r.Read(make([]byte, 1)) // forever
 }
 
-// busyOthers reads the clock in a loop until the other goroutines of its node have done all work
-// that needs no wait.
+// busyOthers reads the clock in a loop until three other runnable goroutines of its node have run.
 func busyOthers(out io.Writer) {
 	detrt.NewNode("busy", 1).Go(func() {
 		done := 0
@@ -141,7 +140,8 @@ func busyOthers(out io.Writer) {
 	})
 }
 
-// busyLocks polls under a lock, without reading the clock, for another goroutine and then for a timer.
+// busyLocks spins on a mutex-protected counter, without reading the clock, until another goroutine and a timer have
+// both incremented it.
 func busyLocks(out io.Writer) {
 	detrt.NewNode("busy", 1).Go(func() {
 		var mu sync.Mutex
@@ -174,8 +174,8 @@ func busyYield(out io.Writer) {
 	fmt.Fprintln(out, time.Now().Format(time.RFC3339Nano))
 }
 
-// streams draws random numbers on two nodes, which must be independent: it prints the numbers of
-// the second node with and without a first one.
+// streams shows that the random streams of nodes are independent: it prints whether a node gets the same
+// random numbers with and without another node that consumes some.
 func streams(out io.Writer) {
 	var runs [2]bytes.Buffer
 	for i := range runs {
@@ -200,7 +200,7 @@ func streams(out io.Writer) {
 	fmt.Fprintln(out, runs[0].Len(), bytes.Equal(runs[0].Bytes(), runs[1].Bytes()))
 }
 
-// worker is a node that does all kinds of work.
+// worker starts a node that prints a line from a ticker, a timer function and a sleep loop.
 func worker(name string, out io.Writer) *detrt.Node {
 	n := detrt.NewNode(name, 1)
 	report := func(what string) { fmt.Fprintln(out, detrt.Now().Format("05.000"), name, what) }
@@ -265,8 +265,8 @@ func deadWaiter(out io.Writer) {
 	fmt.Fprintln(out, "over")
 }
 
-// stopWithLock pauses, kills and panics nodes whose goroutines repeatedly take locks that all nodes share.
-// No such node may keep a lock, because no other node could take it then.
+// stopWithLock stops nodes by a pause, a freeze or a panic while their goroutines repeatedly take locks that all nodes
+// share. A stopped node must not hold such a lock, or the other nodes would block forever.
 func stopWithLock(out io.Writer) {
 	var outer, inner sync.Mutex
 	taken := 0

@@ -9,8 +9,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// pointCanaries returns a canary for each kind of scheduling point. With the schedule shuffle, no
-// goroutine loses a turn in them.
+// pointCanaries returns a canary for each kind of scheduling point. Under the schedule shuffle, no
+// goroutine is preempted at these points.
 func pointCanaries() []canary {
 	return []canary{
 		{"point-send", points(func() func() {
@@ -51,8 +51,8 @@ func pointCanaries() []canary {
 				defer mu.RUnlock()
 			}
 		})},
-		// The ticker outside the bubble also prints the time. So the state that its first use
-		// initializes may exist already.
+		// Time.String runs a sync.Once on first use. The ticker perturbation, outside the bubble, also formats
+		// times, so that Once may or may not have run already.
 		{"point-once", points(func() func() {
 			var mu sync.Mutex
 			return func() {
@@ -78,6 +78,7 @@ func pointCanaries() []canary {
 	}
 }
 
+// pointTurns is the number of times that each goroutine repeats its operation.
 const pointTurns = 20
 
 // points has three goroutines of a node repeat an operation, each on an object of its own, and

@@ -42,7 +42,7 @@ func canaries() []canary {
 	}, slices.Concat(nodeCanaries(), libraryCanaries(), pointCanaries(), callCanaries())...)
 }
 
-// preexisting is made before the run, so its seed and the hashes of its keys belong to the process.
+// preexisting is made before the run, so its hash seed comes from the process, not from the run's seed.
 var preexisting = func() map[string]int {
 	m := map[string]int{}
 	for i := range 100 {
@@ -94,8 +94,8 @@ func selects(out io.Writer) {
 func timerOrder(out io.Writer) {
 	fired := make(chan int, 40)
 	for i := range cap(fired) {
-		// The function of the timer itself sends the value, before the order of goroutines can
-		// matter.
+		// With NewTimer, unlike AfterFunc, the runtime sends on t.C as the timer fires, so the order of
+		// the timers decides the order in which the goroutines become runnable.
 		t := time.NewTimer(time.Second)
 		go func() { <-t.C; fired <- i }()
 	}
@@ -105,8 +105,8 @@ func timerOrder(out io.Writer) {
 	}
 }
 
-// selectTimers waits for two timers that expire in the same instant. The timer that is registered
-// first draws first.
+// selectTimers waits for two timers that expire in the same instant. The winner depends on the order in which
+// select registers them, because each timer gets a random tie-breaker when it is registered.
 func selectTimers(out io.Writer) {
 	var kept []*time.Timer
 	for range 10 {
@@ -115,7 +115,7 @@ func selectTimers(out io.Writer) {
 		for i := range first {
 			a, b := time.NewTimer(time.Second), time.NewTimer(time.Second)
 			if i%3 == 0 {
-				kept = append(kept, b) // so that freed memory is reused in pieces
+				kept = append(kept, b) // fragments the heap, so that later timers get scattered addresses
 			}
 			go func() {
 				select {
@@ -233,8 +233,8 @@ func yield(out io.Writer) {
 	fmt.Fprintln(out, turns)
 }
 
-// outside shares package-level state (pools, caches) with code outside the bubble, which must
-// therefore not run.
+// outside uses package-level state (the pools of package fmt) that goroutines outside the bubble also use. Its output
+// is deterministic only if those goroutines do not run during the simulation.
 func outside(out io.Writer) {
 	results := make(chan string)
 	for i := range 20 {
@@ -249,7 +249,7 @@ func outside(out io.Writer) {
 	}
 }
 
-// manyGoroutines has more runnable goroutines than a P's own queue holds.
+// manyGoroutines has more runnable goroutines than the local run queue of a P holds.
 func manyGoroutines(out io.Writer) {
 	var mu sync.Mutex
 	var ran []int
@@ -292,8 +292,8 @@ func compute(out io.Writer) {
 	}
 }
 
-// wait calls synctest.Wait, which must find all other goroutines blocked, even paused ones, without
-// an advance of time.
+// wait calls synctest.Wait, which must treat paused goroutines as blocked, and must not advance
+// virtual time.
 func wait(out io.Writer) {
 	ran := 0
 	n := detrt.NewNode("n", 1)
@@ -311,7 +311,7 @@ func wait(out io.Writer) {
 	fmt.Fprintln(out, ran, time.Now())
 }
 
-// mutexIdle holds a mutex during a wait.
+// mutexIdle sleeps while it holds a mutex. Virtual time must advance although other goroutines wait for the mutex.
 func mutexIdle(out io.Writer) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -327,8 +327,8 @@ func mutexIdle(out io.Writer) {
 	fmt.Fprintln(out, time.Now())
 }
 
-// mutexClock contends for a mutex. Each holder computes for about 1 ms: after that time a mutex would
-// serve its waiters in order.
+// mutexClock contends for a mutex. Each holder computes for about 0.3 ms of real time, so waiters approach the
+// 1 ms after which a stock mutex enters starvation mode and serves them in order.
 func mutexClock(out io.Writer) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup

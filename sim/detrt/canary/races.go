@@ -11,9 +11,9 @@ import (
 	"tribune/sim/detrt"
 )
 
-// A race is a small program with a bug that only some schedules show. It has no data race: mutexes
-// and channels protect all shared data. It returns true if the bug had an effect, and does not
-// return if the bug makes it wait forever.
+// A race is a small program with a bug that only some schedules show. The bug is never a data race: mutexes
+// and channels protect the data that decides the outcome. (lockOrder increments noise.n without noise.mu, but nothing
+// uses that value.) run returns true if the bug had an effect, and does not return if the bug causes a deadlock.
 type race struct {
 	name        string
 	description string
@@ -39,7 +39,7 @@ func races() []race {
 type noise struct {
 	mu   sync.Mutex
 	n    int
-	disk chan chan bool
+	disk chan chan bool // requests to serve, which stands in for I/O
 }
 
 // steps locks and unlocks a mutex a number of times.
@@ -288,7 +288,7 @@ func lease(n *noise) bool {
 // trialResults is the result of the trials of a race.
 type trialResults struct {
 	Bugs   []int // trials in which the bug appeared
-	Orders int   // different interleavings
+	Orders int   // number of distinct interleavings
 	Turns  detrt.Turns
 }
 

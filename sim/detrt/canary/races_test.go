@@ -30,7 +30,7 @@ func runTrials(t *testing.T, binary, name, schedule string) trialResults {
 }
 
 // TestSchedulesFindRaces logs a table of how often each schedule finds each bug. Each kind of
-// schedule must find the bugs for which it exists.
+// schedule must find the bugs that it is designed to find.
 func TestSchedulesFindRaces(t *testing.T) {
 	binary := build(t)
 	schedules := []string{"shuffle", "walk", "pct:1", "pct:2", "pct:3", "pct:3:64", "pct:3:1000000"}
@@ -56,7 +56,7 @@ func TestSchedulesFindRaces(t *testing.T) {
 		"missed-wakeup pct:2", "closing pct:3", "lease pct:3", "lost-update walk", "lease walk",
 	} {
 		if n, ok := found[hit]; !ok || n == 0 {
-			t.Errorf("%s: not found in 200 trials", hit)
+			t.Errorf("%s: the bug appeared in 0 of 200 trials, want at least 1", hit)
 		}
 	}
 	if n := found["lost-update shuffle"]; n != 0 {
