@@ -43,7 +43,8 @@ func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, err
 }
 
-// setAttributes changes attributes of a file on the disk. Those of other objects are fixed.
+// setAttributes calls set to change attributes of f, and notifies inotify watches. It returns EPERM if f is nil, that
+// is, for an object that is not on the disk.
 func (p *Process) setAttributes(f *simdisk.File, set func()) syscall.Errno {
 	if f == nil {
 		return unix.EPERM
@@ -102,11 +103,11 @@ func checkChown(id uintptr) syscall.Errno {
 }
 
 func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	given := [2]unix.Timespec{{Nsec: unix.UTIME_NOW}, {Nsec: unix.UTIME_NOW}}
+	requested := [2]unix.Timespec{{Nsec: unix.UTIME_NOW}, {Nsec: unix.UTIME_NOW}}
 	if c.Args[2] != 0 {
-		given = *(*[2]unix.Timespec)(c.Pointer(2))
+		requested = *(*[2]unix.Timespec)(c.Pointer(2))
 	}
-	if given[0].Nsec == unix.UTIME_OMIT && given[1].Nsec == unix.UTIME_OMIT {
+	if requested[0].Nsec == unix.UTIME_OMIT && requested[1].Nsec == unix.UTIME_OMIT {
 		return 0, 0 // Linux does not even look up the file
 	}
 	flags := c.Args[3]
@@ -118,7 +119,7 @@ func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	var times [2]time.Time
-	for i, t := range given {
+	for i, t := range requested {
 		switch {
 		case t.Nsec == unix.UTIME_OMIT:
 		case t.Nsec == unix.UTIME_NOW:

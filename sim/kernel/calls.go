@@ -11,7 +11,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// call describes a system call in an error.
+// call describes how a Refusal prints a system call.
 type call struct {
 	name      string
 	formatArg func(detrt.Call) string // formats the most informative argument; nil: none
@@ -62,6 +62,8 @@ var calls = map[uintptr]call{
 	unix.SYS_PTRACE:            {"ptrace", nil, ""},
 	unix.SYS_MOUNT:             {"mount", text1, "other file systems"},
 }
+
+// These functions format the argument whose index ends their name; number2 formats arguments 1 and 2.
 
 func text0(c detrt.Call) string   { return c.Text(0) }
 func text1(c detrt.Call) string   { return c.Text(1) }

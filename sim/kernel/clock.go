@@ -12,7 +12,7 @@ import (
 
 // readClock returns the time of a clock in nanoseconds.
 func (p *Process) readClock(c detrt.Call) (int64, syscall.Errno) {
-	now := time.Now() // for every clock: the runtime counts reads, so that a busy loop ends
+	now := time.Now() // called for every clock ID, because the runtime counts clock reads to advance time in busy loops
 	switch id := int32(c.Args[0]); id {
 	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_TAI:
 		return now.UnixNano(), 0

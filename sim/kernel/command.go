@@ -13,7 +13,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// command is a process that the node's process has started. The world simulates it.
+// command is a child process of the node's process. Machine.Commands simulates it.
 type command struct {
 	cancel context.CancelFunc // called for each signal
 	kill   func()             // called for SIGKILL

@@ -39,7 +39,7 @@ func (d *descriptor) readFrom(b []byte) (n int, err syscall.Errno) {
 		return 0, unix.EBADF
 	}
 	if _, ok := d.object.(socketObject); ok && len(b) == 0 {
-		return 0, 0 // unlike recv, it leaves a datagram in the queue
+		return 0, 0 // an empty read, unlike an empty recv, leaves a datagram in the queue
 	}
 	err = d.retryBlocking(false, false, func() (e syscall.Errno) {
 		n, e = d.read(b)

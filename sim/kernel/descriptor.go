@@ -30,7 +30,7 @@ type waiter interface {
 type description struct {
 	object
 	flags    int // flags of open, including O_NONBLOCK
-	refs     int
+	refs     int // number of descriptors that share it
 	settings socketSettings
 }
 
@@ -43,7 +43,7 @@ func (d *description) allows(write bool) bool {
 // descriptor is a file descriptor.
 type descriptor struct {
 	*description
-	closeOnExec bool // only reported: a command gets just its three standard descriptors
+	closeOnExec bool // only F_GETFD reads it: a command never inherits more than its three standard descriptors
 	closing     bool // the program has started to close it
 	deadlines   [2]deadline.Deadline
 }
@@ -52,14 +52,14 @@ type descriptor struct {
 // detector would attribute accesses to the map to the program.
 type descriptors struct {
 	standard [3]*descriptor
-	first    int
-	later    []*descriptor // numbers from first on
+	first    int           // lowest number apart from the standard descriptors
+	later    []*descriptor // later[i] has the number first+i; nil if closed
 	open     int           // number of open descriptors
 	reused   int           // index of the last number that was reused
 }
 
 // maxDescriptors is the largest number of descriptors that a process allocates before it reuses numbers.
-// Together with those of earlier processes, they fit into the range of a machine.
+// It is half of a machine's range of numbers, so that a process can start after the numbers of earlier processes.
 const maxDescriptors = detrt.FirstDescriptor / 2
 
 // begin sets the first descriptor number: next if the machine's earlier processes have left enough numbers, and
@@ -89,8 +89,8 @@ func (d *descriptors) get(fd int) *descriptor {
 	return nil
 }
 
-// add returns the number of a new descriptor. Numbers are not reused soon, so that a finalizer cannot
-// close another file.
+// add returns the number of a new descriptor. Numbers are reused as late as possible, so that the finalizer of a
+// stale os.File does not close an unrelated file.
 func (d *descriptors) add(x *descriptor) int {
 	d.open++
 	if len(d.later) < maxDescriptors {

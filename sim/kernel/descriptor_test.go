@@ -10,7 +10,7 @@ func TestNumbersAreNotReusedSoon(t *testing.T) {
 	for i := range 2 * maxDescriptors {
 		number := d.add(&descriptor{})
 		if want := open + 1 + i%(maxDescriptors-1); number != want {
-			t.Fatalf("file %d has the number %d, want %d", i, number, want)
+			t.Fatalf("call %d of add() = %d, want %d", i, number, want)
 		}
 		*d.at(number) = nil
 	}

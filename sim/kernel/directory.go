@@ -16,7 +16,7 @@ import (
 // directory is a directory on the disk.
 type directory struct {
 	file    *simdisk.File
-	entries []dirent // as of the first read from the beginning; nil before it
+	entries []dirent // snapshot taken by the first read after an open or a rewind; nil until then
 	next    int      // index in entries
 }
 

@@ -61,7 +61,7 @@ func (p *Process) synthesize(name string) object {
 		return p.objectOf(1)
 	case "/dev/stderr":
 		return p.objectOf(2)
-	case "/proc/sys/net/core/somaxconn": // package net would listen with a backlog of 128
+	case "/proc/sys/net/core/somaxconn": // without this file, package net would listen with a backlog of 128
 		return textFile(name, "4096\n")
 	case "/etc/hosts":
 		return textFile(name, p.hosts())
@@ -148,7 +148,7 @@ func (d *device) stat() fileStat                         { return fileStat{mode:
 type console struct {
 	process *Process
 	fd      int    // 1 or 2
-	line    []byte // not yet complete
+	line    []byte // output since the last newline
 }
 
 func (c *console) read([]byte) (int, syscall.Errno) { return 0, 0 }

@@ -14,12 +14,12 @@ import (
 type regular struct {
 	file  *simdisk.File
 	inode uint64
-	flags int // those of its description
+	flags int // copy of description.flags
 }
 
 // position returns the offset of the next read or write.
 func (r *regular) position() int64 {
-	at, _ := r.file.Seek(0, io.SeekCurrent) // an open file always has one
+	at, _ := r.file.Seek(0, io.SeekCurrent) // cannot fail on an open file
 	return at
 }
 
@@ -79,7 +79,7 @@ func (r *regular) writeAt(b []byte, at int64) (n int, _ syscall.Errno) {
 	return n, errno(err)
 }
 
-// start returns where a write at an offset begins.
+// start returns the offset at which a write begins: at, or the end of the file with O_APPEND.
 func (r *regular) start(at int64) int64 {
 	if r.flags&unix.O_APPEND != 0 {
 		return r.stat().size
@@ -220,8 +220,8 @@ func ftruncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, errno(r.file.Truncate(int64(c.Args[1])))
 }
 
-// hint handles fadvise, readahead and sync_file_range. The last makes nothing durable: on Linux it flushes neither
-// the file's size nor the disk's write cache.
+// hint handles fadvise, readahead and sync_file_range. None has an effect. Even on Linux, sync_file_range makes
+// nothing durable: it flushes neither the file's metadata nor the disk's write cache.
 func hint(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {

@@ -42,12 +42,12 @@ type flag struct {
 type flagArgument struct {
 	arg   int
 	flags []flag
-	// lenient is set if Linux ignores unknown flags. A newer Linux may implement them, so they are refused.
-	// Other calls report an unknown flag to the program with EINVAL.
+	// lenient is set if Linux ignores unknown flags of this call. The simulated kernel then refuses them, because a
+	// newer Linux may implement them. Other calls fail with EINVAL for an unknown flag.
 	lenient bool
 }
 
-// largeFile is the kernel's O_LARGEFILE. It swaps its bit with O_NOFOLLOW between amd64 and arm64.
+// largeFile is the kernel's O_LARGEFILE: 0x8000 on amd64 and 0x20000 on arm64. O_NOFOLLOW has the other value.
 const largeFile = (0x8000 | 0x20000) &^ unix.O_NOFOLLOW
 
 var (

@@ -21,7 +21,7 @@ func TestDocsListWhatIsNotSimulated(t *testing.T) {
 		_, section, _ := strings.Cut(string(page), "\n## "+headings[s]+"\n")
 		section, _, _ = strings.Cut(section, "\n## ")
 		if !regexp.MustCompile(`\b` + name + `\b`).MatchString(section) {
-			t.Errorf("the section %q of docs/kernel.md lacks %s", headings[s], name)
+			t.Errorf("section %q of docs/kernel.md does not mention %s, want it listed there", headings[s], name)
 		}
 	}
 	for _, a := range flagArguments {
@@ -44,7 +44,7 @@ func TestFlagsOfCallDoNotOverlap(t *testing.T) {
 			continue
 		}
 		if handlers[number] == nil {
-			t.Errorf("system call %d has flags and no handler", number)
+			t.Errorf("handlers[%d] = nil, want a handler for each call in flagArguments", number)
 		}
 		var seen uintptr
 		for _, f := range a.flags {

@@ -19,8 +19,8 @@ import (
 type inotify struct {
 	process *Process
 	watches []*watch
-	last    int32 // number of the last watch
-	cookies uint32
+	last    int32    // watch descriptor of the newest watch
+	cookies uint32   // last cookie, which pairs the two events of a rename
 	events  [][]byte // encoded
 	change  deadline.Signal
 	closed  bool
@@ -108,7 +108,7 @@ func inotifyRemove(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
-// inotify returns the object to which a call refers.
+// inotify returns the inotify instance whose descriptor is the first argument of c.
 func (p *Process) inotify(c detrt.Call) (*inotify, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
@@ -121,7 +121,7 @@ func (p *Process) inotify(c detrt.Call) (*inotify, syscall.Errno) {
 	return n, 0
 }
 
-// changed reports a change that is not an operation of the disk.
+// changed reports a change that disk observers do not see, such as a chmod, to all inotify instances.
 func (p *Process) changed(name string, mask uint32) {
 	for _, n := range p.watching {
 		info := p.view.Peek(name)
@@ -129,7 +129,7 @@ func (p *Process) changed(name string, mask uint32) {
 	}
 }
 
-// operation reports an operation of the disk.
+// operation translates a completed disk operation into events.
 func (n *inotify) operation(op, name, from string, dir bool) {
 	switch op {
 	case "create", "mkdir":
@@ -143,7 +143,7 @@ func (n *inotify) operation(op, name, from string, dir bool) {
 		n.cookies++
 		n.report(from, unix.IN_MOVED_FROM, n.cookies, dir)
 		n.report(name, unix.IN_MOVED_TO, n.cookies, dir)
-		n.removed(name, dir) // the previous file with this name
+		n.removed(name, dir) // the file that the rename has replaced
 		for _, w := range slices.Clone(n.watches) {
 			if w.name == from {
 				n.event(w, unix.IN_MOVE_SELF, 0, "")

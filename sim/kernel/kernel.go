@@ -4,8 +4,8 @@
 // The patched runtime (package detrt) passes it every system call of a node's goroutines, so
 // packages net and os, and everything built on them, work unchanged. The errors are those of Linux:
 // the tests of package sim run the same programs and random calls on both. A call or flag that is not
-// simulated ends the run with a [Refusal], which names the call and the caller. The real machine
-// would give a different result in each run, and without faults.
+// simulated ends the run with a [Refusal], which names the call and the caller. Passing it to the real
+// machine instead would make runs nondeterministic and bypass the injected faults.
 //
 //   - table.go: the function that handles each call; flags.go: the flags that it takes.
 //   - descriptor.go, data.go, fcntl.go: descriptors, reads and writes; poll.go: waiting.
@@ -74,7 +74,7 @@ type Process struct {
 	Effects
 	view    simdisk.View
 	dir     *simdisk.File // working directory
-	program string        // file of the program
+	program string        // path of the executable
 
 	descriptors descriptors
 	locks       []lock
@@ -82,7 +82,7 @@ type Process struct {
 	regions     []region // sorted by address
 	caches      []*pageCache
 	scratch     []byte        // for pageCache.Scan
-	noSpace     *simdisk.File // a store to a map of it has failed
+	noSpace     *simdisk.File // a file for which an mmap write has found the disk full, or nil
 	limits      [resources]unix.Rlimit
 	commands    map[int]*command
 	locals      map[any]*local // Unix sockets by inode or abstract name
@@ -91,7 +91,7 @@ type Process struct {
 }
 
 // New returns a process with standard input, output and error, and with the working directory /.
-// Its next descriptor is next, if that is positive; see Next.
+// Its descriptor numbers start at next, the result of Next for the machine's previous process, or 0 if there was none.
 func New(m Machine, e Effects, next int) *Process {
 	p := &Process{
 		Machine: m, Effects: e, view: simdisk.ViewOf(m.Disk), program: "/bin/program",
@@ -117,7 +117,7 @@ func (p *Process) Enter(dir, program string) {
 	p.program = path.Join("/bin", path.Base(program))
 }
 
-// Next returns the next descriptor. The next process of the same machine starts with it, so that a
+// Next returns the next unused descriptor number. The next process of the same machine starts with it, so that a
 // finalizer cannot close a descriptor of another process.
 func (p *Process) Next() int { return p.descriptors.next() }
 
@@ -132,7 +132,7 @@ func (p *Process) Syscall(c detrt.Call) (uintptr, syscall.Errno) {
 		}
 	}()
 	handle := handlerOf(c)
-	if handle == nil { // a legacy call is handled as its successor
+	if handle == nil { // convert a legacy call, such as open, to its successor, such as openat
 		c = modernize(c)
 		if handle = handlerOf(c); handle == nil {
 			return p.refuse(c)
@@ -179,6 +179,6 @@ func (p *Process) End() {
 // Close closes a descriptor that the program has leaked.
 func (p *Process) Close(fd int) {
 	if d := p.descriptors.get(fd); d != nil {
-		_ = p.drop(fd, d) // the program no longer uses it
+		_ = p.drop(fd, d) // there is no caller to report an error to
 	}
 }

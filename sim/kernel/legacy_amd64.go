@@ -24,7 +24,8 @@ var legacyCalls = map[uintptr]uintptr{
 	unix.SYS_LCHOWN:   unix.SYS_FCHOWNAT,
 }
 
-// modernize converts a call without a directory argument to its successor.
+// modernize converts a legacy call to its successor, such as open to openat or getrlimit to prlimit. It returns other
+// calls unchanged.
 func modernize(c detrt.Call) detrt.Call {
 	switch c.Number {
 	case unix.SYS_INOTIFY_INIT:

@@ -64,7 +64,7 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 // checkOpenFiles returns EMFILE if a call needs more descriptors than RLIMIT_NOFILE leaves. The limit counts open
-// descriptors, since their numbers are not dense.
+// descriptors. On Linux it bounds their numbers, but simulated numbers start at detrt.FirstDescriptor or higher.
 func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
 	needs := 1
 	switch c.Number {

@@ -17,7 +17,7 @@ import (
 
 const (
 	localBuffer  = 208 << 10 // bytes that a socket holds; Linux's default
-	localWaiting = 4096      // streams that wait for accept, or datagrams for receive
+	localWaiting = 4096      // maximum number of unaccepted connections, or of queued datagrams
 )
 
 // local is a Unix socket (AF_UNIX), which connects processes of one machine. It ends with its
@@ -38,7 +38,7 @@ type local struct {
 
 	readClosed, writeClosed bool // the receiving or the sending half is shut down
 	closed                  bool
-	err                     syscall.Errno // for the next call
+	err                     syscall.Errno // pending error, which the next call returns
 	full                    *local        // the receiver whose full queue blocked the last call
 }
 

@@ -20,10 +20,11 @@ type lock struct {
 	exclusive bool
 }
 
-// lockedFile identifies the locks that can conflict. Those of flock and of fcntl are independent.
+// lockedFile identifies a locked file and the kind of lock. Only locks with equal lockedFile values can conflict, so
+// flock locks and fcntl locks are independent.
 type lockedFile struct {
-	inode uint64 // of a file or directory on the disk
-	other object // any other object
+	inode uint64 // set for a file or directory on the disk
+	other object // set for any other object
 	flock bool
 }
 
@@ -60,7 +61,7 @@ func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	l := wholeLock(d.description, d.description, true)
 	l.exclusive = how == unix.LOCK_EX
-	p.unlock(l) // a conversion is not atomic
+	p.unlock(l) // as on Linux, converting a lock releases the old one first
 	if how == unix.LOCK_UN {
 		return 0, 0
 	}

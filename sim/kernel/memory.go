@@ -22,10 +22,10 @@ const (
 type region struct {
 	from, to uintptr // to is excluded
 
-	// of a file
+	// These fields describe the mapped file.
 	cache  *pageCache   // nil: anonymous memory
 	held   *description // keeps the file open
-	offset int64        // of from
+	offset int64        // file offset of the address from
 	shared bool
 }
 
@@ -75,7 +75,7 @@ func (p *Process) within(at, size uintptr) (parts []region, all bool) {
 	return parts, mapped == size
 }
 
-// replace removes a range from the regions, and adds new ones.
+// replace removes a range from p.regions, splitting regions that it overlaps in part, and inserts added.
 func (p *Process) replace(at, size uintptr, added ...region) {
 	var removed []region
 	p.regions = slices.DeleteFunc(p.regions, func(r region) bool {
@@ -159,15 +159,15 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 // attach makes a new region a map of a file.
 func (p *Process) attach(r *region, d *description, protection uintptr) syscall.Errno {
 	f, ok := d.object.(*regular)
-	stores := r.shared && protection&unix.PROT_WRITE != 0
+	writable := r.shared && protection&unix.PROT_WRITE != 0
 	switch {
-	case !d.allows(false), stores && !d.allows(true):
+	case !d.allows(false), writable && !d.allows(true):
 		return unix.EACCES
 	case !ok:
 		return unix.ENODEV
 	}
 	r.cache, r.held = p.cacheOf(f), d
-	r.cache.writable = r.cache.writable || stores
+	r.cache.writable = r.cache.writable || writable
 	return 0
 }
 
@@ -268,14 +268,14 @@ func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		unix.MADV_PAGEOUT, unix.MADV_HUGEPAGE, unix.MADV_NOHUGEPAGE, unix.MADV_MERGEABLE, unix.MADV_UNMERGEABLE,
 		unix.MADV_DONTDUMP, unix.MADV_DODUMP, unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK,
 		unix.MADV_KEEPONFORK, unix.MADV_POPULATE_READ, unix.MADV_POPULATE_WRITE:
-		return passThrough(p, c.Set(2, unix.MADV_NORMAL)) // checks the range
+		return passThrough(p, c.Set(2, unix.MADV_NORMAL)) // ignore the advice, but let the real kernel validate the range
 	case unix.MADV_REMOVE:
 		return 0, p.refuseFeature(c, "the advice MADV_REMOVE")
 	}
 	return 0, p.refuseFeature(c, fmt.Sprintf("the advice %d", c.Args[2]))
 }
 
-// unmapAll frees all memory at the end of the process. Stores to maps of files reach the page cache.
+// unmapAll frees all memory at the end of the process. Pending mmap writes reach the page cache.
 func (p *Process) unmapAll() {
 	if len(p.regions) > 0 {
 		p.unmap(p.baseAddress(), addressSpace)

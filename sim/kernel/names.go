@@ -14,7 +14,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// errno returns the number of an error of the disk.
+// errno converts an error of package simdisk to an Errno. io.EOF becomes 0.
 func errno(err error) syscall.Errno {
 	var e syscall.Errno
 	switch {
@@ -175,7 +175,7 @@ func unlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	rmdir := c.Args[2]&unix.AT_REMOVEDIR != 0
 	switch info, err := p.peek(l.name); {
-	case err != 0: // the disk reports it
+	case err != 0: // Disk.Remove below returns this error
 	case rmdir && l.last == ".":
 		return 0, unix.EINVAL
 	case rmdir && l.last == "..":
@@ -195,7 +195,7 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == unix.SYS_RENAMEAT {
 		c = c.Set(4, 0)
 	}
-	keep := c.Args[4]&unix.RENAME_NOREPLACE != 0
+	noReplace := c.Args[4]&unix.RENAME_NOREPLACE != 0
 	if c.Args[4]&^unix.RENAME_NOREPLACE != 0 {
 		return 0, unix.EINVAL
 	}
@@ -209,7 +209,7 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	info, fromErr := p.peek(from.name)
 	switch _, toErr := p.peek(to.name); {
-	case from.dots(), to.dots() && !keep:
+	case from.dots(), to.dots() && !noReplace:
 		return 0, unix.EBUSY
 	case to.dots():
 		return 0, unix.EEXIST
@@ -217,7 +217,7 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, fromErr
 	case toErr != 0 && toErr != unix.ENOENT, path.Dir(to.name) == removedDir:
 		return 0, toErr
-	case toErr == 0 && keep:
+	case toErr == 0 && noReplace:
 		return 0, unix.EEXIST
 	case !info.isDir() && (from.slash || to.slash):
 		return 0, unix.ENOTDIR

@@ -125,7 +125,7 @@ func (a *netlinkReply) addresses(index uint32, all []netip.Addr) {
 	}
 }
 
-// connectionless has the methods that a socket without connections does not support.
+// connectionless provides stubs of the connection-related methods of socketObject.
 type connectionless struct{}
 
 func (connectionless) listening() bool                       { return false }

@@ -30,7 +30,7 @@ type option struct {
 	initial int32
 	// accept validates a value and returns the value to store. If accept is nil, any value is stored unchanged.
 	accept func(int32) (int32, bool)
-	apply  func(o *simnet.Options, value int) // for IP sockets; nil: the kernel reads the value itself
+	apply  func(o *simnet.Options, value int) // passes the value to simnet for IP sockets; nil if simnet does not need it
 }
 
 func boolean(v int32) (int32, bool) { return int32(min(uint32(v), 1)), true }
@@ -39,10 +39,11 @@ func between(low, high int32) func(int32) (int32, bool) {
 	return func(v int32) (int32, bool) { return v, low <= v && v <= high }
 }
 
-// defaultBuffer is the default and the maximum that a program may request (net.core.rmem_default, rmem_max).
+// defaultBuffer is the default size of a socket buffer, and the maximum that a program may request
+// (net.core.rmem_default, rmem_max).
 const defaultBuffer = 208 << 10
 
-// buffer doubles a size, as Linux does.
+// buffer returns the accept function of a buffer size. Like Linux, it caps the size, doubles it and applies a minimum.
 func buffer(minimum int32) func(int32) (int32, bool) {
 	return func(v int32) (int32, bool) { return max(2*int32(min(uint32(v), defaultBuffer)), minimum), true }
 }
@@ -112,7 +113,7 @@ var options = []option{
 type socketSettings struct {
 	values   []setting
 	linger   unix.Linger
-	timeouts [2]time.Duration // of blocking reads and writes; 0: none
+	timeouts [2]time.Duration // SO_RCVTIMEO and SO_SNDTIMEO; 0: none
 }
 
 type setting struct {
@@ -132,7 +133,7 @@ func (s *socketSettings) set(id optionID, value int32) {
 	s.values = append(slices.DeleteFunc(s.values, func(v setting) bool { return v.optionID == id }), setting{id, value})
 }
 
-// hasLevel reports whether a socket has the options of a protocol.
+// hasLevel reports whether a socket supports the options of a protocol level, such as IPPROTO_TCP.
 func hasLevel(t socketObject, level int32) bool {
 	s, ok := t.(*inet)
 	switch level {
@@ -205,7 +206,7 @@ func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 }
 
-// setInteger sets an option of the table.
+// setInteger sets an integer option that is listed in options.
 func (p *Process) setInteger(c detrt.Call, d *descriptor, id optionID) syscall.Errno {
 	o, err := p.option(c, id)
 	if err != 0 {
@@ -301,7 +302,7 @@ func tcpInfo(s simnet.Status) unix.TCPInfo {
 		Rto:   uint32(s.RTO.Microseconds()), Rtt: uint32(s.RTT.Microseconds()), Rttvar: uint32(s.RTTVar.Microseconds()),
 	}
 	if s.State == simnet.Listening {
-		info.Unacked = uint32(s.Unread) // Linux reuses this field
+		info.Unacked = uint32(s.Unread) // for a listener, Linux reports the length of the accept queue here
 	}
 	return info
 }

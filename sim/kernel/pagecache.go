@@ -16,9 +16,9 @@ type pageCache struct {
 	process  *Process
 	file     *simdisk.File
 	inode    uint64
-	fd       int  // of the real machine
-	refs     int  // number of regions
-	writable bool // a shared map has allowed stores
+	fd       int  // real descriptor of the copy
+	refs     int  // number of regions that map the file
+	writable bool // a shared mapping is or was writable
 }
 
 // cacheOf returns the page cache of a file. A new one has no references yet.
@@ -34,7 +34,7 @@ func (p *Process) cacheOf(r *regular) *pageCache {
 	return c
 }
 
-// release drops a reference. Dropping the last one writes all stores to the disk's page cache.
+// release drops a reference. Dropping the last one flushes all mmap writes to the disk's page cache.
 func (c *pageCache) release() {
 	if c.refs--; c.refs > 0 {
 		return
@@ -44,7 +44,7 @@ func (c *pageCache) release() {
 	c.process.caches = slices.DeleteFunc(c.process.caches, func(x *pageCache) bool { return x == c })
 }
 
-// must ends the run if the real machine fails. A program must not see that, since it would differ between runs.
+// must ends the run if a real system call fails. The program must not see that error, since it is not deterministic.
 func must(err error) {
 	if err != nil {
 		panic(fmt.Errorf("memory for maps on the real machine: %w", err))
@@ -55,7 +55,7 @@ func must(err error) {
 func (c *pageCache) Resize(from, to int64) {
 	must(unix.Ftruncate(c.fd, to))
 	if end := min(to, (from+page-1)&^(page-1)); end > from && c.writable {
-		c.Update(make([]byte, end-from), from) // stores beyond the old end never reach the file
+		c.Update(make([]byte, end-from), from) // discard mmap writes beyond the old end of the file
 	}
 }
 
@@ -97,9 +97,9 @@ func (c *pageCache) Scan(at, size int64, visit func(page []byte, at int64)) {
 // NoSpace implements simdisk.Mapping.
 func (c *pageCache) NoSpace() { c.process.noSpace = c.file }
 
-// checkStores ends the process if a store to a map has found no space on the disk. Linux raises SIGBUS at the
-// store, and a Go program exits with status 2. Here that happens at its next system call, before it can have
-// any visible effect.
+// checkStores ends the process if an mmap write has found the disk full. Linux raises SIGBUS at the write, and a Go
+// program then exits with status 2. Here the process exits at its next system call, which is the first moment at
+// which it could have a visible effect.
 func (p *Process) checkStores() {
 	if p.noSpace == nil {
 		return

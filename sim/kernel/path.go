@@ -12,10 +12,11 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// cwd is the argument that stands for the working directory, in place of a directory's descriptor.
+// cwd is AT_FDCWD as the argument of a system call.
 const cwd = ^uintptr(-unix.AT_FDCWD - 1)
 
-// removedDir stands for the name of a removed directory. No file can have it, so everything below it is missing.
+// removedDir is a placeholder for the path of a removed directory. It contains a NUL byte, so no lookup below it
+// succeeds.
 const removedDir = "/\x00"
 
 // lastPart specifies how to resolve the last part of a path, see path_resolution(7).
@@ -43,7 +44,7 @@ type location struct {
 	slash bool   // the path ends with a slash
 }
 
-// dots reports whether the path names a directory without naming its entry.
+// dots reports whether the path is "/" or ends in "." or "..", so that its last part is not an ordinary entry.
 func (l location) dots() bool { return l.last == "." || l.last == ".." || l.last == "" }
 
 // locate resolves the name in argument name of a call, relative to the directory in argument dir.
@@ -65,8 +66,9 @@ func (p *Process) locate(c detrt.Call, dir, name int, how lastPart) (location, s
 	return location{}, unix.ENOTDIR
 }
 
-// resolve resolves a name in a directory. The result need not exist. Neither need its directory, unless the call
-// creates or changes an entry: the disk reports that, and synthetic files have no directories.
+// resolve resolves name relative to the directory base. The result need not exist. Its parent directory is checked
+// only if the call creates or changes an entry. Otherwise the later disk operation reports a missing parent, which
+// lets synthetic files such as /etc/hosts exist without their directories.
 func (p *Process) resolve(base *simdisk.File, name string, how lastPart) (location, syscall.Errno) {
 	const maxLinks = 40
 	if len(name) >= unix.PathMax {
@@ -84,7 +86,7 @@ func (p *Process) resolve(base *simdisk.File, name string, how lastPart) (locati
 		l.last, parts = parts[0], parts[1:]
 		final := len(parts) == 0
 		if l.dots() || final && (how == entry || how == create && l.slash) && l.name != removedDir {
-			if err := p.isDirectory(l.name); err != 0 {
+			if err := p.checkDirectory(l.name); err != 0 {
 				return l, err
 			}
 		}
@@ -109,7 +111,7 @@ func (p *Process) resolve(base *simdisk.File, name string, how lastPart) (locati
 		parts = slices.Concat(split(target), parts)
 	}
 	if l.slash && how != entry {
-		return l, p.isDirectory(l.name)
+		return l, p.checkDirectory(l.name)
 	}
 	return l, 0
 }
@@ -118,8 +120,8 @@ func split(name string) []string {
 	return strings.FieldsFunc(name, func(r rune) bool { return r == '/' })
 }
 
-// isDirectory returns the error of using a name as a directory.
-func (p *Process) isDirectory(name string) syscall.Errno {
+// checkDirectory returns ENOTDIR or the lookup error, unless name is a directory.
+func (p *Process) checkDirectory(name string) syscall.Errno {
 	info, err := p.peek(name)
 	if err == 0 && !info.isDir() {
 		return unix.ENOTDIR

@@ -78,7 +78,7 @@ func (e *pipeEnd) ready(write bool) <-chan struct{} {
 	return e.change.Wait()
 }
 
-// resize sets the capacity to a power of two.
+// resize sets the capacity to wanted, rounded up to a power of two and to at least a page.
 func (p *pipe) resize(wanted uint32) syscall.Errno {
 	size := 1 << bits.Len32(max(wanted, page)-1)
 	switch {

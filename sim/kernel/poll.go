@@ -9,7 +9,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// handlePoll handles the calls that package internal/poll makes to the runtime's poller.
+// handlePoll handles the calls that package internal/poll makes to the runtime's poller, and detrt.Spawn.
 func handlePoll(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == detrt.Spawn {
 		return spawn(p, c)
@@ -43,7 +43,7 @@ func handlePoll(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
-// direction returns the index of a direction's deadline in descriptor.deadlines.
+// direction returns 0 for reading and 1 for writing, the index into descriptor.deadlines and socketSettings.timeouts.
 func direction(write bool) int {
 	if write {
 		return 1

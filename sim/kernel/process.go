@@ -62,8 +62,8 @@ func tgkill(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, p.kill(int(int32(c.Args[0])), syscall.Signal(c.Args[2]))
 }
 
-// kill sends a signal to the process itself or to a command. A negative number means a process
-// group, and each process has its own group.
+// kill sends a signal to the process itself or to a command. A negative ID means a process
+// group; each process is alone in its group.
 func (p *Process) kill(to int, s syscall.Signal) syscall.Errno {
 	to = max(to, -to)
 	command := p.commands[to]

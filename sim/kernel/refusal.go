@@ -159,7 +159,7 @@ func (f *Frame) inlined(library string, modules []string) {
 	f.Function = pkg + "." + parts[len(parts)-1]
 }
 
-// dot replaces a dot in the last element of an import path in a dump.
+// dot is how a goroutine dump escapes a dot in the last element of an import path.
 const dot = "%2e"
 
 // packageOf returns the import path of a function's package.

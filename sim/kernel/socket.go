@@ -32,9 +32,9 @@ type socketObject interface {
 
 // received describes the data that a socket has received.
 type received struct {
-	size int        // of a datagram, even if only its beginning was read
+	size int        // bytes received; for a datagram, its full size even if it was truncated
 	from []byte     // nil: unknown
-	to   netip.Addr // of a UDP datagram
+	to   netip.Addr // destination address, for UDP only
 }
 
 // socketType masks the type in the argument that also holds a socket's flags.
@@ -79,7 +79,8 @@ func (p *Process) socketObject(c detrt.Call) (socketObject, *descriptor, syscall
 	return t, d, 0
 }
 
-// writeAddress writes an address and its length to the addresses in two arguments.
+// writeAddress copies the socket address a to the buffer in argument arg, and its size to the pointer in argument
+// length.
 func writeAddress(c detrt.Call, arg, length int, a []byte) {
 	if c.Args[arg] == 0 || c.Args[length] == 0 {
 		return
@@ -123,7 +124,7 @@ func accept(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if s, ok := accepted.(*inet); ok { // TCP streams inherit the options of their listener
 		a.settings = d.settings
 		a.settings.values = slices.Clone(d.settings.values)
-		peer = s.encode(s.Status().Peer) // the stream may have been reset while it waited
+		peer = s.encode(s.Status().Peer) // Remote is invalid if the connection was reset in the accept queue
 	}
 	writeAddress(c, 1, 2, peer)
 	return uintptr(p.descriptors.add(a)), 0

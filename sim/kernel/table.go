@@ -137,7 +137,7 @@ func noop(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, 0 }
 // notImplemented fails like an older kernel that does not have the call. Callers then fall back to other calls.
 func notImplemented(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.ENOSYS }
 
-// unsupportedSplice handles splice as for files that do not support it.
+// unsupportedSplice fails with EINVAL, as Linux does for files that do not support splice.
 func unsupportedSplice(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.EINVAL }
 
 // passThrough forwards a call on this process's memory to the real machine.
