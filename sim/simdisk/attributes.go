@@ -14,9 +14,9 @@ type Attributes struct {
 	Links    int         // number of names
 	Mode     fs.FileMode // permissions, and the setuid, setgid and sticky bits
 	HasMode  bool        // Mode was set
-	Modified time.Time   // of the content, on the machine's clock (View.SetClock)
-	Changed  time.Time   // of the content or the attributes
-	Accessed time.Time   // reading does not change it
+	Modified time.Time   // last change of the content, on the machine's clock (View.SetClock)
+	Changed  time.Time   // last change of the content or the attributes
+	Accessed time.Time   // set at creation and by SetTimes; reading does not change it
 }
 
 type attributes struct {
@@ -73,8 +73,8 @@ func (f *File) SetTimes(accessed, modified time.Time) {
 	f.node.changed = f.disk.clock()
 }
 
-// View reads and changes a disk's metadata as a kernel does, without an operation. Its methods take no time, and
-// faults do not affect them.
+// View reads and changes a disk's metadata on behalf of the kernel. Its methods are not disk operations: they take no
+// time, and faults do not affect them.
 type View struct{ disk *Disk }
 
 // ViewOf returns the view of a disk.
@@ -131,7 +131,7 @@ func (v View) SetModified(name string, t time.Time) {
 	}
 }
 
-// Provide creates a directory that exists from the beginning, like the directories of an installed
+// Provide creates a directory and its parents, and makes them durable at once, like the directories of an installed
 // system.
 func (v View) Provide(dir string) {
 	d := v.disk

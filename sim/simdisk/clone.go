@@ -33,8 +33,8 @@ func (d *Disk) Clone(seed uint64) *Disk {
 	return c
 }
 
-// clone returns the copy of an inode, the same for all of its names. Copies share the saved
-// sectors, since these never change.
+// clone returns a deep copy of n. copies maps each inode to its copy, which preserves hard links. The copy shares the
+// saved sectors of n, which are immutable.
 func (n *inode) clone(copies map[*inode]*inode) *inode {
 	if n == nil || copies[n] != nil {
 		return copies[n]

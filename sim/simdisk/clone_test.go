@@ -41,7 +41,7 @@ func TestNamesAfterCrash(t *testing.T) {
 		allNames := []string{"a/x", "a/y", "b/x", "b/y"}
 		live := map[string]string{}
 		history := map[string][]string{} // all files that each name referred to
-		durable := map[string]int{}      // index of the first one possible after a crash
+		durable := map[string]int{}      // index in history of the oldest file that a crash may restore
 		changed := func(names ...string) {
 			for _, name := range names {
 				history[name] = append(history[name], live[name])
@@ -90,19 +90,20 @@ func TestNamesAfterCrash(t *testing.T) {
 					t.Fatalf("seed %d: after the crash %s refers to %q, want one of %q", seed, name, file, possible)
 				}
 				if other := files[file]; file != "" && other != "" {
-					t.Fatalf("seed %d: after the crash %s and %s refer to the same file", seed, name, other)
+					t.Fatalf("seed %d: after the crash %s and %s both refer to %q, want different files",
+						seed, name, other, file)
 				}
 				files[file] = name
 			}
 		}
 		if got := names(t, d); !maps.Equal(got, live) {
-			t.Fatalf("crashes of clones changed the disk: %q, want %q", got, live)
+			t.Fatalf("files of the original after Crash() of its clones = %q, want %q", got, live)
 		}
 	})
 }
 
-// TestNamesBecomeDurableSeparately creates three names in two directories. A crash
-// may leave any of them. Then it syncs one directory.
+// TestNamesBecomeDurableSeparately tests that a crash may keep any subset of three new files in two directories,
+// and that SyncDir protects only the files of its directory.
 func TestNamesBecomeDurableSeparately(t *testing.T) {
 	d := newDisk(1)
 	must(t, d.MkdirAll("a", 0o700))
@@ -153,7 +154,8 @@ func TestCrashesOfClonesTearWritesInEveryWay(t *testing.T) {
 		second := d.Clone(seed)
 		second.Crash()
 		if same, err := host.ReadFile(second, "f"); err != nil || string(same) != string(b) {
-			t.Fatalf("seed %d: two different crashes with one seed", seed)
+			t.Fatalf("seed %d: ReadFile(f) after a second Crash() with the same seed = %q, %v; want %q",
+				seed, same, err, b)
 		}
 	}
 	if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, []string{"nn", "no", "on", "oo"}) {
@@ -207,7 +209,7 @@ func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 		expect := func(when, want string) {
 			t.Helper()
 			if got := lengths(); got != want {
-				t.Errorf("%s a crash leaves one of the lengths %s, want %s", when, got, want)
+				t.Errorf("%s: possible lengths after Crash() = %s, want %s", when, got, want)
 			}
 		}
 		write := func(text string) {
@@ -254,12 +256,12 @@ func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
 	}
 	alone, together := injections(false), injections(true)
 	if len(alone) == 0 || len(together) == 0 || len(together) >= len(alone) {
-		t.Fatalf("%d failures alone, %d after another rule; want some, and fewer after the rule",
+		t.Fatalf("rule two failed %d writes alone and %d after rule one; want both nonzero, and fewer after rule one",
 			len(alone), len(together))
 	}
 	for _, i := range together {
 		if !slices.Contains(alone, i) {
-			t.Errorf("write %d fails only with the other rule", i)
+			t.Errorf("rule two fails WriteAt number %d only if rule one exists, want a subset of %v", i, alone)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// crash replaces the content that programs see by the one in stable storage. It is called for each name
-// of a file; damages records the damage of each file, and marks the files already visited.
+// crash resets n and its descendants to their content in stable storage. It is called once for each hard link
+// to a file; damages records what each file lost, and marks the inodes already visited.
 func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	if _, visited := damages[n]; visited {
 		n.links++
@@ -56,8 +56,8 @@ func (n *inode) loseSectors(d *Disk) {
 	}
 }
 
-// length draws one of the possible lengths in stable storage. A file system may write each change of
-// the length at any time.
+// length randomly picks the file's length after a crash. Any length since the last sync is possible, because a file
+// system may persist a change of the length at any time.
 func (n *inode) length(rng *rand.Rand) int64 {
 	possible := []int64{n.durable, n.size}
 	spans := n.lengths
@@ -73,7 +73,7 @@ func (n *inode) length(rng *rand.Rand) int64 {
 	return possible[rng.IntN(len(possible))]
 }
 
-// add adds a span to a list of disjoint spans.
+// add adds a span to a list of disjoint spans, merging it with those that it overlaps.
 func add(spans []span, added span) []span {
 	var all []span
 	for _, s := range spans {
@@ -157,8 +157,8 @@ func (n *inode) resize(size int64) {
 	n.size = size
 }
 
-// Rot simulates bit rot: it flips bits in files that match a pattern (Matches), at offsets drawn from the
-// seed. It returns the number of flipped bits. That is lower than bits if a drawn page lies beyond a file's
+// Rot simulates bit rot: it flips bits in files that match a pattern (Matches), at random
+// offsets. It returns the number of flipped bits, which is lower than bits if a chosen page lies beyond a file's
 // end, and 0 if there is no matching file with content.
 func (d *Disk) Rot(glob string, bits int) int {
 	d.mu.Lock()

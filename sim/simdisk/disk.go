@@ -28,9 +28,9 @@ type Options struct {
 	Sync     netmodel.Dist // duration of a sync; nil: none
 	Write    netmodel.Dist // duration of a write; nil: none
 	Read     netmodel.Dist // duration of a read; nil: none
-	// Ordered makes the disk behave like ext4: changes of names become durable in their order, and
-	// all of them with the next sync of any file or directory. POSIX promises less: a name is
-	// durable after a sync of its directory.
+	// Ordered makes the disk behave like ext4: changes of directory entries become durable in order, and
+	// a sync of any file or directory makes all earlier ones durable. POSIX promises less: an entry is
+	// durable only after a sync of its directory.
 	Ordered bool
 }
 
@@ -45,13 +45,13 @@ type Disk struct {
 	tree
 	faults
 	used  int64 // bytes of all written or reserved pages
-	epoch int   // number of the process; handles of earlier ones are invalid
+	epoch int   // incremented by Kill; handles from earlier epochs are invalid
 	locks map[string]bool
 
 	observers []Observer
 	mapped    []*inode // files with a Mapping
 
-	losses                       Losses // of the latest power failure
+	losses                       Losses // what the latest power failure lost
 	crashes, delays, corruptions *rand.Rand
 }
 
@@ -60,7 +60,7 @@ type tree struct {
 	root       *inode
 	inodes     uint64 // number of inodes that ever had a name
 	journal    journal
-	lastChange uint64       // number of the latest change of names
+	lastChange uint64       // sequence number of the latest change of directory entries
 	clock      func() int64 // the machine's wall clock, in ns since 1970
 
 	symlinks int // number of symbolic links that were ever made
@@ -72,18 +72,18 @@ type inode struct {
 	unlinked bool // it has no name any more, and takes no space
 	attributes
 
-	target string // of a symbolic link
+	target string // set for a symbolic link
 
-	// of a directory: its entries as programs see them, and as they are in stable storage
+	// For a directory: its entries as programs see them, and as they are in stable storage.
 	live, durableEntries map[string]*inode
 
-	// of a file
+	// For a file:
 	pages    map[int64]*[pageSize]byte
-	reserved []span  // numbers of the pages that have space even if they were never written
+	reserved []span  // pages that Allocate has reserved; they take space even if never written
 	mapping  Mapping // nil: none
 	size     int64
 	durable  int64            // size in stable storage
-	lengths  []span           // other sizes since the last sync
+	lengths  []span           // sizes that the file has had since the last sync
 	undo     map[int64]sector // durable content of sectors written since the last sync
 	syncing  []*flush         // pending syncs, oldest first
 	lost     map[int64]sector // durable content of sectors with a failed sync
@@ -93,11 +93,11 @@ type inode struct {
 
 // flush is a pending sync.
 type flush struct {
-	number int              // among the syncs of its file, from 1
+	number int              // sequence number among the syncs of its file, from 1
 	old    map[int64]sector // durable content of the sectors that it writes
-	size   int64            // the file's size that it writes
+	size   int64            // the file's size when the sync began
 	past   []span           // the file's lengths between the last sync and this one
-	err    error            // the error of another sync that lost the data of this one; nil: none
+	err    error            // set if this sync, or a later one that completed first, failed and lost its data
 }
 
 // span is a range of lengths or page numbers, both ends included.
@@ -114,9 +114,9 @@ func New(name string, s event.Scheduler, rec trace.Recorder, seed uint64, o Opti
 	return d
 }
 
-func stream(seed uint64, purpose string) *rand.Rand {
+func stream(seed uint64, streamName string) *rand.Rand {
 	h := fnv.New64a()
-	_, _ = h.Write([]byte(purpose)) // never fails
+	_, _ = h.Write([]byte(streamName)) // never fails
 	return rand.New(rand.NewPCG(seed, h.Sum64()))
 }
 

@@ -3,14 +3,14 @@
 //
 // Written data is in the page cache: every program sees it, and it survives the process that wrote
 // it (Kill). Synced data is in stable storage. A power failure (Crash) keeps an arbitrary part of the
-// rest, drawn from the seed:
+// rest, chosen by the seed:
 //
 //   - any subset of the sectors of 512 bytes written since the last sync, so writes are torn;
 //   - one of the file's lengths since its last sync, or one in between during a write that extended
 //     it;
-//   - the first few of its truncations. A truncation is atomic, as with ext4's list of orphans: if it is
-//     lost, the bytes that it removed are back, and later writes to their place are lost too;
-//   - for each name in an unsynced directory, the first few of its changes. A renamed file has
+//   - a prefix of its unsynced truncations. A truncation is atomic, as with ext4's orphan list: if it is
+//     lost, the bytes that it removed are back, and later writes to that range are lost too;
+//   - for each name in an unsynced directory, a prefix of its changes. A renamed file has
 //     either its old or its new name.
 //
 // After a failed sync the data is in the cache and counts as clean, but is not in stable storage. A

@@ -28,7 +28,7 @@ func outcomes(d *simdisk.Disk, describe func(*simdisk.Disk) string) []string {
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// present describes a disk by those of some names that exist.
+// present returns a function that lists which of names exist on a disk.
 func present(names ...string) func(*simdisk.Disk) string {
 	return func(d *simdisk.Disk) string {
 		missing := func(name string) bool { return simdisk.ViewOf(d).Peek(name) == nil }
@@ -87,7 +87,7 @@ func TestTruncationIsAtomicInCrash(t *testing.T) {
 		{"and a failed sync", func(d *simdisk.Disk, f *simdisk.File) {
 			must(t, f.Truncate(0))
 			d.Fail(simdisk.FailRule{Op: "sync"})
-			_ = f.Sync() // fails by the rule
+			_ = f.Sync() // fails with the injected error
 		}, []string{"", "a*5000"}},
 	} {
 		d := newDisk(1)

@@ -11,12 +11,12 @@ import (
 	"tribune/sim/trace"
 )
 
-// faults are the current faults of a disk, and its options, which faults change. The disk's lock
+// faults holds the active faults of a disk, and the options that they modify. The disk's lock
 // guards them.
 type faults struct {
 	disk    *Disk
 	options Options           // without the changes by faults
-	changes []*func(*Options) // made by current faults, oldest first
+	changes []*func(*Options) // changes by the active faults, oldest first
 	rules   []*failRule
 	added   map[string]int // number of rules ever added, by name
 	stalled chan struct{}  // closed at the end of the last stall; nil: none
@@ -33,7 +33,7 @@ func (f *faults) Limit(bytes int64) (undo func()) {
 	})
 }
 
-// Slow sets the duration of syncs until undo is called. Among several changes the latest applies.
+// Slow sets the duration of syncs until undo is called. If several calls are active, the latest applies.
 func (f *faults) Slow(syncs netmodel.Dist) (undo func()) {
 	return f.alter(func(o *Options) { o.Sync = syncs })
 }
@@ -41,7 +41,7 @@ func (f *faults) Slow(syncs netmodel.Dist) (undo func()) {
 func (f *faults) alter(change func(*Options)) (undo func()) {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()
-	f.disk.collectAll() // earlier stores had the earlier capacity
+	f.disk.collectAll() // account for pending mmap writes under the old capacity
 	c := &change
 	f.changes = append(f.changes, c)
 	return func() {
@@ -101,10 +101,10 @@ type FailRule struct {
 
 type failRule struct {
 	FailRule
-	matched int // number of matching operations so far
-	left    int
-	rng     *rand.Rand // its own stream, so that it does not depend on other rules
-	purpose string     // names that stream
+	matched    int        // number of matching operations so far
+	left       int        // remaining failures, if Times is set
+	rng        *rand.Rand // its own stream, so that it does not depend on other rules
+	streamName string     // name of rng's stream, for Reseed
 }
 
 // Fail adds a rule, and returns a function that removes it.
@@ -115,8 +115,8 @@ func (f *faults) Fail(r FailRule) (remove func()) {
 		r.Err = syscall.EIO
 	}
 	f.added[r.Name]++
-	purpose := fmt.Sprintf("disk fault %s %s %d", f.disk.name, r.Name, f.added[r.Name])
-	rule := &failRule{FailRule: r, left: r.Times, rng: stream(f.disk.seed, purpose), purpose: purpose}
+	streamName := fmt.Sprintf("disk fault %s %s %d", f.disk.name, r.Name, f.added[r.Name])
+	rule := &failRule{FailRule: r, left: r.Times, rng: stream(f.disk.seed, streamName), streamName: streamName}
 	f.rules = append(f.rules, rule)
 	return func() {
 		f.disk.mu.Lock()
@@ -130,8 +130,8 @@ func (f *faults) Fail(r FailRule) (remove func()) {
 	}
 }
 
-// inject returns the error of the first rule that fails the operation. All matching rules draw, so
-// that they do not depend on each other.
+// inject returns the error of the first rule that fails the operation. Every matching rule consumes a random
+// number, even after the first failure, so that removing one rule does not change the others.
 func (f *faults) inject(op, name string) error {
 	var first *failRule
 	for _, r := range f.rules {
@@ -142,7 +142,7 @@ func (f *faults) inject(op, name string) error {
 			continue
 		}
 		r.matched++
-		if draw := r.rng.Float64(); first == nil && r.matched > r.Skip && (r.Probability <= 0 || draw < r.Probability) {
+		if u := r.rng.Float64(); first == nil && r.matched > r.Skip && (r.Probability <= 0 || u < r.Probability) {
 			first = r
 		}
 	}

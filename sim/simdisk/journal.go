@@ -5,15 +5,16 @@ import (
 	"slices"
 )
 
-// journal is the list of changes of names that are not yet durable.
+// journal lists the changes of directory entries that are not yet durable, oldest first.
 type journal []change
 
 // change changes one or two names atomically.
 type change struct {
-	number uint64 // among all changes of the disk, from 1
+	number uint64 // sequence number on the disk, from 1
 	steps  []step
 }
 
+// step sets or removes one directory entry.
 type step struct {
 	entryRef
 	target *inode // nil: the name is removed
@@ -69,7 +70,7 @@ func (c change) settle() {
 // too.
 func (j journal) synced(dir *inode) (rest journal) {
 	moved := map[entryRef]bool{}
-	var settled journal // latest first, like rest until the end
+	var settled journal // settled and rest are built in reverse order
 	for _, c := range slices.Backward(j) {
 		if !slices.ContainsFunc(c.steps, func(s step) bool { return s.dir == dir || moved[s.entryRef] }) {
 			rest = append(rest, c)
@@ -87,9 +88,9 @@ func (j journal) synced(dir *inode) (rest journal) {
 	return rest
 }
 
-// crash applies the changes that survive a power failure: for each name the first few, drawn at
-// random. If a change of two names is lost for one of them, it is lost for both, with all later
-// changes of these names. In an ordered journal the first few changes survive.
+// crash applies the changes that survive a power failure: for each name, a random prefix of its
+// changes. If a change of two names is lost for one of them, it is lost for both, with all later
+// changes of these names. If ordered is set, a random prefix of the whole journal survives.
 func (j journal) crash(rng *rand.Rand, ordered bool) {
 	if ordered {
 		j[:rng.IntN(len(j)+1)].settle()

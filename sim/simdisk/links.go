@@ -42,7 +42,7 @@ func (Socket) inode(*tree) (*inode, error) {
 	return &inode{attributes: attributes{kind: fs.ModeSocket}}, nil
 }
 
-// Make creates a name, which must not exist.
+// Make creates a hard link, a symbolic link or a socket at name, which must not exist.
 func (d *Disk) Make(name string, what Special) error {
 	return d.observed(Operation{Op: "create", Name: name}, func() error {
 		if err := d.enter("open", name, nil); err != nil {
@@ -66,7 +66,7 @@ func (d *Disk) Make(name string, what Special) error {
 	})
 }
 
-// openable returns the error of opening a link or a socket.
+// openable returns an error if n is a symbolic link or a socket, which cannot be opened.
 func (n *inode) openable() error {
 	switch {
 	case n.kind == fs.ModeSymlink:

@@ -11,7 +11,7 @@ import (
 // Loss is an unsynced change that a power failure has undone.
 type Loss struct {
 	What string // such as "the file /data/log (its directory was not synced since)"
-	Size int64  // of the lost data, in bytes
+	Size int64  // bytes lost
 }
 
 // Losses are the effects of a power failure on a disk, the largest first.
@@ -70,13 +70,13 @@ func (n *inode) unsynced() map[int64]sector {
 	return copies
 }
 
-// damaged compares the file with its length and its unsynced sectors before a power failure.
+// damaged returns how the file differs from its state before a power failure, given by size and the sectors in before.
 func (n *inode) damaged(size int64, before map[int64]sector) damage {
 	d := damage{bytes: max(size-n.size, n.size-size), longer: n.size > size}
-	both := min(size, n.size)
+	common := min(size, n.size)
 	for at, old := range before {
 		now := n.get(at)
-		for i := range max(0, min(sectorSize, both-at*sectorSize)) {
+		for i := range max(0, min(sectorSize, common-at*sectorSize)) {
 			if byteOf(old, i) != byteOf(now, i) {
 				d.bytes++
 			}
@@ -113,7 +113,7 @@ func (t *tree) names() map[string]*inode {
 type comparison struct {
 	before, after map[string]*inode
 	damages       map[*inode]damage
-	moved         map[*inode]string // names that exist only after the power failure
+	moved         map[*inode]string // by inode: the name that the power failure has restored to it
 	found         Losses
 	covered       map[string]int // index in found of the loss that covers a name or its directory, or unsized
 }
@@ -172,7 +172,7 @@ func (c *comparison) compareName(name string) {
 	}
 }
 
-// removals adds one loss for all names that exist again. It has no size, since it loses no data.
+// removals adds one loss for all removals that were undone. It has no size, since it loses no data.
 func (c *comparison) removals() {
 	var names []string
 	for _, name := range sortedKeys(c.after) {
@@ -191,13 +191,14 @@ func (c *comparison) removals() {
 	}
 }
 
-// add adds a loss.
+// add records a loss that covers name.
 func (c *comparison) add(name, what string, size int64) {
 	c.covered[name] = len(c.found)
 	c.found = append(c.found, Loss{what, size})
 }
 
-// inside reports whether a loss includes a name. The size of a directory's loss is that of all its files.
+// inside reports whether a recorded loss already covers name or its directory. In the latter case it adds the size
+// of n to that loss.
 func (c *comparison) inside(name string, n *inode) bool {
 	if _, known := c.covered[name]; known {
 		return true

@@ -39,7 +39,7 @@ func TestLossesNameTheLostChange(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(d *simdisk.Disk)
-		losses []string // besides none
+		losses []string // possible results of Losses().String(), apart from ""
 	}{
 		{"a synced file in an unsynced directory", func(d *simdisk.Disk) {
 			write(t, d, "/data/log", "hello")
@@ -105,7 +105,7 @@ func TestOnlyTheLargestLossesAreNamed(t *testing.T) {
 	var all simdisk.Losses
 	for i, want := range []string{"", "0", "0, 1", "0, 1, 2", "0, 1, 2, and 1 more", "0, 1, 2, and 2 more"} {
 		if got := all.String(); got != want {
-			t.Errorf("%d losses are %q, want %q", i, got, want)
+			t.Errorf("String() of %d losses = %q, want %q", i, got, want)
 		}
 		all = append(all, simdisk.Loss{What: fmt.Sprint(i)})
 	}

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// Mapping is a copy of a file in memory that a program has mapped. The disk keeps both equal. It cannot see the
-// program's stores as they happen, so it collects them whenever they could make a difference.
+// Mapping is an in-memory copy of a file that a program has mapped with mmap. The disk keeps the copy and the file
+// coherent. It cannot see the program's writes to the memory as they happen, so it scans for them (collects them)
+// before any operation that they could affect.
 //
 // The disk calls the methods with its lock held, so they must not use the disk.
 type Mapping interface {
@@ -15,9 +16,9 @@ type Mapping interface {
 	Resize(from, to int64)
 	// Update changes bytes of the copy.
 	Update(b []byte, at int64)
-	// Scan calls visit for each page in a range that the program may have changed. The range begins at a page.
+	// Scan calls visit for each page in a range that the program may have changed. The range begins at a page boundary.
 	Scan(at, size int64, visit func(page []byte, at int64))
-	// NoSpace reports that a store went to a page for which the disk has no space. The store is lost.
+	// NoSpace reports that the program wrote to a page for which the disk has no space. The write is lost.
 	NoSpace()
 }
 
@@ -35,7 +36,7 @@ func (f *File) Map(m Mapping) {
 	}
 }
 
-// Unmap collects the last stores of the file's mapping, and detaches the mapping.
+// Unmap collects the pending writes of the file's mapping, and detaches the mapping.
 func (f *File) Unmap() {
 	d, n := f.disk, f.node
 	d.mu.Lock()
@@ -45,7 +46,7 @@ func (f *File) Unmap() {
 	d.mapped = slices.DeleteFunc(d.mapped, func(x *inode) bool { return x == n })
 }
 
-// collect writes the stores in a range of a mapped file to the page cache. Observers do not see them.
+// collect copies the pending mmap writes in a range of a file to the page cache. Observers do not see them.
 func (d *Disk) collect(n *inode, at, size int64) {
 	if n.mapping == nil || at >= n.size {
 		return
@@ -66,21 +67,21 @@ func (d *Disk) collect(n *inode, at, size int64) {
 	})
 }
 
-// collectAll collects the stores of all mappings.
+// collectAll collects the pending writes of all mappings.
 func (d *Disk) collectAll() {
 	for _, n := range d.mapped {
 		d.collect(n, 0, n.size)
 	}
 }
 
-// beforeAllocation allocates the space for earlier stores to mappings, before an operation can use it up.
+// beforeAllocation allocates the space for pending mmap writes, before an operation can use it up.
 func (d *Disk) beforeAllocation() {
 	if len(d.mapped) > 0 && d.effective().Capacity > 0 {
 		d.collectAll()
 	}
 }
 
-// CollectIfLowOnSpace collects the stores of all mappings if the disk may lack the space for them.
+// CollectIfLowOnSpace collects the pending writes of all mappings if the disk may lack the space for them.
 func (v View) CollectIfLowOnSpace() {
 	d := v.disk
 	d.mu.Lock()

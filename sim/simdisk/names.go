@@ -120,7 +120,7 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 	return f, nil
 }
 
-// Open is OpenFile for a kernel.
+// Open is like OpenFile, but returns the concrete *File that package kernel needs.
 func (d *Disk) Open(name string, flag int) (*File, error) {
 	op := ""
 	switch found := exists(d, name); {
@@ -253,7 +253,7 @@ func (d *Disk) Rename(oldName, newName string) error {
 		func() error { return d.rename(oldName, newName, false) })
 }
 
-// Move is Rename by the rules of the system call, which unlike os.Rename replaces an empty directory.
+// Move is like Rename, but follows rename(2), which unlike os.Rename can replace an empty directory.
 func (d *Disk) Move(oldName, newName string) error {
 	return d.observed(Operation{Op: "rename", Name: newName, From: oldName},
 		func() error { return d.rename(oldName, newName, true) })
@@ -298,9 +298,9 @@ func (d *Disk) rename(oldName, newName string, overDir bool) error {
 
 // within reports whether a path lies in a directory.
 func within(name, dir string) bool {
-	of := parts(dir)
+	prefix := parts(dir)
 	all := parts(name)
-	return len(all) > len(of) && slices.Equal(all[:len(of)], of)
+	return len(all) > len(prefix) && slices.Equal(all[:len(prefix)], prefix)
 }
 
 // Remove implements host.FS.
@@ -379,14 +379,14 @@ func (d *Disk) SyncDir(name string) error {
 
 func (d *Disk) syncDir(name string, dir *inode) error {
 	d.mu.Lock()
-	names := d.lastChange
+	lastChange := d.lastChange
 	d.mu.Unlock()
 	if err := d.enter("syncdir", name, func(o Options) netmodel.Dist { return o.Sync }); err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.commit(dir, names)
+	d.commit(dir, lastChange)
 	d.record(trace.DiskSync, name, 0, 0, "names")
 	return nil
 }

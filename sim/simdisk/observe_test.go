@@ -83,13 +83,13 @@ func TestObserverDelaysOperation(t *testing.T) {
 		done <- err
 	}()
 	<-consulted
-	if len(d.Content("/a")) != 0 {
-		t.Error("the operation ran before the observer's channel closed")
+	if got := d.Content("/a"); len(got) != 0 {
+		t.Errorf("Content(/a) while the observer holds the write = %q, want it empty", got)
 	}
 	close(hold)
 	must(t, <-done)
-	if string(d.Content("/a")) != "x" {
-		t.Error("the operation did not run after the observer's channel closed")
+	if got := d.Content("/a"); string(got) != "x" {
+		t.Errorf("Content(/a) after the observer released the write = %q, want %q", got, "x")
 	}
 }
 
@@ -104,7 +104,7 @@ func TestLatestSlowApplies(t *testing.T) {
 			start := time.Now()
 			must(t, f.Sync())
 			if got := time.Since(start); got != want {
-				t.Errorf("a sync takes %v, want %v", got, want)
+				t.Errorf("Sync() took %v, want %v", got, want)
 			}
 		}
 		expectSyncTime(time.Millisecond)

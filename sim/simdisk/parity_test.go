@@ -33,7 +33,7 @@ func class(err error) string {
 	return "no error"
 }
 
-// side is one of the two file systems, with its open files.
+// side is the real or the simulated file system, with its open files.
 type side struct {
 	fs   host.FS
 	root string
@@ -174,7 +174,7 @@ func TestParityWithRealDisk(t *testing.T) {
 			c := genCall(t)
 			want, got := real.do(c), simulated.do(c)
 			if got != want {
-				t.Fatalf("call %d, %+v:\n the real disk: %s\n this disk:     %s", i, c, want, got)
+				t.Fatalf("call %d, %+v:\ngot (simdisk):    %s\nwant (real disk): %s", i, c, got, want)
 			}
 		}
 	})

@@ -35,7 +35,7 @@ func (v View) ProvideFile(name string, content []byte) error {
 	parent.durableEntries[last(name)] = n
 	d.updateUsage(n, -n.space())
 	attrs := n.attributes
-	*n = *newFile() // without the history of unsynced writes
+	*n = *newFile() // discard the old content and all unsynced state
 	n.attributes = attrs
 	d.stamp(n)
 	for at := 0; at < len(content); at += pageSize {

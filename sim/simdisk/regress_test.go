@@ -62,7 +62,8 @@ func TestTruncatedBytesReadAsZeroAfterCrash(t *testing.T) {
 		must(t, err)
 		for at := size; at < 6000; at++ {
 			if got[at] != 0 {
-				t.Fatalf("seed %d: the file had %d bytes after the crash; it grew, and byte %d is %q", seed, size, at, got[at])
+				t.Fatalf("seed %d: after Crash() left %d bytes and Truncate(6000), byte %d = %q, want 0",
+					seed, size, at, got[at])
 			}
 		}
 	}
@@ -90,7 +91,7 @@ func TestSyncAfterFailedSyncWritesNewData(t *testing.T) {
 		must(t, f.Sync())
 		d.Crash()
 		if got, err := host.ReadFile(d, "f"); err != nil || string(got) != "two" {
-			t.Errorf("after a successful sync and a crash the file has %q, %v; want two", got, err)
+			t.Errorf("ReadFile() after a successful sync and a crash = %q, %v; want two", got, err)
 		}
 	})
 }
@@ -114,7 +115,7 @@ func TestSyncFailsIfAnotherSyncLostItsData(t *testing.T) {
 		d.Crash()
 		got, rerr := host.ReadFile(d, "f")
 		if err == nil && (rerr != nil || string(got) != "one") {
-			t.Errorf("after a successful sync and a crash the file has %q, %v; want one", got, rerr)
+			t.Errorf("ReadFile() after a successful sync and a crash = %q, %v; want one", got, rerr)
 		}
 	})
 }
@@ -164,7 +165,7 @@ func TestOverlappingStalls(t *testing.T) {
 		synctest.Wait()
 		select {
 		case <-done:
-			t.Error("an operation ended during a stall")
+			t.Error("Stat() returned while one of two stalls was active, want it to block")
 		default:
 		}
 		first()
@@ -300,7 +301,7 @@ func TestFailRuleSkipAndTimes(t *testing.T) {
 			t.Errorf("Write() to a file without a rule = %v, want nil", err)
 		}
 		if _, err := f.Write([]byte("x")); !errors.Is(err, want) {
-			t.Errorf("write %d: %v, want %v", i+1, err, want)
+			t.Errorf("call %d of Write() = %v, want %v", i+1, err, want)
 		}
 	}
 }

@@ -13,6 +13,6 @@ func (d *Disk) startStreams(seed uint64) {
 	d.delays = stream(seed, "disk delay "+d.name)
 	d.corruptions = stream(seed, "disk rot "+d.name)
 	for _, r := range d.faults.rules {
-		r.rng = stream(seed, r.purpose)
+		r.rng = stream(seed, r.streamName)
 	}
 }

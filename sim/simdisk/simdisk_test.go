@@ -25,7 +25,7 @@ type discardTrace struct{}
 
 func (discardTrace) Record(trace.Event) {}
 
-// immediate is an event queue without time, which is enough for a disk without latency.
+// immediate is an event.Scheduler that runs each event at once, which is enough for a disk without latency.
 type immediate struct{}
 
 func (immediate) Now() time.Duration { return 0 }
@@ -49,8 +49,7 @@ func must(t interface {
 	}
 }
 
-// model is the model of a file: the contents that it may have after a crash, and the one that
-// programs see.
+// model tracks the content of a file that programs see, and the contents that the file may have after a crash.
 type model struct {
 	cache     []byte   // the content that programs see
 	synced    []byte   // the content at the last sync
@@ -126,7 +125,7 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 		seen, err := host.ReadFile(d, "f")
 		must(t, err)
 		if !bytes.Equal(seen, m.cache) {
-			t.Fatalf("before the crash %d bytes are read, want %d", len(seen), len(m.cache))
+			t.Fatalf("ReadFile() before the crash = %x, want %x", seen, m.cache)
 		}
 		d.Crash()
 		after, err := host.ReadFile(d, "f")
@@ -135,7 +134,7 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(m.versions) == 1 && !bytes.Equal(after, m.synced) {
-			t.Fatalf("%d of %d synced bytes survived", len(after), len(m.synced))
+			t.Fatalf("ReadFile() after Sync() and Crash() = %x, want %x", after, m.synced)
 		}
 		if _, err := f.Write([]byte("x")); !errors.Is(err, fs.ErrClosed) {
 			t.Fatalf("Write() on a handle from before the crash = %v, want ErrClosed", err)
@@ -176,7 +175,7 @@ func TestNamesNeedSyncDir(t *testing.T) {
 		_, err = d.Stat("f")
 		switch {
 		case seed%2 == 0 && err != nil:
-			t.Fatalf("seed %d: a synced name is lost: %v", seed, err)
+			t.Fatalf("seed %d: Stat(f) after SyncDir() and Crash() = %v, want nil", seed, err)
 		case err != nil:
 			lost++
 		}

@@ -60,7 +60,7 @@ func (f *File) Space() int64 {
 }
 
 // Allocate reserves space for a range of the file, so that writes to it succeed on a full disk. If extend is set, it
-// makes the file at least as long as the range. For faults and observers it is a truncation.
+// makes the file at least as long as the range. Fault rules and observers see it as the operation "truncate".
 func (f *File) Allocate(at, size int64, extend bool) error {
 	return f.changeLength(func(name string) error {
 		d, n := f.disk, f.node
@@ -90,8 +90,8 @@ func (f *File) Allocate(at, size int64, extend bool) error {
 	})
 }
 
-// SeekExtent moves the position to the first byte at or after an offset that is data or, if data is false, that
-// lies in a hole. The end of the file counts as a hole. The error is ENXIO if there is no such byte.
+// SeekExtent implements SEEK_DATA or, if data is false, SEEK_HOLE: it moves the position to the first data or hole
+// at or after the offset at. The end of the file counts as a hole. The error is ENXIO if there is no such byte.
 func (f *File) SeekExtent(at int64, data bool) (int64, error) {
 	if err := f.check("seek"); err != nil {
 		return 0, err

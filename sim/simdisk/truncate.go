@@ -72,8 +72,8 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	d.record(trace.DiskMeta, name, size, 0, "truncate")
 }
 
-// cut moves the content and the undo state of the bytes from size on to a new cut. The remaining state describes
-// the file if the truncation reaches stable storage.
+// cut records a truncation to size. It moves the content and the undo state of the removed bytes to a new entry of
+// n.cuts. What remains in n describes the file as it is if the truncation reaches stable storage.
 func (n *inode) cut(size int64) {
 	tail := &inode{
 		pages: map[int64]*[pageSize]byte{}, size: n.size, durable: n.durable, lengths: n.lengths, syncs: n.syncs,
@@ -99,7 +99,7 @@ func (n *inode) cut(size int64) {
 	n.cuts = append(n.cuts, cut{size / sectorSize, tail})
 }
 
-// splitSectors removes the bytes from size on from saved sectors, and returns the sectors that had some.
+// splitSectors truncates the sectors in saved to size bytes, and returns the affected sectors as they were before.
 func splitSectors(saved map[int64]sector, size int64) map[int64]sector {
 	tail := map[int64]sector{}
 	for at, s := range saved {
@@ -109,7 +109,7 @@ func splitSectors(saved map[int64]sector, size int64) map[int64]sector {
 	}
 	maps.DeleteFunc(saved, func(at int64, _ sector) bool { return at*sectorSize >= size })
 	if s := saved[size/sectorSize]; s != nil {
-		head := *s // saved sectors are shared
+		head := *s // copy it, because clones share saved sectors
 		clear(head[size%sectorSize:])
 		saved[size/sectorSize] = &head
 	}
@@ -124,8 +124,8 @@ func (n *inode) flushCuts(number int, err error) {
 	}
 }
 
-// loseCuts undoes the last few truncations, with all later changes of the length. Later writes to the sectors before
-// a cut may survive, since these kept their place on the disk.
+// loseCuts undoes a random suffix of the truncations, with all later changes of the length. Later writes to the
+// sectors before a cut may survive, since these kept their place on the disk.
 func (n *inode) loseCuts(d *Disk) {
 	if len(n.cuts) == 0 {
 		return
