@@ -14,12 +14,12 @@ type ack struct {
 	window     uint64        // the receive window
 	outOfOrder []span        // data received beyond gaps (SACK, RFC 2018)
 	duplicate  bool          // it acknowledges a duplicate (D-SACK, RFC 2883)
-	serial     uint64        // position among the acknowledgements that its sender has sent
+	serial     uint64        // counts the acknowledgements of its sender, to detect reordering
 }
 
-// pendingAcks holds acknowledgements that no pending work depends on. The stream handles them the next
-// time it is used, with their times of arrival. So most acknowledgements need no event in
-// the world's event queue. If work begins to depend on them, wakeUp is scheduled for the next arrival.
+// pendingAcks holds acknowledgements in flight that the sender is not waiting for. The connection processes them
+// lazily, the next time it is used, with their original arrival times. So most acknowledgements need no event in
+// the world's event queue. Once they become urgent (conn.urgent), wakeUp is scheduled for the next arrival.
 type pendingAcks struct {
 	inFlight []ack
 	serial   uint64 // serial of the latest acknowledgement handled
@@ -54,8 +54,8 @@ func (c *conn) acknowledge() {
 		return
 	}
 	a.at = n.sched.Now() + f.after
-	// A repeated acknowledgement or one with gaps indicates a loss, or opens the window. It needs
-	// an event at its arrival.
+	// A duplicate acknowledgement or one with SACK blocks signals a loss or a window update, so it cannot be
+	// processed lazily: it needs an event at its arrival.
 	if duplicate || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.urgent() {
 		p, a := p, a // copies, so that only this branch allocates
 		n.sched.After(f.after, func() {
@@ -170,12 +170,12 @@ func (c *conn) advance(a ack) {
 	if len(o.data) == 0 {
 		o.data = nil
 	}
-	repairing := o.una < o.recover
+	recovering := o.una < o.recover
 	o.una = a.next
 	o.timerStart = max(o.timerStart, a.at)
 	o.waitingSince = max(o.waitingSince, a.at)
 	o.rto = o.timeout()
-	if repairing && o.una >= o.recover {
+	if recovering && o.una >= o.recover {
 		o.exitRecovery()
 	}
 	c.writable.Broadcast()
@@ -212,7 +212,7 @@ func (o *sender) timeout() time.Duration {
 	return o.rtt.srtt + max(minRTO, 4*o.rtt.rttvar)
 }
 
-// offerWindow announces free buffer space if the last announced window was small.
+// offerWindow sends a window update if the last advertised window was small and most of the buffer is free again.
 func (c *conn) offerWindow() {
 	if size := c.receiveBuffer(); c.state == established && c.in.offered < uint64(size/2) && c.in.size < size/4 {
 		c.acknowledge()

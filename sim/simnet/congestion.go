@@ -13,11 +13,11 @@ const initialWindow = 10 * minSegment
 type congestion struct {
 	cwnd      uint64 // the congestion window
 	ssthresh  uint64 // the slow start threshold
-	recover   uint64 // nxt at the detection of the last loss
-	slowStart bool   // slow start since then, after a timeout
+	recover   uint64 // nxt when the last loss was detected; recovery ends when una reaches it
+	slowStart bool   // the current recovery began with a timeout, so it uses slow start
 }
 
-// segmentSize returns the maximum segment size between two hosts, before rules. On links with
+// segmentSize returns the maximum segment size between two hosts, ignoring rules. On links with
 // losses it is the size of one packet, since a larger segment would be lost as a whole.
 func (n *Network) segmentSize(from, to *Stack) uint64 {
 	if from == to {
@@ -29,8 +29,8 @@ func (n *Network) segmentSize(from, to *Stack) uint64 {
 	return segmentSize
 }
 
-// mss returns the current maximum segment size of a stream. It is one packet if a rule decides for
-// each packet.
+// mss returns the current maximum segment size of a stream. It is one packet if a matching rule
+// applies per packet (Rule.Each).
 func (n *Network) mss(c *conn) uint64 {
 	if c.maxSegment == minSegment || c.stack == c.peer {
 		return c.maxSegment
@@ -80,8 +80,8 @@ func (o *sender) enterRecovery() {
 	o.ssthresh = max(o.cwnd/2, 2*minSegment)
 }
 
-// reduce updates the congestion window during loss recovery, after an acknowledgement or a decision
-// about late segments.
+// reduce updates the congestion window during loss recovery, after an acknowledgement or a check
+// for overdue segments.
 func (o *sender) reduce(arrived uint64, advanced, newLoss bool) {
 	r := &o.scoreboard.reduction
 	inFlight := o.inFlight()
@@ -117,7 +117,7 @@ func (o *sender) exitRecovery() {
 	o.slowStart = false
 }
 
-// restart halves the congestion window for each timeout without a transmission (RFC 2861, section
+// restart halves the congestion window for each RTO that the sender has been idle (RFC 2861, section
 // 3.1; net.ipv4.tcp_slow_start_after_idle).
 func (o *sender) restart(now time.Duration) {
 	if o.nxt > o.una || len(o.data) == 0 { // not idle, or nothing to send

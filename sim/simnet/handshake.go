@@ -15,7 +15,7 @@ import (
 
 const (
 	maxBacklog = 4096        // net.core.somaxconn
-	synRetry   = time.Second // doubled each time
+	synRetry   = time.Second // initial retransmission timeout of the handshake; doubles with each retry
 	synTries   = 6           // net.ipv4.tcp_syn_retries
 
 	synAckTries = 5 // net.ipv4.tcp_synack_retries
@@ -31,7 +31,7 @@ type listener struct {
 	options    Options
 	backlog    int // maximum number of streams that wait for Accept
 	queue      []*conn
-	waiting    int // number of half-open streams
+	halfOpen   int // number of streams in the state synReceived
 	closed     bool
 	acceptable deadline.Signal
 }
@@ -150,7 +150,7 @@ func (s *Stack) Dial(ctx context.Context, network, address string) (net.Conn, er
 // arpTimeout is the time after which a kernel gives up resolving an address (ARP).
 const arpTimeout = 3 * time.Second
 
-// unreachable waits for the error of dialling an unknown address.
+// unreachable simulates dialling an address that no host has: it returns EHOSTUNREACH after arpTimeout.
 func (s *Stack) unreachable(ctx context.Context) error {
 	expired := make(chan struct{})
 	e := s.net.sched.After(arpTimeout, func() { close(expired) })
@@ -172,7 +172,7 @@ func dialError(ctx context.Context) error {
 }
 
 // timeoutError is the error of a dial at its deadline. Package net returns either
-// context.DeadlineExceeded or os.ErrDeadlineExceeded, depending on a race, so this error is both.
+// context.DeadlineExceeded or os.ErrDeadlineExceeded, depending on a race, so this error matches both.
 type timeoutError struct{}
 
 func (timeoutError) Error() string   { return "i/o timeout" }
@@ -209,7 +209,7 @@ func (s *Stack) connect(to, from netip.AddrPort, o Options) *conn {
 // handshake is a stream before the end of its handshake (RFC 9293, section 3.5).
 type handshake struct{ *conn }
 
-// syn sends a SYN, and repeats it until there is a response.
+// syn sends a SYN, and retransmits it until there is a response or the dial times out.
 func (h handshake) syn() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
@@ -270,7 +270,7 @@ func (s *Stack) handleSyn(from *conn) {
 	switch {
 	case from.state != synSent: // a duplicate, or the dialler has given up
 	case c != nil && c.far != from:
-		// An old stream with the same ports, which its other end no longer has. The acknowledgement
+		// c is a stale connection with the same ports, which the peer has forgotten. The acknowledgement
 		// provokes a reset, and the next SYN finds the ports free (RFC 9293, section 3.5.1,
 		// figure 9).
 		c.acknowledge()
@@ -284,10 +284,10 @@ func (s *Stack) handleSyn(from *conn) {
 			from.replyReset()
 			return
 		}
-		if l.waiting+len(l.queue) > l.backlog { // Linux takes one more than the backlog
-			return // full: the dialler repeats its SYN
+		if l.halfOpen+len(l.queue) > l.backlog { // Linux takes one more than the backlog
+			return // drop the SYN; the dialler retransmits it
 		}
-		l.waiting++
+		l.halfOpen++
 		c = newConn(s, from.stack, from.remote, from.local, l.options)
 		c.state = synReceived
 		c.owner = l
@@ -315,7 +315,7 @@ func (h handshake) synAck() {
 	})
 }
 
-// awaitAck repeats the response to a SYN until it is acknowledged.
+// awaitAck retransmits the SYN-ACK until it is acknowledged, at most synAckTries times.
 func (h handshake) awaitAck() {
 	n := h.stack.net
 	h.out.timer = n.sched.After(synRetry<<h.out.tries, func() {
@@ -368,6 +368,6 @@ func (c *conn) open() {
 // leaveHandshake removes the stream from the listener's count of half-open streams.
 func (c *conn) leaveHandshake() {
 	if c.state == synReceived {
-		c.owner.waiting--
+		c.owner.halfOpen--
 	}
 }

@@ -41,14 +41,14 @@ func TestRetransmissionTimes(t *testing.T) {
 		{"before another", []int{1, 1}, 20 * time.Millisecond, []int{1}, 30*time.Millisecond + oneWay},
 		// The acknowledgement of the first packet at 10 ms restarts the timer.
 		{"after another", []int{1, 1}, 4 * time.Millisecond, []int{2}, 2*oneWay + rto + oneWay},
-		// It may only be reordered, so it gets a quarter of a round trip and 2 ms more.
+		// The packet might just be reordered, so the sender waits another quarter of a round trip plus 2 ms.
 		{"first of two", []int{2 * full}, 0, []int{1}, 2*oneWay + 4500*time.Microsecond + oneWay},
 		// The probe is the second packet.
 		{"both of two", []int{2 * full}, 0, []int{1, 2}, probe + 3*oneWay},
 		{"first of ten", []int{10 * full}, 0, []int{1}, 3 * oneWay},
 		{"three of ten", []int{10 * full}, 0, []int{2, 5, 8}, 3 * oneWay},
 		{"six of ten", []int{10 * full}, 0, []int{1, 2, 3, 4, 5, 6}, 5 * oneWay},
-		// A single missing response may only be late.
+		// A single missing acknowledgement might just be delayed, so the sender waits for the full timeout.
 		{"last of ten", []int{10 * full}, 0, []int{10}, 2*oneWay + rto + oneWay},
 		{"last two of ten", []int{10 * full}, 0, []int{9, 10}, 2*oneWay + probe + 3*oneWay},
 		// After the probe, flights of one, two and four packets follow.
@@ -108,7 +108,7 @@ func arrival(t *testing.T, oneWay time.Duration, writes []int, pause time.Durati
 				if i > 0 {
 					time.Sleep(pause)
 				}
-				_, _ = from.Write(make([]byte, size)) // the reader notices a failure
+				_, _ = from.Write(make([]byte, size)) // a failed write makes the read fail
 			}
 		}()
 		if _, err := io.ReadFull(to, make([]byte, expected)); err != nil {
@@ -119,7 +119,7 @@ func arrival(t *testing.T, oneWay time.Duration, writes []int, pause time.Durati
 	return took
 }
 
-// lose drops packets with data from b, by their numbers.
+// lose returns a rule that drops the data packets from b whose numbers, counted from 1, are in which.
 func lose(which []int) simnet.Rule {
 	const header = 40
 	seen := 0
@@ -167,27 +167,27 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 					return simnet.Pass()
 				}
 			}})
-			pass := func() int {
+			readAll := func() int {
 				if _, err := io.ReadFull(to, make([]byte, size)); err != nil {
 					t.Fatal(err)
 				}
 				return largest
 			}
-			write := func() { _, _ = from.Write(make([]byte, size)) } // the reader notices a failure
+			write := func() { _, _ = from.Write(make([]byte, size)) } // a failed write makes the read fail
 			go write()
-			before := pass()
+			before := readAll()
 			heal := n.Add(simnet.Block("cut", nil))
 			go write()
 			time.Sleep(second)
 			largest = 0
 			remove := n.Add(c.rule)
 			heal()
-			with := pass()
+			with := readAll()
 			remove()
 			time.Sleep(second)
 			largest = 0
 			go write()
-			if after := pass(); before <= packet || with > packet != c.large || after <= packet {
+			if after := readAll(); before <= packet || with > packet != c.large || after <= packet {
 				t.Errorf("%s: largest packet before, with and after the rule = %d, %d, %d; want above %d: true, %t, true",
 					c.rule.Name, before, with, after, packet, c.large)
 			}
@@ -221,8 +221,8 @@ func TestRulesApplyToEachFragment(t *testing.T) {
 	}
 }
 
-// TestSlowStart writes 100 KiB over a link of 5 ms: first 10 segments, then twice as many in each
-// round trip, and after an idle time of two timeouts a quarter of the window reached.
+// TestSlowStart writes 100 KiB over a link of 5 ms. The window starts at 10 segments and doubles in each
+// round trip. An idle time of two retransmission timeouts shrinks it to a quarter.
 func TestSlowStart(t *testing.T) {
 	const size, oneWay = 100 << 10, 5 * time.Millisecond
 	model := netmodel.Uniform{Each: netmodel.Link{Latency: netmodel.Constant(oneWay)}}
@@ -238,19 +238,19 @@ func TestSlowStart(t *testing.T) {
 		} {
 			time.Sleep(c.idle)
 			started := time.Now()
-			go func() { _, _ = from.Write(make([]byte, size)) }() // the reader notices a failure
+			go func() { _, _ = from.Write(make([]byte, size)) }() // a failed write makes the read fail
 			if _, err := io.ReadFull(to, make([]byte, size)); err != nil {
 				t.Fatal(err)
 			}
 			if took := time.Since(started); took != c.want {
-				t.Errorf("after an idle time of %v it took %v, want %v", c.idle, took, c.want)
+				t.Errorf("after an idle time of %v, transferring %d bytes took %v, want %v", c.idle, size, took, c.want)
 			}
 		}
 	})
 }
 
-// TestStreamWithoutLossNeedsFewEvents counts events. Requests and responses need one for each
-// packet with data, and a large value one more for each acknowledgement that allows more data to be
+// TestStreamWithoutLossNeedsFewEvents counts events. Requests and responses need one event for each
+// data packet. A bulk transfer also needs one for each acknowledgement that allows more data to be
 // sent.
 func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
 	const rounds, oneWay, slack = 500, 5 * time.Millisecond, 10
@@ -287,12 +287,12 @@ func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
 			}
 		}})
 		before = loop.Ran()
-		go func() { _, _ = from.Write(make([]byte, 10<<20)) }() // the reader notices a failure
+		go func() { _, _ = from.Write(make([]byte, 10<<20)) }() // a failed write makes the read fail
 		if _, err := io.ReadFull(to, make([]byte, 10<<20)); err != nil {
 			t.Fatal(err)
 		}
 		if events := loop.Ran() - before; events > uint64(seen)+slack {
-			t.Errorf("%d packets of a large value took %d events, want at most %d", seen, events, seen+slack)
+			t.Errorf("%d packets of a bulk transfer took %d events, want at most %d", seen, events, seen+slack)
 		}
 	})
 }

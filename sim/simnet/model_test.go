@@ -18,18 +18,17 @@ import (
 	"tribune/sim/simnet"
 )
 
-// A streamCase is a stream from b to a and all its faults, drawn in advance. Its model is the string of
-// bytes that Write accepted: the reader gets a prefix of it, and all of it if it sees the end of
-// the stream.
+// A streamCase is a stream from b to a and all its faults, generated in advance. The reader must get a prefix of the
+// bytes that Write accepted, and all of them if it sees EOF.
 type streamCase struct {
 	seed   uint64
 	link   netmodel.Link
 	faults []fault
 	early  bool // the faults begin before the stream
 	writes []write
-	reads  []write // size of the buffer, pause before
+	reads  []write // buffer size and preceding pause of each read, used cyclically
 	stop   int     // number of reads after which the reader closes; 0: at the end
-	half   bool    // the writer closes only its half, and waits for the other one
+	half   bool    // the writer calls CloseWrite, and waits for the reader to close
 	end    fault   // the fault that breaks the stream, if any
 }
 
@@ -226,13 +225,13 @@ func TestReaderGetsPrefixOfWrittenData(t *testing.T) {
 			rt.Fatalf("%d bytes were written, and the %d bytes read are not a prefix of them", len(o.sent), len(o.got))
 		}
 		if errors.Is(o.readErr, io.EOF) && len(o.got) != len(o.sent) {
-			rt.Fatalf("the reader saw the end after %d of %d bytes", len(o.got), len(o.sent))
+			rt.Fatalf("Read() = EOF after %d bytes, want it only after all %d", len(o.got), len(o.sent))
 		}
 		if s.end.kind != "" || s.early || s.stop > 0 {
 			return
 		}
 		if !o.wroteAll || !errors.Is(o.readErr, io.EOF) {
-			rt.Fatalf("no fault broke the stream, but writing ended with %v, and reading after %d of %d bytes with %v",
+			rt.Fatalf("no fatal fault: write error = %v, read error after %d of %d bytes = %v; want nil and EOF",
 				o.writeErr, len(o.got), len(o.sent), o.readErr)
 		}
 	})

@@ -38,8 +38,8 @@ type Network struct {
 
 type ends struct{ from, to *Stack }
 
-// link is one direction of the connection between two hosts. In a large world, most objects are links, so it
-// refers to few others.
+// link is one direction of the connection between two hosts. In a large world most heap objects are
+// links, so it stores its state inline to reduce the work of the garbage collector.
 type link struct {
 	ends
 	netmodel.Link
@@ -98,7 +98,7 @@ func (n *Network) link(from, to *Stack) *link {
 	l := n.links[key]
 	if l == nil {
 		l = &link{ends: key, Link: n.model.Link(from.name, to.name)}
-		l.source = *source(n.seed, l.purpose())
+		l.source = *source(n.seed, l.rngName())
 		l.rng = *rand.New(&l.source)
 		l.loss = l.startLoss()
 		n.links[key] = l
@@ -119,9 +119,9 @@ type delivery struct {
 	copies []time.Duration // delays of further copies, after the first
 }
 
-// decide draws a packet's delay or loss, and records a loss. flow is the arrival time of the last
-// packet of the same stream, since packets of a stream overtake each other only by a rule; nil for
-// a datagram. The caller holds the lock.
+// decide determines whether and when a packet arrives, and records a loss in the trace. flow points to the arrival
+// time of the previous packet of the same stream, and is nil for a datagram. It keeps a stream's packets in order,
+// unless a rule delays them. The caller holds the lock.
 func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Duration) (delivery, bool) {
 	p.From = from.name
 	p.To = to.name
@@ -165,7 +165,7 @@ type bottleneck struct {
 	busy time.Duration // end of the transmission of all queued packets
 }
 
-// maxQueueDelay is the maximum waiting time before a bottleneck. Further packets are lost.
+// maxQueueDelay is the maximum queueing delay at a bottleneck. Packets that would wait longer are dropped.
 const maxQueueDelay = time.Second
 
 // pass adds the packet's waiting and transmission time to its latency, and reports whether the
@@ -238,7 +238,7 @@ func (n *Network) ResetConns(name string) int {
 	reset := 0
 	for _, c := range host.sortedConns() {
 		if c.state == removed {
-			continue // the other end of a stream within the host
+			continue // already reset as the other end of a loopback stream
 		}
 		reset++
 		if c.far != nil {

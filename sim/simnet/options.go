@@ -84,7 +84,7 @@ func (s *Stack) inUse(a netip.AddrPort, o Options, self *Endpoint) bool {
 		slices.ContainsFunc(s.bound, func(e *Endpoint) bool { return e != self && conflicts(e.local, e.options, false) })
 }
 
-// bindStream checks a local address of a TCP socket. Port 0 selects one that no socket has.
+// bindStream checks that a TCP socket may bind to a, and returns the address. Port 0 selects an unused port.
 func (s *Stack) bindStream(a netip.AddrPort, o Options) (netip.AddrPort, error) {
 	if a.Port() == 0 {
 		o = Options{}

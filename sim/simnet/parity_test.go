@@ -319,7 +319,8 @@ func TestParityWithRealNetwork(t *testing.T) {
 			})
 			if !slices.Equal(real.results, simulated.results) {
 				for i := range max(len(real.results), len(simulated.results)) {
-					t.Errorf("step %d: real %q, simulated %q", i, at(real.results, i), at(simulated.results, i))
+					t.Errorf("step %d: simnet = %q, want %q (real network)",
+						i, at(simulated.results, i), at(real.results, i))
 				}
 			}
 		})

@@ -27,7 +27,7 @@ func Groups(groups ...[]string) Match {
 	return func(p *Packet) bool { a, b := groupOf[p.From], groupOf[p.To]; return a != 0 && b != 0 && a != b }
 }
 
-// Bridge halves each set of hosts, and matches packets between the two groups of halves. The host
+// Bridge splits each set of hosts in half, and matches packets between all first and all second halves. The host
 // bridge is in no group, so it reaches all hosts.
 func Bridge(bridge string, sets ...[]string) Match {
 	var one, two []string
@@ -40,7 +40,7 @@ func Bridge(bridge string, sets ...[]string) Match {
 }
 
 // Ring arranges hosts in a ring and matches packets between hosts that are not neighbours. Each
-// host reaches a majority, and no two hosts reach the same one. Below four hosts, all are
+// host reaches a majority, and no two hosts reach the same one. With fewer than four hosts, all are
 // neighbours.
 func Ring(hosts []string) Match {
 	position := map[string]int{}
@@ -64,7 +64,7 @@ func Of(protocol Protocol, m Match) Match {
 	return func(p *Packet) bool { return p.Protocol == protocol && (m == nil || m(p)) }
 }
 
-// Streams matches the packets of the streams that some hosts have now, and not of later streams.
+// Streams matches the packets of the TCP connections that the given hosts have now, but not those of later ones.
 func (n *Network) Streams(hosts ...string) Match {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -6,17 +6,17 @@ func (n *Network) Reseed(seed uint64) {
 	defer n.mu.Unlock()
 	n.seed = seed
 	for _, l := range n.links {
-		l.source = *source(seed, l.purpose())
+		l.source = *source(seed, l.rngName())
 		for r, a := range l.rules {
-			a.rng = generator(seed, r.purpose(l))
+			a.rng = generator(seed, r.rngName(l))
 		}
 	}
 }
 
-// purpose names the random stream of a link.
-func (l *link) purpose() string { return "link " + l.from.name + ">" + l.to.name }
+// rngName names the random stream of a link.
+func (l *link) rngName() string { return "link " + l.from.name + ">" + l.to.name }
 
-// purpose names the random stream of a rule on a link.
-func (r *installed) purpose(l *link) string {
+// rngName names the random stream of a rule on a link.
+func (r *installed) rngName(l *link) string {
 	return "rule " + r.Name + " " + l.from.name + ">" + l.to.name
 }

@@ -33,7 +33,7 @@ type Packet struct {
 	Size             int // bytes, with headers
 }
 
-// parts returns the number of fragments or packets on a real link.
+// parts returns the number of fragments or packets into which a real link would split p.
 func (p *Packet) parts() int { return (p.Size + mtu - 1) / mtu }
 
 // Match selects packets for a rule; nil selects all.
@@ -46,7 +46,7 @@ type Rule struct {
 	// Match selects packets.
 	Match Match
 	// Each marks rules that decide for each real packet separately. Matching streams then send
-	// packets instead of larger segments, which would share one decision.
+	// MTU-sized segments instead of larger ones, whose packets would all share one decision.
 	Each bool
 	// Start returns the function for one link direction.
 	Start func() Decide
@@ -76,19 +76,20 @@ func Delay(d time.Duration) Verdict { return Verdict{after: d} }
 // Copy delivers a second copy of the packet, d after the first.
 func Copy(d time.Duration) Verdict { return Verdict{copies: []time.Duration{d}} }
 
-// installed is a rule on the network, and applied its state on one link.
+// installed is a rule that was added to the network.
 type installed struct{ Rule }
 
 func (r *installed) matches(p *Packet) bool { return r.Match == nil || r.Match(p) }
 
+// applied is the state of a rule on one link.
 type applied struct {
 	decide Decide
 	rng    *rand.Rand
 }
 
 // applyRules combines the verdicts of all matching rules. The first rule that drops the packet is
-// named as the cause; delays and copies add up. Every matching rule draws, even for a dropped
-// packet, so that no rule depends on another.
+// named as the cause; delays and copies add up. Every matching rule runs, even for a dropped
+// packet, so that the random numbers that it consumes do not depend on other rules.
 func (l *link) applyRules(n *Network, p *Packet, now time.Duration) Verdict {
 	var sum Verdict
 	for _, r := range n.rules {
@@ -111,7 +112,7 @@ func (l *link) applyRule(n *Network, r *installed, p *Packet, now time.Duration)
 	}
 	a := l.rules[r]
 	if a == nil {
-		a = &applied{r.Start(), generator(n.seed, r.purpose(l))}
+		a = &applied{r.Start(), generator(n.seed, r.rngName(l))}
 		if l.rules == nil {
 			l.rules = map[*installed]*applied{}
 		}
@@ -134,8 +135,8 @@ func Block(name string, m Match) Rule {
 	return Rule{Name: name, Match: m, Start: always(func(*Packet, time.Duration, *rand.Rand) Verdict { return Drop() })}
 }
 
-// Flap drops matching packets during the first part of every period. The first period begins at the
-// true time since.
+// Flap drops matching packets for the duration down at the start of every period. The first period begins at
+// since, in true time.
 func Flap(name string, m Match, since, down, period time.Duration) Rule {
 	return Rule{Name: name, Match: m, Start: always(func(_ *Packet, now time.Duration, _ *rand.Rand) Verdict {
 		if (now-since)%period < down {
@@ -145,7 +146,7 @@ func Flap(name string, m Match, since, down, period time.Duration) Rule {
 	})}
 }
 
-// Lose drops packets by a loss model. A fragmented datagram is lost if any fragment is.
+// Lose drops packets according to a loss model. A fragmented datagram is lost if any fragment is.
 func Lose(name string, m Match, loss netmodel.Loss) Rule {
 	return Rule{Name: name, Match: m, Each: true, Start: func() Decide {
 		chain := loss.Start()

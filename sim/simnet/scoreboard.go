@@ -9,7 +9,7 @@ import (
 type sentSegment struct {
 	seq, end      uint64
 	sent          time.Duration // time of the last transmission
-	order         uint64        // number of the last transmission among all of the stream
+	order         uint64        // index of the last transmission among all transmissions of the stream
 	retransmitted bool          // it was retransmitted
 	arrived       bool          // selectively acknowledged
 	lost          bool          // considered lost, and not yet retransmitted
@@ -25,15 +25,15 @@ func (f *sentSegment) packets() uint64 { return (f.size() + minSegment - 1) / mi
 // received segments (RACK, RFC 8985, section 6).
 type scoreboard struct {
 	sent          []sentSegment // by sequence number
-	arrived       uint64        // number of bytes that have arrived
-	packets       uint64        // number of packets that have arrived
+	arrived       uint64        // number of selectively acknowledged bytes in sent
+	packets       uint64        // number of selectively acknowledged packets in sent
 	lost          uint64        // number of lost bytes
 	transmissions uint64        // number of transmissions so far
 	latest        uint64        // order of the latest transmission that has arrived
-	rtt           time.Duration // its round-trip time
-	lossCheckAt   time.Duration // time of the next decision about losses; 0: no segment is in doubt
+	rtt           time.Duration // round-trip time of that transmission
+	lossCheckAt   time.Duration // when markOverdue must run again (RACK's reordering timer); 0: not set
 	// lossHorizon is the end of the last data with a lost packet or acknowledgement. A real sender cannot know it;
-	// see deadline.
+	// sender.deadline uses it to skip tail loss probes that would have no effect.
 	lossHorizon uint64
 	probe       probe
 	reduction   rateReduction
@@ -133,8 +133,9 @@ func (b *scoreboard) uncount(f *sentSegment) {
 	}
 }
 
-// markDelivered records the arrival of a segment, and returns its round-trip time. If the response to a
-// retransmission is too early, it acknowledges the original.
+// markDelivered records the arrival of a segment, and returns its round-trip time. It returns 0 for a
+// retransmitted segment. An acknowledgement less than minRTT after a retransmission must be for the original
+// transmission, and is ignored.
 func (b *scoreboard) markDelivered(f *sentSegment, now, minRTT time.Duration) time.Duration {
 	took := now - f.sent
 	if f.retransmitted && took < minRTT {
@@ -150,8 +151,8 @@ func (b *scoreboard) markDelivered(f *sentSegment, now, minRTT time.Duration) ti
 	return took
 }
 
-// markOverdue marks segments as lost if they were sent before one that has arrived and their own time,
-// including grace, has passed. It returns the number of newly lost bytes.
+// markOverdue marks segments as lost if they were sent before one that has arrived, and more than a round trip
+// plus grace ago. It returns the number of newly lost bytes.
 func (b *scoreboard) markOverdue(now, grace time.Duration) (found uint64) {
 	b.lossCheckAt = 0
 	for i := range b.sent {
@@ -170,7 +171,7 @@ func (b *scoreboard) markOverdue(now, grace time.Duration) (found uint64) {
 	return found
 }
 
-// markAllLost marks all missing segments as lost, except segments sent less than a round trip ago.
+// markAllLost marks the first missing segment as lost, and all others that were sent at least a round trip ago.
 func (b *scoreboard) markAllLost(now time.Duration) {
 	b.lossCheckAt = 0
 	for i := range b.sent {

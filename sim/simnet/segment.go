@@ -18,7 +18,7 @@ const (
 	retries    = 15
 )
 
-// minSegment is the payload of one Ethernet frame. Repeated retransmissions have this size.
+// minSegment is the payload of one Ethernet frame. It is the unit of the congestion window.
 const minSegment = 1448
 
 // segment is a part of a stream.
@@ -203,7 +203,7 @@ func (c *conn) appendInOrder(g segment) {
 	i.ended = i.ended || g.fin
 }
 
-// finWait is the time for which a kernel keeps a stream that only its own program has closed
+// finWait is how long a kernel keeps a stream that is closed locally but not by the peer
 // (net.ipv4.tcp_fin_timeout).
 const finWait = time.Minute
 

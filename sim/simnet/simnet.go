@@ -8,7 +8,7 @@
 // process is paused, and outlive it for as long as a real kernel would keep them.
 //
 //   - network.go: hosts, links, and the path of every packet.
-//   - rules.go, partition.go: rules on packets, the parts of network faults.
+//   - rules.go, partition.go: rules on packets, from which network faults are built.
 //   - stack.go: a host's sockets, and the host.Network of its programs.
 //   - endpoint.go, options.go: sockets for a kernel, and their options.
 //   - udp.go: datagrams.
@@ -22,7 +22,7 @@
 // docs/calibration.md compares this model with Linux.
 //
 // Random choices come from separate streams: one for each link direction, and one for each rule on
-// each link direction. So removing a rule does not change any other draw.
+// each link direction. So removing a rule does not change any other random choice.
 package simnet
 
 import (
@@ -32,12 +32,12 @@ import (
 	"sync"
 )
 
-// generator returns a random generator for a purpose.
-func generator(seed uint64, purpose string) *rand.Rand { return rand.New(source(seed, purpose)) }
+// generator returns a random generator that depends only on seed and rngName.
+func generator(seed uint64, rngName string) *rand.Rand { return rand.New(source(seed, rngName)) }
 
-func source(seed uint64, purpose string) *rand.PCG {
+func source(seed uint64, rngName string) *rand.PCG {
 	h := fnv.New64a()
-	_, _ = h.Write([]byte(purpose)) // never fails
+	_, _ = h.Write([]byte(rngName)) // never fails
 	return rand.NewPCG(seed, h.Sum64())
 }
 

@@ -98,11 +98,11 @@ func transfer(t *testing.T, hosts map[string]*simnet.Stack, data []byte) ([]byte
 	c := dial(t, hosts["b"], "a:80")
 	for part := range slices.Chunk(data, 7001) {
 		if _, err := c.Write(part); err != nil {
-			t.Errorf("write: %v", err)
+			t.Errorf("Write() = %v, want nil", err)
 		}
 	}
 	if err := c.Close(); err != nil {
-		t.Errorf("close: %v", err)
+		t.Errorf("Close() = %v, want nil", err)
 	}
 	r := <-received
 	_ = l.Close()
@@ -126,7 +126,7 @@ func TestStreamSurvivesLossReorderingAndDuplication(t *testing.T) {
 			sent := testBytes(1 << 20)
 			got, err := transfer(t, hosts, sent)
 			if err != nil || !bytes.Equal(got, sent) {
-				t.Errorf("seed %d: %d of %d bytes arrived, error %v", seed, len(got), len(sent), err)
+				t.Errorf("seed %d: transfer() = %d bytes, %v; want the %d bytes sent, nil", seed, len(got), err, len(sent))
 			}
 		})
 	}
@@ -433,7 +433,8 @@ func TestRulesDoNotAffectOtherLinks(t *testing.T) {
 					seed, r.Name, got["c"], want["c"])
 			}
 			if slices.Equal(got["a"], want["a"]) {
-				t.Errorf("seed %d: %q has no effect", seed, r.Name)
+				t.Errorf("seed %d: with the rule %q, arrivals from a = %v, want them to differ from those without it",
+					seed, r.Name, got["a"])
 			}
 		}
 	}
@@ -453,7 +454,8 @@ func TestDropsDoNotAffectLaterRules(t *testing.T) {
 			}
 			for _, one := range got {
 				if !slices.Contains(alone[from], one) {
-					t.Errorf("seed %d: from %s, packet %s arrives only with the flap", seed, from, one)
+					t.Errorf("seed %d: with the flap, arrivals from %s include %q; want a subset of %q",
+						seed, from, one, alone[from])
 				}
 			}
 		}

@@ -99,7 +99,7 @@ func TestFailedDialLeavesNoStream(t *testing.T) {
 	})
 }
 
-// resets records the nodes of resets.
+// resets is a trace.Recorder that keeps a line for each reset event.
 type resets []string
 
 func (r *resets) Record(e trace.Event) {
@@ -128,7 +128,7 @@ func TestResetEvents(t *testing.T) {
 		{"unknown to a reopened host", func(_ *simnet.Network, a *simnet.Stack, dialled net.Conn) {
 			a.Crash()
 			a.Reopen()
-			_, _ = dialled.Write([]byte("more")) // the trace has the result
+			_, _ = dialled.Write([]byte("more")) // the test checks only the resulting reset event
 		}, resets{"b: with a lost"}},
 		{
 			"all streams of a host",

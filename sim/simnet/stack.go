@@ -181,17 +181,16 @@ func (s *Stack) source(to netip.Addr) netip.Addr {
 
 func localhost() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
 
-// IPv6Only returns the local address of a socket for all IPv6 addresses of its host. A socket that is
-// bound to [::] also receives IPv4 packets.
+// IPv6Only returns the wildcard address of a socket with IPV6_V6ONLY. A socket that is bound to plain [::]
+// also receives IPv4 packets.
 func IPv6Only() netip.Addr { return netip.IPv6Unspecified().WithZone(v6onlyZone) }
 
 const v6onlyZone = "only"
 
-// wildcard reports whether a socket that is bound to an address receives packets for several
-// addresses.
+// wildcard reports whether a is a wildcard address: 0.0.0.0, [::] or IPv6Only.
 func wildcard(a netip.Addr) bool { return a.IsUnspecified() || a.Zone() == v6onlyZone }
 
-// ephemeral returns a free port.
+// ephemeral returns the next ephemeral port that is not taken.
 func (s *Stack) ephemeral(taken func(uint16) bool) uint16 {
 	for {
 		p := s.nextPort
@@ -204,7 +203,7 @@ func (s *Stack) ephemeral(taken func(uint16) bool) uint16 {
 	}
 }
 
-// bind checks a local address and gives it a port.
+// bind checks that a is a free address of this host, and returns it. Port 0 is replaced by an ephemeral port.
 func (s *Stack) bind(a netip.AddrPort, taken func(netip.AddrPort) bool) (netip.AddrPort, error) {
 	if !wildcard(a.Addr()) && !a.Addr().IsLoopback() && !slices.Contains(s.addrs, a.Addr()) {
 		return a, os.NewSyscallError("bind", syscall.EADDRNOTAVAIL)

@@ -23,7 +23,7 @@ const (
 // Status is the state of a socket as a program can query it.
 type Status struct {
 	State       TCPState
-	Peer        netip.AddrPort // of a stream, even after its end
+	Peer        netip.AddrPort // remote address of a stream, even after it has ended
 	Unread      int            // bytes of a stream or of the next datagram; for a listener, streams that wait for Accept
 	Unsent      int            // bytes that the other end has not acknowledged
 	RTT, RTTVar time.Duration

@@ -19,7 +19,7 @@ type state uint8
 const (
 	synSent     state = iota // a SYN was sent
 	synReceived              // a SYN-ACK was sent and is not yet acknowledged
-	established              // including the states of closing, which have flags of their own
+	established              // includes the closing states, which separate flags distinguish
 	removed                  // removed from the kernel's table
 )
 
@@ -29,7 +29,7 @@ const (
 	tcpHeader   = 40
 )
 
-// conn is the kernel's side of a TCP stream at one end. The program's side is a stream.
+// conn is the kernel's state of one end of a TCP connection. Programs use it through type stream.
 type conn struct {
 	stack         *Stack
 	peer          *Stack
@@ -38,16 +38,16 @@ type conn struct {
 
 	// Guarded by stack.net.mu.
 	state      state
-	far        *conn     // the other end; nil before its response
+	far        *conn     // the conn at the other end; nil until the SYN-ACK arrives
 	owner      *listener // the listener that accepts the stream; nil at the dialling end
 	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
 	options    Options
 	keepalive  *event.Event // timer; nil: none
 	out        sender
 	in         receiver
-	failure    error // of a failed stream; cleared by the first call that returns it
-	broken     bool
-	shutDown   bool // closed by the program, or its process has ended
+	failure    error // pending error, like SO_ERROR; cleared by the first call that returns it
+	broken     bool  // the stream was reset or has timed out
+	shutDown   bool  // closed by the program, or its process has ended
 	readable   deadline.Signal
 	writable   deadline.Signal
 }
@@ -58,9 +58,9 @@ type sender struct {
 	una        uint64        // first unacknowledged byte
 	nxt        uint64        // first unsent byte
 	window     uint64        // the other end's receive window, from una on
-	fin        bool          // the stream ends
-	finAt      uint64        // number of the FIN, which follows the last byte
-	lingering  bool          // closed only at this end: see linger
+	fin        bool          // the sending half is closed; a FIN follows the data
+	finAt      uint64        // sequence number of the FIN, which follows the last byte
+	lingering  bool          // the finWait timer is running: see linger
 	flow       time.Duration // arrival time of the last packet: see Network.decide
 	rtt        rtt
 	scoreboard scoreboard
@@ -83,7 +83,7 @@ type receiver struct {
 	nxt          uint64   // next expected byte
 	outOfOrder   []segment
 	duplicate    bool          // the last segment was a duplicate
-	ended        bool          // the end of the stream was received
+	ended        bool          // the FIN was received
 	closed       bool          // the program has shut down this half
 	offered      uint64        // receive window in the last acknowledgement
 	acked        uint64        // nxt in the last acknowledgement
@@ -165,6 +165,7 @@ func (c *conn) close() {
 	}
 }
 
+// finish closes the sending half: it queues a FIN after the buffered data.
 func (c *conn) finish() {
 	if !c.out.fin {
 		c.out.fin = true

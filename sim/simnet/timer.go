@@ -11,7 +11,7 @@ import (
 // (TCP_TIMEOUT_MIN).
 const minTimeout = 2 * time.Millisecond
 
-// retransmission is the timer for packets without a response.
+// retransmission is the state of the retransmission timer.
 type retransmission struct {
 	timer        *event.Event
 	timerStart   time.Duration // start of the current timeout: see arm
@@ -22,8 +22,8 @@ type retransmission struct {
 }
 
 // arm starts the timer for retransmissions and for probes of a closed window. Each acknowledgement
-// of new data restarts the timeout (RFC 6298, section 5.3). It only sets timerStart, and the timer
-// checks that when it fires, so that acknowledgements need no event.
+// of new data restarts the timeout (RFC 6298, section 5.3). Such a restart only updates timerStart,
+// which the timer checks when it fires, so that acknowledgements need no event.
 func (c *conn) arm() {
 	o := &c.out
 	sched := c.stack.net.sched
@@ -58,7 +58,7 @@ func (o *sender) mayFireEarly() bool {
 	return o.una < o.scoreboard.lossHorizon || o.scoreboard.lossCheckAt > 0
 }
 
-// deadline returns the time at which the sender acts or the user timeout expires.
+// deadline returns the sender's deadline, or the expiry of the user timeout if that is earlier.
 func (c *conn) deadline() time.Duration {
 	if limit := c.options.UserTimeout; limit > 0 {
 		return min(c.out.deadline(), c.out.waitingSince+limit)
@@ -66,7 +66,7 @@ func (c *conn) deadline() time.Duration {
 	return c.out.deadline()
 }
 
-// deadline returns the time of the next action without an acknowledgement. Linux sends a probe
+// deadline returns when the sender must act if no acknowledgement arrives. Linux arms a tail loss probe
 // after each flight. A probe without a loss has no visible effect, so the simulator omits it if all
 // packets will arrive, which a real sender cannot know.
 func (o *sender) deadline() time.Duration {
@@ -77,7 +77,7 @@ func (o *sender) deadline() time.Duration {
 	if o.scoreboard.lossCheckAt > 0 {
 		at = min(at, o.scoreboard.lossCheckAt)
 	}
-	if o.probes() && (o.nxt-o.una > minSegment || len(o.scoreboard.sent) > 1) {
+	if o.shouldProbe() && (o.nxt-o.una > minSegment || len(o.scoreboard.sent) > 1) {
 		last := o.scoreboard.sent[len(o.scoreboard.sent)-1]
 		at = min(at, max(o.timerStart, last.sent)+2*o.rtt.srtt+minTimeout)
 	}
@@ -102,7 +102,7 @@ func (c *conn) onTimeout() {
 		o.detectLosses(now, newlyAcked, false)
 		c.transmit()
 		return
-	case o.probes():
+	case o.shouldProbe():
 		c.sendProbe()
 		return
 	}
@@ -130,9 +130,9 @@ type probe struct {
 	retransmitted bool   // the probe repeats old data
 }
 
-// probes reports whether to send a probe instead of retransmitting all: there is no known loss and
-// no earlier probe.
-func (o *sender) probes() bool {
+// shouldProbe reports whether to send a tail loss probe instead of retransmitting everything: there is no known
+// loss and no outstanding probe.
+func (o *sender) shouldProbe() bool {
 	b := &o.scoreboard
 	return o.nxt > o.una && b.probe.end == 0 && b.arrived == 0 && o.una >= o.recover && o.rtt.srtt > 0
 }

@@ -25,7 +25,7 @@ type packetConn struct {
 	stack *Stack
 	local netip.AddrPort
 	addr  *net.UDPAddr
-	peer  netip.AddrPort // of a connected socket
+	peer  netip.AddrPort // valid only for a connected socket
 
 	// guarded by net.mu
 	options  Options
@@ -85,10 +85,10 @@ func (s *Stack) connectPacket(network string, to netip.AddrPort) (net.Conn, erro
 }
 
 func (s *Stack) openPacket(local, peer netip.AddrPort, o Options) (*packetConn, error) {
-	chosen := local.Port() != 0
+	explicitPort := local.Port() != 0
 	local, err := s.bind(local, func(a netip.AddrPort) bool {
 		return slices.ContainsFunc(s.datagrams[a.Port()], func(c *packetConn) bool {
-			return overlaps(c.local, a) && !(chosen && shares(o, c.options, false))
+			return overlaps(c.local, a) && !(explicitPort && shares(o, c.options, false))
 		})
 	})
 	if err != nil {
@@ -225,7 +225,7 @@ func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 		case !c.peer.IsValid():
 			return rank, c.options.ReusePort
 		case c.peer == d.from:
-			return 3 * rank, false // above all sockets without a peer
+			return 3 * rank, false // a connected socket outranks all unconnected ones
 		}
 		return 0, false
 	})
