@@ -15,7 +15,8 @@ type Branch struct {
 	Seed uint64        // replaces Options.Seed
 }
 
-// scheduleBranches adds the branches to the event queue, which draws no random number.
+// scheduleBranches adds the branches to the event queue. Doing so consumes no random number, so the run is unchanged
+// until the first branch.
 func (w *World) scheduleBranches() {
 	for _, b := range w.options.Branches {
 		w.After(b.At, func() { w.reseed(b.Seed) })
@@ -39,15 +40,15 @@ func (w *World) reseed(seed uint64) {
 // source is the source of a World.Stream. The world does not keep its streams, so each source detects a new seed
 // itself.
 type source struct {
-	world   *World
-	purpose uint64
-	seed    uint64 // current seed of pcg
-	pcg     rand.PCG
+	world  *World
+	stream uint64 // hash of the stream's name
+	seed   uint64 // current seed of pcg
+	pcg    rand.PCG
 }
 
-func (w *World) newSource(purpose string) *source {
-	s := &source{world: w, purpose: hash(purpose), seed: w.seed.Load()}
-	s.pcg.Seed(s.seed, s.purpose)
+func (w *World) newSource(name string) *source {
+	s := &source{world: w, stream: hash(name), seed: w.seed.Load()}
+	s.pcg.Seed(s.seed, s.stream)
 	return s
 }
 
@@ -55,7 +56,7 @@ func (w *World) newSource(purpose string) *source {
 func (s *source) Uint64() uint64 {
 	if seed := s.world.seed.Load(); seed != s.seed {
 		s.seed = seed
-		s.pcg.Seed(seed, s.purpose)
+		s.pcg.Seed(seed, s.stream)
 	}
 	return s.pcg.Uint64()
 }

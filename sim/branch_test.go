@@ -40,27 +40,27 @@ func probes() map[string]probe {
 		"process": {start: func(s *fixture) func() any {
 			n := s.node("n")
 			n.Boot()
-			return func() any { return drawOn(n) }
+			return func() any { return randomOn(n) }
 		}},
 		"later process": {start: func(s *fixture) func() any {
 			n := s.node("n")
 			return func() any {
 				n.Boot()
 				defer n.Kill()
-				return drawOn(n)
+				return randomOn(n)
 			}
 		}},
 		"link": {start: latencies},
 		"rule of a link": {start: func(s *fixture) func() any {
-			var drawn uint64
+			var value uint64
 			s.Net().Add(simnet.Rule{Name: "probe", Start: func() simnet.Decide {
 				return func(_ *simnet.Packet, _ time.Duration, r *rand.Rand) simnet.Verdict {
-					drawn = r.Uint64()
+					value = r.Uint64()
 					return simnet.Pass()
 				}
 			}})
 			send := latencies(s)
-			return func() any { send(); return drawn }
+			return func() any { send(); return value }
 		}},
 		"disk": {start: func(s *fixture) func() any {
 			d := s.nodeWith("n", sim.Clock{}, simdisk.Options{Sync: netmodel.LogNormal(time.Millisecond, 0.4)}).Disk()
@@ -82,12 +82,12 @@ func probes() map[string]probe {
 	}
 }
 
-func drawOn(n *sim.Node) (drawn uint64) {
-	n.Do(func() { drawn = rand.Uint64() })
-	return drawn
+func randomOn(n *sim.Node) (value uint64) {
+	n.Do(func() { value = rand.Uint64() })
+	return value
 }
 
-// latencies samples the time that a datagram takes.
+// latencies samples the latency of a datagram between two nodes.
 func latencies(s *fixture) func() any {
 	from, err := s.node("a").Stack().ListenPacket(context.Background(), "udp", ":1")
 	s.must(err)

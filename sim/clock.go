@@ -67,8 +67,8 @@ type clock struct {
 	at time.Duration
 }
 
-// skew returns the offset of the wall clock at a later moment, for the clock of the next process.
-// The runtime keeps the clock of a running process.
+// skew returns the offset of the wall clock at true time now, including the drift since c.at. A new process starts
+// with this offset; while it runs, the runtime tracks its clock.
 func (c clock) skew(now time.Duration) time.Duration {
 	if c.Num <= 0 || c.Den <= 0 {
 		return c.Skew

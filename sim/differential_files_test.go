@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// path returns a relative path. No path leads above its directory: ".." follows only a name, and symbolic links contain
-// only names.
+// path returns a random relative path. It cannot escape the test's directory, because ".." appears only after a name
+// and never in the target of a symbolic link.
 func (s *sequence) path() string {
 	name := func() string { return pick(s, "a", "b", "c", "d") }
 	switch s.IntN(24) {
@@ -64,7 +64,7 @@ func describeStat(st unix.Stat_t) string {
 	return fmt.Sprintf("mode %o, %d bytes, %d links", st.Mode, st.Size, st.Nlink)
 }
 
-// mode returns permissions that give the owner all rights, so that root makes no difference.
+// mode returns a random mode with all owner permissions, so that results are the same for root and other users.
 func (s *sequence) mode() uint32 {
 	return 0o700 | s.Uint32N(0o100) | pick[uint32](s, 0, 0, unix.S_ISVTX)
 }
@@ -122,7 +122,7 @@ func nameCalls(s *sequence) {
 			err = unix.ENOTEMPTY // rename(2) allows both
 		}
 		if err == unix.ENOTEMPTY && (strings.HasSuffix(from.path, "/") || strings.HasSuffix(to.path, "/")) {
-			err = unix.ENOTDIR // if both apply, the version of Linux decides
+			err = unix.ENOTDIR // if both errors apply, which one is returned depends on the Linux version
 		}
 		s.logf("renameat2(%v, %v, %d): %v", from, to, flags, err)
 	}
@@ -241,7 +241,7 @@ func (s *sequence) openFile(flags int) {
 	}
 	access := pick(s, unix.O_RDONLY, unix.O_WRONLY, unix.O_RDWR, unix.O_RDWR, unix.O_RDWR)
 	if access == unix.O_RDONLY {
-		flags &^= unix.O_TRUNC // unspecified
+		flags &^= unix.O_TRUNC // O_TRUNC with O_RDONLY is unspecified
 	}
 	s.open(at{-1, unix.AT_FDCWD, pick(s, "f", "f", "g")}, unix.O_CREAT|access|flags)
 }
@@ -352,7 +352,7 @@ func lockCalls(s *sequence) {
 			l.Type = unix.F_UNLCK
 		}
 		if isDir(fd) {
-			l.Whence = io.SeekStart // the size of a directory differs
+			l.Whence = io.SeekStart // the size of a directory depends on the file system
 		}
 		request := l
 		err := unix.FcntlFlock(uintptr(fd), command, &l)
@@ -374,7 +374,7 @@ type view struct {
 	fd            int
 }
 
-// touch stores a byte, unless store is zero, and loads it. It returns -1 if the access faults.
+// touch writes store at offset at, unless store is zero, and returns the byte there, or -1 if the access faults.
 func (v view) touch(at uintptr, store byte) (loaded int) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

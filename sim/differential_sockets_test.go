@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// anyPort returns the loopback address with a port that the kernel chooses. Sequences send only to ports that
-// they hold.
+// anyPort returns the loopback address with a port that the kernel chooses. A sequence sends only to ports that
+// it has bound itself.
 func anyPort() *unix.SockaddrInet4 { return &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}} }
 
 func newSocket(kind int) int {
@@ -132,7 +132,7 @@ func tcpCalls(s *sequence) {
 	shutdown := settled(func() {
 		slot, fd := s.slot()
 		how := pick(s, unix.SHUT_RD, unix.SHUT_WR, unix.SHUT_WR, unix.SHUT_RDWR)
-		if slot > 0 { // the server would lose its port
+		if slot > 0 { // shutting down the server would release its port
 			s.logf("shutdown(#%d, %d): %v", slot, how, unix.Shutdown(fd, how))
 		}
 	})
@@ -170,13 +170,13 @@ func udpCalls(s *sequence) {
 			to, target = peer, s.fds[peer]
 		}
 		if n, _ := unix.IoctlGetUint32(target, unix.SIOCINQ); n > 0 {
-			return // a second datagram would arrive unnoticed
+			return // SIOCINQ reports only the first datagram, so await could not detect a second one
 		}
 		b := s.payload(pick(s, 1, 5, 20, 65508))
 		n, err := unix.SendmsgN(fd, b, nil, addressOf(target), 0)
 		s.logf("sendmsg(#%d, %.20q, #%d): %d, %v", from, b, to, n, err)
 		if targetPeer, targetConnected := peers[to]; err == nil && targetConnected && targetPeer != from && connected {
-			s.await(func() string { // ICMP
+			s.await(func() string { // wait for the ICMP port unreachable error
 				pending, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
 				return fmt.Sprint("SO_ERROR: ", pending, err)
 			})
@@ -238,7 +238,7 @@ func bindCalls(s *sequence) {
 	for slot := range 2 {
 		fd := newSocket(kind)
 		s.keep(slot, fd)
-		if slot == 0 { // before the options, which could select another program's port
+		if slot == 0 { // bind first: with the reuse options set, Linux could choose another program's port
 			mustDo(unix.Bind(fd, address))
 			address = addressOf(fd)
 		}
@@ -259,7 +259,8 @@ func bindCalls(s *sequence) {
 	})
 }
 
-// optionCalls sets options and reads them back. Their defaults, and the limits of buffers, are settings of the machine.
+// optionCalls sets socket options and reads them back. It does not compare defaults or buffer size limits, which depend
+// on the machine's configuration.
 func optionCalls(s *sequence) {
 	local, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	mustDo(err)

@@ -28,7 +28,7 @@ import (
 
 var firstSequence = flag.Uint64("first-sequence", 1, "the seed of the first sequence of the differential test")
 
-// families returns the generators of sequences.
+// families returns the generators of call sequences, keyed by name.
 func families() map[string]func(*sequence) {
 	return map[string]func(*sequence){
 		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "maps": mapCalls,
@@ -50,7 +50,7 @@ type batch struct {
 	Family       string
 	First, Count uint64   // seeds
 	Dir          string   // an empty directory
-	World        []string // on Linux: the transcript of the world
+	World        []string // transcript of the simulated run, which the run on Linux must match; nil in the simulation
 }
 
 func compareWithLinux(t *testing.T, first, count uint64) {
@@ -68,8 +68,8 @@ func compareWithLinux(t *testing.T, first, count uint64) {
 			for begin > 0 && !strings.HasPrefix(linux[begin], "sequence ") {
 				begin--
 			}
-			t.Errorf("%s\nLinux:     %s\nthe world: %s", strings.Join(linux[begin:last], "\n"), linux[last],
-				append(world, "nothing")[last])
+			t.Errorf("results differ after these calls:\n%s\ngot (simulation): %s\nwant (Linux):     %s",
+				strings.Join(linux[begin:last], "\n"), append(world, "nothing")[last], linux[last])
 		})
 	}
 }
@@ -83,7 +83,7 @@ func transcript(t *testing.T, main string, b batch) []string {
 	var stderr bytes.Buffer
 	out, err := launch.Output(t.Context(), launch.Spec{Main: main, Input: in, Stderr: &stderr})
 	if err != nil || stderr.Len() > 0 {
-		t.Fatalf("%s: %v\n%s", main, err, stderr.String())
+		t.Fatalf("launch.Output(%q): error = %v, stderr = %q; want neither", main, err, stderr.String())
 	}
 	return strings.Split(string(out), "\n")
 }
@@ -127,12 +127,13 @@ func runBatch(in []byte) string {
 	return strings.Join(s.lines, "\n")
 }
 
-// sequence is a sequence of calls. Its choices may depend on earlier results, since those were equal.
+// sequence generates random system calls and records their results. A call may depend on earlier results: the
+// sequence stops at the first difference, so both systems have seen the same ones.
 type sequence struct {
 	*rand.Rand
 	fds     []int // descriptors by slot, since their numbers differ between the two systems; -1: none
 	lines   []string
-	world   []string // on Linux: the expected lines
+	world   []string // lines of the simulated run, which the run on Linux must match; nil in the simulation
 	differs bool
 }
 

@@ -63,7 +63,7 @@ func failedSyncs(s *fixture) {
 	})
 }
 
-// mapFile maps two pages of a new durable file, which has space for them if allocate is set.
+// mapFile creates and syncs a file of two pages, and maps it. The file is sparse unless allocate is set.
 func (s *fixture) mapFile(name string, allocate bool) []byte {
 	f, err := os.Create(name)
 	s.must(err)
@@ -78,7 +78,8 @@ func (s *fixture) mapFile(name string, allocate bool) []byte {
 	return memory
 }
 
-// mapsOnFullDisk tests that a store succeeds if its page has space, and ends the process otherwise.
+// mapsOnFullDisk tests that, on a full disk, an mmap write succeeds if its page is already allocated, and kills the
+// process with SIGBUS otherwise.
 func mapsOnFullDisk(s *fixture) {
 	n := s.node("n")
 	n.Exec(sim.Main{Func: func() {
@@ -95,8 +96,8 @@ func mapsOnFullDisk(s *fixture) {
 		"exit status 2, after: fatal error: fault (SIGBUS): no space on the disk for a store to the map of /sparse")
 	expect(s, "the log contains the acknowledgement", strings.Contains(s.lines(trace.Log), "acknowledged"), false)
 	n.Crash()
-	expect(s, "the allocated file", n.Disk().Content("allocated")[4096], 2)
-	expect(s, "the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
+	expect(s, "byte 4096 of the allocated file", n.Disk().Content("allocated")[4096], 2)
+	expect(s, "the content of the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
 }
 
 // mapFaults tests that an invalid access ends only the process that made it.
@@ -122,7 +123,7 @@ func mapFaults(s *fixture) {
 	}
 }
 
-// mapsInCrash tests that all stores survive the end of the process, and that only those in the range of an msync
+// mapsInCrash tests that all mmap writes survive a kill of the process, and that only writes covered by an msync
 // are sure to survive a power failure.
 func mapsInCrash(s *fixture) {
 	n := s.booted("n")
@@ -132,18 +133,18 @@ func mapsInCrash(s *fixture) {
 		s.must(unix.Msync(memory[:4096], unix.MS_SYNC))
 	})
 	n.Kill()
-	expect(s, "an unsynced store after a kill", n.Disk().Content("f")[4096], 2)
+	expect(s, "the unsynced byte after a kill", n.Disk().Content("f")[4096], 2)
 	lost := false
 	for seed := range uint64(30) {
 		d := n.Disk().Clone(seed)
 		d.Crash()
-		expect(s, "a synced store after a power failure", d.Content("f")[0], 1)
+		expect(s, "the synced byte after a power failure", d.Content("f")[0], 1)
 		lost = lost || d.Content("f")[4096] == 0
 	}
-	expect(s, "some power failure loses the unsynced store", lost, true)
+	expect(s, "some power failure loses the unsynced byte", lost, true)
 }
 
-// rawClocks tests the clocks of clock_gettime and of files under clock faults.
+// rawClocks tests clock_gettime and file modification times under clock faults.
 func rawClocks(s *fixture) {
 	n := s.nodeWith("n", sim.Clock{Skew: -time.Hour}, simdisk.Options{})
 	read := func() (wall, monotonic time.Duration) {
@@ -182,7 +183,7 @@ func withOption(level, name, value int) func(_, _ string, c syscall.RawConn) err
 	}
 }
 
-// halfOpen tests when a read fails after the peer has lost its power.
+// halfOpen tests how long a read blocks after the peer has lost power, for each keepalive and timeout setting.
 func halfOpen(s *fixture) {
 	const never = 24 * time.Hour
 	userTimeout := withOption(unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 20_000)
@@ -225,7 +226,8 @@ func halfOpen(s *fixture) {
 				s.must(err)
 			}
 			_, err := conn.Read(make([]byte, 1))
-			expect(s, "the wait with "+c.name+" for "+l.Addr().String(), time.Since(start).Round(time.Second), c.want)
+			expect(s, "the duration of Read from "+l.Addr().String()+" with "+c.name,
+				time.Since(start).Round(time.Second), c.want)
 			expect(s, "ETIMEDOUT with "+c.name, errors.Is(err, unix.ETIMEDOUT), c.want != never)
 		})
 	}

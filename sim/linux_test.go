@@ -99,14 +99,15 @@ func TestProgramsPrintSameInWorldAndOnLinux(t *testing.T) {
 			}
 			var linux, stderr bytes.Buffer
 			if _, err := launch.Output(t.Context(), launch.Spec{Main: "linux", Input: input, Stderr: &linux}); err != nil {
-				t.Errorf("on Linux: %v", err)
+				t.Errorf("launch.Output() of %s on Linux: error = %v, want nil", name, err)
 			}
 			world, err := launch.Output(t.Context(), launch.Spec{Main: "world", Input: []byte(name), Stderr: &stderr})
 			if err != nil {
-				t.Errorf("in the world: %v\n%s", err, stderr.String())
+				t.Errorf("launch.Output() of %s in the simulation: error = %v, want nil\n%s", name, err, stderr.String())
 			}
 			if strings.TrimSpace(string(world)) != strings.TrimSpace(linux.String()) || linux.Len() == 0 {
-				t.Errorf("Linux:\n%s\nthe world:\n%s", linux.String(), world)
+				t.Errorf("output of %s in the simulation:\n%s\nwant the output on Linux, which must not be empty:\n%s",
+					name, world, linux.String())
 			}
 		})
 	}

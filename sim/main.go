@@ -32,7 +32,7 @@ type Main struct {
 	Env  []string // KEY=VALUE, in addition to HOME, PATH and TZ
 	Dir  string   // working directory, created if missing; "": /
 	// Files maps file names to contents, for example of a configuration file. A relative name is resolved against
-	// Dir. They are on the disk, and durable, before the process starts. A later process of the node gets a new
+	// Dir. The files are durable on the disk before the process starts. A later process of the node gets a new
 	// copy of a file only if its content here has changed; otherwise it sees the file as earlier processes and
 	// faults have left it.
 	Files map[string]string
@@ -88,7 +88,7 @@ func (n *Node) provide(m Main) {
 		if !path.IsAbs(name) {
 			name = path.Join("/", m.Dir, name)
 		}
-		if old, given := n.provided[name]; given && old == content {
+		if old, ok := n.provided[name]; ok && old == content {
 			continue
 		}
 		if err := simdisk.ViewOf(n.disk).ProvideFile(name, []byte(content)); err != nil {
@@ -165,8 +165,8 @@ func (n *Node) signal(p *process, s syscall.Signal) (fatal bool) {
 	return s != syscall.SIGCHLD && s != syscall.SIGURG && s != syscall.SIGWINCH && s != syscall.SIGCONT
 }
 
-// Signal sends a signal to the node's process, and ends the process if it neither handles nor
-// ignores the signal.
+// Signal sends a signal to the node's process. An unhandled signal ends the process, except SIGCHLD, SIGURG, SIGWINCH
+// and SIGCONT. SIGSTOP ends it too; use Pause to suspend a process.
 func (n *Node) Signal(s syscall.Signal) {
 	p := n.running()
 	if p == nil {

@@ -141,7 +141,7 @@ func TestRunDependsOnlyOnItsSeed(t *testing.T) {
 	for seed := range uint64(4) {
 		want := runCase(t, "chatter", seed, launch.Perturb{})
 		if seen[want] {
-			t.Errorf("seed %d has the fingerprint of another seed", seed)
+			t.Errorf("seed %d: fingerprint = %s, as for an earlier seed; want a distinct one", seed, want)
 		}
 		seen[want] = true
 		for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {

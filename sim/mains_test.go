@@ -91,7 +91,7 @@ func mains(s *fixture) {
 		s.errorf("a.Stop() = %v, want exit status 1 after 14 requests", err)
 	}
 	if !b.Running() || requests != 0 {
-		s.errorf("b.Running() = %v, the world's own counter = %d; want true and 0", b.Running(), requests)
+		s.errorf("b.Running() = %v, requests outside any node = %d; want true and 0", b.Running(), requests)
 	}
 }
 
@@ -233,15 +233,15 @@ func ipVersions(s *fixture) {
 			fmt.Println(host, errors.Join(err, r.Body.Close()))
 		})
 		if !strings.HasSuffix(output, want) {
-			s.errorf("%s gets %s: %q, want %q", n.Name(), url, output, want)
+			s.errorf("on %s, http.Get(%q) printed %q, want suffix %q", n.Name(), url, output, want)
 		}
 	}
-	old := s.AddNode(sim.NodeConfig{Name: "old", Addrs: []netip.Addr{netip.MustParseAddr("10.0.1.2")}})
-	modern := s.AddNode(sim.NodeConfig{Name: "modern", Addrs: []netip.Addr{netip.MustParseAddr("fd00::2")}})
-	expectResponse(old, "http://both", "10.0.1.2 <nil>")
-	expectResponse(old, "http://[fd00::1]", "connect: network is unreachable")
-	expectResponse(modern, "http://both", "fd00::2 <nil>")
-	expectResponse(modern, "http://10.0.1.1", "connect: network is unreachable")
+	v4Only := s.AddNode(sim.NodeConfig{Name: "old", Addrs: []netip.Addr{netip.MustParseAddr("10.0.1.2")}})
+	v6Only := s.AddNode(sim.NodeConfig{Name: "modern", Addrs: []netip.Addr{netip.MustParseAddr("fd00::2")}})
+	expectResponse(v4Only, "http://both", "10.0.1.2 <nil>")
+	expectResponse(v4Only, "http://[fd00::1]", "connect: network is unreachable")
+	expectResponse(v6Only, "http://both", "fd00::2 <nil>")
+	expectResponse(v6Only, "http://10.0.1.1", "connect: network is unreachable")
 }
 
 // namesPersist tests that links and the name of a Unix socket outlive their process, and that links

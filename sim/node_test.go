@@ -132,7 +132,7 @@ func kill(s *fixture) {
 	select {
 	case <-ended:
 	case <-time.After(time.Second):
-		s.errorf("the connection to a killed process did not end")
+		s.errorf("the peer's Read() still blocks 1s after Kill(), want an error")
 	}
 	for range 10 {
 		startWriter(s, n)
@@ -157,7 +157,7 @@ func power(s *fixture) {
 	time.Sleep(time.Minute)
 	select {
 	case <-ended:
-		s.errorf("the peer's connection ended, want no packet from a host without power")
+		s.errorf("the peer's Read() returned after Crash(), want it to block: a host without power sends nothing")
 	default:
 	}
 	lost, kept := 0, 0
@@ -165,7 +165,7 @@ func power(s *fixture) {
 		startWriter(s, n)
 		n.Crash()
 		if b, err := host.ReadFile(n.Disk(), "synced"); err != nil || string(b) != "synced" {
-			s.errorf("the synced file = %q, %v; want it intact", b, err)
+			s.errorf("ReadFile(synced) after Crash() = %q, %v; want \"synced\", nil", b, err)
 		}
 		switch b, err := host.ReadFile(n.Disk(), "written"); {
 		case errors.Is(err, fs.ErrNotExist) || err == nil && len(b) == 0:
@@ -173,18 +173,18 @@ func power(s *fixture) {
 		case err == nil && string(b) == "written":
 			kept++
 		case err != nil || !strings.HasPrefix("written", strings.TrimRight(string(b), "\x00")):
-			s.errorf("the unsynced file = %q, %v; want a part of what was written", b, err)
+			s.errorf("ReadFile(written) after Crash() = %q, %v; want a prefix of \"written\"", b, err)
 		}
 		s.must(n.Disk().RemoveAll("written"))
 		s.must(n.Disk().SyncDir("/"))
 		n.Crash() // a power failure without a process
 	}
 	if lost == 0 || kept == 0 {
-		s.errorf("the unsynced file was lost %d times and kept %d times, want both", lost, kept)
+		s.errorf("the unsynced file was lost %d times and kept %d times, want each at least once", lost, kept)
 	}
 	for _, want := range []string{"n power failure\n", "n lost the file /written (its directory was not synced since)\n"} {
 		if lifecycle := s.lines(trace.Life); !strings.Contains(lifecycle, want) {
-			s.errorf("the trace does not have %q:\n%s", want, lifecycle)
+			s.errorf("lifecycle events:\n%s\nwant them to contain %q", lifecycle, want)
 		}
 	}
 }
@@ -243,7 +243,7 @@ func pause(s *fixture) {
 	}
 	first() // has no effect
 	if !n.Paused() {
-		s.errorf("resuming one pause twice ended both pauses")
+		s.errorf("Paused() = false after resuming one of two pauses twice, want true")
 	}
 	second()
 	time.Sleep(10 * time.Second)
@@ -254,7 +254,7 @@ func pause(s *fixture) {
 	}
 	old := n.Pause()
 	if n.Kill(); n.Running() {
-		s.errorf("the killed process still runs")
+		s.errorf("Running() = true after Kill() of a paused process, want false")
 	}
 	n.Pause()
 	n.Start(counting(&count)) // the pause belonged to the killed process
@@ -265,7 +265,7 @@ func pause(s *fixture) {
 	}
 	n.Pause()
 	if old(); !n.Paused() {
-		s.errorf("resuming the pause of a killed process resumed the next process")
+		s.errorf("Paused() = false after resuming a pause of the previous process, want true")
 	}
 }
 
@@ -297,7 +297,7 @@ func panics(s *fixture) {
 	}
 }
 
-// panicAtKill tests that a panic is recorded as the end of a process, for each value and even if
+// panicAtKill tests that a panic is recorded as the end of a process, even if the panic's text is empty or
 // the process is killed in the same instant.
 func panicAtKill(s *fixture) {
 	n := s.node("n")

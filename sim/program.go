@@ -7,12 +7,12 @@ import (
 	"slices"
 )
 
-// program is a package main that is linked into this binary for nodes.
+// program is a main package that is linked into this binary so that nodes can run it.
 type program struct {
 	path      string
 	main      func()
 	packages  []string // all its packages, including libraries
-	exclusive []string // those that only linked programs use
+	exclusive []string // the packages that this binary would not contain without the linked programs
 }
 
 // Indexes into the result of initSelectors.
@@ -22,7 +22,8 @@ const (
 	linkedInits             // the packages of the first linked program; the others follow
 )
 
-// initSelectors returns functions that select the packages that a process initializes.
+// initSelectors returns, for each of the indexes above, a predicate that reports whether a new process must run the
+// initializers of a package.
 func initSelectors(all []program) []func(pkg string) bool {
 	list := []func(string) bool{func(pkg string) bool {
 		return pkg == "syscall" || pkg == "os"

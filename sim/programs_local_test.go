@@ -264,7 +264,8 @@ func dualStack() {
 	}
 }
 
-// identities uses golang.org/x/sys/unix, which makes some system calls without package syscall.
+// identities reads process and user IDs, the umask and the time through golang.org/x/sys/unix, which makes some of
+// these system calls without package syscall.
 func identities() {
 	fmt.Println(unix.Getpid() == os.Getpid(), unix.Getppid() == os.Getppid(), unix.Getuid() == os.Getuid(),
 		unix.Getgid() == os.Getgid())

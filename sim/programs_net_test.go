@@ -21,7 +21,7 @@ func describeError(err error) string {
 	return fmt.Sprintf("%s %s: %v, timeout %v", op.Op, op.Net, op.Err, op.Timeout())
 }
 
-// soon is long enough for other goroutines to start waiting.
+// soon is a short delay, long enough for other goroutines to start waiting.
 const soon = 20 * time.Millisecond
 
 // listener listens on a free local port and calls f for each connection.
@@ -202,7 +202,7 @@ func httpServer() {
 	get := func(path string) {
 		r, err := client.Get("http://" + l.Addr().String() + path)
 		if err != nil {
-			fmt.Println(errors.Is(err, context.DeadlineExceeded)) // its text depends on which of two timers is first
+			fmt.Println(errors.Is(err, context.DeadlineExceeded)) // the error's text depends on which timer fires first
 			return
 		}
 		b, err := io.ReadAll(r.Body)

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// snapshots writes and reads snapshots with raft's own store, which describes them in JSON.
+// snapshots writes and reads snapshots with raft's file store, which keeps their metadata in JSON files.
 func snapshots() {
 	store, err := raft.NewFileSnapshotStore(".", 2, io.Discard)
 	check("open the store", err)

@@ -76,17 +76,17 @@ func TestCallThatIsNotSimulatedEndsRun(t *testing.T) {
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{Main: "refused", Input: []byte(name), Stderr: &stderr})
 		if err == nil {
-			t.Errorf("%s: the process ended without an error", name)
+			t.Errorf("%s: launch.Output() error = nil, want a failed process", name)
 		}
 		for _, text := range append(program.want, "node culprit leaves", "refused_test.go:") {
 			if !strings.Contains(string(out), text) {
-				t.Errorf("%s: the error lacks %q:\n%s\n%s", name, text, out, stderr.String())
+				t.Errorf("%s: error = %q, want it to contain %q\n%s", name, out, text, stderr.String())
 			}
 		}
 	}
 }
 
-// nanotime is a clock that some libraries read.
+// nanotime is the runtime's monotonic clock, which some libraries read through go:linkname.
 //
 //go:linkname nanotime runtime.nanotime
 func nanotime() int64

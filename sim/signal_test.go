@@ -15,7 +15,7 @@ import (
 
 var errSignaled = errors.New("received a signal")
 
-// notified ends when it receives a signal.
+// notified returns errSignaled a second after it receives SIGTERM or SIGINT.
 func notified(ctx context.Context) error {
 	c := make(chan os.Signal, 1)
 	signal.Notify(c, syscall.SIGTERM, os.Interrupt)
@@ -28,7 +28,7 @@ func notified(ctx context.Context) error {
 	}
 }
 
-// interrupted handles another signal, and ends with its context.
+// interrupted handles SIGINT but not SIGTERM, and returns when its context is canceled.
 func interrupted(ctx context.Context) error {
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	<-ctx.Done()
@@ -79,7 +79,7 @@ func signals(s *fixture) {
 			n.Start(program(p.run))
 			time.Sleep(time.Second)
 			if err := n.Stop(10 * time.Second); !errors.Is(err, p.want) {
-				s.errorf("%s: the process ended with %v, want %v", name, err, p.want)
+				s.errorf("%s: Stop() = %v, want %v", name, err, p.want)
 			}
 			n.Kill()
 		}
@@ -88,11 +88,11 @@ func signals(s *fixture) {
 			return ctx.Err()
 		}))
 		if err := n.Stop(10 * time.Second); !errors.Is(err, context.Canceled) {
-			s.errorf("%s: a process without handlers ended with %v, want %v", name, err, context.Canceled)
+			s.errorf("%s: Stop() of a later process without handlers = %v, want %v", name, err, context.Canceled)
 		}
 	}
 	if !other.Running() {
-		s.errorf("a signal for one node ended another: %v", other.Err())
+		s.errorf("Running() = false (Err() = %v) on a node that got no signal, want true", other.Err())
 	}
 	paused := s.node("paused")
 	paused.Start(program(notified))
@@ -100,6 +100,6 @@ func signals(s *fixture) {
 	resume := paused.Pause()
 	s.After(5*time.Second, resume)
 	if err := paused.Stop(10 * time.Second); !errors.Is(err, errSignaled) {
-		s.errorf("a paused process ended with %v, want %v", err, errSignaled)
+		s.errorf("Stop() of a paused process = %v, want %v", err, errSignaled)
 	}
 }

@@ -43,12 +43,12 @@ func initializers(s *fixture) {
 func providedFiles(s *fixture) {
 	n := s.node("a")
 	large := strings.Repeat("0123456789", 1000)
-	for i, c := range []struct{ given, want string }{
+	for i, c := range []struct{ provided, want string }{
 		{"first", "first"},
 		{"first", "changed"}, // the previous process changed the file
 		{"2nd", "2nd"},
 	} {
-		m := sim.Main{Dir: "/data", Files: map[string]string{"conf/small": c.given, "/etc/large": large}, Func: func() {
+		m := sim.Main{Dir: "/data", Files: map[string]string{"conf/small": c.provided, "/etc/large": large}, Func: func() {
 			small, err := os.ReadFile("/data/conf/small")
 			check("read", err)
 			text, err := os.ReadFile("/etc/large")

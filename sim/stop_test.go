@@ -26,8 +26,8 @@ func recorded(in []byte, out io.Writer) {
 	}
 }
 
-// stopped stops the same world after an event, and writes the time, the number of events and the
-// fingerprint.
+// stopped runs the same world as recorded, stops it after the event given in the input, and writes the time, the
+// number of events and the fingerprint.
 func stopped(in []byte, out io.Writer) {
 	recording := trace.NewRecording(nil, recentEvents)
 	var w *sim.World
@@ -83,10 +83,12 @@ func TestStopDoesNotChangeRunBeforeIt(t *testing.T) {
 				t.Errorf("event %d: the run stopped at %v, want %v", event, now, want)
 			}
 			if count <= event || count < len(events) && events[count].At <= events[event].At+after {
-				t.Errorf("event %d: the run stopped after %d events, before the world was idle", event, count)
+				t.Errorf("stop at event %d: Count() = %d, want it to include all events up to %v",
+					event, count, events[event].At+after)
 			}
 			if fingerprint != fingerprints[count] {
-				t.Errorf("seed %d, event %d: the run differs before event %d", seed, event, count)
+				t.Errorf("seed %d, stop at event %d: fingerprint of the first %d events = %s, want %s",
+					seed, event, count, fingerprint, fingerprints[count])
 			}
 		}
 	}

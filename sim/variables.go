@@ -17,14 +17,14 @@ func isolateVariables() error {
 	return err
 }
 
-// shared lists the import path prefixes of packages that the world itself uses while nodes run. All processes share
-// their variables.
-var shared = []string{"tribune/harness", "tribune/linearizability", "tribune/netmodel", "tribune/page", "tribune/sim",
-	"gonum.org", "golang.org/x/text"}
+// sharedPackages lists the import path prefixes of packages that the world itself uses while nodes run. All processes
+// share their variables.
+var sharedPackages = []string{"tribune/harness", "tribune/linearizability", "tribune/netmodel", "tribune/page",
+	"tribune/sim", "gonum.org", "golang.org/x/text"}
 
-// registries lists packages of the standard library that keep settings of the program, such as
+// perProcessStdPackages lists packages of the standard library that keep settings of the program, such as
 // handlers and flags, or data about the machine.
-var registries = []string{
+var perProcessStdPackages = []string{
 	"archive/zip", "crypto/x509", "database/sql", "database/sql/driver", "encoding/gob", "expvar", "flag",
 	"html/template", "image", "log", "log/internal", "log/slog", "math/rand", "mime", "net", "net/http",
 	"net/http/internal/http2", "net/http/pprof", "net/rpc", "os", "os/exec", "os/user", "runtime/pprof", "syscall",
@@ -32,22 +32,23 @@ var registries = []string{
 }
 
 // isPerProcess reports whether each process has its own copy of a package's variables. Processes share most of the
-// standard library, because the runtime and its parts can exist only once.
+// standard library, because there is only one runtime, and much of the library's state is tied to it.
 func isPerProcess(pkg string) bool {
 	if strings.Contains(pkg, "/testdata/") { // a program for tests of this package
 		return true
 	}
-	if slices.ContainsFunc(shared, func(module string) bool {
+	if slices.ContainsFunc(sharedPackages, func(module string) bool {
 		return pkg == module || strings.HasPrefix(pkg, module+"/")
 	}) {
 		return false
 	}
 	first, _, _ := strings.Cut(pkg, "/")
-	return pkg == "main" || strings.Contains(first, ".") || !standard(first) || slices.Contains(registries, pkg)
+	return pkg == "main" || strings.Contains(first, ".") || !isStandard(first) ||
+		slices.Contains(perProcessStdPackages, pkg)
 }
 
-// standard reports whether paths with this first element belong to the standard library.
-func standard(first string) bool {
+// isStandard reports whether paths with this first element belong to the standard library.
+func isStandard(first string) bool {
 	return slices.Contains([]string{
 		"archive", "arena", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug",
 		"embed", "encoding", "errors", "expvar", "flag", "fmt", "go", "hash", "html", "image", "index", "internal", "io",

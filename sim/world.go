@@ -84,7 +84,7 @@ type Stop struct {
 	Do func()
 }
 
-// stop schedules the call of Do a nanosecond after the requested time, when all events of that time
+// stop schedules the call of Stop.Do a nanosecond after the requested time, when all events of that time
 // have happened. It does not wait: the goroutine that records the event may hold locks.
 func (w *World) stop() {
 	s := w.options.Stop
@@ -101,25 +101,25 @@ func (w *World) stop() {
 // garbage is no longer collected.
 func (w *World) Settle() {
 	w.stopped.Store(true)
-	time.Sleep(time.Nanosecond) // a garbage collection that has begun ends first
+	time.Sleep(time.Nanosecond) // let a garbage collection in progress finish
 	synctest.Wait()
 }
 
 // gcInterval is the number of events between two garbage collections. Real time and heap size
-// must not decide, because they differ between runs. With a larger number the heap grows, and the
-// kernel needs more time for its new pages than the collections would take.
+// cannot be the trigger, because they differ between runs. With a larger interval the heap grows, and the
+// host's page faults cost more time than the skipped collections would.
 const gcInterval = 10_000
 
 // In a world of more than largeWorld nodes, a collection takes longer, but an event makes no more
 // garbage. So the number of events between two collections grows with the number of nodes. Members of
-// a large pool also send each other long lists, so the bytes on the network count as well.
+// a large gossip pool also exchange long member lists, so bytes on the network trigger a collection as well.
 const (
 	largeWorld    = 100
 	eventsPerNode = 300
 	bytesPerNode  = 128 << 10 // delivered by the network
 )
 
-// startWeight is the number of events that the start of a process counts for. A starting agent
+// startWeight is the number of events that a process start adds toward the next garbage collection. A starting agent
 // allocates about 2 MB, as much as a loaded cluster does in that many events.
 const startWeight = 200
 
@@ -173,7 +173,7 @@ type World struct {
 	options Options
 	loop    *event.Loop
 	net     *simnet.Network
-	seed    atomic.Uint64 // of all random streams; a branch changes it
+	seed    atomic.Uint64 // seed of all random streams; a branch changes it
 
 	mu             detrt.Mutex
 	trace          *trace.Recording
@@ -185,7 +185,7 @@ type World struct {
 	deliveredBytes atomic.Uint64 // bytes that the network has delivered
 	bytesAtLastGC  uint64        // deliveredBytes at the last garbage collection
 	nodeCount      atomic.Uint64 // number of nodes
-	panics         int           // panics at the last check
+	panics         int           // detrt.Panics() at the last call of Reap
 	stopped        atomic.Bool   // an inspection has begun: no more garbage collections
 	observers      []observer
 	diskObservers  []func(*Node, simdisk.Operation) <-chan struct{}
@@ -314,8 +314,8 @@ func (w *World) Record(e trace.Event) {
 	}
 }
 
-// OutOfBand calls f without side effects on the run's random streams. The run continues as if f had drawn no
-// random numbers, not even for a map that it makes. Observers use it to leave the run unchanged. f must
+// OutOfBand calls f without side effects on the run's random streams. The run continues as if f had consumed no
+// random numbers, not even for the hash seed of a new map. Observers use it to leave the run unchanged. f must
 // not block.
 func (w *World) OutOfBand(f func()) { detrt.OutOfBand(f) }
 
@@ -391,16 +391,16 @@ func (w *World) Go(f func()) { go f() }
 // Net returns the network.
 func (w *World) Net() *simnet.Network { return w.net }
 
-// Stream returns the random numbers for a purpose, such as "planner". They depend only on the seed,
-// the branches and the purpose.
-func (w *World) Stream(purpose string) *rand.Rand {
-	return rand.New(w.newSource(purpose))
+// Stream returns the random stream with the given name, such as "planner". Its numbers depend only on the seed,
+// the branches and the name.
+func (w *World) Stream(name string) *rand.Rand {
+	return rand.New(w.newSource(name))
 }
 
-// Stream returns the random numbers for a purpose and a seed, for use before there is a World. Each purpose has its
-// own stream, so that removing a fault from a scenario does not change the other draws.
-func Stream(seed uint64, purpose string) *rand.Rand {
-	return rand.New(rand.NewPCG(seed, hash(purpose)))
+// Stream returns the random stream for a seed and a name, for use before there is a World. Streams with different
+// names are independent, so that removing a fault from a scenario does not change the other random choices.
+func Stream(seed uint64, name string) *rand.Rand {
+	return rand.New(rand.NewPCG(seed, hash(name)))
 }
 
 func hash(parts ...string) uint64 {

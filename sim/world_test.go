@@ -35,7 +35,7 @@ func clocks(s *fixture) {
 	}
 	expect := func(what string, want time.Duration) {
 		if got := offset(); (got - want).Abs() > time.Microsecond {
-			s.errorf("%s the clock is off by %v, want %v", what, got, want)
+			s.errorf("%s: offset of time.Now() from true time = %v, want %v", what, got, want)
 		}
 	}
 	expect("at first", -time.Hour)
@@ -61,7 +61,7 @@ func clocks(s *fixture) {
 	time.Sleep(time.Minute)
 	n.Jump(-30 * time.Minute)
 	time.Sleep(29 * time.Minute)
-	undoReset := n.Drift(1, 1) // 15 minutes have passed
+	undoReset := n.Drift(1, 1) // 15 minutes have passed on the node's clock
 	n.Wait()
 	undo()
 	expectRates(s, n, 1, 1)
@@ -77,7 +77,7 @@ func clocks(s *fixture) {
 func expectRates(s *fixture, n *sim.Node, baseNum, baseDen int64) {
 	expect := func(num, den int64) {
 		if c := n.Clock(); c.Num != num || c.Den != den {
-			s.errorf("the rate is %d/%d, want %d/%d", c.Num, c.Den, num, den)
+			s.errorf("rate of Clock() = %d/%d, want %d/%d", c.Num, c.Den, num, den)
 		}
 	}
 	first, second := n.Drift(1, 3), n.Drift(2, 3)
@@ -127,15 +127,16 @@ func violations(s *fixture) {
 	}
 }
 
-// streams tests that the random numbers of a purpose do not depend on other purposes.
+// streams tests that a named random stream is reproducible and independent of other streams.
 func streams(s *fixture) {
-	draw := func(purpose string) [4]uint64 {
-		r := s.Stream(purpose)
+	sample := func(name string) [4]uint64 {
+		r := s.Stream(name)
 		return [4]uint64{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()}
 	}
-	one := draw("one")
-	if draw("two") == one || draw("one") != one {
-		s.errorf("Stream(one) drew %v; want the same again, and other numbers from Stream(two)", one)
+	one := sample("one")
+	if two, again := sample("two"), sample("one"); two == one || again != one {
+		s.errorf("Stream(one), Stream(two), Stream(one) gave %v, %v, %v; want only the first and last equal",
+			one, two, again)
 	}
 }
 
@@ -153,8 +154,8 @@ func eventOrder(s *fixture) {
 		note("d")
 	})
 	time.Sleep(4 * time.Second)
-	if got := strings.Join(order, ", "); got != "1s a, 2s b, 2s c, 3s d" {
-		s.errorf("events ran as %q, want them by time and then by creation", got)
+	if got, want := strings.Join(order, ", "), "1s a, 2s b, 2s c, 3s d"; got != want {
+		s.errorf("order of events = %q, want %q", got, want)
 	}
 	if got := s.Events(); got < 3 {
 		s.errorf("Events() = %d, want at least 3", got)
@@ -222,15 +223,15 @@ func memoryReleased(s *fixture) {
 	before, at := s.Live(), s.Now()
 	n.Kill()
 	if free := before - s.Live(); free < 2*objects*size || free > 3*objects*size {
-		s.errorf("of %d bytes in %d objects, %d bytes became free; want about all", 2*objects*size, 2*objects, free)
+		s.errorf("Live() fell by %d bytes after Kill(), want %d to %d", free, 2*objects*size, 3*objects*size)
 	}
 	if s.Now() != at {
 		s.errorf("Live() took %v of virtual time, want 0", s.Now()-at)
 	}
 }
 
-// chatter returns a test case in which nodes send, draw random numbers, write, fail and log. If extraDraws is set,
-// one node draws additional numbers.
+// chatter returns a test case in which nodes send random datagrams, write files, log, and are killed, paused and
+// crashed. If extraDraws is set, one otherwise idle node consumes additional random numbers.
 func chatter(extraDraws bool) testCase {
 	return func(s *fixture) {
 		names := []string{"a", "b", "c", "d"}
@@ -266,7 +267,7 @@ func chatter(extraDraws bool) testCase {
 	}
 }
 
-// noisyProgram is a program with random numbers in every step.
+// noisyProgram returns a program whose output depends on map order, select, crypto/rand and math/rand.
 func noisyProgram(names []string) sim.Program {
 	return func(ctx context.Context, h host.Host, log *slog.Logger) error {
 		conn, err := h.Network().ListenPacket(ctx, "udp", ":7")
