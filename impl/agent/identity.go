@@ -70,7 +70,7 @@ func (a *Agent) advertise() (netip.Addr, error) {
 	}
 	found, err := system.Addrs()
 	if err != nil {
-		return netip.Addr{}, fmt.Errorf("advertise_addr: the host's addresses: %w", err)
+		return netip.Addr{}, fmt.Errorf("advertise_addr: list the host's addresses: %w", err)
 	}
 	family := "IPv4"
 	if ipv6 {
@@ -79,12 +79,12 @@ func (a *Agent) advertise() (netip.Addr, error) {
 	switch addrs := advertiseCandidates(found, ipv6); len(addrs) {
 	case 0:
 		return netip.Addr{},
-			fmt.Errorf("advertise_addr: this host has no %s address that others could reach: set bind_addr or advertise_addr", family)
+			fmt.Errorf("advertise_addr: this host has no %s address to advertise: set bind_addr or advertise_addr", family)
 	case 1:
 		return addrs[0], nil
 	default:
 		return netip.Addr{},
-			fmt.Errorf("advertise_addr: others could reach this host at several %s addresses, %v: choose one with bind_addr "+
+			fmt.Errorf("advertise_addr: this host has several %s addresses, %v: choose one with bind_addr "+
 				"or advertise_addr", family, addrs)
 	}
 }

@@ -26,14 +26,14 @@ func TestAdvertisedAddress(t *testing.T) {
 
 func TestAdvertisedAddressAmongSeveral(t *testing.T) {
 	for _, c := range []struct{ bind, addresses, want string }{ // want is an address or a part of the error
-		{"0.0.0.0", "2001:db8::1", "no IPv4 address that others could reach: set bind_addr or advertise_addr"},
+		{"0.0.0.0", "2001:db8::1", "no IPv4 address to advertise: set bind_addr or advertise_addr"},
 		{"0.0.0.0", "192.0.2.1 10.0.0.1 2001:db8::1", "10.0.0.1"},
 		{"0.0.0.0", "192.0.2.1 2001:db8::1", "192.0.2.1"},
 		{"0.0.0.0", "192.0.2.1 10.0.0.1 172.17.0.1",
 			"several IPv4 addresses, [10.0.0.1 172.17.0.1]: choose one with bind_addr or advertise_addr"},
 		{"0.0.0.0", "192.0.2.1 192.0.2.2", "several IPv4 addresses, [192.0.2.1 192.0.2.2]"},
 		{"172.17.0.1", "10.0.0.1 172.17.0.1", "172.17.0.1"},
-		{"::", "10.0.0.1", "no IPv6 address that others could reach"},
+		{"::", "10.0.0.1", "no IPv6 address to advertise"},
 		{"::", "10.0.0.1 fd00::1 2001:db8::1", "2001:db8::1"},
 		{"::", "10.0.0.1 fd00::1", "fd00::1"},
 		{"::", "2001:db8::1 2001:db8::2 10.0.0.1", "several IPv6 addresses, [2001:db8::1 2001:db8::2]"},

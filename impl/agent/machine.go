@@ -30,7 +30,7 @@ func hostInfo() api.AgentHost {
 	a.Host.Uptime, _ = strconv.ParseUint(seconds, 10, 64) // 0 if unknown
 	var err error
 	if a.Host.Hostname, err = os.Hostname(); err != nil {
-		a.Errors = append(a.Errors, fmt.Sprintf("the host's name: %v", err))
+		a.Errors = append(a.Errors, fmt.Sprintf("get the host name: %v", err))
 	}
 	return a
 }

@@ -31,7 +31,7 @@ func (a *Agent) Reload() error {
 	err := a.reloader.reload()
 	if err != nil {
 		err = fmt.Errorf("reload the configuration: %w", err)
-		a.log.Error("the configuration stays as it was", "error", err)
+		a.log.Error("configuration reload failed", "error", err)
 	}
 	return err
 }
@@ -62,7 +62,7 @@ func (l *reloader) reload() error {
 		return err
 	}
 	if a.reactions.watches == nil && len(c.Watches) > 0 {
-		return errors.New("watches: they need the HTTP API, but the agent was started with ports.http = -1")
+		return errors.New("watches require the HTTP API, but the agent was started with ports.http = -1")
 	}
 	certificates, err := a.prepareTLS(c)
 	if err != nil {
@@ -106,7 +106,7 @@ func (l *reloader) reload() error {
 		a.log.Warn(w)
 	}
 	for _, key := range l.initial.NeedsRestart(c) {
-		a.log.Warn("a changed setting needs a restart of the agent", "setting", key)
+		a.log.Warn("a changed setting needs a restart to take effect", "setting", key)
 	}
 	a.log.Info("the configuration was reloaded", "services", len(c.Services), "checks", len(c.Checks))
 	l.config = c
@@ -158,7 +158,7 @@ func (l *reloader) reloadOnChange() {
 		}
 		loaded, current := digests()
 		if current != loaded && current == previous && current != rejected {
-			l.agent.log.Info("files of the configuration have changed")
+			l.agent.log.Info("configuration files changed")
 			if l.agent.Reload() != nil {
 				rejected = current
 			}

@@ -85,7 +85,7 @@ func TestWithoutHTTPAPI(t *testing.T) {
 		}
 		w.must(resolves("db")())
 		w.close(a)
-		_ = m.wantStartError("watches: they need the HTTP API, but ports.http is -1", func(c *config.Config) {
+		_ = m.wantStartError("watches require the HTTP API, but ports.http is -1", func(c *config.Config) {
 			c.Ports.HTTP = -1
 			c.Watches = []map[string]any{{"type": "key", "key": "k", "args": []any{"x"}}}
 		})
@@ -168,7 +168,7 @@ func TestAutoReload(t *testing.T) {
 		close(stop)
 		count := 0
 		for range len(lines) {
-			if line := <-lines; strings.Contains(line, "the configuration stays as it was") {
+			if line := <-lines; strings.Contains(line, "configuration reload failed") {
 				count++
 			}
 		}

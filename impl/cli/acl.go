@@ -22,7 +22,7 @@ func aclCommands() map[string]command {
 		"acl bootstrap":       aclBootstrapCommand(),
 		"acl set-agent-token": aclSetAgentTokenCommand(),
 
-		"acl token":        group("Manages tokens", "Requests carry the secret of a token. Commands name it by its accessor."),
+		"acl token":        group("Manages tokens", "Requests carry a token's secret ID. Commands identify a token by its accessor ID."),
 		"acl token create": tokenCreateCommand(),
 		"acl token clone":  tokenCloneCommand(),
 		"acl token read":   tokenReadCommand(),

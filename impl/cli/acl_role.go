@@ -36,7 +36,7 @@ func roleUpdateCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Changes a role",
-		about: "Adds the given policies and identities to a role; with -no-merge they replace\nthe present ones. " +
+		about: "Adds the given policies and identities to a role; with -no-merge they replace\nthe existing ones. " +
 			"With -id, -name is the new name.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref, variables := aclOutputFlags(f, c), aclRefFlags(f, roleKind), variableFlag(f)

@@ -30,7 +30,7 @@ func variableFlag(f *flag.FlagSet) *capi.ACLTemplatedPolicyVariables {
 	f.Func("var", "variable of the templated policy, as `name:VALUE`", func(text string) error {
 		key, value, _ := strings.Cut(text, ":")
 		if !strings.EqualFold(key, "name") || value == "" || variables.Name != "" {
-			return errors.New("expected name:VALUE, once")
+			return errors.New("expected a single name:VALUE")
 		}
 		variables.Name = value
 		return nil
@@ -42,7 +42,7 @@ func defineTemplateFlags(f *flag.FlagSet, prefix string, variables *capi.ACLTemp
 	t := &templateFlags{variables: variables}
 	f.Func(prefix+"templated-policy", templateNameUsage, func(name string) error {
 		if t.name != "" {
-			return fmt.Errorf("for more than one, use -%stemplated-policy-file", prefix)
+			return fmt.Errorf("for more than one templated policy, use -%stemplated-policy-file", prefix)
 		}
 		t.name = name
 		return nil

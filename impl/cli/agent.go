@@ -120,7 +120,7 @@ func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, c
 	if s.Syslog.Enabled {
 		system, err := openSyslog(syslogSockets(), s.Syslog.FacilityNumber(), c.name(), out)
 		if err != nil {
-			s.Warnings = append(s.Warnings, fmt.Sprintf("enable_syslog: the system's log is not available: %v", err))
+			s.Warnings = append(s.Warnings, fmt.Sprintf("enable_syslog: syslog is not available: %v", err))
 		} else {
 			out = system
 		}

@@ -255,7 +255,7 @@ func TestFailedReloadIsLogged(t *testing.T) {
 			t.Error(err)
 		}
 		for _, log := range []string{out, string(file)} {
-			if !strings.Contains(log, "the configuration stays as it was") || !strings.Contains(log, "/settings.hcl") {
+			if !strings.Contains(log, "configuration reload failed") || !strings.Contains(log, "/settings.hcl") {
 				t.Errorf("log =\n%s\nwant the failed reload with the name of the file", log)
 			}
 		}

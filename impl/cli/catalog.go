@@ -74,9 +74,9 @@ func catalogNodesCommand() command {
 		synopsis: "Lists all nodes in the given datacenter",
 		about:    "Lists the nodes of the catalog, or those that have a service.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			detailed := f.Bool("detailed", false, "show whole IDs, tagged addresses and metadata")
+			detailed := f.Bool("detailed", false, "show full IDs, tagged addresses and metadata")
 			filter := f.String("filter", "",
-				"show only nodes that match the `EXPRESSION`; - stands for the standard input, @FILE for a file")
+				"show only nodes that match the `EXPRESSION`; - reads it from standard input, @FILE from a file")
 			near := f.String("near", "", "sort by the distance from this `NODE`; _agent is the agent's own")
 			service := f.String("service", "", "show only nodes with this `SERVICE`")
 			meta := pairs{}

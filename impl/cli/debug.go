@@ -19,7 +19,7 @@ func debugCommand() command {
 		usage:    "[options]",
 		synopsis: "Records a debugging archive for operators",
 		about: "Records an agent's configuration, members, metrics, log and profiles. The archive\n" +
-			"has names and addresses, but no tokens, encryption keys or KV values. An\n" +
+			"contains names and addresses, but no tokens, encryption keys or KV values. An\n" +
 			"interrupt ends the recording early and keeps the data recorded so far.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o bundle.Options
@@ -31,7 +31,7 @@ func debugCommand() command {
 					return nil
 				})
 			output := f.String("output", "", "`PATH` of the archive, without .tar.gz; default: tribune-debug-TIME")
-			pack := f.Bool("archive", true, "pack the files; with -archive=false they stay in a directory")
+			pack := f.Bool("archive", true, "create an archive; -archive=false leaves the files in a directory")
 			return func(args []string) error {
 				client, err := c.noArguments(args)
 				if err != nil {
@@ -65,7 +65,7 @@ func (c *call) debug(client *capi.Client, o bundle.Options, dir string, pack boo
 	}
 	if pack {
 		if err := bundle.Pack(dir); err != nil {
-			return fmt.Errorf("packing the recording, which stays in %s: %w", dir, err)
+			return fmt.Errorf("creating the archive (the recorded files remain in %s): %w", dir, err)
 		}
 	}
 	_, err := fmt.Fprintf(c.Stdout, "Saved debug archive: %s\n", result)

@@ -15,7 +15,7 @@ import (
 func initCommand() command {
 	return command{
 		usage:    "[options] DIR",
-		synopsis: "Writes the files of a new cluster with every protection on",
+		synopsis: "Writes the files for a new cluster with all security features enabled",
 		about: "Writes a configuration, certificates, the gossip key and tokens for each agent into DIR,\n" +
 			"which must be new or empty, and prints how to start the cluster. Without -server or\n" +
 			"-kubernetes, the cluster is one server on 127.0.0.1.",

@@ -132,7 +132,7 @@ func kvPutCommand() command {
 		about: "Sets a key to DATA. \"@FILE\" reads DATA from a file, \"-\" from standard input.\n" +
 			"Without DATA the value is empty.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			cas := f.Bool("cas", false, "set the key only if its ModifyIndex is that of -modify-index; 0: only if it is absent")
+			cas := f.Bool("cas", false, "set the key only if its ModifyIndex equals -modify-index; 0: only if it is absent")
 			encoded := f.Bool("base64", false, "DATA is in base64")
 			index := f.Uint64("modify-index", 0, "`INDEX` for -cas")
 			flags := f.Uint64("flags", 0, "`NUMBER` to keep with the value, for applications")
@@ -251,7 +251,7 @@ func kvDeleteCommand() command {
 		synopsis: "Removes data from the KV store",
 		about:    "Deletes a key, or with -recurse every key under a prefix.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			cas := f.Bool("cas", false, "delete the key only if its ModifyIndex is that of -modify-index")
+			cas := f.Bool("cas", false, "delete the key only if its ModifyIndex equals -modify-index")
 			index := f.Uint64("modify-index", 0, "`INDEX` for -cas")
 			recurse := f.Bool("recurse", false, "delete every key under the prefix")
 			return func(args []string) error {
@@ -315,7 +315,7 @@ func kvExportCommand() command {
 	return command{
 		usage:    "[options] [PREFIX]",
 		synopsis: "Exports a tree from the KV store as JSON",
-		about:    "Prints every entry under a prefix as JSON that `tribune kv import` takes.",
+		about:    "Prints every entry under a prefix as JSON for `tribune kv import`.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				if len(args) > 1 {

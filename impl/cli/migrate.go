@@ -19,7 +19,7 @@ import (
 )
 
 const aboutSource = "SOURCE is the URL of a Consul agent, such as http://consul:8500, a snapshot file,\n" +
-	"or the data directory of a stopped Consul server. Its data are never changed.\n" +
+	"or the data directory of a stopped Consul server. The source is never modified.\n" +
 	"-http-addr names the Tribune agent."
 
 // migrationSource is the data that a migrate command starts from.
@@ -123,7 +123,7 @@ func (c *call) describeSource(s migrationSource) error {
 	printCounts(c.Stdout, items)
 	printOmissions(c.Stdout, s.Snapshot)
 	if n := migrate.EphemeralKeys(s.State); n > 0 {
-		fmt.Fprintf(c.Stdout, "Keys that end with their session, unless its owner moves within the grace period: %d\n", n)
+		fmt.Fprintf(c.Stdout, "Ephemeral keys, deleted unless their session's owner moves to Tribune within the grace period: %d\n", n)
 	}
 	if !s.State.ACL.Empty() {
 		fmt.Fprintln(c.Stdout, "Consul's tokens, policies and roles replace those of the Tribune cluster.")
@@ -141,7 +141,7 @@ func migrateLoadCommand() command {
 		about:    "Keys keep their flags, indexes and locks, and sessions and tokens their IDs.\n\n" + aboutSource,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			grace := f.Duration("grace", 10*time.Minute, graceUsage)
-			force := f.Bool("force", false, "load even if data would be lost, such as those of a rehearsal")
+			force := f.Bool("force", false, "load even if data would be lost, such as data from a trial migration")
 			return c.withSource(f, func(s migrationSource) error { return c.migrateLoad(s, *grace, *force) })
 		},
 	}
@@ -157,8 +157,8 @@ func (c *call) migrateLoad(s migrationSource, grace time.Duration, force bool) e
 	}
 	conflicts := migrate.Conflicts(s.State, target.State)
 	if s.laterEntries > 0 {
-		conflicts = append(conflicts, "the log goes beyond the snapshot; start this Consul server, alone with "+
-			"peers.json if need be, and migrate from its URL")
+		conflicts = append(conflicts, "the raft log has entries after the snapshot; start this Consul server (alone, with "+
+			"peers.json, if necessary) and migrate from its URL")
 	}
 	if len(conflicts) > 0 && !force {
 		return fmt.Errorf("nothing was loaded:\n  - %s\nUse -force to load anyway", strings.Join(conflicts, "\n  - "))
@@ -176,8 +176,8 @@ func (c *call) migrateLoad(s migrationSource, grace time.Duration, force bool) e
 	}
 	changed, err := migrate.ChangedSince(s.consul, s.Snapshot, c.query())
 	if changed {
-		fmt.Fprintln(c.Stderr, "Warning: keys in Consul have changed since they were read. Unless this is a rehearsal, "+
-			"stop its writes and load again with -force.")
+		fmt.Fprintln(c.Stderr, "Warning: keys in Consul have changed since they were read. Unless this is a trial migration, "+
+			"stop writes to Consul and load again with -force.")
 	}
 	return err
 }

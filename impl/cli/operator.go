@@ -302,7 +302,7 @@ func printState(out io.Writer, s *capi.AutopilotState) error {
 func usageInstancesCommand() command {
 	return command{
 		usage:    "[options]",
-		synopsis: "Displays how many services, instances and nodes there are",
+		synopsis: "Displays the number of services, instances and nodes",
 		about: "Counts the services, instances and nodes of the catalog. Billable instances are those that\n" +
 			"belong to neither a service mesh nor the servers.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {

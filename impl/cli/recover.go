@@ -15,8 +15,8 @@ func recoverCommand() command {
 		usage:    "[options] DATA_DIR...",
 		synopsis: "Recovers a cluster that has lost its majority",
 		about: "Use this only if a majority of the servers will never return. Stop all that are\n" +
-			"left and give their data directories, or copies of them. The command shows how\n" +
-			"far each log goes, which server to start from and what may be lost. It changes\n" +
+			"left and give their data directories, or copies of them. The command shows the\n" +
+			"end of each log, which server to start from and what may be lost. It changes\n" +
 			"nothing without -write. docs/runbook.md has all steps.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
@@ -87,7 +87,7 @@ func printPlan(out io.Writer, survivors []recovery.Survivor, plan recovery.Plan)
 	}
 	fmt.Fprintf(w, "\nStart from %s.\n", plan.From.Dir)
 	if plan.Lossless() {
-		fmt.Fprintln(w, "No acknowledged write is lost: these are the data of a majority of the voters.\n"+
+		fmt.Fprintln(w, "No acknowledged write is lost: these directories belong to a majority of the voters.\n"+
 			"If all of these servers can run, start them instead; they need no recovery.")
 	} else {
 		fmt.Fprintf(w, "Acknowledged writes after index %d may be lost. They would be on these voters (%d of %d):\n",

@@ -26,9 +26,9 @@ func servicesRegisterCommand() command {
 	return command{
 		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Registers services with the agent",
-		about: "Registers the services that files define, JSON or HCL as in the agent's configuration\n" +
-			"(\"service\" or \"services\"; other settings are ignored), or without\n" +
-			"files the one that the options describe.",
+		about: "Registers the services defined in JSON or HCL files, as in the agent's configuration\n" +
+			"(\"service\" or \"services\"; other settings are ignored). Without files,\n" +
+			"registers the service that the options describe.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var s api.ServiceDefinition
 			f.StringVar(&s.ID, "id", "", "`ID` of the service; default: its name")
@@ -80,7 +80,7 @@ func servicesDeregisterCommand() command {
 	return command{
 		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Deregisters services with the agent",
-		about:    "Deregisters the services that files define, as for register, or without files the\none with -id.",
+		about:    "Deregisters the services defined in the files (see register), or the service\ngiven by -id.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			id := f.String("id", "", "`ID` of the service")
 			return func(files []string) error {

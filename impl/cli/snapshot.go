@@ -145,13 +145,13 @@ func (c *call) appendToName(client *capi.Client, name string, fields []string) (
 	return name + ext, nil
 }
 
-const graceUsage = "`DURATION` for which the snapshot's nodes need not join, and its sessions need no renewal"
+const graceUsage = "`DURATION` of the grace period for the snapshot's nodes to join and its sessions to be renewed"
 
 func snapshotRestoreCommand() command {
 	return command{
 		usage:    "[options] FILE",
 		synopsis: "Restores a snapshot of the state",
-		about: "Replaces the whole state of the datacenter by a snapshot of Tribune or Consul.\nA damaged file is " +
+		about: "Replaces the entire state of the datacenter with a Tribune or Consul snapshot.\nA damaged file is " +
 			"refused and changes nothing.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			grace := f.Duration("grace", 0, graceUsage)
@@ -213,6 +213,6 @@ func (c *call) readSnapshot(
 
 func printOmissions(out io.Writer, s *snapshot.Snapshot) {
 	if lines := s.Omissions(); len(lines) > 0 {
-		fmt.Fprintf(out, "Left out, because Tribune has no such data:\n  %s\n", strings.Join(lines, "\n  "))
+		fmt.Fprintf(out, "Omitted (not supported by Tribune):\n  %s\n", strings.Join(lines, "\n  "))
 	}
 }

@@ -45,12 +45,12 @@ func snapshotInspectCommand() command {
 	return command{
 		usage:    "[options] FILE",
 		synopsis: "Displays information about a snapshot file",
-		about:    "Checks the hashes of a snapshot and shows what takes up its space. FILE may also\nbe a state.bin beside its meta.json.",
+		about:    "Verifies the checksums of a snapshot and shows its size by record type. FILE may also\nbe a state.bin beside its meta.json.",
 		local:    true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o inspectOptions
 			f.StringVar(&o.format, "format", "pretty", "output `FORMAT`: pretty or json")
-			f.BoolVar(&o.details, "kvdetails", false, "show the space of keys by prefix")
+			f.BoolVar(&o.details, "kvdetails", false, "show the size of KV data by key prefix")
 			f.IntVar(&o.depth, "kvdepth", 2, "`NUMBER` of path segments in the prefixes of -kvdetails")
 			f.StringVar(&o.prefix, "kvfilter", "", "limit -kvdetails to the keys with this `PREFIX`")
 			f.BoolVar(&o.verify, "verify", false, "load the snapshot as a server would, and print its counts and digest")
@@ -152,7 +152,7 @@ func snapshotDecodeCommand() command {
 	return command{
 		usage:    "FILE",
 		synopsis: "Prints the records of a snapshot as JSON",
-		about:    "Prints one JSON object a line, with values of keys in base64. The output includes\nthe snapshot's secrets.",
+		about:    "Prints one JSON object per line, with KV values in base64. The output includes\nthe snapshot's secrets.",
 		local:    true,
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return c.withSnapshotFile(func(file *os.File) error {

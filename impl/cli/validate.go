@@ -19,7 +19,7 @@ func validateCommand() command {
 			"run with them.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			format := f.String("config-format", "", "`FORMAT` of all files, json or hcl, whatever their names are")
+			format := f.String("config-format", "", "`FORMAT` of all files, json or hcl, regardless of their names")
 			quiet := f.Bool("quiet", false, "print nothing if the configuration is valid")
 			return func(args []string) error { return c.validate(args, *format, *quiet) }
 		},

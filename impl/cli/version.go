@@ -45,7 +45,7 @@ func versionCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Prints the version",
-		about: "Prints the version of this program and of Consul's interfaces that it offers.\n" +
+		about: "Prints the version of this program and the Consul version it is compatible with.\n" +
 			"Called as consul, the program prints Consul's version first.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {

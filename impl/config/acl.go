@@ -71,7 +71,7 @@ func aclTable() []aclSetting {
 		{"acl.role_ttl", "", "replaces acl.token_ttl if it is shorter and not 0",
 			func(a *ACL) any { return &a.RoleTTL }},
 		{"acl.enable_key_list_policy", "acl_enable_key_list_policy",
-			"for servers: listing keys needs the level list on the prefix",
+			"for servers: listing keys requires list access to the prefix",
 			func(a *ACL) any { return &a.KeyListPolicy }},
 		{"acl.enable_token_persistence", "", "keep agent tokens that are set through the API across restarts",
 			func(a *ACL) any { return &a.TokenPersistence }},

@@ -106,7 +106,7 @@ func assignValue(target, v any) error {
 		if wantsList {
 			return fmt.Errorf("%v is not a list", v)
 		}
-		return fmt.Errorf("%v is a list", v)
+		return fmt.Errorf("%v is a list, but a single value is expected", v)
 	}
 	if !isList {
 		list = []any{v}
@@ -137,5 +137,5 @@ func scalar(v any) (string, error) {
 	case string, bool, int, float64:
 		return fmt.Sprint(v), nil
 	}
-	return "", fmt.Errorf("%v is neither a string nor a number nor true or false", v)
+	return "", fmt.Errorf("%v is not a string, number or boolean", v)
 }

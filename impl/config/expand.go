@@ -51,7 +51,7 @@ func expand(key, text string) ([]string, error) {
 	}
 	expanded, err := system.Expand(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: the template %q: %w", key, text, err)
+		return nil, fmt.Errorf("%s: template %q: %w", key, text, err)
 	}
 	words := strings.Fields(expanded)
 	if len(words) == 0 {

@@ -29,7 +29,7 @@ func (n invalidCase) check(t *testing.T) {
 
 func TestInvalidSettings(t *testing.T) {
 	for _, n := range []invalidCase{
-		{"no datacenter", []string{"-server", "-data-dir", "/d", "-datacenter", ""}, `datacenter: "" may hold only`},
+		{"no datacenter", []string{"-server", "-data-dir", "/d", "-datacenter", ""}, `datacenter: "" may contain only`},
 		{"a cluster of -dev servers", []string{"-dev", "-bootstrap-expect", "3"}, "a -dev server runs without peers"},
 		{"a node ID that is not a UUID", []string{"-dev", "-node-id", "n1"}, `node_id: "n1" is not a UUID`},
 		{"an empty label", []string{"-dev", "-alt-domain", "a..b"}, `alt_domain: "a..b" is not a domain name`},
@@ -51,7 +51,7 @@ func TestInvalidSettings(t *testing.T) {
 		{"a bad datacenter", []string{"-server", "-data-dir", "/d", "-datacenter", "a b"}, "datacenter"},
 		{"a bad duration", []string{"-retry-interval", "5"}, `"5" is not a duration`},
 		{"both bootstraps", []string{"-server", "-data-dir", "/d", "-bootstrap", "-bootstrap-expect", "3"},
-			"exclude each other"},
+			"are mutually exclusive"},
 		{"an unknown log level", []string{"-server", "-data-dir", "/d", "-log-level", "loud"}, "log_level"},
 		{"an extra argument", []string{"-server", "x"}, `unexpected argument "x"`},
 		{"a missing file", []string{"-config-file", "/none"}, "/none"},
@@ -141,11 +141,11 @@ func TestErrorsNameFileAndLine(t *testing.T) {
 			"node_name: [a] is a list"},
 		{"an object in a map of strings",
 			[]string{"-config-file", file(t, "x.json", "{\n\"node_meta\": {\"rack\": {\"row\": 1}}}")},
-			"x.json: line 2: node_meta: rack: map[row:1] is neither a string nor a number"},
+			"x.json: line 2: node_meta: rack: map[row:1] is not a string, number or boolean"},
 		{"a list in a map of strings", []string{"-config-file", file(t, "x.hcl", "node_meta { rack = [1] }")},
-			"x.hcl: line 1: node_meta: rack: [1] is neither a string nor a number"},
+			"x.hcl: line 1: node_meta: rack: [1] is not a string, number or boolean"},
 		{"a list in a list of strings", []string{"-config-file", file(t, "x.json", "{\"retry_join\": [\n[\"a\"]]}")},
-			"x.json: line 1: retry_join: [a] is neither a string nor a number"},
+			"x.json: line 1: retry_join: [a] is not a string, number or boolean"},
 		{"a list for a duration",
 			[]string{"-config-file", file(t, "x.json", `{"dns_config": {"service_ttl": {"web": ["1s"]}}}`)},
 			"x.json: line 1: dns_config.service_ttl: web: [1s] is neither"},

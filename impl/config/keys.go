@@ -40,10 +40,10 @@ func foreignKeys() []key {
 
 		{"limits.https_handshake_timeout", noEffect, "a handshake may take 10s"},
 		{"advertise_reconnect_timeout", noEffect, "each agent uses its own reconnect_timeout"},
-		{"performance.leave_drain_time", noEffect, "a server stops when it has left"},
+		{"performance.leave_drain_time", noEffect, "a server stops as soon as it has left the cluster"},
 		{"performance.rpc_hold_timeout", noEffect, "a request waits for a leader for a fixed time"},
 		{"raft_prevote_disabled", noEffect, "pre-vote is always on"},
-		{"request_limits.*", noEffect, "it belongs in the block limits"},
+		{"request_limits.*", noEffect, "use limits.request_limits"},
 		{"cache.*", noEffect, "the agent's cache has no rate limit"},
 		{"dns_config.use_cache dns_config.cache_max_age", noEffect, "DNS always queries a server"},
 		{"telemetry.prometheus_retention_time", accepted, "Prometheus metrics are always on"},
@@ -52,7 +52,7 @@ func foreignKeys() []key {
 		{"version version_* revision build_date experiments", accepted, "written by test helpers"},
 		{"disable_update_check disable_anonymous_signature", accepted, "there is no update check"},
 		{"protocol raft_protocol performance.grpc_* use_streaming_backend rpc.enable_streaming", accepted,
-			"agents speak one protocol"},
+			"there is only one protocol version"},
 		{"raft_logstore.* raft_boltdb.*", accepted, "the raft log has one format"},
 		{"ae_interval check_deregister_interval_min check_reap_interval consul.* segment_limit segment_name_limit " +
 			"sync_coordinate_*", accepted, "Consul ignores it in files, too"},

@@ -41,7 +41,7 @@ func TestLimitAutopilotAndGossipSettings(t *testing.T) {
 		t.Errorf("loaded settings =\n%+v\nwant\n%+v", got, want)
 	}
 	for text, want := range map[string]string{
-		`limits { request_limits { mode = "strict" } }`: `limits.request_limits.mode: "strict" is none of`,
+		`limits { request_limits { mode = "strict" } }`: `limits.request_limits.mode: "strict" is not one of`,
 		`serf_lan_allowed_cidrs = ["10.0.0.0"]`:         `serf_lan_allowed_cidrs: "10.0.0.0" is not a network`,
 		`server_rejoin_age_max = "1h"`:                  "server_rejoin_age_max: 1h0m0s is less than 6h0m0s",
 	} {

@@ -128,9 +128,9 @@ func securitySettings() []setting {
 			func(c *Config) any { return &c.AutoEncrypt.TLS }},
 		{"auto_encrypt.allow_tls", "", "for servers: issue certificates to client agents, and accept them",
 			func(c *Config) any { return &c.AutoEncrypt.AllowTLS }},
-		{"auto_encrypt.dns_san", "", "more DNS names for the certificate of auto_encrypt.tls",
+		{"auto_encrypt.dns_san", "", "additional DNS names for the certificate of auto_encrypt.tls",
 			func(c *Config) any { return &c.AutoEncrypt.DNSSAN }},
-		{"auto_encrypt.ip_san", "", "more IP addresses for the certificate of auto_encrypt.tls",
+		{"auto_encrypt.ip_san", "", "additional IP addresses for the certificate of auto_encrypt.tls",
 			func(c *Config) any { return &c.AutoEncrypt.IPSAN }},
 		{"http_config.allow_write_origins", "",
 			"origins of other web pages that may write, such as https://ops.example.com (not in Consul)",
@@ -208,6 +208,6 @@ func redactSyntax(err error) error {
 
 func (c *Config) addSecurityWarnings() {
 	if c.Ports.HTTPS > 0 && !c.ServesHTTPS() {
-		c.Warnings = append(c.Warnings, "ports.https stays closed without cert_file and key_file")
+		c.Warnings = append(c.Warnings, "ports.https has no effect without cert_file and key_file")
 	}
 }

@@ -17,7 +17,7 @@ func telemetrySettings() []setting {
 		{"telemetry.dogstatsd_addr", "",
 			"HOST:PORT of a DogStatsD server that gets all metrics, with their labels as tags",
 			func(c *Config) any { return &c.Telemetry.DogStatsd }},
-		{"telemetry.dogstatsd_tags", "", "more tags of the metrics for DogStatsD",
+		{"telemetry.dogstatsd_tags", "", "additional tags for metrics sent to DogStatsD",
 			func(c *Config) any { return &c.Telemetry.Tags }},
 		{"telemetry.disable_hostname", "",
 			"omit the host name from gauge names for statsd, statsite and JSON; if false, JSON has each gauge " +

@@ -15,7 +15,7 @@ func TestUI(t *testing.T) {
 		`-dev -hcl ui_config{dashboard_url_templates{service="d"}}`: "/ui/d",
 		"-dev -ui-content-path a/b":                                 "/a/b/",
 		"-dev -ui-content-path /v1":                                 "would hide the HTTP API",
-		"-dev -ui-content-path {a}":                                 "may hold only",
+		"-dev -ui-content-path {a}":                                 "may contain only",
 	} {
 		got := "disabled"
 		if c, err := Load(strings.Fields(args)); err != nil {

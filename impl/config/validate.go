@@ -35,7 +35,7 @@ func (c *Config) Validate() error {
 	check(c.DataDir == "" && !c.Dev, "data_dir cannot be empty: set it, or start the agent with -data-dir DIR")
 	check(!c.Server && (c.Bootstrap || c.BootstrapExpect > 0),
 		"bootstrap and bootstrap_expect are for servers: set server = true, or start the agent with -server")
-	check(!c.Dev && c.Bootstrap && c.BootstrapExpect > 0, "bootstrap and bootstrap_expect exclude each other")
+	check(!c.Dev && c.Bootstrap && c.BootstrapExpect > 0, "bootstrap and bootstrap_expect are mutually exclusive")
 	check(c.Dev && c.BootstrapExpect > 1, "bootstrap_expect: a -dev server runs without peers; remove one of the two")
 	if c.NodeID != "" {
 		_, err := uuid.ParseUUID(c.NodeID)
@@ -44,13 +44,13 @@ func (c *Config) Validate() error {
 	check(!isDomain(c.Domain), "domain: %q is not a domain name", c.Domain)
 	check(!isDomain(c.AltDomain), "alt_domain: %q is not a domain name", c.AltDomain)
 	check(!regexp.MustCompile(`^[a-z0-9_-]+$`).MatchString(c.Datacenter),
-		"datacenter: %q may hold only letters, 0-9, _ and -", given)
+		"datacenter: %q may contain only letters, 0-9, _ and -", given)
 	check(strings.ContainsAny(c.NodeName, "\"'`\t\r\n"),
-		"node_name: %q may hold neither quotation marks nor tabs and line breaks", c.NodeName)
+		"node_name: %q must not contain quotation marks, tabs or line breaks", c.NodeName)
 	check(c.Syslog.FacilityNumber() < 0, "syslog_facility: %q is not a facility such as DAEMON or LOCAL0",
 		c.Syslog.Facility)
 	_, known := ParseLevel(c.LogLevel)
-	check(!known, "log_level: %q is none of trace, debug, info, warn, error", c.LogLevel)
+	check(!known, "log_level: %q is not one of trace, debug, info, warn, error", c.LogLevel)
 	if err := definition.ValidateMeta(c.NodeMeta); err != nil {
 		check(true, "node_meta: %w", err)
 	}
@@ -156,7 +156,7 @@ func (c *Config) validateNetworksAndModes() error {
 		}
 	}
 	if !slices.Contains([]string{"disabled", "permissive", "enforcing"}, c.Requests.Mode) {
-		errs = append(errs, fmt.Errorf("limits.request_limits.mode: %q is none of disabled, permissive, enforcing",
+		errs = append(errs, fmt.Errorf("limits.request_limits.mode: %q is not one of disabled, permissive, enforcing",
 			c.Requests.Mode))
 	}
 	if mode := c.UnixSocket.Mode; mode != "" {

@@ -75,7 +75,7 @@ func (c *Config) expandWAN() {
 	for _, item := range w.Join.Retry {
 		words, err := expand("retry_join_wan", item)
 		if err = errors.Join(err, refuseCloud(item)); err != nil {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("retry_join_wan: an entry is skipped: %v", err))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("retry_join_wan: skipping an entry: %v", err))
 			continue
 		}
 		targets = append(targets, words...)
@@ -85,7 +85,7 @@ func (c *Config) expandWAN() {
 		w.Join.Interval = defaultWAN().Join.Interval
 	}
 	if err := c.checkWAN(); err != nil {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("this server joins no other datacenter: %v", err))
+		c.Warnings = append(c.Warnings, fmt.Sprintf("this server will not join other datacenters: %v", err))
 		w.Port = -1
 	}
 }
@@ -116,7 +116,7 @@ func (c *Config) checkWAN() error {
 		return fmt.Errorf("reconnect_timeout_wan: %v is less than 8h", w.Reconnect)
 	case min(t.GossipInterval, t.ProbeInterval, t.ProbeTimeout) < 0 ||
 		min(t.GossipNodes, t.RetransmitMult, t.SuspicionMult) < 0:
-		return errors.New("gossip_wan: a value is less than zero")
+		return errors.New("gossip_wan: values must not be negative")
 	}
 	return nil
 }

@@ -40,11 +40,11 @@ func describeValidValues(f *flag.FlagSet, name string) string {
 		case bool:
 			return "true or false"
 		case time.Duration:
-			return "a time with its unit, such as 90s"
+			return "a duration with a unit, such as 90s"
 		case float64:
 			return "a number"
 		case uint, uint64:
-			return "a whole number from 0 on"
+			return "a non-negative integer"
 		}
 	}
 	return "a whole number"

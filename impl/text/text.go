@@ -37,7 +37,7 @@ func Decode(b []byte) ([]byte, error) {
 func checkUTF8(b []byte) ([]byte, error) {
 	for n, line := range bytes.Split(b, []byte("\n")) {
 		if !utf8.Valid(line) {
-			return nil, fmt.Errorf("line %d: the text is not in UTF-8: save it in that encoding", n+1)
+			return nil, fmt.Errorf("line %d: invalid UTF-8: save the file as UTF-8", n+1)
 		}
 	}
 	return b, nil

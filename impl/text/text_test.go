@@ -38,7 +38,7 @@ func TestDecode(t *testing.T) {
 
 func TestDecodeRefusesOtherEncodings(t *testing.T) {
 	got, err := text.Decode([]byte("{\n  \"name\": \"k\xE4se\"\n}")) // Windows-1252
-	if err == nil || err.Error() != "line 2: the text is not in UTF-8: save it in that encoding" {
+	if err == nil || err.Error() != "line 2: invalid UTF-8: save the file as UTF-8" {
 		t.Errorf("Decode(Windows-1252) = %q, %v; want an encoding error for line 2", got, err)
 	}
 }

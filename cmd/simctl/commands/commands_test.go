@@ -153,7 +153,7 @@ func TestErrorMessages(t *testing.T) {
 		{[]string{"trace", "-from", "5", "x"}, `invalid value "5" for flag -from: ` + noUnit},
 		{[]string{"run", "-duration", "5", "scenarios/storm.yaml"}, `invalid value "5" for flag -duration: ` + noUnit},
 		{[]string{"run", "-seed", "1..5", "scenarios/storm.yaml"},
-			`invalid value "1..5" for flag -seed: give a whole number from 0 on; -seeds takes a range`},
+			`invalid value "1..5" for flag -seed: give a non-negative integer; -seeds takes a range`},
 		{[]string{"run", "-sed", "5", "scenarios/storm.yaml"},
 			"flag provided but not defined: -sed (did you mean -seed?)"},
 		{[]string{"run", "partitio"}, noPartition}, {[]string{"run", "partition.yml"},
