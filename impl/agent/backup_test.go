@@ -194,7 +194,7 @@ func TestMigrateRefusesConflicts(t *testing.T) {
 		defer w.close(m.start(func(c *config.Config) { c.NodeName = "old" }))
 		time.Sleep(5 * time.Second)
 		m.putFile("/c.snap", fixture)
-		m.wantCommand("migrate load /c.snap", 1, "set acl.enabled", `agent "old" has another node ID`)
+		m.wantCommand("migrate load /c.snap", 1, "set acl.enabled", `agent "old" has a different node ID`)
 		m.wantCommand("kv get app/a", 1, "No key exists")
 		m.wantCommand("migrate load -force /c.snap", 0)
 		m.wantCommand("kv get app/a", 0)

@@ -64,7 +64,7 @@ func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache {
 		source: s, query: t, fresh: map[string]*refreshedResult{}, aging: map[string]*agingResult{},
 		success: r.Counter("cache.fetch_success", "results that the agent's cache fetched", nil),
 		failure: r.Counter("cache.fetch_error", "fetches by the agent's cache that failed", nil),
-		evicted: r.Counter("cache.evict_expired", "unread results that the agent's cache removed", nil),
+		evicted: r.Counter("cache.evict_expired", "unused results evicted from the agent's cache", nil),
 	}
 	r.Gauge("cache.entries_count", "results in the agent's cache", nil, func() float64 { return float64(c.Len()) })
 	c.ctx, c.stop = context.WithCancel(context.Background())

@@ -21,7 +21,8 @@ const (
 )
 
 // textBufferFull is the error for a refused response.
-const textBufferFull = "clients of this agent read too many large responses too slowly: try again later, or read less at a time"
+const textBufferFull = "this agent is buffering too many large responses for slow clients: " +
+	"try again later, or read less at a time"
 
 // reserve counts the entries of a response until the request ends. It returns an error of kind
 // fault.Busy if the agent holds too much already.

@@ -34,7 +34,7 @@ func (s *stored) identify(c Config, group []raft.Server) error {
 		s.id = formerID(c, group)
 	case !c.NewID:
 		if s.id, err = uuid.GenerateUUIDWithReader(rand.Reader); err != nil {
-			return fmt.Errorf("make an ID for the raft log in %s: %w", c.Dir, err)
+			return fmt.Errorf("generate an ID for the raft log in %s: %w", c.Dir, err)
 		}
 	}
 	if err := s.log.Set([]byte(identityKey), []byte(s.id)); err != nil {
@@ -52,7 +52,8 @@ func formerID(c Config, group []raft.Server) string {
 	}
 	i := slices.IndexFunc(group, func(s raft.Server) bool { return string(s.Address) == c.Stream.Addr().String() })
 	if i < 0 {
-		c.Logger.Error("the raft log does not know this node's ID; if the file node-id was lost, restore it from a backup",
+		c.Logger.Error("this node's ID is not in the raft configuration; "+
+			"if the file node-id was lost, restore it from a backup",
 			"id", c.ID, "group", fmt.Sprint(group))
 		return c.ID
 	}

@@ -72,7 +72,7 @@ func (s *stored) checkComplete(dir string, newest raft.SnapshotMeta) error {
 	}
 	return fmt.Errorf("%s has a snapshot up to entry %d and no log: what was written after it is missing, and so "+
 		"are the server's votes. "+
-		"Restore %s from a backup. If other servers run, empty the data directory instead: they have everything. "+
+		"Restore %s from a backup. If other servers run, empty the data directory instead: they have all the data. "+
 		"If this is the only copy, write %s to continue from the snapshot", dir, newest.Index, path.Join(dir, "wal"),
 		path.Join(dir, peersFile))
 }
@@ -128,7 +128,7 @@ func parsePeers(b []byte, current []raft.Server) (raft.Configuration, error) {
 		for _, a := range addresses {
 			at := slices.IndexFunc(current, func(s raft.Server) bool { return s.Address == a })
 			if at < 0 {
-				return next, fmt.Errorf("no server of the group was at %s; it was %s", a, describe(current))
+				return next, fmt.Errorf("no server of the group was at %s; the group was %s", a, describe(current))
 			}
 			next.Servers = append(next.Servers, raft.Server{ID: current[at].ID, Address: a})
 		}

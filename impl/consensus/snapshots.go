@@ -89,7 +89,7 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	}
 	description, err := json.Marshal(meta)
 	if err != nil {
-		return nil, fmt.Errorf("encode the description of a snapshot: %w", err)
+		return nil, fmt.Errorf("encode snapshot metadata: %w", err)
 	}
 	name := path.Join(s.dir, meta.ID+snapshotTemp)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -291,7 +291,7 @@ func checkSnapshot(f *os.File) (*raft.SnapshotMeta, int64, error) {
 	length := int64(binary.BigEndian.Uint32(head[len(snapshotMagic):]))
 	start := int64(len(head)) + length
 	if string(head[:len(snapshotMagic)]) != snapshotMagic || length > maxDescription || start > end {
-		return nil, 0, errors.New("unknown format of the header")
+		return nil, 0, errors.New("unknown header format")
 	}
 	trailer := make([]byte, trailerSize)
 	if _, err := f.ReadAt(trailer, end); err != nil && !errors.Is(err, io.EOF) {

@@ -125,7 +125,7 @@ func (n *Node) inTerm(term uint64, now time.Time, present ...raft.ServerID) time
 }
 
 // errStaleSnapshotSender is returned instead of sending a snapshot to a server that this one does not lead.
-var errStaleSnapshotSender = errors.New("this server no longer leads the receiver of the snapshot")
+var errStaleSnapshotSender = errors.New("cannot send the snapshot: this server is no longer the receiver's leader")
 
 // InstallSnapshot sends a snapshot. The receiver drops its log, even a longer one, so only its
 // current leader may send one. raft 1.8 leaves goroutines behind that continue for a deposed

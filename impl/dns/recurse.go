@@ -25,7 +25,7 @@ func (r *request) recurse() *dns.Msg {
 	}
 	m, err := r.exchange(r.Server.ctx, r.msg)
 	if err != nil {
-		r.config.Logger.Warn("no recursor answered", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype], "error", err)
+		r.config.Logger.Warn("no recursor responded", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype], "error", err)
 		return r.fit(reply{rcode: dns.RcodeServerFailure})
 	}
 	m.Id = r.msg.Id
@@ -85,7 +85,7 @@ func (r *request) queryRecords(name string, qtype uint16) []dns.RR {
 	m, err := r.exchange(r.ctx, new(dns.Msg).SetQuestion(name, qtype).SetEdns0(queryMaxSize, false))
 	if err != nil {
 		r.recursorsFailed = true
-		r.config.Logger.Warn("no recursor answered", "name", name, "type", dns.TypeToString[qtype], "error", err)
+		r.config.Logger.Warn("no recursor responded", "name", name, "type", dns.TypeToString[qtype], "error", err)
 		return nil
 	}
 	return m.Answer

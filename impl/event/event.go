@@ -100,7 +100,7 @@ func (e *Events) EventFire(ctx context.Context, r api.EventFireRequest) (api.Use
 	}
 	var err error
 	if ev.ID, err = uuid.GenerateUUIDWithReader(rand.Reader); err != nil {
-		return ev, fmt.Errorf("make an ID for the event: %w", err)
+		return ev, fmt.Errorf("generate an event ID: %w", err)
 	}
 	if remote || e.config.ViaServers {
 		r.Event = ev
@@ -152,7 +152,7 @@ func decode(b []byte) (ev api.UserEvent, err error) {
 		return ev, err
 	}
 	if _, err := uuid.ParseUUID(ev.ID); err != nil {
-		return ev, fmt.Errorf("the ID: %w", err)
+		return ev, fmt.Errorf("invalid event ID: %w", err)
 	}
 	if ev.Version > version {
 		return ev, fmt.Errorf("unknown version %d", ev.Version)

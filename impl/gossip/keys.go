@@ -202,7 +202,7 @@ func summarize(members []serf.Member, replies map[string]keyReply) keyring.Respo
 			silent++
 			r.Messages[m.Name] = "No response"
 		case m.Status == serf.StatusFailed:
-			r.Messages[m.Name] = "Failed, so it misses changes of the keyring"
+			r.Messages[m.Name] = "Node has failed and does not receive keyring changes"
 			continue
 		default:
 			continue

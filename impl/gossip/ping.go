@@ -46,7 +46,7 @@ func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payl
 		return // a member without coordinates
 	}
 	if payload[0] != pingVersion {
-		p.log.Error("unsupported version of a network coordinate", "member", other.Name, "version", payload[0])
+		p.log.Error("unsupported network coordinate version", "member", other.Name, "version", payload[0])
 		return
 	}
 	var advertised position.Advertisement

@@ -108,7 +108,7 @@ func (p *Pool) joinLost(ctx context.Context, lost []string) {
 			continue
 		}
 		if _, err := p.serf.Join([]string{a}, true); err != nil {
-			p.log.Info("a member from the last run does not answer", "address", a, "error", err)
+			p.log.Info("could not rejoin a previously known member", "address", a, "error", err)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (p *Pool) announce() {
 	}
 	// ignoreOld must be false, or serf would drop user events that are still on their way to this agent.
 	if _, err := p.serf.Join(live[rand.IntN(len(live)):][:1], false); err != nil {
-		p.log.Info("a member does not answer", "error", err)
+		p.log.Info("could not contact a member", "error", err)
 	}
 }
 

@@ -88,7 +88,7 @@ func refuseConsul(m *serf.Member) error {
 	if !found || strings.HasPrefix(segment, segmentPrefix) {
 		return nil
 	}
-	return fmt.Errorf("member '%s' at %s is an agent of Consul: it cannot be in one cluster with Tribune. "+
+	return fmt.Errorf("member '%s' at %s is a Consul agent: it cannot be in the same cluster as Tribune. "+
 		"Run Tribune as a cluster of its own and move data with 'tribune migrate' (docs/coming-from-consul.md)",
 		m.Name, net.JoinHostPort(m.Addr.String(), strconv.Itoa(int(m.Port))))
 }

@@ -68,7 +68,7 @@ func (r right) check(a *acl.Authorizer, node string) error {
 	case aclRead:
 		return a.Check(acl.ACL, acl.Read, "")
 	}
-	return errors.New("the route declares no right")
+	return errors.New("the route does not declare a required ACL right")
 }
 
 // Keys of a request's context.

@@ -56,7 +56,7 @@ func checkKey(key string) error {
 	for _, p := range paths {
 		for segment := range strings.FieldsFuncSeq(p, func(r rune) bool { return r == '/' || r == '\\' }) {
 			if segment == ".." {
-				return fault.New(fault.Internal, "invalid key name %q: it may not hold \"..\" between slashes", key)
+				return fault.New(fault.Internal, "invalid key name %q: it may not contain \"..\" between slashes", key)
 			}
 		}
 	}

@@ -80,8 +80,8 @@ func folded(members []api.Member) map[string]bool {
 func (d *Duties) warnExcluded(others []api.Member) {
 	alive := slices.DeleteFunc(slices.Clone(others), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
 	for _, m := range d.memberHistory.exclude(alive) {
-		d.Logger.Warn("an agent has the node ID of another, or a name that differs only in case, "+
-			"and stays out of the catalog; give it a name of its own, or if it is a copy, "+
+		d.Logger.Warn("an agent has the same node ID as another, or a name that differs only in case, "+
+			"and is excluded from the catalog; give it a unique name, or if it is a copy, "+
 			"delete node-id in its data directory; then start it again",
 			"agent", m.Name, "address", m.Addr, "id", m.Tags["id"])
 	}
@@ -100,7 +100,7 @@ func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done boo
 		if c.Status == api.HealthCritical {
 			return true
 		}
-		d.Logger.Warn("a node of the catalog is unknown to gossip", "node", c.Node)
+		d.Logger.Warn("a catalog node is unknown to gossip", "node", c.Node)
 		c.Status = api.HealthCritical
 		c.Output = api.SerfFailedOutput
 		r := api.RegisterRequest{Node: c.Node, Check: &c, SkipNodeUpdate: true}

@@ -26,7 +26,7 @@ func (g *group) sync(ctx context.Context) (done bool) {
 	}
 	settings, err := autopilot.Settings(g.State.Read(), g.Autopilot)
 	if err != nil {
-		g.Logger.Error("could not read the settings of autopilot", "error", err)
+		g.Logger.Error("could not read the autopilot configuration", "error", err)
 		return false
 	}
 	want := wantedSize(g.Expect, settings)
@@ -67,12 +67,12 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 	}
 	theirs, err := g.Server.GroupOf(ctx, c.server.Address)
 	if err != nil {
-		g.Logger.Warn("a server is not added to the raft group: it does not answer", "server", c.name, "address",
+		g.Logger.Warn("not adding a server to the raft group: it does not respond", "server", c.name, "address",
 			c.server.Address, "error", err)
 		return false
 	}
 	if disjoint(members, theirs) {
-		g.Logger.Error("a server is not added to the raft group: it belongs to another cluster; clear its data "+
+		g.Logger.Error("not adding a server to the raft group: it belongs to another cluster; clear its data "+
 			"directory to join it to this one", "server", c.name, "address", c.server.Address)
 		return false
 	}
@@ -111,7 +111,7 @@ func (g *group) promote(ctx context.Context, stabilization time.Duration) (done 
 		if voters >= g.Expect && time.Since(g.healthy[m.ID]) < stabilization {
 			continue
 		}
-		g.Logger.Info("a server has caught up and votes from now on", "id", m.ID, "address", m.Address)
+		g.Logger.Info("promoting a server to voter: it has caught up", "id", m.ID, "address", m.Address)
 		m.Voter = true
 		if err := g.Server.SetServer(m); err != nil {
 			g.Logger.Error("could not change the raft group", "server", m.ID, "error", err)

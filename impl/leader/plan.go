@@ -95,7 +95,7 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 			s = h.known[m.ID]
 			reason = "it is no longer a member"
 		case present && s.Status == gossip.StatusFailed && want.expect > 0 && !m.Voter:
-			reason = "it failed before it got a vote"
+			reason = "it failed before it became a voter"
 		case present && s.Status == gossip.StatusFailed && want.expect > 0 && voters > max(want.expect, want.minVoters):
 			reason = "it failed, and the group is large enough without it"
 		case slices.Contains(dead, m.ID):

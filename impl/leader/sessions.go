@@ -30,7 +30,7 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 		destroy := api.SessionApplyRequest{Op: api.SessionDestroy, Session: api.Session{ID: id}}
 		if err := d.commit(ctx, fsm.SessionType, destroy); err != nil {
 			if ctx.Err() == nil {
-				d.Logger.Warn("could not end a session", "session", id, "error", err)
+				d.Logger.Warn("could not destroy an expired session", "session", id, "error", err)
 			}
 			if fault.Of(err) != fault.Unknown {
 				d.leases.restore(id, time.Now())

@@ -48,13 +48,13 @@ func (s *State) setMaintenance(on bool, d api.CheckDefinition) error {
 	defer s.push()
 	switch {
 	case on && !exists:
-		s.log.Info("maintenance mode begins", "check", d.CheckID, "reason", d.Notes)
+		s.log.Info("maintenance mode enabled", "check", d.CheckID, "reason", d.Notes)
 		if err := s.files.saveCheck(d); err != nil {
 			return err
 		}
 		return s.putCheck(d, false)
 	case !on && exists:
-		s.log.Info("maintenance mode ends", "check", d.CheckID)
+		s.log.Info("maintenance mode disabled", "check", d.CheckID)
 		return s.removeCheck(d.CheckID)
 	case !on:
 		return s.files.deleteChecks(d.CheckID) // it may exist only on disk, and must not be loaded again

@@ -15,8 +15,8 @@ func (r *Registry) Process(version string) {
 		return float64(runtime.NumGoroutine())
 	})
 	for _, g := range []struct{ name, help, from string }{
-		{"runtime.alloc_bytes", "bytes of the heap's objects", "/memory/classes/heap/objects:bytes"},
-		{"runtime.sys_bytes", "bytes of memory that the process has from the operating system",
+		{"runtime.alloc_bytes", "bytes of allocated heap objects", "/memory/classes/heap/objects:bytes"},
+		{"runtime.sys_bytes", "bytes of memory obtained from the operating system",
 			"/memory/classes/total:bytes"},
 		{"runtime.heap_objects", "objects on the heap", "/gc/heap/objects:objects"},
 		{"runtime.malloc_count", "objects that were ever allocated on the heap", "/gc/heap/allocs:objects"},

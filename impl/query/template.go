@@ -111,7 +111,7 @@ func interpolate(text string, values map[string]string, groups []string) (string
 		b.WriteString(before)
 		expression, after, found := strings.Cut(rest, "}")
 		if !found {
-			return "", fmt.Errorf("${%s has no end", rest)
+			return "", fmt.Errorf("missing closing brace after ${%s", rest)
 		}
 		value, err := evaluate(strings.TrimSpace(expression), values, groups)
 		if err != nil {
@@ -131,7 +131,7 @@ func evaluate(expression string, values map[string]string, groups []string) (str
 		number, ok = strings.CutSuffix(number, ")")
 	}
 	if !ok {
-		return "", fmt.Errorf("%q is none of name.full, name.prefix, name.suffix, agent.segment and match(N)", expression)
+		return "", fmt.Errorf("%q is not one of name.full, name.prefix, name.suffix, agent.segment or match(N)", expression)
 	}
 	n, err := strconv.Atoi(strings.TrimSpace(number))
 	if err != nil {

@@ -58,7 +58,7 @@ func TestInvalidTemplates(t *testing.T) {
 		{func(q *api.PreparedQuery) { q.Template.Regexp = "(" }, "Bad Regexp: "},
 		{func(q *api.PreparedQuery) { q.Service.Service = "${name.none}" }, "Bad format '${name.none}' in Service: "},
 		{func(q *api.PreparedQuery) { q.Service.Tags = []string{"${name.full"} },
-			"Bad format '${name.full' in Service: ${name.full has no end"},
+			"Bad format '${name.full' in Service: missing closing brace after ${name.full"},
 		{func(q *api.PreparedQuery) { q.Service.Near = "${match(x)}" }, "Bad format"},
 		{func(q *api.PreparedQuery) { q.Service.Near = "${match(1}" }, "Bad format"},
 		{func(q *api.PreparedQuery) { q.Service.NodeMeta = map[string]string{"a": "${}"} }, "Bad format"},

@@ -121,10 +121,10 @@ func (r *Runner) Handle(ev api.UserEvent) {
 func (r *Runner) run(ctx context.Context, payload []byte) error {
 	var call Call
 	if err := json.Unmarshal(payload, &call); err != nil {
-		return fmt.Errorf("read the call: %w", err)
+		return fmt.Errorf("decode the exec event: %w", err)
 	}
 	if _, err := uuid.ParseUUID(call.Session); err != nil {
-		return fmt.Errorf("read the call's session: %w", err)
+		return fmt.Errorf("invalid session ID in the exec event: %w", err)
 	}
 	job, err := r.fetch(ctx, call)
 	if err != nil {
@@ -152,7 +152,7 @@ func (r *Runner) fetch(ctx context.Context, call Call) (job Job, err error) {
 	case err != nil:
 		return job, err
 	case len(found.Entries) == 0:
-		return job, fmt.Errorf("there is no key %s", key)
+		return job, fmt.Errorf("key %s not found", key)
 	case found.Entries[0].Session != call.Session:
 		return job, fmt.Errorf("the key %s is not locked by the session", key)
 	}

@@ -64,7 +64,7 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 			}
 			time.Sleep(6 * time.Second)
 		}
-		if text := output.String(); strings.Count(text, "refused an agent of Consul") != 1 ||
+		if text := output.String(); strings.Count(text, "refused a Consul agent") != 1 ||
 			!strings.Contains(text, "from=10.0.0.3") {
 			t.Errorf("log = %q, want one line about the refused agent at 10.0.0.3", text)
 		}

@@ -41,7 +41,7 @@ func (p *Port) serveEnrollment(conn net.Conn) error {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	var e Enrollment
 	if err := json.NewDecoder(io.LimitReader(conn, maxEnrollment)).Decode(&e); err != nil {
-		return fmt.Errorf("read a request for a certificate: %w", err)
+		return fmt.Errorf("read an auto_encrypt request: %w", err)
 	}
 	cert, err := p.security.Enroll(ctx, e)
 	resp := enrollResponse{Cert: cert}

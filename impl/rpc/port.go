@@ -148,7 +148,7 @@ func (p *Port) accept() {
 			})
 			continue
 		case dropped:
-			p.log.Warn("dropped a silent connection to the server port: its peer has too many", "from",
+			p.log.Warn("dropped a silent connection to the server port: too many connections from this address", "from",
 				c.RemoteAddr().String(), "limit", limit)
 		}
 		p.wait.Go(func() { p.route(l) })
@@ -206,9 +206,9 @@ func (p *Port) refuseConsul(from netip.Addr) {
 	}
 	p.mu.Unlock()
 	if due {
-		p.log.Error("refused an agent of Consul that takes this server for one of its own: give this server an "+
+		p.log.Error("refused a Consul agent that mistakes this server for a Consul server: give this server an "+
 			"address that Consul's servers do not know, "+
-			"or stop all agents of Consul; docs/coming-from-consul.md says how to move", "from", from, "server", p.addr)
+			"or stop all Consul agents; see docs/coming-from-consul.md for how to migrate", "from", from, "server", p.addr)
 	}
 }
 

@@ -33,7 +33,7 @@ func (s *Server) tryBootstrap() (done bool) {
 	}
 	group, others, conflict := initialVoters(s.servers(), s.Raft().ID(), expect)
 	if conflict != "" {
-		s.log.Error("bootstrap waits: a server has another value of bootstrap_expect", "server", conflict, "ours", expect)
+		s.log.Error("cannot bootstrap yet: a server has a different bootstrap_expect", "server", conflict, "ours", expect)
 		return false
 	}
 	if len(group) < expect {
@@ -84,7 +84,7 @@ func initialVoters(seen []gossip.Server, self string, expect int) (group []conse
 func (s *Server) hasGroup(other gossip.Server) (exists, ok bool) {
 	group, err := dutyServer{s}.GroupOf(s.ctx, other.Address)
 	if err != nil {
-		s.log.Warn("bootstrap waits: a server does not answer", "server", other.Name, "error", err)
+		s.log.Warn("cannot bootstrap yet: a server does not respond", "server", other.Name, "error", err)
 		return false, false
 	}
 	return len(group) > 0, true

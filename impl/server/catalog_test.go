@@ -162,7 +162,7 @@ func TestAgentsWhoseNamesDifferInCase(t *testing.T) {
 		w.join(3, 1)
 		time.Sleep(5 * time.Minute)
 		w.waitForCatalog(1, "db@10.0.0.2"+alive+" web:80", "s1@10.0.0.1"+alive)
-		if n := strings.Count(output.String(), "stays out of the catalog"); n != 1 {
+		if n := strings.Count(output.String(), "is excluded from the catalog"); n != 1 {
 			w.Errorf("the conflict was logged %d times, want once:\n%s", n, output.String())
 		}
 	})

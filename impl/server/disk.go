@@ -102,7 +102,7 @@ func (s *Server) awaitDiskSpace() error {
 // errDiskFull refuses requests that need a leader while the disk is full.
 func errDiskFull() error {
 	return fault.New(fault.Unavailable,
-		"the disk of this server is full: it answers only stale reads until there is free space")
+		"the disk of this server is full: it serves only stale reads until there is free space")
 }
 
 // A leader with a stalled disk still sends heartbeats, since raft writes its log in one goroutine
@@ -126,7 +126,7 @@ func (s *Server) watchStall() (done func() bool) {
 			return // no other server could take over
 		}
 		s.leadership.forfeit(epoch, func() {
-			s.log.Error("the disk has stalled on a log entry; this server goes silent, so that another one can lead",
+			s.log.Error("the disk has stalled on a log entry; suspending raft traffic so that another server can take over",
 				"for", stallTimeout)
 			s.port.MuteRaft(true)
 		})

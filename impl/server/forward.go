@@ -64,7 +64,7 @@ func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) err
 		return s.execute(ctx, c, ended)
 	}
 	if c.origin == fromFollower {
-		return fault.New(fault.NotLeader, "this server does not lead")
+		return fault.New(fault.NotLeader, "this server is not the leader")
 	}
 	if s.Raft().Closed() && s.ctx.Err() == nil {
 		return errDiskFull()

@@ -51,10 +51,10 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		{api.MethodSessionApply, "session.apply", "creating or destroying a session"},
 		{api.MethodSessionRenew, "session.renew", "renewing a session"},
 		{api.MethodQueryApply, "prepared-query.apply", "a change of a prepared query"},
-		{api.MethodQueryExecute, "prepared-query.execute", "a run of a prepared query"},
+		{api.MethodQueryExecute, "prepared-query.execute", "an execution of a prepared query"},
 		{api.MethodQueryExplain, "prepared-query.explain", "an explanation of a prepared query"},
 	} {
-		sm.latency[m.method] = r.Times(m.name, "how long "+m.what+" took the leader")
+		sm.latency[m.method] = r.Times(m.name, "time that the leader spent on "+m.what)
 	}
 	return sm
 }

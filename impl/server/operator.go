@@ -130,7 +130,7 @@ func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest)
 	if err != nil {
 		return api.WriteResponse{}, err
 	}
-	s.log.Info("removing a server from the raft group for an operator", "id", p.ID, "address", p.Address)
+	s.log.Info("removing a server from the raft group at an operator's request", "id", p.ID, "address", p.Address)
 	return api.WriteResponse{}, s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) })
 }
 

@@ -93,7 +93,7 @@ func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 }
 
 // errTooStale means that this server's state is older than a stale read allows.
-var errTooStale = errors.New("the state of this server is too old")
+var errTooStale = errors.New("the state of this server is too stale")
 
 // unknownAge is the assumed age of a state that is no newer than at the server's start, or older than
 // reads that the leader has served for this server. It exceeds any useful limit.

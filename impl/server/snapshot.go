@@ -57,7 +57,7 @@ func (s *Server) capture() (index uint64, write func(io.Writer) error) {
 // the leader, so that an outdated state is not mistaken for a new backup.
 func (s *Server) WriteSnapshot(w io.Writer) error {
 	if s.age() > maxBackupLag {
-		return fmt.Errorf("this server has not been in step with a leader for more than %v", maxBackupLag)
+		return fmt.Errorf("this server has been out of sync with the leader for more than %v", maxBackupLag)
 	}
 	_, write := s.capture()
 	return write(w)

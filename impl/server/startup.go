@@ -35,9 +35,9 @@ func (s *Server) checkRejoinAge(ctx context.Context) error {
 	}
 	for _, m := range group {
 		if m.ID != s.Raft().ID() && s.ranAfter(ctx, m, last.Add(sameOutage)) {
-			return fmt.Errorf("refusing to rejoin the cluster: this server was away for %v, longer than "+
+			return fmt.Errorf("refusing to rejoin the cluster: this server was offline for %v, longer than "+
 				"server_rejoin_age_max (%v), and the server at %s ran in the meantime. Start this one with an empty "+
-				"data directory; it gets everything from the others", downtime, limit, m.Address)
+				"data directory; it will replicate the state from the other servers", downtime, limit, m.Address)
 		}
 	}
 	return nil

@@ -95,5 +95,5 @@ func (s *Server) explainNoLeader(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w: no majority, this server reaches %d of %d voters; bring the others back or, "+
-		"if they are lost for good, see 'tribune recover -h'", err, alive, voters)
+		"if they are permanently lost, see 'tribune recover -h'", err, alive, voters)
 }

@@ -69,7 +69,7 @@ func (s *Server) prepareAgentCert(_ *call, r *request.AgentCertRequest) error {
 	case r.Node == "":
 		return fault.New(fault.Invalid, "Missing node name")
 	case slices.ContainsFunc(r.DNSNames, s.config.TLS.Bundle().IsServerName):
-		return fault.New(fault.Invalid, "auto_encrypt.dns_san must not contain the name of servers")
+		return fault.New(fault.Invalid, "auto_encrypt.dns_san must not contain a name reserved for servers")
 	}
 	return nil
 }

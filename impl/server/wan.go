@@ -53,7 +53,8 @@ func (s *Server) openWANPool(ctx context.Context, lanTags map[string]string) {
 	})
 	if err != nil {
 		s.wan.err = fmt.Errorf("%w: %w", errWANDisabled, err)
-		s.log.Warn("this server joins no other datacenter; give it a ports.serf_wan of its own, or -1", "error", err)
+		s.log.Warn("could not start WAN gossip, so federation is disabled; set ports.serf_wan to a free port, or to -1",
+			"error", err)
 		return
 	}
 	s.wan.pool = pool

@@ -19,9 +19,9 @@ import (
 )
 
 func main() {
-	out := flag.String("out", "", "`DIR` to fill as /usr")
-	version := flag.String("version", "", "`VERSION` that the pages name")
-	date := flag.String("date", "", "`DATE` that the pages name")
+	out := flag.String("out", "", "output `DIR`, laid out like /usr")
+	version := flag.String("version", "", "`VERSION` shown in the man pages")
+	date := flag.String("date", "", "`DATE` shown in the man pages")
 	flag.Parse()
 	for _, program := range flag.Args() {
 		if err := write(program, *out, *version, *date); err != nil {

@@ -41,7 +41,7 @@ type inode struct {
 
 const sectorSize = 512
 
-var errPowerFailure = errors.New("the disk was without power since this was opened")
+var errPowerFailure = errors.New("the disk lost power after this handle was opened")
 
 // NewDisk returns an empty disk.
 func NewDisk() *Disk {

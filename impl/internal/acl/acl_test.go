@@ -153,9 +153,9 @@ var invalidRules = []struct {
 	source, want string
 	stored       bool // accepted in a stored policy
 }{
-	{"\nservices \"a\" { policy = \"deny\" }", `line 2: unknown word "services" (did you mean "service"?)`, true},
-	{`key "a" { policy = "read" intentions = "read" }`, `unknown word "intentions"`, true},
-	{`acl_prefix = "read"`, `unknown word "acl_prefix"`, true},
+	{"\nservices \"a\" { policy = \"deny\" }", `line 2: unknown keyword "services" (did you mean "service"?)`, true},
+	{`key "a" { policy = "read" intentions = "read" }`, `unknown keyword "intentions"`, true},
+	{`acl_prefix = "read"`, `unknown keyword "acl_prefix"`, true},
 	{"operator = \"read\"\noperator = \"write\"", `"operator" was already set`, true},
 	{"#" + strings.Repeat("x", MaxRulesSize), "exceed the limit", true},
 	{`key "a" { policy = "rw" }`, `Invalid key policy: line 1: "rw" is not`, false},

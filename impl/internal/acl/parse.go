@@ -213,5 +213,5 @@ func (p parser) unknown(f field, known []string) error {
 		return nil
 	}
 	word := fmt.Sprintf("%.64s", f.key)
-	return f.errorf(syntaxHeading, "unknown word %q%s", word, text.DidYouMean(word, known))
+	return f.errorf(syntaxHeading, "unknown keyword %q%s", word, text.DidYouMean(word, known))
 }

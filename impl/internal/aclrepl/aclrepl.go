@@ -113,7 +113,7 @@ func (r *Replicator) Run(ctx context.Context) {
 // awaitSecret reports whether a replication token was set before ctx ended.
 func (r *Replicator) awaitSecret(ctx context.Context) bool {
 	if r.config.Secret() == "" {
-		r.config.Logger.Warn("ACL replication waits for a token: set acl.tokens.replication, " +
+		r.config.Logger.Warn("ACL replication is waiting for a token: set acl.tokens.replication, " +
 			"or run 'tribune acl set-agent-token replication SECRET' on every server")
 	}
 	for r.config.Secret() == "" && ctx.Err() == nil {

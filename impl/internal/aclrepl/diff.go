@@ -11,7 +11,7 @@ import (
 	"tribune/impl/internal/aclstate"
 )
 
-var errIncomplete = errors.New("the primary datacenter did not send an object that differs")
+var errIncomplete = errors.New("the primary datacenter's response omits a changed object")
 
 // diff returns the changes that turn the local objects into the remote ones.
 func diff(local, remote api.ACLChangesResponse) (aclstate.Batch, error) {

@@ -62,7 +62,7 @@ func newestSnapshot(dir string) (string, error) {
 		}
 	}
 	if name == "" {
-		return "", fmt.Errorf("%s holds no snapshot of Consul: start Consul and migrate from its HTTP API", dir)
+		return "", fmt.Errorf("%s contains no Consul snapshot: start Consul and migrate from its HTTP API", dir)
 	}
 	return filepath.Join(dir, name), nil
 }

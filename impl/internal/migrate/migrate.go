@@ -43,8 +43,9 @@ func Conflicts(source, target *fsm.State) []string {
 	}
 	for _, n := range source.Catalog.Nodes {
 		if id, ok := agents[strings.ToLower(n.Node)]; ok && n.ID != "" && !strings.EqualFold(id, n.ID) {
-			conflicts = append(conflicts, fmt.Sprintf("the Tribune agent %q has another node ID than its predecessor, whose "+
-				"services and sessions would be removed; start it empty with node_id = %q", n.Node, n.ID))
+			conflicts = append(conflicts, fmt.Sprintf("the Tribune agent %q has a different node ID from the "+
+				"Consul node it replaces, whose services and sessions would be removed; "+
+				"start it with an empty data directory and node_id = %q", n.Node, n.ID))
 		}
 	}
 	return conflicts

@@ -119,7 +119,7 @@ func Choose(survivors []Survivor) (Plan, error) {
 		return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
 	})
 	if from.LastIndex == 0 {
-		return Plan{}, errors.New("there are no data to recover: restore a snapshot to a new cluster instead")
+		return Plan{}, errors.New("there is no data to recover: restore a snapshot to a new cluster instead")
 	}
 	shared := func(m consensus.Server) bool {
 		_, ok := from.member(m.ID)

@@ -34,7 +34,7 @@ func TestChoose(t *testing.T) {
 		{"damaged log", []recovery.Survivor{a, damaged}, "from a, lossless false"},
 		{"half", []recovery.Survivor{a, survivor("b", "abcd", 2, 91)}, "from b, lossless false"},
 		{"two clusters", []recovery.Survivor{a, survivor("x", "xyz", 2, 1)}, "a and x belong to different clusters"},
-		{"empty", []recovery.Survivor{survivor("a", "", 0, 0)}, "there are no data to recover"},
+		{"empty", []recovery.Survivor{survivor("a", "", 0, 0)}, "there is no data to recover"},
 	} {
 		p, err := recovery.Choose(tt.survivors)
 		got := fmt.Sprintf("from %s, lossless %t", p.From.Dir, p.Lossless())

@@ -129,7 +129,7 @@ func (r *reader) addHeader(record Record) error {
 	// Nomad and Vault use the same archive for their own states.
 	var keys map[string]codec.Raw
 	if err := record.decode(&keys); err != nil || keys["LastIndex"] == nil {
-		return errors.New("this is not a snapshot of Tribune or Consul")
+		return errors.New("not a Tribune or Consul snapshot")
 	}
 	var h header
 	if err := record.decode(&h); err != nil {

@@ -199,7 +199,7 @@ func TestLoadReportsWhatItCannotKeep(t *testing.T) {
 		{consul, typeKV, object{}, "record 1 (KVS) of state.bin: the entry has no key"},
 		{consul, typeRegister, object{"Node": "n", "Check": object{"Node": "m"}}, `names the node "m"`},
 		{consul, typeACLPolicy, object{"ID": "1", "Name": "bad", "Rules": "key {"}, `policy "bad"`},
-		{object{}, typeKV, key, "not a snapshot of Tribune or Consul"},
+		{object{}, typeKV, key, "not a Tribune or Consul snapshot"},
 		{object{"LastIndex": uint64(math.MaxUint64)}, typeKV, key, "above the limit"},
 		{object{"LastIndex": 9, "Tribune": object{"Format": 2}}, typeKV, key, "upgrade Tribune"},
 	} {

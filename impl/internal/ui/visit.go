@@ -63,7 +63,7 @@ func (h *Handler) load(r *http.Request, section, formToken string, f pageFunc) (
 	_, _ = local.do(ctx, call{method: http.MethodGet, path: "/v1/catalog/datacenters"}, &v.Datacenters)
 	slices.Sort(v.Datacenters)
 	if !v.Local() && v.Datacenters != nil && !slices.Contains(v.Datacenters, v.Datacenter) {
-		err := errorf(http.StatusNotFound, "This agent knows no datacenter %q.", v.Datacenter)
+		err := errorf(http.StatusNotFound, "Datacenter %q is unknown to this agent.", v.Datacenter)
 		v.Datacenter = h.config.Datacenter
 		return v, v.failed(err)
 	}

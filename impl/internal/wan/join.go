@@ -72,7 +72,7 @@ func (r *Router) reconcile() {
 		}
 	}
 	if _, err := r.config.Pool.Join(r.ctx, missing); err != nil {
-		r.config.Logger.Debug("could not bring servers into the WAN pool", "error", err)
+		r.config.Logger.Debug("could not join servers to the WAN pool", "error", err)
 	}
 }
 

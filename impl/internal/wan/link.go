@@ -198,7 +198,7 @@ func (l *link) set(s state) {
 	}
 	switch {
 	case s.err != nil && old.err == nil:
-		l.log.Warn("datacenter is unreachable; requests to it fail at once until it answers", "error", s.err)
+		l.log.Warn("datacenter is unreachable; requests to it fail immediately until it responds", "error", s.err)
 	case s.err == nil && old.server == "":
 		l.log.Info("datacenter is reachable", "server", s.server)
 		signal(l.recovered)

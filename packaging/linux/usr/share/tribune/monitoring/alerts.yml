@@ -8,7 +8,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no leader and accepts no writes."
-          description: Bring a majority of the servers back. If they are lost for good, run "tribune recover -h".
+          description: Bring a majority of the servers back. If they are permanently lost, run "tribune recover -h".
 
       - alert: TribuneAgentDown
         expr: up == 0 and on (job, instance) max_over_time(consul_version[1d])
@@ -32,7 +32,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "One more failed server stops all writes in {{ $labels.job }}."
-          description: Repair or replace the failed servers, and restart no other.
+          description: Repair or replace the failed servers, and do not restart any others.
 
       - alert: TribuneFrequentElections
         expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 4
@@ -56,7 +56,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The server {{ $labels.instance }} is more than five minutes behind."
-          description: Its disk may be full, or it may not reach the leader.
+          description: Its disk may be full, or it may be unable to reach the leader.
 
       - alert: TribuneClientRequestsFailing
         expr: rate(consul_client_rpc_failed[5m]) / rate(consul_client_rpc[5m]) > 0.1
