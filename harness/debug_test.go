@@ -135,7 +135,7 @@ func TestDebug(t *testing.T) {
 	got := debugOutput(t, c, "goto 3.5s", "nodes", "where", "state m", "goroutines n Accept", "files n", "goto 5s", "nodes",
 		"faults", "prev process-start", "until kind=op and text~put", "quit")
 	for _, want := range []string{
-		"m     runs   leader  2     1", "n     runs   -       -     1", // at 3.5 s
+		"m     running  leader  2     1", "n     running  -       -     1", // at 3.5 s
 		"m was the last to become leader, at 3s, in term 2",
 		`"name": "m"`, "harness_test.cell", "FILE", "n     paused", "n is paused", "hits the trigger process-start",
 		"put cell",

@@ -38,8 +38,8 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	if len(shown) == 0 && len(all) >= minComparisons {
 		r, w := all[0].read, all[0].write
 		return []linearizability.Anomaly{{Kind: "no read shows a value", Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
-			"so lost writes cannot be found; after %s %s %s, the response to %s %s was: %s", w.Kind, w.Key, w.Value, r.Kind, r.Key,
-			r.Seen)}}
+			"lost writes cannot be detected; after %s %s %s, the response to %s %s was: %s", w.Kind, w.Key, w.Value,
+			r.Kind, r.Key, r.Seen)}}
 	}
 	var lost []linearizability.Anomaly
 	conflicts := conflicts{history: history}
@@ -47,8 +47,8 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 		if r, w := c.read, c.write; shown[r.Key] && !c.shows() && !conflicts.explain(c) {
 			got, _ := excerpts(cmp.Or(r.Seen, "nothing"), "")
 			lost = append(lost, linearizability.Anomaly{Kind: "lost write", Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
-				"%s accepted %s %s %s at %.3f s, and lacks it at %.3f s, when %s %s returns: %s", w.ServedBy, w.Kind, w.Key,
-				w.Value, w.Return.Seconds(), r.Return.Seconds(), r.Kind, r.Key, got)})
+				"%s accepted %s %s %s at %.3f s, but no longer has it at %.3f s, when %s %s returns: %s", w.ServedBy,
+				w.Kind, w.Key, w.Value, w.Return.Seconds(), r.Return.Seconds(), r.Kind, r.Key, got)})
 		}
 	}
 	return lost

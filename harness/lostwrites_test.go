@@ -100,7 +100,7 @@ func TestLostWritesReportsTheResponse(t *testing.T) {
 	for i := range history {
 		history[i].ID, history[i].Call, history[i].Return = i, time.Duration(i)*time.Second, time.Duration(i)*time.Second
 	}
-	const want = "a accepted PUT /notes c1-1 at 0.000 s, and lacks it at 2.000 s, when GET /notes returns: c1-0"
+	const want = "a accepted PUT /notes c1-1 at 0.000 s, but no longer has it at 2.000 s, when GET /notes returns: c1-0"
 	if got := LostWrites(history); len(got) != 1 || got[0].Text != want {
 		t.Errorf("LostWrites() = %+v, want the text %q", got, want)
 	}

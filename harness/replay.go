@@ -86,7 +86,7 @@ func flags() *options {
 	flag.BoolVar(&o.all, allFlag, false, "with -"+caseFlag+", print all operations and log lines, not only those around "+
 		"the problem")
 	flag.StringVar(&o.traceFile, traceFlag, "", "`FILE`: with -"+caseFlag+", write all events there, for simctl trace")
-	flag.StringVar(&o.page, pageFlag, "", "`FILE`: with -"+caseFlag+", write a page for a browser there, with the "+
+	flag.StringVar(&o.page, pageFlag, "", "`FILE`: with -"+caseFlag+", write an HTML page there, with the "+
 		"timeline of the run")
 	flag.StringVar(&o.debug, debugFlag, "", "`COMMANDS`: with -"+caseFlag+", inspect the run, for example with "+
 		"'goto 5s; nodes'; - takes commands from the terminal")
@@ -141,7 +141,7 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 		if err := os.WriteFile(o.page, page.Bytes(), 0o644); err != nil {
 			return err
 		}
-		fmt.Fprintf(to, "the timeline, for a browser: %s\n", o.page)
+		fmt.Fprintf(to, "HTML timeline: %s\n", o.page)
 	}
 	if r.Problem == "" {
 		fmt.Fprintln(to, passText(len(r.Exercised.Texts(exercise.Warning))))

@@ -144,7 +144,7 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 				return
 			}
 		case <-deadline:
-			r.result.Broken = n.Name() + " does not return from Do: it must return when its context ends"
+			r.result.Broken = n.Name() + " did not return from Do: it must return when its context ends"
 			return
 		}
 	}
@@ -349,8 +349,8 @@ func (r *run) runClient(ctx context.Context, c *Client) {
 // operate executes an operation, and returns it with its response.
 func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
 	if !utf8.ValidString(o.Key) || !utf8.ValidString(o.Value) { // JSON would make different values equal
-		r.result.Broken = fmt.Sprintf("Generate returned to %s an operation on %q with value %q: both must be UTF-8; "+
-			"encode binary data in hexadecimal", c.Name, o.Key, o.Value)
+		r.result.Broken = fmt.Sprintf("client %s: Generate returned an operation with key %q and value %q: "+
+			"both must be UTF-8; encode binary data in hexadecimal", c.Name, o.Key, o.Value)
 	}
 	o.Client, o.ServedBy, o.Call = c.Number, c.At, r.world.Now()
 	r.record(c.Name, c.At, string(o.Kind), o.Key, o.Value)

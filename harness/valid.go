@@ -53,7 +53,7 @@ func (s System) valid() error {
 		return errors.New("it has both a Check and Anomalies: leave one out")
 	}
 	if len(s.Agree) > 0 && len(s.Nodes) == 1 {
-		return errors.New("it has Agree, and one node: there is no other response to compare")
+		return errors.New("Agree needs at least two nodes, since it compares their responses")
 	}
 	for role, holder := range s.Roles {
 		if role == "" || holder == nil && s.State == nil {
@@ -124,8 +124,8 @@ func (s System) validMix() error {
 		}
 	}
 	if len(s.Faults.Shapes) > 0 && s.Faults.Kinds != nil && !slices.Contains(s.Faults.Kinds, "partition") {
-		return errors.New("Faults.Shapes are those of partitions, and Faults.Kinds has no partition: add it, or leave " +
-			"the shapes out")
+		return errors.New("Faults.Shapes applies to partitions, but Faults.Kinds has no partition: add it, or remove " +
+			"the shapes")
 	}
 	for _, target := range s.Faults.Targets {
 		if err := s.topology().Check(nemesis.Fault{Kind: "kill", Target: target}, math.MaxInt64); err != nil {
@@ -143,7 +143,7 @@ func (s System) validTriggers() error {
 	}
 	if len(triggers) == 0 {
 		if s.Faults.Triggered > 0 {
-			return fmt.Errorf("Faults.Triggered is %d, and Faults.Triggers is empty: leave it nil to use all triggers",
+			return fmt.Errorf("Faults.Triggered is %d, but Faults.Triggers is empty: leave it nil to use all triggers",
 				s.Faults.Triggered)
 		}
 		return nil
@@ -176,7 +176,7 @@ func (o Search) valid() error {
 		return fmt.Errorf("Search.Parallel is %d, and must not be negative", o.Parallel)
 	}
 	if o.Unguided && (o.Branch || len(o.Cover) > 0) {
-		return errors.New("Search.Branch and Search.Cover guide a search, and Search.Unguided is set: leave one out")
+		return errors.New("Search.Branch and Search.Cover guide a search, but Search.Unguided is set: leave one out")
 	}
 	if err := o.Bounds.valid(); err != nil {
 		return err

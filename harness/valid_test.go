@@ -41,11 +41,11 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		"Faults.Percent is 500":                               func(s *System) { s.Faults.Percent = 500 },
 		"Faults.Triggered is 101":                             func(s *System) { s.Faults.Triggered = 101 },
 		"Faults.Together is -1":                               func(s *System) { s.Faults.Together = -1 },
-		"Faults.Shapes are those of partitions": func(s *System) {
+		"Faults.Shapes applies to partitions": func(s *System) {
 			s.Faults.Kinds = []string{"kill"}
 			s.Faults.Shapes = []string{"ring"}
 		},
-		"Faults.Triggered is 30, and Faults.Triggers is empty": func(s *System) {
+		"Faults.Triggered is 30, but Faults.Triggers is empty": func(s *System) {
 			s.Faults.Triggered = 30
 			s.Faults.Triggers = []nemesis.Trigger{}
 		},
@@ -54,7 +54,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		`trigger "": it needs a name`:                      triggers(nemesis.Trigger{Event: event}),
 		`trigger "x": two triggers have this name`: triggers(nemesis.Trigger{Name: "x", Event: event},
 			nemesis.Trigger{Name: "x", Event: event}),
-		"it has Agree, and one node":                func(s *System) { s.Agree = []linearizability.Op{{Kind: "get"}} },
+		"Agree needs at least two nodes":            func(s *System) { s.Agree = []linearizability.Op{{Kind: "get"}} },
 		`role "leader" needs a name and a function`: func(s *System) { s.Roles = map[string]func() string{"leader": nil} },
 		"it has both a Check and Anomalies": func(s *System) {
 			s.Check = func([]linearizability.Op) string { return "" }

@@ -35,7 +35,7 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 			},
 			Parse: func(text []byte) (c Case, err error) {
 				if _, err = casefile.Read("case", text, &c); err == nil && c.System != name {
-					err = fmt.Errorf("the case is of system %q", c.System)
+					err = fmt.Errorf("the case belongs to system %q", c.System)
 				}
 				if err == nil {
 					err = s.validCase(c)
@@ -71,7 +71,7 @@ func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string, 
 		return c, "", err
 	}
 	if signature(r.Problem) != cause {
-		return c, "", fmt.Errorf("the case does not fail in this way again: %w", ErrDiverged)
+		return c, "", fmt.Errorf("the failure of the case did not reproduce: %w", ErrDiverged)
 	}
 	s, err := all.get(c.System)
 	if err != nil {

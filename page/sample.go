@@ -73,7 +73,7 @@ func (b *builder) candidates() []Window {
 		add(f.Until-near/5, f.Until+near, "a fault ends")
 	}
 	for at := time.Duration(0); at < time.Duration(b.run.Facts.Virtual); at += 2 * near {
-		add(at, at+2*near, "there was room")
+		add(at, at+2*near, "remaining capacity")
 	}
 	return all
 }

@@ -151,9 +151,9 @@ func (p Program) instructions(name string, layout Layout) string {
 			p.Loopback, p.Port)
 	}
 	if _, omitted := p.forClients(); len(omitted) > 0 {
-		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are comments in the function generate")
+		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are commented out in func generate")
 	}
-	fmt.Fprintf(&b, "%s is written. To run it:\n\n", name)
+	fmt.Fprintf(&b, "Wrote %s. To run it:\n\n", name)
 	if p.Dir != "." {
 		fmt.Fprintf(&b, "    cd %s\n", quote(p.Dir))
 	}

@@ -61,8 +61,8 @@ faults:
 	}
 	text := explain.Plan(draw.Plan(*s, 1))
 	for _, want := range []string{
-		"the clock of s2 goes at 1.100 of true time, until the fault phase ends at 30s\n",
-		"an fsync of s1 takes 1s in the median, for 10s\n", "s3 is paused, until the fault phase ends at 30s\n",
+		"the clock of s2 runs at 1.100 of true time, until the fault phase ends at 30s\n",
+		"the median fsync of s1 takes 1s, for 10s\n", "s3 is paused, until the fault phase ends at 30s\n",
 		"kill -9 of s4, started again at once\n", "the link from s1 to s5 is cut, for 1s\n",
 		"the link between the leader of that time and s5 is slower by 1s, for 1s\n",
 	} {

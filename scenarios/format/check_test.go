@@ -61,7 +61,7 @@ func invalidFaults() []invalid {
 		{"a clock that stands still", "faults:\n  - {kind: clock-drift, target: s1, rate: 0.01}\n",
 			"x.yaml:2: rate: 0.01 of true time"},
 		{"a drift that is too small", "faults:\n  - {kind: clock-drift, target: s1, rate: 1.000001}\n",
-			"x.yaml:2: rate: 1.000001 of true time is true time"},
+			"x.yaml:2: rate: 1.000001 of true time rounds to 1"},
 		{"a network loss above 1", "network: {loss: 2}\n", "x.yaml:1: network.loss"},
 		{"a parameter of another kind", "faults:\n  - {kind: kill, target: s1, size: 3}\n",
 			`a fault of kind "kill" takes no size`},

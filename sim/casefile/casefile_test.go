@@ -128,7 +128,7 @@ func TestInvalidFiles(t *testing.T) {
 			`300ms, 10s or 5m, not "0s"`,
 		"name: a\n---\nname: b\n":      "f.yaml:2: a second document begins here; a file has one",
 		"name: a\n...\nname: b\n":      "f.yaml:3: a second document begins here; a file has one",
-		"name: a\nseed: -3\n":          `f.yaml:2: seed takes a whole number from 0 on, such as 3, not "-3"`,
+		"name: a\nseed: -3\n":          `f.yaml:2: seed takes a non-negative whole number, such as 3, not "-3"`,
 		"count: 1e30\n":                `f.yaml:1: count takes a whole number, such as 3, not "1e30"`,
 		"count: many\n":                `f.yaml:1: count takes a whole number, such as 3, not "many"`,
 		"one: {at: 1s}\nloud: maybe\n": `f.yaml:2: loud takes true or false, not "maybe"`,

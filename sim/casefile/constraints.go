@@ -50,7 +50,7 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 	case t.Kind() == reflect.Int, t.Kind() == reflect.Int64:
 		what = "a whole number"
 	case t.Kind() == reflect.Uint64:
-		what = "a whole number from 0 on"
+		what = "a non-negative whole number"
 	case t.Kind() == reflect.Slice:
 		what = "a list"
 	case t.Kind() == reflect.Array:

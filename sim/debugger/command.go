@@ -54,7 +54,7 @@ to the next hit of that one; simctl triggers lists the triggers.
 func machineCommands() []Command {
 	return []Command{
 		{"nodes", "", "list the nodes with their state", "", nodesCommand},
-		{"goroutines", "[NODE] [REGEXP]", "list goroutines, with the reason and the start of their wait",
+		{"goroutines", "[NODE] [REGEXP]", "list goroutines, with what they wait for and since when",
 			`Without a node, the command counts the goroutines of each node. With a node, equal
 goroutines share a line with their number. With an expression it prints the whole
 stacks of goroutines whose state or stack matches ("." matches all). The node - is the

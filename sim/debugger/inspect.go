@@ -72,7 +72,7 @@ func Part[T any](ctx context.Context, s *Session, arg, part string) (v *T, rest 
 	case err != nil:
 		return nil, "", err
 	case !n.Running:
-		return nil, "", fmt.Errorf("%s does not run", n.Name)
+		return nil, "", fmt.Errorf("%s is not running", n.Name)
 	case n.State == nil:
 		return nil, "", fmt.Errorf("%s reports no state: it is a client, or has not started yet", n.Name)
 	}

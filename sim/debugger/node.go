@@ -78,7 +78,7 @@ func condition(n *look.Node) string {
 	case n.Paused:
 		return "paused"
 	case n.Running:
-		return "runs"
+		return "running"
 	}
 	return "down"
 }

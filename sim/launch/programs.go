@@ -149,7 +149,7 @@ func (t *tool) bridge(program string, i int) (public string, patches []overlay.P
 			return "", nil, err
 		}
 		if at < len(module) {
-			return "", nil, fmt.Errorf("%s cannot be imported: the path of its module has an element internal", program)
+			return "", nil, fmt.Errorf("%s cannot be imported: its module path contains the element internal", program)
 		}
 		name := fmt.Sprint("tribune_program", i)
 		inner := public

@@ -98,7 +98,7 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 		}
 		packages, err := home.listPackages(slices.Concat(flags, []string{program})...)
 		if err != nil { // such as a release whose go.mod names folders of its repository
-			v.notes = append(v.notes, fmt.Sprintf("%s has the test's versions of libraries, since it does not build in %v: %v",
+			v.notes = append(v.notes, fmt.Sprintf("%s uses the test's versions of libraries, since it does not build in %v: %v",
 				program, source, err))
 			continue
 		}
@@ -244,7 +244,7 @@ func (v *versions) relax(failure string, test []listedPackage) bool {
 				continue
 			}
 			if pin, ok := v.pins[m.Path]; ok && pin.Version != "" && pin.source() != m.source() {
-				v.drop(m.Path, failed.ImportPath+" does not build with that one")
+				v.drop(m.Path, failed.ImportPath+" does not build with the program's version")
 			}
 		}
 	}

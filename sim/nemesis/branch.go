@@ -84,7 +84,7 @@ func Reseeded(branches []Branch, at time.Duration, seed uint64) []Branch {
 // branches[0].at. It does not check their faults: Topology.Check does.
 func CheckBranches(branches []Branch, duration time.Duration) error {
 	if len(branches) > MaxBranches {
-		return &Problem{"branches", fmt.Sprintf("branches: %d are more than %d", len(branches), MaxBranches)}
+		return &Problem{"branches", fmt.Sprintf("branches: %d exceeds the limit of %d", len(branches), MaxBranches)}
 	}
 	for i, b := range branches {
 		fail := func(key, format string, args ...any) error {
@@ -92,7 +92,7 @@ func CheckBranches(branches []Branch, duration time.Duration) error {
 		}
 		switch end := End(duration, branches[:i]); {
 		case b.At.Duration <= 0:
-			return fail("", "a branch needs at, a time that is more than zero, such as 12s")
+			return fail("", "a branch needs at, a positive time such as 12s")
 		case i > 0 && b.At.Duration <= branches[i-1].At.Duration:
 			return fail(".at", "at: %v is not after the previous branch, at %v", b.At, branches[i-1].At)
 		case b.For.Duration < 0:

@@ -127,7 +127,7 @@ func (c *checker) times(end time.Duration) {
 	}
 	if every := f.Every.Duration; every > 0 &&
 		(every < time.Millisecond || end < math.MaxInt64 && end/every > maxInjections) {
-		c.fail("every", "every: %v is too often: a fault fires at most every millisecond and %d times in a run", f.Every,
+		c.fail("every", "every: %v is too frequent: a fault fires at most every millisecond and %d times in a run", f.Every,
 			maxInjections)
 	}
 }

@@ -41,13 +41,13 @@ func TestCheckLinks(t *testing.T) {
 	double.To = "n3"
 	checkInvalid(t, []invalidFault{
 		{`target: both ends of the link are n1`, link("partition", "n1", "n1")},
-		{`with: "majority" is not one node, as an end of a link is; there are random, here, peer, n1, n2, n3, first, rest`,
+		{`with: "majority" is not a single node; an end of a link must be one of random, here, peer, n1, n2, n3, first, rest`,
 			link("partition", "n1", "majority")},
 		{`with: "peer" needs a trigger (on)`, link("partition", "n1", "peer")},
 		{`with: a fault of kind "kill" takes no with`, link("kill", "n1", "n2")},
 		{`: a fault of a single link needs target, the other end`, link("partition", "", "n2")},
 		{`shape: a partition of a single link takes no shape`, shaped},
-		{`to: a link has one other end: with affects both directions, to only packets from the target`, double},
+		{`to: cannot be combined with 'with': 'with' affects both directions, 'to' only packets from the target`, double},
 	})
 }
 
@@ -60,7 +60,7 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 	checkInvalid(t, []invalidFault{
 		{`for: -1s is negative`, timed("kill", "n1", 0, -time.Second)},
 		{`at: 1m0s is not before the end of the fault phase, 1m0s`, late},
-		{`every: 1µs is too often: a fault fires at most every millisecond and 10000 times in a run`, often},
+		{`every: 1µs is too frequent: a fault fires at most every millisecond and 10000 times in a run`, often},
 		{`jitter: 2m0s is longer than the fault phase, 1m0s`, jittery},
 		{`rate: NaN is not a probability between 0 and 1`, timed("disk-error", "n1", 0, 0, rate(math.NaN()))},
 		{`rate: NaN of true time is not between 0.1 and 10`, timed("clock-drift", "n1", 0, 0, rate(math.NaN()))},
@@ -69,19 +69,19 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 		{`by: -1s is negative; only a clock jumps back`, timed("disk-slow", "n1", 0, 0, by(-time.Second))},
 		{`size: no packet has more than 65536 bytes, so none would be lost`, timed("gray", "n1", 0, 0, size(70000))},
 		{`size: -1 is negative`, timed("gray", "n1", 0, 0, size(-1))},
-		{`size: 2000000 bits are more than 1000000`, timed("bit-rot", "n1", 0, 0, size(2000000))},
+		{`size: 2000000 bits exceed the limit of 1000000`, timed("bit-rot", "n1", 0, 0, size(2000000))},
 	})
 }
 
 func TestCheckTriggers(t *testing.T) {
 	every := func(f *nemesis.Fault) { f.Every.Duration = time.Second }
 	checkInvalid(t, []invalidFault{
-		{`times: 200000 injections are more than 10000`, fault("kill", "here", "greets", 0, times(200000))},
+		{`times: 200000 injections exceed the limit of 10000`, fault("kill", "here", "greets", 0, times(200000))},
 		{`on: there is no trigger "greet"; simctl triggers lists them; did you mean "greets"?`,
 			fault("kill", "here", "greet", 0)},
 		{`target: "here" needs a trigger (on)`, nemesis.Fault{Kind: "kill", Target: "here"}},
 		{`target: the trigger "process-start" has no peer`, fault("kill", "peer", "process-start", 0)},
-		{`every: a fault with a trigger repeats by times, not by every`, fault("kill", "here", "greets", 0, every)},
+		{`every: not allowed with a trigger; use 'times' to repeat the fault`, fault("kill", "here", "greets", 0, every)},
 		{`nth: only a fault with a trigger (on) takes it`, fault("kill", "n1", "", 0, nth(2))},
 		{`: a fault on file-sync-before needs file`, fault("kill", "here", "file-sync-before", 0)},
 		{`file: "[" is not a valid pattern of file names`, fault("kill", "here", "file-sync-before", 0, file("["))},
@@ -90,7 +90,7 @@ func TestCheckTriggers(t *testing.T) {
 		{`line: the trigger "greets" does not take it`, fault("kill", "here", "greets", 0, line("x"))},
 		{`of: there is no server "n4"; there are n1, n2, n3; did you mean "n1"?`,
 			fault("kill", "here", "greets", 0, of("n4"))},
-		{`on: fault-begins belongs to no node, so the fault takes no of, and no target "here"`,
+		{`on: fault-begins belongs to no node, so the fault cannot have 'of' or the target "here"`,
 			fault("kill", "here", "fault-begins", 0)},
 		{`after: -1ms is negative`, fault("kill", "here", "greets", 0, later(-ms))},
 		{`target: there is no server "n5"; there are n1, n2, n3, and first, rest, random, minority, majority and all; ` +

@@ -41,14 +41,14 @@ func clockDrift() Kind {
 			return node.Drift(c.Num, c.Den)
 		}),
 		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("the clock of %s goes at %s of true time", at.target, sim.ClockAt(s.Rate).Rate())
+			return fmt.Sprintf("the clock of %s runs at %s of true time", at.target, sim.ClockAt(s.Rate).Rate())
 		},
 		check: func(c *checker) {
 			rate := c.fault.Rate
 			if !(rate >= 0.1 && rate <= 10) { // this form also rejects NaN
 				c.fail("rate", "rate: %v of true time is not between 0.1 and 10", rate)
 			} else if !sim.ClockAt(rate).HasDrift() {
-				c.fail("rate", "rate: %v of true time is true time: clocks go at a whole number of hundred-thousandths", rate)
+				c.fail("rate", "rate: %v of true time rounds to 1 (no drift): rates have a precision of 0.00001", rate)
 			}
 		},
 		randomize: func(f *Fault, d randomParams) {

@@ -28,7 +28,7 @@ func diskSlow() Kind {
 			return node.Disk().Slow(netmodel.LogNormal(s.By.Duration, 0.5))
 		}),
 		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("an fsync of %s takes %v in the median", at.target, s.By.Round(time.Millisecond))
+			return fmt.Sprintf("the median fsync of %s takes %v", at.target, s.By.Round(time.Millisecond))
 		},
 		check:     (*checker).delay,
 		randomize: func(f *Fault, d randomParams) { f.By = d.between(5*time.Millisecond, 300*time.Millisecond) },
@@ -83,7 +83,7 @@ func bitRot() Kind {
 			case size < 0:
 				c.fail("size", "size: %d is negative", size)
 			case size > maxBits:
-				c.fail("size", "size: %d bits are more than %d", size, maxBits)
+				c.fail("size", "size: %d bits exceed the limit of %d", size, maxBits)
 			}
 		},
 		randomize: func(f *Fault, d randomParams) { f.Size = 1 + int(20*d.strength) },

@@ -257,7 +257,7 @@ func throttle() Kind {
 		},
 		check: func(c *checker) {
 			if b := c.fault.Bandwidth; b < minBandwidth {
-				c.fail("bandwidth", "bandwidth: %d bits per second are less than %d", b, minBandwidth)
+				c.fail("bandwidth", "bandwidth: %d bits per second is below the minimum of %d", b, minBandwidth)
 			}
 		},
 		// 20 kbit/s, which heartbeats alone can fill, to 2 Mbit/s.

@@ -33,7 +33,7 @@ func (c *checker) link() {
 		return
 	}
 	if f.With != "" && f.To != "" {
-		c.fail("to", "to: a link has one other end: with affects both directions, to only packets from the target")
+		c.fail("to", "to: cannot be combined with 'with': 'with' affects both directions, 'to' only packets from the target")
 		return
 	}
 	if f.Shape != "" {
@@ -41,7 +41,7 @@ func (c *checker) link() {
 	}
 	for field, word := range f.nodeWords() {
 		if ends := c.topology.endWords(); word != "" && !slices.Contains(ends, word) {
-			c.fail(field, "%s: %q is not one node, as an end of a link is; there are %s%s", field, word,
+			c.fail(field, "%s: %q is not a single node; an end of a link must be one of %s%s", field, word,
 				strings.Join(ends, ", "), casefile.DidYouMean(word, ends))
 		}
 	}

@@ -286,7 +286,7 @@ func severityCases() map[string]testCase {
 		"a clock drifts slightly": {
 			faults: []nemesis.Fault{timed("clock-drift", "n1", time.Second, time.Second, rate(1.0004))},
 			check: func(s *fixture) {
-				s.expect("1s the clock of n1 goes at 1.00040 of true time")
+				s.expect("1s the clock of n1 runs at 1.00040 of true time")
 				if s.after("n1", "clock goes 100040/100000") == nil {
 					s.errorf("the trace lacks the event \"clock goes 100040/100000\" of n1")
 				}

@@ -260,15 +260,15 @@ func (c *checker) trigger() {
 	}
 	switch {
 	case f.Every.Duration != 0:
-		c.fail("every", "every: a fault with a trigger repeats by times, not by every")
+		c.fail("every", "every: not allowed with a trigger; use 'times' to repeat the fault")
 	case f.Nth < 0 || f.Times < 0:
 		c.fail("", "nth and times count from 1")
 	case f.After.Duration < 0:
 		c.fail("after", "after: %v is negative", f.After)
 	case f.Times > maxInjections:
-		c.fail("times", "times: %d injections are more than %d", f.Times, maxInjections)
+		c.fail("times", "times: %d injections exceed the limit of %d", f.Times, maxInjections)
 	case p.World && (f.Target == here || f.otherEnd() == here || f.Of != ""):
-		c.fail("on", "on: %s belongs to no node, so the fault takes no of, and no target \"here\"", f.On)
+		c.fail("on", "on: %s belongs to no node, so the fault cannot have 'of' or the target \"here\"", f.On)
 	}
 	for field, word := range f.nodeWords() {
 		if word == peer && !p.HasPeer() {

@@ -58,7 +58,7 @@ func Triggers() []Trigger {
 	return slices.Concat([]Trigger{
 		event("process-start", "starts its process", EventMatch{Kind: trace.Life, Text: `^start `}),
 		event("process-stop", "is asked to stop", EventMatch{Kind: trace.Life, Text: `^stop$`}),
-		event("process-exit", "has a process that exits by itself", EventMatch{Kind: trace.Life, Text: `^(exit|panic)`}),
+		event("process-exit", "has a process that exits on its own", EventMatch{Kind: trace.Life, Text: `^(exit|panic)`}),
 		event("process-killed", "is killed or loses power",
 			EventMatch{Kind: trace.Life, Text: `^(kill|power failure)`}),
 		event("process-paused", "is paused", EventMatch{Kind: trace.Life, Text: `^pause`}),
@@ -88,7 +88,7 @@ func Triggers() []Trigger {
 		disk("file-write", "write", "write to a file", "written to a file"),
 		disk("file-sync", "sync", "sync a file", "synced a file"),
 		disk("file-truncate", "truncate", "change the length of a file", "changed the length of a file"),
-		disk("file-rename", "rename", "rename a file to", "renamed a file to"),
+		disk("file-rename", "rename", "rename a file (matched by its new name)", "renamed a file (matched by its new name)"),
 		disk("file-remove", "remove", "remove a file", "removed a file"),
 		disk("dir-sync", "syncdir", "sync a directory", "synced a directory"))
 }

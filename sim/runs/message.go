@@ -149,7 +149,7 @@ func (l Listener[P]) dispatch(part byte, b []byte) error {
 	case partRefused:
 		return &refusal{string(b)}
 	default:
-		return fmt.Errorf("an unknown part %q in the output of a run", part)
+		return fmt.Errorf("unknown part %q in the output of a run", part)
 	}
 	return nil
 }

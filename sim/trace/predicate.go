@@ -234,7 +234,7 @@ func (p *parser) test(field, op string, opAt int, value string, valueAt int) Pre
 		}
 		return func(_ uint64, e Event) bool { return pattern.MatchString(get(e)) }
 	}
-	p.fail(opAt, "%s has no order: use =, != or ~", field)
+	p.fail(opAt, "%s cannot be ordered: use =, != or ~", field)
 	return nil
 }
 

@@ -61,7 +61,7 @@ func TestPredicateErrorShowsColumn(t *testing.T) {
 		{"at>5", "at>", `"5" is not a time`},
 		{"at~5s", "at", "at is not a string"},
 		{"size>big", "size>", "not a whole number"},
-		{"node<s1", "node", "node has no order"},
+		{"node<s1", "node", "node cannot be ordered"},
 		{"text~[", "text~", "error parsing regexp"},
 		{`text~"open`, "text~", "not closed"},
 		{"not (kind=fault or node=s1", "not ", "not closed"},
