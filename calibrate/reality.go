@@ -108,7 +108,7 @@ func unsupported() string {
 		return "network namespaces need root"
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
-		return "the program ip is missing (apt-get install iproute2)"
+		return "the ip command is missing (apt-get install iproute2)"
 	}
 	if _, err := os.Stat("/dev/net/tun"); err != nil {
 		return "the kernel has no TUN devices: " + err.Error()

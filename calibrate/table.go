@@ -54,7 +54,7 @@ const (
 // bound is the accepted relative difference of a quantile.
 const bound = 0.15
 
-// resolution is the absolute difference that is accepted on top of bound, since computing takes no time in the simulator.
+// resolution is the absolute difference that is accepted on top of bound, since computation takes no time in the simulator.
 const resolution = 0.001 // seconds
 
 // compare compares two samples.
@@ -117,7 +117,7 @@ func (c comparison) reason() string {
 	case c.kind == Bulk:
 		return "TCP's congestion window after the idle time: Linux counts packets, the simulator bytes"
 	case c.plan.Link.Delay == 0:
-		return "computing takes no time in the simulator, except for the measured cost of a small request"
+		return "computation takes no time in the simulator, except for the measured cost of a small request"
 	default:
 		return "the router and the processes were slower than their measured overhead; " +
 			"first check the load of this machine"

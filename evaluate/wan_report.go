@@ -15,7 +15,7 @@ func wanStudy() Study {
 
 func reportWAN(r *Results) paper.Section {
 	figure := paper.Figure{
-		Name: "wan-nearest", Title: "Servers whose coordinates name the truly nearest datacenter",
+		Name: "wan-nearest", Title: "Servers whose coordinates identify the nearest datacenter",
 		X: "minutes since the join", Y: "share of servers (%)", LogX: true,
 		Caption: "Placements in the regions of AWS and GCP together, with 95 % confidence intervals.",
 	}
@@ -45,7 +45,7 @@ func reportWAN(r *Results) paper.Section {
 	picked := r.Each("agents", func(s Series) float64 { return 100 * s["picked"][0] })
 	return paper.Section{
 		Findings: []string{
-			fmt.Sprintf("After an hour, Tribune's coordinates name the truly nearest datacenter on %.0f %% of the servers, "+
+			fmt.Sprintf("After an hour, Tribune's coordinates identify the nearest datacenter on %.0f %% of the servers, "+
 				"and serf's on %.0f %%. After a minute it is %.0f %% and %.0f %%. Servers therefore order datacenters by "+
 				"the round trips of their own probes, which is right on %.0f %% of them after ten seconds.",
 				tribune[end], serf[end], tribune[0], serf[0], stat.Mean(picked, nil)),
@@ -60,7 +60,7 @@ func reportWAN(r *Results) paper.Section {
 			"The order by probes and the times come from complete agents with default settings, in regions of AWS.",
 		},
 		Claims: []paper.Claim{{
-			Text: "servers that list the truly nearest datacenter first, 10 s after the pool agrees", Kind: paper.Goal,
+			Text: "servers that list the nearest datacenter first, 10 s after the pool agrees", Kind: paper.Goal,
 			Published: "95 %", Values: picked, Format: "%.0f %%", Low: 95, High: 100,
 			Tolerance: "some regions differ by less than the jitter",
 		}},

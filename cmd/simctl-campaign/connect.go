@@ -95,7 +95,7 @@ func retry(ctx context.Context, out *console, op func() error) error {
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) > maxOutage:
-			return fmt.Errorf("NATS has failed for %v: %w", maxOutage, err)
+			return fmt.Errorf("NATS has been failing for %v: %w", maxOutage, err)
 		}
 		out.warn(err)
 		if err := sleep(ctx, 500*time.Millisecond); err != nil {

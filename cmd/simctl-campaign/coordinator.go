@@ -158,7 +158,7 @@ func (c *coordinator) advance(ctx context.Context) error {
 	timeout := 2*o.Shrink + o.Lease + 5*time.Minute
 	if left := len(c.unshrunk(0)); next == shrinking && (left == 0 || time.Since(c.shrunkAt) > timeout) {
 		if left > 0 {
-			c.out.warnf("no worker has shrunk a finding for %v; %d are left as they are", timeout, left)
+			c.out.warnf("no worker has shrunk a finding for %v; %d remain unshrunk", timeout, left)
 		}
 		next = finished
 	}

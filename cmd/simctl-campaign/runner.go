@@ -118,7 +118,7 @@ func (w *runner) await(ctx context.Context) error {
 func (w *runner) applyPlan(p plan) error {
 	switch id := w.subject.identity(); {
 	case p.Identity != id:
-		return badInput("this worker is refused: the campaign %s %s; give it the same program and arguments as the "+
+		return badInput("this worker was rejected: the campaign %s %s; give it the same program and arguments as the "+
 			"coordinator", w.store.name, p.Identity.difference(id))
 	case p.Phase == finished:
 		return fatalError{errFinished}

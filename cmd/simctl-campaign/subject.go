@@ -62,7 +62,8 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 		if s.hello.Version == worker.Version {
 			return s, nil
 		}
-		err = badInput("%s speaks version %d of the protocol and simctl-campaign version %d; take both from one release",
+		err = badInput(
+			"%s speaks version %d of the protocol and simctl-campaign version %d; install both from the same release",
 			program[0], s.hello.Version, worker.Version)
 	case <-s.done:
 		err = badInput("%w before it began to search; a test must exist and call Systems.Find", s.err)

@@ -169,7 +169,7 @@ func (m *Monitor) checkPersistence(o Observation) {
 		m.reporter.Violate("monotonic term", "%s: from %d to %d", o.Server, d.term, o.Term)
 	}
 	if o.VoteTerm < d.vote {
-		m.reporter.Violate("monotonic vote", "%s voted in term %d, and its last vote is now in term %d", o.Server, d.vote,
+		m.reporter.Violate("monotonic vote", "%s voted in term %d, but its last vote is now in term %d", o.Server, d.vote,
 			o.VoteTerm)
 	}
 	m.disks[o.ID] = disk{o.Term, max(d.vote, o.VoteTerm)}
@@ -197,7 +197,8 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 	m.leaders[o.Term] = o.Server
 	committed := m.committedBy(o.Term)
 	if o.End < committed { // the snapshot holds the compacted entries
-		m.reporter.Violate("leader completeness", "%s leads in term %d with a log up to %d, and %d is committed", o.Server,
+		m.reporter.Violate("leader completeness",
+			"%s is the leader in term %d with a log up to index %d, but index %d is committed", o.Server,
 			o.Term, o.End, committed)
 	}
 	// Committed entries stay in its log, so this check can wait until the log can be read.
@@ -269,7 +270,8 @@ func (m *Monitor) checkMajority(o Observation, all []Observation) {
 		}
 	}
 	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(nonVoters) < majority {
-		m.reporter.Violate("votes of a majority", "%s leads in term %d, and of %d servers %v did not vote for it", o.Server,
+		m.reporter.Violate("votes of a majority",
+			"%s is the leader in term %d, but of %d servers, %v did not vote for it", o.Server,
 			o.Term, len(o.Voters), nonVoters)
 	}
 }

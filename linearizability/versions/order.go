@@ -112,11 +112,11 @@ func unique(history []linearizability.Op) []string {
 		v := version{o.Key, o.SeenAt}
 		t := value{o.Key, o.Seen}
 		if other, ok := values[v]; ok && other != o.Seen {
-			violations = append(violations, fmt.Sprintf("client %d read %s at %v, and version %d had been %s",
+			violations = append(violations, fmt.Sprintf("client %d read %s at %v, but version %d had been %s",
 				o.Client, describeRead(o), o.Return, o.SeenAt, other))
 		}
 		if other, ok := versions[t]; ok && other != o.SeenAt {
-			violations = append(violations, fmt.Sprintf("client %d read %s at %v, and that value had version %d", o.Client,
+			violations = append(violations, fmt.Sprintf("client %d read %s at %v, but that value had version %d", o.Client,
 				describeRead(o), o.Return, other))
 		}
 		values[v] = o.Seen

@@ -111,7 +111,7 @@ func checkAges(history []linearizability.Op, allowed func(linearizability.Op) ti
 		limit := allowed(o)
 		if age, by := all[o.Key].age(o); age > limit {
 			violations = append(violations, fmt.Sprintf(
-				"client %d read %s from %s at %v (%s), %v after %s was acknowledged; %v were allowed",
+				"client %d read %s from %s at %v (%s), %v after %s was acknowledged; the limit is %v",
 				o.Client, describeRead(o), o.ServedBy, o.Call, o.Mode, age, describeWrite(by), limit))
 		}
 	}

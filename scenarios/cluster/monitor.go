@@ -188,7 +188,7 @@ func (m *Monitor) checkCoordinates() {
 func (m *Monitor) checkCoordinate(name string, c *api.Coordinate) {
 	if c != nil && coordinate.Check(c) != nil {
 		m.cluster.World.Violate("coordinates",
-			"%s has the coordinate %v, with an error of %v, a height of %v and an adjustment of %v",
+			"%s has the invalid coordinate %v, with an error of %v, a height of %v and an adjustment of %v",
 			name, c.Vec, c.Error, c.Height, c.Adjustment)
 	}
 }
@@ -344,7 +344,8 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 	}
 	last := m.leaders[len(m.leaders)-1]
 	if !slices.ContainsFunc(scenario.AllFaults(), func(f spec.Fault) bool { return f.Target == last.Server }) {
-		m.cluster.World.Violate("undisturbed leader", "%s led in term %d, no fault targeted it, and %s leads in term %d",
+		m.cluster.World.Violate("undisturbed leader",
+			"%s was the leader in term %d and no fault targeted it, but %s is the leader in term %d",
 			last.Server, last.Term, next.Server, next.Term)
 	}
 }

@@ -34,7 +34,7 @@ func Plan(p spec.Plan) string {
 		"state\nmachines within %v.\n",
 		s.Recovery.Leader, s.Recovery.Write, s.Recovery.Converge)
 	if s.Topology.Agents > 0 {
-		fmt.Fprintf(&b, "The catalog must agree with all agents, and they with the true state, within %v.\n",
+		fmt.Fprintf(&b, "The catalog must agree with all agents, and the agents with the true state, within %v.\n",
 			s.Recovery.Services)
 	}
 	fmt.Fprintf(&b, "Every agent must see every other one as alive within %v.\n", s.Recovery.Members)
@@ -100,7 +100,7 @@ func checks(s spec.Scenario) string {
 		fmt.Fprintf(&b, "Dead services and dead nodes are detected in time, also during faults: %s.\n", c.Bounds)
 	}
 	if c.Reigns != "" {
-		fmt.Fprintf(&b, "A leader keeps leading unless a fault names it: %s.\n", c.Reigns)
+		fmt.Fprintf(&b, "A leader keeps its leadership unless a fault targets it by name: %s.\n", c.Reigns)
 	}
 	if s.Strict {
 		b.WriteString("Every fault is injected, every kind of operation succeeds, and no check is weakened.\n")

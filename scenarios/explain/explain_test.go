@@ -28,14 +28,14 @@ checks: {outage: 25s, behind: 3s, bounds: holds, reigns: holds, transactions: vi
 	text += explain.Plan(draw.Plan(*s, 1))
 	for _, want := range []string{
 		"abandons an operation after 1.234s, and stays with one of them",
-		"Health watchers (7) watch the job of a client agent each",
+		"Health watchers (7) each watch the job of a client agent",
 		"allow data to be 4s old",
 		"Sessions of contenders have a TTL of 10s and a lock-delay of 15s.",
 		"Sessions of contenders have the health checks of a client agent and its job and a lock-delay of 15s.",
 		"time without a write is at most 25s",
 		"default read is older than 3s",
 		"detected in time, also during faults: holds",
-		"unless a fault names it: holds",
+		"unless a fault targets it by name: holds",
 		"Transactions are linearizable: violated",
 		"its sessions are linearizable: violated",
 	} {
@@ -64,7 +64,7 @@ faults:
 		"the clock of s2 runs at 1.100 of true time, until the fault phase ends at 30s\n",
 		"the median fsync of s1 takes 1s, for 10s\n", "s3 is paused, until the fault phase ends at 30s\n",
 		"kill -9 of s4, started again at once\n", "the link from s1 to s5 is cut, for 1s\n",
-		"the link between the leader of that time and s5 is slower by 1s, for 1s\n",
+		"the link between the current leader and s5 is slower by 1s, for 1s\n",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("Plan() lacks %q:\n%s", want, text)

@@ -47,7 +47,7 @@ func Kinds() []Kind {
 			Kind: nemesis.Kind{
 				Name:  Leave,
 				Takes: []string{"target!"},
-				Words: "%s leaves the cluster for good and ends, and later comes back",
+				Words: "%s leaves the cluster gracefully, exits, and rejoins later",
 			},
 			Delicate: true,
 			Begin:    leave,
@@ -74,8 +74,8 @@ func leave(c Cluster, agents []string) (end func()) {
 // Roles lists the roles that a fault can target.
 func Roles() []nemesis.Role {
 	return []nemesis.Role{
-		{Name: Leader, Words: "the leader of that time"},
+		{Name: Leader, Words: "the current leader"},
 		nemesis.Follower(),
-		{Name: Holder, Words: "the holder of the lock at that time", Outside: true},
+		{Name: Holder, Words: "the current lock holder", Outside: true},
 	}
 }

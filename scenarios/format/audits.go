@@ -59,7 +59,7 @@ func auditObstacle(s spec.Scenario) string {
 		{"storm: true", s.Storm},
 		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
 		{"groups of clients", len(s.Workload.Groups) > 0},
-		{"datacenters, except for translation alone", len(s.Datacenters) > 0 && !translationAlone},
+		{"datacenters, unless translation is the only audit", len(s.Datacenters) > 0 && !translationAlone},
 		{"workload.via: agents", s.Workload.Via != defaults.Workload.Via},
 		{"checks.bounds", s.Checks.Bounds != ""},
 		{"checks.stable_leader", s.Checks.Reigns != ""},

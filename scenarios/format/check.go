@@ -121,7 +121,8 @@ func (c *checker) check() {
 func (c *checker) name() {
 	invalid := func(r rune) bool { return r == '/' || unicode.IsSpace(r) || unicode.IsControl(r) }
 	if name := c.scenario.Name; strings.HasPrefix(name, ".") || strings.ContainsFunc(name, invalid) {
-		c.fail("name", "name: explore writes files of that name: %q has a slash or a space in it, or begins with a dot", name)
+		c.fail("name",
+			"name: %q is used in file names, so it must not contain a slash or a space, or begin with a dot", name)
 	}
 }
 
@@ -395,7 +396,7 @@ func (c *checker) fault(topology nemesis.Topology, path string, f spec.Fault) {
 	case f.Target == faults.Holder && f.Kind != "pause" && f.Shape != "isolate":
 		c.fail(path+".target", "target: the holder of the lock can only be paused, or isolated by a partition")
 	case targetsHolder(f) && c.scenario.Workload.Groups[spec.Contenders] == 0:
-		c.fail(path, "a fault of the lock's holder requires contenders, and workload.contenders is 0")
+		c.fail(path, "a fault that targets the lock holder requires contenders, and workload.contenders is 0")
 	}
 }
 

@@ -144,7 +144,7 @@ func Higher(start, end map[string]Level, servers, agents int) string {
 		s, seen := start[kind]
 		e, g := end[kind], growth(kind, servers, agents)
 		if seen && (e.Goroutines > s.Goroutines+g.Goroutines || e.Streams > s.Streams+g.Streams) {
-			return fmt.Sprintf("%s has %v, and had %v at the start", One(kind), e, s)
+			return fmt.Sprintf("%s has %v, but had %v at the start", One(kind), e, s)
 		}
 		if e.Watched > 0 {
 			return fmt.Sprintf("%s waits on %d watch channels after all clients have stopped", One(kind), e.Watched)

@@ -65,7 +65,7 @@ func (m Memory) Above() string {
 	}{{Server, ServerMemory + States*m.State}, {Agent, AgentMemory}} {
 		k.limit += uint64(m.Members) * MemberMemory
 		if held := m.Held[k.name]; held > k.limit {
-			return fmt.Sprintf("%s holds %d kB of memory, and may hold %d kB with a state of %d kB", One(k.name),
+			return fmt.Sprintf("%s uses %d kB of memory; the limit is %d kB for a state of %d kB", One(k.name),
 				held>>10, k.limit>>10, m.State>>10)
 		}
 	}
@@ -74,6 +74,6 @@ func (m Memory) Above() string {
 
 // String lists the memory.
 func (m Memory) String() string {
-	return fmt.Sprintf("%d kB a server, %d kB a client agent, %d kB the state, %d kB the world", m.Held[Server]>>10,
+	return fmt.Sprintf("%d kB per server, %d kB per client agent, %d kB of state, %d kB for the world", m.Held[Server]>>10,
 		m.Held[Agent]>>10, m.State>>10, m.World>>10)
 }

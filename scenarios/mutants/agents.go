@@ -6,12 +6,12 @@ func resentWrite() Mutant {
 	return Mutant{
 		Name:     "resent-write",
 		Area:     "forwarding",
-		Bug:      "a client agent repeats a write that may already have taken effect",
+		Bug:      "a client agent retries a write that may already have taken effect",
 		Scenario: "through-agents.yaml",
 		MaxSeeds: 30,
 		Patches: []overlay.Patch{{
 			Name: "resent-write",
-			Why:  "the repetition overwrites later writes of other clients",
+			Why:  "the retry overwrites later writes of other clients",
 			File: "tribune/impl/client/call.go",
 			Old:  "		if !c.Retryable(err) {\n",
 			New:  "		if !c.Retryable(err) && fault.Of(err) != fault.Unknown {\n",
@@ -87,7 +87,7 @@ func serviceWithoutChecks() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "service-without-checks",
-			Why:  "it counts as passing in any state",
+			Why:  "it counts as passing whatever its health",
 			File: "tribune/impl/local/push.go",
 			Old:  "!c.deleted && c.definition.Token == token",
 			New:  "!c.deleted && !c.synced && c.definition.Token == token",

@@ -40,7 +40,7 @@ func apiMutants() []Mutant {
 		},
 		{
 			"renewal-in-capitals", "sessions", "audit-leader.yaml",
-			"a session expires although it was renewed, if the request had its ID in capitals",
+			"a session expires although it was renewed, if the request had its ID in upper case",
 			"leader/sessions.go", "d.leases.renew(strings.ToLower(id),", "d.leases.renew(strings.Clone(id),",
 		},
 	})

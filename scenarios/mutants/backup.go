@@ -23,15 +23,15 @@ func backupMutants() []Mutant {
 			"internal/snapshot/write.go", "	writeAll(w, typeSession, state.Sessions.Sessions)\n", "",
 		},
 		{
-			"restore-unseen-by-watchers", "restores.yaml", "indexes go back with a restore, so watchers sleep through it",
+			"restore-unseen-by-watchers", "restores.yaml", "indexes decrease after a restore, so watchers miss it",
 			"server/snapshot.go", "max(index, status.Last.Index)", "max(index, 0*status.Last.Index)",
 		},
 		{
-			"restore-offset-forgotten", "restores.yaml", "a server that restarts after an import gives out lower indexes",
+			"restore-offset-forgotten", "restores.yaml", "a server that restarts after an import assigns lower indexes",
 			"fsm/snapshot.go", "	f.offset.Store(s.Restore.Last.Offset)\n", "",
 		},
 		{
-			"restore-without-lock-delay", "restores.yaml", "a lock that a restore takes away is free at once",
+			"restore-without-lock-delay", "restores.yaml", "a lock that a restore releases can be acquired at once",
 			"fsm/restore.go", "] = s.LockDelay\n", "] = 0\n",
 		},
 		{

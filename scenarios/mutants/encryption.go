@@ -62,7 +62,7 @@ func halfReload() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "half-reload",
-			Why:  "a damaged certificate then takes the services away",
+			Why:  "a corrupt certificate then removes the services",
 			File: "tribune/impl/agent/reload.go",
 			Old:  "	if err := Validate(c); err != nil {\n",
 			New:  "	if err := errors.Join(a.local.Reload(definitions(c)), Validate(c)); err != nil {\n",
@@ -88,7 +88,7 @@ func clampedValidity(name, state, condition string) Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: name,
-			Why:  "it blames the clock",
+			Why:  "the server ignores the validity period",
 			File: "tribune/impl/internal/tlsconfig/verify.go",
 			Old:  line,
 			New:  "	if " + condition + " {\n		at = chain[0].NotBefore\n	}\n" + line,

@@ -125,7 +125,7 @@ func saidOnce() Mutant {
 		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "said-once",
-			Why:  "other members consider a present member as leaving",
+			Why:  "other members see a live member as leaving",
 			File: "tribune/impl/gossip/rejoin.go",
 			Old:  "			p.announce()\n",
 			New:  "			if p.self == \"\" {\n				p.announce()\n			}\n",
@@ -143,7 +143,7 @@ func oldLeaveIntent() Mutant {
 		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "old-leave-intent",
-			Why:  "other members consider a present member as leaving",
+			Why:  "other members see a live member as leaving",
 			File: "github.com/hashicorp/serf/serf/serf.go",
 			Old:  "	if leaveMsg.LTime <= member.statusLTime {\n		return false\n	}\n\n	// Refute us leaving",
 			New:  "	if leaveMsg.LTime+8 <= member.statusLTime {\n		return false\n	}\n\n	// Refute us leaving",

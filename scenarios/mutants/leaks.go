@@ -6,7 +6,7 @@ func leakedWatch() Mutant {
 	return Mutant{
 		Name:     "leaked-watch",
 		Area:     "blocking queries",
-		Bug:      "a blocking query keeps its watch after its time is up or its client has gone",
+		Bug:      "a blocking query keeps its watch after it times out or its client disconnects",
 		Scenario: "watches.yaml",
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
@@ -42,7 +42,7 @@ func oldVersionsKept() Mutant {
 			New:  "func (s *Store) Write() *Txn {\n	s.old = append(s.old, s.Read())\n",
 		}, {
 			Name: "old-versions-kept-there",
-			Why:  "the versions need a field",
+			Why:  "the patch needs a field for the versions",
 			File: "tribune/impl/store/store.go",
 			Old:  "	watched atomic.Int64\n",
 			New:  "	watched atomic.Int64\n	old     []*Txn\n",

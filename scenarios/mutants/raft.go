@@ -121,7 +121,7 @@ func leaderLoopDies() Mutant {
 		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "leader-loop-dies",
-			Why:  "changes of members are ignored, or no session ends",
+			Why:  "membership changes are ignored, or no session expires",
 			File: "tribune/impl/leader/leader.go",
 			Old:  "			pause = min(pause, retryPause)\n",
 			New:  "			return\n",

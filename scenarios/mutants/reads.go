@@ -61,7 +61,7 @@ func endlessLease() Mutant {
 	return Mutant{
 		Name:     "endless-lease",
 		Area:     "leases",
-		Bug:      "a leader without contact to a majority does not step down",
+		Bug:      "a leader without contact with a majority does not step down",
 		Origin:   "hashicorp/consul#54",
 		Scenario: "default-reads.yaml",
 		MaxSeeds: 5,
@@ -136,7 +136,7 @@ func endlessWait() Mutant {
 	return Mutant{
 		Name:     "endless-wait",
 		Area:     "blocking queries",
-		Bug:      "a blocking query does not end when its time is up",
+		Bug:      "a blocking query does not return when its wait time has elapsed",
 		Scenario: "watches.yaml",
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
@@ -253,7 +253,7 @@ func dnsOfAnyAge() Mutant {
 		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "dns-of-any-age",
-			Why:  "clients use a service that has been down for long",
+			Why:  "clients use a service that has long been down",
 			File: "tribune/impl/dns/lookup.go",
 			Old:  "o := api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale}\n",
 			New:  "o := api.QueryOptions{AllowStale: r.AllowStale}\n",

@@ -86,7 +86,7 @@ func clockInTheStateMachine() Mutant {
 			New:  "	r.Entry.Flags = uint64(time.Now().UnixNano())\n	ok, err := kv.Apply(tx, index, r)\n",
 		}, {
 			Name: "clock-in-the-state-machine-import",
-			Why:  "the clock needs its package",
+			Why:  "the patch needs an import for the clock",
 			File: "tribune/impl/fsm/kv.go",
 			Old:  "	\"fmt\"\n",
 			New:  "	\"fmt\"\n	\"time\"\n",

@@ -70,12 +70,12 @@ func settings(p spec.Plan) string {
 
 func commands(r Run, dir string) []page.Command {
 	all := []page.Command{
-		{Line: "simctl replay " + dir, About: "run this again, exactly, and compare the fingerprints"},
-		{Line: r.rerunCommand("-report", "runs"), About: "run the scenario as its file is now, with this seed"},
+		{Line: "simctl replay " + dir, About: "replay this run exactly and compare the fingerprints"},
+		{Line: r.rerunCommand("-report", "runs"), About: "run the current version of the scenario file with this seed"},
 		{Line: r.explain(), About: "describe the plan generated from the seed"},
 		{Line: "simctl debug " + dir, About: "step through the run and inspect its nodes"},
 		{Line: fmt.Sprintf("simctl trace %s", dir),
-			About: "print every event; -node, -kind, -from and -to choose, -json is for programs"},
+			About: "print every event; filter with -node, -kind, -from and -to; -json prints JSON Lines"},
 	}
 	if !r.Result.OK() && len(r.Likelihood) == 0 && !r.Verbose {
 		all = append(all, page.Command{Line: r.rerunCommand("-likelihood", strconv.Itoa(likelihood.DefaultFutures)),

@@ -34,7 +34,7 @@ func resultFromTrace(r Run, from io.Reader) (verdict.Result, error) {
 	s.end()
 	s.result.Scenario = r.Plan.Scenario.Name
 	s.result.Seed = r.Plan.Seed
-	s.result.Verdicts = []verdict.Verdict{{Check: verdict.Run, Expected: "a result", Got: "without one",
+	s.result.Verdicts = []verdict.Verdict{{Check: verdict.Run, Expected: "a result", Got: "no result",
 		Text: r.Died.Cause()}}
 	if n := len(s.result.Violations); n > 0 {
 		s.result.Verdicts = append(s.result.Verdicts,

@@ -83,7 +83,7 @@ func unrecovered(r verdict.Result) []page.Finding {
 		case p.Text != "":
 			text += ": " + p.Text
 		case p.After > 0:
-			text += fmt.Sprintf(": it came after %v", p.After.Round(time.Millisecond))
+			text += fmt.Sprintf(": it took %v", p.After.Round(time.Millisecond))
 		}
 		if n := len(r.Leaders); n > 0 {
 			last := r.Leaders[n-1]

@@ -443,7 +443,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		Facts: verdict.Facts{Scenario: "tiny", Seed: 7, Virtual: 600 * ms},
 		Ops:   verdict.Counts{OK: 2, Failed: 1, Unknown: 1},
 		Verdicts: []verdict.Verdict{
-			{Check: "the run", Expected: "a result", Got: "without one", Text: "panic: <no> lock"},
+			{Check: "the run", Expected: "a result", Got: "no result", Text: "panic: <no> lock"},
 			{Check: "invariants", Expected: "holds", Got: "violated", Text: "1 violations before the end"},
 		},
 		Faults: []verdict.Fault{{At: 250 * ms, Until: 400 * ms, Kind: "partition", Nodes: []string{"s1"},
@@ -466,7 +466,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 	}
 	for file, wants := range map[string][]string{
 		report.DeathFile: {"panic: <no> lock\n", "the last line"},
-		report.TextFile: {"FAILED  the run: without one, expected a result", "exit status 2", "panic: <no> lock",
+		report.TextFile: {"FAILED  the run: no result, expected a result", "exit status 2", "panic: <no> lock",
 			"the last line", "see died.txt", "the network cuts s1 off", "simctl replay " + dir},
 		report.PageFile: {`"cause":"panic: \u003cno\u003e lock"`, `"kind":"the end"`},
 	} {

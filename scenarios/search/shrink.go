@@ -21,7 +21,7 @@ import (
 var ErrPasses = errors.New("nothing fails in this run")
 
 // ErrStopped means that shrinking stopped before it found the smallest scenario.
-var ErrStopped = errors.New("it may not be minimal")
+var ErrStopped = errors.New("the scenario may not be minimal")
 
 // Shrinking configures the search for a smaller scenario.
 type Shrinking struct {
@@ -87,7 +87,7 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	if r, err = o.run(last, smallest, 0); last.Err() != nil {
 		r.Verdicts = []verdict.Verdict{{Check: verdict.Run, Text: "It fails with: " + formatSignature(wanted)}}
 	} else if err != nil {
-		r.Verdicts = append(r.Verdicts, verdict.Verdict{Check: verdict.Run, Expected: "a result", Got: "without one",
+		r.Verdicts = append(r.Verdicts, verdict.Verdict{Check: verdict.Run, Expected: "a result", Got: "no result",
 			Text: formatSignature(wanted)})
 	}
 	return smallest, r, stopped

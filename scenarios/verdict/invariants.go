@@ -23,7 +23,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "votes of a majority",
-			Means:  "the votes on the servers' disks allow a majority for the leader",
+			Means:  "the votes on the servers' disks are consistent with a majority for the leader",
 			Source: "ibid., section 5.2",
 		},
 		{
@@ -63,7 +63,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "size of the raft group",
-			Means:  "a raft group stays so large that two majorities always share a server",
+			Means:  "a raft group stays large enough that any two majorities share a server",
 			Source: "ibid., section 4.2",
 		},
 		{

@@ -198,7 +198,7 @@ func (f Figures) Text() string {
 	for _, mode := range slices.Sorted(maps.Keys(f.Staleness)) {
 		fmt.Fprintf(&b, "  %-12s %v\n", mode, f.Staleness[mode])
 	}
-	fmt.Fprintf(&b, "\nLongest times without a leader, and without a write that succeeded, per fault\n")
+	fmt.Fprintf(&b, "\nLongest times without a leader, and without a successful write, per fault\n")
 	for _, o := range f.Outages {
 		fmt.Fprintf(&b, "  %-12s %3d  leader: %v; write: %v\n", o.Kind, o.Leaderless.Count, o.Leaderless, o.Writeless)
 	}

@@ -137,7 +137,7 @@ func auditExternalServices(a *auditor) {
 	services := a.catalogServices(node)
 	for _, id := range []string{"revived", "unlimited", "warning"} {
 		if services[id].ID == "" && (id != "revived" || a.World.Now() < start+110*time.Second) {
-			a.failf("the service %s was removed before its time", id)
+			a.failf("the service %s was removed too early", id)
 		}
 	}
 }

@@ -184,6 +184,6 @@ func (a *auditor) transferLeadership() {
 	a.expect(http.StatusOK, "s1", "POST /v1/operator/raft/transfer-leader", nil)
 	a.sleep(2 * time.Second)
 	if a.Leader() == former {
-		a.failf("%s still leads after a transfer of its leadership", former)
+		a.failf("%s is still the leader after a leadership transfer", former)
 	}
 }

@@ -266,7 +266,7 @@ func (k *contender) checkEnded() {
 	}
 	age := time.Since(k.renewed)
 	if age < k.Plan.Scenario.Earliest(lockTTL) && !k.lock.destroyed[k.session] {
-		k.World.Violate("session TTL", "the session of %s has a TTL of %v, was renewed %v ago and has ended: %s",
+		k.World.Violate("session TTL", "the session of %s has a TTL of %v, was renewed %v ago, but has ended: %s",
 			k.name, lockTTL, age, k.session)
 	}
 }
@@ -278,7 +278,7 @@ func (k *contender) checkEndedWhileHealthy() {
 	age := time.Since(k.renewed)
 	bounds := k.Plan.Scenario.Checks.Bounds != ""
 	if bounds && m.Healthy(k.World.Now(), age+machine.Detection) && !k.lock.destroyed[k.session] {
-		k.World.Violate("session on health", "the session of %s, last seen %v ago, has ended, and %s and its "+
+		k.World.Violate("session on health", "the session of %s, last seen %v ago, has ended, although %s and its "+
 			"job are healthy: %s", k.name, age, m.Agent, k.session)
 	}
 }

@@ -226,11 +226,12 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 		for _, q := range questions(group) {
 			r, known := s.last[m.Agent+" "+q.name]
 			if want := up[q.service]; !known || !slices.Equal(r.found, want) {
-				return false, fmt.Sprintf("the DNS of %s resolved %s to %v at %v, want %v", m.Agent, q.name,
+				return false, fmt.Sprintf("the DNS server of %s resolved %s to %v at %v, want %v", m.Agent, q.name,
 					r.found, r.sent, want)
 			}
 			if age := s.World.Now() - r.sent; age > s.maxSilence() {
-				return false, fmt.Sprintf("the DNS of %s has not answered about %s for %v", m.Agent, q.name, age)
+				return false, fmt.Sprintf("the DNS server of %s has not answered queries for %s for %v",
+					m.Agent, q.name, age)
 			}
 		}
 	}

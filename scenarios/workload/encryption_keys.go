@@ -70,7 +70,7 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 
 func (e *encryption) checkKeys(counts keyCounts, everywhere string) {
 	if n := counts.installed[everywhere]; everywhere != "" && n < counts.keyrings {
-		e.World.Violate("durable gossip keys", "all agents had the key %s, and now %d of %d keyrings do",
+		e.World.Violate("durable gossip keys", "all agents had the key %s, but now only %d of %d keyrings do",
 			everywhere, n, counts.keyrings)
 	}
 }

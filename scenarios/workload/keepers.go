@@ -14,7 +14,7 @@ import (
 
 var keepersGroup = Group{
 	Key: "keepers", Nodes: "k", Most: 2,
-	Does: "have a key each that is deleted with its session",
+	Does: "each hold a key that is deleted with its session",
 }
 
 var keepersInvariants = []verdict.Invariant{
@@ -123,8 +123,8 @@ func (k *keeper) alive(ctx context.Context) (bool, error) {
 func (k *keeper) compare(before, exists, after bool) {
 	switch {
 	case exists && !before:
-		k.World.Violate("keys of sessions", "%s has the key %s, and its session %s had ended", k.name, k.key, k.session)
+		k.World.Violate("keys of sessions", "%s has the key %s, but its session %s had ended", k.name, k.key, k.session)
 	case !exists && after:
-		k.World.Violate("keys of sessions", "%s lacks the key %s, and its session %s exists", k.name, k.key, k.session)
+		k.World.Violate("keys of sessions", "%s lacks the key %s, but its session %s exists", k.name, k.key, k.session)
 	}
 }

@@ -148,7 +148,7 @@ func (l *lock) DestroySession() {
 // reacquired reports whether a contender got the lock since the faults ended.
 func (l *lock) reacquired() (bool, string) {
 	n := len(l.acquired)
-	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender gets it"
+	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender has acquired the lock"
 }
 
 // record executes an operation on the lock or a session and adds it to the history.
@@ -192,7 +192,7 @@ type acquisition struct {
 func (l *lock) recordAcquisition(client string, token uint64, started time.Duration) {
 	for _, a := range l.acquired {
 		if a.returned < started && a.token >= token {
-			l.World.Violate("fencing tokens", "%s got %d, and %d was handed out before", client, token, a.token)
+			l.World.Violate("fencing tokens", "%s got token %d, but token %d was issued earlier", client, token, a.token)
 		}
 	}
 	l.checkLockDelay(client)
@@ -258,7 +258,7 @@ func (l *lock) write(client, session string, token uint64) {
 			r.token))
 		return
 	case token == r.token && session != r.session && r.session != "":
-		l.World.Violate("fencing tokens", "%s has token %d, and so has another holder", client, token)
+		l.World.Violate("fencing tokens", "%s has token %d, and so does another holder", client, token)
 	}
 	r.token = token
 	r.session = session

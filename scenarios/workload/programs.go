@@ -120,11 +120,11 @@ func (w *programs) settled() (bool, string) {
 	for _, p := range w.all {
 		switch {
 		case p.locked <= w.healed:
-			return false, p.name + " does not get the lock"
+			return false, p.name + " has not acquired the lock"
 		case p.admitted <= w.healed:
-			return false, p.name + " does not get a slot of the semaphore"
+			return false, p.name + " has not acquired a semaphore slot"
 		case !slices.Equal(p.found, names):
-			return false, fmt.Sprintf("%s finds the services of %v, and those of %v are alive", p.name, p.found, names)
+			return false, fmt.Sprintf("%s finds the services of %v, but those of %v are alive", p.name, p.found, names)
 		}
 	}
 	return true, ""

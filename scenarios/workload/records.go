@@ -26,12 +26,12 @@ func (r *record) differs(ports map[string]int, checks []api.HealthCheck) string 
 	for _, id := range slices.Sorted(maps.Keys(r.registered)) {
 		known := r.registered[id]
 		if !known.allows(ports[id]) {
-			return fmt.Sprintf("%s has port %d, and port %d was acknowledged last (0: not registered)", id, ports[id],
+			return fmt.Sprintf("%s has port %d, but port %d was acknowledged last (0: not registered)", id, ports[id],
 				known.port)
 		}
 		on := slices.ContainsFunc(checks, func(c api.HealthCheck) bool { return c.CheckID == api.ServiceMaintenance+id })
 		if on != known.maintenance && !known.uncertain && len(known.pending) == 0 {
-			return fmt.Sprintf("the maintenance mode of %s is %t, and %t was acknowledged last", id, on, known.maintenance)
+			return fmt.Sprintf("the maintenance mode of %s is %t, but %t was acknowledged last", id, on, known.maintenance)
 		}
 	}
 	return ""

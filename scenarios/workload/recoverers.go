@@ -32,7 +32,7 @@ var recoverersInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "separate recoveries",
-		Means: "servers that were recovered apart never form one raft group",
+		Means: "servers that were recovered separately never form one raft group",
 	},
 }
 
@@ -181,6 +181,7 @@ func (r recoverer) checkRecovered(survivors []string, advice string, hasWrite bo
 
 func (r recoverer) checkSeparate(groupSize int) {
 	if groupSize != 1 {
-		r.World.Violate("separate recoveries", "%s recovered two servers apart, and one has added the other to its group", r.name)
+		r.World.Violate("separate recoveries",
+			"%s recovered two servers separately, but one has added the other to its group", r.name)
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 var renamersGroup = Group{
 	Key: spec.Renamers, Nodes: "r", Most: 2, Agents: true,
-	Does: "rename a node each in the catalog, also to names of client agents",
+	Does: "each rename a node in the catalog, sometimes to the name of a client agent",
 }
 
 var renamesInvariants = []verdict.Invariant{
@@ -117,7 +117,7 @@ func (k *renamer) handleClaim(agent string, err error) {
 	}
 	time.Sleep(2 * cluster.CheckEvery) // the monitor sees a death a little later than the leader
 	if !k.monitor.Suspected(agent) {
-		k.World.Violate("names are kept", "%s calls its node %s, which is the name of a live agent", k.name, agent)
+		k.World.Violate("names are kept", "%s renamed its node to %s, which is the name of a live agent", k.name, agent)
 		return
 	}
 	k.nodeName = agent

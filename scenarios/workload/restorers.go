@@ -34,7 +34,7 @@ var restorersInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "locks after a restore",
-		Means: "a lock that a restore takes away keeps its lock-delay, and no `LockIndex` of a key is given out twice",
+		Means: "a lock that a restore releases keeps its lock-delay, and no `LockIndex` of a key is issued twice",
 	},
 	{
 		Names: "imported keys",

@@ -92,7 +92,8 @@ func (l *restoreLog) wrote(index uint64, state *fsm.State) {
 // restored checks the state after a restore. saved is the index at which the snapshot was taken.
 func (l *restoreLog) restored(index uint64, state *fsm.State, saved uint64) {
 	if highest := max(saved, l.versions[len(l.versions)-1].index); index <= highest {
-		l.world.Violate("indexes after a restore", "the indexes continue at %d, and %d was given out already", index, highest)
+		l.world.Violate("indexes after a restore",
+			"the indexes continue at %d, but %d was already assigned", index, highest)
 	}
 	same := countImported(state) == importedKeys
 	if saved != consulSnapshotIndex {
@@ -109,7 +110,7 @@ func (l *restoreLog) restored(index uint64, state *fsm.State, saved uint64) {
 func (l *restoreLog) checkAcknowledged(acknowledged map[uint64]int) {
 	for _, saved := range slices.Sorted(maps.Keys(acknowledged)) {
 		if l.restores[saved] < acknowledged[saved] {
-			l.world.Violate("restored state", "%d restores of index %d were acknowledged, and %d took effect",
+			l.world.Violate("restored state", "%d restores of index %d were acknowledged, but %d took effect",
 				acknowledged[saved], saved, l.restores[saved])
 		}
 	}

@@ -200,7 +200,7 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 			s.lastListed[name] = max(at, index)
 		case known && index >= at: // the leader is not behind
 			delete(s.lastListed, name)
-			s.World.Violate("nodes stay in the catalog", "%s was deregistered, and did not leave", name)
+			s.World.Violate("nodes stay in the catalog", "%s was deregistered, but did not leave", name)
 		}
 	}
 }
@@ -399,7 +399,7 @@ func nodeOfCommand(command []byte) string {
 // differs describes the first mismatch between an agent, the catalog and the true state, or returns "".
 func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
 	if !a.Local().InSync() {
-		return "it is not in sync"
+		return "the agent is not in sync"
 	}
 	services, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(m.Agent))
 	if err != nil {
@@ -438,7 +438,7 @@ func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
 		return "the catalog does not show its node as alive"
 	}
 	if !slices.Equal(local, inCatalog) {
-		return fmt.Sprintf("it has %v, the catalog %v", local, inCatalog)
+		return fmt.Sprintf("the agent has %v, but the catalog has %v", local, inCatalog)
 	}
 	return ""
 }

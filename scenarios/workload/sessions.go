@@ -50,7 +50,7 @@ func (l *lock) checkSessionEnd(m *machine.Machine, id string, now time.Duration)
 			m.Stopped, dead, id)
 	case m.Stopped == 0 && !m.JobUp && down > 0 && now-down > machine.Detection:
 		l.World.Violate("end of a session",
-			"the job of %s is down since %v, and more than %v later the session %s still exists",
+			"the job of %s has been down since %v, and more than %v later the session %s still exists",
 			m.Agent, down, machine.Detection, id)
 	}
 }

@@ -63,7 +63,8 @@ func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 
 func (t *tenant) checkFailedDeletion(faults faultLog, k *token, agent string, call time.Duration, err error) {
 	if spec.DatacenterOf(agent) == k.home && !faults.restartsAgents() && faults.calm(k.home, call) {
-		t.World.Violate("revocation available", "%s could not delete token %s, and no fault was inside its datacenter: %v",
+		t.World.Violate("revocation available",
+			"%s could not delete token %s, although there was no fault in its datacenter: %v",
 			agent, k.accessor, err)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 var viewersGroup = Group{
 	Key: spec.Viewers, Nodes: "ui", Most: 1,
-	Does: "change the checks of a node each while they have the first page of the web UI open",
+	Does: "each change the checks of a node while they have the web UI's first page open",
 }
 
 var viewersInvariants = []verdict.Invariant{{

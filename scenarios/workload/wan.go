@@ -91,7 +91,7 @@ func describeWAN(s spec.Scenario) string {
 	b.WriteString("Clients in each datacenter use the keys of all, and resolve prepared queries that fail over.")
 	if !hasWANBounds(s) {
 		b.WriteString("\nTheir response times are not checked: that needs the plain network \"lan\", fast disks and " +
-			"nearly true clocks.")
+			"nearly accurate clocks.")
 	}
 	return b.String()
 }
@@ -184,7 +184,7 @@ func (w *wan) audit(ctx context.Context, c *client, dc int) {
 func (w *wan) checkWrittenOnce(pairs api.KVPairs) {
 	for _, p := range pairs {
 		if p.ModifyIndex != p.CreateIndex {
-			w.World.Violate("remote write at most once", "%s was sent once, and applied at index %d and at %d",
+			w.World.Violate("remote write at most once", "%s was sent once, but applied at index %d and at %d",
 				p.Key, p.CreateIndex, p.ModifyIndex)
 		}
 	}

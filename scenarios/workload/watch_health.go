@@ -14,7 +14,7 @@ import (
 
 var healthWatchersGroup = Group{
 	Key: "health_watchers", Nodes: "n", Most: 3, Agents: true,
-	Does: "watch the job of a client agent each, with a filter",
+	Does: "each watch the job of a client agent, with a filter",
 }
 
 // healthWatcher watches the job of an agent, with a filter.

@@ -15,7 +15,7 @@ import (
 
 var watchersGroup = Group{
 	Key: "watchers", Nodes: "w", Most: 3,
-	Does: "watch a key each",
+	Does: "each watch one key",
 }
 
 // keyWatcher watches one key.

@@ -122,8 +122,9 @@ func (c *Console) findCampaignProgram(ctx context.Context) (string, error) {
 	if program, err := exec.LookPath(campaignProgram); err == nil {
 		return program, nil
 	}
-	return "", fmt.Errorf("%w: %s is neither beside simctl nor in PATH, and its sources are missing; install Tribune's "+
-		"package, or run go install -C cmd/%[2]s in a clone", errInput, campaignProgram)
+	return "",
+		fmt.Errorf("%w: %s is neither in simctl's folder nor in PATH, and its sources are missing; install Tribune's "+
+			"package, or run go install -C cmd/%[2]s in a clone", errInput, campaignProgram)
 }
 
 // buildCampaignProgram builds the program as a tool of its module, which the go command keeps in its cache.

@@ -68,7 +68,7 @@ func commands() []command {
 		{"explore", "[options] FILE...", "search for runs that fail, guided by the states reached", (*Console).explore},
 		{"campaign", "[options] FILE|TEST", "run a resumable search that other machines can join",
 			(*Console).runCampaign},
-		{"shrink", "[options] FILE", "make a failing scenario smaller, as long as it still fails", (*Console).shrink},
+		{"shrink", "[options] FILE", "shrink a failing scenario while it still fails", (*Console).shrink},
 		{"mutants", "[options] [NAME...]", "build agents with deliberate bugs and check that scenarios catch them",
 			(*Console).mutants},
 		{"evaluate", "[options] [STUDY...]", "measure what papers claim about gossip, coordinates and elections",

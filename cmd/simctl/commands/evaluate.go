@@ -32,7 +32,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 	}
 	studies, err := evaluate.Named(selected)
 	if err != nil {
-		return fmt.Errorf("%w: %w; there are %s and all", errInput, err, strings.Join(names, ", "))
+		return fmt.Errorf("%w: %w; choose from %s and all", errInput, err, strings.Join(names, ", "))
 	}
 	if *seeds != "" {
 		if o.Seeds, err = seedRange(*seeds); err != nil {

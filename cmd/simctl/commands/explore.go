@@ -40,7 +40,7 @@ func (c *Console) explore(ctx context.Context, args []string) error {
 	var o exploreOptions
 	f := flags("explore", "[options] FILE...",
 		`Looks for runs that fail: generates faults, topologies and workloads from each file, and
-varies those that reached states no run had reached before. The file's key explore sets
+varies those that reached states no run had reached before. The file's explore key sets
 the bounds (docs/scenario-reference.md). Each failure is one line with the command that
 repeats it.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1 until interrupted)")
@@ -52,7 +52,7 @@ repeats it.`)
 	f.Uint64Var(&o.repeatEvery, "again", 50, "run the first case and one in `N` twice, to check determinism; 0: never")
 	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from this scenario's cases in that corpus, and save "+
 		"new ones there")
-	f.StringVar(&o.dir, "report", "runs/explore", "`DIR`: write the scenarios that fail there")
+	f.StringVar(&o.dir, "report", "runs/explore", "`DIR`: write failing scenarios there")
 	mutantVar(f, &o.mutant)
 	f.BoolVar(&o.states, "states", false, "list the states that were reached, at the end")
 	files, err := parse(f, args)
@@ -63,7 +63,8 @@ repeats it.`)
 	case len(files) == 0:
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/storm.yaml", errInput)
 	case o.unguided && o.guide.given():
-		return fmt.Errorf("%w: -branch, -coverage and -shipped guide a search, so they do not go with -unguided", errInput)
+		return fmt.Errorf("%w: -branch, -coverage and -shipped guide a search, so they cannot be combined with -unguided",
+			errInput)
 	case len(files) > 1 && o.seeds == "" && o.limit == 0:
 		return fmt.Errorf("%w: the first of %d files would be explored forever; give -for or -seeds", errInput,
 			len(files))

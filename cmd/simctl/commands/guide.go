@@ -20,8 +20,8 @@ type guideOptions struct {
 }
 
 func (o *guideOptions) define(f *flag.FlagSet) {
-	f.BoolVar(&o.branch, "branch", false, "return to the moments of rare states, and try short branches from them")
-	f.BoolVar(&o.coverage, "coverage", false, "count the agent's blocks of code as states; needs a separate build")
+	f.BoolVar(&o.branch, "branch", false, "go back to where rare states were reached, and try short branches from there")
+	f.BoolVar(&o.coverage, "coverage", false, "count the agent's covered code blocks as states; needs a separate build")
 	f.BoolVar(&o.shipped, "shipped", false, "also start from the scenarios that come with simctl")
 }
 

@@ -97,7 +97,7 @@ func (t *timeValue) Set(text string) error {
 		return errors.New("give a time with its unit, such as 12.5s or 10m")
 	}
 	if d < 0 {
-		return errors.New("give a time that is not negative")
+		return errors.New("the time must not be negative")
 	}
 	*t = timeValue(d)
 	return nil

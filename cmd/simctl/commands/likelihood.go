@@ -21,7 +21,7 @@ func (o runOptions) checkLikelihood() error {
 		return fmt.Errorf("%w: -likelihood %d: give a number of futures from 1 to %d, such as %d", errInput, o.futures,
 			maxFutures, likelihood.DefaultFutures)
 	case o.futures > 0 && (o.verbose || o.cover != ""):
-		return fmt.Errorf("%w: -likelihood needs further runs, so it does not go with -v or -cover", errInput)
+		return fmt.Errorf("%w: -likelihood needs further runs, so it cannot be combined with -v or -cover", errInput)
 	}
 	return nil
 }
@@ -56,6 +56,6 @@ func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.C
 // suggestLikelihood points to the option that finds the moment at which a failed run went wrong.
 func (o runOptions) suggestLikelihood() {
 	const futures = likelihood.DefaultFutures
-	o.printf("  likelihood   -likelihood %d shows when the run went wrong, from up to %d further runs\n", futures,
+	o.printf("  likelihood   -likelihood %d shows when the run went wrong, using up to %d more runs\n", futures,
 		futures*likelihood.MaxMoments)
 }

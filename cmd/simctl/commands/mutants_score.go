@@ -128,7 +128,7 @@ func describeResult(r scoring.Result) string {
 			text.Count(r.Reached, "run"), r.Candidates, r.Tried, r.Diverged)
 	}
 	return fmt.Sprintf("run %d: %s, seed %d: %s", r.Tried, r.By.Order.Scenario.Name, r.By.Order.Seed,
-		cmp.Or(strings.Join(r.Checks, ", "), "it did not end"))
+		cmp.Or(strings.Join(r.Checks, ", "), "the run hung"))
 }
 
 func replayCommand(r scoring.Run, mutant string) string {

@@ -24,7 +24,7 @@ const startSpacing = 1_000_000
 func (o mutantsOptions) checkStarts() error {
 	switch {
 	case o.starts == 0 && (o.guide.given() || o.storm != ""):
-		return fmt.Errorf("%w: -branch, -coverage, -shipped and -from belong to -starts; give that too", errInput)
+		return fmt.Errorf("%w: -branch, -coverage, -shipped and -from require -starts", errInput)
 	case o.starts == 0:
 		return nil
 	case o.starts < 0 || o.bound > startSpacing:
@@ -32,9 +32,9 @@ func (o mutantsOptions) checkStarts() error {
 	case !o.plain && !o.guided:
 		return fmt.Errorf("%w: -starts measures searches; give -plain, -guided or both", errInput)
 	case o.guide.given() && !o.guided:
-		return fmt.Errorf("%w: -branch, -coverage and -shipped change the search of -guided; give that too", errInput)
+		return fmt.Errorf("%w: -branch, -coverage and -shipped require -guided", errInput)
 	case o.rate > 0 || o.update || o.list:
-		return fmt.Errorf("%w: -starts does not go with -rate, -update or -list", errInput)
+		return fmt.Errorf("%w: -starts cannot be combined with -rate, -update or -list", errInput)
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func summarizeCosts(plain, guided explore.Costs) string {
 		fmt.Fprintf(&b, "  guided: %v\n", guided)
 	}
 	if len(plain) > 0 && len(guided) > 0 && plain.Median().Found && guided.Median().Found {
-		fmt.Fprintf(&b, "  in the median, guided takes %.2f times as long\n",
+		fmt.Fprintf(&b, "  the guided search takes %.2f times as long (median)\n",
 			guided.Median().Time.Seconds()/plain.Median().Time.Seconds())
 	}
 	return b.String()

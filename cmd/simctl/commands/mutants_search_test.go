@@ -10,14 +10,14 @@ import (
 
 func TestConflictingSearchOptions(t *testing.T) {
 	for line, want := range map[string]string{
-		"mutants -guided -branch blind-cas":           "belong to -starts",
+		"mutants -guided -branch blind-cas":           "require -starts",
 		"mutants -starts 3 blind-cas":                 "give -plain, -guided or both",
 		"mutants -starts -1 -plain blind-cas":         "-starts must be at least 1",
-		"mutants -starts 3 -plain -shipped blind-cas": "change the search of -guided",
-		"mutants -starts 3 -plain -rate 2 blind-cas":  "does not go with -rate",
-		"explore -unguided -branch storm":             "do not go with -unguided",
+		"mutants -starts 3 -plain -shipped blind-cas": "require -guided",
+		"mutants -starts 3 -plain -rate 2 blind-cas":  "cannot be combined with -rate",
+		"explore -unguided -branch storm":             "cannot be combined with -unguided",
 		"run -likelihood -1 canary":                   "give a number of futures",
-		"run -likelihood 5 -v canary":                 "does not go with -v",
+		"run -likelihood 5 -v canary":                 "cannot be combined with -v",
 	} {
 		if _, stderr, _ := simctl(strings.Fields(line)...); !strings.Contains(stderr, want) {
 			t.Errorf("simctl %s: stderr = %q, want it to contain %q", line, stderr, want)

@@ -28,7 +28,7 @@ func perturbations() []perturbation {
 		{name: "64 KB more environment", perturb: launch.Perturb{EnvBytes: 64 << 10}},
 		{name: "a ticker outside the bubble", perturb: launch.Perturb{Ticker: time.Millisecond}},
 		{name: "heap ballast", perturb: launch.Perturb{Ballast: 8 << 20}},
-		{name: "twice the collections", perturb: launch.Perturb{ExtraGC: 1}},
+		{name: "twice as many GC cycles", perturb: launch.Perturb{ExtraGC: 1}},
 		{name: "a CPU without AES", perturb: launch.Perturb{Hash: true}},
 	}
 }
@@ -81,7 +81,7 @@ event that differs is named.`)
 	}
 	n := len(all) * len(seeds)
 	p.line.Clear()
-	c.printf("%d of %d seeds are the same run under all %d perturbations; %d different runs in all\n", n-diverged, n,
+	c.printf("%d of %d seeds gave the same run under all %d perturbations; %d different runs in all\n", n-diverged, n,
 		len(perturbations()), len(seen))
 	if diverged > 0 {
 		return errFailed

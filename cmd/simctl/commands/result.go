@@ -51,7 +51,7 @@ func (o runOptions) printResult(run report.Run) {
 	took, turns := run.Took.Seconds(), r.Figures.Turns
 	if o.details {
 		o.printf("  outage       %s\n", r.Figures.Outage())
-		o.printf("  schedule     %v: %d turns of goroutines, %d lost at scheduling points; "+
+		o.printf("  schedule     %v: %d turns of goroutines, %d of them preempted; "+
 			"about %.0f pairs, %.0f sequences of four\n",
 			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
 	}

@@ -136,7 +136,7 @@ func TestCheck(t *testing.T) {
 		"stale read of a later value": {func(s *script) {
 			s.read(Stale, "1", 1)
 			s.write(setA("1"))
-		}, "fits no state"},
+		}, "matches no state"},
 		"reads that go back during a write": {func(s *script) {
 			s.disturb()
 			s.write(setA("1"))

@@ -108,7 +108,8 @@ func (c *checker) refuteOrder() (refuted bool) {
 				break
 			}
 			if at == len(c.versions)-1 {
-				c.violate(Responses, "%v: fits no state between its call and return; after index %d: %s", o, c.versions[oldest].index,
+				c.violate(Responses, "%v: matches no state between its call and return; after index %d: %s",
+					o, c.versions[oldest].index,
 					c.mismatch(o, oldest))
 				return true
 			}
@@ -145,7 +146,8 @@ func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
 		c.violate(Responses, "%v: as the write at index %d: %s", stuck, c.versions[at+1].index,
 			stuck.differs(c.versions[at+1].response))
 	default:
-		c.violate(Responses, "%v: fits no state between its call and return; after index %d: %s", stuck, c.versions[at].index,
+		c.violate(Responses, "%v: matches no state between its call and return; after index %d: %s",
+			stuck, c.versions[at].index,
 			c.mismatch(stuck, at))
 	}
 }
@@ -165,6 +167,6 @@ func (c *checker) fitsAnyState(o *observation) bool {
 			return true
 		}
 	}
-	c.violate(Responses, "%v: fits no state; after index %d: %s", o, c.versions[likely].index, c.mismatch(o, likely))
+	c.violate(Responses, "%v: matches no state; after index %d: %s", o, c.versions[likely].index, c.mismatch(o, likely))
 	return false
 }

@@ -94,7 +94,7 @@ func (c *checker) checkSession(n session, versions []version) {
 		}
 	}
 	if due, found := c.quietFor(latest, c.Clocks.latest(2*n.ttl()+time.Second)+latency); found && n.ttl() > 0 && aliveAt > due {
-		c.violate(Expiry, "the session %s with the TTL %s was not renewed after %v, and still existed at %v", n.ID, n.TTL,
+		c.violate(Expiry, "the session %s with the TTL %s was not renewed after %v, but still existed at %v", n.ID, n.TTL,
 			latest, aliveAt)
 	}
 }
