@@ -156,7 +156,7 @@ func (n *Node) exitSelf(p *process, err error) {
 // the process.
 func (n *Node) signal(p *process, s syscall.Signal) (fatal bool) {
 	switch {
-	case s == syscall.SIGKILL, s == syscall.SIGSTOP:
+	case s == syscall.SIGKILL:
 		return true
 	case p.tag.Handles(s):
 		p.tag.Signal(s)
@@ -166,14 +166,22 @@ func (n *Node) signal(p *process, s syscall.Signal) (fatal bool) {
 }
 
 // Signal sends a signal to the node's process. An unhandled signal ends the process, except SIGCHLD, SIGURG, SIGWINCH
-// and SIGCONT. SIGSTOP ends it too; use Pause to suspend a process.
+// and SIGCONT. SIGSTOP pauses the process, as Pause does, until SIGCONT.
 func (n *Node) Signal(s syscall.Signal) {
 	p := n.running()
 	if p == nil {
 		return
 	}
 	n.world.Recordf(trace.Life, n.name, "", "%v", s)
-	if n.signal(p, s) {
+	if s == syscall.SIGCONT && p.suspended.Swap(false) {
+		n.pause(p, -1)
+	}
+	switch {
+	case s == syscall.SIGSTOP:
+		if !p.suspended.Swap(true) {
+			n.pause(p, 1)
+		}
+	case n.signal(p, s):
 		n.exit(p, &SignalError{s})
 	}
 }

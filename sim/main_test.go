@@ -87,7 +87,7 @@ func childMain(test testCase) launch.Main {
 func testCases() map[string]testCase {
 	return map[string]testCase{
 		"exit": exit, "stop": stop, "kill": kill, "power": power, "pause": pause, "panic": panics,
-		"panic at kill": panicAtKill, "clocks": clocks,
+		"panic at kill": panicAtKill, "clocks": clocks, "stop signal": stopSignal,
 		"log": logs, "violations": violations, "streams": streams, "event order": eventOrder, "many restarts": manyRestarts,
 		"memory released": memoryReleased, "signals": signals, "machine info": machineInfo, "mains": mains,
 		"process exits": processExits, "plain files": plainFiles, "leaks": leaks,

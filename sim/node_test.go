@@ -97,6 +97,18 @@ func stop(s *fixture) {
 	}
 }
 
+// stopSignal tests that SIGSTOP pauses a process until SIGCONT, however often each is sent.
+func stopSignal(s *fixture) {
+	n := s.node("n")
+	n.Start(forever)
+	for i, signal := range []syscall.Signal{syscall.SIGCONT, syscall.SIGSTOP, syscall.SIGSTOP, syscall.SIGCONT} {
+		n.Signal(signal)
+		if want := signal == syscall.SIGSTOP; !n.Running() || n.Paused() != want {
+			s.errorf("after signal %d (%v): Running(), Paused() = %t, %t; want true, %t", i, signal, n.Running(), n.Paused(), want)
+		}
+	}
+}
+
 // startWriter starts a program that writes and syncs one file, and writes another without a sync. It
 // returns after both writes.
 func startWriter(s *fixture, n *sim.Node) {

@@ -46,6 +46,7 @@ func unsupportedPrograms() map[string]struct {
 		"unknown option": {func() { _ = syscall.SetsockoptInt(newSocket(syscall.SOCK_STREAM), syscall.SOL_SOCKET, 999, 1) },
 			[]string{"the socket option 999 of level 1"}},
 		"limit": {func() { _ = syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{}) }, []string{"the limit RLIMIT_FSIZE"}},
+		"stop":  {func() { _ = syscall.Kill(syscall.Getpid(), syscall.SIGSTOP) }, []string{"by syscall.Kill", "SIGSTOP from a process"}},
 		"exec":  {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
 		"poll": {func() { _, _ = unix.EpollCreate1(0) }, []string{"epoll_create1, by syscall.RawSyscall",
 			"in golang.org/x/sys/unix.EpollCreate1"}},

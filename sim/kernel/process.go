@@ -55,22 +55,25 @@ func exit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func kill(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	return 0, p.kill(int(int32(c.Args[0])), syscall.Signal(c.Args[1]))
+	return 0, p.kill(c, syscall.Signal(c.Args[1]))
 }
 
 func tgkill(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	return 0, p.kill(int(int32(c.Args[0])), syscall.Signal(c.Args[2]))
+	return 0, p.kill(c, syscall.Signal(c.Args[2]))
 }
 
 // kill sends a signal to the process itself or to a command. A negative ID means a process
 // group; each process is alone in its group.
-func (p *Process) kill(to int, s syscall.Signal) syscall.Errno {
+func (p *Process) kill(c detrt.Call, s syscall.Signal) syscall.Errno {
+	to := int(int32(c.Args[0]))
 	to = max(to, -to)
 	command := p.commands[to]
 	switch {
 	case to != pid && to != 0 && command == nil:
 		return unix.ESRCH
 	case s == 0:
+	case s == unix.SIGSTOP:
+		return p.refuseFeature(c, "SIGSTOP from a process")
 	case command != nil:
 		command.cancel()
 		if s == unix.SIGKILL {
