@@ -221,7 +221,7 @@ func (s System) customTriggers() []nemesis.Trigger {
 func (s System) topology() nemesis.Topology {
 	c := nemesis.Topology{Servers: s.Nodes, Points: s.customTriggers()}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
-		c.Roles = append(c.Roles, nemesis.Role{Name: name, Words: "the " + name + " of that time"})
+		c.Roles = append(c.Roles, nemesis.Role{Name: name, Words: "the current " + name})
 	}
 	follower := nemesis.Follower()
 	_, leads := s.Roles[follower.Unless]

@@ -21,7 +21,7 @@ type Topology struct {
 // Role is a temporary role of a node, such as leader.
 type Role struct {
 	Name    string
-	Words   string // a description, such as "the leader of that time"
+	Words   string // a description, such as "the current leader"
 	Outside bool   // the node with the role is in neither Servers nor Others
 	// Unless names another role, such as "leader", and makes this a shared role, such as "follower". While some node
 	// holds the role Unless, every other running server holds this role. A fault targets one of them at random.
@@ -30,7 +30,7 @@ type Role struct {
 
 // Follower returns the role of the servers that do not have the role "leader".
 func Follower() Role {
-	return Role{Name: "follower", Words: "a follower of that time", Unless: "leader"}
+	return Role{Name: "follower", Words: "a current follower", Unless: "leader"}
 }
 
 // Cluster is the program under test, as far as faults involve it. Unless stated otherwise, its
