@@ -231,7 +231,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"no-kind":    `no fault is called "partitoin"`, "no-shape": `no partition is called "round"`,
 		"no-target":       `there is no server "leader"`,
 		"execs":           "node n leaves the simulated world: execve /bin/ls, by syscall.Exec",
-		"invalid-utf8":    `with value "\xff`,
+		"invalid-utf8":    `and value "\xff`,
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",
 		"do-hangs":        "client1 did not return from Do", "check-panics": "the system's Check panics: cannot count",
 		"unknown-op-id":   "the system's Anomalies names operation ",

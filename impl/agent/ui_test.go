@@ -164,7 +164,7 @@ func TestUIBookmarks(t *testing.T) {
 			}
 		}
 		b.open("/my/ui/dc1/services/web", `href="https://example.com/dc1?s=web"`)
-		b.expect("GET", "/my/ui/moon/services", "", 404, `no datacenter "moon"`)
+		b.expect("GET", "/my/ui/moon/services", "", 404, `Datacenter "moon" is unknown`)
 		b.expect("GET", "/ui/", "", 404)
 	}, func(c *config.Config) {
 		c.UI = config.UI{ContentPath: "my/ui", Dashboard: "https://example.com/{{Datacenter}}?s={{Service.Name}}"}

@@ -137,7 +137,7 @@ func TestACLUsageErrors(t *testing.T) {
 		"acl token create -node-identity n":                      "expected NAME:DC",
 		"acl token create -service-identity web:":                "expected NAME or",
 		"acl token create -policy-id ''":                         "must not be empty",
-		"acl token create -var web":                              "expected name:VALUE",
+		"acl token create -var web":                              "expected a single name:VALUE",
 		"acl token create -templated-policy-file testdata/token": "Parsing testdata/token",
 		"acl policy create -name a -rules @none":                 "Error loading rules",
 		"acl role read":                                          "-id or -name",

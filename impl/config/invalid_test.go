@@ -148,7 +148,7 @@ func TestErrorsNameFileAndLine(t *testing.T) {
 			"x.json: line 1: retry_join: [a] is not a string, number or boolean"},
 		{"a list for a duration",
 			[]string{"-config-file", file(t, "x.json", `{"dns_config": {"service_ttl": {"web": ["1s"]}}}`)},
-			"x.json: line 1: dns_config.service_ttl: web: [1s] is neither"},
+			"x.json: line 1: dns_config.service_ttl: web: [1s] is not a string"},
 		{"an empty list for a string", []string{"-config-file", file(t, "x.json", `{"node_name": []}`)},
 			"x.json: line 1: node_name: [] is a list"},
 		{"an empty list for an object", []string{"-config-file", file(t, "x.json", `{"ports": []}`)},

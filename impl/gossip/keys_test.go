@@ -139,7 +139,7 @@ func TestKeyringNamesAbsentMembers(t *testing.T) {
 			w.Errorf("Keyring(install) with a silent member = %+v, want 1/2 successes", r)
 		}
 		time.Sleep(time.Minute)
-		if r := w.keyring(keyring.List, ""); r.Error != "" || !strings.HasPrefix(r.Messages[name(2)], "Failed") {
+		if r := w.keyring(keyring.List, ""); r.Error != "" || !strings.HasPrefix(r.Messages[name(2)], "Node has failed") {
 			w.Errorf("Keyring(list) with a failed member = %+v, want a message and no error", r)
 		}
 	})

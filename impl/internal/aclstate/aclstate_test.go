@@ -95,7 +95,7 @@ func TestRejectedCommandsChangeNothing(t *testing.T) {
 		"is stale":                     {Op: update, CAS: 1, Role: role},
 		"already exists":               {Op: update, Policy: &api.ACLPolicy{ID: policy.ID, Name: "Global-Management"}},
 		"Changing the Rules":           {Op: update, Policy: &api.ACLPolicy{ID: api.ACLManagementPolicyID, Name: "x"}},
-		"unknown word":                 {Policy: &api.ACLPolicy{Name: "x", Rules: `keys "a" { policy = "deny" }`}},
+		"unknown keyword":              {Policy: &api.ACLPolicy{Name: "x", Rules: `keys "a" { policy = "deny" }`}},
 		"invalid ACL operation":        {Op: api.ACLDelete},
 	} {
 		if _, err := f.apply(r); err == nil || !strings.Contains(err.Error(), want) {
