@@ -47,7 +47,7 @@ func wanCanaries() map[string]func(*run) {
 		"healed link works":                                        failedRequest(cutLink(30*second), 1, 41*second, 0),
 		"healed link works, another link":                          failedRequest(cutLink(0), 2, 21*second, 0),
 		"healed link works, first use":                             failedRequest(lateMeeting(), 1, 19*second, 0),
-		"local operations undisturbed, before the datacenters met": failedRequest(lateMeeting(), 0, 14*second, 0),
+		"local operations undisturbed, before the datacenters met": failedRequest(lateMeeting(), 0, 14*second, time.Millisecond),
 		"nearest failover, too far":                                failoverTo(cutLink(30*second), failoverAddress(2)),
 		"nearest failover, timeout":                                failoverTo(cutLink(0), "i/o timeout"),
 	}
