@@ -53,7 +53,7 @@ func (s System) valid() error {
 		return errors.New("it has both a Check and Anomalies: leave one out")
 	}
 	if len(s.Agree) > 0 && len(s.Nodes) == 1 {
-		return errors.New("Agree needs at least two nodes, since it compares their responses")
+		return errors.New("the field Agree needs at least two nodes, since it compares their responses")
 	}
 	for role, holder := range s.Roles {
 		if role == "" || holder == nil && s.State == nil {

@@ -47,7 +47,7 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 			a, err := agent.New(t.Context(), conf, slog.New(slog.DiscardHandler))
 			if c.want == "" {
 				if err != nil {
-					t.Fatal(err)
+					t.Fatalf("New() with the files %v: %v, want no error", c.files, err)
 				}
 				if err := a.Close(); err != nil {
 					t.Error(err)

@@ -79,7 +79,7 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 		}
 	}
 	if strings.Contains(readTree(t, "d/web"), strings.TrimSpace(readTree(t, "d/admin/token"))) {
-		t.Error("the files of a client agent contain the management token")
+		t.Error("tribune init: d/web contains the management token of d/admin/token, want it absent")
 	}
 }
 
@@ -133,7 +133,7 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 			defer resp.Body.Close()
 			body, _ := io.ReadAll(resp.Body)
 			if resp.StatusCode != wantStatus && (wantStatus != 0 || resp.StatusCode == 200) {
-				t.Errorf("%s = %d %s, want status %d", line, resp.StatusCode, body, wantStatus)
+				t.Errorf("%s = %d %s, want status %d (0: any error)", line, resp.StatusCode, body, wantStatus)
 			}
 			return string(body)
 		}

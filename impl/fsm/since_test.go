@@ -13,9 +13,9 @@ import (
 	"tribune/impl/internal/since"
 )
 
-// TestTimesOfChanges applies ever longer prefixes of a log as one batch, as a server does when it
+// TestChangeTimestamps applies ever longer prefixes of a log as one batch, as a server does when it
 // starts. Entry n was appended at second n.
-func TestTimesOfChanges(t *testing.T) {
+func TestChangeTimestamps(t *testing.T) {
 	check := func(status, output string) api.RegisterRequest {
 		return api.RegisterRequest{Node: "n", Address: "10.0.0.1",
 			Checks: []api.HealthCheck{{Node: "n", CheckID: "c", Status: status, Output: output}}}
@@ -36,13 +36,13 @@ func TestTimesOfChanges(t *testing.T) {
 		{"new output", fsm.RegisterType, check("critical", "b"), []int64{2}},
 		{"new session", fsm.SessionType, session, []int64{2, 4}},
 		{"lock", fsm.KVSType, write(api.KVLock, "a"), []int64{2, 5, 4}},
-		{"write of the holder", fsm.KVSType, write(api.KVLock, "b"), []int64{2, 5, 4}},
+		{"write by the lock holder", fsm.KVSType, write(api.KVLock, "b"), []int64{2, 5, 4}},
 		{"unlock", fsm.KVSType, write(api.KVUnlock, ""), []int64{2, 4}},
 		{"second lock", fsm.KVSType, write(api.KVLock, ""), []int64{2, 8, 4}},
 		{"deletion of the tree", fsm.KVSType, write(api.KVDeleteTree, ""), []int64{2, 4}},
 		{"deletion of the node", fsm.DeregisterType, api.DeregisterRequest{Node: "n"}, nil},
 	} {
-		f, restored, withoutTimes := newFSM(t), newFSM(t), newFSM(t)
+		f, restored, withoutTimestamps := newFSM(t), newFSM(t), newFSM(t)
 		data, err := f.Encode(step.command, step.request)
 		if err != nil {
 			t.Fatal(err)
@@ -50,7 +50,7 @@ func TestTimesOfChanges(t *testing.T) {
 		stamped = append(stamped, &raft.Log{Index: uint64(i + 1), Data: data, AppendedAt: time.Unix(int64(i+1), 0)})
 		unstamped = append(unstamped, &raft.Log{Index: uint64(i + 1), Data: data})
 		f.ApplyBatch(stamped)
-		withoutTimes.ApplyBatch(unstamped)
+		withoutTimestamps.ApplyBatch(unstamped)
 
 		var saved sink
 		snapshot, err := f.Snapshot()
@@ -72,7 +72,7 @@ func TestTimesOfChanges(t *testing.T) {
 			t.Errorf("after %s and a snapshot: times = %v, %v; want %v", step.name, got, err, step.want)
 		}
 		with, _ := f.Digest()
-		if without, err := withoutTimes.Digest(); err != nil || with != without {
+		if without, err := withoutTimestamps.Digest(); err != nil || with != without {
 			t.Errorf("after %s: digest without times = %s, %v; want %s", step.name, without, err, with)
 		}
 	}

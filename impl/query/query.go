@@ -99,10 +99,10 @@ func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
 // checkNameFree returns an error if another query already has one of the new query's identifiers.
 func checkNameFree(tx *store.Txn, q api.PreparedQuery, old *row) error {
 	by := "name"
-	reason := refuse("name '%s' aliases an existing query name", q.Name)
+	reason := invalidf("name '%s' aliases an existing query name", q.Name)
 	if q.Name == "" {
 		by = "template"
-		reason = refuse("a query template with an empty name already exists")
+		reason = invalidf("a query template with an empty name already exists")
 	}
 	if q.Name != "" || q.Template.Type != "" {
 		other, err := first(tx, by, q.Name)
@@ -115,7 +115,7 @@ func checkNameFree(tx *store.Txn, q api.PreparedQuery, old *row) error {
 	}
 	other, err := first(tx, "id", q.Name)
 	if err == nil && other != nil {
-		err = refuse("name '%s' aliases an existing query ID", q.Name)
+		err = invalidf("name '%s' aliases an existing query ID", q.Name)
 	}
 	return err
 }
@@ -173,7 +173,7 @@ func Resolve(tx *store.Txn, idOrName string) (*api.PreparedQuery, error) {
 	}
 	if q != nil {
 		if q.Template.Type != "" {
-			return nil, refuse("prepared query templates can only be resolved up by name, not by ID")
+			return nil, invalidf("prepared query templates can only be resolved up by name, not by ID")
 		}
 		return &q.PreparedQuery, nil
 	}

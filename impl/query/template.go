@@ -19,13 +19,13 @@ func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 		return nil, nil
 	case api.QueryNamePrefix:
 	default:
-		return nil, refuse("Bad Template.Type '%s'", q.Template.Type)
+		return nil, invalidf("Bad Template.Type '%s'", q.Template.Type)
 	}
 	var match *regexp.Regexp
 	if q.Template.Regexp != "" {
 		var err error
 		if match, err = regexp.Compile(q.Template.Regexp); err != nil {
-			return nil, refuse("Bad Regexp: %v", err)
+			return nil, invalidf("Bad Regexp: %v", err)
 		}
 	}
 	_, err := render(q, match, q.Name)
@@ -45,7 +45,7 @@ func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.Prepare
 	expand := func(text string) string {
 		filled, err := interpolate(text, values, groups)
 		if err != nil && firstErr == nil {
-			firstErr = refuse("Bad format '%s' in Service: %v", text, err)
+			firstErr = invalidf("Bad format '%s' in Service: %v", text, err)
 		}
 		return filled
 	}

@@ -58,7 +58,8 @@ func (s *Server) tryBootstrap() (done bool) {
 // initialVoters returns the members of the first group: the expected number of servers, with the
 // lowest IDs, so that all servers choose the same ones even if they see more. It also returns the
 // other live servers, which must be asked whether a group already exists. If a server has a different
-// bootstrap_expect, it returns only that server's name, as conflict.
+// bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores all
+// other servers.
 func initialVoters(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,
 	conflict string) {
 	if expect == 1 {

@@ -67,7 +67,7 @@ class Details {
   }
 
   findingBox(finding) {
-    return make("div", { class: "wrong" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
+    return make("div", { class: "violation" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
   // around lists the writes to the same key near an operation.
@@ -99,7 +99,7 @@ class Details {
   finding(f) {
     return [
       heading(f.kind, "finding of the check " + f.check),
-      make("div", { class: "wrong" }, f.text),
+      make("div", { class: "violation" }, f.text),
       f.expected ? make("p", {}, "The scenario expects this check to fail.") : null,
       make("h3", {}, f.ops.length > 0 ? "Operations involved" : ""),
       this.list(f.ops.slice(0, 20).map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", via " + this.name(o.server) : ""}`, o, 0])),

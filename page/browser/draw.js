@@ -1,6 +1,6 @@
 "use strict";
 
-// A scene holds the state that the draw functions share: { ctx, run, filter, view, plan, colors, chosen, hits }. Drawing
+// A scene holds the state that the draw functions share: { ctx, run, filter, view, plan, colors, selected, hits }. Drawing
 // adds the position of each clickable item to hits.
 
 const FONT = '11px system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif';
@@ -339,11 +339,11 @@ function drawFindings(scene) {
 // drawChosen marks the selected item with a line through all lanes, and connects the operations of a
 // selected finding.
 function drawChosen(scene) {
-  const { ctx, run, view, plan, colors, chosen } = scene;
-  if (!chosen) return;
-  const finding = chosen.type === "finding" ? chosen : chosen.findings && chosen.findings[0];
-  const ops = finding ? finding.ops.slice(0, 8).map((i) => run.ops[i]) : chosen.type === "op" ? [chosen] : [];
-  const at = moment(chosen);
+  const { ctx, run, view, plan, colors, selected } = scene;
+  if (!selected) return;
+  const finding = selected.type === "finding" ? selected : selected.findings && selected.findings[0];
+  const ops = finding ? finding.ops.slice(0, 8).map((i) => run.ops[i]) : selected.type === "op" ? [selected] : [];
+  const at = moment(selected);
   if (at !== null) {
     ctx.fillStyle = finding ? colors.bad : colors.accent;
     ctx.globalAlpha = 0.6;

@@ -10,7 +10,7 @@ class App {
     this.filter = new Filter(run);
     this.details = new Details(document.getElementById("details"), this);
     this.theme = "system";
-    this.chosen = null;
+    this.selected = null;
     this.longestFlight = run.messages.reduce((max, m) => Math.max(max, m.took), 0);
     this.overviewOps = [...run.ops].sort((a, b) => a.call - b.call);
     this.colors = applyTheme(this.theme);
@@ -18,8 +18,8 @@ class App {
   }
 
   get scene() {
-    const { run, view, filter, colors, chosen, longestFlight, overviewOps } = this;
-    return { run, view, filter, colors, chosen, longestFlight, overviewOps, plan: this.plan, ctx: this.chart.getContext("2d"), hits: [] };
+    const { run, view, filter, colors, selected, longestFlight, overviewOps } = this;
+    return { run, view, filter, colors, selected, longestFlight, overviewOps, plan: this.plan, ctx: this.chart.getContext("2d"), hits: [] };
   }
 
   // resize adapts the canvases to the page and the screen's resolution.
@@ -54,14 +54,14 @@ class App {
     document.getElementById("window").textContent = `${seconds(view.from)} to ${seconds(view.until)} (${span(Math.round(view.length))})`;
     document.getElementById("matches").textContent = this.filter.narrow ? `${this.filter.found.toLocaleString("en")} of ${this.run.ops.length.toLocaleString("en")} operations` : "";
     // The list of log lines depends on the window.
-    if (this.chosen && this.chosen.type === "node") this.details.show(this.chosen);
+    if (this.selected && this.selected.type === "node") this.details.show(this.selected);
   }
 
   // choose shows the details of an item; with reveal the window moves to it.
   choose(item, reveal = false) {
-    this.chosen = item;
+    this.selected = item;
     this.details.show(item);
-    document.querySelectorAll("[data-finding]").forEach((b) => b.classList.toggle("chosen", item !== null && item.type === "finding" && b.dataset.finding === String(item.id)));
+    document.querySelectorAll("[data-finding]").forEach((b) => b.classList.toggle("selected", item !== null && item.type === "finding" && b.dataset.finding === String(item.id)));
     if (item && reveal) this.reveal(item);
     this.redraw();
   }
@@ -87,7 +87,7 @@ class App {
 
   // zoom zooms around the selected item if it is in the window, and otherwise around the centre.
   zoom(factor) {
-    const at = this.chosen ? moment(this.chosen) : null;
+    const at = this.selected ? moment(this.selected) : null;
     if (at !== null && at >= this.view.from && at <= this.view.until) this.view.zoom(factor, at);
     else this.view.zoom(factor);
   }
@@ -96,7 +96,7 @@ class App {
   step(direction) {
     const { findings } = this.run;
     if (findings.length === 0) return;
-    const now = this.chosen && this.chosen.type === "finding" ? findings.indexOf(this.chosen) : direction > 0 ? -1 : findings.length;
+    const now = this.selected && this.selected.type === "finding" ? findings.indexOf(this.selected) : direction > 0 ? -1 : findings.length;
     this.choose(findings[(now + direction + findings.length) % findings.length], true);
   }
 
@@ -110,7 +110,7 @@ class App {
     this.filter.node = this.filter.node === name ? "" : name;
     document.getElementById("filter-node").value = this.filter.node;
     this.changed();
-    this.details.show(this.chosen);
+    this.details.show(this.selected);
   }
 
   setTheme(theme) {
@@ -272,12 +272,12 @@ function options(id, values) {
 }
 
 // toggles creates the switches for groups of items.
-function toggles(app, id, names, chosen) {
+function toggles(app, id, names, selected) {
   document.getElementById(id).append(...names.map((name) => {
-    const box = make("input", { type: "checkbox", checked: chosen.has(name), "data-show": name });
+    const box = make("input", { type: "checkbox", checked: selected.has(name), "data-show": name });
     box.addEventListener("change", () => {
-      if (box.checked) chosen.add(name);
-      else chosen.delete(name);
+      if (box.checked) selected.add(name);
+      else selected.delete(name);
       app.changed();
     });
     return make("label", { class: "toggle" }, box, name);

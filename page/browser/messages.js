@@ -47,7 +47,7 @@ function drawArrow(scene, m) {
   let end = { x: view.x(m.arrived), y: down ? b.y + 8 : b.y + b.height - 8 };
   if (m.fate) end = { x: (start.x + end.x) / 2 + 6, y: (start.y + end.y) / 2 };
   ctx.strokeStyle = ctx.fillStyle = m.fate ? colors.bad : colors[m.protocol === "udp" ? "udp" : "tcp"];
-  ctx.lineWidth = scene.chosen === m ? 2.5 : 1;
+  ctx.lineWidth = scene.selected === m ? 2.5 : 1;
   ctx.setLineDash(m.protocol === "udp" ? [3, 2] : []);
   ctx.beginPath();
   ctx.moveTo(start.x, start.y);

@@ -28,16 +28,16 @@ function writeSummary(app) {
   ];
   document.getElementById("facts").append(...pairs.filter(([, v]) => v !== "").map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));
   const notable = run.verdicts.filter((v) => !v.ok || run.findings.some((f) => f.check === v.check));
-  const quiet = run.verdicts.filter((v) => !notable.includes(v));
-  document.getElementById("verdicts").append(...notable.map((v) => verdictCard(app, v)), ...quietVerdicts(app, quiet, notable.length === 0));
+  const passed = run.verdicts.filter((v) => !notable.includes(v));
+  document.getElementById("verdicts").append(...notable.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, notable.length === 0));
 }
 
-// quietVerdicts shows the number of passed checks, and their list on request.
-function quietVerdicts(app, verdicts, open) {
+// passedVerdicts shows the number of passed checks, and their list on request.
+function passedVerdicts(app, verdicts, open) {
   if (verdicts.length === 0) return [];
   const names = verdicts.map((v) => v.check).join(", ");
   const title = verdicts.length === 1 ? "1 check is" : `${verdicts.length} checks are`;
-  return [make("details", { class: "quiet", open },
+  return [make("details", { class: "passed", open },
     make("summary", {}, make("span", { class: "mark" }, "✓"), make("b", {}, `${title} as expected`), make("span", { class: "text" }, ` · ${names}`)),
     make("div", { class: "cards" }, ...verdicts.map((v) => verdictCard(app, v))))];
 }
@@ -48,7 +48,7 @@ function verdictCard(app, v) {
   const findings = app.run.findings.filter((f) => f.check === v.check);
   return make("div", { class: "verdict" + (v.ok ? "" : " bad") + (findings.length > 0 ? " long" : "") },
     make("div", {}, make("span", { class: "mark" }, v.ok ? "✓" : "✗"), make("span", { class: "name" }, v.check), ` ${status}`, v.text ? make("span", { class: "text" }, " · " + v.text) : ""),
-    make("div", { class: "means" }, v.means),
+    make("div", { class: "description" }, v.means),
     findings.length > 0 ? findingList(app, findings) : "");
 }
 
@@ -82,8 +82,8 @@ function grouped(findings) {
 function findingGroup(app, group) {
   const first = findingButton(app, group[0]);
   if (group.length === 1) return first;
-  const others = make("button", { class: "link like-it" }, `and ${group.length - 1} more like it`);
-  const box = make("div", { class: "alike" }, first, others);
+  const others = make("button", { class: "link show-similar" }, `and ${group.length - 1} more like it`);
+  const box = make("div", { class: "finding-group" }, first, others);
   others.addEventListener("click", () => {
     others.remove();
     box.append(...group.slice(1).map((f) => findingButton(app, f)));

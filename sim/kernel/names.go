@@ -55,7 +55,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if o := p.syntheticFile(l.name); o != nil {
 		return p.openSynthetic(o, flags)
 	}
-	old, _ := p.view.Open(l.name) // Disk.Open below returns the same error
+	old, _ := p.view.Open(l.name) // if this fails, Disk.Open below creates the file or reports the error
 	if old != nil {
 		switch info := statOf(old); {
 		case !info.isDir() && flags&unix.O_DIRECTORY != 0:

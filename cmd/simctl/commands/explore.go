@@ -147,9 +147,9 @@ type exploreStats struct {
 	runs     int
 	kept     int // cases that reached new states
 	reached  int // distinct states reached
-	blocks   int // distinct coverage counter states reached
+	blocks   int // distinct blocks of code reached
 	failures int
-	novel    int // sequences of turns that were new in the last run
+	novel    int // interleavings that were new in the last run
 }
 
 func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
@@ -182,7 +182,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	}
 	x.printf("%s: exploring with %s in parallel\n", x.scenario.Name, text.Count(o.parallel, "run"))
 	if !x.scenario.Storm && draw.Sensitive(x.scenario) {
-		x.println("  its expectations depend on its faults: only the seed and what its explore key names are varied")
+		x.println("  its expected verdicts depend on its faults, so only the seed and the settings under \"explore\" are varied")
 	}
 	if err := x.explorer.Explore(limited); err != nil {
 		return err
@@ -311,10 +311,10 @@ func (x *exploration) status() string {
 	defer x.mu.Unlock()
 	reached := fmt.Sprintf("%d fault and event combinations", x.reached)
 	if x.blocks > 0 {
-		reached += fmt.Sprintf(", %d counter states", x.blocks)
+		reached += fmt.Sprintf(", %d blocks of code", x.blocks)
 	}
 	return fmt.Sprintf("%d runs, %.1f per second, %.0f times real time; %s, %d cases kept, %d "+
-		"sequences of turns (%d new in the last run); %d failures",
+		"interleavings (%d new in the last run); %d failures",
 		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, reached, x.kept, x.explorer.Seen(), x.novel, x.failures)
 }
 

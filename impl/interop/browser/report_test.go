@@ -75,7 +75,7 @@ func checkFindings(b *tab) {
 	if got := evaluate[float64](b, "report.chart.getBoundingClientRect().top"); got > 600 {
 		t.Errorf("the timeline begins %.0f pixels below the top, want at most 600", got)
 	}
-	if got := b.text("#verdicts .quiet > summary"); !strings.Contains(got,
+	if got := b.text("#verdicts .passed > summary"); !strings.Contains(got,
 		"7 checks are as expected") || !strings.Contains(got, "durable") {
 		t.Errorf("summary of the other checks = %q, want 7 as expected, with durable", got)
 	}

@@ -200,11 +200,11 @@ func overlaps(spans []Span, from, to time.Duration) bool {
 	return slices.ContainsFunc(spans, func(s Span) bool { return s.From <= to && from <= s.To })
 }
 
-// quiet reports whether nothing disturbed the cluster in a period.
-func (c *checker) quiet(from, to time.Duration) bool { return !overlaps(c.Disturbed, from, to) }
+// faultFree reports whether nothing disturbed the cluster in a period.
+func (c *checker) faultFree(from, to time.Duration) bool { return !overlaps(c.Disturbed, from, to) }
 
-// quietFor returns the end of the first quiet period of length d after a time, if the history has one.
-func (c *checker) quietFor(after, d time.Duration) (end time.Duration, found bool) {
+// faultFreeFor returns the end of the first fault-free period of length d after a time, if the history has one.
+func (c *checker) faultFreeFor(after, d time.Duration) (end time.Duration, found bool) {
 	starts := []time.Duration{after}
 	for _, s := range c.Disturbed {
 		if s.To >= after && s.To < c.End {
@@ -213,7 +213,7 @@ func (c *checker) quietFor(after, d time.Duration) (end time.Duration, found boo
 	}
 	slices.Sort(starts)
 	for _, start := range starts {
-		if start+d <= c.End && c.quiet(start, start+d) {
+		if start+d <= c.End && c.faultFree(start, start+d) {
 			return start + d, true
 		}
 	}

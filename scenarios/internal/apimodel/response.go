@@ -25,19 +25,19 @@ type observation struct {
 
 func (c *checker) observe(op Op) {
 	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]string{}}
-	quiet := c.quiet(o.Call, o.Return)
+	faultFree := c.faultFree(o.Call, o.Return)
 	if w, isWrite := o.request.(write); isWrite {
 		o.signature = w.signature()
 	}
 	switch o.Status {
 	case 0:
-		if quiet && !o.Abandoned {
+		if faultFree && !o.Abandoned {
 			c.violate(Available, "%v: failed without a fault: %s", o, o.Body)
 		}
 	case http.StatusOK, http.StatusBadRequest, http.StatusNotFound, http.StatusConflict, http.StatusRequestEntityTooLarge:
 		o.definite = true
 	default:
-		o.definite = quiet // Consul reports most invalid requests with the same status as a lost leader
+		o.definite = faultFree // Consul reports most invalid requests with the same status as a lost leader
 	}
 	if o.definite {
 		o.body = o.message.canonical(o.Body)
@@ -48,11 +48,11 @@ func (c *checker) observe(op Op) {
 		o.ordered = true
 	case txnWrite:
 		// A deposed leader may report a lock-delay from its stale state, so during faults that error is not ordered.
-		o.ordered = quiet || !bytes.Contains(o.Body, []byte("due to lock delay"))
+		o.ordered = faultFree || !bytes.Contains(o.Body, []byte("due to lock delay"))
 	case write:
 		o.ordered = true
 	default:
-		o.ordered = o.mode == Consistent || o.mode == Default && quiet
+		o.ordered = o.mode == Consistent || o.mode == Default && faultFree
 	}
 	c.ops = append(c.ops, o)
 }
@@ -93,7 +93,7 @@ func (r response) equal(other response) bool {
 		func(a, b []byte) bool { return bytes.Equal(a, b) || canonical(a) == canonical(b) })
 }
 
-// mismatch returns why an operation cannot have happened at a version without changing it, or "" if it can.
+// mismatch returns why an operation cannot be linearized at a version as a read or a no-op write, or "" if it can.
 func (c *checker) mismatch(o *observation, at int) string {
 	reason, known := o.mismatches[at]
 	if known {
@@ -134,11 +134,11 @@ func (c *checker) evaluate(o *observation, at int, in inputs) (_ response, chang
 // possibleInputs returns one value for each way in which a server's clock can have affected an operation.
 func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 	from, to := c.Clocks.Epoch.Add(o.Call-c.Clocks.Offset), c.Clocks.Epoch.Add(o.Return+c.Clocks.Offset)
-	usual := inputs{index: v.index + 1, id: "new", secret: "new secret", now: from, asOf: math.MaxUint64}
-	all := []inputs{usual}
+	base := inputs{index: v.index + 1, id: "new", secret: "new secret", now: from, asOf: math.MaxUint64}
+	all := []inputs{base}
 	if strings.HasPrefix(o.message.path, "/v1/acl/token") {
 		for _, t := range rows(v.tokens, func(t token) bool { return t.expired(to) && !t.expired(from) }) {
-			in := usual
+			in := base
 			in.now = t.ExpirationTime
 			all = append(all, in)
 		}
@@ -147,11 +147,11 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 		w, _ := o.request.(kvWrite)
 		if (w.Verb == "lock" && w.Key == key || bytes.Contains(o.Body, bytes.Trim(marshal(lockDelayError(key)), `"`))) &&
 			c.delayMayLast(l, o.Call) {
-			usual.delayed = append(usual.delayed, key)
+			base.delayed = append(base.delayed, key)
 		}
 	}
-	if usual.delayed != nil {
-		all = append(all, usual)
+	if base.delayed != nil {
+		all = append(all, base)
 	}
 	return all
 }
@@ -159,8 +159,8 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 // delayMayLast reports whether a lock-delay can have lasted until a time. A server restart starts the delay anew.
 func (c *checker) delayMayLast(l lostLock, t time.Duration) bool {
 	limit := c.Clocks.latest(l.delay) + latency
-	end, found := c.quietFor(c.versions[c.versionAt(l.index)].committed, limit)
-	return !found || t <= end || !c.quiet(t-limit, t+limit)
+	end, found := c.faultFreeFor(c.versions[c.versionAt(l.index)].committed, limit)
+	return !found || t <= end || !c.faultFree(t-limit, t+limit)
 }
 
 // wrongIndex checks X-Consul-Index. It returns why the index is wrong, or "". A client that blocks on the index must

@@ -31,8 +31,8 @@ func (c *checker) checkTimes() {
 
 func (c *checker) checkBlocking(o *observation) {
 	took := o.Return - o.Call
-	quiet := c.quiet(o.Call, o.Return)
-	if limit := c.Clocks.latest(o.wait+o.wait/16) + latency; quiet && took > limit {
+	faultFree := c.faultFree(o.Call, o.Return)
+	if limit := c.Clocks.latest(o.wait+o.wait/16) + latency; faultFree && took > limit {
 		c.violate(Blocking, "%v: took more than %v", o, limit)
 	}
 	in := inputs{now: c.Clocks.Epoch.Add(o.Call - c.Clocks.Offset)}
@@ -48,7 +48,7 @@ func (c *checker) checkBlocking(o *observation) {
 	change := c.lastingChange(o, in, seen)
 	switch {
 	case change == nil:
-	case quiet && o.Return > max(o.Call, change.committed)+latency,
+	case faultFree && o.Return > max(o.Call, change.committed)+latency,
 		timedOut && o.mode == Consistent && change.committed+latency < o.Call+c.Clocks.earliest(o.wait):
 		c.violate(Blocking, "%v: missed the change at index %d, which was committed by %v", o, change.index,
 			change.committed)
@@ -93,7 +93,7 @@ func (c *checker) checkSession(n session, versions []version) {
 			}
 		}
 	}
-	if due, found := c.quietFor(latest, c.Clocks.latest(2*n.ttl()+time.Second)+latency); found && n.ttl() > 0 && aliveAt > due {
+	if due, found := c.faultFreeFor(latest, c.Clocks.latest(2*n.ttl()+time.Second)+latency); found && n.ttl() > 0 && aliveAt > due {
 		c.violate(Expiry, "the session %s with the TTL %s was not renewed after %v, but still existed at %v", n.ID, n.TTL,
 			latest, aliveAt)
 	}
