@@ -44,7 +44,7 @@ func TestWorkersJoin(t *testing.T) {
 	f := fake{t.TempDir()}
 	coordinator := f.start(t, "a", "-cases 100 -parallel 0 -junit junit.xml")
 	join := "-join -parallel 2 -url " + coordinator.await(`NATS at (\S+)`)
-	f.start(t, "b", join).wantExit(exitInput, "refused: the campaign fake-test has build a, and this is build b")
+	f.start(t, "b", join).wantExit(exitInput, "rejected: the campaign fake-test has build a, and this is build b")
 	f.start(t, "a", "").wantExit(exitInput, "a running campaign uses runs/campaign/fake-test.data")
 	w := f.start(t, "a", join)
 	f.wantComplete(coordinator, 100)
