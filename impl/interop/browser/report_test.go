@@ -215,7 +215,7 @@ func TestReportOfACrash(t *testing.T) {
 		t.Errorf("outcome = %q, want the run died", got)
 	}
 	if got := b.text("#verdicts"); !strings.Contains(got,
-		"without one, expected a result") || !strings.Contains(got, "panic: <no> lock") {
+		"no result, expected a result") || !strings.Contains(got, "panic: <no> lock") {
 		t.Errorf("verdicts = %q, want the missing result and the panic", got)
 	}
 	if got := b.text("#more"); !strings.Contains(got, "goroutine 1:") || !strings.Contains(got,
