@@ -208,25 +208,25 @@ func (g *guard) Set(key, value []byte) error {
 // SetUint64 implements raft.StableStore.
 func (g *guard) SetUint64(key []byte, value uint64) error {
 	err := g.writeStable(func() error { return g.WAL.SetUint64(key, value) })
-	if err == nil && string(key) == voteTerm {
-		g.pendingVoteTerm = value
+	switch {
+	case string(key) == voteTerm:
+		if err == nil {
+			g.pendingVoteTerm = value
+		}
+	case err != nil && g.running.Load():
+		// raft panics if it cannot write its term. During startup, startRaft recovers from that; later the
+		// write blocks until the Node closes. The log refuses all writes by then, so no vote or entry follows.
+		<-g.closing
+		return nil
 	}
 	return err
 }
 
-// writeStable writes a term or a vote. raft panics if such a write returns an error. During startup the error is
-// returned, and startRaft recovers from the panic. Later, a failed write blocks until the Node closes, and then
-// returns nil. The transport is closed by then, so the unwritten term or vote reaches no other server.
+// writeStable writes a term or a vote, unless an earlier write has failed. The failure of a vote must reach raft,
+// which then does not grant it: a response can still leave a transport that has just closed.
 func (g *guard) writeStable(write func() error) error {
-	err := g.firstErr()
-	if err == nil {
-		err = g.recordErr(write())
-	}
-	if err != nil && !g.running.Load() {
+	if err := g.firstErr(); err != nil {
 		return err
 	}
-	if err != nil {
-		<-g.closing
-	}
-	return nil
+	return g.recordErr(write())
 }

@@ -1,0 +1,23 @@
+package consensus
+
+import (
+	"errors"
+	"io"
+	"testing"
+)
+
+// raft grants a vote unless storing it returns an error, even while the Node closes.
+func TestVoteFailsAfterAFailedWrite(t *testing.T) {
+	g := &guard{err: io.ErrShortWrite, closing: make(chan struct{})}
+	g.running.Store(true)
+	close(g.closing)
+	if err := g.SetUint64([]byte("CurrentTerm"), 2); err != nil {
+		t.Errorf("SetUint64(CurrentTerm) = %v, want nil, since raft would panic", err)
+	}
+	if err := g.SetUint64([]byte(voteTerm), 2); !errors.Is(err, g.err) {
+		t.Errorf("SetUint64(%s) = %v, want %v", voteTerm, err, g.err)
+	}
+	if err := g.Set([]byte(voteCandidate), []byte("s1")); !errors.Is(err, g.err) {
+		t.Errorf("Set(%s) = %v, want %v", voteCandidate, err, g.err)
+	}
+}
