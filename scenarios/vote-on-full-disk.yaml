@@ -1,0 +1,12 @@
+about: >
+  The disk of a server is full when it is asked for its vote, and the next leader fails at once. The server
+  must not grant a vote that it cannot store, since it could vote again in that term.
+topology: {servers: 3, clients: 1}
+workload: {rate: 2, keys: 1}
+schedule: {kind: pct, depth: 1}
+duration: 16s
+seed: 19 # about one seed in 40 has the schedule that lets the response out
+faults:
+  - {kind: disk-full, target: follower, at: 5s, for: 2800ms}
+  - {kind: kill, target: leader, at: 5001ms, for: 3s}
+  - {kind: kill, target: here, on: elected, at: 5s, after: 150ms, for: 6s}
