@@ -23,7 +23,7 @@ type Bounds struct {
 	Network  []string         // names of network models to choose from
 	Sync     [2]time.Duration // median time of an fsync
 	Skew     [2]time.Duration // maximum clock offset in either direction; half of the cases have no skew
-	Schedule []string         // order in which goroutines run: one of shuffle, walk, pct, pct:DEPTH
+	Schedule []string         // goroutine schedules to choose from: shuffle, walk, pct[:DEPTH[:WINDOW]]
 }
 
 // Surroundings is the name under which a [Case] embeds its [Environment].

@@ -129,7 +129,7 @@ func unknownOpCheck(history []linearizability.Op) []linearizability.Anomaly {
 // panicking is a check with a bug.
 func panicking([]linearizability.Op) string { panic("cannot count") }
 
-// systems has a correct system that keeps its value in memory, and systems with one bug each.
+// systems returns all systems of this package's tests. Most are variations of "right", which keeps a value in memory.
 func systems() harness.Systems {
 	right := harness.System{
 		Nodes: []string{"n"}, Generate: generate, Do: doCell, Duration: 10 * time.Second, Settle: time.Second,
@@ -200,7 +200,7 @@ func systems() harness.Systems {
 	return all
 }
 
-// invalid has systems with an error in their description.
+// invalid returns systems that are configured incorrectly.
 func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
 	return harness.Systems{
 		"empty":          {},

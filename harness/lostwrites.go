@@ -93,7 +93,7 @@ type conflicts struct {
 	scanned bool         // copies is filled
 }
 
-// explain reports whether conflict resolution can explain why c.read does not show c.write: another node took a
+// explain reports whether conflict resolution can explain why c.read does not show c.write: another node received a
 // deletion, or a write that c.read shows, which may have been replicated to this node only after c.write.
 func (f *conflicts) explain(c comparison) bool {
 	if f.scan(); len(f.copies) == 0 {

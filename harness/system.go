@@ -88,8 +88,8 @@ type System struct {
 	// Agree lists read requests to which all nodes must give the same response. An extra client sends each of
 	// them to each node with Do, twice. The first time is Settle after the last fault has ended; from that
 	// end until the responses arrive, operations other than get and GET are held back, so that they cannot
-	// overwrite a difference. The second time is Settle after the clients are done. Only these last requests
-	// are in the history that Anomalies and Check get, at its end.
+	// overwrite a difference. A case without faults skips this comparison. The second time is Settle after the clients
+	// are done. Only these last requests are in the history that Anomalies and Check get, at its end.
 	Agree []linearizability.Op
 
 	// Allow lists what a run need not exercise. Without it, a node that keeps failing after the faults, a kind of
@@ -135,8 +135,8 @@ type Client struct {
 	Host   host.Host // its machine
 	// Draws is the client's random number generator, which [Client.Rand] returns.
 	Draws *rand.Rand
-	// Nodes are the nodes of the system. At is the one to send requests to; it changes after an
-	// operation that failed.
+	// Nodes are the nodes of the system. At is the node to send requests to; it is chosen again at random
+	// after Do returns an error.
 	Nodes []string
 	At    string
 	// Operations is the number of operations generated so far.

@@ -96,7 +96,8 @@ func makeFolder(dir string) (string, error) {
 	return "", fmt.Errorf("the test needs a folder of its own, but %s has both %s", dir, strings.Join(folders, " and "))
 }
 
-// choose returns the only command in or beneath a folder, which must not have a harness test yet.
+// choose returns the command in a folder, or else the only command beneath it. The command must not have a harness
+// test yet.
 func choose(dir string) (Program, error) {
 	found, err := Commands(dir)
 	switch {

@@ -52,7 +52,7 @@ func (l *Lab) run(ctx context.Context, c host.Command) (int, error) {
 	return l.Commands(ctx, c)
 }
 
-// Machine is a machine of a lab. Use its fields Disk and Stack to inject faults.
+// Machine is a machine of a lab. Use its methods Disk and Stack to inject faults.
 type Machine struct {
 	*sim.Node
 	lab  *Lab

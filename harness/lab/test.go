@@ -38,8 +38,8 @@ const child = "lab"
 // childEnv is the environment variable that marks such a process.
 const childEnv = "TRIBUNE_LAB"
 
-// Test runs f as a subtest in a lab of its own. It starts on a machine that the other machines cannot address
-// by name. As with testing/synctest, all goroutines that the test starts must end.
+// Test runs f as a subtest in a lab of its own. f starts on a machine named "test", with the address
+// 10.255.255.254. As with testing/synctest, all goroutines that the test starts must end.
 func Test(t *testing.T, f func(t *testing.T, l *Lab)) {
 	t.Helper()
 	if !detrt.Enabled() {
