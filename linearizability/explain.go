@@ -42,7 +42,7 @@ type Anomaly struct {
 const maxAnomalies = 200
 
 // Explain describes the contradictions in a history that Check found not to be
-// linearizable. For each key of the result it lists contradictions between two or three
+// linearizable. For each key of the result it lists contradictions that involve up to three
 // operations, in time order. If it finds none, it searches for a small set of operations without a
 // valid order, for up to limit of real time per key.
 func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
@@ -70,7 +70,7 @@ type explainer struct {
 	history []Op
 	ops     []int          // indexes in history of the operations on the key
 	writers map[string]int // the write of each value
-	refused map[string]int // writes that certainly took no effect, by value
+	refused map[string]int // writes that certainly had no effect, by value
 	first   map[string]int // the earliest read to return each value
 	writes  evidence       // writes that certainly took effect
 	reads   evidence
@@ -133,7 +133,7 @@ func value(o Op) string {
 	return ""
 }
 
-// anomalies lists the contradictions, at most one per read. Reads contradicted by acknowledged
+// anomalies lists the contradictions in time order. Reads contradicted by acknowledged
 // writes are no evidence against other reads: otherwise one stale read would make the later
 // correct ones look wrong.
 func (r *explainer) anomalies() []Anomaly {

@@ -46,7 +46,7 @@ func (e evidence) between(after, before time.Duration, other string) int {
 }
 
 // checkIndexes checks the indexes that reads returned: they grow with time, and each belongs to one
-// value. It skips reads that are already known to be wrong, given by their IDs.
+// value. It does not report IndexWentBack for reads that are already known to be wrong, given by their IDs.
 func (r *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}

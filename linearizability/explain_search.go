@@ -12,7 +12,7 @@ import (
 
 // reduction is a set of operations without a valid order, to be minimized. It is reduced in two ways:
 // by cutting the history at a moment, which gives pending operations an unknown outcome, and by
-// removing operations that change nothing. Both preserve linearizability, so if the reduced set
+// removing operations on which no other depends. Both preserve linearizability, so if the reduced set
 // is not linearizable, neither is the original.
 type reduction struct {
 	ops  []int                             // indexes into the history

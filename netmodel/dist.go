@@ -48,7 +48,7 @@ func LogNormal(median time.Duration, sigma float64) Dist {
 	})
 }
 
-// Pareto draws from a Pareto distribution with the minimum scale. A smaller alpha gives a longer
+// Pareto draws from a Pareto distribution whose minimum is scale. A smaller alpha gives a longer
 // tail, which is cut off at a thousand times scale.
 func Pareto(scale time.Duration, alpha float64) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {

@@ -191,7 +191,7 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		first      observation            // observed while the disk is unresponsive
-		now, later string                 // the violations expected after first, and after then
+		now, later string                 // the violations expected while the disk is unresponsive, and afterwards
 		then       raftsafety.Observation // observed once the log can be read
 	}{
 		{"a leader", observation{unresponsive(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},

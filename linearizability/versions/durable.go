@@ -21,7 +21,7 @@ func Durable(history []linearizability.Op) Durability {
 	var names []string
 	for _, o := range history {
 		switch {
-		case o.Kind != linearizability.Get && o.Outcome == linearizability.OK && tookEffect(o):
+		case o.Kind != linearizability.Get && o.Outcome == linearizability.OK && mayHaveTakenEffect(o):
 			d.Acknowledged++
 		case o.Kind == linearizability.Get && o.Outcome == linearizability.OK && o.Mode == "consistent":
 			if last[o.Key].Key == "" {

@@ -48,7 +48,7 @@ func keys(history []linearizability.Op) map[string]*key {
 			all[o.Key] = k
 		}
 		switch {
-		case o.Kind != linearizability.Get && tookEffect(o):
+		case o.Kind != linearizability.Get && mayHaveTakenEffect(o):
 			k.writes = append(k.writes, o)
 			if o.Outcome == linearizability.OK && isPut(o) {
 				k.markWritten(o.Value, o.Return)
@@ -67,8 +67,8 @@ func (k *key) markWritten(value string, at time.Duration) {
 	}
 }
 
-// tookEffect reports whether a write may have taken effect: it neither failed nor was refused.
-func tookEffect(o linearizability.Op) bool {
+// mayHaveTakenEffect reports whether a write may have taken effect: it neither failed nor was refused.
+func mayHaveTakenEffect(o linearizability.Op) bool {
 	conditional := o.Kind == linearizability.CAS || o.Kind == linearizability.DeleteCAS
 	return o.Outcome == linearizability.Unknown || o.Outcome == linearizability.OK && (!conditional || o.Done)
 }

@@ -1,9 +1,10 @@
 // Package epidemic holds pure models of gossip among n members. Each member can reach every
-// other one. Time passes in synchronous rounds: a member starts to forward an update in the
+// other one. Except in Gossip, time passes in synchronous rounds: a member starts to forward an update in the
 // round after it received it.
 //
 //   - Spread: push, pull and push-pull, until all members are informed (Pittel 1987; Karp et al. 2000).
 //   - Rumour: members lose interest after a while (Demers et al. 1987, tables 1 to 3).
+//   - Gossip: push gossip as memberlist implements it.
 //   - Convergence: the curve that serf publishes for its own gossip.
 package epidemic
 

@@ -31,7 +31,7 @@ func TestGossipTakesTheExpectedTime(t *testing.T) {
 			times := g.Run(r)
 			got += times[len(times)-1] / runs
 		}
-		t.Logf("%+v: %.3f, %.3f", c, got, want)
+		t.Logf("%+v: %.3f intervals, expected %.3f", c, got, want)
 		if math.Abs(got/want-1) > .06 {
 			t.Errorf("%+v: Run() informed all members after %.2f intervals, want %.2f", c, got, want)
 		}
@@ -56,15 +56,15 @@ func TestGossipStops(t *testing.T) {
 		for range 100 {
 			want = 1 - math.Exp(-float64(limit)*want*(members-failed)/members)
 		}
-		t.Logf("%d: %.4f, %.4f", limit, reached, want)
+		t.Logf("Limit %d: informed share %.4f, expected %.4f", limit, reached, want)
 		if math.Abs(reached-want) > .005 {
 			t.Errorf("Run() with Limit %d informed %.4f of the live members, want %.4f", limit, reached, want)
 		}
 	}
 }
 
-// TestGossipPicksDistinctMembers counts the members of a small pool that an event misses. Each other member sends 8
-// messages, to 3, 3 and 2 different members, and each message arrives with probability .75.
+// TestGossipPicksDistinctMembers counts the members of a small pool that an event misses. Each informed member sends 8
+// messages in three intervals, to 3, 3 and 2 distinct members, and each message arrives with probability .75.
 func TestGossipPicksDistinctMembers(t *testing.T) {
 	const runs = 20_000
 	g := epidemic.Gossip{Members: 30, Fanout: 3, Limit: 8, Loss: .25}
@@ -73,7 +73,7 @@ func TestGossipPicksDistinctMembers(t *testing.T) {
 		missed += float64(g.Members-len(g.Run(r))) / runs / 30
 	}
 	want := math.Pow((1-.75*3/29)*(1-.75*3/29)*(1-.75*2/29), 29)
-	t.Logf("%.5f, %.5f", missed, want)
+	t.Logf("missed share %.5f, expected %.5f", missed, want)
 	if math.Abs(missed/want-1) > .1 {
 		t.Errorf("Run() misses %.5f of the members, want %.5f", missed, want)
 	}
