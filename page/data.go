@@ -116,8 +116,8 @@ type Clock struct {
 	Rate   float64 `json:"rate"` // relative to true time; 1 is accurate
 }
 
-// Table holds rows of numbers; Columns names their fields. A row needs a tenth of the space of
-// an object with field names, which keeps long runs small.
+// Table holds rows of numbers; Columns names their fields. Unlike JSON objects, rows do not repeat
+// the field names, which keeps the pages of long runs small.
 type Table struct {
 	Columns []string  `json:"columns"`
 	Rows    [][]int64 `json:"rows"`

@@ -10,6 +10,6 @@
 //   - write.go, browser/: the page itself, written without any library.
 //
 // The page must open from a disk without a network, and be fast for a run of ten minutes with tens
-// of thousands of operations. So it is a single file, draws on a canvas, and limits all data that
-// grow with the length of a run.
+// of thousands of operations. So it is a single file, draws on a canvas, and limits the number of
+// operations, messages and events.
 package page

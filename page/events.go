@@ -12,7 +12,7 @@ import (
 type eventTables struct {
 	lifecycle []trace.Event
 	clocks    []trace.Event
-	events    []trace.Event // log lines, errors, and findings of monitors
+	events    []trace.Event // candidates for Data.Events; see builder.wanted
 	messages  []trace.Event
 }
 

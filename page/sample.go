@@ -52,7 +52,7 @@ func (b *builder) candidates() []Window {
 	add := func(from, until time.Duration, reason string) {
 		all = append(all, Window{int64(max(from, 0)), int64(min(until, time.Duration(b.run.Facts.Virtual))), reason})
 	}
-	const findingsPerCheck = 10 // number of findings to use of each check; further ones are often similar
+	const findingsPerCheck = 10 // number of findings to use per check; further ones are often similar
 	for _, v := range b.data.Verdicts {
 		for _, f := range v.Findings[:min(len(v.Findings), findingsPerCheck)] {
 			at := time.Duration(f.At)

@@ -1,6 +1,6 @@
 "use strict";
 
-// A scene holds the state that the draw functions share: { ctx, run, filter, view, plan, colors, selected, hits }. Drawing
+// A scene holds the state that the draw functions share; App.scene in main.js lists its fields. Drawing
 // adds the position of each clickable item to hits.
 
 const FONT = '11px system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif';
@@ -212,7 +212,7 @@ function drawClock(scene, lane) {
   ctx.stroke();
 }
 
-// clockRange returns the minimum and maximum offset of a clock; null for an accurate clock.
+// clockRange returns the minimum and maximum offset of a clock; null if they differ by less than 1 ms.
 function clockRange(run, node) {
   if (node.range !== undefined) return node.range;
   const offsets = node.clocks.flatMap((c, i) => {
@@ -234,8 +234,8 @@ function drawOffsetLabel(scene, lane) {
   ctx.fillText((offset > 0 ? "+" : offset < 0 ? "−" : "") + span(Math.abs(Math.round(offset))), 8, lane.y + 31);
 }
 
-// drawEvents draws log lines, disk errors and notes as small marks. The most severe ones are drawn last,
-// so that they stay visible.
+// drawEvents draws log lines, disk errors and notes as small marks. Of the events in each column of three pixels,
+// it draws only the most severe one.
 function drawEvents(scene, lane, events) {
   const { ctx, view, colors } = scene;
   const first = firstFrom(events, (e) => e.at, view.from);

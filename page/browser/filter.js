@@ -28,7 +28,7 @@ class Filter {
     return this.words.every((w) => all.includes(w));
   }
 
-  // apply updates the selection.
+  // apply recomputes which items are shown.
   apply() {
     const name = (i) => (i >= 0 ? this.run.nodes[i].name : "");
     this.found = 0;

@@ -66,7 +66,7 @@ class App {
     this.redraw();
   }
 
-  // reveal moves the window to an item, and narrows it if the item would be too small.
+  // reveal zooms to a finding. For any other item, it moves the window only if the item begins outside it.
   reveal(item) {
     if (item.type === "finding") {
       const ops = item.ops.slice(0, 3).map((i) => this.run.ops[i]);
