@@ -12,9 +12,9 @@
 //   - machine.go: this machine's costs of an fsync and a message, as inputs for the simulator.
 //   - table.go: quantiles, the Kolmogorov-Smirnov distance, verdicts.
 //
-// Both worlds draw delay and loss from the same netmodel.Link. In reality a router in user space
-// does that. Each namespace is connected to it by a TUN device, so TCP, UDP and all timers are the
-// kernel's.
+// Both worlds sample delay and loss from the same netmodel.Link. For the real agents, a router in user
+// space does the sampling. Each namespace is connected to the router by a TUN device, so TCP, UDP and
+// all timers are the kernel's.
 //
 // `make calibrate` runs it, as root, in about a quarter of an hour. The exit status is 1 if a
 // measurement differs by more than its bound. docs/calibration.md has the results and explains the

@@ -226,8 +226,8 @@ func detectionCases(quick bool) (cases []Case) {
 	return cases
 }
 
-// measureDetection kills members one by one and measures when the first of the others, and when all
-// of them, declare it dead.
+// measureDetection kills members one by one. For each, it measures the time until the first survivor has declared
+// the member dead, and the time until all survivors have.
 func measureDetection(w *sim.World, d detector, members, count int) (Series, error) {
 	p, found, err := d.pool(w, members)
 	if err != nil {

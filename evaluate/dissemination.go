@@ -21,7 +21,7 @@ type dissemination struct {
 	failed    float64 // share of members that are killed just before the events
 	relayed   bool    // events are relayed by memberlist, without serf
 	probeless bool    // without a failure detector, and so without messages about suspects; only if relayed
-	doubled   bool    // members send each message twice as often; not if relayed
+	doubled   bool    // members send each message twice as many times; not if relayed
 }
 
 func (d dissemination) name() string {

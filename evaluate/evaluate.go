@@ -31,7 +31,7 @@ type Study struct {
 	Title string
 	// Cases lists the runs. A quick study has fewer or smaller ones.
 	Cases func(quick bool) []Case
-	// Report turns the results of all cases into a section. Its name and title are the study's.
+	// Report turns the results of all cases into a section. Run gives the section the study's name and title.
 	Report func(r *Results) paper.Section
 }
 

@@ -63,8 +63,8 @@ func (w *faultyTransport) receive() {
 	}
 }
 
-// block delays everything that the member sends and receives until the returned function is called. With cut,
-// packets are dropped instead.
+// block delays the member's packets in both directions, and its outgoing connections, until the returned function is
+// called. With cut, packets are dropped and outgoing connections time out instead.
 func (w *faultyTransport) block(cut bool) (release func()) {
 	c := make(chan struct{})
 	w.mu.Lock()

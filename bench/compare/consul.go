@@ -122,7 +122,8 @@ func (c consul) connect(to server) (client, error) {
 // object is a JSON object. The types of Consul's client have fields that old versions reject.
 type object map[string]any
 
-// catalogEntry registers an instance with a passing check. The port changes with each registration of an instance.
+// catalogEntry returns the request body that registers an instance with a passing check. The port changes with each
+// registration of an instance.
 func catalogEntry(n int) object {
 	service := fmt.Sprintf("service-%d", n/instances%services)
 	node := n % instances
@@ -139,7 +140,7 @@ func catalogEntry(n int) object {
 	}
 }
 
-// agentEntry registers one of a hundred services with the client's agent.
+// agentEntry returns the request body that registers one of a hundred services with the client's agent.
 func agentEntry(n int) object {
 	return object{
 		"ID": fmt.Sprintf("own-%d", n%100), "Name": "own", "Port": port(n), "Tags": []string{"v1"},

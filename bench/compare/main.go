@@ -23,7 +23,7 @@ import (
 type options struct {
 	report   string        // output directory of the report
 	dir      string        // parent directory of the servers' data
-	rounds   int           // how often each system is measured
+	rounds   int           // how many times each system is measured
 	duration time.Duration // how long an operation is measured with one client, and again with all
 	only     string        // selects operations by a substring of their names
 	protect  bool          // ACLs, TLS and gossip encryption

@@ -68,7 +68,7 @@ func newProtection(dir string) (*protection, error) {
 		os.WriteFile(serverFile, []byte(pair.Cert+pair.Key), 0o600))
 }
 
-// client returns an HTTPS client of a server that sends a token.
+// client returns an HTTPS client for a server. The client sends secret as its ACL token.
 func (p *protection) client(to server, secret string) *httpClient {
 	return &httpClient{base: "https://" + to.addr(portHTTP), token: secret, transport: &http.Transport{TLSClientConfig: p.tls}}
 }

@@ -33,7 +33,7 @@ type Claim struct {
 	Of        string // its subject, if there are several claims with this text
 	Source    string
 	Published string    // the expected value, whatever the Kind
-	Values    []float64 // the measurements, one per seed
+	Values    []float64 // the measurements, usually one per seed
 	Format    string    // the fmt format of a value, such as "%.2f s"; empty: "%.3f"
 	// The mean must lie between Low and High. Tolerance justifies these bounds. If Low is 0 or
 	// negative infinity, the range is printed as "at most High".
@@ -128,7 +128,7 @@ func Interval(values []float64) (low, high float64) {
 	return stat.Quantile(.025, stat.Empirical, means, nil), stat.Quantile(.975, stat.Empirical, means, nil)
 }
 
-// Reason justifies the tolerance and, if the value lies outside it, explains the difference.
+// Reason justifies the tolerance and, if the verdict is Explained, adds the explanation.
 func (c Claim) Reason() string {
 	if c.Verdict() == Explained {
 		return c.Tolerance + ". " + c.Explanation

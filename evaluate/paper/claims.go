@@ -123,7 +123,7 @@ func (r Report) PrintClaims(to io.Writer) error {
 	return w.Flush()
 }
 
-// Count returns the number of claims with a verdict.
+// Count returns the number of claims with the verdict v.
 func (s Section) Count(v Verdict) (n int) {
 	for _, c := range s.Claims {
 		if c.Verdict() == v {

@@ -28,7 +28,7 @@ var (
 	peers = flag.String("peers", "", "names of all servers, separated by commas")
 )
 
-// timeout limits each request.
+// timeout limits the wait for raft to accept a request, and the transport's I/O.
 const timeout = time.Second
 
 // running is the raft instance of this process; nil before its start.

@@ -127,8 +127,8 @@ func (n *Node) replicate(ctx context.Context) error {
 	return nil
 }
 
-// merge adopts the other node's state if it is newer, and responds with its own. It does not wait
-// for the lock: two nodes with simultaneous requests would deadlock.
+// merge adopts the other node's state if its epoch is higher, or if that node is the primary of the same epoch. It
+// responds with the result. It does not wait for the lock: two nodes with simultaneous requests would deadlock.
 func (n *Node) merge(w http.ResponseWriter, r *http.Request) {
 	var theirs State
 	if err := json.NewDecoder(r.Body).Decode(&theirs); err != nil {
