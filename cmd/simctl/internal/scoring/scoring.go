@@ -6,7 +6,6 @@
 package scoring
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -121,15 +120,12 @@ func (m *Measurement) Test(ctx context.Context, wanted []mutate.Mutant, done fun
 }
 
 func (m *Measurement) test(ctx context.Context, n int) (Result, error) {
-	candidates := m.candidates(n)
-	r := Result{Mutant: m.All[n], Outcome: mutants.Unreached, Candidates: len(candidates)}
-	for _, b := range m.passed {
-		if b.Reached[n] > 0 {
-			r.Reached++
-			r.Outcome = mutants.Unchanged
-		}
+	candidates := slices.DeleteFunc(slices.Clone(m.passed), func(b baseline) bool { return b.Changed[n] == 0 })
+	r := Result{Mutant: m.All[n], Outcome: mutants.Unreached, Reached: m.reaching(n), Candidates: len(candidates)}
+	if r.Reached > 0 {
+		r.Outcome = mutants.Unchanged
 	}
-	for _, b := range candidates[:min(m.Bound, len(candidates))] {
+	for _, b := range m.choose(n, candidates) {
 		t, err := m.trial(b.Run, r.Mutant.Name, func() (Trial, error) {
 			return m.Executor.Mutant(ctx, b.Run, n, cpuLimit(b.CPU))
 		})
@@ -154,41 +150,6 @@ func (m *Measurement) test(ctx context.Context, n int) (Result, error) {
 		break
 	}
 	return r, nil
-}
-
-// candidates returns the runs in which mutant n makes a difference, the most promising first: those with the
-// most differences for their cost. A clock mutant shows only if a wall clock jumps, so such runs precede all
-// others. Storms alternate with other scenarios, so that many similar runs do not use up the bound.
-func (m *Measurement) candidates(n int) []baseline {
-	runs := slices.DeleteFunc(slices.Clone(m.passed), func(b baseline) bool { return b.Changed[n] == 0 })
-	density := func(b baseline) float64 { return float64(b.Changed[n]) / float64(max(b.Events, 1)) }
-	slices.SortStableFunc(runs, func(a, b baseline) int { return cmp.Compare(density(b), density(a)) })
-	var first, rest []baseline
-	for _, b := range runs {
-		if b.ClockJump && m.All[n].Operator == mutate.Clock {
-			first = append(first, b)
-		} else {
-			rest = append(rest, b)
-		}
-	}
-	return append(alternate(first), alternate(rest)...)
-}
-
-// alternate reorders runs so that storms and other scenarios alternate until one kind runs out.
-func alternate(runs []baseline) []baseline {
-	var now, next, all []baseline
-	for _, b := range runs {
-		if b.Order.Scenario.Storm == runs[0].Order.Scenario.Storm {
-			now = append(now, b)
-		} else {
-			next = append(next, b)
-		}
-	}
-	for len(now) > 0 {
-		all = append(all, now[0])
-		now, next = next, now[1:]
-	}
-	return append(all, next...)
 }
 
 // trial returns a trial from the journal, or executes it and adds it there.

@@ -120,7 +120,7 @@ func TestOutcomesAndOrderOfRuns(t *testing.T) {
 		string(mutants.Missed) + ": 4 reached, 3 of 4 tried, []",
 	}
 	wantRuns := "broken,cheap,dense,jumps,storm,0 dense,0 storm,0 cheap," +
-		"3 cheap,3 storm,3 dense,4 cheap,5 jumps,5 cheap,5 storm"
+		"3 cheap,3 storm,3 dense,4 cheap,5 jumps,5 storm,5 cheap"
 	for _, parallel := range []int{1, 4} {
 		f := newFake()
 		got, err := measure(t, f, t.TempDir(), parallel)

@@ -1,0 +1,106 @@
+package scoring
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"tribune/cmd/simctl/internal/mutate"
+)
+
+// choose returns at most m.Bound of the runs in which mutant n makes a difference, the most promising first.
+//
+// Nearly every run executes some code of a feature, but only a few check it. Those few also reach code nearby that
+// others do not, so runs are ranked by the rare code that they reach in the mutant's file. Code that a chosen run has
+// reached then counts half, so that similar runs do not use up the bound.
+func (m *Measurement) choose(n int, candidates []baseline) []baseline {
+	candidates = slices.Clone(candidates)
+	rarities := m.rarities(m.All[n].File)
+	var chosen []baseline
+	for len(chosen) < m.Bound && len(candidates) > 0 {
+		ranks := make([]rank, len(candidates))
+		for i, b := range candidates {
+			ranks[i] = rank{
+				clockJump: b.ClockJump && m.All[n].Operator == mutate.Clock,
+				otherKind: len(chosen) > 0 && b.Order.Scenario.Storm != chosen[len(chosen)-1].Order.Scenario.Storm,
+				relevance: reachedWeight(b, rarities) * math.Log1p(float64(b.Changed[n])),
+				density:   float64(b.Changed[n]) / float64(max(b.Events, 1)),
+			}
+		}
+		best := slices.Index(ranks, slices.MaxFunc(ranks, rank.compare))
+		for i, r := range rarities {
+			if candidates[best].Reached[r.mutant] > 0 {
+				rarities[i].weight /= 2
+			}
+		}
+		chosen = append(chosen, candidates[best])
+		candidates = slices.Delete(candidates, best, best+1)
+	}
+	return chosen
+}
+
+// A rank orders the runs for a mutant. Earlier fields take precedence.
+type rank struct {
+	clockJump bool    // a clock mutant shows only if a wall clock jumps
+	otherKind bool    // storms alternate with other scenarios
+	relevance float64 // grows with the rare code reached, and slowly with the number of differences
+	density   float64 // differences per simulated event
+}
+
+func (a rank) compare(b rank) int {
+	return cmp.Or(compareBool(a.clockJump, b.clockJump), compareBool(a.otherKind, b.otherKind),
+		cmp.Compare(a.relevance, b.relevance), cmp.Compare(a.density, b.density))
+}
+
+// compareBool orders false before true.
+func compareBool(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// A rarity is the weight of the code of a mutant: zero if all runs reach it, and higher the fewer do.
+type rarity struct {
+	mutant int
+	weight float64
+}
+
+// rarities returns the rarities of the mutants in a file that some run reaches.
+func (m *Measurement) rarities(file string) []rarity {
+	var all []rarity
+	for n, mutant := range m.All {
+		if mutant.File != file {
+			continue
+		}
+		if runs := m.reaching(n); runs > 0 {
+			all = append(all, rarity{n, math.Log(float64(len(m.passed)) / float64(runs))})
+		}
+	}
+	return all
+}
+
+// reaching returns the number of runs that reach the code of mutant n.
+func (m *Measurement) reaching(n int) int {
+	runs := 0
+	for _, b := range m.passed {
+		if b.Reached[n] > 0 {
+			runs++
+		}
+	}
+	return runs
+}
+
+// reachedWeight returns the sum of the weights of the code that a run reaches.
+func reachedWeight(b baseline, rarities []rarity) float64 {
+	sum := 0.0
+	for _, r := range rarities {
+		if b.Reached[r.mutant] > 0 {
+			sum += r.weight
+		}
+	}
+	return sum
+}
