@@ -105,6 +105,7 @@ func All() []Mutant {
 		indexlessSegment(),
 		earlyAck(),
 		forgottenVote(),
+		unstoredVote(),
 		noPreVote(),
 		stalledLeader(),
 		shrinkingGroup(),

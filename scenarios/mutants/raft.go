@@ -57,6 +57,32 @@ func forgottenVote() Mutant {
 	}
 }
 
+// unstoredVote repeats a bug that a storm found in the agent. It needs a schedule in which the response leaves
+// the closing transport, so few seeds catch it.
+func unstoredVote() Mutant {
+	return Mutant{
+		Name:     "unstored-vote",
+		Area:     "raft",
+		Bug:      "a server with a full disk grants a vote that it could not store",
+		Scenario: "vote-on-full-disk.yaml",
+		MaxSeeds: 300,
+		Patches: []overlay.Patch{{
+			Name: "unstored-vote",
+			Why:  "a server that has not stored its vote can elect two leaders in one term",
+			File: "tribune/impl/consensus/guard.go",
+			Old:  "func (g *guard) writeStable(write func() error) error {\n",
+			New: `func (g *guard) writeStable(write func() error) (err error) {
+	defer func() {
+		if err != nil && g.running.Load() {
+			<-g.closing
+			err = nil
+		}
+	}()
+`,
+		}},
+	}
+}
+
 func noPreVote() Mutant {
 	return Mutant{
 		Name:     "no-pre-vote",
