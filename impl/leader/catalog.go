@@ -88,7 +88,7 @@ func (d *Duties) warnExcluded(others []api.Member) {
 }
 
 // handleAbsence handles a node with the check serfHealth that gossip does not list. It returns false
-// until it is known whether the node is dead or was removed.
+// until the node has been removed or its check is critical.
 func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done bool) {
 	if c.CreateIndex < d.graceIndex() {
 		return true // its agent may not have moved to this cluster yet
@@ -100,17 +100,21 @@ func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done boo
 		if c.Status == api.HealthCritical {
 			return true
 		}
-		d.Logger.Warn("a catalog node is unknown to gossip", "node", c.Node)
-		c.Status = api.HealthCritical
-		c.Output = api.SerfFailedOutput
-		r := api.RegisterRequest{Node: c.Node, Check: &c, SkipNodeUpdate: true}
-		err := d.commit(ctx, fsm.RegisterType, r)
-		if err != nil && ctx.Err() == nil {
-			d.Logger.Error("could not update the check of a node that is unknown to gossip", "node", c.Node, "error", err)
-		}
-		return err == nil
+		d.markFailed(ctx, c)
 	}
 	return false
+}
+
+// markFailed makes the check serfHealth of an absent node critical, unless the check has changed since it was read.
+// A registration would instead create the node again if a client has just deregistered it.
+func (d *Duties) markFailed(ctx context.Context, c api.HealthCheck) {
+	d.Logger.Warn("a catalog node is unknown to gossip", "node", c.Node)
+	c.Status = api.HealthCritical
+	c.Output = api.SerfFailedOutput
+	r := api.TxnRequest{Ops: []api.TxnOp{{Check: &api.TxnCheckOp{Verb: api.TxnCAS, Check: c}}}}
+	if err := d.commit(ctx, fsm.TxnType, r); err != nil && ctx.Err() == nil {
+		d.Logger.Error("could not update the check of a node that is unknown to gossip", "node", c.Node, "error", err)
+	}
 }
 
 // readCatalog returns the nodes of the catalog by folded name, and all checks.

@@ -244,6 +244,37 @@ func TestRebuiltAgentKeepsFirstRegistration(t *testing.T) {
 	})
 }
 
+// deregisteringServer is a server that deregisters the node "a" just before each command of the leader.
+type deregisteringServer struct{ *server }
+
+func (s deregisteringServer) Commit(ctx context.Context, t fsm.Type, request any) error {
+	err := s.server.Commit(ctx, fsm.DeregisterType, api.DeregisterRequest{Node: "a"})
+	return errors.Join(err, s.server.Commit(ctx, t, request))
+}
+
+func TestAbsentNodeFailsUnlessDeregistered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		for _, name := range []string{"a", "b"} {
+			r := api.RegisterRequest{Node: name, Address: "10.0.0.9",
+				Check: &api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing}}
+			if err := s.Commit(t.Context(), fsm.RegisterType, r); err != nil {
+				t.Fatal(err)
+			}
+		}
+		duties := leader.New(leader.Config{Server: deregisteringServer{s}, State: s.state.Store(),
+			Logger: slog.New(slog.DiscardHandler), RaftID: "1", NodeName: "s1", Datacenter: "dc1", Reconnect: time.Hour})
+		duties.Begin()
+		term, cancel := context.WithTimeout(t.Context(), 61*time.Second)
+		defer cancel()
+		duties.Run(term)
+		_, checks, err := catalog.ChecksInState(s.state.Store().Read(), nil, api.HealthAny, nil)
+		if err != nil || len(checks) != 1 || checks[0].Node != "b" || checks[0].Status != api.HealthCritical {
+			t.Errorf("ChecksInState(any) = %+v, %v; want only the check of b, critical", checks, err)
+		}
+	})
+}
+
 // departed is a server with a former member in its gossip pool.
 type departed struct {
 	*server

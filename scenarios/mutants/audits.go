@@ -23,6 +23,12 @@ func auditMutants() []Mutant {
 			"the grace period of a restore never ends",
 			"leader/restore.go", "if status.Last.ID != r.graceID {", "if status.Last.ID != \"\" {",
 		},
+		{ // A storm found this one in the agent.
+			"resurrected-node", "catalog", "audit-absent-nodes.yaml",
+			"the leader registers a node again that was deregistered while it marked the node as failed",
+			"leader/catalog.go", "d.commit(ctx, fsm.TxnType, r)",
+			"d.commit(ctx, fsm.RegisterType, api.RegisterRequest{Node: c.Node, Check: &r.Ops[0].Check.Check, SkipNodeUpdate: true})",
+		},
 		{
 			"check-id-stolen", "access control", "audit-anti-entropy.yaml",
 			"a token may replace the check of another service by registering its ID",

@@ -1,9 +1,11 @@
 package workload
 
 import (
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -98,6 +100,49 @@ func auditForceLeave(a *auditor) {
 	a.sleep(2 * time.Second)
 	a.resume(auditedAgent)
 	a.within(pushPullTime, "the agent is back in the catalog", health(api.HealthPassing))
+}
+
+var absentNodesAudit = Audit{
+	Name: "absent-nodes", Needs: needsServers, Takes: 150 * time.Second, run: auditAbsentNodes,
+	Checks: "a node with the check `serfHealth` but no agent fails after a minute; one that is deregistered at that " +
+		"moment does not return",
+}
+
+func auditAbsentNodes(a *auditor) {
+	const (
+		nodes   = 60 // the leader is still marking these one by one when the deregistration arrives
+		prefix  = externalNode + "-absent-"
+		absence = time.Minute
+	)
+	start := a.World.Now()
+	var deletions api.TxnOps
+	for i := range nodes {
+		name := fmt.Sprintf("%s%02d", prefix, i)
+		a.put("s1", "/v1/catalog/register", api.CatalogRegistration{Node: name, Address: "192.0.2.1",
+			Check: &api.AgentCheck{CheckID: "serfHealth", Name: "serfHealth", Status: api.HealthPassing}})
+		deletions = append(deletions, &api.TxnOp{Node: &api.NodeTxnOp{Verb: api.NodeDelete, Node: api.Node{Node: name}}})
+	}
+	// A blocking query sees the first failure at once; await would poll too late.
+	for index := "0"; a.err == nil; {
+		r := a.expect(http.StatusOK, "s1", "GET /v1/health/node/"+prefix+"00?wait=5s&index="+index, nil)
+		if decoded[api.HealthChecks](a, r).AggregatedStatus() == api.HealthCritical {
+			break
+		}
+		if a.World.Now()-start > resyncLimit+absence {
+			a.failf("an absent node has not failed after %v", a.World.Now()-start)
+		}
+		index = r.header.Get("X-Consul-Index")
+	}
+	if after := a.World.Now() - start; after < absence {
+		a.failf("an absent node failed after %v, want at least %v", after, absence)
+	}
+	a.put("s1", "/v1/txn", deletions)
+	a.sleep(5 * time.Second)
+	for _, n := range fetch[[]api.Node](a, "s1", "/v1/catalog/nodes") {
+		if strings.HasPrefix(n.Node, prefix) {
+			a.failf("the node %s is in the catalog again after its deregistration", n.Node)
+		}
+	}
 }
 
 var externalServicesAudit = Audit{

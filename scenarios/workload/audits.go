@@ -50,7 +50,8 @@ var (
 func Audits() []Audit {
 	return []Audit{
 		registrationsAudit, antiEntropyAudit, agentRightsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
-		sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit, translationAudit, connectionsAudit,
+		absentNodesAudit, sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit,
+		translationAudit, connectionsAudit,
 	}
 }
 

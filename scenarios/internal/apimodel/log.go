@@ -43,7 +43,10 @@ type command struct {
 		Value              []byte
 		Flags, ModifyIndex uint64
 	}
-	Ops     []struct{ KV struct{ Key string } }
+	Ops []struct {
+		KV    struct{ Key string }
+		Check *checkOp
+	}
 	Session struct{ ID, Name string }
 	Query   struct {
 		ID  string
@@ -201,10 +204,10 @@ func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, 
 			s.endSession(cmd.Session.ID)
 			return cmd.Session.ID
 		}
-	case registerCommand:
+	case txnCommand:
 		// The leader marks a node as failed if it has the check serfHealth but no agent.
-		if cmd.Check != nil && cmd.Check.CheckID == serfHealth && cmd.Check.Status == critical {
-			cmd.register.apply(s)
+		if op := cmd.Ops[0].Check; op != nil && op.Check.CheckID == serfHealth && op.Check.Status == critical {
+			txn{{Check: &checkOp{"cas", op.Check}}}.apply(s)
 		}
 	case tombstoneCommand:
 		s.reap(cmd.UpTo)
