@@ -109,7 +109,7 @@ type record interface {
 func encode[R record](r R) []byte {
 	data, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // records have only strings and integers
+		panic(err) // JSON can encode every field of a record
 	}
 	return data
 }

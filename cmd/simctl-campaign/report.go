@@ -19,7 +19,7 @@ type report struct {
 	status     atomic.Pointer[status]
 }
 
-// newReport returns a report. It checks that the output files are writable, so that a long search cannot fail at its end.
+// newReport returns a report. It checks that the output files are writable, to report a bad path before a long search.
 func newReport(o campaignflags.Options, out *console) (*report, error) {
 	if err := os.MkdirAll(o.Report, 0o755); err != nil {
 		return nil, badInput("-report: %w", err)

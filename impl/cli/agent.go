@@ -51,7 +51,7 @@ func (c agentCall) run(args []string) (err error) {
 	if settings.Dev && settings.DataDir == "" {
 		settings.DataDir = filepath.Join(os.TempDir(), fmt.Sprintf("tribune-dev-%016x", rand.Uint64()))
 		defer func() {
-			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // keep an exit status unwrapped
+			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // Join would wrap an exit status
 				err = errors.Join(err, removeErr)
 			}
 		}()
@@ -229,8 +229,8 @@ func (g *gatedWriter) open() {
 	_, _ = g.held.WriteTo(g.to) // there is nowhere to report the error
 }
 
-// supervise runs the agent until a signal, and makes it leave first if the signal and the settings
-// require it. The exit status is 0 if the agent has left its cluster and 1 otherwise.
+// supervise runs the agent until a signal arrives or the agent stops on its own. After a signal, the agent first leaves
+// its cluster if the settings require it. The exit status is 1 after an error or a signal without a leave, else 0.
 func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifier, signal func() Signal,
 	hangups <-chan struct{}) error {
 	runCtx, cancel := context.WithCancel(ctx)

@@ -30,7 +30,7 @@ type lockOptions struct {
 // Time limits for the steps of a lock, as in Consul.
 const (
 	lockGrace      = 5 * time.Second // how long the child has to exit after SIGTERM
-	lockRetryPause = time.Second     // pause between attempts to read the state of the lock
+	lockRetryPause = time.Second     // pause before a retry, after an error while monitoring the lock
 )
 
 func lockCommand() command {

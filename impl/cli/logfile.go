@@ -34,7 +34,7 @@ type logFile struct {
 	started time.Time
 }
 
-// openLogFile opens a log file for appending. If s names a directory, the file in it is called fallback.
+// openLogFile opens a log file for appending. If s.Name ends with a slash, fallback is appended to it.
 func openLogFile(s config.LogFile, fallback string, console io.Writer) (*logFile, error) {
 	name := s.Name
 	if strings.HasSuffix(name, "/") {

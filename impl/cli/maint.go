@@ -72,7 +72,7 @@ func (c *call) maint(service string, enable bool, reason string) error {
 	return err
 }
 
-// The checks of maintenance mode.
+// The IDs of the checks that maintenance mode adds.
 const (
 	nodeMaintenance    = "_node_maintenance"
 	serviceMaintenance = "_service_maintenance:" // followed by the service's ID

@@ -13,7 +13,7 @@ import (
 )
 
 // consulName is the program name used by scripts and tools for Consul. Under that name the program
-// reports Consul's version in place of its own.
+// reports Consul's version before its own.
 const consulName = "consul"
 
 // name returns "consul" if the program was invoked under that name, and "tribune" otherwise.

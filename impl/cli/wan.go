@@ -10,7 +10,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// joinWAN makes the agent join the WAN pool at an address, and prints its warnings.
+// joinWAN makes the agent join the WAN pool at an address, and prints the warnings in the response.
 func (c *call) joinWAN(address string) error {
 	config := c.config()
 	client, err := capi.NewClient(config)

@@ -63,7 +63,7 @@ func New(s Settings, log *slog.Logger, r *metrics.Registry) *Limit {
 	return l
 }
 
-// Set changes the limit. Open connections stay.
+// Set changes the limit. It closes no connections.
 func (l *Limit) Set(s Settings) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

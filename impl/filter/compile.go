@@ -73,7 +73,7 @@ func (c *compiler) factor() predicate {
 	}
 	isQuantifier := c.peek("any", "all")
 	first := c.operand()
-	if isQuantifier && !c.peek("in", "not") { // "all in Tags" looks for a tag
+	if isQuantifier && !c.peek("in", "not") { // in "all in Tags", all is a value
 		return c.collection(first.text == "any")
 	}
 	return c.match(first)

@@ -32,8 +32,8 @@ const (
 
 // By returns a function that keeps the items that match an expression; an empty one matches all. A
 // selector of a field of the objects in a list, such as Checks.Status, matches if one of the
-// objects does. Errors are of kind fault.Internal. An expression that is invalid for such items is
-// reported at once.
+// objects does. Errors are of kind fault.Internal. If the expression is invalid for the type Item,
+// By itself returns the error.
 func By[Item any](expression string) (func([]Item) ([]Item, error), error) {
 	if expression == "" {
 		return func(all []Item) ([]Item, error) { return all, nil }, nil

@@ -122,7 +122,7 @@ func (b *bridge) StandardWriter(*hclog.StandardLoggerOptions) io.Writer { return
 // logged at that level; a line without one is logged at info.
 func Std(l *slog.Logger) *log.Logger { return log.New(&lines{l}, "", 0) }
 
-// lines is an io.Writer that logs every line written to it.
+// lines is an io.Writer that logs each write as one line.
 type lines struct{ to *slog.Logger }
 
 func (w *lines) Write(p []byte) (int, error) {

@@ -14,8 +14,8 @@ var idPattern = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 // serverKey is the attribute that lists the names of the servers whose IDs appear in a line.
 const serverKey = "server"
 
-// NameServers returns a logger that adds the names of servers to lines that contain their IDs. name returns
-// the name of a server, or "" if the ID is unknown. Debug lines stay unchanged: there
+// NameServers returns a logger that adds the names of servers to lines whose attributes contain their IDs.
+// name returns the name of a server, or "" if the ID is unknown. Debug lines stay unchanged: there
 // are many, and looking names up takes time.
 func NameServers(l *slog.Logger, name func(id string) string) *slog.Logger {
 	return slog.New(naming{l.Handler(), name})

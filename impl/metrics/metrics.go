@@ -117,7 +117,7 @@ func (c counter) Inc() {
 	c.count()
 }
 
-// Gauge adds a gauge. read is called for each request of the metrics.
+// Gauge adds a gauge. read is called whenever the metrics are requested or pushed.
 func (r *Registry) Gauge(name, help string, labels Labels, read func() float64) {
 	d := r.define(KindGauge, name, help, labels, nil)
 	r.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: d.Prometheus(), Help: help,

@@ -100,8 +100,8 @@ func (s sender) setGauge(value float64) {
 	})
 }
 
-// PushGauges sends the current values of all gauges. It first retries an address that could not be
-// resolved.
+// PushGauges sends the current values of all gauges. It first connects to DogStatsD, if an earlier
+// attempt has failed.
 func (r *Registry) PushGauges() {
 	if r.pushed.Load() == nil {
 		return

@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// Backdate is how long before its creation a certificate for agents becomes valid, so that machines
-// with a slow clock accept it.
+// Backdate is how long before its creation the certificate of an agent or an authority becomes valid, so that
+// machines with a slow clock accept it.
 const Backdate = time.Hour
 
 // Role is the kind of holder of a certificate, and the first label of its name.

@@ -68,8 +68,8 @@ func (q *Quota) Set(l Limits) {
 	q.write = limiter(l.Write)
 }
 
-// Take counts a request. Over the limit, it returns an error of kind fault.Busy, or of kind
-// fault.Later if no other server could serve it either; leads reports whether this server is the leader.
+// Take counts a request. Over the limit in mode Enforcing, it returns an error of kind fault.Busy or, for a write on
+// the leader, which no other server could serve, of kind fault.Later. leads reports whether this server is the leader.
 func (q *Quota) Take(write bool, leads func() bool) error {
 	q.mu.Lock()
 	mode, limit := q.mode, q.read

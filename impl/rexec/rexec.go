@@ -176,7 +176,7 @@ func (r *Runner) write(ctx context.Context, call Call, name string, value []byte
 	return nil
 }
 
-// couldNotRun is the exit status of a command that did not start.
+// couldNotRun is the exit status of a command that did not start, or was killed.
 const couldNotRun = 255
 
 // execute runs a job and writes its output. It returns an error only if a write fails.

@@ -35,7 +35,7 @@ type batch struct {
 	jobs    []job
 	started time.Time
 
-	printing sync.Mutex // held while a run is repeated for its report; acquired before mu
+	printing sync.Mutex // held while repeating a failed run or showing the progress; acquired before mu
 	line     *progress.Line
 
 	mu        sync.Mutex        // guards the fields below

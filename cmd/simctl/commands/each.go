@@ -18,7 +18,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// An execution is a job in progress. One goroutine executes it, and another one prints it after the jobs before it.
+// An execution is a job in progress. One goroutine executes it; another prints the executions in the jobs' order.
 type execution struct {
 	progress chan runner.Progress // updates are dropped until the job is being printed
 	logs     chan string          // closed at the end of the run
@@ -147,8 +147,8 @@ func (o runOptions) runJob(ctx context.Context, j job) (report.Summary, error) {
 	return o.finish(ctx, e, "")
 }
 
-// finish waits for an execution, prints its result, and closes it. It writes a report if the run failed or
-// -report is given.
+// finish waits for an execution, prints its result, and closes it. It writes a report if a check failed, the
+// run's process died, or -report is given.
 func (o runOptions) finish(ctx context.Context, e *execution, position string) (report.Summary, error) {
 	defer e.close()
 	s, seed := e.run.Plan.Scenario, e.run.Plan.Seed
@@ -167,7 +167,7 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	case err == nil:
 		o.printResult(run)
 	case ctx.Err() == nil && errors.As(err, &run.Died):
-		o.printDeath(run.Died)
+		o.printCrash(run.Died)
 	default:
 		return report.Summarize(run, "", err), err
 	}

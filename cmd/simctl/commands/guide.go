@@ -28,8 +28,8 @@ func (o *guideOptions) define(f *flag.FlagSet) {
 // given reports whether any of the options is set.
 func (o guideOptions) given() bool { return o != guideOptions{} }
 
-// subject returns the search subject for a scenario, and builds the program that executes its runs, printing progress
-// to the writer. mutant may be "". seed is used for the shipped scenarios that -shipped adds.
+// subject returns the search subject for a scenario, and builds the program that executes its runs. The writer gets
+// the progress of a build for -coverage. mutant may be "". seed is used for the scenarios that -shipped adds.
 func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, to io.Writer) (search.Subject, error) {
 	s := search.Subject{From: from, Counters: o.coverage}
 	var err error

@@ -37,7 +37,7 @@ type generateOptions struct {
 	results  string
 }
 
-// maxStorms limits -storms: each run's counts of the mutants that it reached stay in memory.
+// maxStorms limits -storms, since every run keeps in memory how often it reached each mutant.
 const maxStorms = 10_000
 
 func (o *generateOptions) define(f *flag.FlagSet) {

@@ -155,7 +155,7 @@ func (t *suiteTable) progress() {
 func (t *suiteTable) summary(all []mutantResult) bool {
 	t.line.Clear()
 	caught, ok := 0, true
-	var after []time.Duration
+	var timesToCatch []time.Duration
 	var missed []mutants.Mutant
 	for _, c := range all {
 		ok = ok && c.ok()
@@ -168,13 +168,13 @@ func (t *suiteTable) summary(all []mutantResult) bool {
 		if t.options.rate > 0 {
 			first, _ = mutants.TimeToCatch(c.trials)
 		}
-		after = append(after, first)
+		timesToCatch = append(timesToCatch, first)
 		if c.mutant.Escapes != "" {
 			t.printf("%s was caught, although it is listed as escaping: %s\n", c.mutant.Name, c.mutant.Escapes)
 		}
 	}
 	t.printf("%d of %d caught", caught, len(all))
-	if median, enough := mutants.Median(after, len(all)); enough {
+	if median, enough := mutants.Median(timesToCatch, len(all)); enough {
 		t.printf("; median virtual time to the first catch: %v", median.Round(time.Second))
 	}
 	t.printf("; %d runs in %v\n", t.runs, time.Since(t.started).Round(time.Second))

@@ -126,8 +126,8 @@ func (o runOptions) printWords(label string, words []string) {
 	o.println(line)
 }
 
-// printDeath prints the beginning of the output of a crashed process.
-func (c *Console) printDeath(d *runner.Death) {
+// printCrash prints the beginning of the output of a crashed process.
+func (c *Console) printCrash(d *runner.Death) {
 	const limit = 12
 	c.printf("  FAILED the run ended without a result: %v\n", d.Err)
 	lines := strings.Split(d.Output, "\n")
@@ -177,8 +177,8 @@ func warningsOf(all []report.Summary) (n int) {
 	return n
 }
 
-// invocation returns the command that starts this program again. A binary that go run built is temporary, so for
-// one it returns the go run command.
+// invocation returns the command that starts this program again. If go run built the binary, which is then
+// temporary, it returns the go run command.
 func invocation(arg0 string) string {
 	if !goRunBinary.MatchString(arg0) {
 		return shellQuote(arg0)

@@ -120,7 +120,7 @@ func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (
 	return jobs
 }
 
-// warn warns about faults that never fire, and about those that the end of the fault phase cuts short.
+// warn warns about faults that never fire, and about those that are longer than the fault phase.
 func (c *Console) warn(files []string, all []*spec.Scenario) {
 	c.warnLateFaults(files, all)
 	for i, s := range all {
@@ -163,7 +163,8 @@ func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
 	return all, nil
 }
 
-// flags returns the command-line options that affect the outcome of a run, for a command that repeats it.
+// flags returns the options other than -seed and -mutant that affect the outcome of a run, for a command that
+// repeats it.
 func (o runOptions) flags() []string {
 	var all []string
 	if o.duration > 0 {

@@ -120,7 +120,8 @@ func (c *Console) writeShrunk(file string, text []byte) error {
 	return nil
 }
 
-// shrunkFileName sets *out, if it is empty, to the input file's name with "-small", and checks that *out is writable.
+// shrunkFileName checks that *out is writable. An empty *out is first set to the input file's name with "-small",
+// which must not exist.
 func shrunkFileName(out *string, file string) error {
 	if *out == "" {
 		ext := filepath.Ext(file)

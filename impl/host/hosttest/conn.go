@@ -23,7 +23,7 @@ type conn struct {
 	writing       deadline
 }
 
-// deadline is a deadline; its timer wakes waiting calls.
+// deadline is a read or write deadline. Its timer wakes the calls that are waiting.
 type deadline struct {
 	at    time.Time
 	timer *time.Timer

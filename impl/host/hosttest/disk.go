@@ -19,7 +19,7 @@ import (
 )
 
 // Disk is a host.FS in memory that guarantees no more than the interface's durability rules. In a
-// power failure it loses any unsynced sector of a file and any unsynced name of a directory,
+// power failure it may lose each unsynced sector of a file and each unsynced name in a directory,
 // independently. After a failed sync, reads return the written bytes, but they are not durable.
 type Disk struct {
 	mu      sync.Mutex
@@ -49,9 +49,9 @@ func NewDisk() *Disk {
 	return &Disk{live: map[string]*inode{"/": root}, durable: map[string]*inode{"/": root}, locks: map[string]*lock{}}
 }
 
-// Fail calls fault before every operation that changes or syncs ("create", "write", "truncate",
-// "sync", "syncdir", "rename", "remove", "mkdir") or reads ("read"), and fails the operation with
-// the returned error. A failed write writes the first half. Nil ends all faults.
+// Fail sets a function that the disk calls before each of these operations: "create", "read", "write",
+// "truncate", "sync", "syncdir", "rename", "remove" and "mkdir". If it returns an error, the operation
+// fails with that error. A failed write still writes the first half of its data. Nil ends all faults.
 func (d *Disk) Fail(fault func(op, name string) error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
