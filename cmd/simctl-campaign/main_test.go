@@ -42,7 +42,7 @@ const asCommand = "TEST_AS_COMMAND"
 // wantComplete. Its behaviour is controlled by files in a folder:
 //
 //	limit      cases with a higher number wait until the file changes; without the file no case waits
-//	waiting-N  is created by the process N while one of its cases waits
+//	waiting-N  is created when a case waits; N is the process ID of the command that started the subject
 //	broken     every run is an error
 //	huge       every run reaches a state whose name exceeds the maximum message size
 //	passing    no case fails, and all reach the same state

@@ -69,7 +69,7 @@ type cliCase struct {
 	requests  []string // expected requests to the agent
 	status    int
 	stdout    string // "@NAME": the content of a file in testdata
-	stderr    string // expected substring
+	stderr    string // expected substring; "": no output
 }
 
 func (c cliCase) check(t *testing.T) {
@@ -138,7 +138,7 @@ func checkAll(t *testing.T, cases []cliCase) {
 	}
 }
 
-func TestClientFlagsOfAllCommands(t *testing.T) {
+func TestClientFlags(t *testing.T) {
 	t.Setenv("CONSUL_HTTP_TOKEN", "from-the-environment")
 	one := []string{`200 [{"Key":"a","Value":"MQ=="}]`}
 	checkAll(t, []cliCase{

@@ -152,7 +152,7 @@ func TestSecondSignalEndsGracePeriod(t *testing.T) {
 
 // readStdin returns the standard input of a child process.
 func readStdin(input io.Reader) string {
-	b, _ := io.ReadAll(input) // without an input there is nothing to read
+	b, _ := io.ReadAll(input) // a read error shows as missing input
 	return string(b)
 }
 

@@ -116,7 +116,7 @@ type brokenPipe struct{}
 
 func (brokenPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 
-func TestLogFileWithoutReader(t *testing.T) {
+func TestLogFileIsWrittenIfConsoleFails(t *testing.T) {
 	dir, disk := filepath.ToSlash(t.TempDir()), host.Real().FS()
 	l, err := openLogFile(config.LogFile{Name: dir + "/agent.log"}, "", brokenPipe{})
 	if err != nil {

@@ -47,7 +47,7 @@ func endpoints(t *testing.T) []string {
 	must(t, err)
 	var all []string
 	for _, file := range files {
-		// The client's own suite covers ACLs and the keyring; it has no calls for the UI's overviews.
+		// The client's own suite covers ACLs and the keyring. The client has no methods for the UI's overviews.
 		if strings.HasSuffix(file, "_test.go") || slices.Contains([]string{"acl.go", "keyring.go", "overview.go"}, filepath.Base(file)) {
 			continue
 		}

@@ -153,7 +153,7 @@ func excerpt(out, name string) string {
 	return strings.Join(lines[:min(len(lines), 12)], "")
 }
 
-// output runs a program in a folder and returns its output; it must succeed.
+// output runs a program in a folder and returns its standard output. The program must succeed.
 func output(t *testing.T, folder, program string, args ...string) string {
 	t.Helper()
 	command := exec.Command(program, args...)

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// unboundConfig configures a resolver with all strict options: 0x20 case randomization, QNAME
+// unboundConfig configures a resolver with strict options: 0x20 case randomization, QNAME
 // minimisation (RFC 9156), and no queries below an NXDOMAIN name (RFC 8020). The last
 // lines forward .consul to the agent.
 const unboundConfig = `server:

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/quota"
 )
 
-// TestQuota sends 100 reads and 100 writes at once, and again after a second.
+// TestQuota sends 100 reads and 100 writes at once, and 100 more writes after a second.
 func TestQuota(t *testing.T) {
 	for _, c := range []struct {
 		limits        quota.Limits

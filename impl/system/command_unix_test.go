@@ -111,7 +111,7 @@ func TestGrace(t *testing.T) {
 		force := make(chan struct{})
 		command.Stdout = out
 		command.Grace = 500 * time.Millisecond
-		if c.err == nil || c.force { // the command ends within its grace period, however slow it is
+		if c.err == nil || c.force { // the grace period must not expire, however slow the machine is
 			command.Grace = 5 * time.Minute
 		}
 		command.Hurry = force

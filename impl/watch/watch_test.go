@@ -289,7 +289,7 @@ func TestHandlerRunsAgainOnlyAfterChange(t *testing.T) {
 		e = w.engine(w.key()) // a restart with a change
 		w.checkRuns(w.keyRun("Mw==", 7, 6, 7))
 
-		w.set("/v1/kv/a", w.responses["/v1/kv/a"], 8) // another change moved the index
+		w.set("/v1/kv/a", w.responses["/v1/kv/a"], 8) // the index rises, but the result is the same
 		w.checkRuns()
 
 		w.setDown(true)
@@ -310,7 +310,7 @@ func TestHandlerRunsAgainOnlyAfterChange(t *testing.T) {
 		e.Set([]*watch.Watch{other})
 		w.put("NQ==", 10)
 		w.checkRuns(strings.Replace(w.keyRun("NQ==", 10, 9, 10), "h ", "other ", 1))
-		e.Set([]*watch.Watch{w.key(), w.key()}) // former watches are removed; a repeated watch counts twice
+		e.Set([]*watch.Watch{w.key(), w.key()}) // the removal dropped the last result; each copy of a watch runs
 		w.checkRuns(w.keyRun("NQ==", 10, 0, 10), w.keyRun("NQ==", 10, 0, 10))
 		e.Close()
 		e.Set([]*watch.Watch{other})
@@ -340,7 +340,7 @@ func TestInterruptedHandlerRunsAgain(t *testing.T) {
 	})
 }
 
-func TestHandlersRunWithoutResultFile(t *testing.T) {
+func TestHandlersRunDespiteBrokenResultFile(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.put("MQ==", 5)
 		for _, text := range []string{"no JSON", "null", "{}"} {

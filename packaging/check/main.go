@@ -1,6 +1,6 @@
-// Command check validates the Dockerfiles, the Kubernetes manifests and the launchd property list with the
-// parsers of those tools. It prints any errors and then exits with status 1. It is a separate module
-// because nothing else needs these parsers:
+// Command check validates the Dockerfiles, the Kubernetes manifests and the launchd property list. It uses
+// the parsers of BuildKit and Kubernetes, and a plist library. It prints any errors and then exits with status 1. It
+// is a separate module because nothing else needs these parsers:
 //
 //	go run -C packaging/check .
 package main
@@ -65,8 +65,8 @@ func dockerfile(text []byte) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// launchd parses a property list. Its keys must be known keys of launchd.plist(5), with values of
-// their types.
+// launchd parses a property list. It accepts only the keys below, with the types that launchd.plist(5)
+// gives them.
 func launchd(text []byte) error {
 	known := map[string]any{
 		"Label": "", "UserName": "", "StandardOutPath": "", "StandardErrorPath": "",

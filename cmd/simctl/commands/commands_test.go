@@ -199,7 +199,7 @@ func TestSeedRangeUpToMaxUint64(t *testing.T) {
 	}
 }
 
-// TestUnjoin checks that an interrupted command still reports its other errors.
+// TestUnjoin checks that unjoin flattens nested calls of errors.Join, and keeps an error of fmt.Errorf whole.
 func TestUnjoin(t *testing.T) {
 	wrapped := fmt.Errorf("%w: of the list: %w", errors.New("x"), fs.ErrPermission)
 	got := unjoin(errors.Join(context.Canceled, errors.Join(wrapped, io.EOF)))

@@ -149,9 +149,9 @@ func TestLock(t *testing.T) {
 	}
 }
 
-// crashes runs f with a power failure at each of its disk operations in turn, and without one. Then
-// check verifies the state; done reports that f has finished.
-func crashes(t *testing.T, prepare, f func(d *hosttest.Disk) error, check func(d *hosttest.Disk, done bool)) {
+// withPowerFailures runs f with a power failure at each of its disk operations in turn, and finally with one after
+// f has finished. Each time, check verifies the disk; done reports whether f had finished.
+func withPowerFailures(t *testing.T, prepare, f func(d *hosttest.Disk) error, check func(d *hosttest.Disk, done bool)) {
 	t.Helper()
 	for at, done := 0, false; !done; at++ {
 		for seed := range uint64(16) {
@@ -176,7 +176,7 @@ func crashes(t *testing.T, prepare, f func(d *hosttest.Disk) error, check func(d
 
 func TestReplaceFileSurvivesPowerFailure(t *testing.T) {
 	long := string(bytes.Repeat([]byte("new"), 700))
-	crashes(t,
+	withPowerFailures(t,
 		func(d *hosttest.Disk) error { return host.ReplaceFile(d, "/f", []byte("old")) },
 		func(d *hosttest.Disk) error { return host.ReplaceFile(d, "/f", []byte(long)) },
 		func(d *hosttest.Disk, done bool) {

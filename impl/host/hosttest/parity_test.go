@@ -401,7 +401,7 @@ func TestDiskBehavesLikeRealOne(t *testing.T) {
 }
 
 func TestMakeDirSurvivesPowerFailure(t *testing.T) {
-	crashes(t,
+	withPowerFailures(t,
 		func(d *hosttest.Disk) error { return host.MakeDir(d, "/there", 0o700) },
 		func(d *hosttest.Disk) error { return host.MakeDir(d, "/there/a/b", 0o700) },
 		func(d *hosttest.Disk, done bool) {

@@ -152,7 +152,7 @@ func TestAccessControlPages(t *testing.T) {
 	}
 }
 
-// TestHostileTexts puts markup into every field that takes it, and follows all links.
+// TestHostileTexts puts markup into the fields that the UI shows, and follows the links from page to page.
 func TestHostileTexts(t *testing.T) {
 	const markup = `"'></textarea></title><img class=planted src=x onerror=console.log(1)>{{.}}&lt;%2F?#`
 	hostile := markup + "\u202e\x1b\r\n\nevent: page\ndata: " + strings.Repeat("w", 100)

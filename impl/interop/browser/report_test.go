@@ -189,7 +189,7 @@ func checkTimeline(b *tab) {
 	}
 }
 
-// TestColoursFollowThemeAndPrint checks the light, dark and print themes.
+// TestColoursFollowThemeAndPrint checks that the light and dark themes differ, and that the report prints to PDF.
 func TestColoursFollowThemeAndPrint(t *testing.T) {
 	b := open(t, runScenario(t, "partition", "-duration", "20s"))
 	if got := b.text("#outcome"); got != "all as expected" {

@@ -12,7 +12,7 @@ spec:
     rules:
       - action: Ignore # the next pod continues the campaign
         onPodConditions: [{type: DisruptionTarget, status: "True"}]
-      - action: FailJob # exit status 1 means that the campaign has findings
+      - action: FailJob # exit status 1 means that the campaign has findings, or has failed
         onExitCodes: {operator: In, values: [1]}
   template:
     metadata:

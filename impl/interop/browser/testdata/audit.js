@@ -1,4 +1,5 @@
-// Returns the page's violations of the rules of WCAG 2 (level AA) that depend on its rendering.
+// Returns the page's accessibility problems: text contrast below that of WCAG 2 (level AA), duplicate IDs,
+// not exactly one h1, and horizontal scrolling.
 (() => {
   const found = new Set();
   const channels = (colour) => colour.match(/[\d.]+/g).map(Number);
