@@ -27,7 +27,7 @@ type Main struct {
 	// harness does so itself.
 	Package string
 
-	Name string   // os.Args[0]; "": the last part of Package, or program
+	Name string   // os.Args[0]; default: the last element of Package, or else "program"
 	Args []string // os.Args[1:]
 	Env  []string // KEY=VALUE, in addition to HOME, PATH and TZ
 	Dir  string   // working directory, created if missing; "": /

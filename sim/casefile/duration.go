@@ -15,8 +15,8 @@ type Duration struct {
 
 var errUnit = errors.New("not a time with its unit, such as 300ms, 10s or 5m")
 
-// UnmarshalYAML reads a duration with its unit, including forms such as "10 S". A number without a
-// unit is an error, since 30 may mean seconds or milliseconds.
+// UnmarshalYAML reads a duration with its unit, including forms such as "10 S". A number other than 0 without a unit
+// is an error, since 30 may mean seconds or milliseconds.
 func (d *Duration) UnmarshalYAML(node ast.Node) error {
 	switch node.(type) {
 	case ast.MapNode, *ast.SequenceNode:

@@ -30,7 +30,7 @@ func (d *Deadline) Set(t time.Time) {
 	d.In(left)
 }
 
-// In sets the time left until the deadline: 0 means never, and a negative time that it has passed.
+// In sets the time left until the deadline: 0 means never, and a negative value means that it has passed.
 func (d *Deadline) In(left time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

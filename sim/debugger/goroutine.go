@@ -141,7 +141,7 @@ func (g goroutine) stack() string {
 }
 
 // top returns the innermost function outside of the standard library. If that function belongs to a
-// simulated socket or disk, top adds its caller.
+// simulated socket or disk, top adds the first caller outside of packages simnet and simdisk.
 func (g goroutine) top() string {
 	var tops []string
 	for _, f := range g.frames {

@@ -61,7 +61,7 @@ func (s *Session) justStarted(node string) bool {
 	return false
 }
 
-// cells are a node's values in the program's columns.
+// cells returns a node's values in the program's columns.
 func (s *Session) cells(n *look.Node) []any {
 	if n.State != nil && len(s.program.Columns) > 0 {
 		return s.program.Cells(n)

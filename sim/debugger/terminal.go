@@ -42,7 +42,7 @@ func isTerminal(f any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// script runs the commands in in, one per line, and prints each before its output.
+// script reads commands, one per line, and runs them. It prints each command before its output.
 func (s *Session) script(ctx context.Context, in io.Reader) error {
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
@@ -181,7 +181,7 @@ func readLine(in *os.File, t *term.Terminal, prompt string) (string, error) {
 	return line, errors.Join(err, term.Restore(fd, oldState))
 }
 
-// complete completes a word as far as it is unique, and then shows the possible words.
+// complete extends a word to the common prefix of its completions. If that adds nothing, it lists the completions.
 func (s *Session) complete(t *term.Terminal, line string, pos int, key rune) (string, int, bool) {
 	if key != '\t' {
 		return "", 0, false

@@ -13,8 +13,8 @@ import (
 	"tribune/sim/explore"
 )
 
-// dice is a subject that throws a die each second, and fails after six sixes at the start. A case is the string
-// of its throws. A variation repeats all throws, as a different seed would.
+// dice is a subject that throws a die each second, and fails if all six throws are sixes. A case is the string
+// of its throws. A variation replaces all throws, as a different seed would.
 type dice struct{ asBlocks bool }
 
 const throws = 6

@@ -16,7 +16,7 @@ type Cost struct {
 }
 
 // Measure returns the cost of a search. It counts the processor time of this process and of its children, so nothing
-// else must run in them meanwhile.
+// else may run in them meanwhile.
 func Measure(search func() (cases int, found bool, err error)) (Cost, error) {
 	begin := processorTime()
 	cases, found, err := search()

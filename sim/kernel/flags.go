@@ -202,7 +202,8 @@ var flagArguments = [len(handlers)]*flagArgument{
 	unix.SYS_GETRANDOM:         {2, randomFlags, false},
 }
 
-// checkFlags refuses a call with a flag that is not simulated, and returns EINVAL for an unknown one.
+// checkFlags refuses a call with a flag that is marked as refused. For an unknown flag it returns EINVAL, or refuses
+// the call if Linux would ignore the flag.
 func (p *Process) checkFlags(c detrt.Call) syscall.Errno {
 	if c.Number >= uintptr(len(flagArguments)) || flagArguments[c.Number] == nil {
 		return 0

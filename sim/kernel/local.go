@@ -17,7 +17,7 @@ import (
 
 const (
 	localBuffer  = 208 << 10 // bytes that a socket holds; Linux's default
-	localWaiting = 4096      // maximum number of unaccepted connections, or of queued datagrams
+	localWaiting = 4096      // maximum backlog of a listener, and maximum number of queued messages
 )
 
 // local is a Unix socket (AF_UNIX), which connects processes of one machine. It ends with its
@@ -30,7 +30,7 @@ type local struct {
 	remote   *local // the other end
 
 	listens bool
-	backlog int           // maximum length of waiting
+	backlog int           // argument of listen; as on Linux, one more connection may wait
 	waiting []*local      // streams not yet accepted
 	queue   []unixMessage // not yet received
 	size    int           // bytes in queue

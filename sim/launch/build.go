@@ -52,7 +52,8 @@ type Options struct {
 // that builds itself keeps its build flags. Concurrent builds are safe: a binary's name in the
 // cache depends on its content, so a running one is never overwritten.
 //
-// If a signal ends this process, the build ends first, and the error is context.Canceled.
+// SIGINT, SIGTERM and SIGHUP cancel the build, and are then raised again. If the process survives the signal, the
+// error wraps context.Canceled.
 func Build(o Options) (string, error) {
 	binary, s, err := buildUntilSignal(o, 0)
 	if s, ok := s.(syscall.Signal); ok { // raise it again for other handlers; without one it ends this process

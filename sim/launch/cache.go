@@ -60,8 +60,8 @@ func claim(ctx context.Context, line *progress.Line, cache, bin string, sources 
 	return func() { unlockBin(); unlockCache() }, nil
 }
 
-// sweep removes the least recently used folders until the unused ones fit into maxCacheBytes. During
-// another build it does nothing, since that build sweeps at its end.
+// sweep removes the least recently used folders until the unused ones fit into maxCacheBytes. During another build
+// it does nothing; the next build of a new binary sweeps again.
 func sweep(cache string) {
 	unlock, err := lock(cache, syscall.LOCK_EX|syscall.LOCK_NB)
 	if err != nil {

@@ -157,7 +157,7 @@ func (f goMod) replacement(program, self string) (source moduleVersion, ok bool)
 	return source, ok
 }
 
-// inModule returns a tool that runs in the folder of a replacement. It downloads a release.
+// inModule returns a tool that runs in the folder of a replacement. If that is a release, it downloads it.
 func (t *tool) inModule(source moduleVersion) (*tool, error) {
 	if source.Version == "" {
 		return t.in(absolute(t.module.dir, source.Path)), nil
@@ -258,7 +258,7 @@ func (t *tool) pinned(v *versions, dir string) (*tool, error) {
 	args := slices.Concat([]string{"mod", "edit", "-print"}, v.edits)
 	for _, path := range slices.Sorted(maps.Keys(v.pins)) {
 		m := v.pins[path]
-		if m.Version != "" { // the go command makes one up for a folder
+		if m.Version != "" { // for a folder, the go command generates a placeholder version
 			args = append(args, "-require="+m.String())
 		}
 		args = append(args, fmt.Sprintf("-replace=%s=%v", path, m.source()))

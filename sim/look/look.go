@@ -48,7 +48,7 @@ type Node struct {
 	Running bool // a process runs on it
 	Paused  bool
 	Starts  int    // processes that were started on it
-	Err     string // error of the last process that exited on its own
+	Err     string // error of the last process that ended; see sim.Node.Err
 	Clock   sim.Clock
 	Files   []simdisk.FileInfo
 	Sockets []simnet.Socket

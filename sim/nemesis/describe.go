@@ -35,9 +35,9 @@ func (c Topology) Plan(injections []Injection, end time.Duration) string {
 
 // roleAtStart returns the role that an injection needs before any node has started; "" for none.
 func (c Topology) roleAtStart(s Injection) string {
-	for _, hit := range s.Hits {
-		if _, role := c.role(hit); role && s.On == "" && s.Begin == 0 {
-			return hit
+	for _, word := range s.Hits {
+		if _, role := c.role(word); role && s.On == "" && s.Begin == 0 {
+			return word
 		}
 	}
 	return ""
@@ -74,8 +74,8 @@ func (c Topology) targetName(word string) string {
 
 // location holds the phrases that describe where an injection happens.
 type location struct {
-	hits    []string
-	target  string // all nodes of hits
+	targets []string
+	target  string // describes all targets in one phrase
 	single  bool   // a single link is affected, not all links of the target
 	links   string // "the links of n1", "the link between n1 and n2"
 	packets string // "to and from n1", "between n1 and n2"
@@ -90,27 +90,27 @@ func (p location) verb(one, many string) string {
 }
 
 // Describe describes an injection on the given nodes.
-func (c Topology) Describe(s Injection, hits []string) string {
+func (c Topology) Describe(s Injection, targets []string) string {
 	if s.Groups != "" {
 		return c.describeSides(s.Groups) + s.protocolSuffix()
 	}
 	kind, _ := c.kind(s.Kind)
-	at := c.location(s, hits)
+	at := c.location(s, targets)
 	if kind.describe == nil {
 		return fmt.Sprintf(kind.Words, at.target)
 	}
 	return kind.describe(s, at)
 }
 
-func (c Topology) location(s Injection, hits []string) location {
-	at := location{hits: hits, target: c.targetName(strings.Join(hits, ", "))}
+func (c Topology) location(s Injection, targets []string) location {
+	at := location{targets: targets, target: c.targetName(strings.Join(targets, ", "))}
 	if s.otherEnd() == "" {
 		at.links = "the links of " + at.target
 		at.packets = "to and from " + at.target
 		return at
 	}
-	one := c.targetName(hits[0])
-	other := c.targetName(hits[1])
+	one := c.targetName(targets[0])
+	other := c.targetName(targets[1])
 	at.single = true
 	at.packets = fmt.Sprintf("between %s and %s", one, other)
 	if s.To != "" {

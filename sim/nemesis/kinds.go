@@ -10,7 +10,8 @@ import "time"
 // only Tribune's agents have are in scenarios/faults.
 type Kind struct {
 	Name string
-	// Takes lists the fields of a Fault that this kind accepts, besides kind and times.
+	// Takes lists the fields of a Fault that this kind accepts, besides kind, at, for, every, jitter, optional and
+	// the fields of a trigger.
 	// Required ones end in "!". Check rejects all other fields, including any added to Fault later.
 	Takes []string
 	// Role is the default target of a custom kind (Topology.Kinds).
@@ -25,7 +26,7 @@ type Kind struct {
 
 	// begin injects the fault into nodes and returns the function that ends the fault; nil for a custom
 	// kind, which Cluster.Begin injects.
-	begin func(n *Nemesis, s Injection, hits []string) (end func())
+	begin func(n *Nemesis, s Injection, targets []string) (end func())
 	// describe replaces Words if the description depends on the fault's fields.
 	describe func(s Injection, at location) string
 	// check reports wrong values of the fields; may be nil.

@@ -32,9 +32,9 @@ type packets struct {
 
 // onNetwork returns the begin function of a kind that adds rules to the network.
 func onNetwork(rules func(*Nemesis, Injection, packets) []simnet.Rule) func(*Nemesis, Injection, []string) func() {
-	return func(n *Nemesis, s Injection, hits []string) func() {
+	return func(n *Nemesis, s Injection, targets []string) func() {
 		var removes []func()
-		for _, r := range rules(n, s, s.packets(n.topology, hits)) {
+		for _, r := range rules(n, s, s.packets(n.topology, targets)) {
 			removes = append(removes, n.world.Net().Add(r))
 		}
 		return func() {
@@ -45,17 +45,17 @@ func onNetwork(rules func(*Nemesis, Injection, packets) []simnet.Rule) func(*Nem
 	}
 }
 
-func (s Injection) packets(c Topology, hits []string) packets {
+func (s Injection) packets(c Topology, targets []string) packets {
 	names := c.members()
-	p := packets{links: simnet.Between(hits, names), cut: s.cut(hits, names)}
+	p := packets{links: simnet.Between(targets, names), cut: s.cut(targets, names)}
 	if c.isSite(s.Target) {
-		p.links = simnet.Between(hits, except(names, hits))
+		p.links = simnet.Between(targets, except(names, targets))
 	}
 	if s.Groups != "" {
 		p.cut = simnet.Groups(c.sides(s.Groups)...)
 	}
 	if s.otherEnd() != "" {
-		p.links = s.link(c.expand(hits[:1]), c.expand(hits[1:]))
+		p.links = s.link(c.expand(targets[:1]), c.expand(targets[1:]))
 		p.cut = p.links
 	}
 	if s.Target != "" && s.Target != "all" {
@@ -82,24 +82,24 @@ func (s Injection) link(one, other []string) simnet.Match {
 
 // cut matches the packets that a partition blocks. Nodes outside the topology, such as clients, still
 // reach all nodes.
-func (s Injection) cut(hits, names []string) simnet.Match {
-	rest := except(names, hits)
+func (s Injection) cut(targets, names []string) simnet.Match {
+	rest := except(names, targets)
 	switch s.Shape {
 	case "halves":
-		half := len(hits) / 2
-		return simnet.Groups(hits[:half], hits[half:])
+		half := len(targets) / 2
+		return simnet.Groups(targets[:half], targets[half:])
 	case "ring":
-		return simnet.Ring(hits)
+		return simnet.Ring(targets)
 	case "bridge":
-		return simnet.Bridge(hits[0], s.Order[:]...)
+		return simnet.Bridge(targets[0], s.Order[:]...)
 	case "one-way":
 		// Block packets to the target and deliver packets from it, or the reverse.
 		if s.cuts() == inward {
-			return simnet.OneWay(rest, hits)
+			return simnet.OneWay(rest, targets)
 		}
-		return simnet.OneWay(hits, rest)
+		return simnet.OneWay(targets, rest)
 	}
-	return simnet.Between(hits, rest)
+	return simnet.Between(targets, rest)
 }
 
 func partition() Kind {
@@ -129,9 +129,9 @@ func partition() Kind {
 func (s Injection) describePartition(at location) string {
 	switch s.Shape {
 	case "halves":
-		half := len(at.hits) / 2
-		return fmt.Sprintf("a partition between %s and %s", strings.Join(at.hits[:half], ", "),
-			strings.Join(at.hits[half:], ", "))
+		half := len(at.targets) / 2
+		return fmt.Sprintf("a partition between %s and %s", strings.Join(at.targets[:half], ", "),
+			strings.Join(at.targets[half:], ", "))
 	case "ring":
 		return "a partition in which each server sees only its neighbours in the ring " + at.target
 	case "bridge":
@@ -268,9 +268,9 @@ func throttle() Kind {
 func reset() Kind {
 	return Kind{
 		Name: "reset", Takes: []string{"target!"}, Instant: true, Words: "all connections of %s are reset",
-		begin: func(n *Nemesis, _ Injection, hits []string) func() {
-			for _, h := range hits {
-				n.world.Net().ResetConns(h)
+		begin: func(n *Nemesis, _ Injection, targets []string) func() {
+			for _, name := range targets {
+				n.world.Net().ResetConns(name)
 			}
 			return func() {}
 		},
@@ -282,8 +282,8 @@ func reset() Kind {
 func forget() Kind {
 	return Kind{
 		Name: "forget", Takes: []string{"target!"}, Words: "the network forgets the connections of %s: their packets are lost",
-		begin: func(n *Nemesis, s Injection, hits []string) func() {
-			return n.world.Net().Add(simnet.Block(s.name(), n.world.Net().Streams(hits...)))
+		begin: func(n *Nemesis, s Injection, targets []string) func() {
+			return n.world.Net().Add(simnet.Block(s.name(), n.world.Net().Streams(targets...)))
 		},
 	}
 }

@@ -12,10 +12,10 @@ const stopLimit = 30 * time.Second
 
 // onEach returns the begin function of a kind that affects each node separately.
 func onEach(begin func(*Nemesis, Injection, *sim.Node) (end func())) func(*Nemesis, Injection, []string) func() {
-	return func(n *Nemesis, s Injection, hits []string) func() {
+	return func(n *Nemesis, s Injection, targets []string) func() {
 		var ends []func()
-		for _, h := range hits {
-			ends = append(ends, begin(n, s, n.world.Node(h)))
+		for _, name := range targets {
+			ends = append(ends, begin(n, s, n.world.Node(name)))
 		}
 		return func() {
 			for _, end := range ends {

@@ -63,7 +63,7 @@ func (c Topology) endWords() []string {
 	})
 }
 
-// ends chooses the nodes at the ends of a link, and a replacement for Injection.Spare.
+// ends chooses the nodes at the ends of a link, and the value of Injection.Spare.
 func (c Topology) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
 	all := map[string][]string{"random": shuffle(c.Servers, r), c.Other: shuffle(c.Others, r)}
 	end := func(word string, excluded ...string) string {

@@ -85,13 +85,13 @@ func (n *Nemesis) Inject(s Injection) {
 	if n.ended {
 		return
 	}
-	hits, vacant := n.targets(s)
-	if len(hits) == 0 {
+	targets, vacant := n.targets(s)
+	if len(targets) == 0 {
 		n.skipped = append(n.skipped, skip{s.ID, n.world.Now(), vacant})
 		return
 	}
 	n.injected = append(n.injected, s.ID)
-	text := n.topology.Describe(s, hits)
+	text := n.topology.Describe(s, targets)
 	if s.On != "" {
 		text += ", on " + s.On
 	}
@@ -99,11 +99,11 @@ func (n *Nemesis) Inject(s Injection) {
 	entry := len(n.log)
 	n.log = append(n.log, FaultRecord{
 		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Text: text,
-		Nodes: n.topology.expand(hits), Sites: n.topology.onlySites(hits),
+		Nodes: n.topology.expand(targets), Sites: n.topology.onlySites(targets),
 	})
 	id := n.next
 	n.next++
-	end := n.begin(s, hits)
+	end := n.begin(s, targets)
 	n.active[id] = func() {
 		defer s.abort()
 		delete(n.active, id)
@@ -134,28 +134,28 @@ func (n *Nemesis) announce(s Injection, text string) {
 
 // targets returns the nodes of an injection. It returns none if both ends of a link are the same node, or
 // if no node has the target's role; vacant is then that role.
-func (n *Nemesis) targets(s Injection) (hits []string, vacant string) {
-	hits = slices.Clone(s.Hits)
-	for i, hit := range hits {
-		role, ok := n.topology.role(hit)
+func (n *Nemesis) targets(s Injection) (targets []string, vacant string) {
+	targets = slices.Clone(s.Hits)
+	for i, word := range targets {
+		role, ok := n.topology.role(word)
 		if !ok {
 			continue
 		}
-		if hits[i] = n.holder(role, except(s.Candidates, hits)); hits[i] == "" {
-			return nil, hit
+		if targets[i] = n.holder(role, except(s.Candidates, targets)); targets[i] == "" {
+			return nil, word
 		}
 	}
-	if s.otherEnd() != "" && hits[0] == hits[1] {
+	if s.otherEnd() != "" && targets[0] == targets[1] {
 		if s.Spare == "" {
 			return nil, ""
 		}
 		if n.topology.isRandom(s.otherEnd()) {
-			hits[1] = s.Spare
+			targets[1] = s.Spare
 		} else {
-			hits[0] = s.Spare
+			targets[0] = s.Spare
 		}
 	}
-	return hits, ""
+	return targets, ""
 }
 
 // holder returns the node with a role, or the first of the candidates for a shared role; "" for none.
@@ -224,15 +224,15 @@ func (n *Nemesis) recordLosses(node string, l simdisk.Losses) {
 // Log lists all injections in order.
 func (n *Nemesis) Log() []FaultRecord { return slices.Clone(n.log) }
 
-func (n *Nemesis) begin(s Injection, hits []string) (end func()) {
+func (n *Nemesis) begin(s Injection, targets []string) (end func()) {
 	defer s.abort()
 	if s.otherEnd() == "" { // the two ends of a link are expanded separately
-		hits = n.topology.expand(hits)
+		targets = n.topology.expand(targets)
 	}
 	if kind, _ := n.topology.kind(s.Kind); kind.begin != nil {
-		return kind.begin(n, s, hits)
+		return kind.begin(n, s, targets)
 	}
-	return n.cluster.Begin(s, hits)
+	return n.cluster.Begin(s, targets)
 }
 
 // abort ends the run if the code of the injection's kind panics. It must be deferred.

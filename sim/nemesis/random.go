@@ -36,7 +36,7 @@ type Mix struct {
 
 // DefaultMix returns the default mix, which has all kinds of faults that any cluster should survive.
 func DefaultMix() Mix {
-	// New kinds go last: Random draws them in this order, so the faults before them stay the same.
+	// New kinds go last: Random generates them in this order, so the faults before them stay the same.
 	kinds := []string{
 		"partition", "flap", "loss", "slow-link", "gray", "reset", "kill", "power", "restart", "pause",
 		"clock-jump", "clock-drift", "disk-full", "disk-slow", "disk-stall", "disk-error",
@@ -51,7 +51,7 @@ const earliestFault = 5 * time.Second
 
 // Random generates faults: their kinds, their times before end and their strength. Leaving out some
 // kinds in each run finds more bugs than using all of them (Groce et al., Swarm Testing, 2012). It
-// draws all values for each kind, used or not, so that the kinds do not influence each other.
+// generates all values for each kind, used or not, so that the kinds do not influence each other.
 func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	var faults []Fault
 	for _, kind := range m.Kinds {

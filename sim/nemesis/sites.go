@@ -3,7 +3,7 @@ package nemesis
 import "slices"
 
 // Site is a group of nodes in one place, such as a datacenter. Its name can be the target of a
-// fault, or an end of a link. A fault of the network affects only the packets that enter or leave
+// fault, or an end of a link. A fault of links affects only the packets that enter or leave
 // the site; any other fault affects each of its nodes.
 type Site struct {
 	Name  string

@@ -99,7 +99,7 @@ func (s *smaller) splitRepeated(injections []Injection) {
 
 // Once returns a fault that repeats this injection alone: at the same time, on the same node, in the
 // same direction. The members of a majority or of a partition's halves, and the lost packets, are
-// drawn again, since it is a different fault.
+// generated again, since it is a different fault.
 func (s Injection) Once() Fault {
 	f := s.Fault
 	f.At.Duration = s.Begin

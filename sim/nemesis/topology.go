@@ -49,7 +49,7 @@ type Cluster interface {
 	// fault. It may take some time, with other faults in progress.
 	Repair(node *sim.Node)
 	// Begin starts a fault of a custom kind (Topology.Kinds), and returns a function that ends it.
-	Begin(s Injection, hits []string) (end func())
+	Begin(s Injection, targets []string) (end func())
 }
 
 // members lists all nodes that communicate with each other.
@@ -110,7 +110,7 @@ func (c Topology) triggerNames() []string {
 	return names
 }
 
-// NotableTriggers lists the names of the triggers that random faults use: they need no file or
+// NotableTriggers lists the names of the triggers that random faults use: they belong to a node, take no file or
 // line, and are not hit by every packet.
 func (c Topology) NotableTriggers() []string {
 	var names []string

@@ -42,7 +42,8 @@ type DiskMatch struct {
 	// the group's text differs from that of the previous match on the same node. The expression is applied
 	// to the data of a write, and to the file's content for other operations.
 	Changed string
-	// In, if not empty, names a file in the operation's directory. Changed is applied to that file instead.
+	// In, if not empty, names a file in the directory that the operation acts on. Changed is applied to that file
+	// instead.
 	In string
 }
 
@@ -100,7 +101,7 @@ func (c Topology) AllTriggers() []Trigger {
 	return all
 }
 
-// notable reports whether random faults use the trigger: it needs no file or line, and is not hit
+// notable reports whether random faults use the trigger: it belongs to a node, takes no file or line, and is not hit
 // by every packet.
 func (p Trigger) notable() bool {
 	return !p.World && p.Takes == "" && p.Event.Kind != trace.NetDeliver && p.Event.Kind != trace.NetDrop

@@ -39,7 +39,7 @@ type Roots struct {
 type Result struct {
 	// Overlay is the file to give to go build as -overlay.
 	Overlay string
-	// Modfile is the file to give to go build as -modfile; empty if no library is patched.
+	// Modfile is the file to give to go build as -modfile; empty if no library in the module cache is patched.
 	Modfile string
 }
 
@@ -237,8 +237,8 @@ func sortedKeys(m map[string]string) []string {
 	return keys
 }
 
-// copyModule copies all unpatched files. It skips patched ones, since a concurrent build that reads
-// the copy must never see a file without its patch.
+// copyModule copies a module without its tests. It also skips patched files, since a concurrent build that reads the
+// copy must never see a file without its patch.
 func (w *writer) copyModule(to, from string) error {
 	return filepath.WalkDir(from, func(name string, d fs.DirEntry, err error) error {
 		if err != nil {

@@ -38,7 +38,7 @@ func (l *List[C]) Add(what string, change func(*C)) {
 	}
 }
 
-// Seeds returns n distinct seeds: first, and then the lowest ones.
+// Seeds returns n distinct seeds: the seed first, followed by the lowest other seeds from 1 on.
 func Seeds(first uint64, n int) []uint64 {
 	all := []uint64{first}
 	for seed := uint64(1); len(all) < n; seed++ {
@@ -49,7 +49,8 @@ func Seeds(first uint64, n int) []uint64 {
 	return all
 }
 
-// Shorter returns a quarter, a half, three quarters and nine tenths of d, in whole seconds and not below minimum.
+// Shorter returns a quarter, a half, three quarters and nine tenths of d, rounded to seconds. It omits values that
+// are below minimum or not below d.
 func Shorter(d, minimum time.Duration) []time.Duration {
 	var all []time.Duration
 	for _, part := range []time.Duration{d / 4, d / 2, d * 3 / 4, d * 9 / 10} {
@@ -67,7 +68,7 @@ func (l *List[C]) Shorter(minimum time.Duration, of func(*C) *time.Duration) {
 	}
 }
 
-// Halves adds a case with half of a number, and one with one less, both not below minimum.
+// Halves adds a case with half of a number, and a case with the number reduced by 1. It omits values below minimum.
 func (l *List[C]) Halves(what string, minimum int, of func(*C) *int) {
 	l.Fewer(what, minimum, *of(&l.From), func(c *C, n int) { *of(c) = n })
 }

@@ -54,8 +54,8 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		pending := &flush{number: f.number, old: maps.Clone(f.old), size: f.size, past: slices.Clone(f.past)}
 		c.syncing = append(c.syncing, pending)
 	}
-	for _, x := range n.cuts {
-		c.cuts = append(c.cuts, cut{x.sector, x.tail.clone(copies)})
+	for _, x := range n.truncations {
+		c.truncations = append(c.truncations, truncation{x.sector, x.tail.clone(copies)})
 	}
 	for _, names := range []map[string]*inode{c.live, c.durableEntries} {
 		for name, child := range names {

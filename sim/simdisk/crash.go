@@ -28,7 +28,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	}
 	size, before := n.size, n.unsynced()
 	n.loseSectors(d)
-	n.loseCuts(d)
+	n.loseTruncations(d)
 	n.resize(n.length(d.crashes)) // restored sectors may lie beyond the end
 	if n.size < size {
 		n.reserved = below(n.reserved, pagesIn(n.size))
@@ -40,7 +40,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	n.syncing = nil
 	n.lost = map[int64]sector{}
 	n.lengths = nil
-	n.cuts = nil
+	n.truncations = nil
 	d.used += n.space() * pageSize
 }
 

@@ -78,17 +78,17 @@ type inode struct {
 	live, durableEntries map[string]*inode
 
 	// For a file:
-	pages    map[int64]*[pageSize]byte
-	reserved []span  // pages that Allocate has reserved; they take space even if never written
-	mapping  Mapping // nil: none
-	size     int64
-	durable  int64            // size in stable storage
-	lengths  []span           // sizes that the file has had since the last sync
-	undo     map[int64]sector // durable content of sectors written since the last sync
-	syncing  []*flush         // pending syncs, oldest first
-	lost     map[int64]sector // durable content of sectors with a failed sync
-	cuts     []cut            // truncations that are not durable, oldest first
-	syncs    int              // number of syncs that have begun
+	pages       map[int64]*[pageSize]byte
+	reserved    []span  // pages that Allocate has reserved; they take space even if never written
+	mapping     Mapping // nil: none
+	size        int64
+	durable     int64            // size in stable storage
+	lengths     []span           // sizes that the file has had since the last sync
+	undo        map[int64]sector // durable content of sectors written since the last sync
+	syncing     []*flush         // pending syncs, oldest first
+	lost        map[int64]sector // durable content of sectors with a failed sync
+	truncations []truncation     // truncations that are not durable, oldest first
+	syncs       int              // number of syncs that have begun
 }
 
 // flush is a pending sync.

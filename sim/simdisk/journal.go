@@ -41,21 +41,21 @@ func (d *Disk) commit(n *inode, last uint64) {
 	earlier, later := d.journal.split(last)
 	switch {
 	case d.options.Ordered:
-		earlier.settle()
+		earlier.persist()
 		d.journal = later
 	case n.isDir:
 		d.journal = append(earlier.synced(n), later...)
 	}
 }
 
-// settle makes all changes durable.
-func (j journal) settle() {
+// persist makes all changes durable.
+func (j journal) persist() {
 	for _, c := range j {
-		c.settle()
+		c.persist()
 	}
 }
 
-func (c change) settle() {
+func (c change) persist() {
 	for _, s := range c.steps {
 		if s.target == nil {
 			delete(s.dir.durableEntries, s.name)
@@ -70,19 +70,19 @@ func (c change) settle() {
 // too.
 func (j journal) synced(dir *inode) (rest journal) {
 	moved := map[entryRef]bool{}
-	var settled journal // settled and rest are built in reverse order
+	var persisted journal // persisted and rest are built in reverse order
 	for _, c := range slices.Backward(j) {
 		if !slices.ContainsFunc(c.steps, func(s step) bool { return s.dir == dir || moved[s.entryRef] }) {
 			rest = append(rest, c)
 			continue
 		}
-		settled = append(settled, c)
+		persisted = append(persisted, c)
 		for _, s := range c.steps {
 			moved[s.entryRef] = true
 		}
 	}
-	for _, c := range slices.Backward(settled) {
-		c.settle()
+	for _, c := range slices.Backward(persisted) {
+		c.persist()
 	}
 	slices.Reverse(rest)
 	return rest
@@ -93,7 +93,7 @@ func (j journal) synced(dir *inode) (rest journal) {
 // changes of these names. If ordered is set, a random prefix of the whole journal survives.
 func (j journal) crash(rng *rand.Rand, ordered bool) {
 	if ordered {
-		j[:rng.IntN(len(j)+1)].settle()
+		j[:rng.IntN(len(j)+1)].persist()
 		return
 	}
 	var refs []entryRef // in the order of their first changes
@@ -113,7 +113,7 @@ func (j journal) crash(rng *rand.Rand, ordered bool) {
 	for _, c := range j {
 		kept := !slices.ContainsFunc(c.steps, func(s step) bool { return left[s.entryRef] == 0 })
 		if kept {
-			c.settle()
+			c.persist()
 		}
 		for _, s := range c.steps {
 			if left[s.entryRef]--; !kept {

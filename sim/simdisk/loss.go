@@ -57,7 +57,7 @@ func (n *inode) unsynced() map[int64]sector {
 	for _, s := range n.syncing {
 		save(s.old)
 	}
-	for _, c := range n.cuts {
+	for _, c := range n.truncations {
 		for number := range c.tail.pages {
 			for at := number * sectorsPerPage; at < (number+1)*sectorsPerPage; at++ {
 				copies[at] = n.get(at)

@@ -11,8 +11,9 @@ type Operation struct {
 	Err   error  // the operation's error, if After is set
 }
 
-// Observer is called before and after each operation, by the goroutine that runs it. It must not
-// use the same disk. If it returns a channel, the operation waits until the channel is closed.
+// Observer is called before and after each operation, by the goroutine that runs it. It must not start an operation
+// on the same disk, but may call Content and the methods of View. If it returns a channel, the operation waits until
+// the channel is closed.
 // The observer itself takes no virtual time.
 type Observer func(Operation) (hold <-chan struct{})
 

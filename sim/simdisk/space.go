@@ -60,7 +60,7 @@ func (f *File) Space() int64 {
 }
 
 // Allocate reserves space for a range of the file, so that writes to it succeed on a full disk. If extend is set, it
-// makes the file at least as long as the range. Fault rules and observers see it as the operation "truncate".
+// extends a shorter file to the end of the range. Fault rules and observers see it as the operation "truncate".
 func (f *File) Allocate(at, size int64, extend bool) error {
 	return f.changeLength(func(name string) error {
 		d, n := f.disk, f.node

@@ -9,15 +9,15 @@ import (
 	"tribune/sim/trace"
 )
 
-// cut is a truncation that a power failure may undo.
-type cut struct {
+// truncation is a reduction of a file's length that a power failure may undo.
+type truncation struct {
 	sector int64  // first sector that the truncation changed
 	tail   *inode // the file before the truncation, with only the sectors from there on
 }
 
-// maxCuts is the number of truncations of a file that a power failure may undo. Earlier ones count as written back,
-// so that a file that is rewritten without a sync does not keep all its versions in memory.
-const maxCuts = 8
+// maxTruncations is the number of truncations of a file that a power failure may undo. Earlier ones count as written
+// back, so that a file that is rewritten without a sync does not keep all its versions in memory.
+const maxTruncations = 8
 
 // Truncate implements host.File.
 func (f *File) Truncate(size int64) error {
@@ -59,7 +59,7 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	old, space := n.size, n.space()
 	switch {
 	case size < old:
-		n.cut(size)
+		n.recordTruncation(size)
 	case size > old:
 		n.lengths = add(n.lengths, span{size, size})
 	}
@@ -72,9 +72,9 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	d.record(trace.DiskMeta, name, size, 0, "truncate")
 }
 
-// cut records a truncation to size. It moves the content and the undo state of the removed bytes to a new entry of
-// n.cuts. What remains in n describes the file as it is if the truncation reaches stable storage.
-func (n *inode) cut(size int64) {
+// recordTruncation prepares a truncation to size. It moves the content and the undo state of the removed bytes to a
+// new entry of n.truncations. What remains in n describes the file as it is if the truncation reaches stable storage.
+func (n *inode) recordTruncation(size int64) {
 	tail := &inode{
 		pages: map[int64]*[pageSize]byte{}, size: n.size, durable: n.durable, lengths: n.lengths, syncs: n.syncs,
 		undo: splitSectors(n.undo, size), lost: splitSectors(n.lost, size),
@@ -93,10 +93,10 @@ func (n *inode) cut(size int64) {
 		s.size, s.past = size, nil
 	}
 	n.durable, n.lengths = size, nil
-	if len(n.cuts) == maxCuts {
-		n.cuts = slices.Delete(n.cuts, 0, 1)
+	if len(n.truncations) == maxTruncations {
+		n.truncations = slices.Delete(n.truncations, 0, 1)
 	}
-	n.cuts = append(n.cuts, cut{size / sectorSize, tail})
+	n.truncations = append(n.truncations, truncation{size / sectorSize, tail})
 }
 
 // splitSectors truncates the sectors in saved to size bytes, and returns the affected sectors as they were before.
@@ -116,21 +116,23 @@ func splitSectors(saved map[int64]sector, size int64) map[int64]sector {
 	return tail
 }
 
-// flushCuts applies the end of a sync to the cuts. A successful sync makes the cuts before its start durable.
-func (n *inode) flushCuts(number int, err error) {
-	n.cuts = slices.DeleteFunc(n.cuts, func(c cut) bool { return err == nil && c.tail.syncs < number })
-	for _, c := range n.cuts {
+// flushTruncations applies the result of a sync. A successful sync makes the truncations before its start durable.
+func (n *inode) flushTruncations(number int, err error) {
+	n.truncations = slices.DeleteFunc(n.truncations, func(c truncation) bool {
+		return err == nil && c.tail.syncs < number
+	})
+	for _, c := range n.truncations {
 		c.tail.flushed(number, err)
 	}
 }
 
-// loseCuts undoes a random suffix of the truncations, with all later changes of the length. Later writes to the
-// sectors before a cut may survive, since these kept their place on the disk.
-func (n *inode) loseCuts(d *Disk) {
-	if len(n.cuts) == 0 {
+// loseTruncations undoes a random suffix of n.truncations, with all later changes of the length. Later writes to the
+// sectors before a truncation may survive, since these kept their place on the disk.
+func (n *inode) loseTruncations(d *Disk) {
+	if len(n.truncations) == 0 {
 		return
 	}
-	for _, c := range slices.Backward(n.cuts[d.crashes.IntN(len(n.cuts)+1):]) {
+	for _, c := range slices.Backward(n.truncations[d.crashes.IntN(len(n.truncations)+1):]) {
 		c.tail.loseSectors(d)
 		n.resize(c.sector * sectorSize)
 		for number := range c.tail.pages {

@@ -130,7 +130,7 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Dura
 	}
 	l := n.link(from, to)
 	now := n.sched.Now()
-	// Draw the link's values before applying rules, so that they do not depend on the rules.
+	// Sample the link's latency and loss before applying rules, so that they do not depend on the rules.
 	latency := l.Latency.Draw(&l.rng)
 	lost := ""
 	for range p.parts() {

@@ -67,7 +67,7 @@ type Verdict struct {
 // Pass delivers the packet unchanged.
 func Pass() Verdict { return Verdict{} }
 
-// Drop loses the packet.
+// Drop discards the packet.
 func Drop() Verdict { return Verdict{lost: true} }
 
 // Delay delivers the packet later by d.
@@ -189,7 +189,7 @@ func Duplicate(name string, m Match, p float64, spread time.Duration) Rule {
 }
 
 // Reorder delays packets with probability p by up to spread, so that later ones overtake them. A
-// fragmented datagram has the delay of its last fragment. Streams restore the order, as TCP does.
+// fragmented datagram has the delay of its slowest fragment. Streams restore the order, as TCP does.
 func Reorder(name string, m Match, p float64, spread time.Duration) Rule {
 	return Rule{Name: name, Match: m, Each: true, Start: always(func(k *Packet, _ time.Duration, r *rand.Rand) Verdict {
 		var after time.Duration

@@ -38,7 +38,7 @@ type conn struct {
 
 	// Guarded by stack.net.mu.
 	state      state
-	far        *conn     // the conn at the other end; nil until the SYN-ACK arrives
+	far        *conn     // the conn at the other end; at the dialling end, nil until the SYN-ACK arrives
 	owner      *listener // the listener that accepts the stream; nil at the dialling end
 	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
 	options    Options

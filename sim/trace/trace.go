@@ -15,11 +15,11 @@ const (
 	NetDeliver
 	NetDrop
 	NetOpen  // a stream was established
-	NetClose // a stream was closed gracefully
+	NetClose // a stream was closed locally: gracefully, unless Text is "abrupt"
 	NetReset // a stream was lost by a reset, or a reset was sent; see Text
 	DiskWrite
 	DiskSync
-	DiskMeta // create, rename, remove, truncate, directory sync
+	DiskMeta // create, mkdir, rename, remove, truncate
 	DiskFail // an injected or natural error
 	Fault    // a fault began or ended
 	Life     // a node was started, stopped, killed, paused, resumed, or lost unsynced data

@@ -6,8 +6,8 @@ import (
 )
 
 // init adds the patches for system calls, signals, variables, limits and statistics to neededBy. It omits patches
-// that others need in order to compile, and two more: call-random has an effect only on Linux 6.11 or later, and
-// variables-later is covered by TestWorld of package sim.
+// that others need in order to compile, and four more: call-random has an effect only on Linux 6.11 or later,
+// variables-covered only with -cover, and TestWorld of package sim covers variables-later and fault.
 func init() {
 	maps.Copy(neededBy, map[string]string{
 		"call-three":                   "calls",

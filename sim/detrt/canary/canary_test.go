@@ -226,7 +226,7 @@ func TestChildEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// neededBy maps each patch to a canary that shows its effect. The list omits patches that
+// neededBy maps patches to the canaries that show their effects. Some patches have no entry, such as those that
 // others need in order to compile.
 var neededBy = map[string]string{
 	"process-seed":                "process-seed",
