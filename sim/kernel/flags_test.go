@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestDocsListWhatIsNotSimulated checks that each flag and option that the kernel accepts without simulating
-// it is in the right section of the docs, and that each simulated socket option is named.
+// TestDocsListWhatIsNotSimulated checks that docs/kernel.md names, in the right section, each flag that is not
+// simulated and each socket option that is not refused.
 func TestDocsListWhatIsNotSimulated(t *testing.T) {
 	page, err := os.ReadFile("../../docs/kernel.md")
 	if err != nil {

@@ -81,7 +81,7 @@ func missCases() map[string]testCase {
 	}
 }
 
-// pauses interrupt each node repeatedly while it is busy.
+// pauses returns faults that pause each node repeatedly while it is busy.
 func pauses() (all []nemesis.Fault) {
 	for _, node := range topology().Servers {
 		all = append(all,
@@ -225,8 +225,8 @@ func linkCases() map[string]testCase {
 	}
 	role := link("partition", "first", func(f *nemesis.Fault) { f.With = "random" })
 	role.check = func(s *fixture) {
-		if hit := s.nemesis.Log(); len(hit) != 1 || hit[0].Nodes[0] != "n1" || hit[0].Nodes[1] == "n1" {
-			s.errorf("Log() = %+v, want one injection, on a link from n1 to another node", hit)
+		if log := s.nemesis.Log(); len(log) != 1 || log[0].Nodes[0] != "n1" || log[0].Nodes[1] == "n1" {
+			s.errorf("Log() = %+v, want one injection, on a link from n1 to another node", log)
 		}
 	}
 	endless := testCase{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}

@@ -71,7 +71,7 @@ func TestResultIsMinimal(t *testing.T) {
 		start := rapid.SliceOfN(rapid.IntRange(0, 30), 1, 12).Draw(t, "start")
 		a := rapid.IntRange(0, 4).Draw(t, "divisor")
 		b := rapid.IntRange(1, 40).Draw(t, "sum")
-		fails := func(list []int) bool { // deliberately not monotone: a shorter list may pass
+		fails := func(list []int) bool { // deliberately not monotone: a list may pass although a shorter one fails
 			sum := 0
 			for _, v := range list {
 				sum += v

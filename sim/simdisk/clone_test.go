@@ -240,7 +240,7 @@ func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 }
 
 func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
-	injections := func(other bool) (hit []int) {
+	injections := func(other bool) (failed []int) {
 		d := newDisk(7)
 		f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
 		if other {
@@ -249,10 +249,10 @@ func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
 		d.Fail(simdisk.FailRule{Name: "two", Op: "write", Glob: "f", Probability: 0.3, Err: errOther})
 		for i := range 200 {
 			if _, err := f.WriteAt([]byte("x"), 0); err != nil && (!other || strings.Contains(err.Error(), errOther.Error())) {
-				hit = append(hit, i)
+				failed = append(failed, i)
 			}
 		}
-		return hit
+		return failed
 	}
 	alone, together := injections(false), injections(true)
 	if len(alone) == 0 || len(together) == 0 || len(together) >= len(alone) {

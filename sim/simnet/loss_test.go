@@ -209,13 +209,13 @@ func TestRulesApplyToEachFragment(t *testing.T) {
 	} {
 		decide := c.rule.Start()
 		r := rand.New(rand.NewPCG(1, 1))
-		hit := 0
+		affected := 0
 		for range trials {
 			if !reflect.DeepEqual(decide(&simnet.Packet{Size: 1500 * fragments}, 0, r), simnet.Pass()) {
-				hit++
+				affected++
 			}
 		}
-		if got := float64(hit) / trials; math.Abs(got-c.want) > 0.02 {
+		if got := float64(affected) / trials; math.Abs(got-c.want) > 0.02 {
 			t.Errorf("%s: share of affected datagrams = %.3f, want %.3f", c.rule.Name, got, c.want)
 		}
 	}
