@@ -28,8 +28,7 @@ import (
 	"tribune/impl/system"
 )
 
-// Config holds the settings and dependencies of a client agent. All fields are required unless
-// marked otherwise.
+// Config holds the settings and dependencies of a client agent.
 type Config struct {
 	Logger     *slog.Logger
 	NodeName   string
@@ -181,7 +180,7 @@ func (k *Client) Size() int { return k.pool.Size() }
 // Coordinate returns this agent's coordinate in the LAN pool, nil if unknown.
 func (k *Client) Coordinate() *api.Coordinate { return k.pool.Coordinate() }
 
-// Join contacts agents of the LAN pool and returns the number of responses.
+// Join contacts agents of the LAN pool and returns how many of them it joined.
 func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
 	return k.pool.Join(ctx, addresses)
 }

@@ -18,7 +18,7 @@ type servers struct {
 	since time.Time
 }
 
-// set updates the list. Remaining servers keep their positions.
+// set updates the list. The remaining servers keep their order, and new ones get random positions.
 func (s *servers) set(usable []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -102,7 +102,7 @@ type Node struct {
 }
 
 // Open starts a Node from the state on its disk. If a log or snapshot
-// cannot be read, Open returns an error that names the file and changes nothing.
+// cannot be read, Open returns an error that names the file, and leaves that file as it is.
 func Open(c Config) (*Node, error) {
 	return open(c, &Node{leader: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }

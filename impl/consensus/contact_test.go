@@ -125,7 +125,7 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 		want("itself and two followers", at(10), "a")
 		want("itself, one other and the follower", at(20), "a", "e")
 		want("itself and a follower that responded", at(20), "a", "b")
-		want("itself alone", time.Time{})
+		want("two followers without the leader", time.Time{})
 		c.recordResponse("b", 3, number("b"), at(40))
 		c.recordResponse("b", 3, 1, at(30)) // a reordered response
 		want("the older of two responses", at(20), "a")

@@ -101,7 +101,7 @@ func (s *server) stop() {
 	}
 }
 
-// leads waits until the server is the leader, and returns false if its disk fails first.
+// leads waits until the server is the leader, and returns false if its disk fails first or five minutes pass.
 func (s *server) leads() bool {
 	select {
 	case <-s.node.Leadership():

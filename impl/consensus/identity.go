@@ -74,7 +74,7 @@ func (serialTransport) verify(want raft.ServerID, at raft.ServerAddress, respons
 	return fmt.Errorf("%w: request for %s at %s was answered by %s", errUnexpectedServer, want, at, response.ID)
 }
 
-// errUnexpectedServer refuses a message from an unexpected server.
+// errUnexpectedServer is the error for a message from an unexpected server.
 var errUnexpectedServer = errors.New("another server has this address")
 
 // admit returns an error if Config.Admit refuses the sender of an RPC.

@@ -195,7 +195,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 	})
 }
 
-// TestBitFlipIsDetected flips each bit of the log's files in turn. The log then holds the stored
+// TestBitFlipIsDetected flips one bit in each byte of the log's files in turn. The log then holds the stored
 // entries or returns an error. Damage to the last batch may look like a crash during its write.
 func TestBitFlipIsDetected(t *testing.T) { lab.Test(t, bitFlips) }
 

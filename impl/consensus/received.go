@@ -90,7 +90,8 @@ func (n *Node) lastSnapshot() uint64 {
 	return index
 }
 
-// hasEntry reports whether this server has applied an entry, or has it in its log.
+// hasEntry reports whether this server has applied an entry, or has it in its log. It also returns true
+// until raft has started.
 func (n *Node) hasEntry(index, term uint64) bool {
 	if !n.log.running.Load() || index <= n.raft.AppliedIndex() {
 		return true

@@ -40,8 +40,8 @@ func (f filer) Open(info types.SegmentInfo) (types.SegmentReader, error) {
 	return f.Filer.Open(info)
 }
 
-// repair rewrites the last segment without the remains of an interrupted batch, and returns its
-// content. raft-wal leaves those remains in place, to be read as part of a later batch. repair also
+// repair rewrites the last segment without the remains of an interrupted batch, and returns the result
+// of scan. raft-wal leaves those remains in place, to be read as part of a later batch. repair also
 // writes all complete batches once more. The process may have ended because a sync failed: the data
 // may then exist only in the page cache, marked as clean, and another sync would not write it to the
 // disk (Rebello et al., Can Applications Recover from fsync Failures?, 2020).

@@ -128,7 +128,8 @@ func (sink *snapshotSink) path(suffix string) string {
 	return path.Join(sink.store.dir, sink.id+suffix)
 }
 
-// Close makes the snapshot durable and gives it its final name. After an error no file is left.
+// Close makes the snapshot durable and gives it its final name. After an error the temporary file is removed; if
+// only the sync of the directory failed, the renamed file stays.
 func (sink *snapshotSink) Close() error {
 	if sink.file == nil {
 		return nil

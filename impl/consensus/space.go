@@ -24,8 +24,8 @@ func IsDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// CheckFreeSpace writes a probe file, and returns an error if that fails; IsDiskFull tells whether the disk is
-// full. The error of a failed log write may not tell: raft-wal creates its next segment in the background,
+// CheckFreeSpace writes a probe file, and returns an error if that fails; IsDiskFull reports whether the disk is
+// full. The error of a failed log write may hide that cause: raft-wal creates its next segment in the background,
 // and its caller then gets a different error.
 func (n *Node) CheckFreeSpace() (err error) {
 	c := n.config

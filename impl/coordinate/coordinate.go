@@ -60,8 +60,8 @@ func Check(c *api.Coordinate) error {
 // Unknown is the distance to a node without a coordinate: greater than any other.
 const Unknown = time.Duration(math.MaxInt64)
 
-// Distance estimates the round trip time between two nodes from all their coordinates; only
-// coordinates of the same segment are compared.
+// Distance estimates the round trip time between two nodes from the first pair of their valid
+// coordinates that is in the same segment. It returns Unknown if there is no such pair.
 func Distance(a, b []api.NodeCoordinate) time.Duration {
 	for _, x := range a {
 		for _, y := range b {
@@ -121,7 +121,7 @@ func list(tx *store.Txn, prefix string) ([]api.NodeCoordinate, error) {
 	return found, nil
 }
 
-// Nodes lists the coordinates of all nodes, by name, with the index for a blocking query. It adds
+// Nodes lists the coordinates of all nodes, sorted by name, with the index for a blocking query. It adds
 // the channels to watch to ws.
 func Nodes(tx *store.Txn, ws store.WatchSet) (uint64, []api.NodeCoordinate, error) {
 	index, err := tx.Watch(ws, coordinates)

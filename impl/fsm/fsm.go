@@ -4,7 +4,8 @@
 //
 // A command is a byte with its type, followed by its msgpack form. A command of an unknown type
 // stops the server, since its state would otherwise diverge from the other servers', unless the
-// type has the flag IgnoreUnknown.
+// type has the flag IgnoreUnknown. TxnType, RestoreType and GuardedType are not in the table of rules:
+// ApplyBatch handles them itself.
 package fsm
 
 import (
@@ -56,7 +57,7 @@ const (
 // IgnoreUnknown, added to a type, lets servers skip the command if they do not know the type.
 const IgnoreUnknown Type = 128
 
-// ReapRequest removes the tombstones of deletions at or below an index.
+// ReapRequest removes the tombstones of deletions, and the lost locks, at or below an index.
 type ReapRequest struct {
 	UpTo uint64
 }
@@ -204,8 +205,8 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-// commit reports lost locks and then makes the changes visible, so that a client that sees a free
-// lock is also subject to its lock-delay.
+// commit passes delayChanges to setLockDelay and then makes the changes visible, so that a client that
+// sees a free lock is also subject to its lock-delay.
 func (f *FSM) commit(tx *store.Txn) {
 	for _, l := range f.delayChanges {
 		f.setLockDelay(l.key, l.delay)
@@ -240,7 +241,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	return &snapshot{tx: f.store.Read(), handle: f.handle}, nil
 }
 
-// Restore replaces the state by a snapshot.
+// Restore replaces the state with a snapshot.
 func (f *FSM) Restore(from io.ReadCloser) error {
 	err := f.store.Restore(func(tx *store.Txn) error { return f.load(tx, from) })
 	if cerr := from.Close(); err == nil {

@@ -47,7 +47,7 @@ func (s *sink) Cancel() error {
 	return nil
 }
 
-// genLogs generates commands of all kinds.
+// genLogs generates commands for keys, the catalog, sessions, transactions, coordinates and queries.
 func genLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
 	var logs []*raft.Log
 	for i := range rapid.IntRange(1, 40).Draw(t, "commands") {
@@ -70,7 +70,7 @@ func genLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
 	return logs
 }
 
-// genOther generates a command outside the key/value store, or none.
+// genOther generates a command of a type other than KVSType, or a nil request.
 func genOther(t *rapid.T) (fsm.Type, any) {
 	node := rapid.SampledFrom([]string{"n1", "n2"}).Draw(t, "node")
 	id := rapid.SampledFrom([]string{"s1", "s2"}).Draw(t, "session")
@@ -316,7 +316,7 @@ func FuzzApply(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) > 0 && b[0]&^byte(fsm.IgnoreUnknown) != byte(fsm.KVSType) &&
 			b[0]&^byte(fsm.IgnoreUnknown) != byte(fsm.TombstoneType) {
-			return // an unknown type panics, see TestUnknownCommandType
+			return // only these two types are fuzzed; an unknown type would panic, see TestUnknownCommandType
 		}
 		newFSM(t).Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: b})
 	})

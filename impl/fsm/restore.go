@@ -29,7 +29,7 @@ func WriteUpload(w io.Writer, s *State) error {
 	return zw.Close()
 }
 
-// applyRestore applies a restore command. No transaction may be open, since a commit replaces the
+// applyRestore applies a restore command. No transaction may be open, since OpCommit replaces the
 // store's tables.
 func (f *FSM) applyRestore(raftIndex uint64, body []byte) error {
 	var c restore.Command
@@ -48,7 +48,7 @@ func (f *FSM) applyRestore(raftIndex uint64, body []byte) error {
 	return nil
 }
 
-// commitRestore replaces the state by the uploaded one. After an error the state is unchanged.
+// commitRestore replaces the state with the uploaded one. After an error the state is unchanged.
 func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 	old, err := Export(f.store.Read())
 	if err != nil {

@@ -299,7 +299,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// forget drops the probes and the tags of removed members.
+// forget drops the probes, the cached coordinates and the cached tags of removed members.
 func (p *Pool) forget(e serf.MemberEvent) {
 	if e.Type != serf.EventMemberReap {
 		return
@@ -330,10 +330,10 @@ func (p *Pool) Fire(name string, payload []byte) error {
 	return fault.Wrap(fault.TooLarge, p.serf.UserEvent(name, payload, false))
 }
 
-// Changed receives when members may have changed; it must have a single reader.
+// Changed returns a channel that receives when members may have changed; it must have a single reader.
 func (p *Pool) Changed() <-chan struct{} { return p.changed }
 
-// ServersChanged receives when a server may have changed; it must have a single reader.
+// ServersChanged returns a channel that receives when a server may have changed; it must have a single reader.
 func (p *Pool) ServersChanged() <-chan struct{} { return p.servers }
 
 // Members lists all known members, including those that left or failed, sorted by name. The caller must not change

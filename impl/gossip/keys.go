@@ -38,7 +38,7 @@ type keyReply struct {
 
 // keys is the state of a pool's encryption.
 type keys struct {
-	ring     *keyring.Keyring // nil: no encryption; only serveKeys calls its methods
+	ring     *keyring.Keyring // nil: no encryption; after Start, only serveKeys calls its methods
 	enforced bool             // plaintext is rejected, so every member shares a key with this one
 	queries  chan *serf.Query
 	joined   chan struct{} // a member has joined

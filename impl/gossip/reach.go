@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/serf/serf"
 )
 
-// memberlist probes a member each second and expects the response within half a second. With a packet
-// loss of 30 %, only half of the probes are acknowledged in time, and the failure detector begins to
-// have false positives (`simctl evaluate detection`).
+// With its LAN defaults, memberlist probes one member per second and expects the response within half a second.
+// With a packet loss of 30 %, only half of the probes are acknowledged in time, and the failure detector
+// begins to have false positives (`simctl evaluate detection`).
 const (
 	reachPeriod = time.Minute
 	minAckRatio = .5

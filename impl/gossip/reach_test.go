@@ -14,7 +14,7 @@ import (
 	"tribune/sim/simnet"
 )
 
-func TestWarningOfUnansweredProbes(t *testing.T) {
+func TestWarnsOfUnacknowledgedProbes(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		members int

@@ -33,7 +33,7 @@ const (
 //
 //   - A new agent does not repeat its announcement, and a former member repeats it only once. The exception is an
 //     agent that left, according to its peers file or to a member that it joins.
-//   - Notifications of changes are coalesced over coalescePerMember times the number of members.
+//   - Notifications of changes are coalesced over coalescePerMember times the number of members, at most a second.
 //   - The peers file is written at most once in savePerMember times the number of members.
 const (
 	largePool         = 32

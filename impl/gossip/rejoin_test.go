@@ -30,15 +30,14 @@ func TestReconnectAfterTotalOutage(t *testing.T) {
 	}
 }
 
-func TestSeparateHalvesMeet(t *testing.T) {
+func TestSeparateHalvesMerge(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.startJoined(4)
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 4; i++ {
 			w.close(i)
 		}
-		// Both halves are stable on their own, and are restarted once more: they must keep the addresses of the
-		// other half.
+		// Agents 1 and 2 run and restart twice without agents 3 and 4, whose addresses they must keep.
 		for range 2 {
 			w.machine(3).Cut()
 			w.start(1)

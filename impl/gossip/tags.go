@@ -14,7 +14,7 @@ import (
 	"tribune/impl/api"
 )
 
-// The tags of all agents, with Consul's names.
+// The gossip tags of agents. All except raft_id have Consul's names.
 const (
 	tagRole       = "role"
 	tagDatacenter = "dc"
@@ -102,10 +102,10 @@ func ForConsul(m api.Member) api.Member {
 	return m
 }
 
-// SetServerID sets the ID of a server in the raft group, if it differs from its node's.
+// SetServerID adds a server's raft ID to its tags. The tag is needed only if that ID differs from the node ID.
 func SetServerID(tags map[string]string, id string) { tags[tagServerID] = id }
 
-// Only returns a Config.Admit that refuses agents of other datacenters, and the WAN pool.
+// Only returns a Config.Admit that refuses agents of other datacenters and members of the WAN pool.
 func Only(datacenter string) func(api.Member) error {
 	return func(m api.Member) error {
 		if m.Tags[tagPool] == poolWAN {

@@ -45,7 +45,7 @@ func Listen(ctx context.Context, bind string,
 	return listen(ctx, bind, advertise, false)
 }
 
-// listen is Listen for a pool that may accept only encrypted messages.
+// listen is like Listen. If encrypted is set, the sockets reject messages with paddedVersion.
 func listen(ctx context.Context, bind string, advertise netip.AddrPort,
 	encrypted bool) (memberlist.NodeAwareTransport, error) {
 	streams, err := net.Listen("tcp", bind)

@@ -249,7 +249,7 @@ func (d *Duties) registration(m api.Member) api.RegisterRequest {
 	return r
 }
 
-// upToDate reports whether the catalog equals a registration.
+// upToDate reports whether the catalog already has a registration's node, service and check.
 func upToDate(tx *store.Txn, r api.RegisterRequest) (bool, error) {
 	_, node, services, err := catalog.Node(tx, nil, r.Node)
 	if err != nil || node == nil || node.Node != r.Node || node.ID != r.ID || node.Address != r.Address {

@@ -32,7 +32,8 @@ type size struct {
 }
 
 // wantedSize returns the size for a bootstrap_expect. A group that began with fewer than three
-// servers, or with bootstrap, keeps three: the fewest that tolerate a failure.
+// servers, or with bootstrap, keeps three: the fewest that tolerate a failure. Without
+// CleanupDeadServers the size is zero.
 func wantedSize(expect int, settings api.AutopilotConfig) size {
 	if !settings.CleanupDeadServers {
 		return size{}
@@ -53,10 +54,11 @@ type change struct {
 }
 
 // plan returns the changes that sync the raft group with gossip. A live server is in the group
-// under its current address; one that left, or that gossip has removed, is not. A failed server
+// under its current address; one that left, or that gossip has removed, is not. A failed voter
 // stays, since it may return. It is removed when another server has replaced it, that is, when the
 // group is larger than its intended size. It is also removed together with a second one if the
-// others can then tolerate one more failure (see removableDead).
+// others can then tolerate one more failure (see removableDead). A failed non-voter is removed at once.
+// If want is zero, no server is removed for having failed.
 //
 // No change removes so many servers that the rest has no live majority: raft could not commit that
 // change, and the leader would lose its leadership.
@@ -114,10 +116,10 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 	return plan
 }
 
-// removableDead returns two voters that failed at least deadAfter ago, if the group without them is at least
-// a majority of the intended size. Of five servers a third one may then fail without stopping
-// writes. A single failed server stays: four servers tolerate no more failures than five of which
-// one has failed.
+// removableDead returns two voters that failed at least deadAfter ago, if the intended size is at least five
+// and the remaining voters are at least a majority of that size, and at least minVoters. In a group of five, a
+// third server may then fail without stopping writes. A single failed server stays: four servers tolerate no
+// more failures than five of which one has failed.
 func (h *history) removableDead(group []consensus.Server, byID map[string]gossip.Server, want size,
 	now time.Time) []string {
 	var dead []string

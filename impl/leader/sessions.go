@@ -48,7 +48,7 @@ func (d *Duties) RenewSession(id string) (*api.Session, error) {
 	return d.leases.renew(strings.ToLower(id), find, time.Now())
 }
 
-// Sessions returns the number of sessions with a TTL.
+// Sessions returns the number of sessions whose leases this server tracks, or tracked in its last term.
 func (d *Duties) Sessions() int { return d.leases.count() }
 
 // leases hold the times at which sessions end without a renewal. Only the leader keeps them; a new

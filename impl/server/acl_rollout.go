@@ -13,8 +13,8 @@ import (
 	"tribune/impl/internal/aclstate"
 )
 
-// ACLs are enabled one server at a time, and until the last has restarted some servers ignore them.
-// They may even run a release that would panic on an ACL command. So the log gets its first ACL
+// ACLs are enabled one server at a time. Until the last server has restarted, some servers ignore ACLs,
+// and may even run a release that would panic on an ACL command. So the log gets its first ACL
 // command, and the cluster its first token, only when all servers enforce ACLs.
 
 // The gossip tags of servers.

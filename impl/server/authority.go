@@ -113,8 +113,8 @@ func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
 	return authority.Active(all), err
 }
 
-// checkCertificateSupport returns an error while a server runs a release that would panic on a root
-// certificate in the log.
+// checkCertificateSupport returns an error while a server runs a different release than this one: that
+// release might panic on a root certificate in the log.
 func (s *Server) checkCertificateSupport() error {
 	for _, m := range s.pool.Members() {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft &&

@@ -350,7 +350,7 @@ func TestStatusAndStats(t *testing.T) {
 			}
 			if _, err := w.at(i).RaftLeader(context.Background(),
 				api.QueryOptions{Datacenter: "dc2"}); err == nil || err.Error() != fault.TextNoPath {
-				w.Errorf("RaftLeader() of another datacenter = %v, want the error for no path", err)
+				w.Errorf("RaftLeader() of another datacenter = %v, want %q", err, fault.TextNoPath)
 			}
 			s := w.at(i).Stats()
 			for section, key := range map[string]string{"raft": "commit_index", "serf_lan": "members",

@@ -173,7 +173,7 @@ func (s *Server) otherVoters() (others []consensus.Server, needed int, err error
 	return others, voters/2 + 1 - self, err
 }
 
-// term responds to a leader that checks its leadership.
+// term responds to a leader that confirms its leadership, or checks whether this server has caught up.
 func (s *Server) term(context.Context, *call, empty) (termResponse, error) {
 	return termResponse{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp()}, nil
 }

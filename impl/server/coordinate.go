@@ -19,8 +19,8 @@ import (
 	"tribune/impl/store"
 )
 
-// A server collects coordinates and commits them every coordinatePeriod, in few commands, since there
-// are many and none is urgent. The values are Consul's defaults.
+// A server collects coordinates and commits them in batches every coordinatePeriod, since updates are
+// frequent and not urgent. The values are Consul's defaults.
 const (
 	coordinatePeriod     = 5 * time.Second
 	coordinateBatchSize  = 128 // nodes in a command

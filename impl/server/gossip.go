@@ -18,7 +18,7 @@ func (s *Server) Members() []api.Member { return s.pool.Members() }
 // Size returns the number of members of the LAN pool.
 func (s *Server) Size() int { return s.pool.Size() }
 
-// Join contacts agents of the LAN pool and returns the number of responses.
+// Join contacts agents of the LAN pool and returns how many of them it joined.
 func (s *Server) Join(ctx context.Context, addresses []string) (int, error) {
 	return s.pool.Join(ctx, addresses)
 }

@@ -59,7 +59,7 @@ func TestPeersFileRecoversALostMajority(t *testing.T) {
 	})
 }
 
-// TestServerWithoutItsNodeIDKeepsItsVote removes the file node-id, so the server gets another ID.
+// TestServerWithoutItsNodeIDKeepsItsVote restarts a server with a new node ID, as after the loss of the file node-id.
 func TestServerWithoutItsNodeIDKeepsItsVote(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)

@@ -9,8 +9,8 @@
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
 //   - pipeline.go routes every request: to another datacenter (wan.go) or to the leader (forward.go).
-//   - authorize.go resolves tokens, and rights.go says what requests need. acl*.go manage tokens and
-//     policies, their replication and their roll-out.
+//   - authorize.go resolves tokens, and rights.go defines the rights that requests need. acl*.go manage
+//     tokens and policies, their replication and their roll-out.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.
 //   - addresses.go tracks the addresses of the other servers.
@@ -44,8 +44,7 @@ import (
 	"tribune/impl/system"
 )
 
-// Config holds the settings and dependencies of a server. All fields are required unless a default
-// is named.
+// Config holds the settings and dependencies of a server.
 type Config struct {
 	Logger     *slog.Logger
 	NodeName   string

@@ -9,7 +9,7 @@ import (
 	"tribune/impl/api"
 )
 
-// session creates a session on a server's node.
+// session creates a session through the server at. Its node is s1, unless change sets another.
 func (w *world) session(at int, change func(*api.Session)) string {
 	w.Helper()
 	s := api.Session{Node: "s1", NodeChecks: []string{api.SerfCheckID}}
@@ -166,7 +166,7 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 		if w.lock(next, "k", second) {
 			w.Errorf("the new leader granted the lock %v after the session ended, want a refusal", time.Since(ended))
 		}
-		time.Sleep(31 * time.Second) // the new leader may have started the delay only when it was elected
+		time.Sleep(31 * time.Second) // longer than the lock-delay
 		if !w.lock(next, "k", second) {
 			w.Error("lock after the lock-delay was refused, want success")
 		}
@@ -175,7 +175,7 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 
 // An isolated leader must not respond to a renewal or a lock request: a new leader may have ended the session,
 // or changed the holder of the lock.
-func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
+func TestIsolatedLeaderRefusesRenewalsAndLocks(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		w.waitForNode(1, "s1")

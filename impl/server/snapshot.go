@@ -66,7 +66,7 @@ func (s *Server) WriteSnapshot(w io.Writer) error {
 // snapshotSave returns a stream with an archive of the current state.
 func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) (rpc.Stream, error) {
 	if c.ended == nil && !s.Raft().CaughtUp() {
-		// After a start, a server applies no log entries until a leader tells it the commit index.
+		// After a start, a server applies no log entries until it receives the commit index from a leader.
 		return rpc.Stream{}, fault.New(fault.NoLeader, "%s: this server has not caught up since its start, so its "+
 			"state is incomplete; stop it and use 'tribune recover -save'", fault.TextNoLeader)
 	}
@@ -80,7 +80,7 @@ func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) 
 	return stream, err
 }
 
-// snapshotRestore returns a stream that checks an archive and then replaces the state by it.
+// snapshotRestore returns a stream that checks an archive and then replaces the state with the archive's.
 func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) (rpc.Stream, error) {
 	for _, m := range s.pool.Members() {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft && m.Tags[tagRestore] == "" {

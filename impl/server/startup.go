@@ -55,7 +55,7 @@ func (s *Server) ranAfter(ctx context.Context, m consensus.Server, t time.Time) 
 // group, to find out whether a server with its ID still runs there.
 type claim struct{ ID, Address string }
 
-// claimTimeout is the time limit for a response from a server's former address.
+// claimTimeout is the timeout of each request that a starting server sends in checkCopy and checkRejoinAge.
 const claimTimeout = 2 * time.Second
 
 // checkCopy returns an error if a live server with this server's ID responds at the address in the

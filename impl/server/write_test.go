@@ -37,7 +37,7 @@ func TestInvalidWrites(t *testing.T) {
 		}
 		if _, err := w.at(1).KVGet(w.Context(), api.KVRequest{Key: "k",
 			QueryOptions: api.QueryOptions{Datacenter: "dc2"}}); err == nil || err.Error() != fault.TextNoPath {
-			w.Errorf("KVGet() in another datacenter = %v, want the error for no path", err)
+			w.Errorf("KVGet() in another datacenter = %v, want %q", err, fault.TextNoPath)
 		}
 		if _, err := w.put(w.Context(), 1, "k", "0123456789"); err != nil {
 			w.Errorf("put() with a value of the maximum size = %v, want success", err)

@@ -56,10 +56,10 @@ func Find(tx *store.Txn, id string) (*api.Session, error) {
 // Index returns the raft index at which a session was last created or ended.
 func Index(tx *store.Txn) (uint64, error) { return tx.Index(sessions) }
 
-// OfNode lists the sessions of a node, by ID.
+// OfNode lists the sessions of a node, sorted by ID.
 func OfNode(tx *store.Txn, node string) ([]api.Session, error) { return list(tx, "node", node) }
 
-// All lists all sessions, by ID.
+// All lists all sessions, sorted by ID.
 func All(tx *store.Txn) ([]api.Session, error) { return list(tx, "id_prefix", "") }
 
 func list(tx *store.Txn, by, arg string) ([]api.Session, error) {

@@ -30,7 +30,7 @@ type model struct {
 	index    uint64
 }
 
-// of lists the selected sessions, by ID.
+// of lists the selected sessions, sorted by ID.
 func (m model) of(chosen func(api.Session) bool) []api.Session {
 	var all []api.Session
 	for _, id := range slices.Sorted(maps.Keys(m.sessions)) {

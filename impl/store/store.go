@@ -87,7 +87,7 @@ func (s *Store) Write() *Txn {
 // never change again.
 func (s *Store) Abandoned() <-chan struct{} { return s.state.Load().abandon }
 
-// Restore replaces the whole state by the rows that fill inserts into an empty one. If fill fails,
+// Restore replaces the whole state with the rows that fill inserts into an empty one. If fill fails,
 // the old state stays.
 func (s *Store) Restore(fill func(*Txn) error) error {
 	db, err := memdb.NewMemDB(s.schema)
@@ -105,7 +105,7 @@ func (s *Store) Restore(fill func(*Txn) error) error {
 	return nil
 }
 
-// Wait waits until a channel of ws closes, or until ctx ends; it then returns the error of ctx.
+// Wait waits until a channel of ws closes, or until ctx ends. In the second case it returns ctx.Err().
 func (s *Store) Wait(ctx context.Context, ws WatchSet) error {
 	n := int64(len(ws))
 	s.watched.Add(n)

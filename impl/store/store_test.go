@@ -60,7 +60,7 @@ func (r reference) clone() reference {
 	return c
 }
 
-// find returns the rows of a table for which match holds, by key.
+// find returns the rows of a table for which match holds, sorted by key.
 func (r reference) find(table string, match func(row) bool) []row {
 	var found []row
 	for _, key := range slices.Sorted(maps.Keys(r.rows[table])) {

@@ -82,7 +82,7 @@ func (a *Authorizer) Version() uint64 { return a.version }
 // Accessor returns the accessor ID of the token.
 func (a *Authorizer) Accessor() string { return a.accessor }
 
-// Anonymous reports whether the request carried no token.
+// Anonymous reports whether the token is the anonymous one, which applies to requests without a token.
 func (a *Authorizer) Anonymous() bool { return a.accessor == api.ACLAnonymousID }
 
 // Enforcing reports whether ACLs are enabled.

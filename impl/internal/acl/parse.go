@@ -57,7 +57,7 @@ type field struct {
 	value ast.Node
 }
 
-// syntaxHeading is the prefix of every parse error except invalid levels (see levelHeading), as in Consul.
+// syntaxHeading is the prefix of parse errors, as in Consul. For a missing or unknown level see levelHeading.
 const syntaxHeading = "Failed to parse ACL rules"
 
 func (f field) errorf(heading, format string, args ...any) error {

@@ -32,7 +32,7 @@ const (
 // Extends reports whether rights stay valid beyond their TTL during an outage.
 func (p DownPolicy) Extends() bool { return p == ExtendCache || p == AsyncCache }
 
-// Fallback returns the rights of a secret that is not in the cache.
+// Fallback returns the rights of a secret during an outage, if there are no cached rights to extend.
 func (p DownPolicy) Fallback(realm acl.Realm, secret string) *acl.Authorizer {
 	if !p.Extends() {
 		realm.DefaultAllow = p == Allow

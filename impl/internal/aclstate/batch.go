@@ -9,8 +9,8 @@ import (
 )
 
 // Batch is a command that only the leader issues: it stores built-in and replicated objects as they are, and
-// deletes expired tokens. The fields are applied in declaration order, so that a token never exists
-// without a policy that restricts it.
+// deletes expired tokens and objects that the primary datacenter has deleted. The fields are applied in
+// declaration order, so that a token never exists without a policy that restricts it.
 type Batch struct {
 	DeleteTokens   []string
 	Policies       []api.ACLPolicy

@@ -30,14 +30,15 @@ func MissingBuiltins(tx *store.Txn, now time.Time) Batch {
 	return b
 }
 
-// Bootstrap is the command that creates a management token without authorization.
+// Bootstrap is the command that creates a management token, or another initial token, without authorization.
 type Bootstrap struct {
 	Token      api.ACLToken
 	ResetIndex uint64 // from the operator's reset file; 0 without one
-	Configured bool   // the secret is acl.tokens.initial_management
+	Configured bool   // the secret is from the configuration, such as acl.tokens.initial_management
 }
 
-// ResetIndex returns the raft index of the last bootstrap, or 0.
+// ResetIndex returns the raft index of the last bootstrap, or 0. The replication of tokens counts as a
+// bootstrap; see ApplyBatch.
 func ResetIndex(tx *store.Txn) (uint64, error) { return tx.Index(bootstrapIndex) }
 
 // PrepareBootstrap returns the command for a client's request. An empty secret is generated.
@@ -58,7 +59,7 @@ func PrepareSeed(secret string, now time.Time) (Bootstrap, error) {
 	return Bootstrap{Token: t, Configured: true}, err
 }
 
-// Seeded reports whether an initial management token with this secret was ever created.
+// Seeded reports whether an initial token with this secret was ever created.
 func Seeded(tx *store.Txn, secret string) bool { return seeds.get(tx, seedDigest(secret)) != nil }
 
 func seedDigest(secret string) string { return hex.EncodeToString(digest(secret)) }
@@ -97,7 +98,7 @@ func ApplyBootstrap(tx *store.Txn, index uint64, b Bootstrap) (api.ACLApplyRespo
 	return resp, tx.SetIndex(bootstrapIndex, index)
 }
 
-// seed creates an initial management token once, and disables the bootstrap endpoint.
+// seed creates an initial token once, and disables the bootstrap endpoint.
 func seed(tx *store.Txn, index uint64, t api.ACLToken) error {
 	if Seeded(tx, t.SecretID) {
 		return nil

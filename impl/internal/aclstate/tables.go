@@ -3,7 +3,7 @@
 //
 // Rows hold their rules in parsed form, so resolving a token costs one lookup for the token and one
 // for each role and policy. Commands are deterministic: the leader chooses IDs and times in Prepare.
-// A rejected command must change nothing, since commands share a transaction.
+// A rejected command must change nothing, since commands share a transaction. ApplyBatch is the exception.
 package aclstate
 
 import (

@@ -9,7 +9,7 @@ import (
 )
 
 // Filter returns the items that a token may see. It never modifies items, which may be shared with
-// other requests, and copies them only if one is hidden. In that case it sets a flag in meta.
+// other requests, and copies them only if one is hidden. In that case it calls MarkFiltered.
 func Filter[Item any](a *acl.Authorizer, meta *api.QueryMeta, items []Item,
 	visible func(*acl.Authorizer, *Item) bool) []Item {
 	if !a.Enforcing() {

@@ -25,7 +25,7 @@ import (
 // TimeLayout formats times in file names.
 const TimeLayout = "2006-01-02T15-04-05Z"
 
-// maxTrace limits the execution trace, which grows by megabytes a second on a busy agent.
+// maxTrace is the duration of the execution trace, which grows by megabytes per second on a busy agent.
 const maxTrace = 10 * time.Second
 
 // Targets returns the names of everything that can be recorded.

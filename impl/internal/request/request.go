@@ -22,7 +22,8 @@ const (
 	Write Kind = iota
 	// IdempotentWrite is a write that may safely be applied twice.
 	IdempotentWrite
-	// Read changes nothing, and ignores QueryOptions.MinQueryIndex.
+	// Read is a read, or another request that may safely be repeated, such as Keyring or CASign. It ignores
+	// QueryOptions.MinQueryIndex.
 	Read
 	// BlockingRead is a read that can wait for its result to change.
 	BlockingRead

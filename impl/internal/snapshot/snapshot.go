@@ -104,7 +104,7 @@ func SaveFile(name string, write func(io.Writer) error, verify func(archive.Sour
 	return system.SyncDir(filepath.Dir(name))
 }
 
-// Verify checks the hashes of a snapshot and the framing of its records, in constant memory.
+// Verify checks the hashes of a snapshot and the framing of its records. It holds one record in memory at a time.
 func Verify(source archive.Source) error {
 	_, err := Scan(source, func(Record) error { return nil })
 	return err

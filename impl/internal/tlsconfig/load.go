@@ -85,7 +85,8 @@ func Load(s Settings) (*Bundle, error) {
 	return b, nil
 }
 
-// Files returns a digest of the certificate files as they were loaded, and as they are now.
+// Files returns a digest of the certificate and key files as they were loaded, and as they are now. The files
+// in CAPath are not included.
 func (b *Bundle) Files() (loaded, now string) { return b.digest, b.settings.digest() }
 
 func (s Settings) digest() string {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Store holds the certificates in use. It is safe for concurrent use. The methods that read it
+// Store holds the certificates in use. It is safe for concurrent use. Bundle, Outgoing and Incoming
 // treat a nil Store as one without TLS.
 type Store struct {
 	bundle   atomic.Pointer[Bundle]

@@ -15,7 +15,7 @@ type value struct {
 	Size      int
 	Binary    bool
 	Truncated bool
-	CRLF      bool // all its lines end in CRLF
+	CRLF      bool // at least one line ends in CRLF
 	Editable  bool // the value survives a round trip through a textarea unchanged
 }
 

@@ -47,7 +47,7 @@ type Router struct {
 	links map[string]*link // by datacenter
 }
 
-// Start returns a running router. The caller closes the pools, and then the router.
+// Start returns a running router. The caller closes the WAN pool, and then the router.
 func Start(c Config) *Router {
 	r := &Router{config: c, recovered: make(chan struct{}, 1), links: map[string]*link{}}
 	r.ctx, r.stop = context.WithCancel(context.Background())
@@ -128,8 +128,7 @@ const (
 )
 
 // Forward calls send with a server of a datacenter, and retries for up to retryTimeout while retryable
-// reports true for the error.
-// Once Forward gives up, its error is not retryable.
+// reports true for the error. The error that it returns after that timeout is not retryable.
 func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
 	send func(client *rpc.Client, address string) error) error {
 	l := r.link(datacenter)
