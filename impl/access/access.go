@@ -39,7 +39,7 @@ func (r Rules) Handler(next http.Handler) http.Handler {
 }
 
 // mayWrite reports whether a request only reads, or comes from a network that may write. Clients of a
-// Unix socket are on this machine and may write.
+// Unix socket count as 127.0.0.1.
 func (r Rules) mayWrite(req *http.Request) bool {
 	if len(r.Writers) == 0 || req.Method == http.MethodGet || req.Method == http.MethodHead ||
 		req.Method == http.MethodOptions {

@@ -305,8 +305,8 @@ func (a *Agent) Leave(ctx context.Context) error {
 // drainTime is how long Close waits for HTTP requests in progress.
 const drainTime = 2 * time.Second
 
-// Close stops the agent and waits for its goroutines. Blocking queries return their current results;
-// other requests get two seconds.
+// Close stops the agent and waits for its goroutines. It cancels the contexts of HTTP requests in
+// progress, so blocking queries return their current results, and waits up to two seconds for the responses.
 func (a *Agent) Close() error { return a.close.do(a.shutdown) }
 
 func (a *Agent) shutdown() error {

@@ -23,8 +23,8 @@ func Validate(c *config.Config) error {
 
 // Reload reloads the configuration and applies the settings that can change at run time: services
 // and checks, the node's metadata, watches, DNS, limits of connections and requests, raft's snapshot
-// settings, the agent's tokens, TLS, and the log level. The log lists changed settings that need a
-// restart. An invalid configuration changes nothing. Errors are logged as well as returned.
+// settings, the agent's tokens, TLS, discard_check_output, and the log level. The log lists changed
+// settings that need a restart. An invalid configuration changes nothing. Errors are logged as well as returned.
 func (a *Agent) Reload() error {
 	a.reloader.mu.Lock()
 	defer a.reloader.mu.Unlock()

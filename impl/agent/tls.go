@@ -36,7 +36,7 @@ func loadTLS(c *config.Config, settings config.TLS) (*tlsconfig.Bundle, error) {
 }
 
 // validateTLS tolerates files that cannot be opened: a configuration is often validated on another
-// hostInfo or by another user.
+// host or by another user.
 func validateTLS(c *config.Config) error {
 	_, err := loadTLS(c, c.TLS)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {

@@ -57,7 +57,7 @@ type CheckDefinition struct {
 	TLSServerName    string
 	TLSSkipVerify    bool
 	DisableRedirects bool // do not follow redirects
-	OutputMaxSize    int  // bytes; default and maximum: 4096
+	OutputMaxSize    int  // bytes; default and maximum: the agent's check_output_max_size
 
 	SuccessBeforePassing   int // successes in a row
 	FailuresBeforeWarning  int // default: FailuresBeforeCritical

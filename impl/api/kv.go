@@ -35,7 +35,7 @@ type KVApplyRequest struct {
 }
 
 // KVApplyResponse reports whether the write took effect. It did not if a CAS found another index, if
-// another session holds the lock, or within the lock-delay.
+// a lock is held by another session or is within its lock-delay, or if an unlock's session does not hold the lock.
 type KVApplyResponse struct {
 	OK    bool
 	Index uint64 // raft index of the write

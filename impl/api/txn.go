@@ -106,7 +106,7 @@ type TxnReadRequest struct {
 	QueryOptions
 }
 
-// TxnResult is the result of one operation: exactly one field is set.
+// TxnResult is an entry that an operation read or wrote: exactly one field is set.
 type TxnResult struct {
 	KV      *DirEntry    `json:",omitempty"`
 	Node    *Node        `json:",omitempty"`
@@ -120,8 +120,8 @@ type TxnError struct {
 	What    string
 }
 
-// TxnResponse has the results of all operations, in their order. If operations failed, it has their
-// errors instead, and nothing was changed.
+// TxnResponse has the results in the order of the operations; a deletion has none, and get-tree may have
+// several. If operations failed, it has their errors instead, and nothing was changed.
 type TxnResponse struct {
 	Results []TxnResult
 	Errors  []TxnError

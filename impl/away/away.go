@@ -44,7 +44,7 @@ func LastRun(dir string, log *slog.Logger) (time.Time, error) {
 	return time.Unix(last.Unix, 0), nil
 }
 
-// Record writes the current time to the data directory every hour, until the context ends.
+// Record writes the current time to the data directory at once and then every hour, until the context ends.
 func Record(ctx context.Context, dir string, log *slog.Logger) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()

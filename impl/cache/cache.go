@@ -5,7 +5,7 @@
 //
 //   - Refreshed results: after the first read, the agent keeps the result current with one
 //     blocking query that all its readers share, and serves later reads from
-//     memory. The age is 0 while servers respond, else the time since the last response.
+//     memory. The age is 0 while servers respond, else the time since a fetch first failed.
 //     Readers may wait for a change as on a server. See refresh.go.
 //   - Aging results: the agent stores a result, and fetches it again for a reader that
 //     wants a newer one. See age.go.
@@ -78,7 +78,7 @@ func (c *Cache) Len() int {
 	return len(c.fresh) + len(c.aging)
 }
 
-// Close ends all fetches and waits for them. Later reads go to the source.
+// Close ends all fetches and waits for them. Later reads of refreshed results go to the source.
 func (c *Cache) Close() {
 	c.mu.Lock()
 	c.closed = true

@@ -11,8 +11,8 @@ import (
 )
 
 // Nodes lists the nodes that match meta: those whose metadata includes all its pairs. It sorts them by name
-// and returns them with the index for a blocking query. Like all reads, it adds the channels to watch to
-// ws.
+// and returns them with the index for a blocking query. Like all reads that take a WatchSet, it adds the
+// channels to watch to ws.
 func Nodes(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []api.Node, error) {
 	return nodesBy(tx, ws, meta, "id_prefix")
 }
@@ -209,7 +209,7 @@ func Node(tx *store.Txn, ws store.WatchSet, name string) (uint64, *api.Node, []a
 const minIDPrefix = 2
 
 // ResolveNodeName returns the name of a node, given its name or a unique prefix of its ID. Any other text is
-// returned as the name of a missing node.
+// returned unchanged.
 func ResolveNodeName(tx *store.Txn, nameOrID string) (string, error) {
 	n, err := Find(tx, nameOrID)
 	if err != nil || n != nil || len(nameOrID) < minIDPrefix {

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/store"
 )
 
-// refusal is the reason to refuse a registration. The texts are Consul's; clients match on them.
+// refusal is the reason to refuse a registration. Most texts are Consul's; clients match on them.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }

@@ -20,8 +20,8 @@ type target struct {
 }
 
 // Step applies a transaction's operation on a node, a service or a check at a raft index. It
-// returns the resulting row, if one remains, and the affected nodes. After an error the caller must
-// abort the transaction.
+// returns the resulting row, if one remains, and the nodes that a set or check-and-set affects. After an
+// error the caller must abort the transaction.
 func Step(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, touched []string, err error) {
 	var t target
 	verb, kind := "", ""

@@ -76,7 +76,7 @@ type result struct{ status, output string }
 // stopped, the result is discarded.
 type probe func(context.Context) result
 
-// Validate returns an error of kind fault.Invalid for an invalid definition. The texts are
+// Validate returns an error of kind fault.Invalid for an invalid definition. Most texts are
 // Consul's.
 func (c Config) Validate(d api.CheckDefinition) error {
 	probes := isProbe(d)

@@ -61,8 +61,8 @@ func interruptOnDone(ctx context.Context, conn net.Conn) func() bool {
 	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 }
 
-// udp sends an empty datagram. No response is required, so the check is critical only if the other
-// host reports that the port is closed.
+// udp sends an empty datagram. No response is required, so the check is critical only after an error
+// other than a timeout, such as a closed port.
 func (c Config) udp(d api.CheckDefinition) probe {
 	return func(ctx context.Context) result {
 		err := c.probeUDP(ctx, d.UDP)

@@ -42,7 +42,8 @@ func (c *Config) validateListeners() error {
 	return nil
 }
 
-// overlap reports whether two lists have an IP address in common. It ignores templates and sockets.
+// overlap reports whether two lists have an IP address in common; a wildcard matches any address. It
+// ignores templates and Unix sockets.
 func overlap(a, b string) bool {
 	for x := range strings.FieldsSeq(a) {
 		for y := range strings.FieldsSeq(b) {

@@ -83,8 +83,8 @@ func define(fs *flag.FlagSet, l *commandLine) {
 }
 
 // Load returns the configuration of a command line, including the files and directories named by
-// -config-file and -config-dir. The error joins all errors found: each names the flag, or the file,
-// the line and the key.
+// -config-file and -config-dir. The error joins all errors found. An error in the text of a file
+// names the file and, if it is known, the line.
 func Load(args []string) (*Config, error) {
 	fs := flag.NewFlagSet("agent", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
@@ -193,8 +193,8 @@ func (c *Config) Files() (loaded, current string, err error) {
 	return c.loadedDigest, current, err
 }
 
-// reloadable lists the settings, besides definitions, that a running agent can change. An entry that
-// ends in a dot is a prefix.
+// reloadable lists the settings, besides definitions and TLS, that a running agent can change. An
+// entry that ends in a dot is a prefix.
 var reloadable = []string{"log_level", "node_meta", "discard_check_output", "recursors", "dns_config.",
 	"limits.http_max_conns_per_client", "limits.http_exempt_loopback", "limits.rpc_rate", "limits.rpc_max_burst",
 	"limits.request_limits.",

@@ -56,7 +56,8 @@ type AutoEncrypt struct {
 	IPSAN    []string
 }
 
-// tlsKey is a key that exists in every block of tls, and at the top level.
+// tlsKey is a key of the blocks of tls that also exists at the top level. The block tls.https lacks the
+// keys for outgoing connections.
 type tlsKey struct {
 	name, doc string
 	target    func(*TLSEndpoint) any

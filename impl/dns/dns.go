@@ -1,8 +1,8 @@
 // Package dns is the DNS server of an agent: Consul's DNS interface, on port 8600 (Consul
 // documentation: DNS interface; DNS parameters of the configuration).
 //
-// These names are answered. DOMAIN is "consul."; DC is a datacenter, which may be written DC.dc, or
-// left out for the agent's own:
+// These names are answered. DOMAIN is "consul." by default; DC is a datacenter, which may be written
+// DC.dc, or left out for the agent's own:
 //
 //	[TAG.]NAME.service.DC.DOMAIN        healthy instances of a service
 //	_NAME._TAG[.service].DC.DOMAIN      the same (RFC 2782); _tcp is any tag

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// maxBody is the largest JSON body, in bytes.
+// maxBody limits the size of a JSON body, in bytes. Transactions have a separate limit, Settings.MaxTxnLen.
 const maxBody = 4 << 20
 
 // textBadBody begins the error for a body that cannot be decoded.

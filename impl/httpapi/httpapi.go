@@ -2,7 +2,7 @@
 // (developer.hashicorp.com/consul/api-docs), with its paths, parameters, headers, status codes and
 // error texts.
 //
-// The handlers use the agent only through the small interfaces declared here.
+// The handlers use the agent only through the dependencies in [Config].
 //
 // Intended differences from Consul:
 //

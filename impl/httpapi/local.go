@@ -71,7 +71,7 @@ func decodeTree(r *http.Request) (map[string]any, error) {
 	return tree, err
 }
 
-// flushed responds to a write request once the catalog is updated.
+// flushed responds to a write request. If err is nil, it first waits for the sync to the catalog (Local.Flush).
 func (s localAPI) flushed(w http.ResponseWriter, r *http.Request, err error) (any, error) {
 	if err == nil {
 		s.Flush(r.Context())

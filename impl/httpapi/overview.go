@@ -10,8 +10,8 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// overviewEndpoints returns the summaries that the web UI shows; Consul does not have them. They lie
-// below the paths of the data that they summarize, so that denying access to those paths also covers them.
+// overviewEndpoints returns the summaries that the web UI shows; Consul does not have them. Each one shares
+// its path prefix with the data that it summarizes, so that blocking that prefix also blocks the summary.
 func overviewEndpoints(b request.Backend) []endpoint {
 	get := []string{"GET"}
 	return []endpoint{

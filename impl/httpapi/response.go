@@ -64,7 +64,7 @@ func encoded(v any, pretty bool, prefix string) ([]byte, error) {
 	return indented.Bytes(), err
 }
 
-// marshal is json.Marshal, and faster for instances with their checks.
+// marshal is like json.Marshal, but encodes service instances with instanceJSON, which caches its result.
 func marshal(v any) ([]byte, error) {
 	switch v := v.(type) {
 	case []api.CheckServiceNode:

@@ -18,7 +18,7 @@ func source(r *http.Request, a Agent) api.Source {
 	return from
 }
 
-// clientIP returns the address of the client, as reported by the first proxy, empty if unknown.
+// clientIP returns the client's address: the first one in X-Forwarded-For, else the peer's, else "".
 func clientIP(r *http.Request) string {
 	first, _, _ := strings.Cut(r.Header.Get("X-Forwarded-For"), ",")
 	if ip, err := netip.ParseAddr(strings.TrimSpace(first)); err == nil {

@@ -58,8 +58,8 @@ type txnReadResponse struct {
 	metaInBody
 }
 
-// read runs a read-only transaction. As in Consul, only these have a consistency mode, and the
-// response has no index: transactions do not block.
+// read runs a read-only transaction. As in Consul, only read-only transactions have a consistency mode,
+// and the response has no index header: transactions do not block.
 func (s txnAPI) read(w http.ResponseWriter, r *http.Request, ops []api.TxnOp) (any, error) {
 	o, err := options(r)
 	if err != nil {

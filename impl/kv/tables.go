@@ -2,8 +2,8 @@
 // within a store transaction (Consul API: KV Store).
 //
 // Every entry has the raft indexes of its creation and last change. A deleted key leaves a
-// tombstone with the index of its deletion, so that the index of a prefix never decreases under a
-// blocking query. Reap removes old tombstones. A write without a change keeps the entry's
+// tombstone with the index of its deletion, so that a deletion advances the index of a prefix for
+// blocking queries. Reap removes old tombstones. A write without a change keeps the entry's
 // ModifyIndex, so it wakes no watchers.
 package kv
 

@@ -14,8 +14,8 @@ func (f failure) Error() string { return string(f) }
 
 func failed(format string, args ...any) error { return failure(fmt.Sprintf(format, args...)) }
 
-// Step applies a transaction's operation at a raft index and returns the resulting entries. Only the
-// get verbs return values. After an error the caller must abort the transaction. Step does not
+// Step applies a transaction's operation at a raft index and returns the resulting entries. They include
+// the Value only for the get verbs. After an error the caller must abort the transaction. Step does not
 // check that the session of a lock exists.
 func Step(tx *store.Txn, index uint64, op api.TxnKVOp, asOf uint64) ([]api.DirEntry, error) {
 	switch op.Verb {

@@ -96,8 +96,9 @@ func (f files) deleteChecks(ids ...string) error {
 	return errors.Join(f.remove(ttlResultsDir, ids...), f.remove(checksDir, ids...))
 }
 
-// deleteOrphanCheck removes a check whose service is gone. It first syncs the services directory, because
-// the service's removal may not be durable yet: after a power failure it would come back without the check.
+// deleteOrphanCheck removes a check whose service is gone, or that the configuration overrides. It first syncs
+// the services directory, because the service's removal may not be durable yet: after a power failure the
+// service would come back without the check.
 func (f files) deleteOrphanCheck(id string) error {
 	if err := system.SyncDir(path.Join(f.dir, servicesDir)); err != nil {
 		return fmt.Errorf("remove the check %q: %w", id, err)

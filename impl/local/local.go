@@ -5,6 +5,7 @@
 //   - register.go adds and removes services and checks; load.go adds the ones of the
 //     configuration and the data directory; maintenance.go has the checks that take
 //     an instance out of service.
+//   - authorize.go checks a token's right to change a registration.
 //   - update.go handles the results of checks.
 //   - table.go holds the state; read.go serves queries about it.
 //   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them.
@@ -60,8 +61,8 @@ type Config struct {
 	Logger  *slog.Logger
 	// Tokens replaces Token if ACLs are enabled, and is nil otherwise.
 	Tokens *agenttoken.Store
-	// OutputDelay is the longest time for which the catalog may keep an old output of a check with an
-	// unchanged status (Consul: check_update_interval); 0: no delay.
+	// OutputDelay is the mean delay before a check's new output is pushed if its status is unchanged (Consul:
+	// check_update_interval). Each delay is random, from half to one and a half times this value; 0: no delay.
 	OutputDelay   time.Duration
 	DiscardOutput bool // keep no output of checks, until SetDiscardOutput
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // pushAll writes all differences to the catalog: services with their checks, then other checks,
-// then the node. It continues after an error, so that one refused registration does not delay the
-// others. The comparison that follows an error finds the remaining differences again.
+// then the node. It continues after an error of a service or check, so that one refused registration does
+// not delay the others. The comparison that follows an error finds the remaining differences again.
 func (s *syncer) pushAll(ctx context.Context) error {
 	if s.config.Tokens != nil { // with ACLs the node goes first, since a service's token may lack node:write
 		if err := s.pushNode(ctx); err != nil {
@@ -45,8 +45,8 @@ func (s *syncer) pushAll(ctx context.Context) error {
 	return errors.Join(append(errs, s.pushNode(ctx))...)
 }
 
-// batchChecks groups checks that can share a request: those with one service and one token. The
-// caller holds mu.
+// batchChecks groups checks that can share a request: those with the same service and token. Each
+// node-level check is a separate batch. The caller holds mu.
 func (s *syncer) batchChecks(ids []string) [][]*check {
 	type key struct{ service, token string }
 	var batches [][]*check

@@ -16,8 +16,8 @@ import (
 )
 
 // AddService registers a service with its checks, or updates it. Existing checks keep their status.
-// With replace, checks that the definition does not name are removed. An invalid definition returns
-// an error of kind fault.Invalid and changes nothing.
+// With replace, checks that the definition does not name are removed, except for maintenance checks. An
+// invalid definition returns an error of kind fault.Invalid and changes nothing.
 func (s *State) AddService(d api.ServiceDefinition, replace bool) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()

@@ -32,8 +32,8 @@ func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 	return match, err
 }
 
-// render expands a template for a name: it replaces ${...} in each string of the service. The
-// template is not changed.
+// render expands a template for a name: it replaces ${...} in the strings of q.Service, except for its
+// SamenessGroup and Peer. The template is not changed.
 func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.PreparedQuery, error) {
 	values := map[string]string{"name.full": name, "name.prefix": q.Name, "name.suffix": suffix(name, q.Name),
 		"agent.segment": ""}
