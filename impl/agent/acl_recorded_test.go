@@ -46,7 +46,7 @@ func (ids recordedIDs) translate(s string) string {
 	return uuidPattern.ReplaceAllStringFunc(s, func(id string) string { return cmp.Or(ids[id], id) })
 }
 
-// volatile matches what may differ: indexes, times, hashes, and the details of errors in rules.
+// volatile matches what may differ from the recording: indexes, times, hashes, and the details of errors in rules.
 var volatile = regexp.MustCompile(`(Index":|index: )\d+|(Time":"|Hash":")[^"]*|[0-9a-f]{32,}|` +
 	`^(Failed to parse ACL rules|Invalid \w+ policy): .*`)
 

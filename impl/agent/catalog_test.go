@@ -126,7 +126,7 @@ func countChecks(w world, health *capi.Health) {
 }
 
 // TestBlockingQueryIgnoresOtherServices checks that a blocking query for web returns when web changes,
-// and not earlier, when db changes.
+// but not when db changes.
 func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)

@@ -17,7 +17,7 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 		defer w.close(a)
 		m.ready(a)
 		c := m.client(a).Coordinate()
-		time.Sleep(40 * time.Second) // up to 30s until the agent sends it, and the server's batching delay
+		time.Sleep(40 * time.Second) // up to 30s until the agent sends it, plus the server's batching delay
 		nodes, meta, err := c.Nodes(nil)
 		if err != nil || len(nodes) != 1 || nodes[0].Node != "m1" || len(nodes[0].Coord.Vec) != 8 || meta.LastIndex < 2 {
 			w.Fatalf("Nodes() = %+v, %+v, %v; want m1 with 8 dimensions", nodes, meta, err)

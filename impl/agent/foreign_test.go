@@ -13,7 +13,8 @@ import (
 	"tribune/impl/config"
 )
 
-// TestForeignDataIsNotChanged compares the directory byte for byte.
+// TestForeignDataIsNotChanged checks that a server refuses the data directory of a Consul server and leaves it
+// unchanged, and that a client agent starts on it.
 func TestForeignDataIsNotChanged(t *testing.T) {
 	for name, c := range map[string]struct {
 		files  []string

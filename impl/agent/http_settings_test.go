@@ -26,8 +26,8 @@ func TestUnixSockets(t *testing.T) {
 	}
 }
 
-// testUnixSocket starts an agent with an HTTP API on a Unix socket and on other addresses. A watch
-// of its configuration uses the socket.
+// testUnixSocket starts an agent whose HTTP API listens on the addresses in others and on a Unix socket. The
+// configured watch uses the first address, which is the socket if others is empty.
 func testUnixSocket(t *testing.T, others string) {
 	c := config.Default()
 	socket := filepath.Join(t.TempDir(), "http.sock")

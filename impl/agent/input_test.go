@@ -14,7 +14,7 @@ import (
 
 // badRequest is an invalid request, with Consul's status and the expected error message.
 type badRequest struct {
-	request, body string // "METHOD TARGET"
+	request, body string // request is "METHOD TARGET"
 	status        int
 	text          string
 }

@@ -16,7 +16,7 @@ import (
 	"tribune/impl/host"
 )
 
-// file writes a file on the machine's disk.
+// file writes a file in /etc on the machine's disk.
 func (m machine) file(name, text string) {
 	m.Helper()
 	m.labMachine.Enter() // so that config.Load reads this machine's disk

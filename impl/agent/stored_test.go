@@ -20,10 +20,10 @@ import (
 	"tribune/impl/config"
 )
 
-// TestDataOfEarlierReleasesOpen starts a server and a client agent on the data directories of earlier releases, and
+// TestOpenDataOfEarlierReleases starts a server and a client agent on the data directories of earlier releases, and
 // compares their responses with those that the releases gave. Commit 7e239f6 (0.1.0) wrote format-1, and
 // commit 48a2c50 wrote format-1b.
-func TestDataOfEarlierReleasesOpen(t *testing.T) {
+func TestOpenDataOfEarlierReleases(t *testing.T) {
 	for _, name := range []string{"format-1", "format-1b"} {
 		t.Run(name, func(t *testing.T) {
 			archive, err := os.ReadFile("testdata/stored/" + name + ".tar.gz")

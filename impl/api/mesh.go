@@ -22,7 +22,7 @@ type ServicePort struct {
 const KindConnectProxy = "connect-proxy"
 
 // ServiceProxy is the registration of a service mesh proxy. The agent keeps it for the programs
-// that read it, and finds proxies by their destination.
+// that read it. With ACLs, registering a proxy also requires the right to write its destination service.
 type ServiceProxy struct {
 	DestinationServiceName string   `json:",omitempty"`
 	DestinationServiceID   string   `json:",omitempty"`

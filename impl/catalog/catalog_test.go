@@ -137,7 +137,7 @@ func toJSON(v any) string {
 
 func plain(v any) string { return fmt.Sprintf("%+v", v) }
 
-// results returns the results of all reads.
+// results runs the reads that the model covers, and returns their results by name.
 func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 	tx := s.Read()
 	all := map[string]result{}
@@ -333,7 +333,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 				}
 				if woken := isWoken(b.ws); a.text != b.text && !woken {
 					t.Fatalf("read %q has a new result but was not woken, want a wake-up", name)
-				} else if service, of := strings.CutPrefix(name, "health "); of && woken && m.has(service, "") &&
+				} else if service, ok := strings.CutPrefix(name, "health "); ok && woken && m.has(service, "") &&
 					!m.has(service, touched) && !next.has(service, touched) {
 					t.Fatalf("read %q was woken by a change of %s, which has no instance; want no wake-up", name, touched)
 				}

@@ -114,8 +114,8 @@ func compareCriticalTimes(t *rapid.T, s *store.Store, m map[string]modelCheck) {
 	}
 }
 
-// TestChecksOnDeadNodeAreCritical generates the status of all checks of two nodes, one of which may
-// have no agent.
+// TestChecksOnDeadNodeAreCritical generates the statuses of the checks of two nodes, each of which
+// may have a live agent, a dead one or none.
 func TestChecksOnDeadNodeAreCritical(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)

@@ -18,7 +18,7 @@ type registry struct {
 	index       uint64
 	services    []string
 	checks      []api.HealthCheck
-	err         error // returned by all reads
+	err         error // returned by NodeChecks and NodeServices
 	servicesErr error // returned by NodeServices
 	received    []api.CatalogRequest
 }
@@ -47,7 +47,7 @@ func (r *registry) change(f func()) {
 	r.wake()
 }
 
-// fail makes reads return an error, or succeed again; the data stays.
+// fail makes catalog reads return err, or succeed again if err is nil. It does not change the index.
 func (r *registry) fail(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

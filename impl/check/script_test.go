@@ -53,7 +53,7 @@ func TestScriptKeepsEndOfLongOutput(t *testing.T) {
 	})
 }
 
-// hangs is a command that prints a text and runs until it is killed.
+// hangs returns a command that prints output and runs until it is killed.
 func hangs(output string) func(context.Context, system.Command) (int, error) {
 	return func(ctx context.Context, c system.Command) (int, error) {
 		_, _ = io.WriteString(c.Stdout, output)

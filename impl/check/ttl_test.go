@@ -42,7 +42,7 @@ func TestTTLExpires(t *testing.T) {
 	})
 }
 
-// Touch and expiry may come in either order; the status of Touch wins.
+// A Touch at the moment of expiry may run before or after it. Either way, its status is the last one reported.
 func TestTouchAtExpiry(t *testing.T) {
 	inWorld(t, func(w *world) {
 		k := w.start(api.CheckDefinition{TTL: time.Second})

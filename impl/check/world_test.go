@@ -102,7 +102,7 @@ func (w *world) want(got report, status, output string) {
 	}
 }
 
-// wantNoResult requires that there are no more results.
+// wantNoResult checks that no result is pending.
 func (w *world) wantNoResult() {
 	w.Helper()
 	w.lab.World.WaitIdle() // without advancing the clock: a TTL may be about to expire
@@ -159,7 +159,7 @@ func (w *world) serve(address string, h http.HandlerFunc, certificates ...tls.Ce
 	})
 }
 
-// accept accepts connections on the target host and stays silent.
+// accept accepts connections on the target host, one at a time, and never responds.
 func (w *world) accept(address string) {
 	l := w.listen(address)
 	done := make(chan struct{})
@@ -208,7 +208,7 @@ func (w *world) certificate() (tls.Certificate, *x509.CertPool) {
 // commands sets the function that runs for each command.
 func (w *world) commands(f func(context.Context, system.Command) (int, error)) { w.lab.Commands = f }
 
-// exits is a command that ends at once.
+// exits returns a command that prints output and exits at once with status.
 func exits(status int, output string) func(context.Context, system.Command) (int, error) {
 	return func(_ context.Context, c system.Command) (int, error) {
 		_, err := io.WriteString(c.Stdout, output)

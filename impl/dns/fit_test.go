@@ -58,7 +58,7 @@ func genService(rt *rapid.T) randomService {
 	return d
 }
 
-// healthy is the model of health: no check is critical and, with OnlyPassing, none is a warning.
+// healthy returns the instances that have no critical check and, with OnlyPassing, no warning.
 func (d randomService) healthy() []api.CheckServiceNode {
 	var found []api.CheckServiceNode
 	for _, i := range d.instances {
@@ -73,7 +73,7 @@ func (d randomService) healthy() []api.CheckServiceNode {
 	return found
 }
 
-// expected is the model of a complete answer: its records, and the additional ones.
+// expected returns the answer records and the additional records of a complete response.
 func (d randomService) expected() (records, additional map[string]bool) {
 	records = map[string]bool{}
 	additional = map[string]bool{}
@@ -214,7 +214,7 @@ func subset(list []string, whole map[string]bool) bool {
 	return true
 }
 
-// manyServiceInstances returns a service with n instances.
+// manyServiceInstances returns a catalog with n instances of the service web.
 func manyServiceInstances(n int) *fake {
 	f := &fake{}
 	for i := range n {
@@ -256,7 +256,7 @@ func TestLongMetadataIsShortened(t *testing.T) {
 	})
 }
 
-func TestLongDomainWithoutSOA(t *testing.T) {
+func TestNXDOMAINOfLongDomainOmitsSOAToFit(t *testing.T) {
 	label := strings.Repeat("d", 60)
 	domain := strings.Join([]string{label, label, label}, ".") + "."
 	inWorld(t, &fake{}, func(c *dns.Config) {
@@ -291,7 +291,7 @@ func TestAnswerMayReachExactLimit(t *testing.T) {
 	}
 }
 
-func TestSOAOfLongDomainWithoutServers(t *testing.T) {
+func TestSOAOfLongDomainOmitsNameServersToFit(t *testing.T) {
 	label := strings.Repeat("d", 60)
 	domain := strings.Join([]string{label, label, label[:30]}, ".") + "."
 	catalog := &fake{instances: []api.CheckServiceNode{instance(n1, api.NodeService{Service: "consul"},

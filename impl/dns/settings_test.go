@@ -17,7 +17,7 @@ import (
 	"tribune/impl/metrics"
 )
 
-// manyInstances returns a service with n passing instances.
+// manyInstances returns a catalog with n nodes, each with a passing instance of the service web.
 func manyInstances(n int) *fake {
 	f := &fake{}
 	for i := range n {
@@ -245,7 +245,7 @@ func TestStaleReads(t *testing.T) {
 		{"consistent", false, hour, 2 * hour, []bool{false}},
 		{"fresh enough", true, hour, hour, []bool{true}},
 		{"too stale", true, hour, hour + 1, []bool{true, false}},
-		{"not stale at all", true, 0, 1, []bool{true, false}},
+		{"no staleness allowed", true, 0, 1, []bool{true, false}},
 	} {
 		for _, name := range []string{"web.service.consul", "n1.node.consul", "1.0.0.10.in-addr.arpa",
 			"best.query.consul"} {

@@ -247,7 +247,8 @@ func (w *world) send(packed []byte, tcp bool) []byte {
 	return b[:n]
 }
 
-// text formats records one per line, sorted, without class: "NAME TTL TYPE DATA".
+// text formats records one per line, sorted, without class: "NAME TTL TYPE DATA". It skips OPT records, and
+// sets the serial of SOA records to 1.
 func text(rrs []miekg.RR) string {
 	var lines []string
 	for _, rr := range rrs {

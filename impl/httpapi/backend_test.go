@@ -10,7 +10,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// backend responds to every request with one item of each kind, or with an error.
+// backend extends fake with canned responses for the other interfaces. Each method returns the fake's err.
 type backend struct{ *fake }
 
 func listOf[Item any](b backend, item Item) (api.List[Item], error) {

@@ -10,7 +10,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// put sends a JSON body to target, a method and a path, and returns the response.
+// put sends a JSON body to target, which has the form "METHOD PATH", and returns the response.
 func put(target, body string) *httptest.ResponseRecorder {
 	method, path, _ := strings.Cut(target, " ")
 	w := httptest.NewRecorder()

@@ -11,7 +11,7 @@ import (
 )
 
 // FuzzRequest checks the properties of every response, for any request and any backend error:
-// no panic, a status, valid JSON if the header says so, and a useful text with every error.
+// no panic, a valid status, valid JSON if the header says so, and a body with every 5xx status.
 func FuzzRequest(f *testing.F) {
 	for _, s := range []struct{ method, target, body string }{
 		{"GET", "/v1/kv/a?recurse&keys&separator=/&index=1&wait=1s", ""},

@@ -97,7 +97,7 @@ func do(f *fake, method, target, body string) *http.Response {
 	return w.Result()
 }
 
-// exchange is a request and the response that Consul gives to it. The body must contain want, or be
+// exchange is a request and its expected response. The body must contain want, or be
 // empty if want is.
 type exchange struct {
 	name, method, target, body string

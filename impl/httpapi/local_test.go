@@ -10,13 +10,13 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// unhealthyAgent reports one service instance for each health status in states.
-type unhealthyAgent struct {
+// localsWithHealth reports one service instance for each health status in states.
+type localsWithHealth struct {
 	locals
 	states []string
 }
 
-func (a unhealthyAgent) Health(func(api.AgentService) bool) (all []api.AgentServiceHealth) {
+func (a localsWithHealth) Health(func(api.AgentService) bool) (all []api.AgentServiceHealth) {
 	for _, s := range a.states {
 		all = append(all, api.AgentServiceHealth{AggregatedStatus: s})
 	}
@@ -39,7 +39,7 @@ func TestServiceHealth(t *testing.T) {
 		{"", "id/web", "text/plain", 404, "ServiceId web not found", "ServiceId web not found"},
 		{"", "name/web", "", 404, "ServiceName web Not Found", "[]"},
 	} {
-		l := unhealthyAgent{locals{backend{&fake{}}}, strings.Fields(c.states)}
+		l := localsWithHealth{locals{backend{&fake{}}}, strings.Fields(c.states)}
 		r := httptest.NewRequest("GET", "/v1/agent/health/service/"+c.path, nil)
 		r.Header.Set("Accept", c.accept)
 		w := httptest.NewRecorder()

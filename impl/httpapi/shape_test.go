@@ -66,7 +66,7 @@ func register(t *testing.T, target, body string) registered {
 	return r
 }
 
-// addService is a locals that records the registered service.
+// addService extends locals: it records the registered service.
 type addService struct {
 	locals
 	service *api.ServiceDefinition

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/store"
 )
 
-// TestLockAndUnlock follows a lock step by step.
+// TestLockAndUnlock applies a sequence of writes to one key, and checks its entry after each.
 func TestLockAndUnlock(t *testing.T) {
 	s := newStore(t)
 	index := uint64(10)

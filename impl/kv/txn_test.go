@@ -14,7 +14,7 @@ import (
 func TestTransactionVerbs(t *testing.T) {
 	for _, c := range []struct {
 		op    api.TxnKVOp
-		want  string // the entries, key=value@index each
+		want  string // each entry as key=value@index
 		error string
 	}{
 		{api.TxnKVOp{Verb: "get", Key: "a"}, "a=1@1", ""},

@@ -369,7 +369,7 @@ func (m model) do(a *agent, s step) error {
 	return nil
 }
 
-// syncWithin is the longest time until the next full comparison.
+// syncWithin is the longest time until the next full comparison, with a margin for its writes.
 const syncWithin = time.Minute + time.Minute/16 + 2*time.Second
 
 // TestAntiEntropyConverges compares anti-entropy with a model: after any events at the agent and

@@ -19,7 +19,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// fakeCatalog is the catalog: the real tables, without raft.
+// fakeCatalog implements local.Catalog with the real tables, but without raft.
 type fakeCatalog struct {
 	mu           sync.Mutex
 	store        *store.Store
@@ -27,7 +27,7 @@ type fakeCatalog struct {
 	last         api.RegisterRequest
 	writes       []string      // registrations and deregistrations
 	err          error         // returned by every request, while set
-	latency      time.Duration // delay of requests, and of responses
+	latency      time.Duration // delay before and after each write
 	betweenReads func()        // called between the reads of services and of checks
 }
 
@@ -133,7 +133,7 @@ type probe struct {
 	d   api.CheckDefinition
 }
 
-// Validate refuses definitions without a probe, like the real one.
+// Validate refuses definitions without a probe, like the real Prober.
 func (p *probes) Validate(d api.CheckDefinition, _ bool) error {
 	switch {
 	case d.HTTP == "invalid":
