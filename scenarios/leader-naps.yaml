@@ -11,5 +11,6 @@ faults:
   - {kind: pause, target: leader, at: 5s, every: 6s, for: 3s, jitter: 500ms}
   - {kind: clock-drift, target: here, rate: 0.1, on: process-paused, of: servers, for: 3s, times: 30}
   - {kind: partition, shape: isolate, target: here, on: process-paused, of: servers, after: 400ms, for: 3s, times: 30}
-# With 60 clients on one key, the search for a linearization reaches its limit. `sequential` and `staleness` decide.
+# With 60 clients on one key, the search for a linearization reaches its limit, so the test relies on the checks
+# `sequential` and `staleness`.
 checks: {linearizable: either}

@@ -13,8 +13,8 @@
 //   - cluster: the agents in the simulated world, and a monitor of their invariants.
 //   - workload: the clients; machine: the services of client agents.
 //   - format, draw: reading and writing files; generating scenarios from a seed.
-//   - runner: a run, from its start to its verdicts; explain describes it in advance.
-//   - report, search, state, debug: reports, the search for failing runs, and a debugger.
+//   - runner: a run, from its start to its verdicts; explain describes it in advance; state inspects its agents.
+//   - report, search, debug: reports, the search for failing runs, and a debugger.
 package scenarios
 
 import (

@@ -26,7 +26,8 @@ func (c *Cluster) Agent(name string) *agent.Agent { return c.agents[name] }
 // Agents returns the running agents by name. The caller must not change the map.
 func (c *Cluster) Agents() map[string]*agent.Agent { return c.agents }
 
-// Leader returns the server that leads in the highest term; "" if none leads.
+// Leader returns the server of the first datacenter that leads in the highest term; "" if none leads. It ignores paused
+// servers.
 func (c *Cluster) Leader() string {
 	leader, term := "", uint64(0)
 	for _, name := range c.Plan.ServerNames() {

@@ -118,7 +118,7 @@ func (m *Monitor) Poll() {
 	}
 }
 
-// Members reports whether every agent sees every other one as alive: no false positive of the failure detector lasts.
+// Members reports whether every agent sees all members of its gossip pools as alive. Otherwise it returns the reason.
 func (m *Monitor) Members() (bool, string) {
 	if ok, reason := m.members.agree(m.cluster.Plan.MemberNames()); !ok || len(m.remote) == 0 {
 		return ok, reason
@@ -126,7 +126,8 @@ func (m *Monitor) Members() (bool, string) {
 	return m.federated()
 }
 
-// Suspected reports whether a live member was falsely suspected to be dead, now or shortly before.
+// Suspected reports whether a member seemed dead, rightly or not, now or shortly before. The evidence is a call of
+// Suspect or, in a scenario with renamers, a server's gossip state.
 func (m *Monitor) Suspected(name string) bool { return m.members.suspected(name) }
 
 // Suspect records that a live member is falsely suspected to be dead. It is for evidence from the catalog, since the
@@ -291,8 +292,8 @@ func (m *Monitor) Report(r *verdict.Result) {
 	r.Figures.Detection = m.members.result()
 }
 
-// Equal reports whether all servers have applied the same entries and have the same state. Otherwise it names a
-// difference.
+// Equal reports whether, in each datacenter, all servers have applied the same entries and have the same state.
+// Otherwise it names a difference.
 func (m *Monitor) Equal() (bool, string) {
 	for _, group := range append([]*Monitor{m}, m.remote...) {
 		if _, _, err := group.applied(); err != nil {

@@ -27,7 +27,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// fakeRun returns a hand-written run: three servers, with a leader that pauses.
+// fakeRun returns a synthetic run: three servers, with a leader that pauses.
 func fakeRun() Recorded {
 	at := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 	return Recorded{

@@ -1,6 +1,6 @@
 package draw
 
-// acls generates the ACL settings, which matter only with tenants. It must run after datacenters, since
+// acls generates the ACL settings, which matter only if ACLs are enabled. It must run after datacenters, since
 // acl_bootstrap needs a single datacenter.
 func (d *generator) acls() {
 	a := &d.s.Agent

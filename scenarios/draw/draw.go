@@ -117,8 +117,8 @@ func stormBounds() spec.Explore {
 	return e
 }
 
-// nearbyBounds returns the default bounds of a scenario that is not a storm: half to twice each number, and no
-// clients of groups that the scenario does not have.
+// nearbyBounds returns the default bounds of a scenario that is not a storm: up to two servers more or fewer, about
+// half to twice the other numbers, and no clients of groups that it does not have. A sensitive scenario has none.
 func nearbyBounds(s spec.Scenario) spec.Explore {
 	if Sensitive(s) {
 		return spec.Explore{}

@@ -58,7 +58,7 @@ func TestDefaultTimeForMembers(t *testing.T) {
 	}
 }
 
-// bounded returns a scenario that sets every bound.
+// bounded returns a scenario that sets every bound except the one for restorers.
 func bounded(t *testing.T) spec.Scenario {
 	t.Helper()
 	s, err := format.Parse("bounded.yaml", []byte(`
@@ -92,8 +92,7 @@ explore:
 	return *s
 }
 
-// parts returns, for each bound, a function that removes the parts of a scenario that the bound
-// alone decides. The faults also depend on the nodes.
+// parts returns, for each bound, a function that clears the parts of a scenario that may change with the bound.
 func parts() map[string]func(*spec.Scenario) {
 	all := map[string]func(*spec.Scenario){
 		"Servers": func(s *spec.Scenario) { s.Topology.Servers = 0 },

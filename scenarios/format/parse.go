@@ -16,7 +16,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Load reads a scenario file. An error names the file and the line, and suggests a correction.
+// Load reads a scenario file. An error names the file and, where possible, the line and a correction.
 func Load(file string) (*spec.Scenario, error) {
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -62,7 +62,7 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 	return &s, nil
 }
 
-// lowerNodes changes the nodes of faults to lower case: all node names of a scenario are lower case.
+// lowerNodes converts the node names in faults to lower case, since all nodes of a scenario have lower-case names.
 func lowerNodes(faults []spec.Fault) {
 	for i := range faults {
 		for _, word := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {

@@ -173,8 +173,7 @@ func (s *Set) change(m *Machine) {
 	}
 }
 
-// changed records that a service went up or down. After its agent starts, a change has at least restartGrace to reach
-// the catalog.
+// changed records that a service went up or down. It keeps a later time that Restarted has set (see restartGrace).
 func (s *Set) changed(m *Machine, service string) {
 	m.Changed[service] = max(m.Changed[service], s.cluster.World.Now())
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))

@@ -59,8 +59,8 @@ func facts(run Run) page.Facts {
 	}
 }
 
-// settings returns the run's scenario as YAML. For a storm it is the generated scenario, so the seed then decides
-// only the times and targets of faults.
+// settings returns the run's scenario as YAML, with its seed. For a storm it is the generated scenario, which is no
+// longer marked as a storm.
 func settings(p spec.Plan) string {
 	s := p.Scenario
 	s.Storm = false

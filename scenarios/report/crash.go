@@ -188,7 +188,7 @@ func (s *traceParser) op(e trace.Event) {
 	}
 }
 
-// number returns the number of a client, 0 for an unknown name.
+// number returns the history number of a KV client, the probe or the reader, and 0 for any other name.
 func (s *traceParser) number(name string) int {
 	const extraClients = 2 // the probe and the reader
 	for n := 1; n <= s.plan.Scenario.Topology.Clients+extraClients; n++ {

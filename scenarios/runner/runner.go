@@ -22,7 +22,7 @@ type Order struct {
 	Scenario  spec.Scenario
 	Seed      uint64
 	Trace     bool // send the whole trace
-	Verbose   bool // send the servers' debug logs, which changes the run's fingerprint
+	Verbose   bool // send debug logs, which changes the run's fingerprint
 	Unchecked bool `json:"Unjudged"` // only the fingerprint is needed
 	// Passages is the number of trigger hits to record for each trigger, server and client agent.
 	Passages int

@@ -32,9 +32,9 @@ type Shrinking struct {
 }
 
 // Shrink makes a scenario smaller as long as its run with its seed still fails in the same way. It returns the
-// smallest scenario with the result of its run. It stops early, with ErrStopped and the smallest scenario so
-// far, when the context ends after the first run, after three quarters of the time until the deadline, or when
-// no more runs can be started. If the context is cancelled, the result has only the kind of the failure.
+// smallest scenario with the result of its run. After the first run, it stops early with ErrStopped and the smallest
+// scenario so far if the context ends, if three quarters of the time until its deadline have passed, or if a run cannot
+// be started. If the context is cancelled, the result has only the kind of the failure.
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
 	s.Storm = false

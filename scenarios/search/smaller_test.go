@@ -30,7 +30,7 @@ func plain(t interface{ Fatal(...any) }) spec.Scenario {
 	return *s
 }
 
-// anyScenario generates a scenario with arbitrary values for all keys but the checks.
+// anyScenario generates a valid scenario with one datacenter, the default checks, and random values for most other keys.
 func anyScenario(t *rapid.T) spec.Scenario {
 	s := plain(t)
 	number := func(what string, low, high int) int { return rapid.IntRange(low, high).Draw(t, what) }
@@ -107,7 +107,7 @@ func changedFields(w, defaults spec.Workload) []string {
 	return names
 }
 
-// workloadFields lists the fields of a workload, with each of its groups of clients.
+// workloadFields lists the fields of spec.Workload.
 func workloadFields() (all []reflect.StructField) {
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[spec.Workload]()) {
 		if !field.Anonymous {
@@ -235,7 +235,7 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 	}
 }
 
-// TestEachPartOfAWorkloadCanBeRemovedAlone also checks that anyScenario generates every part of a workload.
+// TestEachPartOfAWorkloadCanBeRemovedAlone also checks that its scenarios cover every field of a workload.
 func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	defaults := plain(t).Workload
 	generated := map[string]bool{}
@@ -263,7 +263,7 @@ func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	check(t, audited)
 	for _, field := range workloadFields() {
 		if !generated[field.Name] {
-			t.Errorf("no scenario had %s: anyScenario must draw it", field.Name)
+			t.Errorf("no scenario had %s: anyScenario must generate it", field.Name)
 		}
 	}
 }

@@ -24,13 +24,13 @@ func numbered(prefix string, n int) []string {
 	return names
 }
 
-// ServerNames returns the names of the servers. The caller must not change the slice.
+// ServerNames returns the names of the servers of the first datacenter. The caller must not change the slice.
 func (p *Plan) ServerNames() []string { return p.serverNames }
 
 // AgentNames returns the names of the client agents. The caller must not change the slice.
 func (p *Plan) AgentNames() []string { return p.agentNames }
 
-// MemberNames returns the names of all agents, which gossip with each other. The caller must not
+// MemberNames returns the names of all agents of the first datacenter, which form its LAN pool. The caller must not
 // change the slice.
 func (p *Plan) MemberNames() []string { return p.memberNames }
 

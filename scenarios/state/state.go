@@ -9,7 +9,7 @@ import (
 	"tribune/impl/consensus"
 )
 
-// The parts of an agent's state, with their types. A client agent has only Members and Local.
+// The parts of an agent's state, with their types. A client agent has only PartMembers and PartLocal.
 const (
 	PartRaft     = "raft"     // Raft
 	PartLog      = "log"      // Log

@@ -52,7 +52,7 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 		e.Add(exercise.Note, true, "not checked: linearizable, which is set to %q", spec.Either)
 	}
 	if r.Figures.Unreplayed != "" {
-		// Any run with snapshots has this gap.
+		// This is only a note, since a snapshot may remove entries before the monitor has seen them.
 		e.Add(exercise.Note, true, "not checked: exactly-once application, since the log could not be replayed")
 	}
 	if r.ModelSkipped != "" {

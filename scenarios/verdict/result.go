@@ -6,7 +6,7 @@
 //
 // docs/checks.md lists all checks with their sources. To add one:
 //
-//   - call result.problems in check.go or history.go, and plant a violation in verdict_test.go;
+//   - call Result.problems in check.go or history.go, and plant a violation in verdict_test.go;
 //   - describe the check in docs/checks.md and scenarios/report/describe.go;
 //   - if a scenario may expect violations, add a field to Checks in scenarios/spec/scenario.go, with its default in
 //     defaults.go, its name in scenarios/format/check.go, and its part of Sensitive in scenarios/draw.
@@ -171,7 +171,7 @@ type Detection struct {
 
 // Figures are the metrics of a run.
 type Figures struct {
-	Staleness  map[string]versions.Staleness // of KV reads, by consistency mode
+	Staleness  map[string]versions.Staleness // the staleness of KV reads, by consistency mode
 	Outages    []outage.Outage               // the total first, then by kind of fault
 	Detection  Detection
 	Turns      sim.Turns // scheduler statistics: the interleavings that the run covered

@@ -25,8 +25,8 @@ const (
 	resyncLimit = 70 * time.Second
 )
 
-// auditor is the client of one audit. After the first failure its methods do nothing, so an audit needs no error
-// handling of its own.
+// auditor is the client of one audit. After the first failure it sends no more requests and records no further
+// failures, so an audit needs no error handling of its own.
 type auditor struct {
 	*shared
 	node   *sim.Node

@@ -279,7 +279,7 @@ func (r *run) handOver(after time.Duration, between ...linearizability.LockOp) {
 	r.lock.checkLockDelay("h2")
 }
 
-// handOverAfterTTL is handOver after the first holder renewed its session.
+// handOverAfterTTL is like handOver, for a first session whose TTL was last restarted at the time of its acquisition.
 func (r *run) handOverAfterTTL(after time.Duration) {
 	r.lock.started["s"] = minute
 	r.handOver(after)
@@ -363,7 +363,7 @@ func serviceCanaries() map[string]func(*run) {
 		"anti-entropy comes to rest": func(r *run) {
 			r.services.checkQuiescent(func() (bool, string) { return false, "it changes" })
 		},
-		"anti-entropy comes to rest, with nothing written": func(r *run) {
+		"anti-entropy comes to rest, redundant registration": func(r *run) {
 			r.services.checkCommands(4, 5, func(uint64) ([]byte, error) {
 				var b bytes.Buffer
 				err := codec.NewEncoder(&b, &codec.MsgpackHandle{}).Encode(struct{ Node string }{"a1"})

@@ -215,9 +215,9 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 	return nil
 }
 
-// neverContacted is a threshold for X-Consul-LastContact. A value this large comes from a server that has not heard
-// from a leader since it started, or only briefly. Until then it forwarded stale reads to the leader, so its own state
-// may be older than its earlier responses.
+// neverContacted is a threshold for X-Consul-LastContact. A value this large comes from a server that has had no contact
+// with a leader since it started, or only brief contact. Such a server may have forwarded earlier stale reads to the
+// leader, so its own state may be older than those responses.
 const neverContacted = 365 * 24 * time.Hour
 
 // forwarded reports whether a server other than the contacted one may serve a read in this consistency mode:
@@ -252,8 +252,8 @@ func outcome(err error) linearizability.Outcome {
 	return linearizability.Unknown
 }
 
-// notApplied reports whether an operation certainly had no effect: the connection was refused, or the
-// server reaches no leader.
+// notApplied reports whether an operation certainly had no effect: the client could not connect, or the agent
+// had no leader or remote server to forward it to.
 func notApplied(err error) bool {
 	var op *net.OpError
 	if errors.As(err, &op) && op.Op == "dial" {

@@ -57,7 +57,7 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 	}
 }
 
-// operate is the program of the operator. It destroys the sessions of holders that seem dead.
+// operate is the program of the operator. It destroys the sessions that DestroySession passes to it.
 func (l *lock) operate(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		c, err := l.newClient(number, name, h.Network(), l.Timeout())

@@ -60,7 +60,7 @@ func newLister(c *client) *lister {
 	return &lister{client: c, prefix: "own/" + c.name + "/", values: map[string]string{}, deleted: map[string]bool{}}
 }
 
-// iterate lists the keys one time in two. Otherwise it writes a new key, or deletes the oldest one if there are enough.
+// iterate lists the keys half of the time. Otherwise it writes a new key or, if it has maxListed, deletes the oldest.
 func (l *lister) iterate(ctx context.Context) {
 	switch {
 	case l.rng.IntN(2) == 0:

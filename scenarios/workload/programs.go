@@ -130,9 +130,9 @@ func (w *programs) settled() (bool, string) {
 	return true, ""
 }
 
-// take records that a program has acquired a slot for which it began to wait at since. It reports a slot that was free
-// for too long, and more holders than slots. During faults both may happen: a holder learns late that its session
-// has ended.
+// take records that a program has acquired a slot for which it began to wait at since. Once s.calm is set, it reports
+// a slot that was free for too long, and more holders than slots. Both are allowed during faults, when a holder may
+// learn late that its session has ended.
 func (w *programs) take(s *slots, program string, since time.Duration) {
 	now := w.World.Now()
 	s.held++

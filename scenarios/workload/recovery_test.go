@@ -17,8 +17,8 @@ import (
 	"tribune/sim"
 )
 
-// healed is a cluster of three servers and a client agent without faults, with a watcher of each kind and
-// three events.
+// healed is a cluster of three servers and a client agent without faults. It has a stub key watcher, a stub prefix
+// watcher, and three events that every agent has received.
 type healed struct{ *run }
 
 // recoveries plants one canary after another in a healed cluster. It returns the failure that the recovery check
@@ -72,7 +72,8 @@ func newHealed(w *sim.World) *healed {
 	return &healed{r}
 }
 
-// missing waits for each recovery condition in turn. It returns why the first unmet one fails, or "".
+// missing waits in turn for the recovery conditions, except Write, Datacenters and Tokens. It returns why the first
+// unmet one fails, or "".
 func (h *healed) missing() string {
 	for _, reached := range []func() (bool, string){
 		h.leads, h.monitor.Equal, h.lock.reacquired, h.monitor.Members, h.services.settled, h.watches.settled,
@@ -220,7 +221,7 @@ func (h *healed) send(request func(c *capi.Client) error) {
 	}
 }
 
-// setLastResponse changes the last response of the agent's DNS.
+// setLastResponse returns a canary that evaluates the services' condition with a changed last DNS answer of a1.
 func (h *healed) setLastResponse(change func(*resolution)) func() string {
 	return func() string {
 		const question = "a1 " + machine.Web + ".service"

@@ -115,7 +115,8 @@ type restorer struct {
 	watchedIndex uint64
 }
 
-// iterate saves a snapshot, changes a key and takes a lock, and undoes both by a restore.
+// iterate saves a snapshot, writes a key and takes a lock, and then undoes the write and the lock by a restore. Until
+// some restore has been acknowledged, it only imports Consul's snapshot.
 func (r *restorer) iterate(ctx context.Context) error {
 	if len(r.acknowledged) == 0 {
 		return r.restore(ctx, savedSnapshot{consulSnapshot, consulSnapshotIndex})

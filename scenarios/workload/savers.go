@@ -98,7 +98,7 @@ func (c *client) saveSnapshot(ctx context.Context) (content []byte, index uint64
 	return content, meta.LastIndex, err
 }
 
-// tribune runs a command that needs no agent on the caller's node, and returns its output.
+// tribune runs a CLI command on the caller's node, and returns its output. The command must not need an agent.
 func tribune(args ...string) (string, error) {
 	var stdout, stderr strings.Builder
 	if cli.Run(cli.Env{Stdout: &stdout, Stderr: &stderr}, args) != 0 {

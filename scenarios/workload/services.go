@@ -52,7 +52,7 @@ var servicesInvariants = []verdict.Invariant{
 type services struct {
 	*shared
 	registrars []*sim.Node
-	lastListed map[string]uint64 // the last index at which the catalog had an agent
+	lastListed map[string]uint64 // by agent: the last index at which the catalog listed it
 	polls      int               // polls of the catalog during the run
 	idlePolls  int               // polls of an idle catalog
 	dns        *resolver
@@ -286,8 +286,8 @@ func (s *services) settledInGroups() (bool, string) {
 	return s.agrees(s.machines.Groups[group], group == len(s.machines.Groups)-1)
 }
 
-// agrees reports whether the catalog agrees with some agents, and with their true state. With all, it also checks
-// the list of nodes, and DNS.
+// agrees reports whether the catalog agrees with some agents, and with their true state. If all is set, it also
+// checks the list of nodes, and DNS.
 func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	for _, m := range agents {
 		a := s.Agent(m.Agent)
@@ -323,7 +323,7 @@ const quiescentTime = 70 * time.Second
 
 // falsePositiveWindow returns the time after the end of all faults in which the failure detector may still have a
 // false positive. A probe that began during the faults may fail later: it takes up to eight times as long after many
-// failed probes. And a suspected member refutes only once, which may be lost.
+// failed probes. Also, a suspected member sends only one refutation, which may be lost.
 func (s *services) falsePositiveWindow() time.Duration {
 	return 8*machine.ProbeEvery + machine.MaxSuspicion(len(s.Plan.MemberNames()))
 }

@@ -17,7 +17,7 @@ const (
 )
 
 // healthValidity is the time for which a contender assumes a health-based session to be valid without a new response.
-// It is less than the lock-delay, since the contender is not notified when the session ends.
+// It is less than the default lock-delay, since the contender is not notified when the session ends.
 const healthValidity = 4 * time.Second
 
 // onHealth reports whether sessions depend on health checks.

@@ -12,13 +12,13 @@ import (
 	"tribune/sim"
 )
 
-// Workload is a group of clients that run the same program.
+// Workload is a set of clients that exercise one feature of the cluster.
 type Workload interface {
 	// Start starts the clients. It returns the ones that write: the run stops them before it
 	// compares the servers.
 	Start() (writers []*sim.Node)
 	// Settle waits, in the healed cluster, until the clients see the right state, and records
-	// the time. It stops the clients that Start did not return.
+	// the time. It may stop clients that Start did not return.
 	Settle(r *verdict.Recovered)
 	// Report adds the recorded operations to the result, for its verdicts.
 	Report(r *verdict.Result)

@@ -103,7 +103,8 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 	}
 }
 
-// pollAgent uses the permanent token on a client agent, whose cache must refresh it during every outage.
+// pollAgent uses the permanent token on a client agent, so that the agent tries to refresh its cached rights during
+// every outage.
 func (t *tenant) pollAgent(ctx context.Context) {
 	if agents := t.Plan.AgentNames(); len(agents) > 0 {
 		at := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])

@@ -40,7 +40,7 @@ const (
 // viewers is the workload of clients that watch the web UI.
 //
 // A page may lag behind the catalog, so each write also puts a version into the output of all its
-// checks, one of which never passes. A page is compared only with a health response of the same version.
+// checks, and makes at least one of them fail. A page is compared only with a health response of the same version.
 type viewers struct {
 	*shared
 	noResults

@@ -18,8 +18,8 @@ func hasWANBounds(s spec.Scenario) bool {
 		s.Latest(time.Second) <= 1100*time.Millisecond && s.Workload.Timeout.Duration >= failFastLimit
 }
 
-// faultLog derives, from the faults injected so far, the guarantees for an operation that has just returned. Its
-// methods take the time at which the operation was called.
+// faultLog derives, from the faults injected so far, the guarantees for an operation that has just returned. The
+// parameter call of its methods is the time at which the operation was called.
 type faultLog struct {
 	scenario  spec.Scenario
 	faults    []nemesis.FaultRecord

@@ -159,7 +159,7 @@ type idleServer struct {
 	run        *run
 	key, value string
 	wrote      linearizability.Op // happens while the query waits
-	later      time.Duration      // from the start of the query to the write
+	later      time.Duration      // delay from the start of the query to the write
 	meanwhile  func()             // if not nil, is called when the query arrives
 }
 

@@ -1,6 +1,6 @@
-// Package workload implements the clients of a run. A workload is one type in one file, such as listers.go. To add one,
-// write its file, and add a line at the end of the table below. Scenario files, storms, explorations and shrinking
-// then include its clients.
+// Package workload implements the clients of a run. A simple workload is one type in one file, such as listers.go. To
+// add one, write its file, and add a line at the end of the table below. Scenario files, storms, explorations and
+// shrinking then include its clients.
 //
 // Check that a new workload detects a deliberate bug in the agent, and add a canary for each of its invariants to
 // canary_test.go. `go test ./scenarios/...` prints the lines to add to the documentation. The files are:
@@ -26,7 +26,7 @@
 //     checks the responses against package aclmodel.
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and lost majorities.
 //   - fuzzers.go: every kind of request; fuzzers_check.go checks the responses against package apimodel.
-//   - audits.go: scripted checks of single features (audit_*.go) in a cluster without faults; auditor.go: their client.
+//   - audits.go: scripted checks of single features (audit_*.go) in an undisturbed cluster; auditor.go: their client.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -82,7 +82,7 @@ func table() []row {
 
 // Group is a group of clients.
 type Group struct {
-	Key    string // its key in a scenario, such as prefix_watchers
+	Key    string // its key in spec.Sizes, such as prefix_watchers; see spec.FileKey for its key in files
 	Nodes  string // name prefix of its clients
 	Least  int    // minimum number of clients in a storm
 	Most   int    // maximum number of clients in a storm

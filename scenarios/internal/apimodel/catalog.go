@@ -213,7 +213,8 @@ func (s *step) putNode(n node) error {
 	return nil
 }
 
-// touch raises the indexes of a node and of one of its service instances, or of all if serviceID is empty.
+// touch raises the index of a node, and the index of the service that its instance serviceID belongs to. An empty
+// serviceID stands for all instances on the node.
 func (s *step) touch(name, serviceID string) {
 	s.nodeIndex[fold(name)] = s.index
 	for key, v := range s.services {

@@ -5,8 +5,8 @@
 //
 // A request is a value that can encode itself as HTTP and apply itself to the model's state (state.go). There is a
 // file for each part of the API: kv.go, session.go, catalog.go, health.go, txn.go, query.go, acl.go and operator.go.
-// The model covers only the objects that its own requests create. All their names contain [Marker], and the
-// objects of other clients are removed from lists before they are compared.
+// The model covers only the objects that its own requests create. It recognizes them by [Marker], and removes the
+// objects of other clients from a list before it compares the list.
 //
 // # Generator
 //
@@ -24,7 +24,7 @@
 // the timing guarantees (timing.go).
 package apimodel
 
-// Marker is part of the name of every object of the model.
+// Marker identifies the objects of the model. It occurs in an object's name or in another field, such as its node.
 const Marker = "model"
 
 // KeyPrefix is the prefix of the model's keys in the KV store.

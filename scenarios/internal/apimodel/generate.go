@@ -26,7 +26,7 @@ type Generator struct {
 	indexes map[string]uint64   // the last ModifyIndex seen in a response, by the name of the object
 	holders map[string]string   // the last lock holder seen in a response, by key
 
-	// The last generated version of each object. The next one differs from it in at most one field.
+	// The last generated version of each object. The next version is derived from it by a small change.
 	nodes    map[string]node
 	services map[string]service
 	checks   map[string]check
@@ -105,7 +105,7 @@ func (g *Generator) withMode(r request) Request {
 	return Request{request: r, mode: pick(g, Consistent, Consistent, Default, Stale)}
 }
 
-// Audit returns consistent reads that show the whole state.
+// Audit returns consistent reads that show the whole state, except for the autopilot configuration.
 func (g *Generator) Audit() []Request {
 	reads := []request{
 		kvRead{key: KeyPrefix, form: "recurse"}, sessionRead{}, queryRead{}, coordinateRead{},

@@ -37,12 +37,12 @@ func (m message) canonical(text []byte) string {
 }
 
 const (
-	opaqueField   = "Hash"  // an ACL object's hash, which is ignored because its function is not documented
+	opaqueField   = "Hash"  // an ACL object's hash, which is ignored because the algorithm is not documented
 	shuffledField = "Nodes" // a prepared query's result, which is sorted because the server shuffles it
 )
 
-// prune removes the empty fields in a JSON value, and reports whether the value is then empty itself. It tells struct
-// fields from map keys by their first letter: only fields are capitalized.
+// prune removes the empty fields in a JSON value, and reports whether the value is then empty itself. It distinguishes
+// struct fields from map keys by their first letter: only fields are capitalized.
 func prune(v any) (empty bool) {
 	switch v := v.(type) {
 	case map[string]any:

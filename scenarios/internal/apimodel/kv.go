@@ -72,7 +72,7 @@ func (w kvWrite) apply(s *step) response {
 	return ok(done)
 }
 
-// writeKey applies a write if its condition holds, and reports whether it does.
+// writeKey applies a write if its condition holds, and reports whether the condition held.
 func (s *step) writeKey(w kvWrite) (bool, error) {
 	old, exists := s.keys[w.Key]
 	next := old

@@ -12,7 +12,8 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// Stage is a step of the roll-out in docs/security.md. Agents of adjacent stages work together.
+// Stage is a step of turning on encryption in a running cluster (docs/security.md). Agents of adjacent stages
+// interoperate.
 type Stage int
 
 // The stages, in order.
@@ -32,7 +33,7 @@ const (
 	KeyFile   = "/key.pem"
 )
 
-// margin exceeds any error of a simulated clock.
+// margin is how long before and after the current time a long-lived certificate is valid, to allow for clock errors.
 const margin = 10 * 365 * 24 * time.Hour
 
 // Agent is the desired state of an agent.
@@ -53,7 +54,7 @@ type Store struct {
 	ca pki.Pair
 }
 
-// New returns the secrets of a run, or nil if it has no encryption. Every second client agent gets
+// New returns the secrets of a run, or nil if it has no encryption. Every other client agent gets
 // its RPC certificate from the servers by auto_encrypt.
 func New(p *spec.Plan) *Store {
 	stage := Enforced
@@ -88,7 +89,7 @@ func must(pair pki.Pair, err error) pki.Pair {
 	return pair
 }
 
-// Issue returns an agent's certificate, valid for so long that no clock fault can invalidate it.
+// Issue returns a certificate for an agent that is valid from ten years ago until ten years from now.
 func (s *Store) Issue(name string) pki.Pair {
 	return s.IssueBetween(name, time.Now().Add(-margin), time.Now().Add(margin))
 }
@@ -108,8 +109,8 @@ func (s *Store) Write(pair pki.Pair) error {
 	)
 }
 
-// Provision completes the configuration of the calling process, and writes its files. A nil Store
-// does nothing.
+// Provision completes the configuration of the calling process, and writes its files. It does nothing if s is nil or
+// the agent is in the Plaintext stage.
 func (s *Store) Provision(c *config.Config) error {
 	if s == nil || s.Agents[c.NodeName].Stage == Plaintext {
 		return nil
