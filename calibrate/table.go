@@ -141,8 +141,8 @@ func formatSeconds(seconds float64) string {
 // legend explains the table.
 const legend = `
 KS is the Kolmogorov-Smirnov distance. "same": the two-sample test finds no difference at the
-1 % level. "close": it finds one, but the median and the 90th percentile are within 15 % (or a
-millisecond) of reality. In the simulator each message is delayed, in addition to the link, by
+1 % level. "close": it finds one, but the median and the 90th percentile are within 15 % plus a
+millisecond of reality. In the simulator each message is delayed, in addition to the link, by
 half the duration of an undelayed request, and each fsync takes a measured time. Both were
 sampled between the real measurements.
 `

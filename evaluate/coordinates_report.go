@@ -30,7 +30,7 @@ func reportCoordinates(r *Results) paper.Section {
 				"serf's and, beside it, a fit of the coordinate to the last 64 members probed. The one that predicted its own " +
 				"probes better is the member's coordinate. Members publish both, and serf's members see only serf's.",
 			"Each member probes one random member per cycle; in memberlist a cycle is a second. Round trips come from measured " +
-				"matrices. The error of a pair is |estimate - actual| / actual; figures are medians over all pairs.",
+				"matrices. The error of a pair is |estimate - actual| / actual; values are medians over all pairs.",
 		},
 		Limits: []string{
 			"The settings of the fit were tuned on these matrices. The clusters with few sites are " +

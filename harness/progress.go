@@ -90,7 +90,7 @@ func (p *progress) next() {
 
 func (p *progress) rate() string {
 	took := time.Since(p.started).Seconds()
-	return fmt.Sprintf("%d cases of %d, %.1f runs a second, %.0f times real time, %d fault and event combinations",
+	return fmt.Sprintf("%d cases of %d, %.1f runs per second, %.0f times real time, %d fault and event combinations",
 		p.finished, p.cases, float64(p.done)/took, p.virtual.Seconds()/took, len(p.reached))
 }
 

@@ -101,7 +101,7 @@ func TestInvalidSearchesAreRefused(t *testing.T) {
 		"Bounds.Every is [0s 1s]":           {Bounds: Bounds{Every: [2]time.Duration{0, time.Second}}},
 		"Bounds.Faults is [0 101]":          {Bounds: Bounds{Faults: [2]int{0, 101}}},
 		`no network model is called "wlan"`: {Bounds: Bounds{Network: []string{"wlan"}}},
-		`"pcb" is none of`:                  {Bounds: Bounds{Schedule: []string{"pcb"}}},
+		`"pcb" is not one of`:               {Bounds: Bounds{Schedule: []string{"pcb"}}},
 	} {
 		_, err := systemWith(func(*System) {}).Find(t.Context(), "s", search)
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-var behind = flag.String("behind", "", "address of the store; makes this service a front")
+var behind = flag.String("behind", "", "address of the store; makes this service a proxy")
 
 // Text is a value.
 type Text = wrapperspb.StringValue

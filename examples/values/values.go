@@ -15,7 +15,7 @@ type Store interface {
 }
 
 // ErrWrongNode reports that this node did not apply the request, which must be sent to another node.
-var ErrWrongNode = errors.New("ask another node")
+var ErrWrongNode = errors.New("wrong node: send the request to another one")
 
 // Deprecated: Use [ErrWrongNode], which is the same value.
 var ErrElsewhere = ErrWrongNode

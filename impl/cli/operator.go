@@ -251,6 +251,9 @@ func autopilotStateCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			format := f.String("format", "pretty", "`pretty|json`")
 			return func(args []string) error {
+				if *format != "pretty" && *format != "json" {
+					return fmt.Errorf("-format: %q is neither pretty nor json", *format)
+				}
 				client, err := c.noArguments(args)
 				if err != nil {
 					return err

@@ -139,7 +139,8 @@ func httpSettings() []setting {
 		{"http_config.block_endpoints", "", "path prefixes of the HTTP API that get status 403",
 			func(c *Config) any { return &c.HTTP.Blocked }},
 		{"http_config.allow_write_http_from", "allow-write-http-from",
-			"network (CIDR) from which clients may write through the HTTP API; others get status 403; default: all",
+			"network (CIDR) from which clients may write through the HTTP API; others get status 403; " +
+				"a Unix socket counts as 127.0.0.1; default: all",
 			func(c *Config) any { return &c.HTTP.Writers }},
 		{"http_config.max_header_bytes", "", "maximum size of a request's header, in bytes; 0: 1 MiB",
 			func(c *Config) any { return &c.HTTP.MaxHeader }},

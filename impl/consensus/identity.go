@@ -71,7 +71,7 @@ func (serialTransport) verify(want raft.ServerID, at raft.ServerAddress, respons
 	if len(response.ID) == 0 || raft.ServerID(response.ID) == want {
 		return nil
 	}
-	return fmt.Errorf("%w: request for %s at %s was answered by %s", errUnexpectedServer, want, at, response.ID)
+	return fmt.Errorf("%w: request for %s at %s got a response from %s", errUnexpectedServer, want, at, response.ID)
 }
 
 // errUnexpectedServer is the error for a message from an unexpected server.

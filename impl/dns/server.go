@@ -63,7 +63,7 @@ func newServerMetrics(c Config) serverMetrics {
 		r = metrics.New()
 	}
 	return serverMetrics{
-		domain:  r.Times("dns.domain_query", "duration of DNS queries, for names of the agent's domain and of others"),
+		domain:  r.Times("dns.domain_query", "duration of DNS queries other than reverse queries"),
 		reverse: r.Times("dns.ptr_query", "duration of reverse DNS queries"),
 		stale: r.Counter("dns.stale_queries",
 			"lookups for DNS whose answer was more than five seconds behind the leader", nil),
@@ -184,7 +184,7 @@ func (s *Server) reaches(at, bound netip.AddrPort) (bool, error) {
 	}
 	local, err := system.Addrs()
 	if err != nil {
-		return false, fmt.Errorf("list own addresses: %w", err)
+		return false, fmt.Errorf("list the host's addresses: %w", err)
 	}
 	for _, a := range local {
 		if a == at.Addr() {

@@ -36,8 +36,8 @@ func (p *Pool) watchReach(ctx context.Context, interval time.Duration) {
 			continue
 		}
 		if bad++; bad == reachPeriods {
-			p.log.Warn("few gossip probes are answered in time, so healthy members may be declared failed: "+
-				"look for packet loss, an overloaded machine or very high latency", "answered", share)
+			p.log.Warn("few gossip probes are acknowledged in time, so healthy members may be declared failed: "+
+				"look for packet loss, an overloaded machine or very high latency", "acknowledged", share)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 		if !d.leases.end(id, time.Now()) {
 			continue
 		}
-		d.Logger.Info("a session expires", "session", id)
+		d.Logger.Info("session TTL expired", "session", id)
 		destroy := api.SessionApplyRequest{Op: api.SessionDestroy, Session: api.Session{ID: id}}
 		if err := d.commit(ctx, fsm.SessionType, destroy); err != nil {
 			if ctx.Err() == nil {

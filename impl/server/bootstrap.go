@@ -97,6 +97,6 @@ func (s *Server) createGroup(group []consensus.Server) (done bool) {
 		s.log.Warn("bootstrap failed", "error", err)
 		return false
 	}
-	s.log.Info("made the first raft group", "servers", len(group))
+	s.log.Info("bootstrapped the raft group", "servers", len(group))
 	return true
 }

@@ -148,7 +148,7 @@ func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 		inc.shortLogs = 0
 	}
 	if inc.shortLogs == 2 {
-		m.reporter.Violate("log as long as the state", "%s has applied %d, but its log ends at %d", o.Server, o.Applied,
+		m.reporter.Violate("log covers applied state", "%s has applied %d, but its log ends at %d", o.Server, o.Applied,
 			o.End)
 	}
 	if o.Committed < inc.committed {
@@ -178,7 +178,7 @@ func (m *Monitor) checkPersistence(o Observation) {
 	}
 	b := ballot{o.ID, o.VoteTerm}
 	if other, ok := m.votes[b]; ok && other != o.VotedFor {
-		m.reporter.Violate("one vote a term", "%s voted for %s and for %s in term %d", o.Server, other, o.VotedFor,
+		m.reporter.Violate("one vote per term", "%s voted for %s and for %s in term %d", o.Server, other, o.VotedFor,
 			o.VoteTerm)
 	}
 	m.votes[b] = o.VotedFor

@@ -112,7 +112,7 @@ func TestElectionRules(t *testing.T) {
 			[]observation{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 3, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 			},
-			"one vote a term"},
+			"one vote per term"},
 		{"a vote that is forgotten",
 			[]observation{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 2, 1), func(o *raftsafety.Observation) { o.Life = 2 })},
@@ -163,7 +163,7 @@ func TestLogRules(t *testing.T) {
 		{"a log that ends before the applied index", []observation{
 			{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
 			{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
-		}, "log as long as the state"},
+		}, "log covers applied state"},
 		{"a log that ends early while a snapshot is installed",
 			[]observation{{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })}, {server(1, 3, 2, 2)}}, ""},
 		{"both indexes decrease in a new process",

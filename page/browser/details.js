@@ -72,7 +72,7 @@ class Details {
 
   // around lists the writes to the same key near an operation.
   around(op) {
-    const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !o.what.startsWith("get"));
+    const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !/^get/i.test(o.what));
     if (same.length === 0) return [];
     return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.slice(0, 12).map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${o.outcome})`, o, 0]))];
   }

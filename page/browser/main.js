@@ -292,7 +292,7 @@ function writeSample(app) {
   if (!sample.all_messages) parts.push(fraction(messages.length, sample.messages, `messages, from ${sample.windows.length} windows around findings, elections and faults`));
   if (!sample.all_events) parts.push(fraction(events.length, sample.events, "log lines and events, the most severe and those around findings first"));
   if (ops.length < sample.ops) parts.push(fraction(ops.length, sample.ops, "operations"));
-  document.getElementById("sampled").textContent = parts.length > 0 ? `To limit its size, this page includes only ${parts.join("; ")}. trace.bin has the complete trace.` : "";
+  document.getElementById("sampled").textContent = parts.length > 0 ? `To limit its size, this page includes only ${parts.join("; ")}. The trace of the run has all events.` : "";
 }
 
 function main() {

@@ -133,7 +133,7 @@ func canaries(w *sim.World) map[string]func() {
 			}
 			m().Report(&verdict.Result{})
 		},
-		"clients go on": func() {
+		"clients keep running": func() {
 			n := run(func(context.Context, host.Host, *slog.Logger) error { return nil })
 			n.Wait()
 			c.StopClients([]*sim.Node{n})
@@ -178,12 +178,12 @@ func raftCanaries(w *sim.World) map[string]func() {
 	otherEntry := func(i uint64) (raftsafety.Entry, bool) { return raftsafety.Entry{Term: 3}, true }
 	all := map[string]func(){}
 	for name, states := range map[string][]raftsafety.Observation{
-		"log as long as the state": {state(1, short), state(1, short)},
+		"log covers applied state": {state(1, short), state(1, short)},
 		"monotonic term":           {state(1, same), state(1, func(o *raftsafety.Observation) { o.Term = 4 })},
 		"monotonic commit index":   {state(1, same), state(1, func(o *raftsafety.Observation) { o.Committed = 2 })},
 		"monotonic applied index":  {state(1, same), state(1, func(o *raftsafety.Observation) { o.Applied = 2 })},
 		"monotonic vote":           {state(1, voted(5, "")), state(1, voted(4, ""))},
-		"one vote a term":          {state(1, voted(5, "10.0.0.2")), state(1, voted(5, "10.0.0.3"))},
+		"one vote per term":        {state(1, voted(5, "10.0.0.2")), state(1, voted(5, "10.0.0.3"))},
 		"votes of a majority":      {state(1, leads(func(o *raftsafety.Observation) { o.Voters = []string{"id1"} }))},
 		"election safety":          {state(1, leads(same)), state(2, leads(same))},
 		"state machine safety":     {state(1, same), state(2, func(o *raftsafety.Observation) { o.Entry = otherEntry })},

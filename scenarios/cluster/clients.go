@@ -19,7 +19,7 @@ func (c *Cluster) CheckRunning(name string) bool {
 	case n == nil:
 		return false
 	case !n.Running() && !c.panicked(name, n.Err()):
-		c.World.Violate("clients go on", "%s exited unexpectedly: %v", name, n.Err())
+		c.World.Violate("clients keep running", "%s exited unexpectedly: %v", name, n.Err())
 	}
 	return n.Running()
 }

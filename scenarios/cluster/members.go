@@ -121,7 +121,7 @@ func (m *members) agree(names []string) (bool, string) {
 	for _, name := range names {
 		a := m.cluster.agents[name]
 		if a == nil {
-			return false, name + " does not run"
+			return false, name + " is not running"
 		}
 		if reason := notAlive(name, names, statuses(a)); reason != "" {
 			m.lastMismatch = name

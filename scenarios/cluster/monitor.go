@@ -310,7 +310,7 @@ func (m *Monitor) applied() (index uint64, digest string, err error) {
 	for _, name := range m.servers {
 		a := m.cluster.agents[name]
 		if a == nil {
-			return 0, "", fmt.Errorf("%s does not run", name)
+			return 0, "", fmt.Errorf("%s is not running", name)
 		}
 		s := a.Server().Raft().Status()
 		d, err := a.Server().StateDigest()

@@ -66,7 +66,7 @@ func electionTriggers() []nemesis.Trigger {
 		logLine("deposed", "loses its leadership", `^INFO cluster leadership lost`),
 		logLine("follower", "becomes a follower", `^INFO entering follower state`),
 		debugLine("leadership-transfer", "starts to transfer its leadership", `^DEBUG starting leadership transfer`),
-		logLine("bootstrapped", "creates the raft group", `^INFO made the first raft group`),
+		logLine("bootstrapped", "creates the raft group", `^INFO bootstrapped the raft group`),
 		changed(before("term-write", "is about to write a new term", "write", "meta.json.tmp"), term, ""),
 		changed(after("term-persisted", "has synced a new term", "syncdir", "wal"), term, "meta.json"),
 		changed(before("vote-write", "is about to write a new vote", "write", "meta.json.tmp"), vote, ""),

@@ -63,7 +63,7 @@ func (c *checker) between(path string, n, low, high int) {
 
 func (c *checker) oneOf(path, word string, known []string) {
 	if !slices.Contains(known, word) {
-		c.fail(path, "%s: %q is none of %s%s", path, word, strings.Join(known, ", "),
+		c.fail(path, "%s: %q is not one of %s%s", path, word, strings.Join(known, ", "),
 			casefile.DidYouMean(word, known))
 	}
 }

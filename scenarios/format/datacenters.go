@@ -12,11 +12,12 @@ func (c *checker) datacenters() {
 		return
 	}
 	if len(all) == 1 || len(all) > spec.MaxDatacenters {
-		c.fail("datacenters", "datacenters: list 2 to %d, not %d; the first one is that of topology",
+		c.fail("datacenters", "datacenters: list 2 to %d, not %d; topology describes the first one",
 			spec.MaxDatacenters, len(all))
 	}
 	if all[0].Servers != 0 {
-		c.fail("datacenters[0].servers", "datacenters[0].servers: topology.servers sets those of the first datacenter")
+		c.fail("datacenters[0].servers",
+			"datacenters[0].servers: topology.servers sets the number of servers in the first datacenter")
 	}
 	var regions []string
 	if cloud := c.scenario.Cloud(); cloud != nil {

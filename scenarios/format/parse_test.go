@@ -22,10 +22,10 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 			"such as {servers: 5, clients: 5}, not a list",
 		"faults: [{kind: loss, rate: some}]\n": `x.yaml:1: rate takes a number from 0 to 1 or a percentage, such as 0.05 ` +
 			`or 5%, not "some"`,
-		"faults: [{kind: kill, target: s1, for: 0s}]\n": `x.yaml:1: for takes a time with its unit that is more than zero, ` +
+		"faults: [{kind: kill, target: s1, for: 0s}]\n": `x.yaml:1: for takes a positive duration with a unit, ` +
 			`such as 300ms, 10s or 5m, not "0s"`,
-		"faults: [{kind: kill, target: here, on: elected, times: 0}]\n": `x.yaml:1: times takes a whole number that is ` +
-			`more than zero, such as 3, not "0"`,
+		"faults: [{kind: kill, target: here, on: elected, times: 0}]\n": `x.yaml:1: times takes a positive whole number, ` +
+			`such as 3, not "0"`,
 		"explore: {servers: 5}\n": `x.yaml:1: explore.servers takes a list, such as [3, 7], not "5"`,
 		"disk: {rate: 5%}\n": `x.yaml:1: the key "rate" does not belong here, but in workload or faults or ` +
 			`branches.faults or explore (valid here: sync, write)`,

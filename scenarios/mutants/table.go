@@ -12,7 +12,7 @@ func Table(measured Rates) string {
 	var b strings.Builder
 	b.WriteString("# Mutants\n\n" +
 		"A mutant is a deliberate bug. `simctl mutants NAME` builds an agent with one and runs its\n" +
-		"scenario until a check fails, which measures the checks. A mutant with an origin repeats a bug\n" +
+		"scenario until a check fails, to show that the checks detect it. A mutant with an origin repeats a bug\n" +
 		"that really happened there, in the agent or in the same library.\n" +
 		"`simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md` writes this page.\n\n")
 	generated(&b, measured.Generated)
@@ -88,7 +88,7 @@ func generated(b *strings.Builder, score *Score) {
 		"the checks with bugs that nobody chose: it draws a random sample of mechanical changes to the agent, and runs scenarios\n" +
 		"and storms against them, without any unit test. It prints each survivor with its diff, and the score.\n\n")
 	if score != nil {
-		fmt.Fprintf(b, "    %s\n\non %s, drew %d of %d mutants and had %d runs to choose from.\n\n%s\n", score.Command,
+		fmt.Fprintf(b, "    %s\n\nOn %s, this drew %d of %d mutants and had %d runs to choose from.\n\n%s\n", score.Command,
 			score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
 	}
 	folders := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
@@ -101,7 +101,7 @@ func detectionRates(b *strings.Builder, measured Rates) {
 	if len(measured.Rates) == 0 {
 		return
 	}
-	fmt.Fprintf(b, "\n## Detection rates\n\n    %s\n\non %s. Each mutant's scenario ran with all seeds from 1 on.\n\n",
+	fmt.Fprintf(b, "\n## Detection rates\n\n    %s\n\nOn %s, each mutant's scenario ran with all seeds from 1 on.\n\n",
 		measured.Command, measured.Machine)
 	b.WriteString("- **caught**: seeds with which a check fails with the mutant, and none without it.\n" +
 		"- **interval**: Wilson's interval for the rate, 95 %.\n" +

@@ -164,7 +164,7 @@ func retarget(faults []spec.Fault, before, after int) []spec.Fault {
 func (l *list) lessWork() {
 	w := l.From.Workload
 	if half := float64(int(w.Rate / 2)); half >= 1 {
-		l.Add(fmt.Sprintf("%.0f operations a second", half), func(s *spec.Scenario) { s.Workload.Rate = half })
+		l.Add(fmt.Sprintf("%.0f operations per second", half), func(s *spec.Scenario) { s.Workload.Rate = half })
 	}
 	l.Halves("keys", 1, func(s *spec.Scenario) *int { return &s.Workload.Keys })
 	even := map[string]int{}

@@ -27,7 +27,7 @@ func raftInvariants() []Invariant {
 			Source: "ibid., section 5.2",
 		},
 		{
-			Names:  "one vote a term",
+			Names:  "one vote per term",
 			Means:  "a server votes for one candidate per term, even after restarts",
 			Source: "ibid., figure 2",
 		},
@@ -42,7 +42,7 @@ func raftInvariants() []Invariant {
 			Source: "ibid., figure 2",
 		},
 		{
-			Names:  "log as long as the state",
+			Names:  "log covers applied state",
 			Means:  "a server's log and newest snapshot reach as far as its applied state",
 			Source: "ibid., section 7; hashicorp/raft#248",
 		},
@@ -64,7 +64,7 @@ func raftInvariants() []Invariant {
 		{
 			Names:  "size of the raft group",
 			Means:  "a raft group stays large enough that any two majorities share a server",
-			Source: "ibid., section 4.2",
+			Source: "Ongaro 2014 (thesis), section 4.2",
 		},
 		{
 			Names:  "undisturbed leader",
@@ -75,7 +75,7 @@ func raftInvariants() []Invariant {
 			Names: "exactly-once application",
 			Means: "the final state of all servers equals the state after applying each committed entry " +
 				"once, in order",
-			Source: "ibid., section 8",
+			Source: "Ongaro and Ousterhout 2014, section 8",
 		},
 	}
 }
@@ -102,7 +102,7 @@ func clusterInvariants() []Invariant {
 			Means: "no agent and no client panics",
 		},
 		{
-			Names: "clients go on",
+			Names: "clients keep running",
 			Means: "clients run until they are stopped",
 		},
 	}

@@ -30,7 +30,7 @@ var bankInvariants = []verdict.Invariant{
 		Source: "Jepsen's bank test",
 	},
 	{
-		Names:  "answers to transactions",
+		Names:  "transaction responses",
 		Means:  "a response names the failed step, or has the result of each step, in order",
 		Source: "Consul, \"Transactions\"",
 	},
@@ -241,7 +241,7 @@ func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 // invalidResponse reports a response that does not match its transaction, and returns the error.
 func (t *bankClient) invalidResponse(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
-	t.World.Violate("answers to transactions", "%s: %v", t.name, err)
+	t.World.Violate("transaction responses", "%s: %v", t.name, err)
 	return err
 }
 

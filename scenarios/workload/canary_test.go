@@ -135,19 +135,19 @@ func clientCanaries() map[string]func(*run) {
 			r.programs.semaphore = slots{name: "semaphore", limit: 2, freed: r.World.Now() - longAgo, calm: true}
 			r.programs.take(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
-		"names are kept": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
-		"own keys, key missing from a list": func(r *run) {
+		"reserved node names": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
+		"read your writes, key missing from a list": func(r *run) {
 			l := newLister(r.client())
 			l.keys = []string{"own/c/1"}
 			l.checkList(nil)
 		},
-		"own keys, with an old value": func(r *run) {
+		"read your writes, with an old value": func(r *run) {
 			l := newLister(r.client())
 			l.keys = []string{"own/c/1"}
 			l.values["own/c/1"] = "2"
 			l.checkList(capi.KVPairs{{Key: "own/c/1", Value: []byte("1")}})
 		},
-		"own keys, deleted key is listed": func(r *run) {
+		"read your writes, deleted key is listed": func(r *run) {
 			l := newLister(r.client())
 			l.deleted["own/c/1"] = true
 			l.checkList(capi.KVPairs{{Key: "own/c/1"}})
@@ -185,9 +185,9 @@ func bankCanaries() map[string]func(*run) {
 				{Key: "b", Found: true, Seen: "-2 c1-1", SeenAt: 5},
 			})
 		},
-		"answers to transactions":                   transact(http.StatusConflict, `{}`),
-		"answers to transactions, without a result": transact(http.StatusOK, `{"Results": []}`),
-		"answers to transactions, result for the wrong key": transact(http.StatusOK,
+		"transaction responses":                   transact(http.StatusConflict, `{}`),
+		"transaction responses, without a result": transact(http.StatusOK, `{"Results": []}`),
+		"transaction responses, result for the wrong key": transact(http.StatusOK,
 			`{"Results": [{"KV": {"Key": "a", "ModifyIndex": 5}}, {"KV": {"Key": "c", "ModifyIndex": 5}}]}`),
 	}
 }
@@ -238,7 +238,7 @@ func lockCanaries() map[string]func(*run) {
 				panic("the session exists")
 			}
 		},
-		"session on health": func(r *run) {
+		"session health": func(r *run) {
 			k := r.contender(0)
 			k.machine = r.machines.ByAgent["a1"]
 			k.checkEnded()
@@ -254,7 +254,7 @@ func lockCanaries() map[string]func(*run) {
 			m.Stopped = r.World.Now() - longAgo
 			r.lock.checkSessionEnd(m, "s", r.World.Now())
 		},
-		"lock handed on": func(r *run) {
+		"lock handover": func(r *run) {
 			r.lock.free = r.World.Now() - longAgo
 			r.lock.checkHandover(false, r.World.Now())
 		},
@@ -360,10 +360,10 @@ func serviceCanaries() map[string]func(*run) {
 			m.Changed[machine.Web] = r.World.Now() - longAgo
 			r.services.checkTimely(m, api.HealthCheck{ServiceID: machine.Web, Status: api.HealthPassing}, r.World.Now())
 		},
-		"anti-entropy comes to rest": func(r *run) {
+		"anti-entropy quiesces": func(r *run) {
 			r.services.checkQuiescent(func() (bool, string) { return false, "it changes" })
 		},
-		"anti-entropy comes to rest, redundant registration": func(r *run) {
+		"anti-entropy quiesces, redundant registration": func(r *run) {
 			r.services.checkCommands(4, 5, func(uint64) ([]byte, error) {
 				var b bytes.Buffer
 				err := codec.NewEncoder(&b, &codec.MsgpackHandle{}).Encode(struct{ Node string }{"a1"})

@@ -278,7 +278,7 @@ func (k *contender) checkEndedWhileHealthy() {
 	age := time.Since(k.renewed)
 	bounds := k.Plan.Scenario.Checks.Bounds != ""
 	if bounds && m.Healthy(k.World.Now(), age+machine.Detection) && !k.lock.destroyed[k.session] {
-		k.World.Violate("session on health", "the session of %s, last seen %v ago, has ended, although %s and its "+
+		k.World.Violate("session health", "the session of %s, last seen %v ago, has ended, although %s and its "+
 			"job are healthy: %s", k.name, age, m.Agent, k.session)
 	}
 }

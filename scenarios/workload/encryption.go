@@ -15,7 +15,7 @@ import (
 
 var encryptionInvariants = []verdict.Invariant{
 	{
-		Names: "roll-out keeps the cluster",
+		Names: "availability during a roll-out",
 		Means: "after each restart of a roll-out, all agents see each other and all servers a leader within 45 s, " +
 			"unless a fault other than light packet loss interferes",
 	},
@@ -129,7 +129,7 @@ func (e *encryption) restartAt(name string, stage secrets.Stage) {
 
 func (e *encryption) checkRestart(name string, stage secrets.Stage, healthy verdict.Reached) {
 	if !healthy.OK {
-		e.World.Violate("roll-out keeps the cluster", "%v after %s was restarted for stage %d: %s",
+		e.World.Violate("availability during a roll-out", "%v after %s was restarted for stage %d: %s",
 			rolloutLimit, name, stage, healthy.Text)
 	}
 }

@@ -20,7 +20,7 @@ func encryptionCanaries() map[string]func(*run) {
 	return map[string]func(*run){
 		"certificate validity, expired":       acceptedFrom(-2 * second),
 		"certificate validity, not yet valid": acceptedFrom(second),
-		"roll-out keeps the cluster": func(r *run) {
+		"availability during a roll-out": func(r *run) {
 			e := &encryption{shared: r.shared}
 			e.checkRestart("s1", secrets.Outgoing, e.Until(0, e.healthy))
 		},

@@ -19,7 +19,7 @@ var listersGroup = Group{
 
 var listersInvariants = []verdict.Invariant{
 	{
-		Names: "own keys",
+		Names: "read your writes",
 		Means: "a consistent list of keys has each key that its client wrote earlier, with its value, " +
 			"and none that it deleted",
 		Source: "Consul, \"KV Store API\"",
@@ -114,14 +114,14 @@ func (l *lister) checkList(pairs api.KVPairs) {
 		i := slices.IndexFunc(pairs, func(p *api.KVPair) bool { return p.Key == key })
 		switch {
 		case i < 0:
-			l.World.Violate("own keys", "%s wrote %s, but a list of %s lacks it", l.name, key, l.prefix)
+			l.World.Violate("read your writes", "%s wrote %s, but a list of %s lacks it", l.name, key, l.prefix)
 		case string(pairs[i].Value) != l.values[key]:
-			l.World.Violate("own keys", "%s wrote %s=%s, but a list has %s", l.name, key, l.values[key], pairs[i].Value)
+			l.World.Violate("read your writes", "%s wrote %s=%s, but a list has %s", l.name, key, l.values[key], pairs[i].Value)
 		}
 	}
 	for _, p := range pairs {
 		if l.deleted[p.Key] {
-			l.World.Violate("own keys", "%s deleted %s, but a list of %s has it", l.name, p.Key, l.prefix)
+			l.World.Violate("read your writes", "%s deleted %s, but a list of %s has it", l.name, p.Key, l.prefix)
 		}
 	}
 }

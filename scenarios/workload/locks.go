@@ -27,7 +27,7 @@ var locksInvariants = []verdict.Invariant{
 		Source: "Consul, \"Sessions\"",
 	},
 	{
-		Names: "session on health, end of a session, lock handed on",
+		Names: "session health, end of a session, lock handover",
 		Means: "a session ends with the check it depends on, neither before nor much later; then another " +
 			"client gets the lock",
 		Source: "ibid.",

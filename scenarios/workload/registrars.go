@@ -83,7 +83,7 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 		known.set(0, err)
 	default:
 		on := known.port > 0 && !known.maintenance
-		text = fmt.Sprintf("out of use %t", on)
+		text = fmt.Sprintf("maintenance %t", on)
 		if on {
 			err = agent.EnableServiceMaintenance(id, "")
 		} else {

@@ -24,7 +24,7 @@ var renamersGroup = Group{
 
 var renamesInvariants = []verdict.Invariant{
 	{
-		Names: "renamed nodes, names are kept",
+		Names: "renamed nodes, reserved node names",
 		Means: "a renamed node leaves nothing under its old name, and never gets the name of a live " +
 			"agent",
 		Source: "Consul, \"Register entity\"; hashicorp/consul#3974",
@@ -117,7 +117,7 @@ func (k *renamer) handleClaim(agent string, err error) {
 	}
 	time.Sleep(2 * cluster.CheckEvery) // the monitor sees a death a little later than the leader
 	if !k.monitor.Suspected(agent) {
-		k.World.Violate("names are kept", "%s renamed its node to %s, which is the name of a live agent", k.name, agent)
+		k.World.Violate("reserved node names", "%s renamed its node to %s, which is the name of a live agent", k.name, agent)
 		return
 	}
 	k.nodeName = agent

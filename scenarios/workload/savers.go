@@ -77,7 +77,7 @@ func (c *client) repeatAnywhere(ctx context.Context, every time.Duration, iterat
 	c.repeat(ctx, every, func(ctx context.Context) {
 		c.at = c.rng.IntN(len(c.servers))
 		err := iterate(ctx)
-		c.World.Recordf(trace.Op, c.name, c.agents[c.at], "turn ends: %v", err)
+		c.World.Recordf(trace.Op, c.name, c.agents[c.at], "iteration ends: %v", err)
 	})
 }
 

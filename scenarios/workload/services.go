@@ -29,7 +29,7 @@ var servicesInvariants = []verdict.Invariant{
 		Source: "Consul, \"Anti-entropy\"",
 	},
 	{
-		Names: "anti-entropy comes to rest",
+		Names: "anti-entropy quiesces",
 		Means: "a catalog that agrees with all agents is not written again, except to repair false " +
 			"positives of the failure detector and delayed registrations",
 		Source: "ibid.",
@@ -246,7 +246,7 @@ func (s *services) settledWithAddresses() (bool, string) {
 	for _, name := range s.Plan.AgentNames() {
 		a := s.Agent(name)
 		if a == nil {
-			return false, name + " does not run"
+			return false, name + " is not running"
 		}
 		found, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(name))
 		if err != nil {
@@ -292,7 +292,7 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	for _, m := range agents {
 		a := s.Agent(m.Agent)
 		if a == nil {
-			return false, m.Agent + " does not run"
+			return false, m.Agent + " is not running"
 		}
 		if reason := s.differs(m, a); reason != "" {
 			return false, m.Agent + ": " + reason
@@ -338,7 +338,7 @@ func (s *services) checkQuiescent(settled func() (bool, string)) {
 	defer s.checkNoWrites(s.committed())
 	for end := s.World.Now() + quiescentTime; s.World.Now() < end; time.Sleep(time.Second / 4) {
 		if ok, reason := settled(); !ok {
-			s.World.Violate("anti-entropy comes to rest", "%s", reason)
+			s.World.Violate("anti-entropy quiesces", "%s", reason)
 			return
 		}
 	}
@@ -382,7 +382,7 @@ func (s *services) checkCommands(since, end uint64, at func(uint64) ([]byte, err
 		}
 	}
 	if n > 0 {
-		s.World.Violate("anti-entropy comes to rest",
+		s.World.Violate("anti-entropy quiesces",
 			"%d registrations were written although nothing had changed, such as %s", n, example)
 	}
 }

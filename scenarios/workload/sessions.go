@@ -70,7 +70,7 @@ func (l *lock) checkHandover(held bool, now time.Duration) {
 	case now-l.free > w.LockDelay.Duration+handoverLimit:
 		for i, name := range l.Plan.AgentNames() {
 			if i < w.Groups[spec.Contenders] && l.machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
-				l.World.Violate("lock handed on", "the lock has been free since %v, although %s could acquire it",
+				l.World.Violate("lock handover", "the lock has been free since %v, although %s could acquire it",
 					l.free, name)
 				l.free = now
 			}

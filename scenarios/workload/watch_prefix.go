@@ -121,7 +121,7 @@ func (p *prefixWatcher) observe(index uint64, list string) {
 		p.World.Violate("monotonic index", "%s (%s): X-Consul-Index of %s* went from %d to %d", p.name, p.where,
 			watchedPrefix, p.index, index)
 	case index == p.index && list != p.list:
-		p.World.Violate("one answer an index", "%s (%s): at %d %s* was %s and is %s", p.name, p.where, index,
+		p.World.Violate("one result per index", "%s (%s): at %d %s* was %s and is %s", p.name, p.where, index,
 			watchedPrefix, p.list, list)
 	}
 	p.index = index

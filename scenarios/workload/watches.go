@@ -17,7 +17,7 @@ var watchesInvariants = []verdict.Invariant{
 		Source: "Consul, \"Blocking queries\"",
 	},
 	{
-		Names:  "one answer an index",
+		Names:  "one result per index",
 		Means:  "a key or a prefix has one result per index",
 		Source: "ibid.",
 	},

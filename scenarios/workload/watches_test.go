@@ -37,12 +37,12 @@ func watchCanaries() map[string]func(*run) {
 			r.watchPrefix(false,
 				idleServer{wrote: written("k1", linearizability.Delete, false)})
 		},
-		"one answer an index": func(r *run) {
+		"one result per index": func(r *run) {
 			p := &prefixWatcher{client: r.client(), where: "consistent"}
 			p.observe(7, "a=1@7")
 			p.observe(7, "a=1@7 b=1@7")
 		},
-		"one answer an index, of a key": func(r *run) {
+		"one result per index, of a key": func(r *run) {
 			k := &keyWatcher{client: r.client(), key: "x"}
 			k.observe(7, "old")
 			k.observe(7, "new")

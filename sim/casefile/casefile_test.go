@@ -119,12 +119,12 @@ func TestInvalidFiles(t *testing.T) {
 		"frobnicate: 1\n":            `f.yaml:1: unknown key "frobnicate"` + top,
 		"name: a\nName: b\n":         `f.yaml:2: the key "name" is given twice, first in line 1`,
 		"name: a\nname: b\n":         `f.yaml:2: the key "name" is given twice, first in line 1`,
-		"name: a\nwait: 5\n":         `f.yaml:2: wait takes a time with its unit, such as 300ms, 10s or 5m, not "5"`,
-		"many:\n  - {at: soon}\n":    `f.yaml:2: at takes a time with its unit, such as 300ms, 10s or 5m, not "soon"`,
-		"pause: [1s,\n  2]\n": `f.yaml:2: an entry of pause takes a time with its unit, such as 300ms, 10s or ` +
+		"name: a\nwait: 5\n":         `f.yaml:2: wait takes a duration with a unit, such as 300ms, 10s or 5m, not "5"`,
+		"many:\n  - {at: soon}\n":    `f.yaml:2: at takes a duration with a unit, such as 300ms, 10s or 5m, not "soon"`,
+		"pause: [1s,\n  2]\n": `f.yaml:2: an entry of pause takes a duration with a unit, such as 300ms, 10s or ` +
 			`5m, not "2"`,
-		"wait: [1s]\n": `f.yaml:1: wait takes a time with its unit, such as 300ms, 10s or 5m, not a list`,
-		"limit: 0s\n": `f.yaml:1: limit takes a time with its unit that is more than zero, such as ` +
+		"wait: [1s]\n": `f.yaml:1: wait takes a duration with a unit, such as 300ms, 10s or 5m, not a list`,
+		"limit: 0s\n": `f.yaml:1: limit takes a positive duration with a unit, such as ` +
 			`300ms, 10s or 5m, not "0s"`,
 		"name: a\n---\nname: b\n":      "f.yaml:2: a second document begins here; a file has one",
 		"name: a\n...\nname: b\n":      "f.yaml:3: a second document begins here; a file has one",

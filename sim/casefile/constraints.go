@@ -38,7 +38,7 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 	case tag.Get("accepts") != "":
 		return tag.Get("accepts")
 	case t == reflect.TypeFor[Duration]():
-		what = "a time with its unit"
+		what = "a duration with a unit"
 	case t.Kind() == reflect.Bool:
 		return "true or false"
 	case t.Kind() == reflect.Float64 && takes == share:
@@ -59,7 +59,7 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 		what = "keys and values"
 	}
 	if takes == positive {
-		what += " that is more than zero"
+		what = "a positive " + strings.TrimPrefix(what, "a ")
 	}
 	if given := tag.Get("example"); given != "" && t != reflect.TypeFor[Duration]() {
 		return what + ", such as " + given

@@ -13,7 +13,7 @@ type Duration struct {
 	time.Duration
 }
 
-var errUnit = errors.New("not a time with its unit, such as 300ms, 10s or 5m")
+var errUnit = errors.New("not a duration with a unit, such as 300ms, 10s or 5m")
 
 // UnmarshalYAML reads a duration with its unit, including forms such as "10 S". A number other than 0 without a unit
 // is an error, since 30 may mean seconds or milliseconds.

@@ -68,7 +68,7 @@ func Kinds() []string { return []string{"shuffle", "walk", "pct"} }
 func (s Schedule) Check() error {
 	switch {
 	case s.Kind != "" && !slices.Contains(Kinds(), s.Kind):
-		return fmt.Errorf("schedule: %q is none of %s", s.Kind, strings.Join(Kinds(), ", "))
+		return fmt.Errorf("schedule: %q is not one of %s", s.Kind, strings.Join(Kinds(), ", "))
 	case s.Kind != "pct" && (s.Depth != 0 || s.Window != 0):
 		return fmt.Errorf("schedule: only pct has a depth and a window")
 	case s.Depth < 0 || s.Depth > MaxDepth:
@@ -103,7 +103,7 @@ func ParseSchedule(text string) (Schedule, error) {
 		*numbers[i] = n
 	}
 	if s.Kind == "" {
-		return s, fmt.Errorf("schedule \"\" is none of %s", strings.Join(Kinds(), ", "))
+		return s, fmt.Errorf("schedule \"\" is not one of %s", strings.Join(Kinds(), ", "))
 	}
 	return s, s.Check()
 }

@@ -48,7 +48,7 @@ func (c *checker) fail(field, format string, args ...any) {
 
 func (c *checker) oneOf(field, what, word string, known []string) {
 	if !slices.Contains(known, word) {
-		c.fail(field, "%s: %q is none of %s%s", what, word, strings.Join(known, ", "), casefile.DidYouMean(word, known))
+		c.fail(field, "%s: %q is not one of %s%s", what, word, strings.Join(known, ", "), casefile.DidYouMean(word, known))
 	}
 }
 

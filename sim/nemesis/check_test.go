@@ -110,7 +110,7 @@ func TestCheckTriggers(t *testing.T) {
 
 func TestCheckPartitions(t *testing.T) {
 	checkInvalid(t, []invalidFault{
-		{`cuts: "up" is none of in, out; did you mean "in"?`,
+		{`cuts: "up" is not one of in, out; did you mean "in"?`,
 			nemesis.Fault{Kind: "partition", Shape: "one-way", Target: "n1", Cuts: "up"}},
 		{`cuts: only a partition of shape "one-way" has a direction`,
 			nemesis.Fault{Kind: "partition", Shape: "isolate", Target: "n1", Cuts: "in"}},

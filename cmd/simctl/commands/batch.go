@@ -129,7 +129,7 @@ func reconcileRerun(first, rerun report.Summary, err error) (keep report.Summary
 			first.Fingerprint, firstFailure(first), rerun.Fingerprint, first.Seed, first.Seed, first.File)
 		rerun.Verdicts = append(rerun.Verdicts,
 			page.Verdict{Check: "repeated", Means: "The same seed produces the same run.", Expected: "the same run",
-				Got: "another", Text: text})
+				Got: "a different run", Text: text})
 		output += fmt.Sprintf("  FAILED repeated: %s\n", text)
 	}
 	return rerun, output

@@ -138,7 +138,7 @@ func mustRun(t *testing.T, args []string) string {
 
 func TestErrorMessages(t *testing.T) {
 	const noMutant = `there is no mutant "blind-cass"; simctl mutants -list lists them; did you mean "blind-cas"?`
-	const noUnit = "give a time with its unit, such as 12.5s or 10m"
+	const noUnit = "give a duration with a unit, such as 12.5s or 10m"
 	const noPartition = `, and no scenario of that name; did you mean "partition.yaml"?`
 	t.Chdir("../../..")
 	for _, c := range []struct {

@@ -94,7 +94,7 @@ func (t *timeValue) String() string { return time.Duration(*t).String() }
 func (t *timeValue) Set(text string) error {
 	d, err := time.ParseDuration(text)
 	if err != nil {
-		return errors.New("give a time with its unit, such as 12.5s or 10m")
+		return errors.New("give a duration with a unit, such as 12.5s or 10m")
 	}
 	if d < 0 {
 		return errors.New("the time must not be negative")

@@ -78,7 +78,7 @@ func (p *scorePrinter) show() {
 	p.line.Show(func() string {
 		// The first item began before p.started, so the estimate leaves it out.
 		left := progress.Left(time.Since(p.started), p.done-p.saved-1, p.total-p.saved-1)
-		return fmt.Sprintf("  %d of %d %s done, %s made; %s", p.done, p.total, p.unit, text.Count(p.runs, "run"),
+		return fmt.Sprintf("  %d of %d %s done, %s executed; %s", p.done, p.total, p.unit, text.Count(p.runs, "run"),
 			cmp.Or(left, "no estimate yet"))
 	})
 }

@@ -55,7 +55,7 @@ func (o runOptions) printResult(run report.Run) {
 			"about %.0f pairs, %.0f sequences of four\n",
 			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
 	}
-	o.printf("  speed        %v virtual in %v: %.0f times real time, %.0f events a second\n",
+	o.printf("  speed        %v virtual in %v: %.0f times real time, %.0f events per second\n",
 		r.Virtual.Round(time.Second), run.Took.Round(time.Millisecond), r.Virtual.Seconds()/took, float64(r.Events)/took)
 	o.printf("  fingerprint  %s\n", r.Fingerprint)
 }
