@@ -97,7 +97,7 @@ func (c Config) Validate(d api.CheckDefinition) error {
 	case d.FailuresBeforeWarning > d.FailuresBeforeCritical:
 		return fault.New(fault.Invalid, "FailuresBeforeWarning can't be higher than FailuresBeforeCritical")
 	case d.OSService != "":
-		return fault.New(fault.Invalid, "OSService checks exist on Windows only")
+		return fault.New(fault.Invalid, "OSService checks are not supported")
 	case len(d.ScriptArgs) > 0 && !c.Scripts:
 		return fault.New(fault.Invalid,
 			"Scripts are disabled on this agent; to enable, configure 'enable_script_checks' or "+

@@ -36,7 +36,7 @@ func TestInvalidDefinitions(t *testing.T) {
 		{api.CheckDefinition{H2PING: "a"}, noInterval},
 		{api.CheckDefinition{ScriptArgs: []string{"a"}, Interval: -1}, noInterval},
 		{api.CheckDefinition{OSService: "a"}, noInterval},
-		{api.CheckDefinition{OSService: "a", Interval: second}, "OSService checks exist on Windows only"},
+		{api.CheckDefinition{OSService: "a", Interval: second}, "OSService checks are not supported"},
 		{api.CheckDefinition{HTTP: "u", AliasService: "s", Interval: second}, "Interval cannot be set for Alias checks"},
 		{api.CheckDefinition{AliasNode: "n", TTL: second}, "TTL must be not be set for Alias checks"},
 		{api.CheckDefinition{TTL: second, OutputMaxSize: -1}, "MaxOutputMaxSize must be positive"},

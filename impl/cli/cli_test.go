@@ -176,6 +176,7 @@ func TestHelp(t *testing.T) {
 			"-http-addr ADDRESS"}},
 		{"agent -h", 0, []string{"Usage: tribune agent", "-data-dir STRING", "-retry-join ADDRESS", "-config-file FILE"}},
 		{"-v", 0, []string{"0.1.0"}},
+		{"operator autopilot state -format xml", 1, []string{`"xml" is neither pretty nor json`}},
 	} {
 		var out bytes.Buffer
 		status := cli.Run(cli.Env{Stdout: &out, Stderr: &out}, strings.Fields(c.line))
