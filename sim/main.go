@@ -29,7 +29,7 @@ type Main struct {
 
 	Name string   // os.Args[0]; default: the last element of Package, or else "program"
 	Args []string // os.Args[1:]
-	Env  []string // KEY=VALUE, in addition to HOME, PATH and TZ
+	Env  []string // KEY=VALUE, in addition to HOME, PATH, PWD and TZ
 	Dir  string   // working directory, created if missing; "": /
 	// Files maps file names to contents, for example of a configuration file. A relative name is resolved against
 	// Dir. The files are durable on the disk before the process starts. A later process of the node gets a new

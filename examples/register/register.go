@@ -43,7 +43,7 @@ type Node struct {
 
 	mu          sync.Mutex
 	state       State
-	lastContact time.Time // last contact with the primary
+	lastContact time.Time // last contact with the other node
 }
 
 // Run runs a node on a host until ctx ends. first is the name of the initial primary.

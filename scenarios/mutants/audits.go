@@ -1,6 +1,6 @@
 package mutants
 
-// auditMutants returns bugs in features that only audits check.
+// auditMutants returns the bugs that audits catch.
 func auditMutants() []Mutant {
 	return fromEdits([]edit{
 		{

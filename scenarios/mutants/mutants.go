@@ -17,7 +17,7 @@
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - acl.go: access control.
 //   - api.go: rarely used parts of the API.
-//   - audits.go: features that only audits check.
+//   - audits.go: bugs that audits catch.
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.

@@ -26,7 +26,7 @@ var listersInvariants = []verdict.Invariant{
 	},
 }
 
-// maxListed is the largest number of keys that a lister has at a time.
+// maxListed is the largest number of keys that a lister knows to exist.
 const maxListed = 10
 
 // listers is the workload of clients that write and delete keys below a prefix of their own, and list them.

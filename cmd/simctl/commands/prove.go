@@ -36,7 +36,7 @@ func perturbations() []perturbation {
 func (c *Console) prove(ctx context.Context, args []string) error {
 	f := flags("prove", "[options] FILE", `Runs the same seeds undisturbed, under CPU load, with a larger environment,
 with a real-time ticker, with heap ballast, with more garbage collections, and as on a
-CPU without hash instructions. The fingerprints must be equal; if not, the first
+CPU without AES instructions. The fingerprints must be equal; if not, the first
 event that differs is named.`)
 	o := runOptions{Console: c}
 	f.StringVar(&o.seeds, "seeds", "1..50", "`A..B`: the seeds")
