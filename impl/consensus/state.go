@@ -105,7 +105,7 @@ func (n *Node) Capture(f func(index uint64)) {
 }
 
 // hasApplied reports whether the state machine has applied everything up to an index. Raft's internal entries
-// do not reach the state machine, and count as applied once raft has processed them.
+// do not change the state machine, and count as applied once raft has processed them.
 func (n *Node) hasApplied(index uint64) bool {
 	at := n.state.index.Load()
 	if at >= index {

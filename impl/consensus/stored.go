@@ -80,7 +80,7 @@ func (s *stored) checkLog(dir string) (h logContents, err error) {
 
 // dropDivergedLog drops the log, with the entries from first to last, if it does not continue the newest
 // snapshot: if it ends earlier, or holds another entry at the snapshot's last index (section
-// 7 of the paper, steps 6 and 7 in figure 13). This happens if the process ended after a leader's
+// 7 of the Raft paper, steps 6 and 7 in figure 13). This happens if the process ended after a leader's
 // snapshot was renamed into place and before the log was dropped. raft 1.8 does not check for it, and would
 // append after a gap, which raft-wal refuses.
 func (s *stored) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) error {
@@ -101,7 +101,7 @@ func (s *stored) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) e
 
 // undoBootstrap removes an interrupted bootstrap. raft writes term 1 first and then the group, as
 // the first entry. A server with only the term would refuse to bootstrap again and would never join
-// a group. Elections begin with term 2, so no other server has seen term 1.
+// a group. Elections begin with term 2, so no vote was cast in term 1.
 func (s *stored) undoBootstrap() error {
 	last, err := s.log.LastIndex()
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // leader may then write its term while the main goroutine begins an election in the next one. That sets the
 // term back, in memory and on disk.
 //
-// serialTransport also carries the promises of contact.go.
+// serialTransport also carries the freshness promises of contact.go.
 type serialTransport struct {
 	*raft.NetworkTransport
 	node  *Node

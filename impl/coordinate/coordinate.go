@@ -132,7 +132,7 @@ func Nodes(tx *store.Txn, ws store.WatchSet) (uint64, []api.NodeCoordinate, erro
 	return index, found, err
 }
 
-// Node is like Nodes, for one node. Changes of other nodes do not wake its watchers.
+// Node is like Nodes, for one node. If it has a coordinate, changes of other nodes do not wake its watchers.
 func Node(tx *store.Txn, ws store.WatchSet, node string) (uint64, []api.NodeCoordinate, error) {
 	index, err := tx.Watch(ws, indexName(node))
 	if err == nil && index == 0 {

@@ -111,7 +111,7 @@ func InContainer(container string, args []string) []string {
 	return append([]string{"docker", "exec", container}, args...)
 }
 
-// Container reports whether a command was made by InContainer.
+// Container reports whether a command has the form that InContainer returns.
 func Container(args []string) bool { return len(args) > 2 && args[0] == "docker" && args[1] == "exec" }
 
 // Services reads one service or a list of them. For a file it continues after errors, and the error

@@ -20,8 +20,7 @@ const (
 	maxWeight    = 65535
 )
 
-// ValidateService returns an error of kind fault.Invalid, with Consul's text, for an invalid
-// service.
+// ValidateService returns an error of kind fault.Invalid for an invalid service.
 func ValidateService(d api.ServiceDefinition) error {
 	switch {
 	case d.Name == "":

@@ -130,7 +130,7 @@ func (r *request) namedLocation(n api.CheckServiceNode) location {
 	return location{r.addressName(p.ip), p.ip}
 }
 
-// hasAddress reports whether an instance has an IP address that suits the type of a question.
+// hasAddress reports whether an instance's location for the type of a question is an IP address, of either family.
 func (r *request) hasAddress(n api.CheckServiceNode, qtype uint16) bool {
 	p, _ := r.location(n, qtype)
 	return p.ip.IsValid()

@@ -43,7 +43,7 @@ func (r *request) pick(qtype uint16, main string, tagged func(name string) strin
 	}
 	address := tagged(lan)
 	if r.config.Translated && r.remote() {
-		// The main address is the WAN address already; only the other family needs a tag.
+		// The main address is the WAN address already; only the other family needs a tagged address.
 		if ip, ok := parseIP(main); !ok || ip.Is4() == (qtype == dns.TypeA) {
 			return main
 		}

@@ -20,7 +20,7 @@ const (
 	NotFound    Kind = 4
 	Denied      Kind = 5
 	TooLarge    Kind = 6
-	Unavailable Kind = 7  // the server could not be reached; nothing was done
+	Unavailable Kind = 7  // the server is unreachable or not ready; nothing was done
 	Unknown     Kind = 8  // no response: the request may or may not have taken effect
 	Busy        Kind = 9  // over a limit; nothing was done
 	Later       Kind = 10 // like Busy, but no other server can serve the request either: retry later

@@ -114,7 +114,7 @@ type Pool struct {
 	codec       *pack.Codec
 	admission   *admission
 	keys        *keys
-	large       atomic.Bool // more than largePool members at the last check by maintain
+	large       atomic.Bool // set once maintain has seen more than largePool members; never cleared
 	position    *position.Client
 	coordinates coordinateCache
 	acked       atomic.Int64  // probes acknowledged since watchReach last checked
@@ -299,7 +299,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// forget drops the probes, the cached coordinates and the cached tags of removed members.
+// forget drops the RTT samples, the cached coordinates and the cached tags of removed members.
 func (p *Pool) forget(e serf.MemberEvent) {
 	if e.Type != serf.EventMemberReap {
 		return
@@ -454,7 +454,7 @@ func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
 }
 
 // Leave announces that this agent leaves permanently, waits until the message has spread, and forgets
-// the members: an agent that left does not rejoin automatically. Close must follow.
+// the members: an agent that left rejoins automatically only with Settings.Rejoin. Close must follow.
 func (p *Pool) Leave() error {
 	p.shutdownMu.Lock()
 	defer p.shutdownMu.Unlock()
