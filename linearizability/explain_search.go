@@ -401,8 +401,8 @@ const (
 )
 
 // Focus returns a result with a smaller visualization. Its history ends where the anomalies prove the
-// contradiction, and has no reads long before that. Focus checks the smaller history again, for
-// up to limit of real time. It returns the original result if that search does not finish, or if
+// contradiction and, if it is still long, omits reads long before that. Focus checks the smaller history
+// again, for up to limit of real time. It returns the original result if that search finds no violation, or if
 // there are no anomalies.
 func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Result {
 	if len(anomalies) == 0 || len(anomalies[0].Ops) == 0 {

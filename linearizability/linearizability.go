@@ -171,7 +171,7 @@ func sortedKeys[V any](m map[string]V) []string {
 // take effect at any later moment, so many of them make the search long. A valid order stays
 // valid without such a write, since there was no read between it and the next write. The
 // exception is a CAS that depends on it: one refused because the write changed the index, or
-// one that took effect with an index that was never read. A history with such a CAS stays
+// one that may have taken effect with an index that was never read. A history with such a CAS stays
 // unchanged.
 func prune(history []Op) []Op {
 	seen := map[string]bool{}
@@ -209,7 +209,7 @@ func withoutRefusals(history []Op) []Op {
 
 // operations converts a key's history to porcupine's form. An operation with an unknown
 // outcome may take effect at any later time. Its client continues under a new client ID,
-// since porcupine requires the operations of a client to be sequential.
+// since porcupine's visualization draws the operations of a client in one row.
 func operations(history []Op) []porcupine.Operation {
 	number := map[int]int{}
 	next := 0

@@ -57,7 +57,7 @@ type Config struct {
 	LAN Addresses // LAN gossip port
 	WAN WANConfig
 
-	Bootstrap       bool // lead a group of one, without other servers
+	Bootstrap       bool // create a group of one, without waiting for other servers
 	BootstrapExpect int  // create the first group once there are this many servers; 0: join an existing one
 
 	Limits Limits
@@ -89,7 +89,7 @@ type Addresses struct {
 type Times struct {
 	Query         api.QueryTimes
 	SessionTTLMin time.Duration // shortest TTL of a session; 0: api.MinSessionTTL
-	RejoinAge     time.Duration // longest absence after which the server may rejoin; 0: no limit
+	RejoinAge     time.Duration // longest downtime after which the server may rejoin; 0: no limit
 }
 
 // RaftConfig holds raft's settings; zero means the default of consensus.Config.

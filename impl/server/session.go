@@ -63,7 +63,7 @@ func checkSession(n *api.Session, minTTL time.Duration) error {
 	}
 	n.LockDelay = min(max(n.LockDelay, 0), maxLockDelay)
 	if n.ID != "" {
-		return nil // another server chose the ID and forwarded the request
+		return nil // already chosen, normally by a server that forwarded the request
 	}
 	var err error
 	n.ID, err = uuid.GenerateUUID()

@@ -17,7 +17,7 @@ const (
 )
 
 // checkRejoinAge returns an error if this server was down for too long while another server of its group
-// ran. After an outage of the whole group, every server may return.
+// ran. Servers that restart together after an outage of the whole group may all return.
 func (s *Server) checkRejoinAge(ctx context.Context) error {
 	last, err := away.LastRun(s.config.DataDir, s.log)
 	if err != nil {

@@ -25,7 +25,7 @@ type Command struct {
 	Hurry <-chan struct{}
 	// Terminal attaches the command to this process's controlling terminal, if any: the command can read
 	// from it, and receives its signals (Ctrl-C, Ctrl-Z). Otherwise the command gets neither, and stops
-	// forever if it reads from the terminal.
+	// forever if it reads from the terminal. Terminal is ignored on Windows.
 	Terminal bool
 }
 
@@ -37,7 +37,7 @@ const outputWait = time.Second
 // their output is discarded after outputWait. If the context ends first, Run kills the command with
 // all its descendants after the grace period, and returns an error that wraps the context's. If the
 // command ends on its own within the grace period, Run returns its status. Any other error means that
-// the command could not be started or was killed from outside.
+// the command could not be started or died of a signal.
 //
 // The command runs in a process group on Unix, unless it shares the terminal, and in a job object on Windows.
 func Run(ctx context.Context, c Command) (int, error) {

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// terminateWithParent does nothing: only Linux can signal a process when its parent dies.
+// terminateWithParent does nothing: the parent-death signal is used only on Linux.
 func terminateWithParent(*syscall.SysProcAttr) (release func()) { return func() {} }
 
 // parents maps each process of the machine to its parent, as listed by ps(1) on every POSIX system.

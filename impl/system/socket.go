@@ -14,8 +14,8 @@ type Owner struct {
 	Mode        string // octal, such as 0770
 }
 
-// ListenUnix listens on a Unix stream socket at path. It replaces a socket left by
-// another process.
+// ListenUnix listens on a Unix stream socket at path. It replaces an existing socket, even one that
+// another process still listens on.
 func ListenUnix(path string, o Owner) (net.Listener, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSocket != 0 {
 		if err := os.Remove(path); err != nil {

@@ -14,7 +14,7 @@ import (
 
 // Decode returns text in UTF-8 without a byte order mark. It recognises UTF-16 by its byte order
 // mark or, since settings begin with an ASCII character, by the zero byte in that character (Unicode
-// Standard, section 23.8). Any other encoding is an error, since it cannot be identified.
+// Standard, section 23.8). Any other input must be valid UTF-8, since other encodings cannot be identified.
 func Decode(b []byte) ([]byte, error) {
 	order := unicode.LittleEndian
 	switch {

@@ -48,7 +48,7 @@ type activeWatch struct {
 	done chan struct{}
 }
 
-// New returns an engine without watches. It loads the last results of handlers from before a
+// New returns an engine without watches. It loads the last handled results from before a
 // restart.
 func New(c Config) *Engine {
 	e := &Engine{

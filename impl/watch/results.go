@@ -11,7 +11,7 @@ import (
 	"tribune/impl/system"
 )
 
-// resultStore holds the last results of handlers, in a file that survives restarts.
+// resultStore holds the index and hash of each watch's last handled result, in a file that survives restarts.
 type resultStore struct {
 	mu   sync.Mutex
 	file string // "": no file

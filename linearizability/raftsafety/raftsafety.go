@@ -30,7 +30,7 @@ type Entry struct {
 type Observation struct {
 	Server string // its name
 	ID     string // its ID in the group; a server that lost its disk gets a new one
-	Life   int    // its incarnation: the number of its process
+	Life   int    // its incarnation: any number that changes when its raft node restarts
 
 	Leader    bool
 	Term      uint64
@@ -43,7 +43,7 @@ type Observation struct {
 	Address  string   // its address in the group
 	VoteTerm uint64   // the term of its last vote; 0: none
 	VotedFor string   // the address of the candidate it voted for
-	Voters   []string // the IDs of the group's members in its configuration; nil: unknown
+	Voters   []string // the IDs of the voters in its configuration; nil: unknown
 
 	// Entry returns an entry of its log; false if it was compacted. It is not called if Silent
 	// is set, since reading the log would block on the disk.
@@ -260,7 +260,7 @@ func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observati
 	})
 }
 
-// checkMajority reports a leader if too many members did not vote for it. A member that is down or
+// checkMajority reports a leader if too many voters did not vote for it. A voter that is down or
 // has voted in a later term may have voted for it.
 func (m *Monitor) checkMajority(o Observation, all []Observation) {
 	var nonVoters []string
