@@ -82,7 +82,7 @@ func withMaxStale(maxStale time.Duration, next http.Handler) http.Handler {
 }
 
 // taggedAddresses returns the addresses of a node under Consul's names. The advertised address is
-// the default for all.
+// the default for "lan" and "wan".
 func taggedAddresses(t config.Tagged, address netip.Addr) map[string]string {
 	lan := address.String()
 	family := "_ipv4"

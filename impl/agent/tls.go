@@ -21,8 +21,8 @@ const (
 	expiryInterval = 12 * time.Hour      // time between warnings
 )
 
-// loadTLS reads the certificate files named in settings. All other parameters come from c, the
-// configuration with which the agent was started.
+// loadTLS builds a bundle from settings and the files that they name. The agent's role, datacenter, domain and
+// listeners come from c, the configuration with which it was started.
 func loadTLS(c *config.Config, settings config.TLS) (*tlsconfig.Bundle, error) {
 	return tlsconfig.Load(tlsconfig.Settings{
 		RPC:         tlsconfig.Endpoint(settings.InternalRPC),

@@ -37,7 +37,7 @@ type ACLPolicy struct {
 	RaftIndex
 }
 
-// ACLLink refers to a policy or a role. A request may give either field; only the ID is stored.
+// ACLLink refers to a policy or a role. A request may give either field; reads return the current name.
 type ACLLink struct {
 	ID   string
 	Name string
@@ -144,7 +144,7 @@ type ACLBootstrapRequest struct {
 	WriteOptions
 }
 
-// ACLRequest reads tokens, policies or roles. Each field that is set narrows the result.
+// ACLRequest reads tokens, policies or roles. Each set field that applies to the kind narrows the result.
 type ACLRequest struct {
 	ID          string // object ID; for a token, its accessor ID
 	Name        string

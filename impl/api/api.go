@@ -41,7 +41,8 @@ type QueryOptions struct {
 	Cache CacheOptions `codec:"-"` // used by the agent that receives the request; not forwarded
 }
 
-// CacheOptions control responses from an agent's cache (Consul API: Agent Caching).
+// CacheOptions control responses from an agent's cache (Consul API: Agent Caching). Results that are
+// refreshed in the background ignore MaxAge, MustRevalidate and StaleIfError.
 type CacheOptions struct {
 	Use            bool
 	MaxAge         time.Duration // 0: any age

@@ -57,7 +57,7 @@ type ServiceConnect struct {
 	Native bool `json:",omitempty"` // the service joins the mesh itself, without a proxy
 }
 
-// Verbatim is JSON that is kept unchanged.
+// Verbatim is JSON that is stored without being interpreted.
 type Verbatim []byte
 
 // UnmarshalJSON implements json.Unmarshaler.

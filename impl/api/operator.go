@@ -33,7 +33,7 @@ type AutopilotConfig struct {
 	CleanupDeadServers      bool     // remove failed servers from the group, if it keeps its quorum
 	LastContactThreshold    Duration // longest time that a healthy server may be out of contact
 	MaxTrailingLogs         uint64   // most log entries by which a healthy server may lag
-	MinQuorum               uint     // minimum number of voters in the group
+	MinQuorum               uint     // removing failed servers leaves at least this many voters
 	ServerStabilizationTime Duration // how long a new server must be healthy to become a voter
 	RedundancyZoneTag       string
 	DisableUpgradeMigration bool
@@ -74,7 +74,7 @@ type ServerHealth struct {
 	LastIndex   uint64
 	Healthy     bool
 	Voter       bool
-	StableSince time.Time // last change of Healthy, as observed by the leader
+	StableSince time.Time // when a health request to this leader first saw the current value of Healthy
 
 	Meta map[string]string `codec:"Meta" json:"-"` // metadata of the server's node
 }
@@ -91,11 +91,11 @@ type Usage struct {
 	Services                 int
 	ServiceInstances         int
 	ConnectServiceInstances  map[string]int // service mesh instances, by kind
-	BillableServiceInstances int            // all other instances, except the servers' own "consul" service
+	BillableServiceInstances int            // instances without a Kind, except the servers' own "consul" service
 	Nodes                    int
 }
 
-// UsageResponse has the usage of each datacenter.
+// UsageResponse has the usage by datacenter; a server reports only its own.
 type UsageResponse struct {
 	Usage map[string]Usage
 	QueryMeta

@@ -32,7 +32,7 @@ type ServiceQuery struct {
 	Tags           []string // required tags; a tag with a leading "!" is excluded
 	NodeMeta       map[string]string
 	ServiceMeta    map[string]string
-	Connect        bool   // only instances in the service mesh
+	Connect        bool   // asks for instances in the service mesh; matches none
 	SamenessGroup  string `codec:",omitempty"` // this and the next two fields are stored but have no effect
 	Peer           string `codec:",omitempty"`
 	IncludeAll     bool   `codec:",omitempty"`

@@ -7,8 +7,8 @@
 //     blocking query that all its readers share, and serves later reads from
 //     memory. The age is 0 while servers respond, else the time since a fetch first failed.
 //     Readers may wait for a change as on a server. See refresh.go.
-//   - Aging results: the agent stores a result, and fetches it again for a reader that
-//     wants a newer one. See age.go.
+//   - Aging results (Consul's simple caching): the agent stores a result, and fetches it again
+//     for a reader that wants a newer one. See age.go.
 //
 // Results are stored per request, with its token, and removed after three days without a reader.
 // All fetches are stale reads: the stored result may be old anyway, and this takes load off the leader.

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/store"
 )
 
-// refusal is the reason to refuse a registration. Most texts are Consul's; clients match on them.
+// refusal is the reason to refuse a request. Most texts are Consul's; clients match on them.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
@@ -23,7 +23,7 @@ const (
 )
 
 // Register applies a registration at a raft index and returns the affected nodes. An error means
-// that a requirement is missing or a name is taken; nothing was changed.
+// that a requirement is missing or a node name or ID is taken; nothing was changed.
 func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (touched []string, err error) {
 	if r.Service != nil && r.Service.ID == "" {
 		s := *r.Service

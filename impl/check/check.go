@@ -26,7 +26,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Sink receives the results of checks, including unchanged ones. Each check makes one call at a
+// Sink receives the results of checks, which may be unchanged. Each check makes one call at a
 // time. The Sink must call neither Stop nor Touch of that check.
 type Sink interface {
 	// UpdateCheck takes a status (api.HealthPassing, Warning or Critical) and a human-readable output.

@@ -62,7 +62,7 @@ func interruptOnDone(ctx context.Context, conn net.Conn) func() bool {
 }
 
 // udp sends an empty datagram. No response is required, so the check is critical only after an error
-// other than a timeout, such as a closed port.
+// other than a read timeout, such as a closed port.
 func (c Config) udp(d api.CheckDefinition) probe {
 	return func(ctx context.Context) result {
 		err := c.probeUDP(ctx, d.UDP)
