@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 )
 
-// memberlist accepts a new address for a name only after the old address has failed, and ignores
+// memberlist accepts a new address for a name only after the member has failed or left, and ignores
 // announcements that come earlier. An agent that restarts with another address, as pods do,
 // therefore repeats its announcement until the members list it at the new address.
 

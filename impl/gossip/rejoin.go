@@ -19,7 +19,7 @@ const (
 	maxRejoinBackoff = 30 * time.Second // serf's own interval for failed members
 )
 
-// An agent that left and returned repeats its announcement a few times, at growing intervals. serf
+// An agent repeats its announcement a few times, at growing intervals, in case it left and returned. serf
 // remembers for five minutes that an unknown member left, and may then show it as leaving forever,
 // though it is alive (hashicorp/serf#662). The reason is the Lamport time of the first
 // announcement: it was too low, since the agent had not yet received its own leave message.
@@ -34,7 +34,7 @@ const (
 //   - A new agent does not repeat its announcement, and a former member repeats it only once. The exception is an
 //     agent that left, according to its peers file or to a member that it joins.
 //   - Notifications of changes are coalesced over coalescePerMember times the number of members, at most a second.
-//   - The peers file is written at most once in savePerMember times the number of members.
+//   - The resulting writes of the peers file are coalesced over savePerMember times the number of members.
 const (
 	largePool         = 32
 	coalescePerMember = time.Millisecond

@@ -47,7 +47,7 @@ type Server struct {
 	ID      string // raft ID
 	Address string // IP and RPC port
 	Status  int    // such as StatusAlive
-	Expect  int    // its bootstrap_expect; 0: it joins an existing group
+	Expect  int    // its bootstrap_expect; 0: not set
 	Old     bool   // runs release 0.1.0
 }
 

@@ -164,7 +164,7 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 }
 
 // dialed is a connection that Shutdown closes. Otherwise a call that waits for a silent
-// member, such as serf.Join, would continue for ten seconds, and delay Close.
+// member, such as serf.Join, would continue until memberlist's TCPTimeout, and delay Close.
 type dialed struct {
 	net.Conn
 	transport *transport

@@ -26,9 +26,9 @@ import (
 	"tribune/impl/system"
 )
 
-// Host is the machine of an agent.
+// Host is the machine that a program runs on.
 type Host interface {
-	// Hostname returns the machine's name, the default for an agent's node name.
+	// Hostname returns the machine's name.
 	Hostname() (string, error)
 	// Network returns the machine's network.
 	Network() Network
@@ -76,7 +76,7 @@ type Network interface {
 	Proxy(to *url.URL) (*url.URL, error)
 	// Expand replaces the templates in text, such as {{ GetInterfaceIP "eth0" }}, by data of
 	// the machine's interfaces, in the language of github.com/hashicorp/go-sockaddr/template.
-	// A template for a missing interface gives an empty text.
+	// A template for a missing interface expands to the empty string.
 	Expand(text string) (string, error)
 }
 
@@ -87,7 +87,7 @@ type Owner = system.Owner
 // errors.Is with fs.ErrNotExist, fs.ErrExist, fs.ErrPermission and syscall.ENOSPC, syscall.EIO if
 // these are the cause.
 type FS interface {
-	// OpenFile opens name with the flags of package os (O_RDONLY, O_RDWR,
+	// OpenFile opens name with the flags of package os (O_RDONLY, O_WRONLY, O_RDWR,
 	// O_CREATE, O_EXCL, O_TRUNC, O_APPEND).
 	OpenFile(name string, flag int, perm fs.FileMode) (File, error)
 	// MkdirAll creates a directory and its missing parents.

@@ -23,7 +23,7 @@ type Agent interface {
 	Leave(context.Context) error
 	Reload() error
 	Host() api.AgentHost
-	// Listen returns all further log lines at or above a level, until stop is called.
+	// Listen returns further log lines at or above a level, until stop is called. A slow reader misses lines.
 	Listen(level string, asJSON bool) (lines <-chan string, stop func(), err error)
 }
 
@@ -131,7 +131,7 @@ func (s agentAPI) reload(w http.ResponseWriter, _ *http.Request) (any, error) {
 	return done(w, s.Agent.Reload())
 }
 
-// monitor streams the log until the client disconnects.
+// monitor streams the log until the client disconnects or the token's rights change.
 func (s agentAPI) monitor(w http.ResponseWriter, r *http.Request) (any, error) {
 	q := r.URL.Query()
 	asJSON, err := boolParameter(q, "logjson")

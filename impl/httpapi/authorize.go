@@ -108,7 +108,7 @@ func (c *ACL) defaultPolicy() string {
 }
 
 // serveAuthorized runs the handler of e if the request's token has the right that e declares. If the token's
-// rights change while the handler blocks, the result is discarded and the request is authorized and run again.
+// rights change while the handler blocks, an unsent result is discarded and the request is authorized and run again.
 func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Request, q url.Values) (any, error) {
 	if s.ACL != nil {
 		if secret := s.ACL.DefaultToken(); secret != "" {

@@ -30,7 +30,7 @@ type Local interface {
 	Checks() []api.HealthCheck
 	Health(match func(api.AgentService) bool) []api.AgentServiceHealth
 	Changed() <-chan struct{}
-	// Flush waits until the catalog has received all changes, or an attempt has failed.
+	// Flush waits until the catalog has received all changes or an attempt has failed, at most ten seconds.
 	Flush(context.Context)
 }
 
@@ -264,8 +264,8 @@ func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
 	return body, err
 }
 
-// service responds at once, or when the hash of the service differs from the request's (Consul API:
-// Hash-based Blocking Queries).
+// service responds at once, or when the hash of the service differs from the request's or the wait time
+// ends (Consul API: Hash-based Blocking Queries).
 func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 	id, err := pathName(r, "/v1/agent/service/", "service ID")
 	if err != nil {

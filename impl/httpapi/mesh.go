@@ -10,7 +10,7 @@ import (
 )
 
 // meshBody is the part of a registration about the service mesh and the location of the service.
-// The agent keeps it unchanged.
+// The agent stores it, except for the keys in ignoredKeys.
 type meshBody struct {
 	Kind       string
 	SocketPath string

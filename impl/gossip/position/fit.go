@@ -15,7 +15,7 @@ const (
 	unknowns   = dimensions + 1
 
 	maxPeers = 64  // the coordinate is fitted to at most this many members
-	warmUp   = 100 // probes that only Vivaldi uses; its result is the fit's starting point
+	warmUp   = 100 // probes before the fit's first step; Vivaldi's result is its starting point
 
 	step            = .2  // fraction of each Gauss-Newton step that is applied
 	damping         = .01 // Levenberg damping factor, relative to the sum of weights
@@ -30,8 +30,8 @@ const (
 	gravity   = 150   // serf's pull to the origin
 	heightMin = 10e-6 // as in serf
 
-	// After this many residuals in a row with the same sign, older probes are dropped, because this
-	// member's network paths have probably changed.
+	// After this many residuals in a row with the same sign and a large median, older probes are dropped,
+	// because this member's network paths have probably changed.
 	shiftWindow = 8
 )
 

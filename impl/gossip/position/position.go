@@ -7,9 +7,9 @@
 // accurate on the Internet, Vivaldi in clusters with a few sites of many members. The
 // member's own coordinate is the one that predicted its recent probes better.
 //
-// A member advertises both (Advertisement). Vivaldi uses only Vivaldi's coordinates, so it behaves exactly as
-// in a cluster of unmodified serf members. Fitted coordinates would disturb serf's members, since they lack the
-// dynamics that Vivaldi's steps expect.
+// A member advertises Vivaldi's coordinate, and the fit's while that is in use (Advertisement). Vivaldi uses only
+// Vivaldi's coordinates, as in a cluster of unmodified serf members. Fitted coordinates would disturb serf's
+// members, since they lack the dynamics that Vivaldi's steps expect.
 //
 // `simctl evaluate coordinates` measures both.
 package position
@@ -27,8 +27,8 @@ import (
 const (
 	// maxDistance is the greatest plausible distance from the origin, in seconds.
 	maxDistance = 10
-	// maxProbeError bounds the error of one probe for Vivaldi, in seconds, which limits the harm by a
-	// member with a false coordinate.
+	// maxProbeError bounds Vivaldi's overestimate of one probe, in seconds (or the round trip does, if longer).
+	// This limits the harm by a member with a false coordinate.
 	maxProbeError = 1
 	// shortestRTT is the lower bound on a round trip, in seconds, since a coarse clock may measure 0.
 	shortestRTT = 1e-6

@@ -24,7 +24,7 @@ import (
 type Disk struct {
 	mu      sync.Mutex
 	live    map[string]*inode // the state that programs see, by clean path
-	durable map[string]*inode // the state after a power failure
+	durable map[string]*inode // the synced state; a power failure may keep more
 	locks   map[string]*lock
 	boot    int // counts power failures, which invalidate open files
 	fault   func(op, name string) error
@@ -35,7 +35,7 @@ type inode struct {
 	dir     bool
 	live    []byte
 	durable []byte
-	dirty   map[int]bool // sectors written since the last successful sync
+	dirty   map[int]bool // sectors written since the last sync, successful or not
 	resized bool         // the length has changed since the last sync
 }
 

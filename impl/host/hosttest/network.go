@@ -1,6 +1,6 @@
 // Package hosttest has a network and a disk for unit tests of code that uses package host.
 //
-// The network joins several hosts in one process, without latency or loss; a test can cut off
+// The network connects several hosts in one process, without latency or loss; a test can cut off
 // hosts. In a power failure, the disk loses a random part of the unsynced data. Both work inside
 // testing/synctest bubbles, because every wait is durably blocking in that package's sense. For latency,
 // packet loss and disk timing, use the simulator.
@@ -24,7 +24,7 @@ import (
 	"tribune/impl/host"
 )
 
-// Network joins hosts.
+// Network connects hosts.
 type Network struct {
 	mu      sync.Mutex
 	change  *sync.Cond // signals possible progress of reads, writes and accepts
