@@ -21,7 +21,7 @@ func invalidf(format string, args ...any) error { return validationError(fmt.Spr
 // token, so it is refused.
 const redactedToken = "<hidden>"
 
-// Check returns an error for a query that is invalid in any state.
+// Check validates a query without reading the state. Its template is checked later, by Apply.
 func Check(q api.PreparedQuery) error {
 	f := q.Service.Failover
 	switch {

@@ -96,7 +96,7 @@ func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
 	return tx.SetIndex(queries, index)
 }
 
-// checkNameFree returns an error if another query already has one of the new query's identifiers.
+// checkNameFree returns an error if q's name is taken by another query, or is the ID of a query.
 func checkNameFree(tx *store.Txn, q api.PreparedQuery, old *row) error {
 	by := "name"
 	reason := invalidf("name '%s' aliases an existing query name", q.Name)

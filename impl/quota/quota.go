@@ -1,6 +1,6 @@
 // Package quota limits the requests per second to a server, with separate limits for reads and writes
-// (Consul documentation: Agent Configuration, limits.request_limits). A write rate of 0 stops all
-// writes while reads continue, for example during a migration to other servers.
+// (Consul documentation: Agent Configuration, limits.request_limits). If enforced, a write rate of 0
+// refuses clients' writes while reads continue, for example during a migration to other servers.
 package quota
 
 import (

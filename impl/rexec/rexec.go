@@ -8,7 +8,7 @@
 //	ack        at once, empty
 //	out/00000  the command's output, in chunks numbered in hex; an empty chunk means
 //	           that the command still runs without output
-//	exit       the exit status, in decimal; 255 if the command could not run
+//	exit       the exit status, in decimal; 255 if the command could not run or was killed
 //
 // The session locks all these keys, which are deleted with it. Once the session has ended, writes
 // are refused, and the agent kills the command.
@@ -159,7 +159,7 @@ func (r *Runner) fetch(ctx context.Context, call Call) (job Job, err error) {
 	return job, json.Unmarshal(found.Entries[0].Value, &job)
 }
 
-// errRefused means that a write was refused because the session has ended.
+// errRefused means that a key could not be locked: another session holds it, or it is in its lock delay.
 var errRefused = errors.New("the session has ended")
 
 // write writes a key of this node, locked by the session.

@@ -20,7 +20,7 @@ import (
 	"tribune/impl/internal/tlsconfig"
 )
 
-// Client sends requests to other servers. It keeps one connection to each, and reconnects if it is lost.
+// Client sends requests to servers. It keeps one connection to each, and reconnects if it is lost.
 type Client struct {
 	codec  msgpack
 	dialer dialer

@@ -1,4 +1,4 @@
-// Package rpc implements the communication between servers: one port shared by raft and gRPC, distinguished
+// Package rpc implements the communication with servers: one port shared by raft and gRPC, distinguished
 // by the first byte of a connection; gRPC with a msgpack codec for plain Go structs; and a client
 // that keeps a connection per server.
 //
@@ -30,7 +30,7 @@ const (
 	grpcByte = 8
 
 	legacyRaftByte = 1 // first byte of raft connections in Tribune 0.1.0 and in Consul
-	lastConsulByte = 8 // Consul's bytes are 0 to 8
+	lastConsulByte = 8 // bytes 0 to 8 are taken to come from Consul
 )
 
 const (

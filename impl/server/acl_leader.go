@@ -89,7 +89,7 @@ func (s *Server) activateACLs(ctx context.Context) error {
 	return nil
 }
 
-// commitACLBatch commits changes that the leader itself originates, unless its term has ended. The first ACL
+// commitACLBatch commits changes that the leader itself originates, unless ctx has ended. The first ACL
 // command in the log is always such a batch, so this is where all servers are checked to enforce ACLs.
 func (s *Server) commitACLBatch(ctx context.Context, b aclstate.Batch) error {
 	if b.Len() == 0 || ctx.Err() != nil {

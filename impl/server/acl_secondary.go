@@ -84,7 +84,7 @@ func (s *Server) resolveAtPrimary(ctx context.Context, tx *store.Txn, ws store.W
 }
 
 // awaitReplica resolves a token that may be too new for the replica: if the primary datacenter knows
-// it, the request waits until it is replicated. The primary's response is not cached, because the cache
+// it, the request waits up to replicaWait for it. The primary's response is not cached, because the cache
 // entry could outlive a replicated deletion.
 func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret string) (principal, error) {
 	ctx, cancel := context.WithTimeout(ctx, primaryTimeout)
@@ -140,7 +140,7 @@ func (s *Server) relayReadUnless(replicated func(*store.Txn) bool) relay {
 	}
 }
 
-// relayWrite relays all ACL writes except writes of local tokens. It waits for the write to be
+// relayWrite relays all ACL writes except writes of local tokens. It waits up to replicaWait for the write to be
 // replicated to this datacenter, so that the client can read it here.
 func (s *Server) relayWrite(ctx context.Context, c *call) (bool, error) {
 	r := *c.Request.(*api.ACLApplyRequest)

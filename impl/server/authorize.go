@@ -56,7 +56,7 @@ func (s *Server) openACLs() {
 }
 
 // A principal is a resolved token. If neither stored nor fetched is set, its rights come from the
-// configuration.
+// configuration or, for an AnyServer request, from resolveAnywhere.
 type principal struct {
 	rights  *acl.Authorizer
 	stored  *aclstate.Token  // in this server's state

@@ -39,7 +39,7 @@ type quorum struct {
 	mu         sync.Mutex
 	next       *round
 	kick       chan struct{}
-	responsive []string // servers that responded in the last round; used only by runQuorumRounds
+	responsive []string // servers that confirmed the last successful round; used only by runQuorumRounds
 }
 
 // hedgeDelay is how long a round waits for the first servers before it also queries the rest.
@@ -151,7 +151,7 @@ func (s *Server) confirmTerm() uint64 {
 	return term
 }
 
-// otherVoters returns the servers to query, starting with those that responded in the last round, and the
+// otherVoters returns the servers to query, starting with those in quorum.responsive, and the
 // number of responses that form a majority together with this server.
 func (s *Server) otherVoters() (others []consensus.Server, needed int, err error) {
 	group, err := s.Raft().Servers()

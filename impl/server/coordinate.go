@@ -161,7 +161,7 @@ func (s *Server) coordinateDatacenters(context.Context, *call, api.QueryOptions)
 	return []api.DatacenterCoordinates{local}, nil
 }
 
-// Coordinate returns this agent's coordinate in the gossip pool, nil if unknown.
+// Coordinate returns this agent's coordinate in the LAN pool.
 func (s *Server) Coordinate() *api.Coordinate { return s.pool.Coordinate() }
 
 // sortNear sorts items by the round trip time of their nodes from a source; the source's own node

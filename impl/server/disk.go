@@ -17,7 +17,7 @@ import (
 type membership struct {
 	node       atomic.Pointer[consensus.Node]
 	failed     chan error     // receives the error that stops the server
-	supervisor sync.WaitGroup // waits for superviseRaft, the only writer of node
+	supervisor sync.WaitGroup // waits for superviseRaft, the only writer of node after the start
 	stable     stability
 	lastRun    time.Time // when the server last ran before this start; zero: unknown
 }

@@ -9,12 +9,12 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// keyringTimeout is shorter than a client agent's timeout, so that its caller learns which
+// keyringTimeout is shorter than a client agent's default timeout, so that its caller learns which
 // members did not respond.
 const keyringTimeout = 13 * time.Second
 
 // keyring performs an operation in the WAN pool, the local LAN pool and the other datacenters' LAN pools,
-// and returns the results in that order. A failure in one pool does not stop the others.
+// and returns the results in that order; LocalOnly selects the local LAN pool. A failure does not stop the others.
 func (s *Server) keyring(ctx context.Context, _ *call, r keyring.Request) ([]keyring.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
