@@ -20,7 +20,7 @@ type ACL struct {
 	TokenTTL         time.Duration
 	PolicyTTL        time.Duration
 	RoleTTL          time.Duration
-	KeyListPolicy    bool // listing keys needs the level "list"
+	KeyListPolicy    bool // listing keys needs list access
 	TokenPersistence bool // tokens set through the API survive a restart
 	TokenReplication bool // a secondary datacenter holds copies of the global tokens
 	Tokens           ACLTokens

@@ -91,7 +91,7 @@ type Config struct {
 	Telemetry            Telemetry
 	AutoReload           bool // reload when a configuration file changes
 
-	// Dev selects a development server that persists no data: its caller creates a data directory
+	// Dev selects a development server. If DataDir is empty, the caller provides a temporary data directory
 	// and removes it at the end.
 	Dev bool
 
@@ -120,7 +120,7 @@ type LogFile struct {
 type RPC struct {
 	Rate    float64       // requests per second; 0 or less: unlimited
 	Burst   int           // burst size for Rate
-	Timeout time.Duration // timeout of an RPC, not counting the wait time of a blocking query
+	Timeout time.Duration // timeout of an RPC, at most 15s for a read; a blocking query's wait time is added
 }
 
 // PortLimits limits the connections to the server port.
@@ -160,8 +160,8 @@ type Timing struct {
 	SuspicionMult  int
 }
 
-// Tagged holds additional addresses of the node in the catalog. Empty ones default to its main
-// address.
+// Tagged holds additional addresses of the node in the catalog. WAN defaults to its main
+// address; each of the others to the LAN or WAN address, if that is of its IP family.
 type Tagged struct {
 	LANv4, LANv6, WAN, WANv4, WANv6 string
 	More                            map[string]string // further addresses, by name
@@ -219,7 +219,7 @@ type HTTP struct {
 	MergeSlashes bool // redirect repeated slashes within keys and IDs too
 
 	MaxConns       int  // maximum connections per client address; 0 or less: no limit
-	MaxTxnLen      int  // largest transaction, in bytes
+	MaxTxnLen      int  // largest transaction, in bytes; KVMaxValueSize applies if it is larger
 	ExemptLoopback bool // MaxConns does not apply to loopback clients
 }
 
@@ -227,7 +227,7 @@ type HTTP struct {
 type Raft struct {
 	Multiplier        int           // scales raft's timeouts; 1 to 10
 	SnapshotThreshold int           // number of new log entries after which a snapshot is taken
-	SnapshotInterval  time.Duration // time between checks of SnapshotThreshold
+	SnapshotInterval  time.Duration // minimum time between checks of SnapshotThreshold
 	TrailingLogs      int           // number of log entries kept behind a snapshot
 }
 

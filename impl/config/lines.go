@@ -27,7 +27,7 @@ func pathKey(path []string) string {
 	for _, p := range path[:min(len(path), hclfile.MaxDepth)] {
 		if p != "0" && b.Len() < maxPathKey {
 			b.WriteString(strings.ToLower(p[:min(len(p), maxPathKey)]))
-			b.WriteByte('\n') // separator; keys contain no newline
+			b.WriteByte('\n') // separator
 		}
 	}
 	return b.String()
@@ -119,7 +119,7 @@ func hclLines(file *ast.File) lines {
 	return l
 }
 
-// withLine prefixes an error of the JSON decoder with its line.
+// withLine prefixes a syntax error of the JSON decoder with its line.
 func withLine(text []byte, err error) error {
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return fmt.Errorf("line %d: %w", lineOf(text, syntax.Offset), err)

@@ -8,8 +8,8 @@ import (
 )
 
 // LoadServices returns the services defined in files and directories, which it reads as [Load]
-// does. Other settings are ignored. A file with an unknown extension, such as a pipe, may hold HCL
-// or JSON.
+// does. Other settings must parse, but are not used. A file with an unknown extension, such as a pipe,
+// may hold HCL or JSON.
 func LoadServices(names []string) ([]api.ServiceDefinition, error) {
 	c := Default()
 	l := commandLine{files: names}

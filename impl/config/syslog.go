@@ -11,7 +11,7 @@ type Syslog struct {
 	Facility string
 }
 
-// facilities are the names of RFC 5424, section 6.2.1, in the order of their numbers.
+// facilities names the facilities of RFC 5424, section 6.2.1, in the order of their numbers.
 const facilities = "KERN USER MAIL DAEMON AUTH SYSLOG LPR NEWS UUCP CRON AUTHPRIV FTP NTP AUDIT ALERT CLOCK " +
 	"LOCAL0 LOCAL1 LOCAL2 LOCAL3 LOCAL4 LOCAL5 LOCAL6 LOCAL7"
 

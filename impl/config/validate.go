@@ -19,8 +19,8 @@ import (
 	"tribune/impl/definition"
 )
 
-// Validate returns an error that names the key of every invalid setting. It also normalizes c: for
-// example, names of datacenters become lower case, as in Consul.
+// Validate returns an error that names the keys of invalid settings; Expand checks templates and c.WAN.
+// Validate also normalizes c: for example, names of datacenters become lower case, as in Consul.
 func (c *Config) Validate() error {
 	given := c.Datacenter
 	c.Datacenter, c.Primary = strings.ToLower(c.Datacenter), strings.ToLower(c.Primary)

@@ -2,8 +2,8 @@
 // (Consul documentation: Agent Configuration, limits.http_max_conns_per_client).
 //
 // A connection counts from Accept until Close. A connection over the limit does not count; it gets status 429,
-// with the limit and a Retry-After header, and is then closed. Up to 100 such connections per client go through
-// the HTTP server, which reads the request before it responds. Beyond that, the listener writes the response
+// with the limit and a Retry-After header, and is then closed. Up to 100 such connections per client at a time
+// go through the HTTP server, which reads the request before it responds. Beyond that, the listener writes the response
 // itself without reading the request. That is much cheaper, but TLS clients cannot read the plaintext response.
 package connlimit
 

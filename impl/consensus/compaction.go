@@ -8,7 +8,7 @@ import (
 // Compaction configures when a snapshot replaces the log.
 type Compaction struct {
 	Threshold uint64        // number of new entries that triggers a snapshot; 0: 16384
-	Interval  time.Duration // time between checks of Threshold, at least 5 ms; 0: 30 s
+	Interval  time.Duration // minimum time between checks of Threshold, at least 5 ms; 0: 30 s
 	Trailing  uint64        // entries kept in the log behind a snapshot; 0: 10240
 }
 

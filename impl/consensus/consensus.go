@@ -4,8 +4,8 @@
 // A Node is one member of the raft group. Raft's guarantees (Ongaro, Ousterhout: In Search
 // of an Understandable Consensus Algorithm, 2014) rest on three rules here. A log entry, a vote and
 // a term are durable before the server acknowledges them (meta.go, segments.go). A snapshot is durable
-// and complete before the entries that it covers are dropped (snapshots.go). A server whose disk fails any
-// of these writes stops taking part in the group.
+// and complete before the entries that it covers are dropped (snapshots.go). A server that fails to write
+// an entry, a vote or a term stops taking part in the group.
 //
 // Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
 // leader when it returns.
@@ -31,8 +31,7 @@ import (
 
 // Config holds a server's identity, storage and connections.
 type Config struct {
-	// ID is the ID of the server's node, and its ID in the raft group unless its log was lost: see
-	// identify.
+	// ID is the ID of the server's node. The server's ID in the raft group may differ: see identify.
 	ID string
 	// NewID is set if the ID was created at this start, so no group can know it.
 	NewID bool
@@ -65,7 +64,7 @@ type Config struct {
 
 // Errors that callers check for.
 var (
-	// ErrNotLeader is returned by a server that is not the leader; nothing was done.
+	// ErrNotLeader is returned by a server that is not the leader, or is transferring leadership; nothing was done.
 	ErrNotLeader = errors.New("node is not the leader")
 	// ErrUnknownOutcome is returned if leadership or the server was lost while a command was being
 	// committed. The command may or may not take effect.
@@ -101,8 +100,8 @@ type Node struct {
 	calls   sync.WaitGroup // callers that wait for an entry
 }
 
-// Open starts a Node from the state on its disk. If a log or snapshot
-// cannot be read, Open returns an error that names the file, and leaves that file as it is.
+// Open starts a Node from the state on its disk. If damage has left that state incomplete, Open returns an error
+// that names the file or its directory. It leaves the file as it is, but erases a damaged last batch of the log.
 func Open(c Config) (*Node, error) {
 	return open(c, &Node{leader: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }
@@ -224,13 +223,13 @@ func (n *Node) settings(c Config) *raft.Config {
 	return rc
 }
 
-// HadState reports whether the disk held a log, a vote or a snapshot at the start. Such a server
+// HadState reports whether the disk held a term, a log entry or a snapshot at the start. Such a server
 // must not bootstrap.
 func (n *Node) HadState() bool { return n.hadState }
 
 // Close stops the Node and waits until it has stopped. Callers that wait for an
 // entry are released first: when raft 1.8 stops, it forgets committed entries that are not applied
-// yet, and their callers would wait forever. A leader without followers gives up uncommitted
+// yet, and their callers would wait forever. With its transport closed, a leader gives up uncommitted
 // entries within its lease.
 func (n *Node) Close() error {
 	n.callsMu.Lock()
@@ -259,7 +258,7 @@ func (n *Node) Closed() bool {
 	}
 }
 
-// Failed returns a channel that receives the error of a failed disk write, at most once. The
+// Failed returns a channel that receives the error of a failed write of an entry, vote or term, at most once. The
 // Node then no longer takes part in the group and should be closed.
 func (n *Node) Failed() <-chan error { return n.log.failed }
 
@@ -269,7 +268,7 @@ func (n *Node) Leadership() <-chan bool { return n.leader }
 
 // Apply commits a command and returns its raft index and the FSM's response. The context's deadline
 // bounds the wait for a slot in raft's queue. After that, a command ends at the latest when the
-// leader finds that it no longer leads. Errors: ErrNotLeader, ErrUnknownOutcome.
+// leader finds that it no longer leads. Errors: ErrNotLeader, ErrUnknownOutcome, raft.ErrEnqueueTimeout.
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
 	if !n.beginCall() {
 		return 0, nil, errClosed

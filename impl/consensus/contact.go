@@ -101,7 +101,7 @@ type pendingPromise struct {
 }
 
 const (
-	maxInFlight = 32 // messages that a leader may have in flight to one server
+	maxInFlight = 32 // receipts that a follower keeps; a promise that refers to an older message is ignored
 	maxPending  = 64 // limit on pending promises; at the limit, a newer promise replaces the last one
 )
 

@@ -13,7 +13,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 )
 
-// guard wraps the log that raft uses. After the first failed write the log is not used again: a failed
+// guard wraps the log that raft uses. After the first failed write the log is not written again: a failed
 // fsync leaves the content of the disk unknown, and a failed write leaves raft-wal with a wrong last entry.
 // The owner of the Node is notified and must close it; a restarted Node reads the log from disk. Checksums
 // verify each entry that is read.

@@ -16,7 +16,7 @@ const identityKey = "ServerID"
 // identify sets this server's ID in the raft group. The ID belongs to the log: a server without its
 // log has forgotten its votes and the entries that it acknowledged, so it must not count as the
 // same server. Raft's guarantees rest on that (Ongaro's thesis, section 4.1: a server without its
-// state comes back as a new one). So the node's ID is used only if it is as new as the log.
+// state comes back as a new one). So a new log takes the node's ID only if that ID is new too.
 //
 // group is the latest raft configuration found in the log and the snapshot.
 func (s *stored) identify(c Config, group []raft.Server) error {

@@ -78,7 +78,7 @@ func (g Group) RemoveServer(id string) error {
 	return wrapRaftError(g.node.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout).Error())
 }
 
-// TransferLeadership hands leadership to the most up-to-date follower.
+// TransferLeadership hands leadership to the most up-to-date other voter.
 func (g Group) TransferLeadership() error {
 	return wrapRaftError(g.node.raft.LeadershipTransfer().Error())
 }
@@ -129,5 +129,5 @@ func (g Group) TransferTo(id, address string) error {
 	return wrapRaftError(g.node.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(address)).Error())
 }
 
-// Contact returns the time since this server last had contact with the leader.
+// Contact returns the time since this server last had contact with a leader, granted a vote or stepped down.
 func (n *Node) Contact() time.Duration { return time.Since(n.raft.LastContact()) }

@@ -23,8 +23,8 @@ type receivedSnapshot struct {
 // retry forever.
 var errAlreadyCovered = errors.New("this server already has the entries in the snapshot")
 
-// Read implements io.Reader. raft's main goroutine calls it, so no entry is appended or applied
-// meanwhile.
+// Read implements io.Reader. raft's main goroutine calls it, so no entry is appended or queued for the
+// state machine meanwhile.
 func (s receivedSnapshot) Read(b []byte) (int, error) {
 	reason := s.node.log.firstErr()
 	if reason == nil && s.node.hasEntry(s.index, s.term) {

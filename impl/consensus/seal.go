@@ -9,7 +9,7 @@ import (
 
 // A damaged or truncated last entry looks like an entry that a crash interrupted, and that was never
 // acknowledged. After an orderly stop there can be no interrupted write, so the
-// server records the end of its log when it stops. If entries are missing later, they were
+// server records the end of its log when it stops. If entries are missing later, they may have been
 // acknowledged, and the server must not vote without them.
 
 // endKey is the key of the last entry's index at an orderly stop; 0: the server is running, or did not stop

@@ -109,7 +109,7 @@ type snapshotSink struct {
 	store *snapshotStore
 	id    string
 	index uint64
-	local *localSnapshot // nil: sent by a leader or a user
+	local *localSnapshot // nil: sent by a leader, or written by recover
 	file  *os.File       // nil once closed
 	sum   hash.Hash32
 	out   *bufio.Writer
