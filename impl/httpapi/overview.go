@@ -11,7 +11,7 @@ import (
 )
 
 // overviewEndpoints returns the summaries that the web UI shows; Consul does not have them. Each one shares
-// its path prefix with the data that it summarizes, so that blocking that prefix also blocks the summary.
+// its path prefix with the data that it summarizes, so that http_config.block_endpoints covers both.
 func overviewEndpoints(b request.Backend) []endpoint {
 	get := []string{"GET"}
 	return []endpoint{

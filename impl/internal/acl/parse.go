@@ -28,8 +28,8 @@ func Parse(source string) (*Rules, error) {
 	return p.rules, nil
 }
 
-// Validate checks the rules of a new policy. Unlike Parse it rejects unknown and repeated keywords: a
-// misspelled deny rule would protect nothing.
+// Validate checks the rules of a new policy. Unlike Parse it rejects unknown keywords and repeated arguments:
+// a misspelled deny rule would protect nothing.
 func Validate(source string) error {
 	if len(source) > MaxRulesSize {
 		return fault.New(fault.TooLarge, "ACL rules of %d bytes exceed the limit of %d: split them into several policies",

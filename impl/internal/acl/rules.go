@@ -2,11 +2,11 @@
 // a token may do. It has no state and does no I/O.
 //
 // Among a token's rules, an exact match on the name takes precedence, then the longest matching
-// prefix, then the default policy. If several policies have a rule for the same name or prefix, the
-// strongest level wins: deny, then write, list and read.
+// prefix, then the default policy, which never grants acl. If several policies have a rule for the same
+// name or prefix, the strongest level wins: deny, then write, list and read.
 //
-// Policies are never merged. Each is parsed once into immutable Rules, and an Authorizer compares
-// the best match of each. Building an Authorizer is therefore cheap, however many rules there are.
+// Policies are never merged. Each is parsed into immutable Rules, and an Authorizer compares
+// the best match of each. Building an Authorizer from Rules is therefore cheap, however many rules there are.
 package acl
 
 import (

@@ -68,7 +68,7 @@ func (r *Replicator) Status() api.ACLReplicationStatus {
 }
 
 // Await waits until the primary's state at an index has been copied, or ctx ends. It returns at once
-// while replication is failing.
+// before the first successful round and while replication is failing.
 func (r *Replicator) Await(ctx context.Context, index uint64) {
 	for {
 		r.mu.Lock()
@@ -129,7 +129,7 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// round copies the first state of the primary after the index since, and returns its index.
+// round copies the primary's current state, with a blocking query on the index since, and returns its index.
 func (r *Replicator) round(ctx context.Context, since uint64) (uint64, error) {
 	c := r.config
 	query, cancel := context.WithTimeout(ctx, 2*queryTime)

@@ -51,7 +51,7 @@ func PrepareBootstrap(tx *store.Txn, secret string, resetIndex uint64, now time.
 	return Bootstrap{Token: t, ResetIndex: resetIndex}, err
 }
 
-// PrepareSeed returns the command for the configured initial management token, whose secret need
+// PrepareSeed returns the command for a configured initial token, with management rights. Its secret need
 // not be a UUID.
 func PrepareSeed(secret string, now time.Time) (Bootstrap, error) {
 	t := managementToken("Initial Management Token", secret, now)

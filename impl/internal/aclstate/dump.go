@@ -13,7 +13,7 @@ type Dump struct {
 	Tokens         []api.ACLToken
 	Policies       []api.ACLPolicy
 	Roles          []api.ACLRole
-	Seeds          []string // digests of the initial management tokens that were created
+	Seeds          []string // digests of the secrets of the initial tokens that were created
 	BootstrapIndex uint64   // the reset index; 0 before the first bootstrap
 	Index          uint64   // raft index of the last change
 }

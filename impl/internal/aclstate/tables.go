@@ -52,7 +52,7 @@ type roleRow struct {
 	implicit []acl.Grant
 }
 
-// A seedRow records that a configured initial management token was created, so that the next leader
+// A seedRow records that a configured initial token was created, so that the next leader
 // does not bring it back after it was deleted.
 type seedRow struct{ Digest string }
 

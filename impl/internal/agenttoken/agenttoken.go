@@ -125,7 +125,7 @@ func (s *Store) Configure(configured Secrets) (overridden []Kind) {
 	return overridden
 }
 
-// Set sets a token, or removes it if secret is "". After an error nothing has changed.
+// Set sets a token, or removes it if secret is "". After an error the tokens in effect are unchanged.
 func (s *Store) Set(k Kind, secret string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

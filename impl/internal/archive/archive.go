@@ -24,7 +24,7 @@ const (
 	sumsFile  = "SHA256SUMS"
 )
 
-// MaxStateSize is the largest state, in uncompressed bytes, that a reader accepts.
+// MaxStateSize is the largest state, in uncompressed bytes, that Stream accepts.
 const MaxStateSize = 16 << 30
 
 // maxOtherSize limits each of the other files, and the padding after the last one.

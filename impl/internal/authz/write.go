@@ -2,8 +2,8 @@
 // a result a token may see.
 //
 // The functions that authorize writes take a transaction, because the required rights depend on what is
-// overwritten. They run on the leader before it appends a command, and again in the state machine when
-// the command is applied, so they must be deterministic.
+// overwritten. They run on the leader before it appends a command, and again in the state machine if
+// this datacenter stores the token, so they must be deterministic.
 package authz
 
 import (

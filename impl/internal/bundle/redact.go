@@ -32,7 +32,7 @@ func newRedactor(members []api.Member) *redactor {
 			regexp.MustCompile(`(://[^\s?]+\?)[^\s"\\]+()`), // a URL's query
 			regexp.MustCompile(`(?i)(` + secretWords + `\w*(?:=|\\?": ?))(?:\\?"[^"]*"|[^\s&,"]+)()`),
 			regexp.MustCompile(`(?i)(\b(?:bearer|basic|x-consul-token:|password:) )[^\s"\\]+()`),
-			regexp.MustCompile(`()(?:[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{22}==)()`), // a gossip key
+			regexp.MustCompile(`()(?:[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{22}==)()`), // a gossip key of 32 or 16 bytes
 		},
 		uuid: regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`),
 	}
