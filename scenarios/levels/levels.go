@@ -119,7 +119,7 @@ func (w *Watch) highest() map[string]Level {
 }
 
 // Released records the current levels in r as the final ones, and reports whether they are within the allowed growth.
-// If not, it also describes the excess.
+// If not, it also describes the excess. Without an initial sample it reports true.
 func (w *Watch) Released(r *Levels) (bool, string) {
 	r.Asked, r.Start, r.End = len(w.start) > 0, w.start, w.highest()
 	r.Text = Higher(r.Start, r.End, w.servers, w.agents())
@@ -137,7 +137,7 @@ func growth(kind string, servers, agents int) Level {
 }
 
 // Higher describes a level that has grown by more than is allowed with these numbers of servers and client
-// agents, or a watch channel that is still in use. Nodes that were not measured at the start are only
+// agents, or a watch channel that is still in use. Kinds that were not measured at the start are only
 // checked for watch channels. Higher returns "" if all levels are acceptable.
 func Higher(start, end map[string]Level, servers, agents int) string {
 	for _, kind := range []string{Server, Agent} {

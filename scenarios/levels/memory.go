@@ -13,7 +13,7 @@ import (
 type Memory struct {
 	Held  map[string]uint64 `json:"held"`  // mean per process, by kind of node
 	State uint64            `json:"state"` // one copy of the replicated state
-	World uint64            `json:"world"` // what remains after all agents have been killed
+	World uint64            `json:"world"` // what remains without the agents and that copy
 	// Members is the number of agents in the cluster. Each agent knows all of them.
 	Members int `json:"members,omitempty"`
 }
@@ -30,7 +30,7 @@ const (
 	States = 3
 )
 
-// MeasureMemory measures the memory, and kills all processes. drop releases the caller's copy of the servers'
+// MeasureMemory measures the memory, and kills the nodes of w. drop releases the caller's copy of the servers'
 // state, and live collects garbage and returns the memory in use.
 func (w *Watch) MeasureMemory(drop func(), live func() uint64) Memory {
 	m := Memory{Held: map[string]uint64{}, World: live()}

@@ -42,7 +42,7 @@ type Machine struct {
 	WebUp   bool
 	JobUp   bool
 	Changed map[string]time.Duration // by service: when it last went up or down; see also restartGrace
-	Stopped time.Duration            // the end of the agent's process; 0 while it runs
+	Stopped time.Duration            // when the agent's process ended; 0 while it runs
 
 	web        *sim.Node // the machine of the web server
 	webAddress string
@@ -179,7 +179,7 @@ func (s *Set) changed(m *Machine, service string) {
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))
 }
 
-// JobsUp starts all jobs. With health-based sessions, a contender can hold the lock only while its job is up.
+// JobsUp starts all jobs. If sessions depend on health checks, a contender can hold the lock only while its job is up.
 func (s *Set) JobsUp() {
 	for _, name := range s.cluster.Plan.AgentNames() {
 		if m := s.ByAgent[name]; !m.JobUp {

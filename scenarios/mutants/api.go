@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// apiMutants returns small bugs in rarely used parts of the API, for the reference model to catch.
+// apiMutants returns small bugs in rarely used parts of the API. The reference model catches most of them.
 func apiMutants() []Mutant {
 	return fromEdits([]edit{
 		{

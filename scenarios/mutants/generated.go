@@ -49,7 +49,7 @@ type Outcome string
 const (
 	Caught    Outcome = "caught"    // a check failed, or the run's process died
 	Hung      Outcome = "hung"      // caught, since a run exceeded its processor time
-	Missed    Outcome = "missed"    // the mutation changed a value or a branch in some runs, but they passed
+	Missed    Outcome = "missed"    // the mutation changed a value or a branch in some runs; those tried passed
 	Unchanged Outcome = "unchanged" // runs reached its code, but never with values for which it makes a difference
 	Unreached Outcome = "unreached" // no run reached its code
 )
@@ -60,8 +60,8 @@ func (o Outcome) Survived() bool { return o != Caught && o != Hung }
 //go:embed equivalent.txt
 var equivalent string
 
-// Equivalent returns the generated mutants that cannot change the agent's behaviour, by name, with the reasons. The
-// classification is model-labelled.
+// Equivalent returns the generated mutants that cannot change the agent's behaviour, by name, with the reasons. A
+// language model made the classification.
 func Equivalent() map[string]string {
 	reasons := map[string]string{}
 	for line := range strings.Lines(equivalent) {

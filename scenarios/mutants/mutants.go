@@ -4,13 +4,13 @@
 // check fails. The same seeds must pass with the correct agent.
 //
 // Many mutants repeat a real bug of Consul, etcd or a library, and name its public issue. The files
-// follow the path of a request through the agent:
+// group them by area:
 //
-//   - reads.go: reads and blocking queries.
+//   - reads.go: reads, blocking queries and DNS.
 //   - state.go: the replicated state and its snapshots.
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
-//   - gossip.go: membership, and its effects on the catalog.
+//   - gossip.go: membership and its effects on the catalog, coordinates and events.
 //   - log.go: the log on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.

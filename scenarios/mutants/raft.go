@@ -30,8 +30,8 @@ func earlyAck() Mutant {
 	}
 }
 
-// forgottenVote keeps the vote only in memory, so a restarted server can vote again in the same
-// term.
+// forgottenVote does not store the vote. raft has no copy in memory, so a server can vote again in the same
+// term, even without a restart.
 func forgottenVote() Mutant {
 	return Mutant{
 		Name:     "forgotten-vote",

@@ -52,9 +52,9 @@ func Between(moments []time.Duration, end time.Duration) []Span {
 	return spans
 }
 
-// Longest returns the longest time in which a client tried to write and no write succeeded, after the first
-// successful write, or after the start if there is none. A client tries from the call of a write to its return, with
-// any outcome: a time without attempts is no outage. Times after the end do not count.
+// Longest returns the longest outage after the first successful write, or after the start if there is none. An
+// attempt lasts from the call of a write to its return, with any outcome. An outage begins as soon as one is in
+// progress, and lasts until the next success, even if clients pause in between. Times after the end do not count.
 func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span {
 	early := slices.DeleteFunc(slices.Clone(successes), func(at time.Duration) bool { return at >= end })
 	var first time.Duration
@@ -80,8 +80,8 @@ func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span
 }
 
 // ByKind returns the outages by kind of fault, sorted by kind, preceded by the total; nil if no fault was injected.
-// The spans in leaderless and in writeless must be sorted and must not overlap. An injection without effect counts as
-// zero.
+// The spans in leaderless and in writeless must be sorted and must not overlap. An injection that no span overlaps
+// counts as zero.
 func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {
 	type times struct{ leader, write []time.Duration }
 	kinds := map[string]*times{}

@@ -43,7 +43,7 @@ func Folder(name string) string {
 // NoReport returns the error for a folder that is not a report, since it lacks a file. The error names the
 // reports in its subfolders.
 func NoReport(dir, name string) error {
-	reports, _ := filepath.Glob(filepath.Join(dir, "*", OrderFile)) // the pattern is valid
+	reports, _ := filepath.Glob(filepath.Join(dir, "*", OrderFile)) // an error only omits the hint
 	if len(reports) == 0 {
 		return fmt.Errorf("%s is not the folder of a report: it has no %s", dir, name)
 	}

@@ -68,7 +68,7 @@ type version struct {
 	index                uint64
 	notBefore, committed time.Duration // lower and upper bound on the time of the commit
 
-	outcome             // the outcome of the client's write; empty if the leader issued the write
+	outcome             // the outcome of the client's write; empty for a restore or a write of the leader
 	expired   string    // the ID of the session that expired
 	unchanged []outcome // the outcomes of the following entries that left the state unchanged
 }
@@ -195,7 +195,7 @@ func (cmd *command) identifyACL(in *inputs) string {
 	return aclSignature("set", kind, description)
 }
 
-// applyLeaderCommand applies a command that the leader issued itself, not a client. If the command expires a
+// applyLeaderCommand applies a command that the leader issued itself, or a client outside the model. If it ends a
 // session, it returns the session's ID.
 func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
 	switch kind {

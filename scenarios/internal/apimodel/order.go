@@ -12,7 +12,7 @@ import (
 
 // An event is the input of a porcupine operation. The state of the porcupine model is an index into checker.versions.
 type event struct {
-	op      *observation // nil: a write of the leader, or the end of the history
+	op      *observation // nil: a write of the leader, a restore, or the end of the history
 	version int          // the version that the leader's write produces
 }
 

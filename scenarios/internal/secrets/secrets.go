@@ -54,7 +54,7 @@ type Store struct {
 	ca pki.Pair
 }
 
-// New returns the secrets of a run, or nil if it has no encryption. Every other client agent gets
+// New returns the secrets of a run, or nil if it has no encryption. Every second client agent gets
 // its RPC certificate from the servers by auto_encrypt.
 func New(p *spec.Plan) *Store {
 	stage := Enforced
