@@ -15,8 +15,8 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// Limits on each transaction of an import. Even in base64, a batch stays below the agent's default
-// limit of 512 KiB.
+// Limits on each transaction of an import. Even in base64, importBatchBytes stays below the agent's
+// default limit of 512 KiB. A larger entry is sent alone.
 const (
 	importBatchOps   = 128
 	importBatchBytes = 256 << 10

@@ -253,7 +253,7 @@ func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string
 	done := make(chan struct{})
 	var renewing sync.WaitGroup
 	renewing.Go(func() {
-		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // callers notice a lost session themselves
+		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // a lost session shows as a lost lock or no results
 	})
 	return id, func() {
 		close(done)

@@ -191,7 +191,7 @@ func (c *call) upload(content []byte, grace time.Duration) error {
 	return client.Snapshot().Restore(nil, io.TeeReader(bytes.NewReader(content), p))
 }
 
-// download returns the current state of a cluster.
+// download returns a snapshot of a cluster's state.
 func (c *call) download(client *capi.Client) (*snapshot.Snapshot, error) {
 	p := c.startProgress("Reading the cluster's state", 0)
 	defer p.stop()

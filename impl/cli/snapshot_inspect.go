@@ -166,7 +166,7 @@ func snapshotDecodeCommand() command {
 }
 
 func decodeSnapshot(to io.Writer, file *os.File) error {
-	// The first pass makes sure that nothing of a damaged snapshot is printed.
+	// The first pass verifies the archive's integrity before anything is printed.
 	meta, err := archive.File(file)(func(io.Reader) error { return nil })
 	if err != nil {
 		return err

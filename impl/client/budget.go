@@ -8,7 +8,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// responseBudget limits the memory of large responses that clients have not finished reading.
+// responseBudget limits the memory of large KV responses that clients have not finished reading.
 type responseBudget struct {
 	mu    sync.Mutex
 	bytes int
@@ -24,8 +24,8 @@ const (
 const textBufferFull = "this agent is buffering too many large responses for slow clients: " +
 	"try again later, or read less at a time"
 
-// reserve counts the entries of a response until the request ends. It returns an error of kind
-// fault.Busy if the agent holds too much already.
+// reserve charges the size of a response with at least largeRows entries to the budget until ctx ends.
+// It returns an error of kind fault.Busy if the agent holds too much already.
 func (b *responseBudget) reserve(ctx context.Context, entries []*api.DirEntry) error {
 	if len(entries) < largeRows {
 		return nil

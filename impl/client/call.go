@@ -12,10 +12,10 @@ import (
 )
 
 // holdTimeout is the time for which a request is retried until a server responds (Consul:
-// limits.rpc_hold_timeout). Without a leader, a server holds a request for the same time.
+// performance.rpc_hold_timeout). Without a leader, a server holds a request for the same time.
 const holdTimeout = 7 * time.Second
 
-// readTimeout is the time that a server gets for a read, without the waiting time of a blocking
+// readTimeout is the maximum timeout of one attempt at a read, excluding the wait time of a blocking
 // query. The server may have to wait for a new leader, and for the leader's response.
 const readTimeout = holdTimeout + 8*time.Second
 

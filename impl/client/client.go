@@ -52,8 +52,8 @@ type Config struct {
 // RPCConfig limits the requests to servers.
 type RPCConfig struct {
 	Rate    float64       // requests per second; 0 or less: unlimited
-	Burst   int           // requests allowed at once
-	Timeout time.Duration // per attempt, plus a blocking query's wait; 0: none for writes, readTimeout for reads
+	Burst   int           // burst size of the rate limiter
+	Timeout time.Duration // per attempt, plus a blocking query's wait; 0: none; reads are capped at readTimeout
 }
 
 // Client is a running client agent.
@@ -168,7 +168,7 @@ func (k *Client) Close() error {
 	return k.closeErr
 }
 
-// Leave announces to the other agents that this one leaves for good. Close must follow.
+// Leave announces to the other agents that this one leaves permanently. Close must follow.
 func (k *Client) Leave(context.Context) error { return k.pool.Leave() }
 
 // Members lists the members of the LAN pool, sorted by name.
@@ -177,7 +177,7 @@ func (k *Client) Members() []api.Member { return k.pool.Members() }
 // Size returns the number of members of the LAN pool.
 func (k *Client) Size() int { return k.pool.Size() }
 
-// Coordinate returns this agent's coordinate in the LAN pool, nil if unknown.
+// Coordinate returns this agent's coordinate in the LAN pool.
 func (k *Client) Coordinate() *api.Coordinate { return k.pool.Coordinate() }
 
 // Join contacts agents of the LAN pool and returns how many of them it joined.
