@@ -29,6 +29,7 @@ type Page[Item any] struct {
 	Items []Item
 	Total int // items on all pages
 	// Nodes and Instances count everything that the request selects, before Search and Filter are applied.
+	// They are zero for sessions.
 	Nodes, Instances Counts
 
 	QueryMeta api.QueryMeta `codec:"QueryMeta" json:"-"`

@@ -30,7 +30,7 @@ type Survivor struct {
 	consensus.Disk
 }
 
-// Inspect reads a data directory. It fails while an agent runs there.
+// Inspect reads a data directory. It fails while an agent runs there, unless dir is on a read-only mount.
 func Inspect(dir string) (Survivor, error) { return inspect(dir, nil) }
 
 func inspect(dir string, state raft.FSM) (Survivor, error) {

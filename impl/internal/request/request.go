@@ -14,11 +14,12 @@ import (
 	"tribune/impl/fault"
 )
 
-// Kind describes what a request does to the replicated state, and so whether it may be retried.
+// Kind describes the side effects of a request, and so whether it may be retried.
 type Kind int
 
 const (
-	// Write changes the state. It is retried only if it is known not to have been applied.
+	// Write changes the replicated state or has another side effect, as EventFire does. It is retried only if
+	// it is known not to have been applied.
 	Write Kind = iota
 	// IdempotentWrite is a write that may safely be applied twice.
 	IdempotentWrite
@@ -33,14 +34,14 @@ const (
 type Spec struct {
 	Name string // RPC method name; part of the wire protocol, so it must not change
 	Kind Kind
-	// AnyServer lets whichever server of the datacenter receives the request handle it, exempt from rate
-	// limits. Other requests go to the leader, except for stale reads.
+	// AnyServer lets whichever server of the datacenter receives the request handle it, exempt from the
+	// servers' rate limits. Other requests go to the leader, except for stale reads.
 	AnyServer bool
 	// ServersOnly marks a request that client agents never send.
 	ServersOnly bool
 }
 
-// Writes reports whether the request changes the state.
+// Writes reports whether the request is of kind Write or IdempotentWrite.
 func (s Spec) Writes() bool { return s.Kind == Write || s.Kind == IdempotentWrite }
 
 // Retryable reports whether the request may be sent to another server after the error err.
@@ -50,7 +51,7 @@ func (s Spec) Retryable(err error) bool {
 }
 
 // Method is a Spec with the types of its request and response. Req embeds api.QueryOptions or
-// api.WriteOptions, unless only the servers of one datacenter send it to each other.
+// api.WriteOptions, unless only servers send it.
 type Method[Req, Resp any] Spec
 
 // Backend executes requests. It is a server or a client agent.

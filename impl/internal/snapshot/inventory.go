@@ -15,8 +15,8 @@ import (
 	"tribune/impl/pack"
 )
 
-// An Inventory holds a hash of every item that users store in a state. It omits internal data: network
-// coordinates, tombstones, lock-delays and the indexes of tables.
+// An Inventory holds a hash of every item that users store in a state. It omits autopilot's settings and
+// internal data: the built-in CA, network coordinates, tombstones, lock-delays and the indexes of tables.
 type Inventory struct{ sections []section }
 
 // section holds the items of one kind, by name.

@@ -83,8 +83,8 @@ func (r *reader) add(record Record) error {
 	return nil
 }
 
-// decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts every field that T
-// lacks as omitted, and omits the whole record if it belongs to another namespace, partition or cluster.
+// decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts every non-empty field that
+// T lacks as omitted, and omits the whole record if it belongs to another namespace, partition or cluster.
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 	var value T
 	if err := record.decode(&value); err != nil {

@@ -5,7 +5,7 @@ import "reflect"
 // The functions in this file work on values that were decoded without a schema: trees of
 // map[string]any, []any and scalars.
 
-// isEmpty reports whether a tree holds nothing but zero values.
+// isEmpty reports whether a tree holds nothing but zero scalars and empty lists.
 func isEmpty(tree any) bool {
 	switch tree := tree.(type) {
 	case nil:

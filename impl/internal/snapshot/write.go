@@ -53,7 +53,7 @@ func writeAll[T any](w *writer, t Type, values []T) {
 	}
 }
 
-// writeState writes state.bin. Consul requires each record to follow the records that it refers to.
+// writeState writes state.bin. Consul requires a service's record to precede those of its checks.
 func (s *Snapshot) writeState(to io.Writer) error {
 	state := s.State
 	w := &writer{out: bufio.NewWriterSize(to, 64<<10)}

@@ -130,7 +130,7 @@ type Expiry struct {
 	At   time.Time
 }
 
-// Expiries returns when the certificates of the bundle and their authorities expire, soonest first.
+// Expiries returns when the certificates of the bundle and their CAs expire, soonest first.
 func (b *Bundle) Expiries() []Expiry {
 	var all []Expiry
 	for _, e := range slices.Concat(b.rpc.expiries(), b.https.expiries()) {

@@ -16,7 +16,7 @@ import (
 // Year is the lifetime of the certificates from Issue.
 const Year = 365 * 24 * time.Hour
 
-// CA is an authority whose methods fail the test on an error.
+// CA is a certificate authority whose methods fail the test on an error.
 type CA struct {
 	pki.Pair
 	t testing.TB
@@ -38,7 +38,7 @@ func (ca CA) Issue(name string) pki.Pair {
 	return ca.IssueAt(pki.Identity{DNSNames: []string{name, "localhost"}}, time.Now(), Year)
 }
 
-// IssueAt calls pki.Issue with this authority.
+// IssueAt calls pki.Issue with this CA.
 func (ca CA) IssueAt(id pki.Identity, now time.Time, ttl time.Duration) pki.Pair {
 	ca.t.Helper()
 	pair, err := pki.Issue(ca.Pair, id, now, ttl)

@@ -11,7 +11,7 @@ type links struct {
 	Datacenter string
 }
 
-// Home returns the URL of the first page, which ends in a slash.
+// Home returns the URL of the home page, which ends in a slash.
 func (l links) Home() string { return l.Root + escapeSegment(l.Datacenter) + "/" }
 
 // Link returns the URL with the given segments, which may hold any bytes.

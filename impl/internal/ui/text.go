@@ -47,7 +47,7 @@ func invisible(r rune) bool {
 // visibleText shows control and direction characters as escapes, but keeps newlines and tabs.
 func visibleText(s string) string { return escape(strings.ReplaceAll(s, "\r\n", "\n"), invisible) }
 
-// visibleName shows all unprintable characters as escapes, so that different names look different.
+// visibleName shows all unprintable characters as escapes, including newlines and tabs.
 func visibleName(s string) string {
 	return escape(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }

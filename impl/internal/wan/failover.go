@@ -43,8 +43,8 @@ const (
 	failoverTimeout = 3 * time.Second
 )
 
-// Failover returns the instances of the first datacenter in order that has any, with its position
-// in order; the position is -1 if none has. It queries one datacenter at a time while they respond quickly.
+// Failover returns the instances of the first datacenter in order that responds in time with any, and its
+// position in order, or -1 if none does. It queries one datacenter at a time while they respond quickly.
 // The function query must return when its context ends.
 func Failover(ctx context.Context, order []string,
 	query func(ctx context.Context, datacenter string) []api.CheckServiceNode) (int, []api.CheckServiceNode) {

@@ -71,8 +71,8 @@ function markCurrent() {
   tick();
 }
 
-// connect opens or closes the stream as needed. Browsers allow six connections to a host, so hidden tabs
-// close theirs.
+// connect opens or closes the stream as needed. Browsers allow six HTTP/1.1 connections to a host, so
+// hidden tabs close theirs.
 function connect() {
   const wanted = 'live' in main.dataset && !document.hidden;
   const failed = stream?.readyState === EventSource.CLOSED && Date.now() - opened > retryInterval;
