@@ -66,7 +66,7 @@ func CheckTxns(history []Txn, budget Budget) Result {
 	return r
 }
 
-// group groups transactions by connected keys. It skips transactions without an effect, and
+// group groups transactions by connected keys. It skips empty and Failed transactions, and
 // reads without a response, since they constrain nothing.
 func group(history []Txn) map[string][]Txn {
 	root := map[string]string{} // union-find over keys
@@ -130,7 +130,7 @@ type call struct {
 }
 
 // withEndOfHistory converts a history to porcupine's form and appends endOfHistory. Each operation with an unknown
-// outcome gets its own client, since porcupine requires the operations of a client to be sequential.
+// outcome gets its own client, so that a client's operations do not overlap in porcupine's visualization.
 func withEndOfHistory(history []call) []porcupine.Operation {
 	next := 0
 	last := time.Duration(0)

@@ -33,7 +33,7 @@ func Between(low, high time.Duration) Dist {
 	})
 }
 
-// Normal draws from a normal distribution cut off at zero.
+// Normal draws from a normal distribution; negative values become zero.
 func Normal(mean, deviation time.Duration) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
 		return max(mean+time.Duration(r.NormFloat64()*float64(deviation)), 0)
@@ -49,7 +49,7 @@ func LogNormal(median time.Duration, sigma float64) Dist {
 }
 
 // Pareto draws from a Pareto distribution whose minimum is scale. A smaller alpha gives a longer
-// tail, which is cut off at a thousand times scale.
+// tail, and values are capped at a thousand times scale.
 func Pareto(scale time.Duration, alpha float64) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
 		// Invert the CDF, so that each packet consumes exactly one random number.
@@ -106,8 +106,8 @@ func (p Bernoulli) Start() Chain { return p }
 // Lost implements Chain.
 func (p Bernoulli) Lost(r *rand.Rand) bool { return r.Float64() < float64(p) }
 
-// GilbertElliott loses packets in bursts. A link is good or bad. At each packet it changes its
-// state with one of the given probabilities, and loses the packet with the probability of its state
+// GilbertElliott loses packets in bursts. A link is good or bad. It loses each packet with the
+// probability of its state, and then changes its state with one of the given probabilities
 // (Gilbert 1960, Elliott 1963).
 type GilbertElliott struct {
 	ToBad, ToGood     float64 // probability of a change, per packet

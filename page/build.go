@@ -14,7 +14,7 @@ import (
 // maxPicture is the maximum size of porcupine's visualization within the page.
 const maxPicture = 3 << 20
 
-// maxOps is the maximum number of operations in the page.
+// maxOps is the maximum number of operations in the page, besides those named by findings.
 const maxOps = 50_000
 
 // builder computes the data of a page.

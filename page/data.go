@@ -48,7 +48,7 @@ type Facts struct {
 	Virtual     int64  `json:"virtual"`  // duration of the run
 	Healed      int64  `json:"healed"`   // the end of the fault phase
 	Took        int64  `json:"took"`     // real time
-	Happened    uint64 `json:"happened"` // number of events in the trace
+	Happened    uint64 `json:"happened"` // number of events that the event queue ran
 	Memory      uint64 `json:"memory"`   // bytes
 	Done        int    `json:"done"`
 	Refused     int    `json:"refused"`

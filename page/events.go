@@ -74,7 +74,7 @@ func StateAfter(text string) string {
 	return ""
 }
 
-// clocks returns the changes of the servers' clocks.
+// clocks returns the initial states and the changes of the nodes' clocks.
 func (b *builder) clocks() []Clock {
 	clocks := []Clock{}
 	last := map[string]Clock{}

@@ -54,7 +54,7 @@ const (
 	Unknown = "unknown"
 )
 
-// Outcome converts an operation's outcome. A successful operation without an effect is Unmet.
+// Outcome converts an operation's outcome. A successful one is Unmet if effective is false: its condition failed.
 func Outcome(o linearizability.Outcome, effective bool) string {
 	switch {
 	case o == linearizability.Failed:

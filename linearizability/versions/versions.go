@@ -3,11 +3,11 @@
 // values are unique. So a read identifies the write that it saw, and versions order the writes.
 // These checks are cheap, and independent of the search for a linearization.
 //
-//   - staleness.go: the age of reads, and its limits (bounded staleness: Terry et al., Session
-//     Guarantees for Weakly Consistent Replicated Data, 1994; Bailis et al., Probabilistically
-//     Bounded Staleness, 2012).
-//   - order.go: monotonic reads (Terry et al.; for one key and one server, this is the part of
-//     Lamport's sequential consistency, 1979, that can be checked here).
+//   - staleness.go: the age of reads, and its limits (bounded staleness: Bailis et al.,
+//     Probabilistically Bounded Staleness, 2012).
+//   - order.go: monotonic reads (Terry et al., Session Guarantees for Weakly Consistent Replicated
+//     Data, 1994; for one key and one server, this is the part of Lamport's sequential
+//     consistency, 1979, that can be checked here).
 //   - durable.go: acknowledged writes still exist at the end.
 //
 // There are no false positives: a read counts as stale only if a later write was certainly

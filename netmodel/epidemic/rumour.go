@@ -9,7 +9,7 @@ type Rumour struct {
 	// With Feedback, only contacts with already informed members count towards a member's
 	// loss of interest; otherwise any contact counts.
 	Feedback bool
-	// With Coin, a member loses interest with probability 1/K; otherwise after K contacts.
+	// With Coin, a member loses interest with probability 1/K per contact; otherwise after K rounds with contacts.
 	Coin bool
 	K    int
 }
@@ -32,7 +32,7 @@ const (
 // Run spreads a rumour among n members until no member is interested any more.
 func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 	state := make([]int, n)
-	count := make([]int, n) // contacts towards the loss of interest
+	count := make([]int, n) // rounds that count towards the loss of interest
 	state[0] = infective
 	active, informed, sent, sum, last := 1, 1, 0, 0, 0
 	for round := 1; active > 0; round++ {

@@ -51,7 +51,7 @@ func main() {
 	os.Exit(status)
 }
 
-// dockerfile parses a container file and applies the rules of BuildKit's linter.
+// dockerfile parses a Dockerfile and applies the rules of BuildKit's linter.
 func dockerfile(text []byte) error {
 	parsed, err := parser.Parse(bytes.NewReader(text))
 	if err != nil {

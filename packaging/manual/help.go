@@ -21,7 +21,7 @@ func (c command) name() string { return strings.Join(c.words, " ") }
 // option is a flag of Go's flag package.
 type option struct {
 	name        string // with its dash
-	value       string // placeholder of its value, empty for a switch
+	value       string // placeholder of its value, empty for a boolean flag
 	description string
 }
 

@@ -31,7 +31,7 @@ function connect(run) {
   const assign = (list, items) => items.forEach((x) => { if (x.node >= 0) run.nodes[x.node][list].push(x); });
   run.ops.forEach((o) => { o.end = o.call + o.took; o.findings = []; });
   run.messages.forEach((m) => { m.arrived = m.sent + m.took; });
-  // Rows are sorted by their end, but drawing searches them by their beginning.
+  // Drawing searches operations by the time of their call, but the rows are not in that order.
   assign("ops", [...run.ops].sort((a, b) => a.call - b.call));
   assign("events", run.events);
   run.worldEvents = run.events.filter((e) => e.node < 0);
@@ -56,8 +56,8 @@ function faultClass(kind) {
   return "other";
 }
 
-// offsetAt returns the offset of a node's clock at a time, in nanoseconds; null if the clock has not
-// been changed by then.
+// offsetAt returns the offset of a node's clock at a time, in nanoseconds; null if node.clocks has no
+// entry by then.
 function offsetAt(node, at) {
   let c = null;
   for (const next of node.clocks) {

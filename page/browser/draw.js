@@ -212,7 +212,7 @@ function drawClock(scene, lane) {
   ctx.stroke();
 }
 
-// clockRange returns the minimum and maximum offset of a clock; null if they differ by less than 1 ms.
+// clockRange returns the range of a clock's offsets, extended to include 0; null if it spans less than 1 ms.
 function clockRange(run, node) {
   if (node.range !== undefined) return node.range;
   const offsets = node.clocks.flatMap((c, i) => {

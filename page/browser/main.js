@@ -120,7 +120,7 @@ class App {
     this.redraw();
   }
 
-  // locate returns the position of an operation in pixels of the page, for tests and for the browser's
+  // locate returns the position of an operation in pixels of the viewport, for tests and for the browser's
   // console.
   locate(op) {
     const lane = this.plan.byNode.get(op.node);
@@ -271,7 +271,7 @@ function options(id, values) {
   document.getElementById(id).append(...values.map((v) => make("option", { value: v }, v)));
 }
 
-// toggles creates the switches for groups of items.
+// toggles creates the checkboxes for groups of items.
 function toggles(app, id, names, selected) {
   document.getElementById(id).append(...names.map((name) => {
     const box = make("input", { type: "checkbox", checked: selected.has(name), "data-show": name });

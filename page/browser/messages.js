@@ -37,7 +37,7 @@ function wantedMessage(run, plan, filter, m) {
   return !filter.node || from.name === filter.node || to.name === filter.node;
 }
 
-// drawArrow draws a packet. The arrow of a lost one ends half way with a cross. Datagrams are dashed.
+// drawArrow draws a packet. The arrow of a lost one ends half way with a cross. Delivered datagrams are dashed.
 function drawArrow(scene, m) {
   const { ctx, view, plan, colors } = scene;
   const a = plan.byNode.get(m.from);
