@@ -21,17 +21,17 @@ func sessionIndex() *memdb.IndexSchema {
 		Indexer: &memdb.StringFieldIndex{Field: "Session", Lowercase: true}}
 }
 
-// freed records that a key lost its lock because the session ended. The leader measures the
+// freed records that a key lost its lock at a session's end or a restore. The leader measures the
 // following lock-delay with its clock, outside this package. A lock request that the leader
-// proposed before it saw the end of the session must be refused here.
+// proposed before it saw that loss must be refused here.
 type freed struct {
 	Key   string
 	Index uint64
 	Delay time.Duration
 }
 
-// acquire locks a key for a session. It returns false if another session holds the lock, or lost it
-// after asOf. LockIndex grows by one each time the key is newly locked. A repeated lock with the
+// acquire locks a key for a session. It returns false if another session holds the lock, or a lock-delay
+// began after asOf. LockIndex grows by one each time the key is newly locked. A repeated lock with the
 // same value and flags changes nothing.
 func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, error) {
 	if e.Session == "" {

@@ -70,7 +70,7 @@ type Tombstone struct {
 	Index uint64
 }
 
-// Freed is a lock in a Dump that was lost at the end of its session.
+// Freed is a lock in a Dump that was lost at the end of its session, or by a restore.
 type Freed struct {
 	Key   string
 	Index uint64

@@ -10,7 +10,7 @@ import (
 )
 
 // LockMark records the highest LockIndex that a key had before a restore lowered it. The key's next
-// holder continues from there, so that no LockIndex is given out twice.
+// holder continues from there, so that the restore does not cause a LockIndex to be reused.
 type LockMark struct {
 	Key       string
 	LockIndex uint64

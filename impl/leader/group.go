@@ -81,8 +81,8 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 
 // promote makes non-voters into voters, once they have all writes acknowledged before their
 // start. (A voter without these entries would help to lose them; Ongaro's thesis, section 4.2.1.)
-// If there are enough voters, they must also have been healthy for the stabilization period. promote
-// returns true if there were no non-voters.
+// If the group has Expect voters, a non-voter must also have been healthy for the stabilization period.
+// promote returns true if there were no non-voters.
 func (g *group) promote(ctx context.Context, stabilization time.Duration) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {

@@ -16,7 +16,7 @@ type memberHistory struct {
 	reconnect time.Duration        // time after which gossip removes a failed member
 	seen      map[string]bool      // listed since this server started; by folded name
 	missing   map[string]time.Time // when a node that was never listed was first found missing; by folded name
-	excluded  map[string]bool      // members kept out of the catalog at the last check; by exact name
+	excluded  map[string]bool      // members kept out of the catalog at the last sync; by exact name
 }
 
 func newMemberHistory(reconnect time.Duration) memberHistory {
@@ -76,8 +76,7 @@ func (c *memberHistory) forget(name string) {
 	delete(c.missing, fold(name))
 }
 
-// exclude records the members outside the catalog, and returns the ones that are new since the last
-// check.
+// exclude records the members outside the catalog, and returns the ones that are new since the last call.
 func (c *memberHistory) exclude(members []api.Member) []api.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"tribune/impl/gossip"
 )
 
-// history is what the leader records about the servers between its checks. It includes former servers,
+// history is what the leader records about the servers between syncs. It includes former servers,
 // since gossip keeps no trace of removed members.
 type history struct {
 	known   map[string]gossip.Server // by ID
@@ -27,7 +27,7 @@ func newHistory() history {
 
 // size is the wanted size of the raft group.
 type size struct {
-	expect    int // intended number of voters; 0: failed servers are never removed
+	expect    int // intended number of voters; 0: no server is removed for having failed
 	minVoters int // removing failed servers leaves at least this many voters (autopilot: min_quorum)
 }
 

@@ -19,8 +19,8 @@ const (
 //
 // The leader measures the time with its own clock from when it first saw the critical state, and
 // records the elapsed time after every eighth of the limit. The next leader continues from there.
-// So a change of leaders delays a removal by at most an eighth of the limit and a check interval,
-// and never makes it early.
+// So a change of leaders delays a removal by at most an eighth of the limit, this duty's interval and the
+// time without a leader, and never makes it early.
 type criticalServices struct {
 	*Duties
 	checks criticalChecks

@@ -72,8 +72,8 @@ func (f files) save(dir, id string, v any) error {
 	return nil
 }
 
-// saveTTLResult writes a file without durability. If a crash loses or tears it, the check is critical
-// until its next update, as it would be without the file.
+// saveTTLResult writes a file without durability. If a crash loses or tears it, the check is critical,
+// or has an earlier result that has not expired, until its next update.
 func (f files) saveTTLResult(result ttlResult) error {
 	b, err := json.Marshal(result)
 	if err != nil {

@@ -137,8 +137,8 @@ func (s *State) defineChecks(list []api.CheckDefinition) error {
 }
 
 // Reload replaces the configuration's definitions. Unchanged ones continue undisturbed, and missing
-// ones are removed. Registrations made through the API stay, including checks of services that the
-// configuration defines.
+// ones are removed. Registrations made through the API under other IDs stay, including checks of services
+// that the configuration still defines.
 func (s *State) Reload(d Definitions) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()

@@ -119,7 +119,7 @@ func aggregated(checks []api.HealthCheck) string {
 	return rank[worst]
 }
 
-// InSync reports whether the catalog is known to equal this agent's state.
+// InSync reports whether nothing is left to push. Denied writes and delayed outputs count as pushed.
 func (t *table) InSync() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

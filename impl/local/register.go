@@ -304,7 +304,7 @@ func (s *State) removeCheck(id string) error {
 // maintenance is the type of maintenance checks.
 const maintenance = "maintenance"
 
-// Type returns a check's type as Consul shows it, "" for a check without a probe.
+// Type returns a check's type as Consul shows it, "" if the definition matches no type.
 func Type(d api.CheckDefinition) string {
 	for _, k := range []struct {
 		name    string

@@ -19,7 +19,7 @@ type table struct {
 	nodeSynced bool          // the catalog has the current node
 	changed    chan struct{} // closed at the next change
 
-	// These indexes make the cost of a change independent of the size of the table.
+	// These indexes make the cost of a push independent of the size of the table.
 	byService     map[string]map[string]*check // checks by service ID, "" for the node, then by check ID
 	dirtyServices idSet                        // services to examine in the next push
 	dirtyChecks   idSet
@@ -71,7 +71,7 @@ type check struct {
 
 // syncState tracks whether a service or check has been written to the catalog.
 type syncState struct {
-	synced  bool // the catalog has the current version
+	synced  bool // the catalog has the current version (except for a delayed output), or denied it
 	deleted bool // to be removed from the catalog, and then here
 }
 

@@ -4,7 +4,8 @@
 //
 //   - logging.go has loggers for libraries that write to the agent's logger.
 //   - lines.go writes log lines in Consul's formats.
-//   - hub.go forwards lines to several readers, each with its own level.
+//   - hub.go forwards lines to several listeners, each with its own level.
+//   - names.go adds the names of servers to lines that contain their IDs.
 package logging
 
 import (

@@ -2,7 +2,7 @@
 // shown in the two forms of /v1/agent/metrics, for Prometheus and as JSON, under the names
 // of Consul's documentation (Agent telemetry).
 //
-// Each agent has a Registry of its own, since many agents run in one process. A metric is never removed.
+// Each agent has a Registry of its own, since one process may run many agents. A metric is never removed.
 // Gauges are computed by a callback at each scrape, so they never go stale or expire. Durations are histograms,
 // in milliseconds as in Consul. Unlike Consul's summaries they can be aggregated across agents, and are not NaN
 // without observations.
