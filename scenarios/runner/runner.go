@@ -1,7 +1,7 @@
 // Package runner runs scenarios: real agents in a simulated world, each run in a process of its own. It adapts
 // the agents to package runs, which implements the phases of a run and manages its process.
 //
-//   - runner.go: an order, and its result with the verdicts.
+//   - runner.go: the specification of a run (Order), and its result with the verdicts.
 //   - run.go: the agents and clients of a run, in its process.
 package runner
 
@@ -24,7 +24,7 @@ type Order struct {
 	Trace     bool // send the whole trace
 	Verbose   bool // send debug logs, which changes the run's fingerprint
 	Unchecked bool `json:"Unjudged"` // only the fingerprint is needed
-	// Passages is the number of trigger hits to record for each trigger, server and client agent.
+	// Passages limits the hits that are recorded of each notable trigger on each server and client agent.
 	Passages int
 	// Blocks records when blocks of code ran. The program must have coverage counters.
 	Blocks bool `json:",omitempty"`

@@ -40,7 +40,7 @@ func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64
 	return likelihood.Estimate(ctx, o)
 }
 
-// firstFinding returns the time of the first finding of a check that failed, or limit if that is earlier.
+// firstFinding returns the time of the first anomaly or violation of a failed check, or limit if that is earlier.
 func firstFinding(r verdict.Result, limit time.Duration) time.Duration {
 	for _, v := range r.Verdicts {
 		if v.OK {

@@ -27,7 +27,7 @@ var ErrStopped = errors.New("the scenario may not be minimal")
 type Shrinking struct {
 	Binary   string // the executable for the runs, or "" for the current one
 	Parallel int
-	// Tried is called after each run; it may be nil.
+	// Tried is called with the outcome of each candidate that influenced the search; it may be nil.
 	Tried func(what string, fails bool)
 }
 

@@ -44,7 +44,7 @@ func (s Subject) Fresh(number uint64) spec.Scenario {
 }
 
 // Vary implements explore.Subject. It varies the faults of parent, and sometimes also replaces one part of the
-// scenario (see exchange) or the seed.
+// scenario (see exchange) or the seed. With Related, it returns a Fresh case if parent's file is draw.Sensitive.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
 	if s = s.withOrigin(parent); len(s.Related) > 0 && draw.Sensitive(s.From) {
 		return s.Fresh(number)
@@ -73,7 +73,7 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 // parts is the number of parts that exchange can take.
 const parts = 4
 
-// exchange takes a part from another scenario: the nodes and their work, the clients of the KV store, the
+// exchange takes a part from another scenario: the topology and workload, the clients of the KV store, the
 // environment, or the schedule. The expectations about a part go with it.
 func exchange(part int, c *spec.Scenario, from spec.Scenario) {
 	switch part {

@@ -34,7 +34,7 @@ func (p *Plan) AgentNames() []string { return p.agentNames }
 // change the slice.
 func (p *Plan) MemberNames() []string { return p.memberNames }
 
-// Endpoints returns the agents that serve the clients.
+// Endpoints returns the agents to which most clients send requests; see Workload.Via.
 func (p *Plan) Endpoints() []string {
 	if p.Scenario.Workload.Via == "agents" {
 		return p.agentNames
@@ -42,8 +42,8 @@ func (p *Plan) Endpoints() []string {
 	return p.serverNames
 }
 
-// Role returns the role of a node: "server", "agent" (a client agent), "client" (its operations are
-// checked) or "other" (a watcher, a registrar, the operator, ...).
+// Role returns the role of a node: "server", "agent" (a client agent), "client" (a KV client, a contender
+// or a bank client) or "other" (a watcher, a registrar, the operator, ...).
 func (p Plan) Role(node string) string {
 	switch {
 	case slices.Contains(p.serverNames, node), slices.Contains(p.RemoteServers(), node):

@@ -34,7 +34,7 @@ type Scenario struct {
 	Checks      Checks         `yaml:"checks"`
 	Allow       exercise.Allow `yaml:"allow"`  // what a run need not exercise
 	Strict      bool           `yaml:"strict"` // warnings fail a run
-	Seeds       int            `yaml:"seeds"`  // number of seeds that the long tests run
+	Seeds       int            `yaml:"seeds"`  // number of seeds that the short and long tests run together
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
 }
 
@@ -151,7 +151,7 @@ type Clocks struct {
 
 // Workload is the work of the clients.
 type Workload struct {
-	Rate  float64 `yaml:"rate"` // operations per second of all clients
+	Rate  float64 `yaml:"rate"` // operations per second of all KV clients
 	Keys  int     `yaml:"keys"`
 	Reads string  `yaml:"reads" takes:"word"` // consistent, default or stale
 	// MaxStale limits the age of the data in stale reads and in the DNS answers of client agents. 0 sets no limit for
@@ -160,8 +160,8 @@ type Workload struct {
 	Mix      map[string]int `yaml:"mix" example:"{get: 50, put: 50}"` // weights of get, put, cas, delete and delete-cas
 	// Twice is the probability that a write is immediately followed by another write of the same key.
 	Twice   float64  `yaml:"twice" takes:"share"`
-	Stick   bool     `yaml:"stick"`            // each client stays with one server
-	Via     string   `yaml:"via" takes:"word"` // servers or agents: where clients send requests
+	Stick   bool     `yaml:"stick"`            // each KV client and lister stays with one agent
+	Via     string   `yaml:"via" takes:"word"` // servers or agents: where most clients send requests
 	Timeout Duration `yaml:"timeout"`          // client timeout for one operation
 
 	Groups    Sizes    `yaml:",inline"`
@@ -222,9 +222,9 @@ type Checks struct {
 	// Bounds, if set, requires that dead services and dead nodes are detected in time, even during faults. It is
 	// checked as an invariant.
 	Bounds string `yaml:"bounds" takes:"word"`
-	// Reigns is the check stable_leader: if set, it requires that a leader keeps leading unless a fault targets it.
-	// It is checked as an invariant.
+	// Reigns is the check stable_leader: if set, it requires that a leader keeps leading unless a fault targets it
+	// by name. It is checked as an invariant.
 	Reigns string   `yaml:"stable_leader" alias:"reigns" takes:"word"`
-	Outage Duration `yaml:"outage"` // the longest time without a write during the faults; 0: not checked
+	Outage Duration `yaml:"outage"` // the longest time without a successful write in the fault phase; 0: not checked
 	Behind Duration `yaml:"behind"` // the greatest age of default reads; 0: not checked
 }

@@ -77,7 +77,7 @@ func (r *Result) measure() {
 	r.Figures.Outages = outage.ByKind(injections, r.Figures.Leaderless, outage.Between(r.writes(), end))
 }
 
-// writes returns the return times of successful writes.
+// writes returns the return times of successful writes, including CAS operations whose comparison failed.
 func (r *Result) writes() (at []time.Duration) {
 	for _, o := range r.History {
 		if o.Kind != linearizability.Get && o.Outcome == linearizability.OK {

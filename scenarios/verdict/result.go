@@ -39,8 +39,8 @@ type Result struct {
 	Missed       []nemesis.Miss   `json:",omitempty"` // faults that were never injected
 	Requests     []Requests       `json:",omitempty"` // request counts by client group
 	Exercised    exercise.Summary `json:",omitzero"`
-	Passages     []nemesis.Hit    // hits of triggers, if the order requests them
-	Blocks       []explore.Moment `json:"-"` // when blocks of code ran, if the order requests that
+	Passages     []nemesis.Hit    // hits of triggers, if runner.Order requests them
+	Blocks       []explore.Moment `json:"-"` // when blocks of code ran, if runner.Order requests that
 	Leaders      []Leader         `json:"Reigns"`
 	Recovery     Recovered
 	Violations   []Violation
@@ -49,7 +49,7 @@ type Result struct {
 	History      []linearizability.Op
 	Transactions []linearizability.Txn // nil: no client uses transactions
 	Figures      Figures
-	Picture      string // porcupine's HTML visualization; only if the history is not linearizable
+	Picture      string // porcupine's HTML visualization; only if a history is not linearizable
 
 	Weakened []string `json:",omitempty"` // checks that were completed only in a weaker form
 	// ModelSkipped explains why the responses of fuzzers were not checked against the reference model.

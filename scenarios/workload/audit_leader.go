@@ -200,7 +200,7 @@ func auditGrace(a *auditor) {
 		grace = 25 * time.Second
 		ends  = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
 		ttl   = 10 * time.Second       // TTL of the imported session
-		// An absent node fails a minute after the leader's periodic check has missed it.
+		// An absent node fails a minute after the leader's periodic check has found that it is not a member.
 		absence = time.Minute
 	)
 	start := a.World.Now()

@@ -22,7 +22,7 @@ import (
 
 const httpPort = 8500
 
-// client works on the KV store with Consul's official Go client over the simulated network. It runs
+// client sends requests with Consul's official Go client over the simulated network. It runs
 // in a process of its own node.
 type client struct {
 	*shared
@@ -63,7 +63,7 @@ func (s *shared) start(nodes []*sim.Node, first int, run func(context.Context, *
 }
 
 // newClient returns a client that waits for a response for up to timeout. number identifies the client in
-// the histories, and is 0 if it records no operations.
+// the histories, and may be 0 if it records no operations.
 func (s *shared) newClient(number int, name string, n host.Network, timeout time.Duration) (*client, error) {
 	return s.newClientOf(s.Plan.Endpoints(), number, name, n, timeout)
 }
@@ -215,19 +215,19 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 	return nil
 }
 
-// neverContacted is a threshold for X-Consul-LastContact. A value this large comes from a server that has had no contact
-// with a leader since it started, or only brief contact. Such a server may have forwarded earlier stale reads to the
-// leader, so its own state may be older than those responses.
+// neverContacted is a threshold for X-Consul-LastContact. A value this large comes from a server that has not caught
+// up with a leader since it started, or since it forwarded a stale read to the leader. Its own state may be older than
+// its earlier responses.
 const neverContacted = 365 * 24 * time.Hour
 
-// forwarded reports whether a server other than the contacted one may serve a read in this consistency mode:
-// the leader, if the data are older than max_stale, or whichever server a client agent picks.
+// forwarded reports whether reads in this consistency mode need not be monotonic because they may be forwarded:
+// to the leader, if the data are older than max_stale, or to whichever server a client agent picks.
 func (c *client) forwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
 	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && w.Via == "agents"
 }
 
-// checkMonotonic checks that the index of a key does not decrease: on one process of a server, and in
+// checkMonotonic checks that the index of a key does not decrease: in stale reads on one process of a server, and in
 // consistent reads on all servers.
 func (c *client) checkMonotonic(o linearizability.Op, index uint64) {
 	where := fmt.Sprintf("%s, process %d, key %s", o.ServedBy, o.Life, o.Key)

@@ -165,7 +165,7 @@ func (k *contender) destroySession(ctx context.Context, session string) error {
 	})
 }
 
-// acquire retries until it holds the lock, and returns the fencing token, or 0 if the session ended first.
+// acquire retries until it holds the lock, and returns the fencing token, or 0 if the session may have ended.
 func (k *contender) acquire(ctx context.Context) (uint64, error) {
 	kv := k.servers[k.at].KV()
 	for k.renew(ctx) {
@@ -254,7 +254,7 @@ func (k *contender) recordAlive(requested time.Time, at time.Duration) {
 	}
 }
 
-// checkEnded reports a session that ended too early: before its TTL was over by the clock of any server, or
+// checkEnded reports a session that ended too early: before its TTL was over by the fastest clock, or
 // while its health checks passed. The sessions of a node that leaves the cluster end with it.
 func (k *contender) checkEnded() {
 	if k.Injected(faults.Leave, k.created, k.creator) {
@@ -272,7 +272,7 @@ func (k *contender) checkEnded() {
 }
 
 // checkEndedWhileHealthy reports a session that ended although its agent and job were healthy since it was seen
-// last.
+// last. It applies only with checks.bounds.
 func (k *contender) checkEndedWhileHealthy() {
 	m := k.machine
 	age := time.Since(k.renewed)
@@ -283,7 +283,8 @@ func (k *contender) checkEndedWhileHealthy() {
 	}
 }
 
-// hold writes to the resource while the lock is held. A write in flight cannot be canceled.
+// hold writes to the resource for a random time, while the contender believes that it holds the lock. A write in
+// flight cannot be canceled.
 func (k *contender) hold(ctx context.Context, token uint64) {
 	until := time.Now().Add(time.Duration(k.rng.Int64N(int64(maxHold))))
 	for time.Now().Before(until) && k.renew(ctx) {
