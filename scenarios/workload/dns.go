@@ -107,7 +107,7 @@ func (s *resolver) query(ctx context.Context, n host.Network, agent string, id u
 		sent := s.World.Now()
 		found, err := lookup(ctx, n, agent, q.name, id)
 		if err != nil {
-			continue // the agent is down, or an answer was lost
+			continue // the agent is down or returned an error, or a packet was lost
 		}
 		s.World.Recordf(trace.Op, "resolver", agent, "%s is at %v", q.name, found)
 		r := resolution{sent, s.World.Now(), found}
@@ -267,7 +267,7 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, seen cluster.Commits) er
 	return nil
 }
 
-// version holds the addresses of a service, and the log index at which they took effect.
+// version holds the addresses of a service's healthy instances, and the log index at which they took effect.
 type version struct {
 	index     uint64
 	addresses []string // sorted

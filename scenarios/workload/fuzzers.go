@@ -80,7 +80,7 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 	})
 }
 
-// Settle implements Workload. It reads the whole state, so that every write is followed by a read.
+// Settle implements Workload. It reads the state (see Generator.Audit), so that reads follow the last writes.
 func (w *fuzzers) Settle(*verdict.Recovered) {
 	if len(w.nodes) == 0 {
 		return

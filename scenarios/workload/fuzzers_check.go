@@ -145,13 +145,13 @@ func (w *fuzzers) clocks() apimodel.Clocks {
 	return c
 }
 
-// disturbances returns the Disturbed and Stalled periods of apimodel.History. Clock faults are left out, because the
-// guarantees must hold despite them.
+// disturbances returns the Disturbed and Stalled periods of apimodel.History. The guarantees must hold despite clock
+// faults, but a clock rate outside 0.8 to 1.25 makes the whole run disturbed.
 func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 	s, faults, clocks := w.Plan.Scenario, w.faultLog(), w.clocks()
 	always := []apimodel.Span{{To: math.MaxInt64}}
 	if s.Agent.Encryption != "" {
-		return always, always // the encryption workload restarts agents
+		return always, always // the encryption workload restarts or reloads agents
 	}
 	disturbed = []apimodel.Span{{To: faults.started()}}
 	if !hasWANBounds(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {

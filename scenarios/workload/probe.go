@@ -13,8 +13,8 @@ import (
 	"tribune/sim"
 )
 
-// Probe starts a client that tries a write on each endpoint in turn until one succeeds. healed is when the faults
-// ended. The returned function waits for the success, until the scenario's recovery.write has passed since healed.
+// Probe starts a client that retries a write across the endpoints until it succeeds. healed is when the faults and
+// restores ended. The returned function waits for the success, until recovery.write has passed since healed.
 func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
 	s.healed = healed
 	wrote := make(chan time.Duration, 1)
@@ -58,8 +58,8 @@ const (
 	readTimeout = 30 * time.Minute // for all keys, if the network or the servers do not respond
 )
 
-// ReadAll reads every key once more, to reveal lost writes. The function that it returns waits
-// for the end and returns the first error.
+// ReadAll reads the keys of the KV history and the bank accounts once more, to reveal lost writes. The function that
+// it returns waits for the end and returns the first error.
 func (s *shared) ReadAll() (wait func() error) {
 	read := make(chan error, 1)
 	s.reader.Start(s.readAll(read))

@@ -241,7 +241,7 @@ func (p *program) serve(ctx context.Context) {
 	}
 	for ctx.Err() == nil {
 		if err := agent.UpdateTTL("service:"+p.name, "", api.HealthPassing); err != nil {
-			err = errors.Join(err, agent.ServiceRegister(service)) // the agent may have a new disk
+			err = errors.Join(err, agent.ServiceRegister(service)) // the agent may have lost its data
 			p.World.Recordf(trace.Op, p.name, "", "service: %v", err)
 		}
 		sleep(ctx, programTTL/4)

@@ -40,11 +40,11 @@ func (r *record) differs(ports map[string]int, checks []api.HealthCheck) string 
 // registration is the state of a service as its registrar knows it.
 type registration struct {
 	port int // the last acknowledged port, or 0 if the service is deregistered
-	// pending holds the ports of requests without a response: each may still take effect,
+	// pending holds the ports of requests with an unknown outcome: each may still take effect,
 	// even after a later request.
 	pending     []int
 	maintenance bool
-	uncertain   bool // a change of the maintenance mode had no response
+	uncertain   bool // a change of the maintenance mode had an unknown outcome
 }
 
 // allows reports whether the service may currently have this port. Port 0 stands for a service that is not registered.

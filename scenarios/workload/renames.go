@@ -102,8 +102,8 @@ func (k *renamer) rename(ctx context.Context) {
 }
 
 // handleClaim handles the outcome of a request for the name of an agent, and reports a violation if it took the
-// name of a live agent. An agent that gossip saw as dead may lose its name, and gets it back when the node is
-// renamed again. After an unknown outcome the request may still take the name later.
+// name of a live agent. An agent that gossip saw as dead may lose its name until it is registered
+// again. After an unknown outcome the request may still take the name later.
 func (k *renamer) handleClaim(agent string, err error) {
 	r := k.records[agent]
 	if err != nil && strings.Contains(err.Error(), "is reserved by node") {
@@ -134,7 +134,7 @@ func (k *renamer) lostName() bool {
 	return len(r.claims) > 0
 }
 
-// releaseName renames the node at the end if it has the name of an agent, which could not register otherwise.
+// releaseName renames the node at the end if it has the name of an agent.
 func (k *renamer) releaseName() {
 	if !slices.Contains(k.Plan.AgentNames(), k.nodeName) {
 		return

@@ -239,9 +239,9 @@ func (s *services) Settle(r *verdict.Recovered) {
 	}
 }
 
-// settledWithAddresses is like settled, but also reports whether the catalog has all data of the agents' nodes. After
+// settledWithAddresses is like settled, but also reports whether the catalog has the agents' tagged addresses. After
 // a late message about an agent that left, or if a renamer took its name, the leader registers its node again,
-// without its tagged addresses. The agent adds them at its next full sync.
+// with only the address "lan". The agent adds the others at its next full sync.
 func (s *services) settledWithAddresses() (bool, string) {
 	for _, name := range s.Plan.AgentNames() {
 		a := s.Agent(name)
@@ -318,7 +318,7 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	return s.dns.resolved()
 }
 
-// quiescentTime is longer than the interval of a full anti-entropy sync.
+// quiescentTime is longer than the interval of a full anti-entropy sync, for up to 128 members.
 const quiescentTime = 70 * time.Second
 
 // falsePositiveWindow returns the time after the end of all faults in which the failure detector may still have a
@@ -329,8 +329,8 @@ func (s *services) falsePositiveWindow() time.Duration {
 }
 
 // maxRepairTime is how long the catalog may stay wrong after falsePositiveWindow. A late false positive lasts until
-// the leader's next push/pull sync (every 30 s). A delayed registration from an agent's previous process lasts until
-// the agent's next full sync.
+// the leader's next push/pull sync (every 30 s, for up to 32 members). A delayed registration from an agent's previous
+// process lasts until the agent's next full sync.
 const maxRepairTime = quiescentTime + 10*time.Second
 
 // checkQuiescent checks that a catalog that agrees with all agents does not change.
@@ -352,7 +352,7 @@ func (s *services) committed() uint64 {
 	return math.MaxUint64 // without a leader the commit index is unknown
 }
 
-// checkNoWrites reports registrations of client agents in the raft log after an index at which the catalog
+// checkNoWrites reports (de)registrations of client agents in the raft log after an index at which the catalog
 // agreed with all of them: each would wake all watchers although nothing has changed.
 func (s *services) checkNoWrites(since uint64) {
 	name := s.Leader()

@@ -40,7 +40,7 @@ type shared struct {
 	failed       int                   // operations in the history that did not succeed
 	transactions []linearizability.Txn // the bank clients' transactions
 	operations   int                   // number of operations that have an ID
-	healed       time.Duration         // when the fault phase ended, or 0 until then
+	healed       time.Duration         // when the faults and restores ended, or 0 until then
 	management   string                // secret of the ACL management token; empty until it is known
 
 	groups   []Group

@@ -95,7 +95,7 @@ func (t *tenant) run(ctx context.Context) {
 	t.waitingFor = "the creation and deletion of a token"
 	for ctx.Err() == nil && (t.healed == 0 || len(t.issued) == 0) {
 		t.cycleToken(ctx, &users)
-		// No change is in flight now, so the model knows the index of every change.
+		// No change awaits its response now, so the model has all indexes that it will learn.
 		t.checkUses()
 		if t.home == 0 && t.rng.IntN(4) == 0 {
 			_ = t.bootstrap(ctx) // bootstrap itself reports a second management token

@@ -72,7 +72,7 @@ type tokenUse struct {
 	agent string
 	right aclmodel.Right
 	call  time.Duration
-	meta  *api.QueryMeta // nil after an error
+	meta  *api.QueryMeta // nil after an error, and for writes and agentHealth
 	aclmodel.Response
 	downPolicy bool // refused because the agent could not resolve the token
 }

@@ -213,7 +213,7 @@ func (w *wan) Settle(r *verdict.Recovered) {
 	}
 }
 
-// settled reports whether every route has worked, and every datacenter was audited, since the faults ended.
+// settled reports whether every route has worked, and all write-once keys were checked, since the faults ended.
 func (w *wan) settled() (bool, string) {
 	for _, r := range w.routes {
 		if w.lastOK[r] <= w.healed || w.audited[r.to] <= w.healed {

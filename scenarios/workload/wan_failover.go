@@ -101,7 +101,7 @@ func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) err
 }
 
 // checkFailover requires a response from the nearest datacenter that certainly works, or from a nearer
-// one that may. Datacenters whose distances differ by less than the jitter count as equally near.
+// one that may. To allow for jitter, a round-trip time up to 20% plus 5 ms longer counts as equally near.
 func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, response string) {
 	ready := func(dc int) bool { return w.prepared[dc] > 0 && w.prepared[dc]+localLimit < call }
 	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.healthy(route{q.home, dc}, call) })

@@ -90,8 +90,8 @@ func (h *healthWatcher) mismatch(now, since time.Duration) string {
 		h.critical, changed, m.JobUp)
 }
 
-// checkTimely reports watchers that did not see a change in time. A watcher without any response gets one
-// client timeout of grace, since the first server that it tries may be unresponsive.
+// checkTimely reports watchers that did not see a change in time. A watcher without any response gets one extra
+// client timeout, since the first server that it tries may be unresponsive.
 func (w *healthWatchers) checkTimely(now time.Duration) {
 	for _, h := range w.all {
 		if !h.known && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {
