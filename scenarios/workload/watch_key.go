@@ -86,7 +86,7 @@ func (k *keyWatcher) observe(index uint64, value string) {
 	k.value = value
 }
 
-// settled implements watchers. All writes are over by then, and all servers have the same state.
+// settled implements watchers. All writes are over by then, and the leader has the final state.
 func (w *keyWatchers) settled() (bool, string) {
 	for _, k := range w.all {
 		resp, err := cluster.Query(w.Cluster, (*server.Server).KVGet,

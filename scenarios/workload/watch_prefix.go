@@ -23,8 +23,8 @@ var prefixWatchersGroup = Group{
 // watchedPrefix is the prefix that prefix watchers watch: some of the keys.
 const watchedPrefix = "k1"
 
-// prefixWatcher watches all keys with a prefix. Half of these watchers use stale reads and stay with one server,
-// even while it installs a snapshot. The others use consistent reads from any server.
+// prefixWatcher watches all keys with a prefix. Half of these watchers use stale reads and stay with one agent,
+// even a server that installs a snapshot. The others use consistent reads from any agent.
 type prefixWatcher struct {
 	*client
 	stale bool

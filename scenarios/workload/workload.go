@@ -45,7 +45,7 @@ import (
 type row struct {
 	new    func(*shared) Workload
 	groups []Group // its client groups; the KV clients belong to none
-	// invariants are those that only this workload checks (World.Violate).
+	// invariants are those that this workload adds to verdict.Invariants; see World.Violate.
 	invariants []verdict.Invariant
 	// describe, if not nil, adds to the description of a scenario's groups.
 	describe func(spec.Scenario) string

@@ -10,8 +10,8 @@ import (
 )
 
 // Write is the inverse of Read: it returns the text of a file for a struct with the tag "yaml" on
-// each field. It omits values equal to those in defaults, a struct of the same type. A list of structs
-// has one element per line. The comment, of any number of lines, comes first.
+// each field. It omits values equal to those in defaults, a struct of the same type, and zero entries of inlined maps.
+// A top-level list of structs has one element per line. The comment, of any number of lines, comes first.
 func Write(value, defaults any, comment string) []byte {
 	var b strings.Builder
 	if comment != "" {
@@ -33,7 +33,7 @@ func Write(value, defaults any, comment string) []byte {
 }
 
 // eachField calls f with the key of each field that differs from defaults, including fields of inlined
-// structs and entries of inlined maps.
+// structs, and with the key of each non-zero entry of an inlined map.
 func eachField(value, defaults reflect.Value, f func(key string, v, defaults reflect.Value)) {
 	if value.Kind() == reflect.Map {
 		for _, key := range sorted(value) {

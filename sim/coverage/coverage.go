@@ -2,7 +2,7 @@
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
 // that dies writes no counters. [Measure] returns the counters of one run, for a search; a [Collector] merges any
-// number of runs into a coverage profile. Outside both, GOCOVERDIR is unset and the binary prints a warning.
+// number of runs into a coverage profile. Outside both, the binary prints a warning unless GOCOVERDIR is set.
 package coverage
 
 import (

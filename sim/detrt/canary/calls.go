@@ -26,8 +26,8 @@ func callCanaries() []canary {
 	}
 }
 
-// systemCalls makes a system call of a node through each patched function. The node's kernel gives
-// the same response to all calls, which no real machine would. The last call ends the process.
+// systemCalls makes a system call of a node through each patched function of package syscall. The node's kernel
+// gives most calls the same response, which no real machine would. The last call ends the process.
 func systemCalls(out io.Writer) {
 	n := detrt.NewNode("n", 1)
 	n.SetKernel(func(c detrt.Call) (uintptr, syscall.Errno) {
@@ -172,7 +172,7 @@ func signals(out io.Writer) {
 	time.Sleep(time.Second)
 }
 
-// limits has a node change settings of the runtime, which all nodes share.
+// limits has a node try to change settings of the runtime, which all nodes share.
 func limits(out io.Writer) {
 	detrt.NewNode("n", 1).Go(func() {
 		fmt.Fprintln(out, runtime.GOMAXPROCS(2), runtime.GOMAXPROCS(1))
@@ -188,7 +188,7 @@ func limits(out io.Writer) {
 	time.Sleep(time.Second)
 }
 
-// statistics has a node read statistics about the real process.
+// statistics has a node try to read statistics about the real process.
 func statistics(out io.Writer) {
 	detrt.NewNode("n", 1).Go(func() {
 		var m runtime.MemStats

@@ -1,5 +1,5 @@
 // Program canary contains a small program for each source of nondeterminism that the patches of
-// sim/detrt remove. Without its patch, the output of the program differs between runs. The tests
+// sim/detrt remove. Without its patch, a program's output is wrong or differs between runs. The tests
 // run each program in child processes, with and without perturbations, and compare the outputs.
 package main
 

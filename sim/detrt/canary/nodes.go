@@ -317,7 +317,7 @@ func stopWithLock(out io.Writer) {
 }
 
 // memory shows that the goroutines and timers of a frozen node do nothing, and that their memory is
-// free from that moment on.
+// garbage from that moment on.
 func memory(out io.Writer) {
 	type object struct{ p *int }
 	freed := 0

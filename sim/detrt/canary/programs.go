@@ -234,7 +234,7 @@ func yield(out io.Writer) {
 }
 
 // outside uses package-level state (the pools of package fmt) that goroutines outside the bubble also use. Its output
-// is deterministic only if those goroutines do not run during the simulation.
+// is deterministic only if those goroutines stay out of the bubble's run queue.
 func outside(out io.Writer) {
 	results := make(chan string)
 	for i := range 20 {
