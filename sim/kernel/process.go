@@ -10,7 +10,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// Process IDs and the user. A node has one process. ppid stands for the process that started it;
+// Process IDs, and the user and group ID. A node has one process. ppid stands for the process that started it;
 // commands have higher numbers.
 const (
 	pid  = 2

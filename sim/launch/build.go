@@ -39,7 +39,7 @@ type Options struct {
 	// Cover lists patterns of the packages that get coverage counters, as for go build -coverpkg. Package
 	// coverage reads them.
 	Cover []string
-	// Omit names patches of sim/detrt to leave out, for the canaries.
+	// Omit names patches of sim/detrt or sim/libraries to leave out, for tests of those patches.
 	Omit []string
 	// Output is the file to write; empty for a file in the user's cache.
 	Output string

@@ -97,12 +97,12 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	return fmt.Errorf("build %s with the deterministic runtime: %w\n%s", o.Package, err, stderr)
 }
 
-// buildLog parses the output of `go build -v`: the import path of each package after its
-// compilation, and errors. Or it parses the commands that `go test -c -x` prints.
+// buildLog parses the output of `go build -v`: the import path of each package when its
+// compilation starts, and errors. Or it parses the commands that `go test -c -x` prints.
 type buildLog struct {
 	line     *progress.Line // nil for none
 	list     func() string  // returns the packages to compile
-	begin    time.Time      // when the first package was compiled
+	begin    time.Time      // when the first compilation started
 	commands bool           // the output is that of -x, not -v
 
 	unfinished  []byte // an incomplete line

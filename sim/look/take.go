@@ -13,9 +13,9 @@ type Question = Query
 // Query requests a part of its state from the program of a node.
 type Query struct {
 	Part string
-	// Ask passes the part to its callback. It runs on its own goroutine in the node's process, since the
-	// result may depend on the node's clock, and may block forever. The result is encoded once the world is
-	// idle: if Ask is still filling it in then, it is incomplete.
+	// Ask passes the part to its callback. It runs on its own goroutine, and may block forever. Unless the node is
+	// paused, that goroutine is in the node's process, since the result may depend on the node's clock. The result
+	// is encoded once the world is idle: if Ask is still filling it in then, it is incomplete.
 	Ask func(result func(any))
 }
 

@@ -14,7 +14,7 @@ import (
 	"tribune/sim/casefile"
 )
 
-// Problem is an error in a fault.
+// Problem is an error in a fault or a branch.
 type Problem struct {
 	Field string // its YAML key; empty: the fault as a whole
 	Text  string // one line

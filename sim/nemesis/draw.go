@@ -15,7 +15,7 @@ import (
 type Injection struct {
 	Fault
 	Begin time.Duration // its time; for a triggered fault, hits before it do not count
-	For   time.Duration // untilHealed if the fault has no duration
+	For   time.Duration // without a duration: untilHealed, or 0 if Kind.Instant or Kind.Restarts
 	Later time.Duration // delay after the trigger's hit
 	Hits  []string      // the nodes; a role, "here" or "peer" is resolved at the time of the injection
 	Spare string        // replaces the randomly chosen end of a link if both ends resolve to the same node
@@ -53,7 +53,8 @@ func (s Injection) cuts() string {
 }
 
 // Draw returns the injections of faults that begin before end, sorted by time. The seed determines their times and
-// targets. Each fault has its own random stream, so removing one fault does not change the injections of the others.
+// targets. Each fault's random stream is named after its ID (see IDs), so removing one fault changes the injections
+// of another only if that renumbers it.
 func (c Topology) Draw(faults []Fault, seed uint64, end time.Duration) []Injection {
 	var all []Injection
 	for i, id := range IDs(faults) {
@@ -63,8 +64,8 @@ func (c Topology) Draw(faults []Fault, seed uint64, end time.Duration) []Injecti
 	return all
 }
 
-// IDs returns IDs that depend on the faults' fields, and not on their positions in the list. Equal
-// faults are numbered.
+// IDs returns IDs that depend on some of the faults' fields, such as kind, target and time, but not duration.
+// Faults that agree in those fields are numbered in list order.
 func IDs(faults []Fault) []string {
 	seen := map[string]int{}
 	ids := make([]string, len(faults))
