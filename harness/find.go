@@ -276,7 +276,7 @@ func (s subject) Fresh(number uint64) Case {
 }
 
 func (s subject) Vary(number uint64, parent, other Case) Case {
-	if len(s.system.Faults.Kinds) == 0 { // only the seed can vary
+	if len(s.system.Faults.Kinds) == 0 { // there are no faults to vary
 		return s.Fresh(number)
 	}
 	r := sim.Stream(number, "vary")

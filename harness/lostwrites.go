@@ -15,8 +15,8 @@ import (
 // that a node has lost. It also reports a test whose requests the service never accepts, or whose reads never
 // return a written value.
 //
-// Do must set ServedBy on every operation, Done on an accepted write, and Found and Seen on a successful read. Reads
-// have the kind get or GET. A read "shows" a write if its Seen contains the write's Value.
+// Do must set Done on an accepted write, Found and Seen on a successful read, and ServedBy unless it is Client.At.
+// Reads have the kind get or GET. A read "shows" a write if its Seen contains the write's Value.
 //
 // A read must show the last write to the same key on the same node, unless another write to that key or to a parent or
 // child path (such as /notes and /notes/1) was accepted since. If a read shows several writes, the key is treated as a

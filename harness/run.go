@@ -120,8 +120,8 @@ func (r *run) shutDown() {
 	wait.Wait()
 }
 
-// clientTimeLimit returns the longest time that a client needs for its last operations. The same limit applies to
-// all attempts of one operation.
+// clientTimeLimit returns the longest time that a client needs for its last operations. It also limits the
+// attempts to send one request of System.Agree to one node.
 func (r *run) clientTimeLimit() time.Duration {
 	return lastOperations * (2*r.system.Every + r.system.Timeout)
 }

@@ -86,14 +86,14 @@ type System struct {
 	Start time.Time
 
 	// Agree lists read requests to which all nodes must give the same response. An extra client sends each of
-	// them to each node with Do, twice. The first time is Settle after the last fault has ended; from that
+	// them to each node with Do, in two comparisons. The first is Settle after the last fault has ended; from that
 	// end until the responses arrive, operations other than get and GET are held back, so that they cannot
-	// overwrite a difference. A case without faults skips this comparison. The second time is Settle after the clients
+	// overwrite a difference. A case without faults skips this comparison. The second is Settle after the clients
 	// are done. Only these last requests are in the history that Anomalies and Check get, at its end.
 	Agree []linearizability.Op
 
 	// Allow lists what a run need not exercise. Without it, a node that keeps failing after the faults, a kind of
-	// operation that never succeeds, and a case in which no fault is injected are problems.
+	// operation that never succeeds, and a hand-written case none of whose faults is injected are problems.
 	Allow Allow
 	// Strict makes the warnings in Result.Exercised problems, too.
 	Strict bool

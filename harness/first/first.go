@@ -69,7 +69,7 @@ type source struct {
 	ast  *ast.File
 }
 
-// Commands lists the folders beneath dir that have a func main, sorted.
+// Commands lists the folders in the tree of dir that have a func main, sorted.
 func Commands(dir string) ([]string, error) {
 	var found []string
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {

@@ -306,7 +306,7 @@ func (a *Agent) Leave(ctx context.Context) error {
 const drainTime = 2 * time.Second
 
 // Close stops the agent and waits for its goroutines. It cancels the contexts of HTTP requests in
-// progress, so blocking queries return their current results, and waits up to two seconds for the responses.
+// progress, so blocking queries return at once, and waits up to two seconds for the responses.
 func (a *Agent) Close() error { return a.close.do(a.shutdown) }
 
 func (a *Agent) shutdown() error {

@@ -8,7 +8,7 @@ import (
 )
 
 // warnIfUnprotected logs a warning that lists the disabled security features, if the agent listens
-// on an address other than loopback.
+// for gossip, RPC or the HTTP API on an address other than loopback.
 func (a *Agent) warnIfUnprotected() {
 	c, rpc := a.config, a.config.TLS.InternalRPC
 	cluster := slices.ContainsFunc([]string{c.BindAddr, c.SerfLAN, c.WAN.Bind}, func(address string) bool {

@@ -80,7 +80,7 @@ func (a *Agent) registerAutopilotMetrics(s *server.Server) {
 func countVoters(s *server.Server) (alive, all int) {
 	group, err := s.Raft().Servers()
 	if err != nil {
-		return 0, 1 // a group that cannot be read is not healthy; the server logs the error
+		return 0, 1 // a group that cannot be read is not healthy
 	}
 	status := map[string]int{}
 	for _, m := range s.Members() {

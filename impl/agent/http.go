@@ -146,7 +146,7 @@ func (a httpAgent) Listen(level string, asJSON bool) (<-chan string, func(), err
 		format = logging.JSON
 	}
 	lines, stop := a.hub.Listen(format, minLevel)
-	a.log.Info("streaming the log to a monitor client", "level", cmp.Or(level, "info")) // the first line that the client receives
+	a.log.Info("streaming the log to a monitor client", "level", cmp.Or(level, "info")) // the client's first line, unless filtered
 	return lines, stop, nil
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // hostInfo describes the agent's machine, using data from the kernel (Linux: proc(5)). Unreadable
-// parts are omitted and reported in Errors.
+// parts are left empty and reported in Errors.
 func hostInfo() api.AgentHost {
 	a := api.AgentHost{CollectionTime: time.Now().UnixNano()}
 	read := func(name string) string {
