@@ -75,7 +75,7 @@ type Options struct {
 // Stop is a moment at which a run stops for an inspection. Until then the run is the same as
 // without a Stop.
 type Stop struct {
-	// Event is the number of the last event before the stop, counted from 0. After is the time
+	// Event is the number of the last trace event before the stop, counted from 0. After is the time
 	// between that event and the stop.
 	Event uint64
 	After time.Duration
@@ -136,7 +136,7 @@ func (w *World) WaitIdle() {
 }
 
 // Live collects garbage and returns the number of bytes in use, for all nodes and the world
-// together. It counts objects of the sizes that runtime.MemStats lists (up to 19 kB); larger
+// together. It counts objects of the sizes that runtime.MemStats lists (up to 18 KiB); larger
 // objects are buffers. No virtual time passes. Call it on a goroutine of the world, before any
 // Settle.
 func (w *World) Live() (bytes uint64) {
@@ -254,8 +254,8 @@ func (w *World) refuse(r *kernel.Refusal) {
 	os.Exit(1)
 }
 
-// tick reschedules itself after each Options.Pulse. It also flushes the trace, so that the trace is complete if
-// the process dies.
+// tick reschedules itself after each Options.Pulse. It also flushes the trace, so that the trace is complete up to
+// the last tick if the process dies.
 func (w *World) tick() {
 	w.mu.Lock()
 	_ = w.trace.Flush() // the flush at the end returns the error again
@@ -316,7 +316,7 @@ func (w *World) Record(e trace.Event) {
 
 // OutOfBand calls f without side effects on the run's random streams. The run continues as if f had consumed no
 // random numbers, not even for the hash seed of a new map. Observers use it to leave the run unchanged. f must
-// not block.
+// not block, or start or wake goroutines.
 func (w *World) OutOfBand(f func()) { detrt.OutOfBand(f) }
 
 // Observe calls f for each event of the trace as it happens, and for each log line of nodes at or
@@ -325,7 +325,7 @@ func (w *World) OutOfBand(f func()) { detrt.OutOfBand(f) }
 //
 // f runs on the goroutine that causes the event, which may belong to a node and may hold locks of
 // the network and of the node's disk. So f must neither block nor call the network or a disk; After
-// can do that later.
+// can defer calls that do not block.
 func (w *World) Observe(minLevel slog.Level, f func(trace.Event)) {
 	w.observers = append(w.observers, observer{minLevel, f})
 }
@@ -370,7 +370,7 @@ func (w *World) Fingerprint() string {
 	return w.trace.Fingerprint()
 }
 
-// DeliveredBytes returns the number of bytes that the network has delivered.
+// DeliveredBytes returns the number of bytes that the network has delivered, not counting TCP acknowledgements.
 func (w *World) DeliveredBytes() uint64 { return w.deliveredBytes.Load() }
 
 // Events returns the number of events in the world's event queue that have run.

@@ -62,7 +62,7 @@ func (n *inode) find(dir string, wanted *inode) (name string, ok bool) {
 }
 
 // Matches reports whether a file's name matches a pattern (path.Match). A pattern with a slash
-// applies to the whole path from the root, and any other one to its last part. The pattern ""
+// applies to the whole path from the root, and any other one to the base name. The pattern ""
 // matches all names, and an invalid one matches none.
 func Matches(pattern, name string) bool {
 	if pattern == "" {
@@ -78,7 +78,7 @@ func Matches(pattern, name string) bool {
 	return ok && err == nil
 }
 
-// last returns the last part of a path.
+// last returns the last element of a path.
 func last(name string) string { return path.Base(path.Clean("/" + name)) }
 
 // change applies steps to the names that programs see, and adds them to the journal.

@@ -127,7 +127,7 @@ func (n *inode) flushTruncations(number int, err error) {
 }
 
 // loseTruncations undoes a random suffix of n.truncations, with all later changes of the length. Later writes to the
-// sectors before a truncation may survive, since these kept their place on the disk.
+// sectors below a truncation's offset may survive, since these kept their place on the disk.
 func (n *inode) loseTruncations(d *Disk) {
 	if len(n.truncations) == 0 {
 		return

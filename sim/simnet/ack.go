@@ -203,8 +203,7 @@ func (t *rtt) measure(took time.Duration) {
 	t.srtt += (took - t.srtt) / 8
 }
 
-// timeout returns the retransmission timeout. As in Linux, the minimum is added to the round-trip
-// time.
+// timeout returns the retransmission timeout. As in Linux, minRTO bounds the deviation term, not the sum.
 func (o *sender) timeout() time.Duration {
 	if o.rtt.srtt == 0 {
 		return initialRTO

@@ -13,8 +13,8 @@ const initialWindow = 10 * minSegment
 type congestion struct {
 	cwnd      uint64 // the congestion window
 	ssthresh  uint64 // the slow start threshold
-	recover   uint64 // nxt when the last loss was detected; recovery ends when una reaches it
-	slowStart bool   // the current recovery began with a timeout, so it uses slow start
+	recover   uint64 // nxt at the start of the last recovery; recovery ends when una reaches it
+	slowStart bool   // the current recovery has had a timeout, so it uses slow start
 }
 
 // segmentSize returns the maximum segment size between two hosts, ignoring rules. On links with
@@ -68,8 +68,8 @@ type rateReduction struct {
 	sent    uint64 // bytes sent since then
 }
 
-// enterRecovery halves the slow start threshold after a loss, once for all data in flight at that time
-// (RFC 5681, section 3.2).
+// enterRecovery sets the slow start threshold to half the window after a loss, once for all data in flight at that
+// time (RFC 5681, section 3.2).
 func (o *sender) enterRecovery() {
 	o.scoreboard.probe = probe{}
 	if o.una < o.recover {

@@ -120,8 +120,8 @@ type delivery struct {
 }
 
 // decide determines whether and when a packet arrives, and records a loss in the trace. flow points to the arrival
-// time of the previous packet of the same stream, and is nil for a datagram. It keeps a stream's packets in order,
-// unless a rule delays them. The caller holds the lock.
+// time of the previous packet of the same stream, or is nil, as for a datagram. It keeps a stream's packets in
+// order, unless a rule delays them. The caller holds the lock.
 func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Duration) (delivery, bool) {
 	p.From = from.name
 	p.To = to.name

@@ -40,7 +40,7 @@ func Bridge(bridge string, sets ...[]string) Match {
 }
 
 // Ring arranges hosts in a ring and matches packets between hosts that are not neighbours. Each
-// host reaches a majority, and no two hosts reach the same one. With fewer than four hosts, all are
+// host reaches a majority, and no two hosts reach the same majority. With fewer than four hosts, all are
 // neighbours.
 func Ring(hosts []string) Match {
 	position := map[string]int{}

@@ -39,7 +39,7 @@ func (p *Packet) parts() int { return (p.Size + mtu - 1) / mtu }
 // Match selects packets for a rule; nil selects all.
 type Match func(*Packet) bool
 
-// Rule changes the delivery of packets. Each link direction has its own Decide function.
+// Rule changes the delivery of packets between different hosts. Each link direction has its own Decide function.
 type Rule struct {
 	// Name identifies the rule in the trace, and its random streams.
 	Name string
@@ -121,7 +121,7 @@ func (l *link) applyRule(n *Network, r *installed, p *Packet, now time.Duration)
 	return a.decide(p, now, a.rng)
 }
 
-// abort, a deferred function, ends the run if the rule panics. Rules run on the goroutine of the sending node.
+// abort, a deferred function, ends the run if the rule panics. Rules may run on a goroutine of the sending node.
 func (r *installed) abort(p *Packet) {
 	if value := recover(); value != nil {
 		detrt.Abort(fmt.Sprintf("the network rule %s for a packet from %s to %s", r.Name, p.From, p.To), value)

@@ -56,8 +56,8 @@ func (i *receiver) spans() []span {
 	return all
 }
 
-// processAck processes an acknowledgement. It returns the number of newly acknowledged bytes, and the
-// round-trip time of the last ones sent. That is 0 if one of them was retransmitted (Karn's
+// processAck processes an acknowledgement. It returns the number of newly acknowledged bytes, and a
+// sample of the round-trip time, or 0 for none. A retransmitted segment gives no sample (Karn's
 // algorithm, RFC 6298, section 3).
 func (b *scoreboard) processAck(a ack, minRTT time.Duration) (newlyAcked uint64, rtt time.Duration) {
 	acked := 0
@@ -151,7 +151,7 @@ func (b *scoreboard) markDelivered(f *sentSegment, now, minRTT time.Duration) ti
 	return took
 }
 
-// markOverdue marks segments as lost if they were sent before one that has arrived, and more than a round trip
+// markOverdue marks segments as lost if they were sent before one that has arrived, and at least a round trip
 // plus grace ago. It returns the number of newly lost bytes.
 func (b *scoreboard) markOverdue(now, grace time.Duration) (found uint64) {
 	b.lossCheckAt = 0

@@ -2,8 +2,8 @@
 // behave like those of package net. Its links delay, lose and reorder packets, and faults add rules
 // to them.
 //
-// Each step of a packet is an event in the world's event queue. The network has no goroutines, and no
-// timers besides the deadlines that a program sets on its own sockets, which run on that program's
+// The world's event queue drives packets and protocol timers. The network has no goroutines, and no
+// runtime timers besides the deadlines that a program sets on its own sockets, which run on that program's
 // clock. Sockets belong to the host's kernel: they acknowledge, buffer and retransmit while their
 // process is paused, and outlive it for as long as a real kernel would keep them.
 //
@@ -22,7 +22,7 @@
 // docs/calibration.md compares this model with Linux.
 //
 // Random choices come from separate streams: one for each link direction, and one for each rule on
-// each link direction. So removing a rule does not change any other random choice.
+// each link direction. So a rule consumes no random numbers of a link or of another rule.
 package simnet
 
 import (

@@ -11,11 +11,11 @@ type Socket struct {
 	Local  string // "IP:PORT"
 	Remote string // "IP:PORT" of the other end, if there is one
 	Peer   string // the other end's host, if there is one
-	Unread int    // bytes that the program has not read; for a listener, streams that it has not accepted
+	Unread int    // unread bytes, for UDP with headers; for a listener, streams that wait for Accept
 	Unsent int    // bytes that the other end has not acknowledged
 }
 
-// Sockets lists the host's listeners, streams and datagram sockets, each sorted by port.
+// Sockets lists the host's listeners (by port), streams (by local address) and datagram sockets (by port).
 func (s *Stack) Sockets() []Socket {
 	s.net.mu.Lock()
 	defer s.net.mu.Unlock()

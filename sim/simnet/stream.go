@@ -114,7 +114,8 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 	return take, wait, nil
 }
 
-// Close closes the program's side. The kernel continues to send written data.
+// Close closes the program's side. The kernel continues to send written data, unless received data is
+// unread: then it resets the stream.
 func (s *stream) Close() error {
 	c := s.c
 	s.readDeadline.Stop()

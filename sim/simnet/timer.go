@@ -84,8 +84,8 @@ func (o *sender) deadline() time.Duration {
 	return at
 }
 
-// onTimeout acts at the deadline. After a full timeout, all data in flight counts as lost and the
-// stream returns to slow start, with a first flight of one packet.
+// onTimeout acts at the deadline. After a full timeout, data in flight for at least a round trip counts as lost
+// and the stream returns to slow start, with a first flight of one packet.
 func (c *conn) onTimeout() {
 	o := &c.out
 	now := c.stack.net.sched.Now()

@@ -74,9 +74,9 @@ func oneLine(r rune) rune {
 //	term  = field operator value .
 type parser struct {
 	text string
-	rest int    // offset after the current word
-	word string // the current word; "" at the end
-	at   int    // offset of the current word
+	rest int    // offset after the current token
+	word string // the current token; "" at the end
+	at   int    // offset of the current token
 }
 
 // fail ends the parsing with an error.
@@ -87,8 +87,8 @@ func (p *parser) fail(at int, format string, args ...any) {
 // operators lists the comparison operators, longer ones first.
 const operators = "!= <= >= = < > ~"
 
-// next reads the next word: a parenthesis, an operator, a quoted string with its quotes, or other
-// characters up to any of these or a blank.
+// next reads the next token: a parenthesis, an operator, a quoted string with its quotes, or other
+// characters up to any of these or a space.
 func (p *parser) next() {
 	for p.rest < len(p.text) && p.text[p.rest] == ' ' {
 		p.rest++
@@ -122,7 +122,7 @@ func (p *parser) next() {
 	p.rest += length
 }
 
-// accept skips the current word if it equals the given one.
+// accept skips the current token if it equals the given one.
 func (p *parser) accept(word string) bool {
 	if p.word != word {
 		return false

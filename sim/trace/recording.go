@@ -20,7 +20,7 @@ import (
 const (
 	magic      = "tribune trace 2\n"
 	maxStrings = 1 << 16
-	maxText    = 1 << 20 // longer strings are cut
+	maxText    = 1 << 20 // longer strings are truncated
 )
 
 // Recording is a Recorder that computes the fingerprint of all events, keeps the latest ones in

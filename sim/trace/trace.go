@@ -1,5 +1,5 @@
-// Package trace records the events of a simulated world: every delivery, drop, connection, disk
-// operation, fault, log line and client operation, with its virtual time and node. A SHA-256 of all
+// Package trace records the events of a simulated world: deliveries, drops, connections, disk changes
+// and syncs, faults, log lines and client operations, with their virtual time and node. A SHA-256 of all
 // events in order is the run's fingerprint: two runs with the same fingerprint are the same run.
 package trace
 
@@ -20,7 +20,7 @@ const (
 	DiskWrite
 	DiskSync
 	DiskMeta // create, mkdir, rename, remove, truncate
-	DiskFail // an injected or natural error
+	DiskFail // an injected error, or a full disk
 	Fault    // a fault began or ended
 	Life     // a node was started, stopped, killed, paused, resumed, or lost unsynced data
 	Log      // a log line of the node
@@ -33,7 +33,7 @@ type Event struct {
 	At   time.Duration // true virtual time since the beginning of the world
 	Node string        // empty: the world itself
 	Kind Kind
-	Peer string // the other node, the file or the operation, depending on Kind
+	Peer string // the other node or the file, depending on Kind
 	Size int64  // bytes, if the kind has a size
 	Sum  uint64 // hash of the payload, if there is one
 	Text string // further details

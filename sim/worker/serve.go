@@ -42,7 +42,7 @@ const (
 	responseFD = 4
 )
 
-// One case in repeatEvery runs twice, to check determinism.
+// The first case and one in repeatEvery run twice, to check determinism.
 const repeatEvery = 50
 
 // Serve works for the campaign that has started this program, until the campaign or the context ends.
