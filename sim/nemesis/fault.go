@@ -39,7 +39,7 @@ type Fault struct {
 
 	Duplicate float64  `yaml:"duplicate" takes:"share"`        // probability that a packet is duplicated
 	Reorder   float64  `yaml:"reorder" takes:"share"`          // probability that a packet is reordered
-	By        Duration `yaml:"by" hint:"delay,latency,offset"` // added latency, a clock's jump, or the down time of a flap
+	By        Duration `yaml:"by" hint:"delay,latency,offset"` // a delay, a clock's jump, or the down time of a flap
 	Period    Duration `yaml:"period"`                         // the length of one down-and-up cycle of a flap
 	Size      int      `yaml:"size"`                           // bytes; for bit-rot, bits
 	Bandwidth int64    `yaml:"bandwidth"`                      // bits per second of each link direction

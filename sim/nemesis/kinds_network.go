@@ -81,7 +81,7 @@ func (s Injection) link(one, other []string) simnet.Match {
 }
 
 // cut matches the packets that a partition blocks. Nodes outside the topology, such as clients, still
-// reach all nodes.
+// reach all nodes, unless they are the target.
 func (s Injection) cut(targets, names []string) simnet.Match {
 	rest := except(names, targets)
 	switch s.Shape {

@@ -87,7 +87,7 @@ func (c Topology) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
 	return []string{one, other}, spare
 }
 
-// narrow limits a link fault to a single link between its target and a random node.
+// narrow limits a link fault to a single link between two random servers. A target of "here" or "peer" stays.
 func (f *Fault) narrow(oneWay bool) {
 	if !slices.Contains(linkKinds(), f.Kind) {
 		return

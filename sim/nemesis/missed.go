@@ -21,7 +21,7 @@ type Cause string
 // The causes.
 const (
 	NoTarget  Cause = "no target"  // no node had the role, or both ends of the link were one node
-	TooEarly  Cause = "too early"  // it targets a role at 0s only, before any node has started
+	TooEarly  Cause = "too early"  // it targets a role at 0s only, before any node has that role
 	NoTrigger Cause = "no trigger" // its trigger did not fire often enough during the fault phase
 	TooLate   Cause = "too late"   // its time is after the fault phase
 )

@@ -79,7 +79,7 @@ func (n *Nemesis) Schedule(injections []Injection) {
 	}
 }
 
-// Inject starts a fault now and ends it after its time. It does nothing after Heal, or if no node
+// Inject starts a fault now and ends it after its duration. It does nothing after Heal, or if no node
 // has the role of its target.
 func (n *Nemesis) Inject(s Injection) {
 	if n.ended {
@@ -158,7 +158,7 @@ func (n *Nemesis) targets(s Injection) (targets []string, vacant string) {
 	return targets, ""
 }
 
-// holder returns the node with a role, or the first of the candidates for a shared role; "" for none.
+// holder returns the node with a role, or the first running candidate that has a shared role; "" for none.
 func (n *Nemesis) holder(role Role, candidates []string) string {
 	if role.Unless == "" {
 		return n.cluster.Who(role.Name)

@@ -24,7 +24,7 @@ type Mix struct {
 	Triggered int
 	// Triggers are the triggers to choose from. Only notable ones are used; see [Topology.NotableTriggers].
 	Triggers []Trigger
-	// Together is the percentage of faults that fire when another one begins. In reality, faults
+	// Together is the percentage of the remaining faults that fire when another one begins. In reality, faults
 	// with a common cause, such as a broken switch, happen together.
 	Together int
 

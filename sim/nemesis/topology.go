@@ -87,7 +87,7 @@ func (c Topology) isMinority(target string) bool {
 	return target == minority && !role && !slices.Contains(c.members(), target)
 }
 
-// words lists all valid targets.
+// words lists all valid targets, and "servers".
 func (c Topology) words() []string {
 	words := slices.Concat([]string{"random", minority, "majority", "all", here, peer, servers}, c.members())
 	for _, r := range c.Roles {

@@ -58,7 +58,7 @@ type triggers struct {
 }
 
 // Arm arms the injections with a trigger. It makes the world report only the events that they need.
-// Call it once, before the first node starts.
+// Call it once, before the first node is added.
 func (n *Nemesis) Arm(injections []Injection) {
 	t := &triggers{nemesis: n}
 	byFault := map[string]*armed{}

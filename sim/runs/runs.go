@@ -45,7 +45,7 @@ type Spec struct {
 // Options select data that a run sends besides its result. They do not change the run.
 type Options struct {
 	Trace    bool       // send all events
-	Passages int        // number of hits to record of each trigger and node
+	Passages int        // number of hits to record of each notable trigger and node
 	Look     *look.Stop `json:",omitempty"` // ends the run at a moment, to take a snapshot
 	Blocks   bool       `json:",omitempty"` // record when blocks of code ran; the binary must have coverage counters
 }
@@ -75,7 +75,7 @@ type Death = ExitError
 type ExitError struct {
 	Name   string // the system's name
 	Seed   uint64
-	Err    error  // the exit error of the process
+	Err    error  // the exit error of the process, or a system call that is not simulated
 	Output string // its standard error: the cause, and the stacks of its goroutines
 }
 

@@ -36,13 +36,13 @@ type System interface {
 
 // Plan describes a run before its world exists.
 type Plan struct {
-	World    sim.Options         // the run sets Trace, Stop and Refused
-	Cast     nemesis.Topology    // the topology; the run records the hits of its triggers
+	World    sim.Options         // the run sets Trace, Stop, Sample and Refused
+	Cast     nemesis.Topology    // the topology; the run records the hits of its notable triggers
 	Faults   []nemesis.Fault     // the run reports those that were never injected
 	Branches []nemesis.Branch    // the branches, whose faults are reported too
-	Strikes  []nemesis.Injection // the injections, generated from Faults
+	Strikes  []nemesis.Injection // the injections, generated from Faults and Branches
 	Duration time.Duration       // length of the fault phase
-	// New creates the nodes, and the faults with their triggers armed (Nemesis.Arm).
+	// New creates the Nemesis and arms its triggers (Nemesis.Arm), and then adds the nodes.
 	New func(*sim.World) System
 }
 

@@ -131,8 +131,8 @@ func (v View) SetModified(name string, t time.Time) {
 	}
 }
 
-// Provide creates a directory and its parents, and makes them durable at once, like the directories of an installed
-// system.
+// Provide creates a directory and its parents, and makes the new ones durable at once, like the directories of an
+// installed system.
 func (v View) Provide(dir string) {
 	d := v.disk
 	d.mu.Lock()

@@ -18,7 +18,7 @@ const (
 	sectorSize = 512
 	pageSize   = 4096
 
-	maxName = 255          // bytes in one part of a path
+	maxName = 255          // bytes in one component of a path
 	maxSize = 1<<44 - 4096 // bytes in a file, as on ext4
 )
 

@@ -10,8 +10,7 @@
 //     it;
 //   - a prefix of its unsynced truncations. A truncation is atomic, as with ext4's orphan list: if it is
 //     lost, the bytes that it removed are back, and later writes to that range are lost too;
-//   - for each name in an unsynced directory, a prefix of its changes. A renamed file has
-//     either its old or its new name.
+//   - for each name in an unsynced directory, a prefix of its changes. A rename is atomic.
 //
 // After a failed sync the data is in the cache and counts as clean, but is not in stable storage. A
 // later sync does not write it (Rebello et al., Can Applications Recover from fsync Failures?,

@@ -91,7 +91,7 @@ type FailRule struct {
 	// Op is "open", "read", "write", "sync", "syncdir", "rename", "remove", "truncate", "mkdir" or
 	// "stat"; "" for all.
 	Op          string
-	Glob        string                     // pattern of the file's name (Matches)
+	Glob        string                     // pattern of the file's name (Matches); for a rename, of the old one
 	Choose      func(op, name string) bool // selects among these operations; nil: all
 	Probability float64                    // 0 counts as 1
 	Skip        int                        // number of matching operations that succeed first
