@@ -17,6 +17,5 @@
 // all timers are the kernel's.
 //
 // `make calibrate` runs it, as root, in about a quarter of an hour. The exit status is 1 if a
-// measurement differs by more than its bound. docs/calibration.md has the results and explains the
-// differences.
+// verdict is DIFFERS. docs/calibration.md has the results and explains the differences.
 package main

@@ -20,7 +20,7 @@ import (
 type Machine struct {
 	// Sync holds the durations of fsyncs after a small write.
 	Sync []time.Duration
-	// Message holds the one-way overhead of a message, in addition to the link: two kernels, the
+	// Message holds the one-way overhead of a message, in addition to the link: two network stacks, the
 	// router, and waking and running both programs. It is half the duration of a request over a
 	// link without delay.
 	Message []time.Duration

@@ -22,8 +22,8 @@ import (
 
 // Exit statuses.
 const (
-	exitOK      = 0 // all measurements are within their bounds, or the machine cannot measure
-	exitDiffers = 1 // a measurement exceeds its bound, or failed
+	exitOK      = 0 // no verdict is DIFFERS, or the machine cannot measure
+	exitDiffers = 1 // a verdict is DIFFERS, or a measurement failed
 	exitInput   = 2 // bad input
 )
 
@@ -178,7 +178,7 @@ func runReal(ctx context.Context, plan Plan, program, dir string) (real realResu
 	return real, nil
 }
 
-// report prints the table. It returns an error if a measurement exceeds its bound.
+// report prints the table. It returns an error if a verdict is DIFFERS.
 func report(rows []comparison) error {
 	fmt.Println()
 	if err := write(os.Stdout, rows); err != nil {

@@ -62,7 +62,7 @@ func runRole(role func(context.Context, reality) (realResults, error)) error {
 }
 
 // niceness is the nice value of the real agents, the probe and the router. It gives them high priority, so that
-// other processes on the machine do not affect the measurements.
+// other processes on the machine affect the measurements less.
 const niceness = -15
 
 // delegate runs a role in another process, which exits with this one. wrapper is a command prefix.

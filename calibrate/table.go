@@ -47,7 +47,7 @@ const (
 	same verdict = "same"
 	// near: it finds one, but median and 90th percentile are within the bound.
 	near verdict = "close"
-	// differs: the median or the 90th percentile exceeds the bound.
+	// differs: it finds one, and the median or the 90th percentile exceeds the bound.
 	differs verdict = "DIFFERS"
 )
 

@@ -106,7 +106,7 @@ func (s *study) measure(ctx context.Context, sys system, servers int) (err error
 	return err
 }
 
-// syncTime measures the median time of an fsync after a small write to an allocated file.
+// syncTime measures the median time of a small write to an allocated file and its fsync.
 func syncTime(dir string) (time.Duration, error) {
 	const size, entry, count = 1 << 20, 512, 200
 	f, err := os.Create(filepath.Join(dir, "fsync"))

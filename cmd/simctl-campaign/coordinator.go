@@ -95,7 +95,7 @@ func (c *coordinator) announce(ctx context.Context) error {
 	return put(ctx, c.store, planKey, plan{c.identity, c.phase, c.options.Lease, c.options.Shrink})
 }
 
-// run coordinates until the campaign has finished. It calls report with each status that is saved.
+// run coordinates until the campaign has finished. It calls report with the status after each step.
 func (c *coordinator) run(ctx context.Context, report func(status) error) error {
 	for c.phase != finished {
 		err := retry(ctx, c.out, func() error {

@@ -10,7 +10,7 @@
 // acknowledge a number. JetStream delivers a number again if its worker stops responding, so a case runs at least once.
 // The coordinator counts a result only if its number is outstanding, and saves the counts together with the
 // outstanding numbers by one compare-and-set before it acknowledges the result. So a case is counted exactly once.
-// After any NATS error the coordinator loads its state again, just as after a crash.
+// If a NATS error fails a step, the coordinator loads its state again, just as after a crash.
 package main
 
 import (

@@ -73,7 +73,7 @@ func (w *runner) run(ctx context.Context) error {
 	return err
 }
 
-// await waits until the campaign has a coordinator, and gives the corpus to the subject.
+// await waits until a coordinator has written a plan, and gives the corpus to the subject.
 func (w *runner) await(ctx context.Context) error {
 	for first := true; ; first = false {
 		var p plan

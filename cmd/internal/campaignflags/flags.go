@@ -30,7 +30,7 @@ type Options struct {
 	Replicas                  int
 }
 
-// MaxRunning is the number of cases that a campaign keeps queued or running.
+// MaxRunning is the maximum number of cases that a campaign keeps queued or running.
 const MaxRunning = 4096
 
 // Define adds the options to a flag set.

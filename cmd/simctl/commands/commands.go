@@ -91,7 +91,7 @@ func Children() map[string]launch.Main {
 }
 
 // Run runs the command named by the arguments until it ends or a signal interrupts it, and returns the exit
-// status. The first command that runs agents may replace this process by one with the deterministic runtime.
+// status. A command may replace this process, by simctl-campaign or by a build with the deterministic runtime.
 func Run(c Console, args []string) (status int) {
 	if len(args) == 2 && args[0] == "help" {
 		args = []string{args[1], "-h"}
@@ -229,5 +229,6 @@ func parse(f *flag.FlagSet, args []string) ([]string, error) {
 	}
 }
 
-// ensureRuntime replaces this process by one with the deterministic runtime. It is called after the input was checked.
+// ensureRuntime replaces this process by one with the deterministic runtime, unless it already has that runtime.
+// It is called after the input was checked.
 func ensureRuntime() { launch.Ensure("tribune/cmd/simctl", false) }
