@@ -17,7 +17,7 @@ type detector struct {
 	probe     bool // a member that misses responses probes less often (LHA-Probe)
 	suspicion bool // a suspicion lasts longer until more members confirm it (LHA-Suspicion)
 	buddy     bool // a probe of a suspect carries the suspicion (Buddy System)
-	alpha     int  // suspicion timeout: alpha log10(n) seconds
+	alpha     int  // shortest suspicion timeout: alpha log10(n) seconds
 }
 
 func detectors() []detector {
@@ -99,7 +99,7 @@ func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
 }
 
 // anomalies is the Interval experiment of the Lifeguard paper: some members send and receive
-// nothing for repeated periods.
+// no packets for repeated periods.
 type anomalies struct {
 	members, slow int           // size of the pool, and number of members that are blocked
 	blocked, open time.Duration // length of each block, and of the pause between blocks
@@ -155,8 +155,8 @@ func bytesSent(p pool) (n int) {
 	return n
 }
 
-// settings returns the anomalies over which false positives are summed: those of the paper, with members unblocked for a
-// quarter of a second in between. A quick study has a single one.
+// settings returns the anomalies over which false positives are summed: the paper's numbers of blocked members,
+// unblocked for a quarter of a second in between. A quick study has a single one.
 func settings(quick bool) (all []anomalies) {
 	if quick {
 		return []anomalies{{64, 16, 16 * time.Second, 250 * time.Millisecond, 2 * time.Minute, false}}

@@ -244,7 +244,7 @@ func disseminationTable(all []comparison) paper.Table {
 	return t
 }
 
-// curveFigure plots the share of members reached over time, for the largest pool that was also measured with loss.
+// curveFigure plots the share of members reached over time, for the largest pool measured with loss and probes.
 func curveFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-curve", X: "seconds since the event", Y: "share of the members",

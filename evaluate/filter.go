@@ -130,7 +130,7 @@ func (w *faultyTransport) Shutdown() error {
 	return w.NodeAwareTransport.Shutdown()
 }
 
-// filter removes messages from a packet; the result may be empty.
+// filter removes messages from a packet, and with keep or noBuddy also its CRC; the result may be empty.
 func (w *faultyTransport) filter(b []byte) []byte {
 	if w.keep == nil && !w.noBuddy {
 		return b

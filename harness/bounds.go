@@ -13,7 +13,7 @@ import (
 )
 
 // Bounds limit the cases that a search generates; System.Faults configures their faults. A pair is
-// a minimum and a maximum. If a field is zero, all cases use the System's setting.
+// a minimum and a maximum. If a field is zero, all cases use the System's setting or the default.
 type Bounds struct {
 	Clients  [2]int
 	Duration [2]time.Duration // length of the fault phase
@@ -29,7 +29,7 @@ type Bounds struct {
 // Surroundings is the name under which a [Case] embeds its [Environment].
 type Surroundings = Environment
 
-// Environment holds the settings of a case that Bounds can vary. Zero values select those of the system.
+// Environment holds a case's workload rate and world settings. Zero values select the system's or the defaults.
 type Environment struct {
 	Every    nemesis.Duration `yaml:"every"`    // mean time between two operations of a client
 	Network  string           `yaml:"network"`  // network model
@@ -38,7 +38,7 @@ type Environment struct {
 	Schedule sim.Schedule     `yaml:"schedule"` // order in which goroutines run
 }
 
-// maxFaults is the maximum number of generated faults.
+// maxFaults is the upper limit of Bounds.Faults and, if that is zero, of the faults that a branch adds.
 const maxFaults = 100
 
 func (b Bounds) valid() error {

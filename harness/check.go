@@ -114,7 +114,7 @@ func (r *Result) diagnose() string {
 }
 
 // callChecker calls a check that the user supplied. A panic in it is a bug in the test, and
-// must not end the whole search.
+// is returned as an error.
 func callChecker[T any](name string, check func([]linearizability.Op) T, history []linearizability.Op) (found T,
 	err error) {
 	defer func() {
@@ -125,7 +125,7 @@ func callChecker[T any](name string, check func([]linearizability.Op) T, history
 	return check(history), nil
 }
 
-// explainTimeout limits the time spent explaining the history of one key.
+// explainTimeout limits the search for a small contradiction in the history of one key.
 const explainTimeout = time.Second
 
 // linearizable is the default check.

@@ -42,7 +42,7 @@ func Load(file string) (Case, error) {
 	return c, err
 }
 
-// wrap prefixes err with the file and line of the invalid value if known, and otherwise with the system and seed.
+// wrap prefixes err with the file and, if known, the line of the invalid value, or else with the system and seed.
 func (c Case) wrap(err error) error {
 	var e *caseError
 	if c.origin.file == "" || !errors.As(err, &e) {

@@ -42,7 +42,7 @@ func (l *Line) Add(x, y, low, high float64) {
 	l.High = append(l.High, high)
 }
 
-// palette returns the colours of Okabe and Ito, which colour-blind people can tell apart.
+// palette returns colour i of Okabe and Ito's palette, whose colours colour-blind people can tell apart.
 func palette(i int) color.NRGBA {
 	all := []color.NRGBA{{0, 114, 178, 255}, {213, 94, 0, 255}, {0, 158, 115, 255}, {204, 121, 167, 255},
 		{86, 180, 233, 255}, {230, 159, 0, 255}, {90, 90, 90, 255}}
