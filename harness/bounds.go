@@ -38,7 +38,7 @@ type Environment struct {
 	Schedule sim.Schedule     `yaml:"schedule"` // order in which goroutines run
 }
 
-// maxFaults is the upper limit of Bounds.Faults and, if that is zero, of the faults that a branch adds.
+// maxFaults is the upper limit of Bounds.Faults.
 const maxFaults = 100
 
 func (b Bounds) valid() error {
