@@ -280,7 +280,7 @@ func coordinateCases(quick bool) (cases []Case) {
 	return cases
 }
 
-// stepTrial makes all paths of every tenth member 50 ms longer after 400 cycles, and scores
+// stepTrial makes the paths between every tenth member and the others 50 ms longer after 400 cycles, and scores
 // these paths.
 func stepTrial(tribune func(int) bool) trial {
 	const at, longer = 400, .05

@@ -47,7 +47,7 @@ func signals(parent context.Context) (context.Context, func() cli.Signal) {
 }
 
 // stops returns two contexts: one is canceled by the first termination signal and the other by the
-// second. Signals that were ignored when the process started (nohup) stay ignored.
+// second. SIGHUP and SIGINT stay ignored if they were when the process started (nohup).
 func stops(parent context.Context) (stopped, forceCtx context.Context, release func()) {
 	stopped, stop := context.WithCancel(parent)
 	forceCtx, force := context.WithCancel(parent)

@@ -232,7 +232,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.novel = r.Novel
 	if r.Kept {
 		x.kept++
-		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip a seeded case that reached nothing new
+		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip a seeded case that reached only new blocks
 			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
 		}
 	}

@@ -51,7 +51,7 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 }
 
 // lateFaults lists the faults that cannot fire, because they are due after the fault phase. A storm generates
-// its faults to fit.
+// its faults to fit, and drops listed ones that do not.
 func lateFaults(s spec.Scenario) []spec.Fault {
 	if s.Storm {
 		return nil

@@ -37,7 +37,7 @@ func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
 // explore stores in s.baseline the passing runs that reached new states. A nondeterministic run is an error, since it
 // would invalidate the comparison with a mutant.
 func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]) (err error) {
-	const repeatEvery = 50 // run every 50th case twice, starting with the first
+	const repeatEvery = 50 // run the first case and every 50th twice
 	options := explore.Options{First: 1, Last: s.bound, Parallel: s.parallel, KeepGoing: true, Again: repeatEvery}
 	e := explore.New(subject, options, func(r explore.Run[stormCase]) {
 		switch {
@@ -93,7 +93,7 @@ type stormSubject struct {
 	ran   func(virtual time.Duration)
 
 	mu     sync.Mutex
-	failed []uint64 // numbers of the failed cases
+	failed []uint64 // numbers of the cases that caught the mutant
 	trials map[uint64]mutants.Trial
 }
 
@@ -121,7 +121,7 @@ func (s *stormSubject) Branch(number uint64, parent stormCase, at time.Duration)
 	return stormCase{number, s.inner.Branch(number, parent.Scenario, at)}
 }
 
-// Run implements explore.Subject. It skips the cases after a failed one, which are no longer needed.
+// Run implements explore.Subject. With a mutant, it skips the cases after a failed one, which are no longer needed.
 func (s *stormSubject) Run(ctx context.Context, c stormCase) (explore.Outcome, error) {
 	s.mu.Lock()
 	late := slices.ContainsFunc(s.failed, func(number uint64) bool { return number < c.number })

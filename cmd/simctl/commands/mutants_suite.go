@@ -143,7 +143,7 @@ func (s *mutantSuite) testMutant(ctx context.Context, m mutants.Mutant) mutantRe
 	return c
 }
 
-// seeds runs a mutant's scenario with increasing seeds until one catches it or, with -rate, up to last. Parallel
+// seeds runs a mutant's scenario with seeds 1 to last; without -rate, it stops at the first catch. Parallel
 // runs are evaluated in the order of their seeds, so parallelism does not change the result.
 func (s *mutantSuite) seeds(ctx context.Context, c *mutantResult, binary string, last int) error {
 	for first := 1; first <= last; first += s.width {

@@ -79,7 +79,7 @@ func (o runOptions) printExercised(v verdict.Verdict, e exercise.Summary) {
 	}
 }
 
-// printPass prints the short form of a passing run, for -seeds: all checks in one row.
+// printPass prints the short form of a passing run, for -seeds: all checks but exercised in one row.
 func (o runOptions) printPass(r verdict.Result) {
 	var checks []string
 	for _, v := range r.Verdicts {

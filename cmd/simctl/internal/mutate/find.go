@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// metricsFile is the file in which a package keeps its metrics. Neither it nor calls into it are mutated.
+// metricsFile holds the metrics of a package. Neither it nor statements that only call into it are mutated.
 const metricsFile = "metrics.go"
 
 // telemetryPackages are the packages whose calls only log or update metrics.
@@ -168,7 +168,7 @@ func (f *finder) droppable(s ast.Stmt, ancestors []ast.Node) bool {
 
 // compare adds the mutant of a comparison. If e is a whole condition, == and != are left to Negate.
 func (f *finder) compare(e *ast.BinaryExpr, condition bool) {
-	if _, ok := f.info.TypeOf(e).(*types.Basic); !ok { // mutantswitch's functions return bool, not a named boolean type
+	if _, ok := f.info.TypeOf(e).(*types.Basic); !ok { // mutantswitch's comparisons return bool, not a named type
 		return
 	}
 	at := f.fset.Position(e.OpPos).Offset

@@ -2,7 +2,7 @@
 //
 // A baseline executes each run once without a mutant, and counts how often each mutant would have changed what
 // the code does. Since runs are deterministic, a run with a count of zero would be identical with the mutant, and
-// is skipped. The remaining runs are tried with the mutant, the most promising first, until one fails.
+// is skipped. Up to a bound, the others are tried with the mutant, the most promising first, until one catches it.
 package scoring
 
 import (
