@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -94,19 +95,31 @@ func validate(tx *store.Txn, r api.RegisterRequest) error {
 		}
 	}
 	for _, c := range checksOf(r) {
-		if !strings.EqualFold(c.Node, r.Node) {
+		if !sameName(c.Node, r.Node) {
 			return refusal(fmt.Sprintf("check node %q does not match node %q", c.Node, r.Node))
 		}
-		if c.ServiceID == "" || r.Service != nil && strings.EqualFold(r.Service.ID, c.ServiceID) {
+		if c.ServiceID == "" || r.Service != nil && sameName(r.Service.ID, c.ServiceID) {
 			continue
 		}
 		if s, err := first[instance](tx, services, "id", r.Node, c.ServiceID); err != nil {
 			return err
-		} else if s == nil {
-			return errNoService
+		} else if s == nil || r.Replace && hasOtherID(holder, r.ID) || renamed != nil && s.removedWith(renamed) {
+			return errNoService // it is missing, or ensureNode is about to remove it
 		}
 	}
 	return nil
+}
+
+// sameName reports whether two names differ only in case and have the same key. strings.EqualFold
+// alone also matches letters that differ in lower case, such as s and ſ.
+func sameName(a, b string) bool {
+	return strings.EqualFold(a, b) && bytes.Equal(join([]string{a}), join([]string{b}))
+}
+
+// removedWith reports whether removeNode removes the instance with a node. It compares keys, as
+// removeNode does: with a zero byte in a name, the keys of different nodes can overlap.
+func (i *instance) removedWith(n *api.Node) bool {
+	return bytes.HasPrefix(join([]string{i.Node, i.ID}), join([]string{n.Node}))
 }
 
 // conflictingNodes returns holder, the node that has the registration's name, and renamed, the node that has

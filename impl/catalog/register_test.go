@@ -118,3 +118,40 @@ func TestAgentReplacesNodeWithItsName(t *testing.T) {
 		t.Errorf("ChecksOfNode(a1) = %+v, %v; want the checks web and disk on a1", checks, err)
 	}
 }
+
+// A check is refused, and nothing changes, if its node or service would be missing when it is written.
+func TestCheckNeedsItsNodeAndService(t *testing.T) {
+	check := func(node, service string) *api.HealthCheck {
+		return &api.HealthCheck{Node: node, CheckID: "k", ServiceID: service}
+	}
+	const noService = "Missing service registration"
+	for _, c := range []struct {
+		name string
+		r    api.RegisterRequest
+		want string
+	}{
+		{"service of a replaced node",
+			api.RegisterRequest{Node: "a", ID: "2", Replace: true, Check: check("", "x\x00y")}, noService},
+		{"service of a renamed node, with the same key",
+			api.RegisterRequest{Node: "a\x00x", ID: "1", Check: check("", "y")}, noService},
+		{"service ID that only folds to the same letters",
+			api.RegisterRequest{Node: "a", Service: &api.NodeService{Service: "s"}, Check: check("", "ſ")}, noService},
+		{"node name that only folds to the same letters",
+			api.RegisterRequest{Node: "s", Check: check("ſ", "")}, `check node "ſ" does not match node "s"`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			tx := newStore(t).Write()
+			defer tx.Abort()
+			old := api.RegisterRequest{Node: "a", ID: "1", Service: &api.NodeService{Service: "x\x00y"}}
+			if _, err := catalog.Register(tx, 5, old); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := catalog.Register(tx, 6, c.r); err == nil || err.Error() != c.want {
+				t.Errorf("Register() = %v, want %s", err, c.want)
+			}
+			if index, all, err := catalog.AllInstances(tx, nil, nil); err != nil || index != 5 || len(all) != 1 {
+				t.Errorf("AllInstances() = %d, %+v, %v; want the old instance at index 5", index, all, err)
+			}
+		})
+	}
+}
