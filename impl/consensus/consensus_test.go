@@ -72,6 +72,12 @@ func open(t *testing.T, dir string, fsm raft.FSM) (*consensus.Node, string, erro
 	n, err := consensus.Open(consensus.Config{
 		ID: "s1", NewID: true, Dir: dir, FSM: fsm, Stream: loopback{l},
 		Logger: slog.New(slog.DiscardHandler), Compaction: consensus.Compaction{Threshold: 1 << 40},
+		Admit: func(id, _ string) error {
+			if id == refusedID {
+				return errors.New("not admitted")
+			}
+			return nil
+		},
 	})
 	if err != nil {
 		_ = l.Close() // Open closes it only after handing it to raft

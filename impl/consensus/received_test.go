@@ -221,6 +221,23 @@ func TestEntriesAfterSnapshotCanBeRepeated(t *testing.T) {
 	f.waitFor(t, "one", "11 of 2", "12 of 3")
 }
 
+// refusedID is the ID of a server whose messages the tested server does not admit.
+const refusedID = "stranger"
+
+func TestSnapshotOfRefusedServerChangesNothing(t *testing.T) {
+	n, f, leader := followerOn(t, t.TempDir())
+	defer stop(t, n)
+	stranger := leader
+	stranger.header.ID = []byte(refusedID)
+	if ok, err := stranger.tryInstall(9, 10, 9, "one"); ok || err == nil || !strings.Contains(err.Error(), "not admitted") {
+		t.Errorf("InstallSnapshot() = %t, %v; want the error of Admit", ok, err)
+	}
+	if id, _ := n.Leader(); id != "" || n.Status().Term != 0 {
+		t.Errorf("after InstallSnapshot(): leader %q in term %d, want none in term 0", id, n.Status().Term)
+	}
+	f.waitFor(t)
+}
+
 // After its log has failed, a server may take a while to close. Meanwhile it must not acknowledge any message.
 func TestServerWithFailedLogStopsTakingPart(t *testing.T) { lab.Test(t, failedLog) }
 

@@ -52,8 +52,8 @@ func (t serialTransport) listen() {
 		case <-t.stop:
 			return
 		case rpc := <-t.NetworkTransport.Consumer():
-			if err := errors.Join(t.node.log.firstErr(), t.admit(rpc)); err != nil && rpc.Reader == nil {
-				rpc.Respond(nil, err)
+			if err := errors.Join(t.node.log.firstErr(), t.admit(rpc)); err != nil {
+				t.refuse(rpc, err)
 				continue
 			}
 			switch c := rpc.Command.(type) {
@@ -75,6 +75,20 @@ func (t serialTransport) listen() {
 			}
 		}
 	}
+}
+
+// refuse responds to an RPC with an error. raft must not see the RPC: it would adopt the term and the
+// leader of a snapshot before reading it. The snapshot is drained first, since its sender reads
+// the response only after it has sent everything.
+func (t serialTransport) refuse(rpc raft.RPC, reason error) {
+	if rpc.Reader == nil {
+		rpc.Respond(nil, reason)
+		return
+	}
+	t.relay.Go(func() {
+		_, err := io.Copy(io.Discard, rpc.Reader)
+		rpc.Respond(nil, errors.Join(reason, err))
+	})
 }
 
 // AppendEntries sends entries or a heartbeat, with a promise.
