@@ -96,7 +96,7 @@ type Node struct {
 	contact   contact
 	lease     time.Duration
 
-	callsMu sync.Mutex     // guards calls: no new call once log.closing is closed
+	callsMu sync.Mutex     // guards config.Compaction, and calls: no new call once log.closing is closed
 	calls   sync.WaitGroup // callers that wait for an entry
 }
 

@@ -135,7 +135,7 @@ func parsePeers(b []byte, current []raft.Server) (raft.Configuration, error) {
 		return next, nil
 	}
 	if err := json.Unmarshal(b, &servers); err != nil {
-		return next, fmt.Errorf(`%w; the form is [{"id": "NODE-ID", "address": "IP:PORT"}]`, err)
+		return next, fmt.Errorf(`%w; the form is [{"id": "RAFT-ID", "address": "IP:PORT"}]`, err)
 	}
 	for _, s := range servers {
 		server := raft.Server{ID: raft.ServerID(s.ID), Address: raft.ServerAddress(s.Address)}

@@ -21,8 +21,8 @@ import (
 	"tribune/impl/system"
 )
 
-// A snapshot is one file, TERM-INDEX.snap: the line snapshotMagic, the length of the description (4
-// bytes, big endian), the description (a raft.SnapshotMeta as JSON), the state, and a trailer of
+// A snapshot is one file, TERM-INDEX.snap: the line snapshotMagic, the length of the metadata (4
+// bytes, big endian), the metadata (a raft.SnapshotMeta as JSON), the state, and a trailer of
 // the state's length (8 bytes) and the CRC-32C of everything before the trailer (4 bytes). It is
 // written under a temporary name and renamed once it is durable, so a file with this name is
 // complete.
@@ -31,7 +31,7 @@ const (
 	snapshotSuffix = ".snap"
 	snapshotTemp   = ".writing"
 	trailerSize    = 12
-	maxDescription = 1 << 20
+	maxMetadata    = 1 << 20
 )
 
 // snapshotStore implements raft.SnapshotStore. It keeps the two newest snapshots.
@@ -87,7 +87,7 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 		Version: version, ID: fmt.Sprintf("%016x-%016x", term, index), Index: index, Term: term,
 		Configuration: configuration, ConfigurationIndex: configurationIndex,
 	}
-	description, err := json.Marshal(meta)
+	metadata, err := json.Marshal(meta)
 	if err != nil {
 		return nil, fmt.Errorf("encode snapshot metadata: %w", err)
 	}
@@ -98,8 +98,8 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	}
 	sink := &snapshotSink{store: s, id: meta.ID, index: index, file: f, sum: crc32.New(castagnoli())}
 	sink.out = bufio.NewWriterSize(io.MultiWriter(f, sink.sum), 1<<16)
-	head := binary.BigEndian.AppendUint32([]byte(snapshotMagic), uint32(len(description)))
-	if _, err := sink.out.Write(append(head, description...)); err != nil {
+	head := binary.BigEndian.AppendUint32([]byte(snapshotMagic), uint32(len(metadata)))
+	if _, err := sink.out.Write(append(head, metadata...)); err != nil {
 		return nil, errors.Join(err, sink.Cancel())
 	}
 	return sink, nil
@@ -275,7 +275,7 @@ type snapshotReader struct {
 	index uint64 // index of the snapshot's last entry
 }
 
-// checkSnapshot returns the description of a snapshot and the offset of its state.
+// checkSnapshot returns the metadata of a snapshot and the offset of its state.
 func checkSnapshot(f *os.File) (*raft.SnapshotMeta, int64, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -291,7 +291,7 @@ func checkSnapshot(f *os.File) (*raft.SnapshotMeta, int64, error) {
 	}
 	length := int64(binary.BigEndian.Uint32(head[len(snapshotMagic):]))
 	start := int64(len(head)) + length
-	if string(head[:len(snapshotMagic)]) != snapshotMagic || length > maxDescription || start > end {
+	if string(head[:len(snapshotMagic)]) != snapshotMagic || length > maxMetadata || start > end {
 		return nil, 0, errors.New("unknown header format")
 	}
 	trailer := make([]byte, trailerSize)
@@ -305,12 +305,12 @@ func checkSnapshot(f *os.File) (*raft.SnapshotMeta, int64, error) {
 	if sum.Sum32() != binary.BigEndian.Uint32(trailer[8:]) || int64(binary.BigEndian.Uint64(trailer)) != end-start {
 		return nil, 0, errors.New("checksum mismatch")
 	}
-	description := make([]byte, length)
-	if _, err := f.ReadAt(description, int64(len(head))); err != nil {
+	metadata := make([]byte, length)
+	if _, err := f.ReadAt(metadata, int64(len(head))); err != nil {
 		return nil, 0, err
 	}
 	var meta raft.SnapshotMeta
-	if err := json.Unmarshal(description, &meta); err != nil {
+	if err := json.Unmarshal(metadata, &meta); err != nil {
 		return nil, 0, err
 	}
 	meta.Size = end - start

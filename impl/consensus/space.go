@@ -28,8 +28,7 @@ func IsDiskFull(err error) bool {
 // full. The error of a failed log write may hide that cause: raft-wal creates its next segment in the background,
 // and its caller then gets a different error.
 func (n *Node) CheckFreeSpace() (err error) {
-	c := n.config
-	name := path.Join(c.Dir, spaceProbeFile)
+	name := path.Join(n.config.Dir, spaceProbeFile)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return fmt.Errorf("test for free disk space: %w", err)
@@ -47,7 +46,9 @@ func (n *Node) Reopen(stream raft.StreamLayer) (*Node, error) {
 	if err := n.CheckFreeSpace(); err != nil {
 		return nil, err
 	}
+	n.callsMu.Lock()
 	c := n.config
+	n.callsMu.Unlock()
 	c.Stream = stream
 	return open(c, n)
 }
