@@ -4,6 +4,7 @@
 package quota
 
 import (
+	"math"
 	"sync"
 
 	"golang.org/x/time/rate"
@@ -59,7 +60,11 @@ func (q *Quota) Set(l Limits) {
 		if perSecond < 0 {
 			return rate.NewLimiter(rate.Inf, 0)
 		}
-		return rate.NewLimiter(rate.Limit(perSecond), int(burst*perSecond))
+		size := int(min(burst*perSecond, math.MaxInt32))
+		if perSecond > 0 {
+			size = max(size, 1) // an empty bucket refuses everything
+		}
+		return rate.NewLimiter(rate.Limit(perSecond), size)
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()

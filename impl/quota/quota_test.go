@@ -24,6 +24,7 @@ func TestQuota(t *testing.T) {
 		{quota.Limits{Mode: quota.Permissive, Read: 1, Write: 1}, true, 100, 100, 100, 0},
 		{quota.Limits{Mode: quota.Enforcing, Read: -1, Write: 5}, true, 100, 50, 5, fault.Later},
 		{quota.Limits{Mode: quota.Enforcing, Read: 2, Write: 0}, false, 20, 0, 0, fault.Busy},
+		{quota.Limits{Mode: quota.Enforcing, Read: 1e30, Write: 0.05}, false, 100, 1, 0, fault.Busy},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			q := quota.New(c.limits, metrics.New())
