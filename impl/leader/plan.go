@@ -31,6 +31,9 @@ type size struct {
 	minVoters int // removing failed servers leaves at least this many voters (autopilot: min_quorum)
 }
 
+// floor returns the number of voters that must remain when dead servers are removed without a replacement.
+func (s size) floor() int { return max(s.expect/2+1, s.minVoters) }
+
 // wantedSize returns the size for a bootstrap_expect. A group that began with fewer than three
 // servers, or with bootstrap, keeps three: the fewest that tolerate a failure. Without
 // CleanupDeadServers the size is zero.
@@ -74,6 +77,9 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 		isAlive[s.ID] = isAlive[s.ID] || s.Status == gossip.StatusAlive
 	}
 	plan := additions(group, seen, byID, self)
+	group = slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool {
+		return slices.ContainsFunc(plan, func(c change) bool { return c.remove && c.server.ID == m.ID })
+	})
 	voters := 0
 	alive := 0
 	for _, m := range group {
@@ -100,7 +106,7 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 			reason = "it failed before it became a voter"
 		case present && s.Status == gossip.StatusFailed && want.expect > 0 && voters > max(want.expect, want.minVoters):
 			reason = "it failed, and the group is large enough without it"
-		case slices.Contains(dead, m.ID):
+		case slices.Contains(dead, m.ID) && voters > want.floor(): // others may have been removed meanwhile
 			reason = "it failed, and without it the group tolerates one more failure"
 		default:
 			continue
@@ -143,7 +149,7 @@ func (h *history) removableDead(group []consensus.Server, byID map[string]gossip
 			dead = append(dead, m.ID)
 		}
 	}
-	if len(dead) < 2 || want.expect < 5 || voters-2 < max(want.expect/2+1, want.minVoters) {
+	if len(dead) < 2 || want.expect < 5 || voters-2 < want.floor() {
 		return nil
 	}
 	return dead[:2]

@@ -80,6 +80,7 @@ func TestPlan(t *testing.T) {
 		{"two swapped addresses", "a b c", "a b@c c@b", "", 3, "-b +c@b +b@c"},
 		{"two claim one address: wait", "a b c", "a b c x@b", "", 3, ""},
 		{"a new server has the address of a failed one", "a b c", "a b:failed x@b c", "", 3, "-b +x@b"},
+		{"one failed, and one lost its address", "a b c d e f", "a b:failed x@c d e f", "", 5, "-c +x@c"},
 		{"forgotten by gossip", "a b c d", "a c d", "b:failed", 3, "-b"},
 		{"not seen yet: the leader has just started", "a b c", "a", "", 3, ""},
 		{"renamed: its old name failed", "a b c", "a b:failed b c", "", 3, ""},
@@ -123,6 +124,18 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 		if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, now.Add(deadAfter))); got != c.want {
 			t.Errorf("%s: plan() after deadAfter = %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+func TestRemovalsTogetherKeepMinQuorum(t *testing.T) {
+	h := newHistory()
+	group := voters("a b c d e f g")
+	want := size{expect: 5, minVoters: 5}
+	now := time.Now()
+	h.plan(group, seen("a b c:failed d:failed e f g"), "a", want, now)
+	got := show(h.plan(group, seen("a b:failed c:failed d:failed e f g"), "a", want, now.Add(deadAfter)))
+	if got != "-b -c" {
+		t.Errorf("plan() with one newly failed and two dead servers of seven = %q, want %q", got, "-b -c")
 	}
 }
 
