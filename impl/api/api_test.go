@@ -26,3 +26,21 @@ func TestWait(t *testing.T) {
 		}
 	}
 }
+
+func TestTxnOpReads(t *testing.T) {
+	get := &api.TxnNodeOp{Verb: api.TxnGet}
+	destroy := &api.TxnSessionOp{Verb: api.TxnDelete}
+	for name, c := range map[string]struct {
+		op   api.TxnOp
+		want bool
+	}{
+		"node get":                    {api.TxnOp{Node: get}, true},
+		"session delete":              {api.TxnOp{Session: destroy}, false},
+		"session delete and node get": {api.TxnOp{Session: destroy, Node: get}, false},
+		"KV get and session delete":   {api.TxnOp{KV: &api.TxnKVOp{Verb: api.TxnGet}, Session: destroy}, true},
+	} {
+		if got := c.op.Reads(); got != c.want {
+			t.Errorf("Reads() of %s = %t, want %t", name, got, c.want)
+		}
+	}
+}

@@ -73,12 +73,15 @@ func (o TxnKVOp) Known() bool {
 	return false
 }
 
-// Reads reports whether the operation changes nothing.
+// Reads reports whether the operation changes nothing. If several fields are set, it picks the same
+// field as the state machine.
 func (o TxnOp) Reads() bool {
 	verb := ""
 	switch {
 	case o.KV != nil:
 		verb = o.KV.Verb
+	case o.Session != nil:
+		return false
 	case o.Node != nil:
 		verb = o.Node.Verb
 	case o.Service != nil:
