@@ -11,7 +11,7 @@ import (
 
 const (
 	// holdTimeout is how long a request waits for a leader before it is refused (Consul:
-	// limits.rpc_hold_timeout).
+	// performance.rpc_hold_timeout).
 	holdTimeout = 7 * time.Second
 	// leaderTimeout is how long the leader may take for a read or an idempotent write, in addition to the wait
 	// of a blocking query. Any other write waits as long as the connection lives, since giving up leaves its

@@ -38,7 +38,7 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		crossDC: r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
 		consistent: r.Times("rpc.consistentRead",
 			"time to confirm leadership before a consistent read"),
-		applied:      r.Counter("raft.apply", "commands that this server submitted to raft as the leader", nil),
+		applied:      r.Counter("raft.apply", "commands that this server committed as the leader", nil),
 		commit:       r.Times("raft.commitTime", "time until a command was committed and applied on the leader"),
 		becameLeader: r.Counter("raft.state.leader", "how often this server became the leader", nil),
 	}
@@ -111,8 +111,9 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 		return float64(len(slices.DeleteFunc(s.otherDatacenters(), func(dc wan.Datacenter) bool { return dc.Reachable })))
 	})
 	labels := metrics.Labels{"datacenter": s.config.Datacenter}
-	r.Gauge("members.servers", "servers in the gossip pool", labels, func() float64 { return float64(countAlive(s, true)) })
-	r.Gauge("members.clients", "client agents in the gossip pool", labels,
+	r.Gauge("members.servers", "live servers in the gossip pool", labels,
+		func() float64 { return float64(countAlive(s, true)) })
+	r.Gauge("members.clients", "live client agents in the gossip pool", labels,
 		func() float64 { return float64(countAlive(s, false)) })
 	for _, g := range []struct {
 		name, help string

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -131,18 +132,30 @@ func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest)
 		return api.WriteResponse{}, err
 	}
 	s.log.Info("removing a server from the raft group at an operator's request", "id", p.ID, "address", p.Address)
-	return api.WriteResponse{}, s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) })
+	return api.WriteResponse{}, groupFault(s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) }))
 }
 
 func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
 	if r.ID == "" {
-		return api.WriteResponse{}, s.Raft().TransferLeadership()
+		return api.WriteResponse{}, groupFault(s.Raft().TransferLeadership())
 	}
 	p, err := s.findPeer(ctx, r)
 	if err != nil {
 		return api.WriteResponse{}, fault.New(fault.Internal, "Could not find address for server id %s", r.ID)
 	}
-	return api.WriteResponse{}, s.Raft().TransferTo(p.ID, p.Address)
+	return api.WriteResponse{}, groupFault(s.Raft().TransferTo(p.ID, p.Address))
+}
+
+// groupFault gives a kind to the error of a change of the raft group or of its leader. Raft's refusals,
+// such as that of removing the last voter, stay fault.Internal.
+func groupFault(err error) error {
+	switch {
+	case errors.Is(err, consensus.ErrNotLeader):
+		return fault.Wrap(fault.NotLeader, err)
+	case errors.Is(err, consensus.ErrUnknownOutcome):
+		return fault.Wrap(fault.Unknown, err)
+	}
+	return err
 }
 
 // autopilotSettings returns the current settings of autopilot.

@@ -63,6 +63,21 @@ func TestOperator(t *testing.T) {
 	})
 }
 
+// TestRemovePeerWithoutMajority checks that the error tells whether the server may have been removed.
+func TestRemovePeerWithoutMajority(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.cluster(3)
+		leader := w.leader()
+		follower := w.follower()
+		w.close(follower)
+		w.close(6 - leader - follower)
+		_, err := w.at(leader).Operator().RemovePeer(w.Context(), api.RaftPeerRequest{ID: id(follower)})
+		if kind := fault.Of(err); kind != fault.Unknown && kind != fault.NoLeader {
+			w.Errorf("RemovePeer() = %v of kind %v, want kind %v or %v", err, kind, fault.Unknown, fault.NoLeader)
+		}
+	})
+}
+
 // TestAutopilotSettings checks that min_quorum keeps failed servers in the group.
 func TestAutopilotSettings(t *testing.T) {
 	for _, minimum := range []uint{0, 5} {
