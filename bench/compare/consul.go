@@ -140,10 +140,11 @@ func catalogEntry(n int) object {
 	}
 }
 
-// agentEntry returns the request body that registers one of a hundred services with the client's agent.
+// agentEntry returns the request body that registers one of a hundred services with the client's agent. The port
+// changes each time, since an agent need not write an unchanged service to the catalog.
 func agentEntry(n int) object {
 	return object{
-		"ID": fmt.Sprintf("own-%d", n%100), "Name": "own", "Port": port(n), "Tags": []string{"v1"},
+		"ID": fmt.Sprintf("own-%d", n%100), "Name": "own", "Port": 1024 + n/100%60000, "Tags": []string{"v1"},
 		"Check": object{"TTL": "10m", "Status": "passing"},
 	}
 }

@@ -221,7 +221,7 @@ func (s *study) method() paper.Section {
 				"lease, which takes two writes, and a service query reads the keys of a service. Tribune and Consul also look up " +
 				"the node and the checks of each instance, and respond in JSON. A stale read is a serializable one in etcd, a " +
 				"consistent read a linearizable one.",
-			"Tribune acknowledges a registration with an agent once it is in the catalog; Consul does so earlier.",
+			"Both Tribune and Consul write a registration with an agent to the catalog before they respond.",
 		},
 		Tables: []paper.Table{t},
 		Limits: []string{
