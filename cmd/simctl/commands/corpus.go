@@ -33,7 +33,13 @@ func openCorpus(name string) (c *corpus, removed bool, err error) {
 	}
 	all, err := io.ReadAll(f)
 	complete := bytes.LastIndexByte(all, '\n') + 1
-	if err == nil && complete < len(all) {
+	switch last := all[complete:]; {
+	case err != nil || len(last) == 0:
+	case !beginsLikeEntry(all) || !beginsLikeEntry(last):
+		err = fmt.Errorf("%w: the file has other content; name a corpus or a new file", errInput)
+	case json.Valid(last):
+		_, err = f.WriteString("\n")
+	default:
 		removed = true
 		err = f.Truncate(int64(complete))
 	}
@@ -44,6 +50,12 @@ func openCorpus(name string) (c *corpus, removed bool, err error) {
 		return nil, removed, errors.Join(fmt.Errorf("the corpus %s: %w", name, err), f.Close())
 	}
 	return &corpus{f}, removed, nil
+}
+
+// beginsLikeEntry reports whether text can be the beginning of a line of a corpus.
+func beginsLikeEntry(text []byte) bool {
+	const start = `{"Case":`
+	return bytes.HasPrefix([]byte(start), text[:min(len(text), len(start))])
 }
 
 // read calls add with each case of a scenario and the states that it reached.
