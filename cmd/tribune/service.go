@@ -34,6 +34,9 @@ func serve[R any](env cli.Env, args []string, requests <-chan R, translate func(
 			return cli.Interrupt
 		}
 	}
+	env.Stops = func(ctx context.Context) (context.Context, context.Context, func()) {
+		return stopped, ctx, func() {} // the manager sends no second request to stop
+	}
 	ended := make(chan int, 1)
 	go func() { ended <- cli.Run(env, args) }()
 	for {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 
 	"golang.org/x/sys/windows/svc"
 	"golang.org/x/sys/windows/svc/eventlog"
@@ -26,7 +25,7 @@ func runAsService(env cli.Env, args []string) (status int, ok bool) {
 		env.Stderr = eventWriter{log} // a service has no console for its startup errors
 	}
 	if err := svc.Run(serviceName, service{env, args}); err != nil {
-		fmt.Fprintf(os.Stderr, "Error! running as a service: %v\n", err)
+		fmt.Fprintf(env.Stderr, "Error! running as a service: %v\n", err)
 		return 1, true
 	}
 	return 0, true // the service manager has the status already
