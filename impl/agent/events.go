@@ -72,10 +72,8 @@ func dialAddress(listen string) string {
 	if err != nil || !addr.Addr().IsUnspecified() {
 		return listen
 	}
-	if addr.Addr().Is4() {
-		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), addr.Port()).String()
-	}
-	return netip.AddrPortFrom(netip.IPv6Loopback(), addr.Port()).String()
+	// Go listens on both IP versions for either wildcard, and reports [::]. Many containers have no IPv6 loopback.
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), addr.Port()).String()
 }
 
 func parseWatches(c *config.Config) ([]*watch.Watch, error) {

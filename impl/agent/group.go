@@ -20,7 +20,7 @@ func (n *serverNames) lookup(id string) string {
 		return ""
 	}
 	for _, m := range s.Members() {
-		if m.Tags["id"] == id {
+		if srv, ok := gossip.ServerOf(m, m.Tags["dc"]); ok && srv.ID == id {
 			return m.Name
 		}
 	}

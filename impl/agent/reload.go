@@ -64,6 +64,11 @@ func (l *reloader) reload() error {
 	if a.reactions.watches == nil && len(c.Watches) > 0 {
 		return errors.New("watches require the HTTP API, but the agent was started with ports.http = -1")
 	}
+	if a.dns != nil {
+		if err := a.dns.Check(expanded.DNS); err != nil {
+			return err
+		}
+	}
 	certificates, err := a.prepareTLS(c)
 	if err != nil {
 		return err

@@ -123,6 +123,13 @@ func TestReloadRecursorTemplate(t *testing.T) {
 			!strings.Contains(err.Error(), `recursors: this host has no address for the template "{{ GetPublicIP }}"`) {
 			w.Errorf("Reload() = %v, want an error about the template", err)
 		}
+		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:8600"]`+"\nservice { name = \"web\" }")
+		if err := a.Reload(); err == nil || !strings.Contains(err.Error(), "is this server itself") {
+			w.Errorf("Reload() with the agent as its own recursor = %v, want an error about that", err)
+		}
+		if services, err := m.client(a).Agent().Services(); err != nil || len(services) > 0 {
+			w.Errorf("Services() after a failed reload = %v, %v; want none", services, err)
+		}
 		w.close(a)
 		w.must(upstream.Shutdown())
 	})

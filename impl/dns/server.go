@@ -143,19 +143,33 @@ func (s *Server) serve(d *dns.Server) error {
 
 // Apply replaces the settings. An invalid setting returns an error and changes nothing.
 func (s *Server) Apply(settings Settings) error {
+	r, err := s.rulesFor(settings)
+	if err == nil {
+		s.rules.Store(r)
+	}
+	return err
+}
+
+// Check returns the error that Apply would return.
+func (s *Server) Check(settings Settings) error {
+	_, err := s.rulesFor(settings)
+	return err
+}
+
+// rulesFor compiles settings, and refuses a recursor that would forward queries to s itself.
+func (s *Server) rulesFor(settings Settings) (*rules, error) {
 	r, err := compile(settings)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, at := range r.recursors {
 		if isSelf, err := s.listensOn(at); err != nil {
-			return err
+			return nil, err
 		} else if isSelf {
-			return fmt.Errorf("recursors: %v is this server itself", at)
+			return nil, fmt.Errorf("recursors: %v is this server itself", at)
 		}
 	}
-	s.rules.Store(r)
-	return nil
+	return r, nil
 }
 
 // listensOn reports whether this server listens at an address.
