@@ -246,7 +246,8 @@ func settles(l paper.Line, value float64) string {
 func stepFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "coordinates-step", Title: "After a change of paths", X: "cycle (second)", Y: "median relative error",
-		Caption: "At cycle 400 all paths of every tenth member of the Seattle network become 50 ms longer.",
+		Caption: "At cycle 400 the paths between every tenth member of the Seattle network and the others become " +
+			"50 ms longer.",
 	}
 	for i, kind := range []string{"serf", "tribune"} {
 		l := band(r, "step "+kind, "cycle", "median")

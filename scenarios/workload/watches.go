@@ -24,7 +24,7 @@ var watchesInvariants = []verdict.Invariant{
 	{
 		Names: "wake-up",
 		Means: "a default query on a key, or a consistent query on a prefix, wakes within 1.5 s of an " +
-			"acknowledged write or delete. Servers that were paused meanwhile are exempt",
+			"acknowledged write or delete. Queries during which a server was paused are exempt",
 		Source: "ibid.",
 	},
 	{
