@@ -20,7 +20,7 @@ func (c *Cluster) ManagementSecret() string {
 }
 
 // enableACLs configures access control if the scenario has it. Clients that send no token keep all rights, through
-// the default token or, before the bootstrap, through the default policy.
+// the default token or, with acl_bootstrap, through the default policy.
 func (c *Cluster) enableACLs(s *config.Config) {
 	scenario := &c.Plan.Scenario
 	if !scenario.HasACLs() {

@@ -17,7 +17,8 @@ var (
 	_ faults.Cluster  = (*Cluster)(nil)
 )
 
-// Who implements nemesis.Cluster. It also resolves raft IDs and addresses, because log lines name servers by them.
+// Who implements nemesis.Cluster. It also resolves raft IDs and addresses in the first datacenter, because log lines
+// name servers by them.
 func (c *Cluster) Who(word string) string {
 	switch {
 	case word == faults.Leader:

@@ -22,7 +22,7 @@ import (
 // PollInterval is the interval at which the monitor polls the servers.
 const PollInterval = 50 * time.Millisecond
 
-// CheckEvery is the interval of checks that read the catalog.
+// CheckEvery is the interval of more expensive checks, such as those that read the catalog.
 const CheckEvery = time.Second / 5
 
 // Monitor checks the invariants of a cluster from outside during the run.
@@ -83,8 +83,8 @@ func (m *Monitor) StartLevels() {
 	m.cluster.Every(CheckEvery, m.checkCoordinates)
 }
 
-// Levels waits until all agents have released their resources. It polls once a second, and less often with 100 client
-// agents or more: counting the goroutines of all nodes takes quadratic time.
+// Levels waits until all agents have released their resources, or for levels.Limit. It polls once a second, and less
+// often with 100 client agents or more: counting the goroutines of all nodes takes quadratic time.
 func (m *Monitor) Levels() (l levels.Levels) {
 	pause := time.Second * time.Duration(1+len(m.cluster.Plan.AgentNames())/100)
 	started := m.cluster.World.Now()
@@ -130,7 +130,7 @@ func (m *Monitor) Members() (bool, string) {
 // Suspect or, in a scenario with renamers, a server's gossip state.
 func (m *Monitor) Suspected(name string) bool { return m.members.suspected(name) }
 
-// Suspect records that a live member is falsely suspected to be dead. It is for evidence from the catalog, since the
+// Suspect records that a member seems dead, rightly or not. It is for evidence from the catalog, since the
 // monitor itself sees only the gossip state.
 func (m *Monitor) Suspect(name string) { m.members.suspectedAt[name] = m.cluster.World.Now() }
 
@@ -176,7 +176,7 @@ func (m *Monitor) checkRaft() {
 	}
 }
 
-// checkCoordinates checks the network coordinates of the servers.
+// checkCoordinates checks the network coordinates of the first datacenter's servers.
 func (m *Monitor) checkCoordinates() {
 	for _, name := range m.cluster.Plan.ServerNames() {
 		if a := m.cluster.agents[name]; a != nil {

@@ -29,8 +29,8 @@ func Plan(s spec.Scenario, seed uint64) spec.Plan {
 
 // Scenario generates a complete variation of s from the seed. Values stay within the bounds in s.Explore. Missing
 // bounds default to wide ranges for a storm, and otherwise to ranges around the values of s.
-// If the expected results of s depend on its clients and faults (see [Sensitive]), only values with bounds in
-// s.Explore are generated.
+// If s is not a storm and its expected results depend on its clients and faults (see [Sensitive]), only values with
+// bounds in s.Explore are generated.
 func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
 		s = storm(s, seed)
@@ -147,9 +147,9 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 }
 
 // Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
-// and on the timing of its faults. That is so if it expects a violation or checks time bounds, if it has audits or
-// renamers (which need faults that spare client agents), or if it has a fault that a cluster survives only a few
-// times.
+// and on the timing of its faults. That is so if it expects a violation or checks time bounds or a stable leader, if
+// it has audits or renamers (which need faults that spare client agents), or if it has a fault that a cluster survives
+// only a few times.
 func Sensitive(s spec.Scenario) bool {
 	for _, f := range s.Faults {
 		if f.Kind == "bit-rot" || limitedKind(f.Kind) {
@@ -193,8 +193,8 @@ func fill(set, defaults reflect.Value) {
 	}
 }
 
-// generator generates a scenario. Each value has its own random stream, so that removing a bound leaves all
-// other values unchanged.
+// generator generates a scenario. Each value has its own random stream, so that removing a bound leaves the
+// random numbers of other values unchanged.
 type generator struct {
 	seed   uint64
 	from   spec.Scenario // the input, as read from the file
@@ -281,7 +281,7 @@ func (d *generator) setMultiplier(by int) {
 	d.s.Agent.RaftMultiplier = by
 }
 
-// servers chooses the number of servers: an odd one, since an even number tolerates no more failures.
+// servers chooses the number of servers: an odd one if possible, since an even number tolerates no more failures.
 func (d *generator) servers() {
 	if len(d.bounds.Servers) != 2 {
 		return

@@ -21,7 +21,7 @@ import (
 type Scheduler interface {
 	// Now returns the true virtual time since the beginning of the world.
 	Now() time.Duration
-	// After runs f on the world's goroutine after d, or at once if d is negative. f must not block.
+	// After runs f on the world's goroutine after d. A negative d counts as 0. f must not block.
 	After(d time.Duration, f func()) *Event
 }
 

@@ -9,7 +9,7 @@ import (
 // AddFaults counts the injected faults, and adds gaps for those that were never injected.
 //
 // Whether a trigger fires or a role has a holder may depend on the seed, so such a gap is a warning. It is a failure
-// if no seed could inject the fault, or if it leaves the run without any fault and its cause is not nemesis.TooLate.
+// if its cause is nemesis.TooEarly, or if it leaves the run without any fault and its cause is not nemesis.TooLate.
 // Optional faults only get a note.
 func (s *Summary) AddFaults(injected []nemesis.FaultRecord, missed []nemesis.Miss, allow Allow) {
 	for _, f := range injected {

@@ -15,8 +15,8 @@ type Cost struct {
 	Found bool
 }
 
-// Measure returns the cost of a search. It counts the processor time of this process and of its children, so nothing
-// else may run in them meanwhile.
+// Measure returns the cost of a search. It counts the processor time of this process and of the children that it has
+// waited for, so nothing else may run in them meanwhile.
 func Measure(search func() (cases int, found bool, err error)) (Cost, error) {
 	begin := processorTime()
 	cases, found, err := search()

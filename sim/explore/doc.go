@@ -2,8 +2,8 @@
 //
 // A case determines a run. Its content is opaque to the explorer: a [Subject] generates, varies and
 // runs cases. A run reaches features, which are names of states, such as "a snapshot was installed
-// during a partition". A case with a new feature joins the corpus. Cases of the corpus are varied
-// further, more often if their features are rare (Böhme, Pham, Roychoudhury: Coverage-based Greybox
+// during a partition". A passing case with a new feature joins the corpus. Cases of the corpus are
+// varied further, more often if their features are rare (Böhme, Pham, Roychoudhury: Coverage-based Greybox
 // Fuzzing as Markov Chain, CCS 2016, assigns more energy to seeds on rare paths).
 //
 // A variation diverges from its parent at the start of the run, so it seldom reaches the parent's rare states. A branch

@@ -41,7 +41,7 @@ type Outcome struct {
 	Horizon time.Duration `json:",omitempty"`
 }
 
-// Options configure an exploration. The zero value runs one case at a time until the context ends.
+// Options configure an exploration. The zero value runs one case at a time until one fails or the context ends.
 type Options struct {
 	First, Last uint64 // numbers of the first and last case; Last 0: unlimited
 	Parallel    int    // number of parallel runs; 0: one

@@ -133,8 +133,8 @@ func symbols(f *elf.File, perProcess func(string) bool) (all []symbol, parts []p
 	return all, parts, inits, nil
 }
 
-// packageOf returns the import path of a symbol's package. It is "" for symbols of other languages
-// and for symbols that the linker makes for the whole program.
+// packageOf returns the import path of a symbol's package, with %2e for dots in its last element. It is "" for
+// symbols of other languages and for symbols that the linker makes for the whole program.
 func packageOf(name string) string {
 	name, _, _ = strings.Cut(name, "[")
 	slash := strings.LastIndexByte(name, '/') + 1

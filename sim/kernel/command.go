@@ -67,7 +67,7 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return uintptr(number), 0
 }
 
-// stream is the standard input or output of a command: a copy of a descriptor.
+// stream is the standard input, output or error of a command: a copy of a descriptor.
 type stream struct{ d *descriptor }
 
 // Read implements io.Reader.

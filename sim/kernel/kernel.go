@@ -3,8 +3,8 @@
 //
 // The patched runtime (package detrt) passes it every system call of a node's goroutines, so
 // packages net and os, and everything built on them, work unchanged. The errors are those of Linux:
-// the tests of package sim run the same programs and random calls on both. A call or flag that is not
-// simulated ends the run with a [Refusal], which names the call and the caller. Passing it to the real
+// the tests of package sim run the same programs and random calls on both. Most calls and flags that are not
+// simulated end the run with a [Refusal], which names the call and the caller. Passing them to the real
 // machine instead would make runs nondeterministic and bypass the injected faults.
 //
 //   - table.go: the function that handles each call; flags.go: the flags that it takes.
@@ -18,7 +18,7 @@
 //
 // docs/kernel.md lists what is simulated.
 //
-// There are no locks. Only one goroutine in a kernel runs at a time, and others run only while it
+// There are no mutexes. Only one goroutine in a kernel runs at a time, and others run only while it
 // waits.
 package kernel
 
@@ -91,7 +91,8 @@ type Process struct {
 }
 
 // New returns a process with standard input, output and error, and with the working directory /.
-// Its descriptor numbers start at next, the result of Next for the machine's previous process, or 0 if there was none.
+// next is the result of Next for the machine's previous process, or 0 if there was none. Descriptor numbers start
+// there if enough remain.
 func New(m Machine, e Effects, next int) *Process {
 	p := &Process{
 		Machine: m, Effects: e, view: simdisk.ViewOf(m.Disk), program: "/bin/program",

@@ -20,7 +20,7 @@ const (
 	localWaiting = 4096      // maximum backlog of a listener, and maximum number of queued messages
 )
 
-// local is a Unix socket (AF_UNIX), which connects processes of one machine. It ends with its
+// local is a Unix socket (AF_UNIX), which reaches only sockets of the same process. It ends with its
 // process, but its name on the disk remains.
 type local struct {
 	process  *Process

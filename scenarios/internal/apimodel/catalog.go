@@ -311,7 +311,7 @@ func (s *step) deleteNode(name string) {
 	delete(s.coordinates, fold(name))
 }
 
-// dropDependents ends the sessions that have lost their node or a check.
+// dropDependents ends the sessions that have lost their node or a check, or that have a critical check.
 func (s *step) dropDependents() {
 	for _, n := range s.sessions {
 		if s.validateSession(n) != nil {

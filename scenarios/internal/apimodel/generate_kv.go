@@ -2,7 +2,7 @@ package apimodel
 
 import "math"
 
-// key picks a key. The keys are prefixes of each other, with and without a separator.
+// key picks a key. Some keys are prefixes of others, with and without a separator.
 func (g *Generator) key() string {
 	return KeyPrefix + pick(g, "a", "a", "a/b", "a/b", "a/b/c", "a/c", "ab", "b", "A", "a/")
 }
