@@ -146,7 +146,8 @@ func contradiction(history []Op, ops []int, key string, limit time.Duration) []A
 }
 
 // removableOps returns the reads, the refused changes, and the writes of values that none of the
-// operations read. If an operation depends on an index, every write may matter.
+// operations read and that cannot have caused a refusal. If a change that may have taken effect depends on an index,
+// every write may matter.
 func removableOps(history []Op, ops []int) []int {
 	var removable []int
 	seen := map[string]bool{}
@@ -163,11 +164,12 @@ func removableOps(history []Op, ops []int) []int {
 			conditions = true
 		}
 	}
+	causes := causesOfRefusals(history, ops)
 	for _, i := range ops {
 		switch o := history[i]; {
 		case o.Kind == Get, o.refused():
 			removable = append(removable, i)
-		case conditions:
+		case conditions, causes[i]:
 		case o.Kind == Put && !seen[o.Value], o.Kind == Delete && !absent:
 			removable = append(removable, i)
 		}
@@ -175,25 +177,44 @@ func removableOps(history []Op, ops []int) []int {
 	return removable
 }
 
+// causesOfRefusals returns the puts and deletes that may have been the latest write when a change was refused.
+func causesOfRefusals(history []Op, ops []int) map[int]bool {
+	writes := slices.DeleteFunc(slices.Clone(ops), func(i int) bool {
+		return history[i].Kind != Put && history[i].Kind != Delete
+	})
+	causes := map[int]bool{}
+	for _, r := range ops {
+		refusal := history[r]
+		if !refusal.refused() {
+			continue
+		}
+		overwritten := time.Duration(math.MinInt64) // writes that returned earlier were replaced before the refusal
+		for _, i := range writes {
+			if w := history[i]; w.Outcome == OK && w.Return < refusal.Call {
+				overwritten = max(overwritten, w.Call)
+			}
+		}
+		for _, i := range writes {
+			if w := history[i]; w.Call <= refusal.Return && (w.Outcome != OK || w.Return >= overwritten) {
+				causes[i] = true
+			}
+		}
+	}
+	return causes
+}
+
 // ExplainTxns is Explain for transactions and the result of CheckTxns.
 func ExplainTxns(history []Txn, r Result, limit time.Duration) []Anomaly {
 	var all []Anomaly
-	groups := map[string][]int{}
-	for i, t := range history {
-		if t.Outcome != Failed && len(t.Steps) > 0 && (t.Outcome == OK || t.writes()) {
-			groups[t.Steps[0].Key] = append(groups[t.Steps[0].Key], i)
-		}
-	}
+	groups := group(history)
 	for _, name := range r.Keys {
-		var ops []int
+		ops := groups[name]
 		var found []Anomaly
-		for key := range strings.SplitSeq(name, "+") {
-			ops = append(ops, groups[key]...)
+		for _, key := range keysOf(history, ops) {
 			found = append(found, keyAnomalies(history, key)...)
 		}
-		slices.Sort(ops)
 		if len(found) == 0 {
-			found = reduceTxns(history, ops, name).anomalies(name, limit, func(i int) string {
+			found = reduceTxns(history, ops).anomalies(name, limit, func(i int) string {
 				t := history[i]
 				return describeCall(t.Client, describeTxn(t), t.Call, t.Return, t.Outcome)
 			})
@@ -255,8 +276,8 @@ func keyAnomalies(history []Txn, key string) []Anomaly {
 	return newExplainer(key, ops, all).anomalies()
 }
 
-func reduceTxns(history []Txn, ops []int, name string) reduction {
-	model := txnModel(strings.Split(name, "+"))
+func reduceTxns(history []Txn, ops []int) reduction {
+	model := txnModel(keysOf(history, ops))
 	return reduction{
 		ops:  ops,
 		id:   func(i int) int { return history[i].ID },

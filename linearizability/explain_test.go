@@ -290,6 +290,14 @@ func TestExplainTxns(t *testing.T) {
 			"client 3 read a=1 at 0.040 s; 1 was overwritten by 2 of client 2, acknowledged at 0.030 s", []int{3, 1},
 		},
 		{
+			"a key with a plus sign",
+			[]linearizability.Txn{
+				txn(1, 0, 10, set("z+a", "1")), txn(2, 20, 30, set("z+a", "2")), txn(3, 40, 50, get("z+a", "1")),
+			},
+			"client 3 read z+a=1 at 0.040 s; 1 was overwritten by 2 of client 2, acknowledged at 0.030 s, and was never seen",
+			[]int{2, 1},
+		},
+		{
 			"half of a transaction",
 			[]linearizability.Txn{
 				txn(1, 0, 10, set("a", "1"), set("b", "1")), txn(2, 20, 90, set("a", "2"), set("b", "2")),

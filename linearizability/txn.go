@@ -60,15 +60,19 @@ func CheckTxns(history []Txn, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]checked{}}
 	groups := group(history)
 	for _, name := range sortedKeys(groups) {
-		r.Ops += len(groups[name])
-		r.check(name, txnModel(strings.Split(name, "+")), calls(groups[name]), budget)
+		var txns []Txn
+		for _, i := range groups[name] {
+			txns = append(txns, history[i])
+		}
+		r.Ops += len(txns)
+		r.check(name, txnModel(keysOf(history, groups[name])), calls(txns), budget)
 	}
 	return r
 }
 
-// group groups transactions by connected keys. It skips empty and Failed transactions, and
-// reads without a response, since they constrain nothing.
-func group(history []Txn) map[string][]Txn {
+// group groups transactions by connected keys, and returns their indexes by the name of the group. It skips empty
+// and Failed transactions, and reads without a response, since they constrain nothing.
+func group(history []Txn) map[string][]int {
 	root := map[string]string{} // union-find over keys
 	var find func(string) string
 	find = func(key string) string {
@@ -79,12 +83,12 @@ func group(history []Txn) map[string][]Txn {
 		}
 		return root[key]
 	}
-	var relevant []Txn
-	for _, t := range history {
+	var relevant []int
+	for i, t := range history {
 		if len(t.Steps) == 0 || t.Outcome == Failed || t.Outcome == Unknown && !t.writes() {
 			continue
 		}
-		relevant = append(relevant, t)
+		relevant = append(relevant, i)
 		for _, s := range t.Steps {
 			root[find(s.Key)] = find(t.Steps[0].Key)
 		}
@@ -93,12 +97,23 @@ func group(history []Txn) map[string][]Txn {
 	for _, key := range sortedKeys(root) {
 		members[find(key)] = append(members[find(key)], key)
 	}
-	groups := map[string][]Txn{}
-	for _, t := range relevant {
-		name := strings.Join(members[find(t.Steps[0].Key)], "+")
-		groups[name] = append(groups[name], t)
+	groups := map[string][]int{}
+	for _, i := range relevant {
+		name := strings.Join(members[find(history[i].Steps[0].Key)], "+")
+		groups[name] = append(groups[name], i)
 	}
 	return groups
+}
+
+// keysOf returns the sorted keys of a group. Splitting its name would not do, since a key may contain "+".
+func keysOf(history []Txn, ops []int) []string {
+	keys := map[string]bool{}
+	for _, i := range ops {
+		for _, s := range history[i].Steps {
+			keys[s.Key] = true
+		}
+	}
+	return sortedKeys(keys)
 }
 
 func (t Txn) writes() bool {
@@ -330,6 +345,8 @@ func (l *txnState) matches(i int, s Step, written bool) (canHold, canFail bool) 
 	case s.Verb == StepCAS && s.Index == 0:
 		return !e.exists, e.exists
 	case !e.exists || written: // a client cannot know the index of its own pending transaction
+		return false, true
+	case s.Index == 0: // no entry has this index, but observeIndex would take it for an unknown one
 		return false, true
 	}
 	known := e.index != 0

@@ -59,6 +59,7 @@ func checkTxns(t *testing.T, cases []txnCase) {
 func TestTxnVerdicts(t *testing.T) {
 	absent := func(key string) step { return step{Verb: linearizability.StepCheckNotExists, Key: key} }
 	remove := func(key string) step { return step{Verb: linearizability.StepDelete, Key: key} }
+	removeAtZero := func(key string) step { return step{Verb: linearizability.StepDeleteCAS, Key: key} }
 	both := done(1, 0, 1, set("x", "x1", 5), set("y", "y1", 5))
 	checkTxns(t, []txnCase{
 		{"both writes are read", holds, []txn{both, done(2, 2, 3, get("x", "x1", 5), get("y", "y1", 5))}},
@@ -86,6 +87,11 @@ func TestTxnVerdicts(t *testing.T) {
 		}},
 		{"deleted key still exists", violated,
 			[]txn{both, done(1, 2, 3, remove("x"), set("y", "y2", 6)), refused(done(1, 4, 5, absent("x")))}},
+		{"key with a plus sign", holds, []txn{done(1, 0, 1, set("z+a", "1", 5)), done(2, 2, 3, get("z+a", "1", 5))}},
+		{"check-index 0 of an existing key", violated, []txn{both, done(2, 2, 3, checkIndex("x", 0))}},
+		{"refused check-index 0", holds, []txn{both, refused(done(2, 2, 3, checkIndex("x", 0)))}},
+		{"delete-cas 0 of an existing key", violated, []txn{both, done(2, 2, 3, removeAtZero("x"))}},
+		{"delete-cas 0 of a missing key", holds, []txn{both, done(2, 2, 3, removeAtZero("z"))}},
 		{"index that decreases", violated, []txn{both, done(1, 2, 3, set("x", "x2", 4))}},
 	})
 }
