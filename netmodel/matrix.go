@@ -49,7 +49,8 @@ func Named(name string) (Model, error) {
 
 // ReadMatrix reads a matrix: comma-separated values with the columns from, to, min_ms, avg_ms,
 // max_ms and mdev_ms of the round trip, in any order. Only from, to and avg_ms are required. Lines
-// that begin with # are comments.
+// that begin with # are comments. A pair that is listed in one direction has the same latency in both; a pair that
+// is not listed has none.
 func ReadMatrix(name string, from io.Reader) (*Matrix, error) {
 	m := &Matrix{name: name, pairs: map[[2]string]pair{}}
 	r := csv.NewReader(from)
@@ -89,15 +90,17 @@ func ReadMatrix(name string, from io.Reader) (*Matrix, error) {
 			}
 		}
 		a, b := column(row, "from"), column(row, "to")
-		m.pairs[[2]string{a, b}] = p
-		if !slices.Contains(m.regions, a) {
-			m.regions = append(m.regions, a)
+		if strings.TrimSpace(a) == "" || strings.TrimSpace(b) == "" {
+			return nil, fmt.Errorf("matrix %s, line %d: the columns from and to must each name a region", name, line)
 		}
+		m.pairs[[2]string{a, b}] = p
+		m.regions = append(m.regions, a, b)
 	}
 	if len(m.regions) == 0 {
 		return nil, fmt.Errorf("matrix %s holds no measurements", name)
 	}
 	slices.Sort(m.regions)
+	m.regions = slices.Compact(m.regions)
 	return m, nil
 }
 

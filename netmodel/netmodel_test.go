@@ -120,10 +120,23 @@ func TestMatrix(t *testing.T) {
 			t.Errorf("Link(%s, %s).Latency.Draw() = %v, want %v", c.from, c.to, got, c.want)
 		}
 	}
-	for _, bad := range []string{"", "from,to,avg_ms\n", "from,to,avg_ms\nx,y,fast\n", "from,to,avg_ms\nx,y,-1\n"} {
+	for _, bad := range []string{
+		"", "from,to,avg_ms\n", "from,to,avg_ms\nx,y,fast\n", "from,to,avg_ms\nx,y,-1\n",
+		"from,to,avg_ms\n,y,1\n", "from,avg_ms\nx,1\n",
+	} {
 		if _, err := netmodel.ReadMatrix("m", strings.NewReader(bad)); err == nil {
 			t.Errorf("ReadMatrix(%q) succeeded, want an error", bad)
 		}
+	}
+}
+
+func TestMatrixWithOneDirection(t *testing.T) {
+	m, err := netmodel.ReadMatrix("m", strings.NewReader("from,to,avg_ms\nx,y,100\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := m.Link("s2", "s1").Latency.Draw(rand.New(rand.NewPCG(1, 1))), 50*time.Millisecond; got != want {
+		t.Errorf("Link(s2, s1).Latency.Draw() = %v, want %v", got, want)
 	}
 }
 
