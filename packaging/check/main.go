@@ -123,6 +123,10 @@ func manifests(text []byte) error {
 			name, selector = o.Name, o.Spec.Selector
 			errs = append(errs, checkMounts(o.Spec.Template.Spec, nil))
 			pods = append(pods, o.Spec.Template)
+		case *appsv1.Deployment:
+			name, selector = o.Name, o.Spec.Selector
+			errs = append(errs, checkMounts(o.Spec.Template.Spec, nil))
+			pods = append(pods, o.Spec.Template)
 		case *batchv1.Job:
 			errs = append(errs, checkMounts(o.Spec.Template.Spec, nil))
 			continue // Kubernetes generates its selector
@@ -131,9 +135,14 @@ func manifests(text []byte) error {
 		case *corev1.Service:
 			name = o.Name
 			selector = &metav1.LabelSelector{MatchLabels: o.Spec.Selector}
+		default:
+			continue
 		}
 		selects, err := metav1.LabelSelectorAsSelector(selector)
-		errs = append(errs, err)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s %s: selector: %w", kind.Kind, name, err))
+			continue
+		}
 		selectors[kind.Kind+" "+name] = selects
 	}
 	for object, selector := range selectors {
