@@ -37,7 +37,7 @@ func (b *builder) message(e trace.Event) []int64 {
 	protocol := b.text(e.Text)
 	dropReason := int64(-1)
 	if e.Kind == trace.NetDrop {
-		protocol = -1
+		protocol = -1 // the trace does not record it
 		dropReason = b.text(e.Text)
 	}
 	return []int64{
@@ -70,7 +70,9 @@ func (b *builder) candidates() []Window {
 		add(f.At-near/5, f.At+near, "a fault begins")
 	}
 	for _, f := range b.run.Faults {
-		add(f.Until-near/5, f.Until+near, "a fault ends")
+		if f.Until != 0 { // otherwise it lasted until the run ended
+			add(f.Until-near/5, f.Until+near, "a fault ends")
+		}
 	}
 	for at := time.Duration(0); at < time.Duration(b.run.Facts.Virtual); at += 2 * near {
 		add(at, at+2*near, "remaining capacity")
