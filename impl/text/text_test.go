@@ -58,3 +58,11 @@ func TestDidYouMean(t *testing.T) {
 		}
 	}
 }
+
+func TestShellQuote(t *testing.T) {
+	for s, want := range map[string]string{"runs/a-7": "runs/a-7", "": "''", "a b": "'a b'", "it's": `'it'\''s'`} {
+		if got := text.ShellQuote(s); got != want {
+			t.Errorf("ShellQuote(%q) = %s, want %s", s, got, want)
+		}
+	}
+}

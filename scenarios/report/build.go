@@ -1,12 +1,12 @@
 package report
 
 import (
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 
+	"tribune/impl/text"
 	"tribune/linearizability"
 	"tribune/page"
 	"tribune/scenarios/explain"
@@ -70,11 +70,11 @@ func settings(p spec.Plan) string {
 
 func commands(r Run, dir string) []page.Command {
 	all := []page.Command{
-		{Line: "simctl replay " + dir, About: "replay this run exactly and compare the fingerprints"},
+		{Line: simctl("replay", dir), About: "replay this run exactly and compare the fingerprints"},
 		{Line: r.rerunCommand("-report", "runs"), About: "run the current version of the scenario file with this seed"},
 		{Line: r.explain(), About: "describe the plan generated from the seed"},
-		{Line: "simctl debug " + dir, About: "step through the run and inspect its nodes"},
-		{Line: fmt.Sprintf("simctl trace %s", dir),
+		{Line: simctl("debug", dir), About: "step through the run and inspect its nodes"},
+		{Line: simctl("trace", dir),
 			About: "print every event; filter with -node, -kind, -from and -to; -json prints JSON Lines"},
 	}
 	if !r.Result.OK() && len(r.Likelihood) == 0 && !r.Verbose {
@@ -86,17 +86,26 @@ func commands(r Run, dir string) []page.Command {
 
 // rerunCommand returns the command that repeats the run, if the file is unchanged.
 func (r Run) rerunCommand(extra ...string) string {
-	words := []string{"simctl run"}
+	words := []string{"run"}
 	if r.Mutant != "" {
 		words = append(words, "-mutant", r.Mutant)
 	}
-	return strings.Join(slices.Concat(words, r.seed(), r.Flags, extra, []string{r.File}), " ")
+	return simctl(slices.Concat(words, r.seed(), r.Flags, extra, []string{r.File})...)
 }
 
 // explain returns the command that describes the generated plan. The log level does not change it.
 func (r Run) explain() string {
 	flags := slices.DeleteFunc(slices.Clone(r.Flags), func(flag string) bool { return flag == "-v" })
-	return strings.Join(slices.Concat([]string{"simctl explain"}, r.seed(), flags, []string{r.File}), " ")
+	return simctl(slices.Concat([]string{"explain"}, r.seed(), flags, []string{r.File})...)
+}
+
+// simctl returns the shell command that runs simctl with the arguments.
+func simctl(args ...string) string {
+	words := []string{"simctl"}
+	for _, arg := range args {
+		words = append(words, text.ShellQuote(arg))
+	}
+	return strings.Join(words, " ")
 }
 
 func (r Run) seed() []string { return []string{"-seed", strconv.FormatUint(r.Plan.Seed, 10)} }

@@ -121,20 +121,51 @@ func (s *traceParser) fault(e trace.Event) {
 	default:
 		words := strings.FieldsFunc(e.Text, func(c rune) bool { return c == ' ' || c == ',' })
 		f := verdict.Fault{At: e.At, Text: e.Text}
-		for _, st := range s.plan.Strikes {
-			if st.Begin == e.At && st.On == "" || st.On != "" && strings.HasSuffix(e.Text, ", on "+st.On) {
-				f.Kind = st.Kind
-			}
-		}
 		for _, name := range words {
 			if role := s.plan.Role(name); (role == "server" || role == "agent") && !slices.Contains(f.Nodes, name) {
 				f.Nodes = append(f.Nodes, name)
 			}
 		}
-		if f.Kind != "" { // other events, such as an empty disk, have no kind
+		if f.Kind = s.kindOf(f); f.Kind != "" { // other events, such as an empty disk, have no kind
 			r.Faults = append(r.Faults, f)
 		}
 	}
+}
+
+// kindOf returns the kind of the planned injection that a fault's event announces, or "" if there is none. Several
+// injections may share a time or a trigger, so it also compares their descriptions.
+func (s *traceParser) kindOf(f verdict.Fault) string {
+	for _, st := range s.plan.Strikes {
+		text, matches := f.Text, st.Begin == f.At
+		if st.On != "" {
+			text, matches = strings.CutSuffix(f.Text, ", on "+st.On)
+		}
+		if matches && s.describes(text, st, f.Nodes) {
+			return st.Kind
+		}
+	}
+	return ""
+}
+
+// describes reports whether text, which names the given servers and agents, is the description of an injection. The
+// plan does not say which node had a role, and it may be a client, so describes tries each word as a target.
+func (s *traceParser) describes(text string, st spec.Injection, nodes []string) bool {
+	candidates := [][]string{st.Hits}
+	names := slices.Concat(st.Hits, regexp.MustCompile(`[\w-]+`).FindAllString(text, -1))
+	switch len(st.Hits) {
+	case 1:
+		candidates = slices.Collect(slices.Chunk(names, 1))
+	case 2:
+		for _, a := range names {
+			for _, b := range names {
+				candidates = append(candidates, []string{a, b})
+			}
+		}
+	case len(nodes):
+		candidates = append(candidates, nodes)
+	}
+	topology := s.plan.Scenario.FaultTopology()
+	return slices.ContainsFunc(candidates, func(targets []string) bool { return topology.Describe(st, targets) == text })
 }
 
 // log records changes of the leader.

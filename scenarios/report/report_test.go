@@ -333,6 +333,20 @@ func TestCommandsMakeTheSameRun(t *testing.T) {
 	}
 }
 
+func TestCommandsQuotePaths(t *testing.T) {
+	r, events := tiny()
+	r.File = "my files/tiny.yaml"
+	d, err := report.Build(r, "my runs/tiny-7", recorded(t, events))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range d.Replay {
+		if !strings.HasSuffix(c.Line, " 'my files/tiny.yaml'") && !strings.HasSuffix(c.Line, " 'my runs/tiny-7'") {
+			t.Errorf("command = %s, want it to end with a quoted path", c.Line)
+		}
+	}
+}
+
 func TestFolderWithoutAReportIsRefused(t *testing.T) {
 	r, events := tiny()
 	dir := writeReport(t, r, recorded(t, events).Bytes())
@@ -395,7 +409,11 @@ func crashed(t *testing.T) (r report.Run, recording []byte) {
 	r.Died = &runner.Death{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"),
 		Output: "panic: <no> lock\n\ngoroutine 1:\n" + strings.Repeat("more\n", 900) + "the last line"}
 	const ms = time.Millisecond
-	r.Plan.Strikes = []spec.Injection{{Fault: spec.Fault{Kind: "partition"}, Begin: 250 * ms}}
+	r.Plan.Strikes = []spec.Injection{ // only the first is injected
+		{Fault: spec.Fault{Kind: "partition"}, Begin: 250 * ms, Hits: []string{"leader"}},
+		{Fault: spec.Fault{Kind: "pause"}, Begin: 250 * ms, Hits: []string{"follower"}},
+		{Fault: spec.Fault{Kind: "pause"}, Begin: 260 * ms, Hits: []string{"follower"}},
+	}
 	events = append(events[:4],
 		trace.Event{At: 100 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "put k c1-1"},
 		trace.Event{At: 110 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "put k returns ok done=false " +

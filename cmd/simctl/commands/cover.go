@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/impl/text"
 	"tribune/scenarios/report"
 	"tribune/sim/coverage"
 	"tribune/sim/launch"
@@ -70,7 +71,7 @@ func (o runOptions) writeCover(ctx context.Context, collector *coverage.Collecto
 		return err
 	}
 	o.print(coverSummary(packages, o.details))
-	o.printf("To see the lines: go tool cover -html %s\n", shellQuote(o.cover))
+	o.printf("To see the lines: go tool cover -html %s\n", text.ShellQuote(o.cover))
 	return nil
 }
 

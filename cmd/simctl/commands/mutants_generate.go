@@ -15,6 +15,7 @@ import (
 
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
+	"tribune/impl/text"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/search"
@@ -237,10 +238,10 @@ func (o mutantsOptions) generateCommand() string {
 	line := fmt.Sprintf("simctl mutants -generate -sample %d -seed %d -storms %d -bound %d", o.sample, o.seed, o.storms,
 		o.bound)
 	if o.dir != scenarioDir {
-		line += " -scenarios " + shellQuote(o.dir)
+		line += " -scenarios " + text.ShellQuote(o.dir)
 	}
 	if o.only != "" {
-		line += " -only " + shellQuote(o.only)
+		line += " -only " + text.ShellQuote(o.only)
 	}
 	return line
 }

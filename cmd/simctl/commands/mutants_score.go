@@ -132,7 +132,7 @@ func describeResult(r scoring.Result) string {
 }
 
 func replayCommand(r scoring.Run, mutant string) string {
-	return fmt.Sprintf("%s run%s -seed %d %s", invocation(os.Args[0]), mutantOption(mutant), r.Order.Seed, shellQuote(r.File))
+	return fmt.Sprintf("%s run%s -seed %d %s", invocation(os.Args[0]), mutantOption(mutant), r.Order.Seed, text.ShellQuote(r.File))
 }
 
 // diffOf returns the unified diff of a generated mutant, for git apply.

@@ -159,14 +159,14 @@ func (o runOptions) printSummary(all []report.Summary) {
 		o.printf("FAIL: %s failed\n", text.Count(len(failed), "run"))
 	}
 	if run.Report != "" {
-		o.printf("To see the report: xdg-open %s\n", shellQuote(filepath.Join(run.Report, report.PageFile)))
+		o.printf("To see the report: xdg-open %s\n", text.ShellQuote(filepath.Join(run.Report, report.PageFile)))
 		return
 	}
 	args := append([]string{"run", "-report", reportDir, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
 	if o.mutant != "" {
 		args = append(args, "-mutant", o.mutant)
 	}
-	o.printf("For a report: %s %s %s\n", invocation(os.Args[0]), strings.Join(args, " "), shellQuote(run.File))
+	o.printf("For a report: %s %s %s\n", invocation(os.Args[0]), strings.Join(args, " "), text.ShellQuote(run.File))
 }
 
 // warningsOf counts the warnings of runs.
@@ -181,7 +181,7 @@ func warningsOf(all []report.Summary) (n int) {
 // temporary, it returns the go run command.
 func invocation(arg0 string) string {
 	if !goRunBinary.MatchString(arg0) {
-		return shellQuote(arg0)
+		return text.ShellQuote(arg0)
 	}
 	if _, err := os.Stat("cmd/simctl"); err == nil {
 		return "go run ./cmd/simctl"
@@ -189,15 +189,5 @@ func invocation(arg0 string) string {
 	return "go run tribune/cmd/simctl"
 }
 
-var (
-	// goRunBinary matches a binary in the go command's work directory or in its cache.
-	goRunBinary = regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
-	shellWord   = regexp.MustCompile(`^[\w./:@+-]+$`)
-)
-
-func shellQuote(s string) string {
-	if shellWord.MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
+// goRunBinary matches a binary in the go command's work directory or in its cache.
+var goRunBinary = regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)

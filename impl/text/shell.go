@@ -1,0 +1,12 @@
+package text
+
+import "strings"
+
+// ShellQuote returns s as one word for a POSIX shell. It adds quotes only if they are needed.
+func ShellQuote(s string) string {
+	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@+-"
+	if s != "" && strings.Trim(s, plain) == "" {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
