@@ -46,8 +46,8 @@ func (k Kind) level(n *sim.Node) Level {
 
 // Levels are the highest levels of any node, by kind, at the start and at the end.
 type Levels struct {
-	Asked bool // whether the levels were measured at both times
-	Start map[string]Level
+	Asked bool             // whether the final levels were measured
+	Start map[string]Level // lacks the kinds without an initial sample
 	End   map[string]Level
 	Text  string // describes the excess, if there is any
 }
@@ -119,11 +119,11 @@ func (w *Watch) highest() map[string]Level {
 }
 
 // Released records the current levels in r as the final ones, and reports whether they are within the allowed growth.
-// If not, it also describes the excess. Without an initial sample it reports true.
+// If not, it also describes the excess. Without an initial sample it checks only the watch channels.
 func (w *Watch) Released(r *Levels) (bool, string) {
-	r.Asked, r.Start, r.End = len(w.start) > 0, w.start, w.highest()
+	r.Asked, r.Start, r.End = true, w.start, w.highest()
 	r.Text = Higher(r.Start, r.End, w.servers, w.agents())
-	return r.Text == "" || !r.Asked, r.Text
+	return r.Text == "", r.Text
 }
 
 // growth returns the allowed growth of a level with these numbers of servers and client agents.

@@ -42,6 +42,13 @@ func TestAllowedGrowthOfLevels(t *testing.T) {
 	}
 }
 
+func TestLevelsAreCheckedWithoutAnInitialSample(t *testing.T) {
+	var l levels.Levels
+	if ok, text := levels.New(3).Released(&l); !ok || !l.Asked {
+		t.Errorf("Released() = %t, %q with Asked = %t; want true with Asked = true", ok, text, l.Asked)
+	}
+}
+
 func TestAllowedMemory(t *testing.T) {
 	const state = 1 << 20
 	for _, c := range []struct {

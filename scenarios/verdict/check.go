@@ -102,6 +102,9 @@ func (r *Result) leaks(expected string) {
 		if s := l.Start[kind]; s.Goroutines > 0 {
 			texts = append(texts, fmt.Sprintf("%s held %v at the start and %v at the end",
 				levels.One(kind), s, l.End[kind]))
+		} else if l.End[kind].Goroutines > 0 {
+			texts = append(texts, fmt.Sprintf("the goroutines and streams of %s were not checked, "+
+				"since there is no sample from the start", levels.One(kind)))
 		}
 	}
 	if len(r.Figures.Memory.Held) > 0 {
