@@ -41,6 +41,7 @@ import (
 	"tribune/impl/metrics"
 	"tribune/impl/quota"
 	"tribune/impl/rpc"
+	"tribune/impl/store"
 	"tribune/impl/system"
 )
 
@@ -356,6 +357,10 @@ func (s *Server) Raft() *consensus.Node { return s.raft.node.Load() }
 // StateDigest returns the SHA-256 of the replicated state: it is equal on servers that have applied
 // the same entries.
 func (s *Server) StateDigest() (string, error) { return s.fsm.Digest() }
+
+// ReadState returns a read-only view of this server's copy of the replicated state, however stale it is. No ACLs
+// apply to it, so it must not be used to serve a request.
+func (s *Server) ReadState() *store.Txn { return s.fsm.Store().Read() }
 
 // Watched returns the number of watch channels on which blocking queries wait.
 func (s *Server) Watched() int { return s.fsm.Store().Watched() }

@@ -1,15 +1,18 @@
 package state
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"tribune/impl/agent"
 	"tribune/impl/api"
+	"tribune/impl/catalog"
 	"tribune/impl/fsm"
+	"tribune/impl/kv"
 	"tribune/impl/server"
+	"tribune/impl/session"
+	"tribune/impl/store"
 	"tribune/sim/look"
 )
 
@@ -29,18 +32,20 @@ func Queries(a *agent.Agent) []look.Query {
 	if s == nil {
 		return all
 	}
+	// The queries read the store itself: a server's endpoints apply ACLs, and may forward even a stale read to the
+	// leader. They ignore its errors, which only a table or an index missing from the schema can cause.
 	return append(all,
 		query(PartRaft, func() Raft { return raft(s) }),
 		look.Query{Part: PartLog, Ask: func(respond func(any)) { tail(s, respond) }},
-		query(PartCatalog, func() Catalog { return catalog(s) }),
+		query(PartCatalog, func() Catalog { return readCatalog(s.ReadState()) }),
 		query(PartSessions, list(func() []api.Session {
-			r, _ := s.SessionRead(context.Background(), api.SessionRequest{QueryOptions: stale()}) // local read: cannot fail
-			return r.Items
+			sessions, _ := session.All(s.ReadState())
+			return sessions
 		})),
 		query(PartKV, list(func() []api.DirEntry {
-			r, _ := s.KVGet(context.Background(), api.KVRequest{Recurse: true, QueryOptions: stale()}) // cannot fail either
+			_, found, _ := kv.List(s.ReadState(), nil, "")
 			var entries []api.DirEntry
-			for _, e := range r.Entries {
+			for _, e := range found {
 				entries = append(entries, *e)
 			}
 			return entries
@@ -56,8 +61,6 @@ func query[T any](part string, get func() T) look.Query {
 func list[T any](f func() []T) func() []T {
 	return func() []T { return append([]T{}, f()...) }
 }
-
-func stale() api.QueryOptions { return api.QueryOptions{AllowStale: true} }
 
 func raft(s *server.Server) Raft {
 	n := s.Raft()
@@ -99,15 +102,13 @@ func tail(s *server.Server, respond func(any)) {
 	l.Err = err
 }
 
-// catalog reads the server's local copy of the catalog. Local reads cannot fail, so it ignores errors.
-func catalog(s *server.Server) Catalog {
-	ctx, request := context.Background(), api.CatalogRequest{State: "any", QueryOptions: stale()}
-	nodes, _ := s.Nodes(ctx, request)
-	checks, _ := s.ChecksInState(ctx, request)
-	c := Catalog{Nodes: nodes.Items, Checks: checks.Items}
-	for _, n := range nodes.Items {
-		r, _ := s.NodeServices(ctx, api.CatalogRequest{Node: n.Node, QueryOptions: stale()})
-		for _, service := range r.Services {
+func readCatalog(tx *store.Txn) Catalog {
+	_, nodes, _ := catalog.Nodes(tx, nil, nil)
+	_, checks, _ := catalog.ChecksInState(tx, nil, api.HealthAny, nil)
+	c := Catalog{Nodes: nodes, Checks: checks}
+	for _, n := range nodes {
+		_, _, services, _ := catalog.Node(tx, nil, n.Node)
+		for _, service := range services {
 			c.Services = append(c.Services, Service{n.Node, service})
 		}
 	}
