@@ -56,7 +56,7 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	defer stop()
 	smallest, err := o.truncate(shrinkCtx, s, r, wanted)
 	if err != nil {
-		return s, r, err
+		return s, r, fmt.Errorf("%w: %w", ErrStopped, err)
 	}
 	smallest, err = shrink.Smallest(shrinkCtx, smallest, shrink.Options[spec.Scenario]{
 		Candidates: Smaller,
