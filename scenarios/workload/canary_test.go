@@ -304,6 +304,7 @@ func lockControls() map[string]func(*run) {
 			r.Plan.Scenario.Faults = []spec.Fault{{Kind: "clock-drift", Target: "s1", Rate: 2}}
 			r.handOver(8 * second)
 			r.contender(6 * second).checkEnded()
+			(&restorer{client: r.client()}).checkLockDelay("a", restoreLockDelay*6/10)
 		},
 		// Another session acquires the lock while the previous holder still waits for the response to its release.
 		"release in flight": func(r *run) {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/rand"
 	_ "embed"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -186,8 +185,7 @@ func (r *restorer) acquire(ctx context.Context, key string) (bool, error) {
 }
 
 func (r *restorer) checkLockDelay(key string, sinceFirstHolder time.Duration) {
-	fastestClock := slices.Max(append([]float64{1}, r.Plan.Scenario.Clocks.Rates...))
-	if sinceFirstHolder.Seconds()*fastestClock < restoreLockDelay.Seconds() {
+	if sinceFirstHolder < r.Plan.Scenario.Earliest(restoreLockDelay) {
 		r.World.Violate("locks after a restore", "%s got a second holder %v after the first, whose lock-delay is %v",
 			key, sinceFirstHolder, restoreLockDelay)
 	}
