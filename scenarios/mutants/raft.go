@@ -36,7 +36,7 @@ func forgottenVote() Mutant {
 	return Mutant{
 		Name:     "forgotten-vote",
 		Area:     "raft",
-		Bug:      "a vote is sent before it is on disk",
+		Bug:      "a vote is not stored, so a server can vote twice in one term",
 		Scenario: "vote-storm.yaml",
 		MaxSeeds: 100,
 		Patches: []overlay.Patch{{

@@ -14,8 +14,8 @@ import (
 
 var sessionsAudit = Audit{
 	Name: "sessions", Needs: needsServers, Takes: 70 * time.Second, run: auditSessions,
-	Checks: "a session ends two TTLs after its last renewal, regardless of the letter case of its ID, or after a " +
-		"change of leaders",
+	Checks: "a session ends two TTLs after its last renewal (in any letter case of its ID) or the last change of " +
+		"leaders, whichever is later",
 }
 
 func auditSessions(a *auditor) {

@@ -158,7 +158,7 @@ func (k *renamer) abandonNode() {
 // register registers the node under name, with its service and check. Every third rename uses a transaction.
 func (k *renamer) register(ctx context.Context, name string) error {
 	send := k.registerDirectly
-	how := "at once"
+	how := "directly"
 	if k.renames%3 == 0 {
 		send = k.registerInTxn
 		how = "in a transaction"

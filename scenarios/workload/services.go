@@ -44,7 +44,7 @@ var servicesInvariants = []verdict.Invariant{
 		Names: "age of DNS answers",
 		Means: "with `workload.max_stale`, which also sets `dns_config.max_stale`: a DNS answer matches " +
 			"the committed state at some time within this limit plus `lag`",
-		Source: "bounded staleness: Terry et al. 1994; Consul, \"Stale DNS reads\"",
+		Source: "bounded staleness: Bailis et al. 2012; Consul, \"Stale DNS reads\"",
 	},
 }
 
