@@ -328,11 +328,14 @@ func (c *checker) explore() {
 	for _, pair := range []struct {
 		key   string
 		value []spec.Duration
-	}{{"sync", e.Sync}, {"skew", e.Skew}} {
+		max   time.Duration
+	}{{"sync", e.Sync, maxDelay}, {"skew", e.Skew, maxSkew}} {
 		if n := len(pair.value); n != 0 && (n != 2 || pair.value[0].Duration <= 0 ||
 			pair.value[0].Duration > pair.value[1].Duration) {
 			c.fail("explore."+pair.key, "explore.%s: %v is not a minimum and a maximum, more than 0, such as [1ms, 20ms]",
 				pair.key, pair.value)
+		} else if n == 2 && pair.value[1].Duration > pair.max {
+			c.fail("explore."+pair.key, "explore.%s: %v is above the limit of %v", pair.key, pair.value[1], pair.max)
 		}
 	}
 	for _, model := range e.Network {

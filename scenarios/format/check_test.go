@@ -107,6 +107,7 @@ func invalidBounds() []invalid {
 			"x.yaml:1: explore.rate: [5] is not a minimum and a maximum in operations per second"},
 		{"bounds without a unit", "explore:\n  sync: [1, 20]\n",
 			`x.yaml:2: an entry of explore.sync takes a duration with a unit, such as 300ms, 10s or 5m, not "1"`},
+		{"an upper bound that disk.sync does not allow", "explore:\n  sync: [1s, 3h]\n", "x.yaml:2: explore.sync: 3h"},
 		{"a zero lower bound", "explore:\n  skew: [0s, 1s]\n",
 			"x.yaml:2: explore.skew: [0s 1s] is not a minimum and a maximum, more than 0"},
 		{"a kind to explore that does not exist", "explore:\n  faults: [0, 3]\n  kinds: [partition, kil]\n",

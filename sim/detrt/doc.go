@@ -7,7 +7,7 @@
 // of these from a seed. They are source replacements that sim/launch applies through `go build
 // -overlay`, together with the build tag tribune_sim. Function Patches lists them, each with its
 // reason. Most are short calls to functions in runtime_sim.go.txt, a file that is added to package
-// runtime. Outside the bubble the runtime behaves as usual.
+// runtime.
 //
 // The patches also add a concept that Go does not have: a node. A Node is a tag that goroutines and
 // timers inherit from the goroutine that starts them. It has a clock with an offset and a rate, so

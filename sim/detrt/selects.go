@@ -5,7 +5,7 @@ import "tribune/sim/overlay"
 // selects has the patches for the channel locks of a select, and their order.
 var selects = []overlay.Patch{{
 	Name: "lock-select",
-	Why:  "no other thread runs, so one mark replaces the locks of all channels",
+	Why:  "no other thread runs, so a single call of lockOne replaces the locks of all channels",
 	File: "runtime/select.go",
 	Old: `func sellock(scases []scase, lockorder []uint16) {
 `,
@@ -17,7 +17,7 @@ var selects = []overlay.Patch{{
 `,
 }, {
 	Name: "unlock-select",
-	Why:  "no other thread runs, so one mark replaces the locks of all channels",
+	Why:  "no other thread runs, so a single call of lockOne replaces the locks of all channels",
 	File: "runtime/select.go",
 	Old: `func selunlock(scases []scase, lockorder []uint16) {
 `,
@@ -29,7 +29,7 @@ var selects = []overlay.Patch{{
 `,
 }, {
 	Name: "unlock-select-park",
-	Why:  "no other thread runs, so one mark replaces the locks of all channels",
+	Why:  "no other thread runs, so a single call of lockOne replaces the locks of all channels",
 	File: "runtime/select.go",
 	Old: `	var lastc *hchan
 	for sg := gp.waiting; sg != nil; sg = sg.waitlink {
@@ -44,7 +44,7 @@ var selects = []overlay.Patch{{
 }, {
 	Name: "select-order",
 	Why: "sorting channels by address, so that all threads lock them in one order, takes time; and the order in which " +
-		"a select waits for timers decides the order of their draws",
+		"a select waits for timers decides the order of their random numbers",
 	File: "runtime/select.go",
 	Old: `	// simple heap sort, to guarantee n log n time and constant stack footprint.
 	for i := range lockorder {
