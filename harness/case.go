@@ -73,6 +73,7 @@ type Result struct {
 	health             []health
 	missed             []nemesis.Miss
 	broken             bool   // the run has no verdict
+	mayPanic           bool   // System.MayPanic
 	loopback           string // why clients may not reach a node
 	hits               []nemesis.Hit
 	blocks             []explore.Moment

@@ -13,6 +13,7 @@ import (
 
 // check sets the problem of a run, if it has one. An error means that the run cannot be checked.
 func (r *Result) check(s System) (err error) {
+	r.mayPanic = s.MayPanic
 	switch {
 	case len(r.Violations) > 0:
 		v := r.Violations[0]

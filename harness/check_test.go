@@ -1,9 +1,11 @@
 package harness
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"tribune/sim"
 	"tribune/sim/exercise"
 )
 
@@ -23,6 +25,25 @@ func TestRelaxedSearchIsReported(t *testing.T) {
 		if len(got) != 1 || !strings.Contains(got[0], "k1") || (r.Problem != "") != (c.want == exercise.Failure) {
 			t.Errorf("checkExercised(Strict %t, %+v): gaps = %q, problem = %q; want a %s about k1",
 				c.system.Strict, c.system.Allow, r.Exercised.Gaps, r.Problem, c.want)
+		}
+	}
+}
+
+func TestAllowedPanicsAreNotFindings(t *testing.T) {
+	for mayPanic, want := range map[bool][]string{false: {"one leader", panicProblem}, true: {"one leader"}} {
+		r := Result{
+			Violations: []sim.Violation{{Invariant: "one leader"}},
+			Ends:       []End{{Node: "a", Text: panicPrefix + "disk full"}},
+		}
+		if err := r.check(System{MayPanic: mayPanic}); err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, f := range r.pageVerdict().Findings {
+			got = append(got, f.Kind)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("pageVerdict() with MayPanic %t: findings = %q, want %q", mayPanic, got, want)
 		}
 	}
 }

@@ -100,7 +100,7 @@ func (r Result) pageVerdict() page.Verdict {
 		v.Findings = append(v.Findings, page.Finding{Kind: x.Invariant, Text: x.Text, At: int64(x.At)})
 	}
 	for _, e := range r.Ends {
-		if strings.HasPrefix(e.Text, panicPrefix) {
+		if !r.mayPanic && strings.HasPrefix(e.Text, panicPrefix) {
 			v.Findings = append(v.Findings, page.Finding{Kind: panicProblem, Text: e.Node + ": " +
 				strings.TrimPrefix(e.Text, panicPrefix), At: int64(e.At)})
 		}
