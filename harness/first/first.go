@@ -81,7 +81,7 @@ func Commands(dir string) ([]string, error) {
 			return filepath.SkipDir
 		}
 		if files, err := sources(name); err == nil && declaringFile(files, "main", false) != "" {
-			found = append(found, name)
+			found = append(found, filepath.Clean(name)) // WalkDir passes the root as it was given
 		}
 		return nil // skip folders that do not parse
 	})

@@ -48,3 +48,20 @@ func TestWrittenTestCompiles(t *testing.T) {
 		t.Errorf("%v failed: %v\n%s", c, err, out)
 	}
 }
+
+func TestChoosePrefersTheGivenFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, dir := range []string{"cmd", "cmd/tool"} {
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte("package main\nfunc main() {}"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, dir := range []string{"cmd", "./cmd", "cmd/"} {
+		if p, err := choose(dir); err != nil || p.Dir != "cmd" {
+			t.Errorf("choose(%q) = the command in %q, %v; want the one in cmd", dir, p.Dir, err)
+		}
+	}
+}
