@@ -61,7 +61,7 @@ func start(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := launch.Output(t.Context(), launch.Spec{Main: child, Input: call, Stderr: os.Stderr})
-	output, skipped := summary(string(out))
+	output, skipped := summary(string(out), t.Name()+"/"+subtest)
 	switch {
 	case err != nil:
 		t.Errorf("%v\n%s", err, output)
@@ -72,6 +72,9 @@ func start(t *testing.T) {
 	}
 }
 
+// subtest is the name of the subtest in which run calls f.
+const subtest = "lab"
+
 // run runs f in this process.
 func run(t *testing.T, f func(t *testing.T, l *Lab)) {
 	perfect := netmodel.Link{Latency: netmodel.Constant(0), Loss: netmodel.Bernoulli(0)}
@@ -79,7 +82,7 @@ func run(t *testing.T, f func(t *testing.T, l *Lab)) {
 	err := sim.Run(o, func(w *sim.World) {
 		l := &Lab{World: w, t: t}
 		l.Machine("test", "10.255.255.254").Do(func() {
-			t.Run("lab", func(t *testing.T) {
+			t.Run(subtest, func(t *testing.T) {
 				l.t = t
 				f(t, l)
 			})
@@ -163,14 +166,16 @@ func arguments(name string, all []string) []string {
 	return args
 }
 
-// summary returns the output of a test without the lines of package testing about its progress.
-func summary(out string) (output string, skipped bool) {
+// summary returns the output of a test without the lines of package testing about its progress, and reports
+// whether the named test or one of its parents was skipped.
+func summary(out, name string) (output string, skipped bool) {
 	var b strings.Builder
 	for line := range strings.Lines(out) {
 		text := strings.TrimSpace(line)
 		switch {
-		case strings.HasPrefix(text, "--- SKIP"):
-			skipped = true
+		case strings.HasPrefix(text, "--- SKIP: "):
+			test, _, _ := strings.Cut(strings.TrimPrefix(text, "--- SKIP: "), " ")
+			skipped = skipped || strings.HasPrefix(name+"/", test+"/")
 		case strings.HasPrefix(text, "=== "), strings.HasPrefix(text, "--- "), text == "PASS", text == "FAIL":
 		default:
 			b.WriteString(line)
