@@ -64,8 +64,9 @@ func reportDetection(r *Results) paper.Section {
 				"is slow itself declares healthy members dead. Lifeguard has three remedies: a member that misses responses " +
 				"probes less often (LHA-Probe), a suspicion lasts longer until others confirm it (LHA-Suspicion), and a " +
 				"suspect learns of the suspicion with the next probe (Buddy System).",
-			"As in the paper's Interval experiment, some members send and receive nothing for many seconds, " +
-				"repeatedly, for two minutes. A false positive is one member's report of the death of a member that was never " +
+			"As in the paper's Interval experiment, some members are blocked for many seconds, repeatedly, for two " +
+				"minutes: they send and receive no packets and open no connections, but still serve incoming connections. " +
+				"A false positive is one member's report of the death of a member that was never " +
 				"blocked. The detectors are memberlist with its settings; the Buddy System is disabled by removing the " +
 				"suspicion from outgoing probes.",
 		},

@@ -20,7 +20,7 @@ type dissemination struct {
 	loss      float64 // share of packets that are lost
 	failed    float64 // share of members that are killed just before the events
 	relayed   bool    // events are relayed by memberlist, without serf
-	probeless bool    // without a failure detector, and so without messages about suspects; only if relayed
+	probeless bool    // without a failure detector, and so without suspect messages; only if relayed
 	doubled   bool    // members send each message twice as many times; not if relayed
 }
 

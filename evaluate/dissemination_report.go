@@ -79,7 +79,7 @@ func findings(all []comparison) []string {
 	for _, c := range all {
 		if c.reached(c.dissemination) < .9 {
 			events := eventCount * len(c.measured("reached"))
-			texts = append(texts, fmt.Sprintf("Once %d members lose %.0f %% of their packets, messages about suspects soon "+
+			texts = append(texts, fmt.Sprintf("Once %d members lose %.0f %% of their packets, suspect messages soon "+
 				"leave no room for events: %d of %d events do not reach half of the members.",
 				c.members, c.loss*100, events-len(c.measured("50")), events))
 		}
@@ -133,7 +133,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 		Text: "time for an event to reach 99 %", Of: c.name(), Source: "exact model of memberlist's gossip",
 		Published: fmt.Sprintf("%.2f s", expected), Kind: paper.Prediction,
 		Values: c.measured("99"), Format: "%.2f s", Low: expected * .85, High: expected * 1.15,
-		Tolerance:   "the model leaves out the latency of the network, and messages about suspects",
+		Tolerance:   "the model leaves out the latency of the network, and suspect messages",
 		Explanation: cause, Shown: shown,
 	})
 	if c.loss > 0 || c.failed > 0 {
@@ -182,7 +182,7 @@ func (c comparison) crowdedOut() (text string, shown bool) {
 	}
 	share := c.reached(control)
 	time := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
-	return "A member that misses probes becomes a suspect, and memberlist's packets carry messages about suspects " +
+	return "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
 		"before events. In the same pool without probes, an event reaches a share of " + fixed(share) +
 		fmt.Sprintf(", and 99 %% within %.2f s", time), share >= reachesAll && time < c.formula(.99)
 }
@@ -248,7 +248,7 @@ func disseminationTable(all []comparison) paper.Table {
 func curveFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-curve", X: "seconds since the event", Y: "share of the members",
-		Caption: "Measurement (solid) and exact model (dashed) agree, unless messages about suspects fill the packets. serf's " +
+		Caption: "Measurement (solid) and exact model (dashed) agree, unless suspect messages fill the packets. serf's " +
 			"published formula counts half of the messages.",
 	}
 	members := 0

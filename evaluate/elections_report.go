@@ -64,14 +64,14 @@ func reportElections(r *Results) paper.Section {
 			Text: "mean time without a leader as implemented", Of: name, Source: "model of hashicorp/raft's timers",
 			Published: fmt.Sprintf("%.2f T", expected), Kind: paper.Prediction,
 			Values: r.Each(name, each), Format: "%.2f T", Low: expected - slack, High: expected + slack,
-			Tolerance: "three standard errors",
+			Tolerance: "three standard errors, but at least 0.15 T",
 		}, paper.Claim{
 			Text:      "mean time without a leader by the Raft paper's timers",
 			Of:        name,
 			Source:    "D. Ongaro's dissertation, chapter 9: 1 + 1/(s+1)",
 			Published: fmt.Sprintf("%.2f T", ongaro), Values: r.Each(name, each), Format: "%.2f T", Low: ongaro - slack,
 			High:      ongaro + slack,
-			Tolerance: "three standard errors",
+			Tolerance: "three standard errors, but at least 0.15 T",
 			Explanation: "hashicorp/raft's timers are not restarted by heartbeats, and a majority must have timed " +
 				"out; the model with both agrees with the measurement",
 			Shown: math.Abs(stat.Mean(got, nil)-expected) <= slack,

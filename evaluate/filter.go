@@ -36,7 +36,7 @@ type faultyTransport struct {
 	blocked chan struct{}             // closed when the member is unblocked; nil: it is not blocked
 	cut     bool                      // packets are lost while it is blocked; otherwise they wait
 	sent    int                       // number of packets sent
-	bytes   int
+	bytes   int                       // their size, including any CRC that filter removed
 }
 
 func newFaultyTransport(t memberlist.NodeAwareTransport) *faultyTransport {
@@ -103,10 +103,14 @@ func (w *faultyTransport) WriteToAddress(b []byte, to memberlist.Address) (time.
 		return time.Now(), nil
 	}
 	w.mu.Lock()
+	hadCRC := b[0] == hasCRCMsg
 	b = w.filter(b)
 	if len(b) > 0 {
 		w.sent++
 		w.bytes += len(b)
+		if hadCRC && b[0] != hasCRCMsg { // or members that filter would seem to send less than others
+			w.bytes += crcHeader
+		}
 	}
 	w.mu.Unlock()
 	if len(b) == 0 {

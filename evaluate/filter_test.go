@@ -3,8 +3,10 @@ package evaluate
 import (
 	"bytes"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
+	"github.com/hashicorp/memberlist"
 	"pgregory.net/rapid"
 )
 
@@ -50,5 +52,25 @@ func TestProbesWithoutSuspicion(t *testing.T) {
 	w = &faultyTransport{keep: func(m []byte) bool { return m[0] != suspectMsg }}
 	if got := w.filter(same); len(got) != 0 {
 		t.Errorf("filter(rejected message) = %x, want an empty packet", got)
+	}
+}
+
+// discardTransport drops the packets that are written to it.
+type discardTransport struct{ memberlist.NodeAwareTransport }
+
+func (discardTransport) WriteToAddress([]byte, memberlist.Address) (time.Time, error) {
+	return time.Time{}, nil
+}
+
+func TestFilterDoesNotChangeByteCount(t *testing.T) {
+	ping := message(pingMsg, "a")
+	for _, packet := range [][]byte{ping, append([]byte{hasCRCMsg, 1, 2, 3, 4}, ping...)} {
+		for _, noBuddy := range []bool{false, true} {
+			w := &faultyTransport{NodeAwareTransport: discardTransport{}, noBuddy: noBuddy}
+			if _, err := w.WriteToAddress(packet, memberlist.Address{}); err != nil || w.bytes != len(packet) {
+				t.Errorf("WriteToAddress(%x) with noBuddy %t: counted %d bytes, error %v; want %d bytes",
+					packet, noBuddy, w.bytes, err, len(packet))
+			}
+		}
 	}
 }
