@@ -248,9 +248,15 @@ func (r *reality) Kill(name string) error {
 	cmd := r.running[name]
 	delete(r.running, name)
 	if err := cmd.Process.Kill(); err != nil {
-		return fmt.Errorf("%s exited unexpectedly: %w", name, err)
+		return fmt.Errorf("kill %s: %w", name, err)
 	}
-	_ = cmd.Wait() // the error only reports that it was killed
+	// The signal also succeeds for a process that has exited and was not waited for, so only its status tells.
+	if err := cmd.Wait(); cmd.ProcessState == nil {
+		return fmt.Errorf("wait for %s: %w", name, err)
+	}
+	if cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+		return fmt.Errorf("%s exited unexpectedly: %v", name, cmd.ProcessState)
+	}
 	return nil
 }
 
