@@ -94,7 +94,9 @@ func (r result) truncated() result {
 	const note = "the case is too large for max_payload of NATS"
 	r.Entry = nil
 	if f := r.Failure; f != nil {
-		r.Failure = &worker.Failure{Cause: f.Cause[:min(len(f.Cause), 1000)], Case: "# " + note, Command: f.Command}
+		r.Failure = &worker.Failure{
+			Cause: f.Cause[:min(len(f.Cause), 1000)], Case: "# " + note, Command: f.Command, Diverged: f.Diverged,
+		}
 	}
 	if r.Shrunk != nil {
 		r.Shrunk = &worker.Shrunk{Description: "not shrunk: " + note}
