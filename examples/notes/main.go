@@ -24,8 +24,8 @@ var (
 
 func main() {
 	flag.Parse()
-	http.HandleFunc("GET /{name}", read)
-	http.HandleFunc("PUT /{name}", write)
+	http.HandleFunc("GET /{name}", local(read))
+	http.HandleFunc("PUT /{name}", local(write))
 	log.Fatal(http.ListenAndServe(*listen, nil))
 }
 
@@ -80,4 +80,15 @@ func syncFolder() error {
 		return err
 	}
 	return errors.Join(d.Sync(), d.Close())
+}
+
+// local rejects names that lead out of the folder. A name can contain escaped slashes, as in /..%2Fx.
+func local(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !filepath.IsLocal(r.PathValue("name")) {
+			http.Error(w, "invalid name", http.StatusBadRequest)
+			return
+		}
+		next(w, r)
+	}
 }

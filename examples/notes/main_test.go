@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -97,6 +98,20 @@ func TestRegression(t *testing.T) {
 		}
 		if lost := r.Problem != ""; lost != wantLoss {
 			t.Errorf("Run(%s): problem %q, want a lost note: %t", system, r.Problem, wantLoss)
+		}
+	}
+}
+
+func TestNamesStayInTheFolder(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.Handle("/{name}", local(func(http.ResponseWriter, *http.Request) {}))
+	for path, want := range map[string]int{
+		"/note": http.StatusOK, "/..%2Fx": http.StatusBadRequest, "/a%2F..%2F..%2Fx": http.StatusBadRequest,
+	} {
+		w := httptest.NewRecorder()
+		mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		if w.Code != want {
+			t.Errorf("GET %s: status = %d, want %d", path, w.Code, want)
 		}
 	}
 }
