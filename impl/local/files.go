@@ -162,8 +162,11 @@ func readAll[Record any, Pointer interface {
 			complete = false
 			continue
 		}
-		if len(e.Name()) == hex.EncodedLen(md5.Size) { // an MD5 name, written by Consul before 1.11
-			newer, err := f.rename(name, f.file(dir, Pointer(&r).id()))
+		// Consul before 1.11 wrote MD5 names. Earlier releases of Tribune found no ID in Consul's
+		// maintenance checks, and gave such a file the name of the empty ID.
+		legacy := len(e.Name()) == hex.EncodedLen(md5.Size) || name == f.file(dir, "")
+		if id := Pointer(&r).id(); legacy && id != "" {
+			newer, err := f.rename(name, f.file(dir, id))
 			if err != nil {
 				return nil, false, err
 			}
@@ -177,13 +180,19 @@ func readAll[Record any, Pointer interface {
 }
 
 // rename moves a file from its legacy name to current, the name under which it is later replaced and removed.
-// If current already exists, rename does nothing and reports that there is a newer file.
+// If current already exists, rename reports that there is a newer file, and removes the legacy one, which
+// would otherwise bring the registration back after its removal.
 func (f files) rename(name, current string) (newer bool, err error) {
 	if _, err := os.Stat(current); err == nil {
-		return true, nil
+		newer = true
 	}
-	if err := system.Rename(name, current); err != nil {
+	if newer {
+		err = os.Remove(name)
+	} else {
+		err = system.Rename(name, current)
+	}
+	if err != nil {
 		return false, err
 	}
-	return false, system.SyncDir(path.Dir(name))
+	return newer, system.SyncDir(path.Dir(name))
 }

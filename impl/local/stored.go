@@ -52,7 +52,7 @@ func (s *storedService) UnmarshalJSON(b []byte) error {
 //	{"Check": {"CheckID": "up", "ServiceID": "web-1", ...},
 //	 "ChkType": {"HTTP": ..., "Interval": 10000000000, ...}, "Token": "", "Source": "remote"}
 //
-// in which ChkType defines how to run the check, and may lack a name.
+// in which ChkType defines how to run the check, and may lack a name. It is null for a maintenance check.
 type storedCheck struct{ api.CheckDefinition }
 
 func (s *storedCheck) id() string { return s.CheckID }
@@ -62,7 +62,7 @@ func (s *storedCheck) UnmarshalJSON(b []byte) error {
 	var consul struct {
 		Token   string
 		Check   api.HealthCheck
-		ChkType *struct {
+		ChkType struct {
 			api.CheckDefinition
 			DockerContainerID string
 		}
@@ -70,7 +70,7 @@ func (s *storedCheck) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &consul); err != nil {
 		return err
 	}
-	if consul.ChkType == nil {
+	if consul.Check.CheckID == "" {
 		return json.Unmarshal(b, &s.CheckDefinition)
 	}
 	s.CheckDefinition = consul.ChkType.CheckDefinition

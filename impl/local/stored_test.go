@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,6 +26,7 @@ func TestLoadConsulRegistrations(t *testing.T) {
 				"Meta":{"a":"b"},"Port":80,"Weights":{"Passing":5,"Warning":1},"EnableTagOverride":true,"Proxy":{"Mode":"",
 				"MeshGateway":{},"Expose":{}},"Connect":{},"PeerName":"","CreateIndex":0},"Source":"remote"}`,
 			"services/" + old("db"):               `{"Token":"","Service":{"ID":"db","Service":"db","Tags":null,"Port":5432}}`,
+			"services/" + old("web-1"):            `{"Service":{"ID":"web-1","Service":"superseded"}}`,
 			"services/" + sha("web-1") + ".tmp12": `{"Tok`,
 			"checks/" + sha("service:web-1"): `{"Check":{"CheckID":"service:web-1","Name":"Service 'web' check",` +
 				`"Status":"critical","ServiceID":"web-1","Type":"http"},"ChkType":{"CheckID":"","HTTP":"http://x/",` +
@@ -33,6 +35,10 @@ func TestLoadConsulRegistrations(t *testing.T) {
 				`"ChkType":{"CheckID":"job","TTL":7200000000000},"Source":"remote"}`,
 			"checks/" + sha("pg"): `{"Check":{"CheckID":"pg","Name":"pg","ServiceID":"db"},"ChkType":{"CheckID":"pg",` +
 				`"TTL":7200000000000},"Source":"remote"}`,
+			"checks/" + old("_node_maintenance"): `{"Check":{"CheckID":"_node_maintenance","Name":"Node Maintenance Mode",` +
+				`"Status":"critical","Notes":"disk","Type":"maintenance","Definition":{}},"ChkType":null,"Token":"t"}`,
+			"checks/" + sha(""): `{"Check":{"CheckID":"_service_maintenance:db","Name":"Service Maintenance Mode",` +
+				`"Status":"critical","ServiceID":"db","Type":"maintenance","Definition":{}},"ChkType":null,"Token":""}`,
 			"checks/state/" + old("job"): fmt.Sprintf(
 				`{"CheckID":"job","Output":"behind","Status":"warning","Expires":%d}`, time.Now().Add(time.Hour).Unix()),
 			"checks/state/" + sha("pg"): fmt.Sprintf(
@@ -42,7 +48,8 @@ func TestLoadConsulRegistrations(t *testing.T) {
 			a.must(a.disk.MkdirAll("/data/services/configs", 0o700))
 			a.must(host.ReplaceFile(a.disk, "/data/"+name, []byte(text)))
 		}
-		const all = "db[pg=critical] web-1[service:web-1=critical] node[job=warning]"
+		const all = "db[_service_maintenance:db=critical pg=critical] web-1[service:web-1=critical] " +
+			"node[_node_maintenance=critical job=warning]"
 		for range 2 { // the second start reads the files as the first one renamed them
 			a.start(local.Definitions{})
 			a.settle()
@@ -59,6 +66,12 @@ func TestLoadConsulRegistrations(t *testing.T) {
 			a.stop()
 		}
 		a.start(local.Definitions{})
+		a.must(a.NodeMaintenance(false, "", ""))
+		a.must(a.ServiceMaintenance("db", false, "", ""))
+		a.restart(local.Definitions{})
+		if got := a.summary(); strings.Contains(got, "maintenance") {
+			t.Errorf("summary() after maintenance was disabled = %s, want no maintenance check", got)
+		}
 		for _, id := range []string{"db", "web-1"} {
 			a.must(a.RemoveService(id))
 		}
