@@ -24,8 +24,12 @@ type Certificates struct {
 	times     api.QueryTimes
 
 	mu    sync.Mutex
-	certs map[string]*cachedCert // by service
+	certs map[cacheKey]*cachedCert
 }
+
+// cacheKey identifies a certificate. If a request names a datacenter, its token is part of the key: the
+// agent knows only the token's local rights, so it must not serve what was signed for another token.
+type cacheKey struct{ service, datacenter, token string }
 
 // cachedCert is the certificate of a service.
 type cachedCert struct {
@@ -37,7 +41,7 @@ type cachedCert struct {
 
 // New returns an empty collection.
 func New(a Authority, times api.QueryTimes) *Certificates {
-	return &Certificates{authority: a, times: times, certs: map[string]*cachedCert{}}
+	return &Certificates{authority: a, times: times, certs: map[cacheKey]*cachedCert{}}
 }
 
 // retryDelay is the pause before the next request to servers that did not respond.
@@ -46,19 +50,23 @@ const retryDelay = time.Second
 // Leaf returns the certificate of a service, which need not be registered. If o.MinQueryIndex is the
 // index of the current certificate, Leaf blocks until that certificate is renewed, because it is due or
 // the active root has changed, or until the wait time ends. While no server responds, it returns the
-// cached certificate until that expires.
+// cached certificate until that expires. The authority of o.Datacenter signs the certificate.
 func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOptions) (api.CALeaf, error) {
-	cc := c.entry(service)
+	key := cacheKey{service: service}
+	if o.Datacenter != "" {
+		key.datacenter, key.token = o.Datacenter, o.Token
+	}
+	cc := c.entry(key)
 	deadline := time.Now().Add(c.times.Wait(o.MaxQueryTime))
 	// After an error the root ID is empty, and a cached certificate stays in use.
-	roots, _ := c.authority.CARoots(ctx, api.QueryOptions{AllowStale: true})
+	roots, _ := c.authority.CARoots(ctx, api.QueryOptions{Datacenter: o.Datacenter, AllowStale: true})
 	for {
 		leaf, due, err := cc.current(ctx, c.authority, service, roots.ActiveRootID, o)
 		remaining := time.Until(deadline)
 		if err != nil || o.MinQueryIndex == 0 || leaf.ModifyIndex != o.MinQueryIndex || remaining <= 0 || ctx.Err() != nil {
 			return leaf, err
 		}
-		wait := api.QueryOptions{AllowStale: true, MinQueryIndex: max(roots.Index, 1)}
+		wait := api.QueryOptions{Datacenter: o.Datacenter, AllowStale: true, MinQueryIndex: max(roots.Index, 1)}
 		wait.WaitUntil(time.Now().Add(min(remaining, time.Until(due))))
 		if roots, err = c.authority.CARoots(ctx, wait); err != nil {
 			select {
@@ -69,24 +77,24 @@ func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOpti
 	}
 }
 
-// entry returns the cache entry of a service. When it adds one, it removes the expired ones.
-func (c *Certificates) entry(service string) *cachedCert {
+// entry returns the cache entry for key. When it adds one, it removes the expired ones.
+func (c *Certificates) entry(key cacheKey) *cachedCert {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	cc := c.certs[service]
+	cc := c.certs[key]
 	if cc != nil {
 		return cc
 	}
-	for name, other := range c.certs {
+	for k, other := range c.certs {
 		if other.mu.TryLock() {
 			if time.Now().After(other.leaf.ValidBefore) {
-				delete(c.certs, name)
+				delete(c.certs, k)
 			}
 			other.mu.Unlock()
 		}
 	}
 	cc = &cachedCert{}
-	c.certs[service] = cc
+	c.certs[key] = cc
 	return cc
 }
 

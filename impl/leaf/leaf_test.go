@@ -142,3 +142,38 @@ func TestCachedCertificateIsServedDuringOutage(t *testing.T) {
 		}
 	})
 }
+
+// federation is a leaf.Authority that forwards to the datacenter of each request.
+type federation map[string]*authority
+
+func (f federation) CARoots(ctx context.Context, o api.QueryOptions) (api.CARootsResponse, error) {
+	return f[o.Datacenter].CARoots(ctx, o)
+}
+
+func (f federation) CASign(ctx context.Context, r api.CASignRequest) (api.CASignResponse, error) {
+	return f[r.Datacenter].CASign(ctx, r)
+}
+
+func TestDatacentersAreCachedSeparately(t *testing.T) {
+	var local, remote authority
+	local.rotate(t)
+	remote.rotate(t)
+	remote.rotate(t) // the root IDs differ
+	certs := leaf.New(federation{"": &local, "dc2": &remote}, api.QueryTimes{})
+	for _, c := range []struct {
+		datacenter, token string
+		local, remote     int // certificates signed so far
+	}{
+		{"", "a", 1, 0},
+		{"dc2", "a", 1, 1},
+		{"", "b", 1, 1},
+		{"dc2", "a", 1, 1},
+		{"dc2", "b", 1, 2},
+	} {
+		_, err := certs.Leaf(t.Context(), "web", api.QueryOptions{Datacenter: c.datacenter, Token: c.token})
+		if err != nil || local.signed != c.local || remote.signed != c.remote {
+			t.Errorf("Leaf(web) in %q with token %s = %v, with %d signed locally and %d in dc2; want %d and %d",
+				c.datacenter, c.token, err, local.signed, remote.signed, c.local, c.remote)
+		}
+	}
+}
