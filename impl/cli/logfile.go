@@ -99,6 +99,10 @@ func (l *logFile) rotate() error {
 	return errors.Join(append(errs, l.open(), l.prune())...)
 }
 
+// minRotationTime, in 1973, separates the times in the names of rotated files from the numbers and dates
+// in those of other files, such as another agent's agent-2.log.
+const minRotationTime int64 = 1e17
+
 // prune removes all but the newest settings.Others rotated files. 0 keeps all; a negative value keeps none.
 func (l *logFile) prune() error {
 	keep := max(l.settings.Others, 0)
@@ -113,7 +117,8 @@ func (l *logFile) prune() error {
 	var times []int64
 	for _, e := range entries {
 		text, hasStem := strings.CutPrefix(strings.TrimSuffix(e.Name(), l.ext), path.Base(l.stem)+"-")
-		if n, err := strconv.ParseInt(text, 10, 64); hasStem && err == nil && strings.HasSuffix(e.Name(), l.ext) {
+		n, err := strconv.ParseInt(text, 10, 64)
+		if hasStem && err == nil && n >= minRotationTime && strings.HasSuffix(e.Name(), l.ext) {
 			times = append(times, n)
 		}
 	}

@@ -82,7 +82,8 @@ func existingLogFiles(t *testing.T, l *lab.Lab) {
 	if err := disk.MkdirAll("/log", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"/log/tribune.log": "before ", "/log/tribune-notes.log": "mine"} {
+	for name, text := range map[string]string{"/log/tribune.log": "before ", "/log/tribune-notes.log": "mine",
+		"/log/tribune-2.log": "other", "/log/tribune-20260101120000.log": "dated"} {
 		if err := host.ReplaceFile(disk, name, []byte(text)); err != nil {
 			t.Fatal(err)
 		}
@@ -105,8 +106,9 @@ func existingLogFiles(t *testing.T, l *lab.Lab) {
 	if err := file.Close(); err != nil {
 		t.Error(err)
 	}
-	if got := logContents(t, disk, "/log"); !strings.HasPrefix(got, "mine|new") || console.String() != "afternew console" {
-		t.Errorf("log files = %q, console = %q; want prefix \"mine|new\" and \"afternew console\"",
+	if got := logContents(t, disk, "/log"); !strings.HasPrefix(got, "other|dated|mine|new") ||
+		console.String() != "afternew console" {
+		t.Errorf("log files = %q, console = %q; want prefix \"other|dated|mine|new\" and \"afternew console\"",
 			got, console.String())
 	}
 }
