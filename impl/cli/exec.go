@@ -146,9 +146,10 @@ type results struct {
 
 // follow prints responses until none has arrived for the duration of -wait, or twice that while
 // an agent has acknowledged the job and not finished. It returns exit status 2 if a command failed
-// or did not finish.
+// or did not finish, and otherwise 1 if the session ended early.
 func (r *results) follow(ctx context.Context) error {
 	var index uint64
+	lost := false
 	for last := time.Now(); ; {
 		wait := r.options.wait
 		if r.acks > r.exits {
@@ -166,6 +167,10 @@ func (r *results) follow(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("failed to read results: %w", err)
 		}
+		if lost = !slices.Contains(keys, r.dir+rexec.JobKey); lost { // the job is deleted with its session
+			fmt.Fprintln(r.call.Stderr, "The job's session ended early; results may be missing")
+			break
+		}
 		index = meta.LastIndex
 		slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(exitLast(a), exitLast(b)) })
 		for _, key := range keys {
@@ -182,6 +187,9 @@ func (r *results) follow(ctx context.Context) error {
 	fmt.Fprintf(r.call.Stdout, "%d / %d node(s) completed / acknowledged\n", r.exits, r.acks)
 	if r.failed || r.exits < r.acks {
 		return status(2)
+	}
+	if lost {
+		return status(1)
 	}
 	return nil
 }

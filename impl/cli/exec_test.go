@@ -107,6 +107,16 @@ func TestExecIsDisabledByDefault(t *testing.T) {
 	})
 }
 
+func TestExecReportsLostSession(t *testing.T) {
+	withLocalAgent(t, func(h *localAgent) {
+		time.AfterFunc(5*time.Second, h.endSession)
+		if status, _, stderr := h.run("exec -wait 10s true", 0); status != 1 ||
+			!strings.Contains(stderr, "session ended early") {
+			h.Errorf("exec whose session ends: status %d, stderr %q; want 1 and a message", status, stderr)
+		}
+	})
+}
+
 func TestExecErrors(t *testing.T) {
 	checkAll(t, []cliCase{
 		{line: "exec", status: 1, stderr: "Error! Must specify a command to execute\n"},
