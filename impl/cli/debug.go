@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	capi "github.com/hashicorp/consul/api"
-
 	"tribune/impl/internal/bundle"
 )
 
@@ -33,8 +31,7 @@ func debugCommand() command {
 			output := f.String("output", "", "`PATH` of the archive, without .tar.gz; default: tribune-debug-TIME")
 			pack := f.Bool("archive", true, "create an archive; -archive=false leaves the files in a directory")
 			return func(args []string) error {
-				client, err := c.noArguments(args)
-				if err != nil {
+				if _, err := c.noArguments(args); err != nil {
 					return err
 				}
 				if len(o.Targets) == 0 {
@@ -44,13 +41,13 @@ func debugCommand() command {
 					return c.failf("==> Capture validation failed: %v", err)
 				}
 				dir := cmp.Or(*output, "tribune-debug-"+time.Now().UTC().Format(bundle.TimeLayout))
-				return c.debug(client, o, filepath.Clean(strings.TrimSuffix(dir, bundle.Suffix)), *pack)
+				return c.debug(o, filepath.Clean(strings.TrimSuffix(dir, bundle.Suffix)), *pack)
 			}
 		},
 	}
 }
 
-func (c *call) debug(client *capi.Client, o bundle.Options, dir string, pack bool) error {
+func (c *call) debug(o bundle.Options, dir string, pack bool) error {
 	result := dir
 	if pack {
 		result += bundle.Suffix
@@ -60,7 +57,7 @@ func (c *call) debug(client *capi.Client, o bundle.Options, dir string, pack boo
 	}
 	fmt.Fprintf(c.Stdout, "==> Recording %s for %v to %s\n", strings.Join(o.Targets, ", "), o.Duration, result)
 	o.Progress = func(line string) { fmt.Fprintln(c.Stdout, "==>", line) }
-	if err := bundle.Record(c.signalContext(), client, dir, o); err != nil {
+	if err := bundle.Record(c.signalContext(), c.config(), dir, o); err != nil {
 		return err
 	}
 	if pack {

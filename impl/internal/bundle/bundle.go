@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -67,9 +68,15 @@ type recorder struct {
 
 // Record creates dir and fills it, until the duration is over or ctx ends. An agent in trouble may respond to
 // only some requests, so most failures are reported and listed in index.json, not returned.
-func Record(ctx context.Context, client *capi.Client, dir string, o Options) error {
+// Record modifies config and its HTTP client, which the caller must not use afterwards.
+func Record(ctx context.Context, config *capi.Config, dir string, o Options) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Duration+10*time.Second) // the CPU profile arrives after its duration
 	defer cancel()
+	client, err := capi.NewClient(config) // sets config.HttpClient, which the client shares
+	if err != nil {
+		return err
+	}
+	config.HttpClient.Transport = contextTransport{ctx, config.HttpClient.Transport}
 	var self api.AgentSelf
 	if _, err := client.Raw().Query("/v1/agent/self", &self, stale(ctx)); err != nil {
 		return fmt.Errorf("querying the agent: %w", err)
@@ -85,6 +92,21 @@ func Record(ctx context.Context, client *capi.Client, dir string, o Options) err
 		"Version": 1, "AgentVersion": self.Config.Version, "TribuneVersion": self.Config.TribuneVersion,
 		"Interval": o.Interval.String(), "Duration": o.Duration.String(), "Targets": o.Targets, "Failures": r.failures,
 	})
+}
+
+// contextTransport gives ctx to requests that cannot be canceled. The Consul client's Heap and Goroutine
+// take no context, and its PProf can only request the change of those profiles over a period.
+type contextTransport struct {
+	ctx  context.Context
+	next http.RoundTripper
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t contextTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Context().Done() == nil {
+		r = r.WithContext(t.ctx)
+	}
+	return t.next.RoundTrip(r)
 }
 
 func stale(ctx context.Context) *capi.QueryOptions {

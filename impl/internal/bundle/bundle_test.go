@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,13 +33,10 @@ func TestRecordTakesEachSampleOnce(t *testing.T) {
 		{12 * time.Second, []int{0, 5, 10, 12}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			client, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: emptyAgent{}}})
-			if err != nil {
-				t.Fatal(err)
-			}
+			config := &capi.Config{HttpClient: &http.Client{Transport: emptyAgent{}}}
 			dir, start := filepath.Join(t.TempDir(), "debug"), time.Now()
 			o := Options{Duration: tt.duration, Interval: 5 * time.Second, Targets: []string{"pprof"}, Progress: func(string) {}}
-			if err := Record(t.Context(), client, dir, o); err != nil {
+			if err := Record(t.Context(), config, dir, o); err != nil {
 				t.Fatalf("Record for %v: %v", tt.duration, err)
 			}
 			var got []int
@@ -54,4 +52,30 @@ func TestRecordTakesEachSampleOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// stalledAgent never responds to requests for heap and goroutine profiles.
+type stalledAgent struct{}
+
+func (stalledAgent) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path == "/debug/pprof/heap" || r.URL.Path == "/debug/pprof/goroutine" {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	return emptyAgent{}.RoundTrip(r)
+}
+
+func TestRecordEndsIfAgentStalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := &capi.Config{HttpClient: &http.Client{Transport: stalledAgent{}}}
+		dir := filepath.Join(t.TempDir(), "debug")
+		o := Options{Duration: 10 * time.Second, Interval: 5 * time.Second, Targets: []string{"pprof"}, Progress: func(string) {}}
+		if err := Record(t.Context(), config, dir, o); err != nil {
+			t.Fatalf("Record: %v", err)
+		}
+		index, err := os.ReadFile(filepath.Join(dir, "index.json"))
+		if err != nil || !strings.Contains(string(index), "heap.prof") || !strings.Contains(string(index), "goroutine.prof") {
+			t.Errorf("index.json = %s, %v; want failures for heap.prof and goroutine.prof", index, err)
+		}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"tribune/impl/api"
 )
@@ -20,6 +21,7 @@ type redactor struct {
 
 	secretName *regexp.Regexp
 	secrets    []*regexp.Regexp // what lies between the two groups is secret
+	base64Run  *regexp.Regexp
 	uuid       *regexp.Regexp
 }
 
@@ -34,7 +36,8 @@ func newRedactor(members []api.Member) *redactor {
 			regexp.MustCompile(`(?i)(\b(?:bearer|basic|x-consul-token:|password:) )[^\s"\\]+()`),
 			regexp.MustCompile(`()(?:[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{22}==)()`), // a gossip key of 32 or 16 bytes
 		},
-		uuid: regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`),
+		base64Run: regexp.MustCompile(`\\[nrt]|[A-Za-z0-9+/]+`), // an escape is not part of the run after it
+		uuid:      regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`),
 	}
 	for _, m := range members {
 		r.nodeIDs[m.Tags["id"]] = true
@@ -47,6 +50,14 @@ func (r *redactor) text(s string) string {
 	for _, secret := range r.secrets {
 		s = secret.ReplaceAllString(s, "${1}"+hidden+"${2}")
 	}
+	// A gossip key of 24 bytes has no padding to recognize it by. Unlike hexadecimal IDs and most paths
+	// of the same length, it has letters of both cases.
+	s = r.base64Run.ReplaceAllStringFunc(s, func(run string) string {
+		if len(run) == 32 && run != strings.ToLower(run) && run != strings.ToUpper(run) {
+			return hidden
+		}
+		return run
+	})
 	// A UUID that is not a node ID may be a token, or the ID that gives access to a prepared query.
 	// Replacing it with a short hash still shows which lines mention the same UUID.
 	return r.uuid.ReplaceAllStringFunc(s, func(id string) string {

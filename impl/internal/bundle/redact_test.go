@@ -17,6 +17,11 @@ func TestRedactText(t *testing.T) {
 		`output="{\"SecretID\": \"abc\"}"`:                       `output="{\"SecretID\": hidden}"`,
 		"Authorization: Bearer abc.def":                          "Authorization: Bearer hidden",
 		"installed pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=": "installed hidden",
+		`key=+UqJrVyVRj5jsiYEkM/tFQYfWyJIv4s/ `:                  `key=hidden `,
+		`"keys:\npUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3"`:              `"keys:\nhidden"`,
+		"id=e5b8f5ee703685797dee971addc24b9f":                    "id=e5b8f5ee703685797dee971addc24b9f",
+		"id=E5B8F5EE703685797DEE971ADDC24B9F":                    "id=E5B8F5EE703685797DEE971ADDC24B9F",
+		"/v1/agent/service/maintenance/db":                       "/v1/agent/service/maintenance/db",
 	} {
 		if got := r.text(in); got != want {
 			t.Errorf("text(%q) = %q, want %q", in, got, want)
