@@ -170,6 +170,7 @@ func TestPreparedQueryResponses(t *testing.T) {
 			{"DELETE", "/v1/query/" + template, "", 200, ""},
 			{"GET", "/v1/query/none/execute", "", 404, "Query not found"},
 			{"GET", "/v1/query/none/explain", "", 404, "Query not found"},
+			{"GET", "/v1/query/q/explain/execute", "", 404, "Query not found"},
 		} {
 			if status, response, err := m.request(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
 				w.Errorf("%s %s %s = %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)

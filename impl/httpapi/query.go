@@ -58,7 +58,10 @@ func (s queryAPI) collection(w http.ResponseWriter, r *http.Request) (any, error
 func (s queryAPI) item(w http.ResponseWriter, r *http.Request) (any, error) {
 	id := strings.TrimPrefix(r.URL.Path, queryPath)
 	name, execute := strings.CutSuffix(id, "/execute")
-	name, explain := strings.CutSuffix(name, "/explain")
+	explain := false
+	if !execute {
+		name, explain = strings.CutSuffix(id, "/explain")
+	}
 	if name == "" {
 		return nil, fault.New(fault.Invalid, "Missing query ID")
 	}
