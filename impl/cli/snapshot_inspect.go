@@ -45,8 +45,9 @@ func snapshotInspectCommand() command {
 	return command{
 		usage:    "[options] FILE",
 		synopsis: "Displays information about a snapshot file",
-		about:    "Verifies the checksums of a snapshot and shows its size by record type. FILE may also\nbe a state.bin beside its meta.json.",
-		local:    true,
+		about: "Shows the size of a snapshot by record type. FILE is an archive, whose checksums are\n" +
+			"verified, or a state.bin beside its meta.json, whose checksum is verified if it has one.",
+		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o inspectOptions
 			f.StringVar(&o.format, "format", "pretty", "output `FORMAT`: pretty or json")

@@ -422,9 +422,9 @@ func TestIntegersWrittenAsFloats(t *testing.T) {
 }
 
 func TestPortZeroDisables(t *testing.T) {
-	c, err := load(t, "-data-dir", "/d", "-http-port", "0", "-hcl", "ports { dns = -3 }")
-	if err != nil || c.Ports.HTTP != -1 || c.Ports.DNS != -1 {
-		t.Errorf("load(): ports = %+v, %v; want -1 for HTTP and DNS", c.Ports, err)
+	c, err := load(t, "-data-dir", "/d", "-http-port", "0", "-hcl", "ports { dns = -3, https = -2 }")
+	if err != nil || c.Ports.HTTP != -1 || c.Ports.HTTPS != -1 || c.Ports.DNS != -1 {
+		t.Errorf("load(): ports = %+v, %v; want -1 for HTTP, HTTPS and DNS", c.Ports, err)
 	}
 }
 

@@ -70,7 +70,7 @@ func define(fs *flag.FlagSet, l *commandLine) {
 			l.fragments = append(l.fragments, text)
 			return nil
 		})
-	fs.BoolFunc("dev", "development mode: a single server on 127.0.0.1 that keeps no data",
+	fs.BoolFunc("dev", "development mode: a single server on 127.0.0.1 that keeps no data without -data-dir",
 		func(text string) (err error) {
 			l.dev, err = strconv.ParseBool(text)
 			return err
@@ -152,9 +152,10 @@ func (c *Config) complete() {
 	if c.Bootstrap && c.BootstrapExpect == 1 { // the two settings are equivalent
 		c.BootstrapExpect = 0
 	}
-	for key, port := range map[string]*int{"ports.http": &c.Ports.HTTP, "ports.dns": &c.Ports.DNS} {
+	ports := map[string]*int{"ports.http": &c.Ports.HTTP, "ports.https": &c.Ports.HTTPS, "ports.dns": &c.Ports.DNS}
+	for key, port := range ports {
 		if c.given[key] && *port <= 0 {
-			*port = -1 // disabled, as in Consul; in a Config made by a program, 0 means any free port
+			*port = -1 // disabled, as in Consul; in a Config made by a program, 0 means any free HTTP or DNS port
 		}
 	}
 	if !c.given["leave_on_terminate"] {

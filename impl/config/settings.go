@@ -305,7 +305,7 @@ func raftSettings() []setting {
 			"time for which a new server must be healthy before it votes, once the group has bootstrap_expect voters",
 			func(c *Config) any { return &c.Autopilot.Stabilization }},
 		{"server_rejoin_age_max", "",
-			"downtime after which a server refuses to rejoin its cluster; 6h or more",
+			"downtime after which a server refuses to rejoin its cluster if another server ran meanwhile; 6h or more",
 			func(c *Config) any { return &c.RejoinAge }},
 		{"performance.raft_multiplier", "",
 			"scales raft's timeouts, 1 to 10; lower values detect a failed leader sooner",

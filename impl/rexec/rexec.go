@@ -159,8 +159,8 @@ func (r *Runner) fetch(ctx context.Context, call Call) (job Job, err error) {
 	return job, json.Unmarshal(found.Entries[0].Value, &job)
 }
 
-// errRefused means that a key could not be locked: another session holds it, or it is in its lock delay.
-var errRefused = errors.New("the session has ended")
+// errRefused means that a key could not be locked.
+var errRefused = errors.New("the key is locked by another session or is in its lock-delay")
 
 // write writes a key of this node, locked by the session.
 func (r *Runner) write(ctx context.Context, call Call, name string, value []byte) error {
