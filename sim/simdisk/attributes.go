@@ -144,7 +144,7 @@ func (v View) Provide(dir string) {
 			d.assignInode(next)
 			next.links = 1
 			at.live[p] = next
-			at.durableEntries[p] = next
+			d.pin(entryRef{at, p})
 		}
 		at = at.live[p]
 	}

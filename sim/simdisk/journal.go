@@ -48,6 +48,28 @@ func (d *Disk) commit(n *inode, last uint64) {
 	}
 }
 
+// pin makes the current target of an existing name durable, whichever of the earlier changes survive a power failure.
+// It rewrites these changes instead of removing them, so that the fate of other names stays the same.
+func (d *Disk) pin(ref entryRef) {
+	n := ref.dir.live[ref.name]
+	for _, c := range d.journal {
+		for i, s := range c.steps {
+			switch {
+			case s.entryRef == ref:
+				c.steps[i].target = n
+			case n.isDir: // a directory has only one name, so its former ones must not return
+				if s.target == n {
+					c.steps[i].target = nil
+				}
+				if s.dir.durableEntries[s.name] == n {
+					delete(s.dir.durableEntries, s.name)
+				}
+			}
+		}
+	}
+	ref.dir.durableEntries[ref.name] = n
+}
+
 // persist makes all changes durable.
 func (j journal) persist() {
 	for _, c := range j {

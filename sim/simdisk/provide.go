@@ -6,7 +6,7 @@ import (
 )
 
 // ProvideFile creates a durable file with the given content, and its directories as Provide does. An existing file gets
-// that content. The file takes its space even on a full disk.
+// that content. The whole path becomes durable. The file takes its space even on a full disk.
 func (v View) ProvideFile(name string, content []byte) error {
 	name = path.Clean("/" + name)
 	for dir := path.Dir(name); dir != "/"; dir = path.Dir(dir) {
@@ -32,7 +32,11 @@ func (v View) ProvideFile(name string, content []byte) error {
 	case n.kind != 0:
 		return pathError("provide", name, syscall.EEXIST)
 	}
-	parent.durableEntries[last(name)] = n
+	dir := d.root
+	for _, p := range parts(name) {
+		d.pin(entryRef{dir, p})
+		dir = dir.live[p]
+	}
 	d.updateUsage(n, -n.space())
 	attrs := n.attributes
 	*n = *newFile() // discard the old content and all unsynced state
