@@ -136,10 +136,13 @@ func (s *Stack) Dial(ctx context.Context, network, address string) (net.Conn, er
 		s.net.mu.Unlock()
 		return nil, &net.OpError{Op: "dial", Net: network, Err: net.UnknownNetworkError(network)}
 	}
-	c := s.connect(to, netip.AddrPort{}, netOptions())
+	c, errno := s.connect(to, netip.AddrPort{}, netOptions())
 	s.net.mu.Unlock()
-	if c == nil {
+	switch {
+	case errno == syscall.EHOSTUNREACH:
 		return nil, opError("dial", network, nil, net.TCPAddrFromAddrPort(to), s.unreachable(ctx))
+	case errno != 0:
+		return nil, opError("dial", network, nil, net.TCPAddrFromAddrPort(to), os.NewSyscallError("connect", errno))
 	}
 	if err := (handshake{c}).await(ctx); err != nil {
 		return nil, opError("dial", network, nil, c.raddr, err)
@@ -182,12 +185,15 @@ func (timeoutError) Is(err error) bool {
 	return err == context.DeadlineExceeded || err == os.ErrDeadlineExceeded
 }
 
-// connect sends the first SYN, from a local address if one is given. It returns nil if the remote
-// address is unknown.
-func (s *Stack) connect(to, from netip.AddrPort, o Options) *conn {
+// connect sends the first SYN, from a local address if one is given. If the remote address is unknown it returns
+// EHOSTUNREACH, which the caller must delay by arpTimeout.
+func (s *Stack) connect(to, from netip.AddrPort, o Options) (*conn, syscall.Errno) {
 	peer, source := s.route(to.Addr())
-	if peer == nil {
-		return nil
+	switch {
+	case !source.IsValid():
+		return nil, syscall.ENETUNREACH
+	case peer == nil:
+		return nil, syscall.EHOSTUNREACH
 	}
 	if to.Addr().IsUnspecified() {
 		to = netip.AddrPortFrom(source, to.Port())
@@ -198,12 +204,15 @@ func (s *Stack) connect(to, from netip.AddrPort, o Options) *conn {
 	port := from.Port()
 	if port == 0 {
 		port = s.ephemeral(func(p uint16) bool { return s.conns[tuple{netip.AddrPortFrom(source, p), to}] != nil })
+		if port == 0 {
+			return nil, syscall.EADDRNOTAVAIL
+		}
 	}
 	c := newConn(s, peer, netip.AddrPortFrom(source, port), to, o)
 	c.out.timerStart = s.net.sched.Now()
 	c.out.waitingSince = c.out.timerStart
 	handshake{c}.syn()
-	return c
+	return c, 0
 }
 
 // handshake is a stream before the end of its handshake (RFC 9293, section 3.5).

@@ -190,9 +190,9 @@ const v6onlyZone = "only"
 // wildcard reports whether a is a wildcard address: 0.0.0.0, [::] or IPv6Only.
 func wildcard(a netip.Addr) bool { return a.IsUnspecified() || a.Zone() == v6onlyZone }
 
-// ephemeral returns the next ephemeral port that is not taken.
+// ephemeral returns the next ephemeral port that is not taken, or 0 if all are.
 func (s *Stack) ephemeral(taken func(uint16) bool) uint16 {
-	for {
+	for range lastPort - firstPort + 1 {
 		p := s.nextPort
 		if s.nextPort++; s.nextPort > lastPort {
 			s.nextPort = firstPort
@@ -201,6 +201,7 @@ func (s *Stack) ephemeral(taken func(uint16) bool) uint16 {
 			return p
 		}
 	}
+	return 0
 }
 
 // bind checks that a is a free address of this host, and returns it. Port 0 is replaced by an ephemeral port.
@@ -210,6 +211,9 @@ func (s *Stack) bind(a netip.AddrPort, taken func(netip.AddrPort) bool) (netip.A
 	}
 	if a.Port() == 0 {
 		p := s.ephemeral(func(p uint16) bool { return taken(netip.AddrPortFrom(a.Addr(), p)) })
+		if p == 0 {
+			return a, os.NewSyscallError("bind", syscall.EADDRINUSE)
+		}
 		return netip.AddrPortFrom(a.Addr(), p), nil
 	}
 	if taken(a) {

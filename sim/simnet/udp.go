@@ -78,6 +78,9 @@ func (s *Stack) connectPacket(network string, to netip.AddrPort) (net.Conn, erro
 			os.NewSyscallError("connect", syscall.ENETUNREACH))
 	}
 	c, err := s.openPacket(netip.AddrPortFrom(source, 0), to, Options{})
+	if errnoOf(err) == syscall.EADDRINUSE { // no ephemeral port is free
+		err = os.NewSyscallError("connect", syscall.EADDRNOTAVAIL)
+	}
 	if err != nil {
 		return nil, opError("dial", network, nil, net.UDPAddrFromAddrPort(to), err)
 	}
