@@ -145,7 +145,7 @@ func (c Topology) redraw(s Injection, at time.Duration, r *rand.Rand) Injection 
 	switch earliest := max(due, at); {
 	case jitter <= 0:
 	case s.On != "":
-		s.Later = s.After.Duration + time.Duration(r.Int64N(int64(jitter)))
+		s.Later = saturatingAdd(s.After.Duration, time.Duration(r.Int64N(int64(jitter))))
 	case earliest < due+jitter:
 		s.Begin = earliest + time.Duration(r.Int64N(int64(due+jitter-earliest)))
 	}

@@ -215,6 +215,9 @@ func (p Trigger) check() error {
 			return err
 		}
 	}
+	if changed := p.Disk.Changed; changed != "" && regexp.MustCompile(changed).NumSubexp() == 0 {
+		return fmt.Errorf("the expression %q of Disk.Changed needs a group in parentheses", changed)
+	}
 	if _, err := path.Match(p.Disk.File, ""); err != nil {
 		return fmt.Errorf("%q is not a valid pattern of file names", p.Disk.File)
 	}

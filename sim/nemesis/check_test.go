@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tribune/sim/nemesis"
+	"tribune/sim/simdisk"
 )
 
 // invalidFault is a fault and the problem that Check finds, as "field: text".
@@ -108,6 +109,26 @@ func TestCheckTriggers(t *testing.T) {
 	}
 }
 
+func TestChangedNeedsGroup(t *testing.T) {
+	for changed, valid := range map[string]bool{"": true, `term (\d+)`: true, `term \d+`: false, `(?:term)`: false} {
+		c := topology()
+		c.Points = []nemesis.Trigger{{Name: "saved", Disk: nemesis.DiskMatch{Op: "write", Changed: changed}}}
+		if err := c.CheckTriggers(); (err == nil) != valid {
+			t.Errorf("CheckTriggers() with Changed %q = %v, want valid = %t", changed, err, valid)
+		}
+	}
+}
+
+func TestTriggerWithOptionalFile(t *testing.T) {
+	p := nemesis.Trigger{Name: "saved", Takes: "file", Disk: nemesis.DiskMatch{Op: "write", File: "*.log"}}
+	for pattern, want := range map[string]bool{"": true, "a.*": true, "b.*": false} {
+		write := simdisk.Operation{Op: "write", Name: "a.log"}
+		if got := nemesis.NewWatch(p, pattern, "").Operation(write, nil); got != want {
+			t.Errorf("Operation(write to a.log) with the pattern %q = %t, want %t", pattern, got, want)
+		}
+	}
+}
+
 func TestCheckPartitions(t *testing.T) {
 	checkInvalid(t, []invalidFault{
 		{`cuts: "up" is not one of in, out; did you mean "in"?`,
@@ -141,6 +162,7 @@ func TestHowLong(t *testing.T) {
 		"for 10s":                             timed("pause", "n1", time.Second, 10*time.Second),
 		"until the fault phase ends at 1m0s":  timed("pause", "n1", time.Second, 0),
 		"until the fault phase ends at 1m0s ": timed("pause", "n1", time.Second, 500*time.Second),
+		" until the fault phase ends at 1m0s": timed("pause", "n1", time.Second, math.MaxInt64),
 		"started again at once":               timed("kill", "n1", time.Second, 0),
 		"":                                    timed("reset", "n1", time.Second, 0),
 	} {

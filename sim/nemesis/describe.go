@@ -52,7 +52,7 @@ func (c Topology) HowLong(s Injection, end time.Duration) string {
 		return ""
 	case kind.Restarts && s.For == 0:
 		return "started again at once"
-	case s.For == untilHealed || s.On == "" && s.Begin+s.For >= end:
+	case s.For == untilHealed || s.On == "" && saturatingAdd(s.Begin, s.For) >= end:
 		return fmt.Sprintf("until the fault phase ends at %v", end)
 	}
 	return fmt.Sprintf("for %v", s.For.Round(time.Millisecond))

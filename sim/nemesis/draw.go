@@ -3,6 +3,7 @@ package nemesis
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -95,16 +96,24 @@ func (c Topology) injections(id string, f Fault, r *rand.Rand, end time.Duration
 		st := Injection{Fault: f, Begin: at, For: c.duration(f), ID: id, Turn: len(all)}
 		c.pickNodes(&st, r)
 		if f.Jitter.Duration > 0 {
-			st.Begin += time.Duration(r.Int64N(int64(f.Jitter.Duration)))
+			st.Begin = saturatingAdd(at, time.Duration(r.Int64N(int64(f.Jitter.Duration))))
 		}
 		if st.Begin < end {
 			all = append(all, st)
 		}
-		if f.Every.Duration <= 0 {
+		if f.Every.Duration <= 0 || f.Every.Duration > end-at { // at+Every may overflow
 			break
 		}
 	}
 	return all
+}
+
+// saturatingAdd returns a+b, or the longest duration if the sum exceeds it.
+func saturatingAdd(a, b time.Duration) time.Duration {
+	if b > 0 && a > math.MaxInt64-b {
+		return math.MaxInt64
+	}
+	return a + b
 }
 
 // triggered generates the injections of a fault with a trigger.
@@ -116,7 +125,7 @@ func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
 		st := Injection{Fault: f, Begin: f.At.Duration, For: c.duration(f), Later: f.After.Duration, ID: id, Turn: turn}
 		c.pickNodes(&st, r)
 		if f.Jitter.Duration > 0 {
-			st.Later += time.Duration(r.Int64N(int64(f.Jitter.Duration)))
+			st.Later = saturatingAdd(st.Later, time.Duration(r.Int64N(int64(f.Jitter.Duration))))
 		}
 		all = append(all, st)
 	}

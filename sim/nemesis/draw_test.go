@@ -2,6 +2,7 @@ package nemesis_test
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -42,6 +43,19 @@ func TestRandomFaultsAreValid(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestDrawWithLongestDurations(t *testing.T) {
+	repeated := timed("kill", "n1", time.Second, 0)
+	repeated.Every.Duration = math.MaxInt64
+	delayed := fault("kill", "here", "greets", 0, later(math.MaxInt64))
+	delayed.Jitter.Duration = time.Second
+	for _, f := range []nemesis.Fault{repeated, delayed} {
+		got := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)
+		if len(got) != 1 || got[0].Begin != f.At.Duration || got[0].Later != f.After.Duration {
+			t.Errorf("Draw(%+v) = %+v, want one injection at %v with the delay %v", f, got, f.At, f.After)
+		}
+	}
 }
 
 func TestShortPhaseHasFaults(t *testing.T) {

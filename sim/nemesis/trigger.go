@@ -177,7 +177,7 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 // their target.
 func (t *triggers) inject(delay time.Duration, injections []Injection, done chan<- struct{}) {
 	w := t.nemesis.world
-	w.After(delay, func() {
+	w.After(min(delay, untilHealed), func() { // a longer delay may overflow the time of the event
 		w.Go(func() {
 			for _, s := range injections {
 				t.nemesis.Inject(s)
@@ -318,7 +318,7 @@ func (c Topology) When(s Injection) string {
 	if p.World {
 		what = p.About
 	}
-	if strings.TrimSuffix(p.Takes, "!") == "file" {
+	if s.File != "" && strings.TrimSuffix(p.Takes, "!") == "file" {
 		what += " " + s.File
 	}
 	if s.Line != "" {

@@ -132,7 +132,7 @@ type Watch struct {
 // may be empty. It panics if an expression is invalid; Check finds such errors.
 func NewWatch(p Trigger, file, line string) *Watch {
 	w := &Watch{trigger: p, file: p.Disk.File, last: map[string]string{}}
-	if file != "" && p.Takes == "file!" {
+	if file != "" && strings.TrimSuffix(p.Takes, "!") == "file" {
 		w.file = file
 	}
 	for text, into := range map[string]**regexp.Regexp{p.Event.Text: &w.text, line: &w.line, p.Disk.Changed: &w.changed} {
