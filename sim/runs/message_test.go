@@ -6,6 +6,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"tribune/sim/look"
 )
 
 // written returns the bytes that write sends to an Output.
@@ -79,5 +81,12 @@ func TestExitErrorNamesItsCause(t *testing.T) {
 			t.Errorf("output %q: Cause() = %q, Error() = %q; want cause %q and an error that names the run",
 				output, d.Cause(), d.Error(), want)
 		}
+	}
+}
+
+func TestRunRejectsLook(t *testing.T) {
+	spec := Spec{Binary: t.TempDir(), Options: Options{Look: &look.Stop{}}}
+	if _, err := Run(t.Context(), spec, Listener[any]{}, nil); err == nil || !strings.Contains(err.Error(), "use LookAt") {
+		t.Errorf("Run() with Spec.Look = %v, want an error that names LookAt", err)
 	}
 }

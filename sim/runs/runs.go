@@ -98,7 +98,11 @@ func (d *ExitError) Cause() string {
 
 // Run executes a run, and decodes the system's result into result, a pointer. If the process ends without a result,
 // the error is an *ExitError. An error of the listener, such as a full disk for the trace, also ends the run.
+// A run with o.Look has no result, so Run rejects it; use [LookAt].
 func Run[P any](ctx context.Context, o Spec, l Listener[P], result any) (Facts, error) {
+	if o.Look != nil && l.onSnapshot == nil {
+		return Facts{}, fmt.Errorf("%s, seed %d: a run with Spec.Look has no result; use LookAt", o.Name, o.Seed)
+	}
 	in := input{Options: o.Options}
 	var err error
 	if in.Input, err = json.Marshal(o.Input); err != nil {
