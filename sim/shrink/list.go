@@ -3,6 +3,7 @@ package shrink
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 )
 
@@ -75,8 +76,8 @@ func (l *List[C]) Halves(what string, minimum int, of func(*C) *int) {
 
 // Fewer is like Halves for a number n that is changed through a setter.
 func (l *List[C]) Fewer(what string, minimum, n int, set func(c *C, n int)) {
-	for _, fewer := range []int{n / 2, n - 1} {
-		if fewer >= minimum && (fewer == n/2 || n/2 < n-1) {
+	for _, fewer := range slices.Compact([]int{n / 2, n - 1}) {
+		if fewer >= minimum && fewer < n {
 			l.Add(fmt.Sprintf("%d %s", fewer, what), func(c *C) { set(c, fewer) })
 		}
 	}

@@ -33,6 +33,14 @@ func TestList(t *testing.T) {
 			func(l *shrink.List[run]) { l.Halves("clients", 1, func(r *run) *int { return &r.Clients }) },
 			[]string{"2 clients: {2 8s 2 wan}", "4 clients: {2 8s 4 wan}"},
 		},
+		"small numbers, each once": {
+			func(l *shrink.List[run]) {
+				for n := range 3 {
+					l.Fewer("clients", 0, n, func(r *run, n int) { r.Clients = n })
+				}
+			},
+			[]string{"0 clients: {2 8s 0 wan}", "1 clients: {2 8s 1 wan}"},
+		},
 		"none below the minimum": {
 			func(l *shrink.List[run]) { l.Halves("clients", 5, func(r *run) *int { return &r.Clients }) }, nil,
 		},
