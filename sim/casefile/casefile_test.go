@@ -226,6 +226,19 @@ func TestRead(t *testing.T) {
 	}
 }
 
+func TestAliasUsesPrecedingAnchor(t *testing.T) {
+	for text, want := range map[string][]string{
+		"places: [&x a, *x, &x b, *x]\n":         {"a", "a", "b", "b"},
+		"name: &x a\nplaces: [*x]\nlast: &x b\n": {"a"},
+		"places: [*x]\nlast: &x b\n":             {"b"},
+	} {
+		var got file
+		if _, err := casefile.Read("f.yaml", []byte(text), &got); err != nil || !cmp.Equal(got.Places, want) {
+			t.Errorf("Read(%q): places = %q, %v; want %q", text, got.Places, err, want)
+		}
+	}
+}
+
 func utf16Text(s string, order binary.AppendByteOrder) string {
 	var b []byte
 	for _, unit := range utf16.Encode([]rune(s)) {

@@ -23,15 +23,39 @@ type decoder struct {
 	signed  map[string]bool // by path: the number is a percentage with a sign
 }
 
-// anchors maps the names of anchors to their values.
-type anchors map[string]ast.Node
+// anchors finds the values of aliases. A document may define an anchor more than once.
+type anchors struct {
+	last    map[string]ast.Node         // by name: the value of the last definition that was visited
+	aliased map[*ast.AliasNode]ast.Node // the value of the last definition before the alias
+}
+
+func findAnchors(document ast.Node) anchors {
+	a := anchors{last: map[string]ast.Node{}, aliased: map[*ast.AliasNode]ast.Node{}}
+	ast.Walk(a, document)
+	return a
+}
 
 // Visit implements ast.Visitor.
 func (a anchors) Visit(n ast.Node) ast.Visitor {
-	if n, ok := n.(*ast.AnchorNode); ok && n.Name != nil {
-		a[n.Name.GetToken().Value] = n.Value
+	switch n := n.(type) {
+	case *ast.AnchorNode:
+		if n.Name != nil {
+			a.last[n.Name.GetToken().Value] = n.Value
+		}
+	case *ast.AliasNode:
+		if n.Value != nil {
+			a.aliased[n] = a.last[n.Value.GetToken().Value]
+		}
 	}
 	return a
+}
+
+// value returns the value of an alias, or nil. Unlike YAML, it accepts an alias that precedes its anchor.
+func (a anchors) value(alias *ast.AliasNode) ast.Node {
+	if n := a.aliased[alias]; n != nil {
+		return n
+	}
+	return a.last[alias.Value.GetToken().Value]
 }
 
 // value reads a node into the field at a path. The field's tag lists the values that it accepts.
@@ -158,7 +182,7 @@ func (d *decoder) resolve(n ast.Node) (ast.Node, error) {
 		case *ast.TagNode:
 			n = at.Value
 		case *ast.AliasNode:
-			value := d.anchors[at.Value.GetToken().Value]
+			value := d.anchors.value(at)
 			if value == nil {
 				return nil, errorAt(at, fmt.Sprintf("no anchor is called &%s", at.Value.GetToken().Value))
 			}

@@ -15,8 +15,6 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
-
-	"github.com/goccy/go-yaml/ast"
 )
 
 // Read reads a file's text into a pointer to a struct that holds the defaults. It returns the line
@@ -57,9 +55,8 @@ func read(file []byte, into any) (Lines, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := decoder{lines: Lines{}, anchors: anchors{}, signed: map[string]bool{},
+	d := decoder{lines: Lines{}, anchors: findAnchors(document), signed: map[string]bool{},
 		known: keys("", reflect.ValueOf(into).Elem())}
-	ast.Walk(d.anchors, document)
 	return d.lines, d.value("", document, reflect.ValueOf(into).Elem(), "")
 }
 
