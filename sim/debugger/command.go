@@ -82,14 +82,19 @@ func (s *Session) Do(ctx context.Context, line string) error {
 	switch name {
 	case "":
 		return nil
-	case "help", "h", "?":
-		return s.help(arg)
-	case "quit", "exit", "q":
-		return ErrQuit
+	case "h", "?":
+		name = "help"
+	case "q", "exit":
+		name = "quit"
 	}
 	c, err := s.lookup(name)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case c.Name == "help":
+		return s.help(arg)
+	case c.Name == "quit":
+		return ErrQuit
 	}
 	if strings.HasPrefix(c.Args, "[") || arg != "" || c.Args == "" {
 		if c.Args == "" && arg != "" {
@@ -108,7 +113,7 @@ func (s *Session) lookup(name string) (Command, error) {
 		if c.Name == name {
 			return c, nil
 		}
-		if strings.HasPrefix(c.Name, name) && c.Do != nil {
+		if strings.HasPrefix(c.Name, name) {
 			matches = append(matches, c)
 			names = append(names, c.Name)
 		}
@@ -198,7 +203,7 @@ func diffCommand(ctx context.Context, s *Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	if !strings.HasPrefix(c.Args, "NODE") {
+	if !strings.HasPrefix(strings.TrimPrefix(c.Args, "["), "NODE") {
 		return fmt.Errorf("diff cannot compare the output of %s, which takes no node", c.Name)
 	}
 	var lines [2][]string

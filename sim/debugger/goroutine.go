@@ -31,7 +31,7 @@ type frame struct {
 func parseDump(dump string) []goroutine {
 	// goroutine 7 [select (durable), synctest bubble 1, node s1, since 1250000]:
 	header := regexp.MustCompile(`^goroutine \d+ \[([^,\]]*)(.*)\]:$`)
-	tags := regexp.MustCompile(`, (synctest bubble|node|since) ([^,(]+)( \(dead\))?`)
+	tags := regexp.MustCompile(`, (synctest bubble|node|since) ([^,]+)`)
 	var all []goroutine
 	var g *goroutine // nil while skipping a goroutine
 	lines := bufio.NewScanner(strings.NewReader(dump))
@@ -47,8 +47,7 @@ func parseDump(dump string) []goroutine {
 				case "synctest bubble":
 					inside = true
 				case "node":
-					parsed.node = tag[2]
-					dead = tag[3] != ""
+					parsed.node, dead = strings.CutSuffix(tag[2], " (dead)")
 				case "since":
 					ns, _ := strconv.ParseInt(tag[2], 10, 64) // always a number, from the runtime
 					parsed.since = time.Duration(ns)

@@ -43,6 +43,8 @@ func clockCommand(ctx context.Context, s *Session, arg string) error {
 	names := s.nodes
 	if arg != "" {
 		names = []string{arg}
+	} else if _, err := s.current(ctx); err != nil {
+		return err
 	}
 	var rows []string
 	for _, name := range names {

@@ -120,3 +120,40 @@ func TestEveryCommandIsExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandOutput(t *testing.T) {
+	for _, c := range []struct {
+		line, want string // want is a part of the output
+		wantErr    error
+	}{
+		{"he", "Commands", nil},
+		{"hel qu", "quit: end the session", nil},
+		{"qu", "", ErrQuit},
+		{"diff clock s1 s2", "+ s2", nil},
+		{"diff goroutines s1 s2", "the same", nil},
+	} {
+		var out bytes.Buffer
+		err := New(fakeRun(), Program{}, &out).Do(t.Context(), c.line)
+		if !errors.Is(err, c.wantErr) || !strings.Contains(out.String(), c.want) {
+			t.Errorf("Do(%q) printed %q, %v; want %q, %v", c.line, out.String(), err, c.want, c.wantErr)
+		}
+	}
+}
+
+func TestClockReportsFailedReplay(t *testing.T) {
+	r := fakeRun()
+	r.Look = func(context.Context, look.Stop) (look.Snapshot, error) { return look.Snapshot{}, io.ErrUnexpectedEOF }
+	if err := New(r, Program{}, io.Discard).Do(t.Context(), "clock"); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("Do(clock) = %v, want the error of the replay", err)
+	}
+}
+
+func TestDumpOmitsEndedProcesses(t *testing.T) {
+	const dump = `goroutine 7 [select (durable), synctest bubble 1, node s1 (dead), since 1]:
+
+goroutine 8 [select (durable), synctest bubble 1, node s1, since 2]:
+`
+	if got := parseDump(dump); len(got) != 1 || got[0].node != "s1" || got[0].since != 2 {
+		t.Errorf("parseDump() = %+v, want only the goroutine of s1 that waits since 2ns", got)
+	}
+}
