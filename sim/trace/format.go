@@ -13,7 +13,7 @@ const Legend = `Each line is one event:
   TIME  NODE  KIND  DETAILS
 TIME is the true virtual time in seconds since the beginning of the world. NODE is the
 event's node, "-" for the world itself. KIND and DETAILS:
-  send deliver drop   a packet: sender, protocol (or the reason of the loss), bytes, checksum,
+  deliver drop        a packet: sender, protocol (or the reason of the loss), bytes, checksum,
                       time in transit
   open close reset    a stream: the other node; whether a reset ended it, or was sent
   write sync          a disk: file, bytes, checksum

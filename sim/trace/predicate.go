@@ -185,7 +185,7 @@ func (p *parser) term() Predicate {
 	if unquoted, err := strconv.Unquote(value); err == nil {
 		value = unquoted
 	} else if value == "" || strings.ContainsAny(value, "()=<>~!") {
-		p.fail(valueAt, "%s%s must be followed by a value; quote a value with blanks or operators", field, op)
+		p.fail(valueAt, "%s%s must be followed by a value; quote a value with spaces or operators", field, op)
 	}
 	test := p.test(field, op, opAt, value, valueAt)
 	p.next()

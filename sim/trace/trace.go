@@ -11,7 +11,7 @@ type Kind uint8
 // The kinds of events.
 const (
 	KindNone Kind = iota
-	NetSend
+	NetSend       // never recorded: a packet appears when it is delivered or dropped
 	NetDeliver
 	NetDrop
 	NetOpen  // a stream was established
