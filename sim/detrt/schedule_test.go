@@ -27,8 +27,8 @@ func TestScheduleTextRoundTrip(t *testing.T) {
 
 func TestInvalidSchedulesAreRefused(t *testing.T) {
 	for text, wantErr := range map[string]string{
-		"":               "none of shuffle, walk, pct",
-		"random":         "none of shuffle, walk, pct",
+		"":               "not one of shuffle, walk, pct",
+		"random":         "not one of shuffle, walk, pct",
 		"walk:2":         "only pct",
 		"pct:0":          "not a positive integer",
 		"pct:x":          "not a positive integer",
