@@ -113,6 +113,9 @@ func Export(tx *store.Txn) (Dump, error) {
 // Import adds the content of a Dump to the tables.
 func Import(tx *store.Txn, d Dump) error {
 	for i := range d.Entries {
+		if d.Entries[i] == nil { // only in a damaged snapshot
+			return fmt.Errorf("kv: restore: entry %d is missing", i)
+		}
 		if err := tx.Insert(entries, d.Entries[i]); err != nil {
 			return fmt.Errorf("kv: restore %q: %w", d.Entries[i].Key, err)
 		}
