@@ -361,3 +361,21 @@ func TestNewLockEndsLockDelay(t *testing.T) {
 		t.Errorf("reported lock delays = %q, want 0s, 1s, 0s, 1s, 0s for k", got)
 	}
 }
+
+// The store does not refuse these writes in a read transaction, because they would change no row.
+func TestReadTxnRefusesWrites(t *testing.T) {
+	f := newFSM(t)
+	f.Apply(command(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}}))
+	get := api.TxnOp{KV: &api.TxnKVOp{Verb: api.TxnGet, Key: "a"}}
+	for name, write := range map[string]api.TxnOp{
+		"set of the same value":         {KV: &api.TxnKVOp{Verb: api.TxnSet, Key: "a"}},
+		"deletion of a missing key":     {KV: &api.TxnKVOp{Verb: api.TxnDelete, Key: "b"}},
+		"deletion of a missing node":    {Node: &api.TxnNodeOp{Verb: api.TxnDelete, Node: api.Node{Node: "n"}}},
+		"deletion of a missing session": {Session: &api.TxnSessionOp{Verb: api.TxnDelete, Session: api.Session{ID: "s"}}},
+	} {
+		got := f.ReadTxn(f.Store().Read(), []api.TxnOp{get, write})
+		if len(got.Results) != 0 || len(got.Errors) != 1 || got.Errors[0].OpIndex != 1 {
+			t.Errorf("ReadTxn(get, %s) = %+v, want only an error for operation 1", name, got)
+		}
+	}
+}

@@ -27,8 +27,18 @@ func (f *FSM) applyTxn(index uint64, body []byte) any {
 	return resp
 }
 
-// ReadTxn serves a read-only transaction.
+// ReadTxn serves a read-only transaction. It refuses writes itself: tx refuses only those that change a row, and
+// a repeated lock, which changes none, would write to delayChanges while commands are applied.
 func (f *FSM) ReadTxn(tx *store.Txn, ops []api.TxnOp) api.TxnResponse {
+	var refused []api.TxnError
+	for i, op := range ops {
+		if !op.Reads() {
+			refused = append(refused, api.TxnError{OpIndex: i, What: "a read-only transaction allows only reads"})
+		}
+	}
+	if len(refused) > 0 {
+		return api.TxnResponse{Errors: refused}
+	}
 	return f.applyOps(tx, 0, ops, 0)
 }
 
