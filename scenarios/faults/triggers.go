@@ -127,7 +127,7 @@ func memberTriggers() []nemesis.Trigger {
 		logLine("peer-added", "is the leader and starts to replicate to a server",
 			`^INFO added peer, starting replication .*peer=`+byID),
 		logLine("joined", "has joined the cluster", `^INFO Join cluster completed`),
-		logLine("session-expires", "is the leader and invalidates an expired session", `^INFO a session expires`),
+		logLine("session-expires", "is the leader and invalidates an expired session", `^INFO session TTL expired`),
 		logLine("check-changed", "detects a new status of a check", `^INFO check changed status`),
 		after("peers-written", "has written the addresses of the members, without syncing the directory", "rename",
 			"lan-peers.json"),
