@@ -80,7 +80,7 @@ func TestBranchingFindsRareFailure(t *testing.T) {
 	}
 }
 
-// early is dice with a horizon before all of its moments.
+// early is dice whose horizon is at its first moment.
 type early struct{ dice }
 
 func (s early) Run(ctx context.Context, c string) (explore.Outcome, error) {
@@ -150,9 +150,9 @@ func TestCosts(t *testing.T) {
 	}
 	missed := explore.Cost{Cases: 50, Time: 2 * time.Second}
 	for want, costs := range map[string]explore.Costs{
-		"found from 3 of 3 starts, in 13.0 s together; median: 3.0 s, 3 cases":            {found(9), found(1), found(3)},
-		"found from 2 of 3 starts, in 12.0 s together; median: 9.0 s, 9 cases":            {found(9), missed, found(1)},
-		"found from 1 of 3 starts, in 13.0 s together; median: more than 2.0 s, 50 cases": {missed, found(9), missed},
+		"found in 3 of 3 searches, 13.0 s in total; median: 3.0 s, 3 cases":            {found(9), found(1), found(3)},
+		"found in 2 of 3 searches, 12.0 s in total; median: 9.0 s, 9 cases":            {found(9), missed, found(1)},
+		"found in 1 of 3 searches, 13.0 s in total; median: more than 2.0 s, 50 cases": {missed, found(9), missed},
 	} {
 		if got := costs.String(); got != want {
 			t.Errorf("String() of %#v = %q, want %q", costs, got, want)

@@ -69,6 +69,6 @@ func (all Costs) String() string {
 			found++
 		}
 	}
-	return fmt.Sprintf("found from %d of %d starts, in %.1f s together; median: %v", found, len(all), total.Seconds(),
+	return fmt.Sprintf("found in %d of %d searches, %.1f s in total; median: %v", found, len(all), total.Seconds(),
 		all.Median())
 }

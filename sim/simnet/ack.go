@@ -44,7 +44,7 @@ func (c *conn) acknowledge() {
 	i.serial++
 	a := ack{next: i.nxt, window: i.offered, outOfOrder: i.spans(), duplicate: i.duplicate, serial: i.serial}
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
-	f, arrives := n.decide(c.stack, c.peer, &p, 0, &c.out.flow)
+	f, arrives := n.decide(c.stack, c.peer, &p, 0, &c.out.lastArrival)
 	far := c.far
 	if !arrives {
 		if far != nil {

@@ -222,7 +222,7 @@ type handshake struct{ *conn }
 func (h handshake) syn() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
-	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() { h.peer.handleSyn(h.conn) })
+	n.send(h.stack, h.peer, &p, 0, &h.out.lastArrival, func() { h.peer.handleSyn(h.conn) })
 	wait, expires := synRetry<<h.out.tries, false
 	if left := h.out.waitingSince + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
 		wait, expires = max(left, 0), true
@@ -253,7 +253,7 @@ func (h handshake) await(ctx context.Context) error {
 			h.close()
 			n.mu.Unlock()
 			return err
-		case h.shutDown: // the process was killed, or the host lost its power
+		case h.closedByApp: // the process was killed, or the host lost its power
 			n.mu.Unlock()
 			return net.ErrClosed
 		case h.state == established:
@@ -311,7 +311,7 @@ func (s *Stack) handleSyn(from *conn) {
 func (h handshake) synAck() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
-	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() {
+	n.send(h.stack, h.peer, &p, 0, &h.out.lastArrival, func() {
 		switch far := h.far; {
 		case h.state == removed:
 		case far.state == synSent:

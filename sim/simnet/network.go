@@ -119,10 +119,10 @@ type delivery struct {
 	copies []time.Duration // delays of further copies, after the first
 }
 
-// decide determines whether and when a packet arrives, and records a loss in the trace. flow points to the arrival
-// time of the previous packet of the same stream, or is nil, as for a datagram. It keeps a stream's packets in
-// order, unless a rule delays them. The caller holds the lock.
-func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Duration) (delivery, bool) {
+// decide determines whether and when a packet arrives, and records a loss in the trace. lastArrival points to the
+// arrival time of the previous packet of the same stream, or is nil, as for a datagram. It keeps a stream's packets
+// in order, unless a rule delays them. The caller holds the lock.
+func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *time.Duration) (delivery, bool) {
 	p.From = from.name
 	p.To = to.name
 	if from == to {
@@ -144,9 +144,9 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Dura
 			lost = "link queue"
 		}
 	}
-	if flow != nil {
-		*flow = max(*flow, now+latency)
-		latency = *flow - now
+	if lastArrival != nil {
+		*lastArrival = max(*lastArrival, now+latency)
+		latency = *lastArrival - now
 	}
 	v := l.applyRules(n, p, now)
 	latency += v.after
@@ -192,8 +192,8 @@ func (n *Network) lose(p *Packet, sum uint64, reason string) {
 
 // send sends a packet and reports whether it will arrive. It calls arrive at the arrival of each
 // copy, with the network's lock held. The caller holds the lock.
-func (n *Network) send(from, to *Stack, p *Packet, sum uint64, flow *time.Duration, arrive func()) bool {
-	f, arrives := n.decide(from, to, p, sum, flow)
+func (n *Network) send(from, to *Stack, p *Packet, sum uint64, lastArrival *time.Duration, arrive func()) bool {
+	f, arrives := n.decide(from, to, p, sum, lastArrival)
 	if !arrives {
 		return false
 	}

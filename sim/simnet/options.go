@@ -75,7 +75,7 @@ func (s *Stack) inUse(a netip.AddrPort, o Options, self *Endpoint) bool {
 	}
 	for _, c := range s.conns {
 		// A closed stream would be in TIME-WAIT, which is not simulated.
-		if !c.shutDown && conflicts(c.local, c.options, false) {
+		if !c.closedByApp && conflicts(c.local, c.options, false) {
 			return true
 		}
 	}

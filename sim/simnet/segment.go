@@ -92,7 +92,7 @@ func (c *conn) sendSegment(g segment) {
 func (c *conn) packet(size int, sum uint64, arrive func(far *conn)) bool {
 	n := c.stack.net
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: size + tcpHeader}
-	return n.send(c.stack, c.peer, &p, sum, &c.out.flow, func() {
+	return n.send(c.stack, c.peer, &p, sum, &c.out.lastArrival, func() {
 		far := c.far
 		if far == nil || far.state == removed {
 			c.replyReset()
@@ -116,7 +116,7 @@ func (c *conn) sendReset() {
 	n := c.stack.net
 	c.stack.record(trace.NetReset, c.peer.name, "sent")
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
-	n.send(c.stack, c.peer, &p, 0, &c.out.flow, func() {
+	n.send(c.stack, c.peer, &p, 0, &c.out.lastArrival, func() {
 		if far := c.peer.conns[tuple{c.remote, c.local}]; far != nil && far.far == c {
 			far.reset()
 		}
@@ -127,7 +127,7 @@ func (c *conn) reset() {
 	switch {
 	case c.state == synSent:
 		c.fail(syscall.ECONNREFUSED)
-	case c.finished() && !c.shutDown: // Linux has already closed it
+	case c.finished() && !c.closedByApp: // Linux has already closed it
 	default:
 		c.fail(syscall.ECONNRESET)
 	}
@@ -141,12 +141,12 @@ func (c *conn) receive(g segment) {
 	if c.state != established {
 		return
 	}
-	if c.shutDown && g.end() > c.in.nxt && len(g.data) > 0 {
+	if c.closedByApp && g.end() > c.in.nxt && len(g.data) > 0 {
 		c.sendReset() // no program will read the data
 		c.remove()
 		return
 	}
-	if c.in.closed && c.out.fin && g.end() > c.in.nxt && len(g.data) > 0 {
+	if c.in.shutdown && c.out.fin && g.end() > c.in.nxt && len(g.data) > 0 {
 		c.sendReset() // the program has shut down both halves
 		c.fail(syscall.ECONNRESET)
 		return
@@ -200,7 +200,7 @@ func (c *conn) appendInOrder(g segment) {
 		i.size += len(fresh)
 	}
 	i.nxt = g.end()
-	i.ended = i.ended || g.fin
+	i.finReceived = i.finReceived || g.fin
 }
 
 // finWait is how long a kernel keeps a stream that is closed locally but not by the peer
@@ -212,10 +212,10 @@ const finWait = time.Minute
 // packets cannot enter a new stream with the same ports, since each packet refers to its stream.
 func (c *conn) linger() {
 	o := &c.out
-	if c.state != established || !c.shutDown || !o.fin || o.una <= o.finAt {
+	if c.state != established || !c.closedByApp || !o.fin || o.una <= o.finAt {
 		return
 	}
-	if c.in.ended {
+	if c.in.finReceived {
 		c.remove()
 		return
 	}

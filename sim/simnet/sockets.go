@@ -57,7 +57,7 @@ func (c *conn) describe() string {
 	switch {
 	case c.broken:
 		return "broken"
-	case c.shutDown:
+	case c.closedByApp:
 		return "closed"
 	case c.state == synSent:
 		return "connecting"

@@ -133,7 +133,7 @@ func (s *Stack) Streams() int {
 	defer s.net.mu.Unlock()
 	n := len(s.broken)
 	for _, c := range s.conns {
-		if !c.shutDown {
+		if !c.closedByApp {
 			n++
 		}
 	}

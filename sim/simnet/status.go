@@ -55,9 +55,9 @@ func (c *conn) tcpState() TCPState {
 		return Closed
 	case c.state == synSent:
 		return SynSent
-	case c.in.ended && c.out.fin:
+	case c.in.finReceived && c.out.fin:
 		return LastAck
-	case c.in.ended:
+	case c.in.finReceived:
 		return CloseWait
 	case c.out.fin && c.out.una > c.out.finAt:
 		return FinWait2

@@ -41,7 +41,7 @@ func (s *stream) tryRead(b []byte, peek bool) (int, <-chan struct{}, error) {
 	c.stack.net.mu.Lock()
 	defer c.stack.net.mu.Unlock()
 	switch {
-	case c.shutDown:
+	case c.closedByApp:
 		return 0, nil, c.err("read", net.ErrClosed)
 	case len(b) == 0:
 		return 0, nil, nil
@@ -53,13 +53,13 @@ func (s *stream) tryRead(b []byte, peek bool) (int, <-chan struct{}, error) {
 		n := c.in.read(b)
 		c.offerWindow()
 		return n, nil, nil
-	case c.in.ended:
+	case c.in.finReceived:
 		return 0, nil, io.EOF
 	case c.failure != nil:
 		return 0, nil, c.takeFailure("read")
 	case c.broken:
 		return 0, nil, io.EOF // as in Linux, after the error was returned once
-	case c.in.closed:
+	case c.in.shutdown:
 		return 0, nil, io.EOF
 	}
 	return 0, c.readable.Wait(), nil
@@ -88,7 +88,7 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 	c.stack.net.mu.Lock()
 	defer c.stack.net.mu.Unlock()
 	switch {
-	case c.shutDown:
+	case c.closedByApp:
 		return 0, nil, c.err("write", net.ErrClosed)
 	case s.writeDeadline.Passed():
 		return 0, nil, c.err("write", os.ErrDeadlineExceeded)
@@ -122,7 +122,7 @@ func (s *stream) Close() error {
 	s.writeDeadline.Stop()
 	c.stack.net.mu.Lock()
 	defer c.stack.net.mu.Unlock()
-	if c.shutDown {
+	if c.closedByApp {
 		return c.err("close", net.ErrClosed)
 	}
 	c.close()
@@ -134,13 +134,13 @@ func (s *stream) CloseWrite() error {
 	c := s.c
 	c.stack.net.mu.Lock()
 	defer c.stack.net.mu.Unlock()
-	if c.shutDown {
+	if c.closedByApp {
 		return c.err("close", net.ErrClosed)
 	}
 	if c.broken {
 		return c.err("close", os.NewSyscallError("shutdown", syscall.ENOTCONN))
 	}
-	c.finish()
+	c.queueFIN()
 	return nil
 }
 
@@ -159,7 +159,7 @@ func (s *stream) SetWriteDeadline(t time.Time) error { return s.setDeadlines(t, 
 func (s *stream) setDeadlines(t time.Time, which ...*deadline.Deadline) error {
 	c := s.c
 	c.stack.net.mu.Lock()
-	closed := c.shutDown
+	closed := c.closedByApp
 	c.stack.net.mu.Unlock()
 	if closed {
 		return c.err("set", net.ErrClosed)

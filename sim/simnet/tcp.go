@@ -37,34 +37,34 @@ type conn struct {
 	laddr, raddr  net.Addr
 
 	// Guarded by stack.net.mu.
-	state      state
-	far        *conn     // the conn at the other end; at the dialling end, nil until the SYN-ACK arrives
-	owner      *listener // the listener that accepts the stream; nil at the dialling end
-	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
-	options    Options
-	keepalive  *event.Event // timer; nil: none
-	out        sender
-	in         receiver
-	failure    error // pending error, like SO_ERROR; cleared by the first call that returns it
-	broken     bool  // the stream was reset or has timed out
-	shutDown   bool  // closed by the program, or its process has ended
-	readable   deadline.Signal
-	writable   deadline.Signal
+	state       state
+	far         *conn     // the conn at the other end; at the dialling end, nil until the SYN-ACK arrives
+	owner       *listener // the listener that accepts the stream; nil at the dialling end
+	maxSegment  uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
+	options     Options
+	keepalive   *event.Event // timer; nil: none
+	out         sender
+	in          receiver
+	failure     error // pending error, like SO_ERROR; cleared by the first call that returns it
+	broken      bool  // the stream was reset or has timed out
+	closedByApp bool  // closed by the program, or its process has ended
+	readable    deadline.Signal
+	writable    deadline.Signal
 }
 
 // sender is the sending half.
 type sender struct {
-	data       []byte        // unacknowledged data, from una on; its bytes never change
-	una        uint64        // first unacknowledged byte
-	nxt        uint64        // first unsent byte
-	window     uint64        // the other end's receive window, from una on
-	fin        bool          // the sending half is closed; a FIN follows the data
-	finAt      uint64        // sequence number of the FIN, which follows the last byte
-	lingering  bool          // the finWait timer is running: see linger
-	flow       time.Duration // arrival time of the last packet: see Network.decide
-	rtt        rtt
-	scoreboard scoreboard
-	acks       pendingAcks
+	data        []byte        // unacknowledged data, from una on; its bytes never change
+	una         uint64        // first unacknowledged byte
+	nxt         uint64        // first unsent byte
+	window      uint64        // the other end's receive window, from una on
+	fin         bool          // the sending half is closed; a FIN follows the data
+	finAt       uint64        // sequence number of the FIN, which follows the last byte
+	lingering   bool          // the finWait timer is running: see linger
+	lastArrival time.Duration // arrival time of the last packet: see Network.decide
+	rtt         rtt
+	scoreboard  scoreboard
+	acks        pendingAcks
 	congestion
 	retransmission
 }
@@ -83,8 +83,8 @@ type receiver struct {
 	nxt          uint64   // next expected byte
 	outOfOrder   []segment
 	duplicate    bool          // the last segment was a duplicate
-	ended        bool          // the FIN was received
-	closed       bool          // the program has shut down this half
+	finReceived  bool          // the FIN was received
+	shutdown     bool          // the program has shut down this half
 	offered      uint64        // receive window in the last acknowledgement
 	acked        uint64        // nxt in the last acknowledgement
 	serial       uint64        // number of acknowledgements sent
@@ -139,15 +139,15 @@ func (i *receiver) peek(b []byte) (n int) {
 }
 
 // finished reports whether both ends have closed their sending halves, and this end's data is acknowledged.
-func (c *conn) finished() bool { return c.in.ended && c.out.fin && c.out.una > c.out.finAt }
+func (c *conn) finished() bool { return c.in.finReceived && c.out.fin && c.out.una > c.out.finAt }
 
 // close closes a socket that no program holds any more. If there is unread data, it sends a reset
 // (RFC 1122, 4.2.2.13).
 func (c *conn) close() {
-	if c.shutDown {
+	if c.closedByApp {
 		return
 	}
-	c.shutDown = true
+	c.closedByApp = true
 	if c.broken {
 		c.stack.broken = slices.DeleteFunc(c.stack.broken, func(x *conn) bool { return x == c })
 	}
@@ -160,13 +160,13 @@ func (c *conn) close() {
 		c.remove()
 	default:
 		c.stack.record(trace.NetClose, c.peer.name, "")
-		c.finish()
+		c.queueFIN()
 		c.linger()
 	}
 }
 
-// finish closes the sending half: it queues a FIN after the buffered data.
-func (c *conn) finish() {
+// queueFIN closes the sending half: it queues a FIN after the buffered data.
+func (c *conn) queueFIN() {
 	if !c.out.fin {
 		c.out.fin = true
 		c.out.finAt = c.out.una + uint64(len(c.out.data))
@@ -179,15 +179,15 @@ func (c *conn) fail(err syscall.Errno) {
 	if c.state == removed {
 		return
 	}
-	if err == syscall.ECONNRESET && c.state == established && !c.shutDown {
+	if err == syscall.ECONNRESET && c.state == established && !c.closedByApp {
 		c.stack.record(trace.NetReset, c.peer.name, "lost")
 	}
-	if c.in.ended && err == syscall.ECONNRESET {
+	if c.in.finReceived && err == syscall.ECONNRESET {
 		err = syscall.EPIPE // as in Linux, once the end of the stream was received
 	}
 	c.failure = err
 	c.broken = true
-	if !c.shutDown && c.state != synReceived {
+	if !c.closedByApp && c.state != synReceived {
 		c.stack.broken = append(c.stack.broken, c)
 	}
 	c.remove()
@@ -223,7 +223,7 @@ func (c *conn) remove() {
 // discard removes the stream of a host that lost power.
 func (c *conn) discard() {
 	c.remove()
-	c.shutDown = true
+	c.closedByApp = true
 	c.readable.Broadcast()
 	c.writable.Broadcast()
 }
