@@ -6,8 +6,8 @@ import (
 )
 
 // HealthCheckDefinition describes how to run a check, for programs that run the checks registered
-// in the catalog (Consul API: Catalog, Register). It has the fields of Consul's Go client and a few
-// others; unknown fields are dropped.
+// in the catalog (Consul API: Catalog, Register). It has the fields of Consul's Go client,
+// except SessionName, and a few others; unknown fields are dropped.
 type HealthCheckDefinition struct {
 	HTTP                           string              `json:",omitempty"`
 	TLSServerName                  string              `json:",omitempty"`

@@ -195,8 +195,8 @@ func (cmd *command) identifyACL(in *inputs) string {
 	return aclSignature("set", kind, description)
 }
 
-// applyLeaderCommand applies a command that the leader issued itself, or a client outside the model. If it ends a
-// session, it returns the session's ID.
+// applyLeaderCommand applies a command that the leader issued itself, or a client outside the model. If the
+// command destroys a session, it returns the session's ID.
 func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
 	switch kind {
 	case sessionCommand:
