@@ -21,6 +21,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/internal/keyring"
 	"tribune/impl/pki"
+	"tribune/impl/text"
 )
 
 const (
@@ -78,7 +79,7 @@ func Generate(o Options) (files []File, instructions string, err error) {
 		return nil, "", err
 	}
 	c.templates = template.Must(template.New("").Funcs(template.FuncMap{
-		"hcl": strconv.Quote, "sh": shellQuote, "join": path.Join,
+		"hcl": strconv.Quote, "sh": text.ShellQuote, "join": path.Join,
 	}).Parse(templates))
 	if c.ca, err = pki.NewCA(pki.CAOptions{}, time.Now(), 5*year); err != nil {
 		return nil, "", err
@@ -200,11 +201,4 @@ func (c *cluster) URL() string {
 func newToken() string {
 	token, _ := uuid.GenerateUUID() // crypto/rand never fails
 	return token
-}
-
-func shellQuote(s string) string {
-	if regexp.MustCompile(`^[\w./:-]+$`).MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
