@@ -82,10 +82,20 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 		if err != nil {
 			return err
 		}
-		for _, l := range slices.Concat(next.KV.Freed, lost) {
+		for _, l := range slices.Concat(newDelays(next.KV, old.KV), lost) {
 			f.setLockDelay(l.Key, l.Delay)
 		}
 		f.offset.Store(next.Restore.Last.Offset)
 		return nil
 	})
+}
+
+// newDelays returns the lock-delays of a snapshot, except those of keys that also have one in the current state. The
+// current delay may still be running, and the snapshot's may be shorter.
+func newDelays(snapshot, current kv.Dump) []kv.Freed {
+	delayed := map[string]bool{}
+	for _, l := range current.Freed {
+		delayed[l.Key] = true
+	}
+	return slices.DeleteFunc(slices.Clone(snapshot.Freed), func(l kv.Freed) bool { return delayed[l.Key] })
 }

@@ -167,3 +167,28 @@ func TestRestoreKeepsLockGuarantees(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreKeepsCurrentLockDelays(t *testing.T) {
+	loseLock := func(r *replica, key string, delay time.Duration) {
+		session := api.Session{ID: "s", Node: "n", LockDelay: delay}
+		r.apply(fsm.RegisterType, api.RegisterRequest{Node: "n", Address: "10.0.0.1"})
+		r.apply(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionCreate, Session: session})
+		r.write(api.KVLock, key, session.ID)
+		r.apply(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionDestroy, Session: session})
+	}
+	source, target := newReplica(t), newReplica(t)
+	loseLock(source, "saved", time.Second)
+	loseLock(source, "both", time.Second)
+	loseLock(target, "both", time.Minute)
+	loseLock(target, "current", time.Minute)
+	for _, c := range source.restoreCommands("a") {
+		target.apply(fsm.RestoreType, c)
+	}
+	want := map[string]time.Duration{"saved": time.Second, "both": time.Minute, "current": time.Minute}
+	if !maps.Equal(target.delays, want) {
+		t.Errorf("lock-delays after the restore = %v, want %v", target.delays, want)
+	}
+	if got := target.restart().delays; !maps.Equal(got, want) {
+		t.Errorf("lock-delays after the restore and a restart = %v, want %v", got, want)
+	}
+}

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/fsm"
-	"tribune/impl/httpapi"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 )
@@ -185,33 +184,4 @@ func auditExternalServices(a *auditor) {
 			a.failf("the service %s was removed too early", id)
 		}
 	}
-}
-
-var graceAudit = Audit{
-	Name: "grace", Takes: 170 * time.Second, run: auditGrace,
-	Needs: Requirement{"no client agents and no other audit", func(s spec.Scenario) bool {
-		return s.Topology.Agents == 0 && len(s.Workload.Audits) == 1
-	}},
-	Checks: "after an import, sessions expire and absent nodes fail when the grace period has ended, and not before",
-}
-
-func auditGrace(a *auditor) {
-	const (
-		grace = 25 * time.Second
-		ends  = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
-		ttl   = 10 * time.Second       // TTL of the imported session
-		// An absent node fails a minute after the leader's periodic check has found that it is not a member.
-		absence = time.Minute
-	)
-	start := a.World.Now()
-	a.header = http.Header{httpapi.RestoreGraceHeader: {grace.String()}}
-	a.put("s1", "/v1/snapshot", string(consulSnapshot))
-	a.header, a.importing = nil, false
-	deleted := func(key string) func() bool {
-		return func() bool { return a.try("s1", "GET /v1/kv/"+importedPrefix+key, nil).status == http.StatusNotFound }
-	}
-	a.await(start,
-		deadline{"an imported session expired", grace + ttl, ends + 2*ttl + 3*time.Second, deleted("ttl")},
-		deadline{"an imported node failed", grace + absence, ends + resyncLimit + absence, deleted("node")})
-	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+importedPrefix+"plain", nil)
 }

@@ -51,7 +51,7 @@ func Audits() []Audit {
 	return []Audit{
 		registrationsAudit, antiEntropyAudit, agentRightsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
 		absentNodesAudit, sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit,
-		translationAudit, connectionsAudit,
+		restoredLocksAudit, translationAudit, connectionsAudit,
 	}
 }
 
@@ -67,7 +67,7 @@ func newAudits(s *shared) Workload {
 	w := &audits{shared: s}
 	if len(s.Plan.Scenario.Workload.Audits) > 0 {
 		w.node = s.addNode("auditor")
-		s.importing = s.Plan.Scenario.HasAudit(graceAudit.Name)
+		s.importing = s.Plan.Scenario.HasAudit(graceAudit.Name) || s.Plan.Scenario.HasAudit(restoredLocksAudit.Name)
 	}
 	return w
 }

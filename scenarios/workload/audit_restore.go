@@ -1,0 +1,90 @@
+package workload
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/httpapi"
+	"tribune/scenarios/spec"
+)
+
+// needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others.
+var needsIsolation = Requirement{"no client agents and no other audit", func(s spec.Scenario) bool {
+	return s.Topology.Agents == 0 && len(s.Workload.Audits) == 1
+}}
+
+var graceAudit = Audit{
+	Name: "grace", Needs: needsIsolation, Takes: 170 * time.Second, run: auditGrace,
+	Checks: "after an import, sessions expire and absent nodes fail when the grace period has ended, and not before",
+}
+
+func auditGrace(a *auditor) {
+	const (
+		grace = 25 * time.Second
+		ends  = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
+		ttl   = 10 * time.Second       // TTL of the imported session
+		// An absent node fails a minute after the leader's periodic check has found that it is not a member.
+		absence = time.Minute
+	)
+	start := a.World.Now()
+	a.header = http.Header{httpapi.RestoreGraceHeader: {grace.String()}}
+	a.put("s1", "/v1/snapshot", string(consulSnapshot))
+	a.header, a.importing = nil, false
+	deleted := func(key string) func() bool {
+		return func() bool { return a.try("s1", "GET /v1/kv/"+importedPrefix+key, nil).status == http.StatusNotFound }
+	}
+	a.await(start,
+		deadline{"an imported session expired", grace + ttl, ends + 2*ttl + 3*time.Second, deleted("ttl")},
+		deadline{"an imported node failed", grace + absence, ends + resyncLimit + absence, deleted("node")})
+	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+importedPrefix+"plain", nil)
+}
+
+var restoredLocksAudit = Audit{
+	Name: "restored-locks", Needs: needsIsolation, Takes: 45 * time.Second, run: auditRestoredLocks,
+	Checks: "a restore does not shorten a running lock-delay, and each holder of a lock gets a higher `ModifyIndex` " +
+		"than the previous one",
+}
+
+func auditRestoredLocks(a *auditor) {
+	const (
+		path        = "/v1/kv/audit/lock"
+		short, long = time.Second, 30 * time.Second // lock-delays
+	)
+	// Sessions delete their keys, which resets LockIndex. ModifyIndex must grow nevertheless.
+	newSession := func(delay time.Duration) string {
+		request := map[string]string{"LockDelay": delay.String(), "Behavior": api.SessionBehaviorDelete}
+		return decoded[api.SessionEntry](a, a.put("s1", "/v1/session/create", request)).ID
+	}
+	var fencingToken uint64
+	acquire := func(session string) bool {
+		if !decoded[bool](a, a.put("s1", path+"?acquire="+session, nil)) {
+			return false
+		}
+		for _, e := range fetch[api.KVPairs](a, "s1", path+"?consistent") {
+			if e.ModifyIndex <= fencingToken {
+				a.failf("a holder got the ModifyIndex %d, want more than the previous holder's %d", e.ModifyIndex, fencingToken)
+			}
+			fencingToken = e.ModifyIndex
+		}
+		return true
+	}
+	// startDelay locks the key and ends the session. It returns a time just before the start of the lock-delay.
+	startDelay := func(delay time.Duration) time.Duration {
+		session := newSession(delay)
+		a.equal("acquisition of a free lock", acquire(session), true)
+		start := a.World.Now()
+		a.put("s1", "/v1/session/destroy/"+session, nil)
+		return start
+	}
+
+	startDelay(short)
+	snapshot := a.expect(http.StatusOK, "s1", "GET /v1/snapshot", nil).body
+	a.sleep(2 * short)
+	start := startDelay(long)
+	a.put("s1", "/v1/snapshot", string(snapshot))
+	a.importing = false
+	session := newSession(0)
+	a.await(start, deadline{"the lock-delay ended", long, long + 2*time.Second, func() bool { return acquire(session) }})
+}
