@@ -65,7 +65,7 @@ func TestRecordedDecisions(t *testing.T) {
 	}
 }
 
-type keyRule struct{ Word, Name, Level string }
+type keyRule struct{ Keyword, Name, Level string }
 
 // modelAllows is the reference implementation of Authorizer.Allows for keys: it scans a flat list of rules.
 func modelAllows(rules []keyRule, defaultAllow bool, need Level, key string) bool {
@@ -73,11 +73,11 @@ func modelAllows(rules []keyRule, defaultAllow bool, need Level, key string) boo
 	best, level := -1, 0
 	for _, r := range rules {
 		rank := len(r.Name)
-		if r.Word == "key" {
+		if r.Keyword == "key" {
 			rank = math.MaxInt
 		}
 		l := slices.Index(order, r.Level)
-		matches := r.Name == key || r.Word == "key_prefix" && strings.HasPrefix(key, r.Name)
+		matches := r.Name == key || r.Keyword == "key_prefix" && strings.HasPrefix(key, r.Name)
 		if matches && (rank > best || rank == best && l > level) {
 			best, level = rank, l
 		}
@@ -101,8 +101,8 @@ func TestAgainstModel(t *testing.T) {
 		allow := rapid.Bool().Draw(t, "default allow")
 		var hcl, jsons []string
 		for _, r := range rapid.Permutation(rules).Draw(t, "order") {
-			hcl = append(hcl, fmt.Sprintf("%s %q { policy = %q }", r.Word, r.Name, strings.ToUpper(r.Level)))
-			jsons = append(jsons, fmt.Sprintf(`{%q: {%q: {"policy": %q}}}`, r.Word, r.Name, r.Level))
+			hcl = append(hcl, fmt.Sprintf("%s %q { policy = %q }", r.Keyword, r.Name, strings.ToUpper(r.Level)))
+			jsons = append(jsons, fmt.Sprintf(`{%q: {%q: {"policy": %q}}}`, r.Keyword, r.Name, r.Level))
 		}
 		for _, policies := range [][]string{{strings.Join(hcl, "\n")}, jsons, slices.Concat(hcl, jsons)} {
 			a := mustCompile(t, allow, policies...)
@@ -137,7 +137,7 @@ var spellings = []string{
 	`{"key": [{"a": [{"policy": "write"}]}]}`,
 }
 
-func TestSpellings(t *testing.T) {
+func TestEquivalentSpellings(t *testing.T) {
 	for _, source := range spellings {
 		if err := Validate(source); err != nil {
 			t.Errorf("Validate(%q) = %v, want nil", source, err)

@@ -12,7 +12,7 @@ import (
 // Realm holds the inputs of a decision other than the token.
 type Realm struct {
 	Datacenter   string // the datacenter that serves the request
-	DefaultAllow bool   // acl.default_policy
+	DefaultAllow bool   // acl.default_policy is "allow"
 }
 
 // A Grant is a set of rules with the datacenters in which it applies.
@@ -39,8 +39,8 @@ func New(realm Realm, accessor string) *Authorizer {
 // Unrestricted returns the authorizer that applies while ACLs are disabled.
 func Unrestricted() *Authorizer { return &Authorizer{unrestricted: true} }
 
-// Recovery returns the authorizer of an agent's recovery token, which may operate that agent and
-// see the members of the cluster.
+// Recovery returns the authorizer of an agent's recovery token, which has agent:write on that agent
+// and node:read on all nodes.
 func Recovery(node string) *Authorizer {
 	rules := &Rules{}
 	rules.add(Agent, exact, node, rule{level: Write})

@@ -23,16 +23,16 @@ type clause struct {
 
 const nameVariable = "{{.Name}}"
 
-// onAll grants a level on a whole resource.
-func onAll(r Resource, l Level) clause {
+// grantAll grants a level on a whole resource.
+func grantAll(r Resource, l Level) clause {
 	if r.named() {
 		return clause{r, prefix, "", rule{level: l}}
 	}
 	return clause{r, exact, "", rule{level: l}}
 }
 
-// onArgument grants Write on a template's argument, followed by suffix.
-func onArgument(r Resource, suffix string) clause {
+// grantNamed grants Write on the name that consists of a template's argument and suffix.
+func grantNamed(r Resource, suffix string) clause {
 	return clause{r, exact, nameVariable + suffix, rule{level: Write}}
 }
 
@@ -61,12 +61,12 @@ func format(clauses []clause, argument string) string {
 	return b.String()
 }
 
-// BuiltinPolicies returns the policies that every cluster has.
+// BuiltinPolicies returns the policies that every cluster with ACLs has.
 func BuiltinPolicies() []api.ACLPolicy {
 	everything := func(l Level) string {
 		var clauses []clause
 		for _, r := range []Resource{ACL, Agent, Event, Key, Keyring, Node, Operator, Mesh, Peering, Query, Service, Session} {
-			c := onAll(r, l)
+			c := grantAll(r, l)
 			if r == Service {
 				c.intentions = l
 			}
@@ -104,24 +104,27 @@ func Templates() []Template {
 		ReservedPrefix + "03", ServiceTemplate,
 		gives + "to register a service and discover services in the Consul catalog. It also gives the specified " +
 			"service's sidecar proxy the permission to discover and route traffic to other services.",
-		[]clause{onArgument(Service, ""), onArgument(Service, "-sidecar-proxy"), onAll(Service, Read), onAll(Node, Read)},
+		[]clause{
+			grantNamed(Service, ""), grantNamed(Service, "-sidecar-proxy"),
+			grantAll(Service, Read), grantAll(Node, Read),
+		},
 	}, {
 		ReservedPrefix + "04", NodeTemplate,
 		gives + "for a register an agent/node into the catalog. A node is typically a consul agent but can also be " +
 			"a physical server, cloud instance or a container.",
-		[]clause{onArgument(Node, ""), onAll(Service, Read)},
+		[]clause{grantNamed(Node, ""), grantAll(Service, Read)},
 	}, {
 		ReservedPrefix + "05", "builtin/dns", gives + "for the Consul DNS to query services in the network.",
-		[]clause{onAll(Node, Read), onAll(Service, Read), onAll(Query, Read)},
+		[]clause{grantAll(Node, Read), grantAll(Service, Read), grantAll(Query, Read)},
 	}, {
 		ReservedPrefix + "06", "builtin/nomad-server", gives + "required for integration with a nomad server.",
-		[]clause{onAll(ACL, Write), onAll(Agent, Read), onAll(Node, Read), onAll(Service, Write)},
+		[]clause{grantAll(ACL, Write), grantAll(Agent, Read), grantAll(Node, Read), grantAll(Service, Write)},
 	}, {
 		ReservedPrefix + "08", "builtin/api-gateway", gives + "for a Consul api gateway",
-		[]clause{onAll(Mesh, Read), onAll(Node, Read), onAll(Service, Read), onArgument(Service, "")},
+		[]clause{grantAll(Mesh, Read), grantAll(Node, Read), grantAll(Service, Read), grantNamed(Service, "")},
 	}, {
 		ReservedPrefix + "09", "builtin/nomad-client", gives + "required for integration with a nomad client.",
-		[]clause{onAll(Agent, Read), onAll(Node, Read), onAll(Service, Write), onAll(Key, Read)},
+		[]clause{grantAll(Agent, Read), grantAll(Node, Read), grantAll(Service, Write), grantAll(Key, Read)},
 	}}
 }
 
@@ -202,12 +205,12 @@ func Argument(p api.ACLTemplatedPolicy) string {
 // directly rather than parsed, so no name can inject a rule.
 func ImplicitGrants(g api.ACLGrants) []Grant {
 	var grants []Grant
-	for _, in := range instances(g) {
+	for _, inst := range instances(g) {
 		rules := &Rules{}
-		for _, c := range in.clauses {
-			rules.add(c.resource, c.scope, c.nameFor(in.argument), c.rule)
+		for _, c := range inst.clauses {
+			rules.add(c.resource, c.scope, c.nameFor(inst.argument), c.rule)
 		}
-		grants = append(grants, Grant{rules, in.datacenters})
+		grants = append(grants, Grant{rules, inst.datacenters})
 	}
 	return grants
 }
@@ -215,9 +218,9 @@ func ImplicitGrants(g api.ACLGrants) []Grant {
 // ImplicitPolicies returns the grants of ImplicitGrants in the form of policies, for display.
 func ImplicitPolicies(g api.ACLGrants) []api.ACLPolicy {
 	var policies []api.ACLPolicy
-	for _, in := range instances(g) {
-		p := in.Policy(in.argument)
-		p.Datacenters = in.datacenters
+	for _, inst := range instances(g) {
+		p := inst.Policy(inst.argument)
+		p.Datacenters = inst.datacenters
 		policies = append(policies, p)
 	}
 	return policies

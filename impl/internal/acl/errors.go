@@ -24,7 +24,7 @@ var (
 // ErrRootSecret is the error for the secrets that name Consul's built-in authorizers.
 var ErrRootSecret = fault.New(fault.Internal, "Cannot resolve root ACL")
 
-// CheckSecret returns ErrRootSecret for a secret that no token can have.
+// CheckSecret returns ErrRootSecret for "allow", "deny" and "manage", and nil for any other secret.
 func CheckSecret(secret string) error {
 	if secret == "allow" || secret == "deny" || secret == "manage" {
 		return ErrRootSecret

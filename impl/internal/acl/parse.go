@@ -14,7 +14,7 @@ import (
 	"tribune/impl/text"
 )
 
-// MaxRulesSize is the size limit of the rules of a new policy, in bytes: room for about ten
+// MaxRulesSize is the size limit of the rules of a new policy, in bytes: enough for about ten
 // thousand rules. Package hclfile limits their nesting.
 const MaxRulesSize = 512 << 10
 
@@ -28,8 +28,8 @@ func Parse(source string) (*Rules, error) {
 	return p.rules, nil
 }
 
-// Validate checks the rules of a new policy. Unlike Parse it rejects unknown keywords and repeated arguments:
-// a misspelled deny rule would protect nothing.
+// Validate checks the rules of a new policy. Unlike Parse it rejects unknown keywords, repeated arguments
+// and malformed JSON, since a deny rule that is skipped protects nothing. It also enforces MaxRulesSize.
 func Validate(source string) error {
 	if len(source) > MaxRulesSize {
 		return fault.New(fault.TooLarge, "ACL rules of %d bytes exceed the limit of %d: split them into several policies",

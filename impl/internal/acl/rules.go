@@ -133,7 +133,7 @@ func (set ruleSet) get(r Resource, s scope, name string) rule {
 	return merged
 }
 
-// longestPrefix merges the rules with the longest prefix of name.
+// longestPrefix merges the prefix rules that have the longest match with name.
 func (set ruleSet) longestPrefix(r Resource, name string) rule {
 	var best rule
 	longest := -1
@@ -152,7 +152,8 @@ func (set ruleSet) longestPrefix(r Resource, name string) rule {
 	return best
 }
 
-// match returns the rule that applies to a name, or the zero rule.
+// match returns the rule that applies to a name, or the zero rule. Mesh and Peering fall back to the
+// rule for Operator.
 func (set ruleSet) match(r Resource, name string) rule {
 	if found := set.get(r, exact, name); found.level != unset {
 		return found

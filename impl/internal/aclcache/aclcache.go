@@ -71,7 +71,7 @@ type Config struct {
 type Result struct {
 	Rights   *acl.Authorizer
 	Identity *api.ACLIdentity // nil if the rights are the down policy's
-	Stale    time.Time        // end of the TTL
+	Stale    time.Time        // time at which the TTL ends
 }
 
 type entry struct {
@@ -120,12 +120,12 @@ func (c *Cache) Resolve(ctx context.Context, secret string) (Result, error) {
 	if err := acl.CheckSecret(secret); err != nil {
 		return Result{}, err
 	}
-	called := time.Now()
+	start := time.Now()
 	old, f, err := c.lookup(secret)
 	result := old.Result
 	if f != nil {
 		result, err = c.await(ctx, secret, old, f)
-		if fetched := result.Identity != nil && result.Identity != old.Identity; fetched && result.Stale.Before(called) {
+		if fetched := result.Identity != nil && result.Identity != old.Identity; fetched && result.Stale.Before(start) {
 			return c.Resolve(ctx, secret) // the shared fetch had outlasted its TTL before this request joined it
 		}
 	}
@@ -162,17 +162,17 @@ func (c *Cache) lookup(secret string) (entry, *flight, error) {
 func (c *Cache) await(ctx context.Context, secret string, old entry, f *flight) (Result, error) {
 	policy := c.config.DownPolicy
 	extend := old.Rights != nil && policy.Extends()
-	var slow <-chan time.Time
+	var timeout <-chan time.Time
 	if extend {
 		if policy == AsyncCache || time.Since(old.failed) < min(refreshWait, c.config.TTL) {
 			return old.Result, nil
 		}
-		slow = time.After(refreshWait - time.Since(f.started))
+		timeout = time.After(refreshWait - time.Since(f.started))
 	}
 	select {
 	case <-ctx.Done():
 		return Result{}, ctx.Err()
-	case <-slow:
+	case <-timeout:
 		return old.Result, nil
 	case <-f.done:
 	}

@@ -44,9 +44,9 @@ type Config struct {
 type Replicator struct {
 	config Config
 
-	mu     sync.Mutex
-	status api.ACLReplicationStatus
-	next   chan struct{} // closed when the current round ends; nil unless the previous round succeeded
+	mu        sync.Mutex
+	status    api.ACLReplicationStatus
+	roundDone chan struct{} // closed when the current round ends; nil unless the previous round succeeded
 }
 
 // New returns a replicator that is not running yet.
@@ -72,15 +72,15 @@ func (r *Replicator) Status() api.ACLReplicationStatus {
 func (r *Replicator) Await(ctx context.Context, index uint64) {
 	for {
 		r.mu.Lock()
-		copied, next := r.status.ReplicatedIndex, r.next
+		copied, roundDone := r.status.ReplicatedIndex, r.roundDone
 		r.mu.Unlock()
-		if copied >= index || next == nil {
+		if copied >= index || roundDone == nil {
 			return
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-next:
+		case <-roundDone:
 		}
 	}
 }
@@ -156,16 +156,16 @@ func (r *Replicator) round(ctx context.Context, since uint64) (uint64, error) {
 func (r *Replicator) record(index uint64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.next != nil {
-		close(r.next)
-		r.next = nil
+	if r.roundDone != nil {
+		close(r.roundDone)
+		r.roundDone = nil
 	}
 	now := time.Now().UTC().Truncate(time.Second)
 	if err != nil {
 		r.status.LastError, r.status.LastErrorMessage = now, err.Error()
 		return
 	}
-	r.next = make(chan struct{})
+	r.roundDone = make(chan struct{})
 	r.status.LastSuccess = now
 	r.status.ReplicatedIndex, r.status.ReplicatedRoleIndex = index, index
 	if r.config.Tokens {

@@ -41,7 +41,7 @@ func commit(s *store.Store, b aclstate.Batch) error {
 	return aclstate.ApplyBatch(tx, 1, b)
 }
 
-func TestOneRoundCopiesAnyState(t *testing.T) {
+func TestReplicationCopiesAnyState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		primary, secondary := genState(t), genState(t)
 		r := New(Config{

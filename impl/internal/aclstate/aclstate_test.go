@@ -48,7 +48,7 @@ func (f *fixture) apply(r api.ACLApplyRequest) (api.ACLApplyResponse, error) {
 	return Apply(tx, f.index, r)
 }
 
-func (f *fixture) must(r api.ACLApplyRequest) api.ACLApplyResponse {
+func (f *fixture) mustApply(r api.ACLApplyRequest) api.ACLApplyResponse {
 	f.Helper()
 	resp, err := f.apply(r)
 	if err != nil {
@@ -57,12 +57,14 @@ func (f *fixture) must(r api.ACLApplyRequest) api.ACLApplyResponse {
 	return resp
 }
 
-// chain creates a token that may write the key name for an hour, through a role and a policy.
-func (f *fixture) chain(name string) (*api.ACLToken, *api.ACLRole, *api.ACLPolicy) {
+// createToken creates a token with a TTL of one hour that may write the key name through a new role and policy.
+func (f *fixture) createToken(name string) (*api.ACLToken, *api.ACLRole, *api.ACLPolicy) {
 	link := []api.ACLLink{{Name: name}}
-	p := f.must(api.ACLApplyRequest{Policy: &api.ACLPolicy{Name: name, Rules: "key " + name + ` { policy = "write" }`}})
-	r := f.must(api.ACLApplyRequest{Role: &api.ACLRole{Name: name, ACLGrants: api.ACLGrants{Policies: link}}})
-	return f.must(api.ACLApplyRequest{ACLToken: &api.ACLToken{Roles: link}, TTL: time.Hour}).Token, r.Role, p.Policy
+	p := f.mustApply(api.ACLApplyRequest{
+		Policy: &api.ACLPolicy{Name: name, Rules: "key " + name + ` { policy = "write" }`},
+	})
+	r := f.mustApply(api.ACLApplyRequest{Role: &api.ACLRole{Name: name, ACLGrants: api.ACLGrants{Policies: link}}})
+	return f.mustApply(api.ACLApplyRequest{ACLToken: &api.ACLToken{Roles: link}, TTL: time.Hour}).Token, r.Role, p.Policy
 }
 
 func (f *fixture) dump() Dump {
@@ -80,7 +82,7 @@ func (f *fixture) mayWrite(secret, key string) bool {
 
 func TestRejectedCommandsChangeNothing(t *testing.T) {
 	f := newFixture(t)
-	token, role, policy := f.chain("a")
+	token, role, policy := f.createToken("a")
 	id, before := token.AccessorID, f.dump()
 	const update = api.ACLUpdate
 	for want, r := range map[string]api.ACLApplyRequest{
@@ -109,7 +111,7 @@ func TestRejectedCommandsChangeNothing(t *testing.T) {
 
 func TestLinksFollowIDs(t *testing.T) {
 	f := newFixture(t)
-	token, role, _ := f.chain("a")
+	token, role, _ := f.createToken("a")
 	check := func(when string, want ...api.ACLLink) {
 		got := Tokens(f.store.Read(), api.ACLRequest{ID: token.AccessorID}, f.now)[0].Roles
 		if allowed := f.mayWrite(token.SecretID, "a"); !slices.Equal(got, want) || allowed != (want != nil) {
@@ -117,10 +119,10 @@ func TestLinksFollowIDs(t *testing.T) {
 		}
 	}
 	role.Name = "renamed"
-	f.must(api.ACLApplyRequest{Op: api.ACLUpdate, Role: role, CAS: role.ModifyIndex})
+	f.mustApply(api.ACLApplyRequest{Op: api.ACLUpdate, Role: role, CAS: role.ModifyIndex})
 	saved := f.dump()
-	f.must(api.ACLApplyRequest{Op: api.ACLDelete, Role: role})
-	f.must(api.ACLApplyRequest{Role: &api.ACLRole{Name: "a", ACLGrants: role.ACLGrants}})
+	f.mustApply(api.ACLApplyRequest{Op: api.ACLDelete, Role: role})
+	f.mustApply(api.ACLApplyRequest{Role: &api.ACLRole{Name: "a", ACLGrants: role.ACLGrants}})
 	check("with another role of the old name")
 	if err := f.store.Restore(func(tx *store.Txn) error { return Import(tx, saved) }); err != nil {
 		t.Fatal(err)
@@ -130,10 +132,10 @@ func TestLinksFollowIDs(t *testing.T) {
 
 func TestResolveUsesTransactionSnapshot(t *testing.T) {
 	f := newFixture(t)
-	token, _, policy := f.chain("a")
+	token, _, policy := f.createToken("a")
 	before := f.store.Read()
 	f.index = 0 // even if the change index does not rise
-	f.must(api.ACLApplyRequest{Op: api.ACLDelete, Policy: policy})
+	f.mustApply(api.ACLApplyRequest{Op: api.ACLDelete, Policy: policy})
 	after := f.store.Read()
 	for i, tx := range []*store.Txn{before, after, before, after} {
 		_, rights := Resolve(tx, nil, acl.Realm{}, token.SecretID)
@@ -164,7 +166,7 @@ func BenchmarkResolve(b *testing.B) {
 	f := newFixture(b)
 	var secrets []string
 	for i := range 10000 {
-		token, _, _ := f.chain(fmt.Sprint("k", i))
+		token, _, _ := f.createToken(fmt.Sprint("k", i))
 		secrets = append(secrets, token.SecretID)
 	}
 	b.ReportAllocs()

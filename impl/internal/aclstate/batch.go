@@ -63,7 +63,7 @@ func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 }
 
 // Changes returns the hashes of all replicated objects, and the full objects that were modified after
-// the index since.
+// the index since. It includes global tokens only if withTokens is set, and never local ones.
 func Changes(tx *store.Txn, since uint64, withTokens bool) api.ACLChangesResponse {
 	var c api.ACLChangesResponse
 	for p := range policies.scan(tx, "id") {

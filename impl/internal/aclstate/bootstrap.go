@@ -41,7 +41,7 @@ type Bootstrap struct {
 // bootstrap; see ApplyBatch.
 func ResetIndex(tx *store.Txn) (uint64, error) { return tx.Index(bootstrapIndex) }
 
-// PrepareBootstrap returns the command for a client's request. An empty secret is generated.
+// PrepareBootstrap returns the command for a client's request. If secret is empty, it generates one.
 func PrepareBootstrap(tx *store.Txn, secret string, resetIndex uint64, now time.Time) (Bootstrap, error) {
 	if err := checkReset(tx, resetIndex); err != nil {
 		return Bootstrap{}, err
@@ -59,10 +59,13 @@ func PrepareSeed(secret string, now time.Time) (Bootstrap, error) {
 	return Bootstrap{Token: t, Configured: true}, err
 }
 
-// Seeded reports whether an initial token with this secret was ever created.
-func Seeded(tx *store.Txn, secret string) bool { return seeds.get(tx, seedDigest(secret)) != nil }
+// Seeded reports whether an initial token with this secret was ever created, even if it has since
+// been deleted.
+func Seeded(tx *store.Txn, secret string) bool {
+	return initialTokens.get(tx, hexDigest(secret)) != nil
+}
 
-func seedDigest(secret string) string { return hex.EncodeToString(digest(secret)) }
+func hexDigest(secret string) string { return hex.EncodeToString(digest(secret)) }
 
 func managementToken(description, secret string, now time.Time) api.ACLToken {
 	return api.ACLToken{
@@ -86,7 +89,7 @@ func checkReset(tx *store.Txn, given uint64) error {
 // ApplyBootstrap applies the command at a raft index.
 func ApplyBootstrap(tx *store.Txn, index uint64, b Bootstrap) (api.ACLApplyResponse, error) {
 	if b.Configured {
-		return api.ACLApplyResponse{}, seed(tx, index, b.Token)
+		return api.ACLApplyResponse{}, createInitialToken(tx, index, b.Token)
 	}
 	if err := checkReset(tx, b.ResetIndex); err != nil {
 		return api.ACLApplyResponse{}, err
@@ -98,8 +101,8 @@ func ApplyBootstrap(tx *store.Txn, index uint64, b Bootstrap) (api.ACLApplyRespo
 	return resp, tx.SetIndex(bootstrapIndex, index)
 }
 
-// seed creates an initial token once, and disables the bootstrap endpoint.
-func seed(tx *store.Txn, index uint64, t api.ACLToken) error {
+// createInitialToken creates an initial token once, and disables the bootstrap endpoint.
+func createInitialToken(tx *store.Txn, index uint64, t api.ACLToken) error {
 	if Seeded(tx, t.SecretID) {
 		return nil
 	}
@@ -108,7 +111,7 @@ func seed(tx *store.Txn, index uint64, t api.ACLToken) error {
 			return err
 		}
 	}
-	if err := seeds.insert(tx, index, &seedRow{seedDigest(t.SecretID)}); err != nil {
+	if err := initialTokens.insert(tx, index, &initialTokenRow{hexDigest(t.SecretID)}); err != nil {
 		return err
 	}
 	return tx.SetIndex(bootstrapIndex, index)

@@ -32,7 +32,7 @@ func Export(tx *store.Txn) (d Dump, err error) {
 	for row := range roles.scan(tx, "id") {
 		d.Roles = append(d.Roles, row.ACLRole)
 	}
-	for row := range seeds.scan(tx, "id") {
+	for row := range initialTokens.scan(tx, "id") {
 		d.Seeds = append(d.Seeds, row.Digest)
 	}
 	if d.BootstrapIndex, err = ResetIndex(tx); err != nil {
@@ -55,7 +55,7 @@ func Import(tx *store.Txn, d Dump) error {
 		errs = append(errs, insertRole(tx, r))
 	}
 	for _, s := range d.Seeds {
-		errs = append(errs, seeds.insert(tx, d.Index, &seedRow{s}))
+		errs = append(errs, initialTokens.insert(tx, d.Index, &initialTokenRow{s}))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("restore ACLs: %w", err)

@@ -51,7 +51,7 @@ func Roles(tx *store.Txn, r api.ACLRequest) []api.ACLRole {
 	return found
 }
 
-// Expired returns the accessors of at most limit expired tokens.
+// Expired returns the accessors of at most limit expired tokens. If localOnly is set, it skips global tokens.
 func Expired(tx *store.Txn, now time.Time, localOnly bool, limit int) []string {
 	var accessors []string
 	for t := range tokens.scan(tx, "expiry") {
@@ -90,7 +90,7 @@ func linksTo(links []api.ACLLink, id string) bool {
 	return id == "" || slices.ContainsFunc(links, func(l api.ACLLink) bool { return strings.EqualFold(l.ID, id) })
 }
 
-// actsAs reports whether service is empty or g has its identity.
+// actsAs reports whether service is empty or g has a service identity or service template for it.
 func actsAs(g api.ACLGrants, service string) bool {
 	return service == "" ||
 		slices.ContainsFunc(g.ServiceIdentities, func(s api.ACLServiceIdentity) bool { return s.ServiceName == service }) ||

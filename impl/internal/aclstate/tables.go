@@ -23,10 +23,10 @@ import (
 
 // The tables.
 const (
-	tokens   table[Token]     = "acl-tokens"
-	policies table[policyRow] = "acl-policies"
-	roles    table[roleRow]   = "acl-roles"
-	seeds    table[seedRow]   = "acl-seeds"
+	tokens        table[Token]           = "acl-tokens"
+	policies      table[policyRow]       = "acl-policies"
+	roles         table[roleRow]         = "acl-roles"
+	initialTokens table[initialTokenRow] = "acl-seeds"
 )
 
 // Names in the store's index table. The tables share one index because links show the current names
@@ -52,9 +52,9 @@ type roleRow struct {
 	implicit []acl.Grant
 }
 
-// A seedRow records that a configured initial token was created, so that the next leader
-// does not bring it back after it was deleted.
-type seedRow struct{ Digest string }
+// An initialTokenRow records that a configured initial token was created, so that the next leader
+// does not recreate it after it was deleted. Digest is the hexDigest of its secret.
+type initialTokenRow struct{ Digest string }
 
 // Tables returns the schema of this package's tables. The indexes of names are not unique, because
 // a replica that receives two swapped names holds one of them twice for a moment.
@@ -72,14 +72,14 @@ func Tables() []*memdb.TableSchema {
 			"secret": {Name: "secret", Unique: true, Indexer: secretIndexer{}},
 			"expiry": {Name: "expiry", AllowMissing: true, Indexer: expiryIndexer{}},
 		}},
-		{Name: string(seeds), Indexes: map[string]*memdb.IndexSchema{
+		{Name: string(initialTokens), Indexes: map[string]*memdb.IndexSchema{
 			"id": {Name: "id", Unique: true, Indexer: field("Digest")},
 		}},
 	}
 }
 
 // secretIndexer indexes tokens by the digest of their secret. In a radix tree of plain secrets, the
-// time of a lookup would reveal how much of a guess is right.
+// time of a lookup would reveal how much of a guessed secret is correct.
 type secretIndexer struct{}
 
 func (secretIndexer) FromObject(row any) (bool, []byte, error) {

@@ -49,20 +49,21 @@ func TestStream(t *testing.T) {
 			sha256.Sum256([]byte(testState)), "state.bin")
 	}
 	list := sums("%x  %s\n")
-	good := makeTar(t, "meta.json", testMeta, "state.bin", testState, "SHA256SUMS", list)
+	valid := makeTar(t, "meta.json", testMeta, "state.bin", testState, "SHA256SUMS", list)
 	var huge strings.Builder // only the header: the size must be rejected before the content is read
 	tar.NewWriter(&huge).WriteHeader(&tar.Header{Name: "state.bin", Size: archive.MaxStateSize + 1})
 
 	for _, tt := range []struct{ name, tar, wantErr string }{
-		{"plain", good, ""},
-		{"padded", good + strings.Repeat("\x00", 10240), ""},
-		{"by hand", makeTar(t, "./", "", "./SHA256SUMS", sums("%X *./%s\r\n"), "./state.bin", testState, "./meta.json", testMeta), ""},
-		{"trailing data", good + "x", "unexpected data after the end"},
-		{"changed state", strings.Replace(good, testState, "THE STATE", 1), `hash check failed for "state.bin"`},
+		{"plain", valid, ""},
+		{"padded", valid + strings.Repeat("\x00", 10240), ""},
+		{"repacked by hand", makeTar(t, "./", "", "./SHA256SUMS", sums("%X *./%s\r\n"),
+			"./state.bin", testState, "./meta.json", testMeta), ""},
+		{"trailing data", valid + "x", "unexpected data after the end"},
+		{"changed state", strings.Replace(valid, testState, "THE STATE", 1), `hash check failed for "state.bin"`},
 		{"no hashes", makeTar(t, "meta.json", testMeta, "state.bin", testState), `list missing hash for "meta.json"`},
 		{"no state", makeTar(t, "meta.json", testMeta, "SHA256SUMS", list), `file missing for "state.bin"`},
 		{"two states", makeTar(t, "state.bin", "", "state.bin", ""), `unexpected file "state.bin"`},
-		{"foreign", makeTar(t, "photo.jpg", ""), `unexpected file "photo.jpg" in snapshot`},
+		{"unknown file", makeTar(t, "photo.jpg", ""), `unexpected file "photo.jpg" in snapshot`},
 		{"too large", huge.String(), "more than the limit"},
 	} {
 		var b bytes.Buffer

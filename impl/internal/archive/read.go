@@ -76,7 +76,7 @@ func readTar(r io.Reader, consume func(io.Reader)) (Meta, error) {
 	var metaJSON, list bytes.Buffer
 	files := map[string]struct {
 		limit int64
-		to    io.Writer
+		dst   io.Writer
 	}{
 		MetaFile:  {maxOtherSize, &metaJSON},
 		StateFile: {MaxStateSize, io.Discard},
@@ -104,7 +104,7 @@ func readTar(r io.Reader, consume func(io.Reader)) (Meta, error) {
 		if name == StateFile {
 			consume(content)
 		}
-		if _, err := io.Copy(cmp.Or(file.to, io.Discard), content); err != nil {
+		if _, err := io.Copy(cmp.Or(file.dst, io.Discard), content); err != nil {
 			return Meta{}, fmt.Errorf("failed to read or write snapshot data: %w", err)
 		}
 		sums[name] = hex.EncodeToString(sum.Sum(nil))

@@ -92,17 +92,17 @@ func (s *Schedule) Run(ctx context.Context) {
 
 // save adds a snapshot, and only then removes those beyond the retention.
 func (s *Schedule) save() error {
-	unfinished, err := s.list(snapshot.UnverifiedSuffix)
+	unverified, err := s.list(snapshot.UnverifiedSuffix)
 	if err != nil {
 		return err
 	}
-	s.remove(unfinished, snapshot.UnverifiedSuffix)
+	s.remove(unverified, snapshot.UnverifiedSuffix)
 	older, err := s.list("")
 	if err != nil {
 		return err
 	}
 	now := time.Now()
-	if err := snapshot.SaveFile(s.file(now), s.config.Save, load); err != nil {
+	if err := snapshot.SaveFile(s.file(now), s.config.Save, verify); err != nil {
 		return err
 	}
 	s.last.Store(&now)
@@ -113,7 +113,7 @@ func (s *Schedule) save() error {
 	return nil
 }
 
-func load(source archive.Source) error {
+func verify(source archive.Source) error {
 	_, err := snapshot.Load(source)
 	return err
 }

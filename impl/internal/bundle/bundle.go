@@ -26,8 +26,8 @@ import (
 // TimeLayout formats times in file names.
 const TimeLayout = "2006-01-02T15-04-05Z"
 
-// maxTrace is the duration of the execution trace, which grows by megabytes per second on a busy agent.
-const maxTrace = 10 * time.Second
+// traceDuration is the duration of the execution trace, which grows by megabytes per second on a busy agent.
+const traceDuration = 10 * time.Second
 
 // Targets returns the names of everything that can be recorded.
 func Targets() []string { return []string{"metrics", "logs", "pprof", "host", "agent", "members"} }
@@ -66,7 +66,7 @@ type recorder struct {
 	failures []string
 }
 
-// Record creates dir and fills it, until the duration is over or ctx ends. An agent in trouble may respond to
+// Record creates dir and fills it, until the duration is over or ctx ends. An unhealthy agent may respond to
 // only some requests, so most failures are reported and listed in index.json, not returned.
 // Record modifies config and its HTTP client, which the caller must not use afterwards.
 func Record(ctx context.Context, config *capi.Config, dir string, o Options) error {
@@ -78,11 +78,11 @@ func Record(ctx context.Context, config *capi.Config, dir string, o Options) err
 	}
 	config.HttpClient.Transport = contextTransport{ctx, config.HttpClient.Transport}
 	var self api.AgentSelf
-	if _, err := client.Raw().Query("/v1/agent/self", &self, stale(ctx)); err != nil {
+	if _, err := client.Raw().Query("/v1/agent/self", &self, allowStale(ctx)); err != nil {
 		return fmt.Errorf("querying the agent: %w", err)
 	}
 	var members []api.Member
-	_, _ = client.Raw().Query("/v1/agent/members", &members, stale(ctx)) // on failure, their node IDs are redacted
+	_, _ = client.Raw().Query("/v1/agent/members", &members, allowStale(ctx)) // on failure, node IDs get redacted
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (t contextTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.next.RoundTrip(r)
 }
 
-func stale(ctx context.Context) *capi.QueryOptions {
+func allowStale(ctx context.Context) *capi.QueryOptions {
 	return (&capi.QueryOptions{AllowStale: true}).WithContext(ctx)
 }
 
@@ -137,7 +137,7 @@ func (r *recorder) record(ctx context.Context) {
 	start("members", "listpeers.json", r.endpoint(ctx, "/v1/operator/raft/configuration"))
 	start("logs", "consul.log", func(file string) error { return r.followLog(period, file) })
 	start("pprof", "profile.prof", r.timedProfile(ctx, "profile", r.Duration))
-	start("pprof", "trace.out", r.timedProfile(ctx, "trace", maxTrace))
+	start("pprof", "trace.out", r.timedProfile(ctx, "trace", traceDuration))
 	for started := time.Now(); ; {
 		folder := time.Now().UTC().Format(TimeLayout)
 		start("metrics", "metrics.json", r.endpoint(ctx, "/v1/agent/metrics"))
@@ -179,7 +179,7 @@ func (r *recorder) noteFailure(what string, err error) {
 func (r *recorder) endpoint(ctx context.Context, path string) func(file string) error {
 	return func(file string) error {
 		var response any
-		if _, err := r.client.Raw().Query(path, &response, stale(ctx)); err != nil {
+		if _, err := r.client.Raw().Query(path, &response, allowStale(ctx)); err != nil {
 			return err
 		}
 		return r.addJSON(file, r.redactor.tree(response, false))
@@ -211,7 +211,7 @@ func (r *recorder) timedProfile(ctx context.Context, name string, d time.Duratio
 
 func (r *recorder) followLog(ctx context.Context, file string) error {
 	stop := make(chan struct{})
-	lines, err := r.client.Agent().Monitor("trace", stop, stale(ctx))
+	lines, err := r.client.Agent().Monitor("trace", stop, allowStale(ctx))
 	if err != nil {
 		return err
 	}

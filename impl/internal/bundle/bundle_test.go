@@ -48,7 +48,7 @@ func TestRecordTakesEachSampleOnce(t *testing.T) {
 				}
 			}
 			if !slices.Equal(got, tt.want) {
-				t.Errorf("Record for %v took heap profiles at the seconds %v, want %v", tt.duration, got, tt.want)
+				t.Errorf("Record for %v took heap profiles at seconds %v, want %v", tt.duration, got, tt.want)
 			}
 		})
 	}

@@ -62,8 +62,8 @@ func nestLabels(n ast.Node) (ast.Node, bool) {
 }
 
 func withLine(err error) error {
-	if at, ok := errors.AsType[*parser.PosError](err); ok && at.Pos.IsValid() {
-		return fmt.Errorf("line %d: %w", at.Pos.Line, at.Err)
+	if posErr, ok := errors.AsType[*parser.PosError](err); ok && posErr.Pos.IsValid() {
+		return fmt.Errorf("line %d: %w", posErr.Pos.Line, posErr.Err)
 	}
 	return err
 }

@@ -61,7 +61,7 @@ func TestApply(t *testing.T) {
 func TestFailedWriteChangesNothing(t *testing.T) {
 	k := open(t, filepath.Join(t.TempDir(), "missing", "local.keyring"), key('a'))
 	if err := k.Apply(Install, key('b')); err == nil || letters(k) != "a" {
-		t.Errorf("Apply(install, b) = %v, leaving %q; want an error and a", err, letters(k))
+		t.Errorf("Apply(install, b) = %v, leaving %q; want an error and %q", err, letters(k), "a")
 	}
 }
 
@@ -69,13 +69,13 @@ func TestFileWinsOnceConfirmed(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "local.keyring")
 	open(t, file, key('a'))
 	if got := letters(open(t, file)); got != "a" {
-		t.Errorf("Open(no initial keys) has keys %q, want a", got)
+		t.Errorf("Open(no initial keys) has keys %q, want %q", got, "a")
 	}
 	if err := open(t, file, key('b')).Confirm(); err != nil {
 		t.Fatal(err)
 	}
 	if got := letters(open(t, file, key('c'))); got != "b" {
-		t.Errorf("Open(initial key c) after Confirm() of b has keys %q, want b", got)
+		t.Errorf("Open(initial key c) after Confirm() of b has keys %q, want %q", got, "b")
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 
 // ReadDataDir reads the newest snapshot in the data directory of a stopped Consul server, and counts
 // the log entries that follow it. They are not applied, since that would require Consul's whole state machine.
-func ReadDataDir(dir string) (s *snapshot.Snapshot, later uint64, err error) {
+func ReadDataDir(dir string) (s *snapshot.Snapshot, laterEntries uint64, err error) {
 	dir = filepath.Join(dir, "raft")
 	newest, err := newestSnapshot(filepath.Join(dir, "snapshots"))
 	if err != nil {

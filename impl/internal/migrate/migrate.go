@@ -101,7 +101,7 @@ func Versions(consul *capi.Client) (map[string]int, error) {
 	return counts, nil
 }
 
-// ChangedSince reports whether a key of a running cluster was written after a snapshot of it.
+// ChangedSince reports whether a key of a running cluster was written or deleted after the snapshot s was taken.
 func ChangedSince(consul *capi.Client, s *snapshot.Snapshot, q *capi.QueryOptions) (bool, error) {
 	_, meta, err := consul.KV().Keys("", "/", q)
 	if err != nil {

@@ -16,8 +16,8 @@ type Service struct {
 	Instances Counts
 }
 
-// Services lists the services with an instance that matches, the worst first. The counts cover all
-// instances, so that a search cannot make a service look healthy. Filters are as for Instances.
+// Services lists the services with an instance that matches, the worst first. The counts ignore
+// Search and Filter, so that a search cannot make a service look healthy. Filters are as for Instances.
 func Services(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Service], error) {
 	m, instances, err := findInstances(tx, ws, r, canRead)
 	if err != nil {

@@ -60,7 +60,7 @@ func (c *Counts) add(status string) {
 // Total returns the sum of the counts.
 func (c Counts) Total() int { return c.Passing + c.Warning + c.Critical }
 
-// Status returns the worst status that was counted.
+// Status returns the worst status that was counted, or passing if none was.
 func (c Counts) Status() string {
 	switch {
 	case c.Critical > 0:

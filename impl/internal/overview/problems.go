@@ -21,8 +21,8 @@ type Problem struct {
 	Status    string    // for an instance, this includes the checks of its node
 	Since     time.Time // when it got that status; zero if unknown
 	Checks    []Check   // the checks that are not passing, the worst first
-	// Affected are the services with an instance that depends on the checks, with their health in
-	// the whole datacenter. Those with the fewest passing instances come first.
+	// Affected are the services with an instance that depends on the checks, with the health of all
+	// their instances that the request selects. Those with the fewest passing instances come first.
 	Affected []Service
 }
 
@@ -31,7 +31,7 @@ type problem struct {
 	node     *node
 	instance *instance // nil for the node itself
 	failing  []*api.HealthCheck
-	rank     time.Time // sort key; later times come first
+	sortTime time.Time // later times come first
 }
 
 // Problems lists what is not passing, the newest first. The problems of the instances on a failing
@@ -46,7 +46,7 @@ func Problems(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint
 		rows = append(rows, problemsOf(tx, n)...)
 	}
 	rows, err = search(rows, r, problem.texts, func(p problem) []api.HealthCheck { return values(p.failing) })
-	slices.SortStableFunc(rows, func(a, b problem) int { return b.rank.Compare(a.rank) })
+	slices.SortStableFunc(rows, func(a, b problem) int { return b.sortTime.Compare(a.sortTime) })
 	services := m.services()
 	return m.index, newPage(m, r, rows, func(p problem) Problem { return p.describe(tx, services) }), err
 }
@@ -65,10 +65,10 @@ func problemsOf(tx *store.Txn, n *node) []problem {
 			add(i, i.checks)
 		}
 	}
-	if n.status != api.HealthPassing { // equal ranks keep the group together
-		newest := slices.MaxFunc(found, func(a, b problem) int { return a.rank.Compare(b.rank) })
+	if n.status != api.HealthPassing { // equal sort times keep the group together
+		newest := slices.MaxFunc(found, func(a, b problem) int { return a.sortTime.Compare(b.sortTime) })
 		for k := range found {
-			found[k].rank = newest.rank
+			found[k].sortTime = newest.sortTime
 		}
 	}
 	return found

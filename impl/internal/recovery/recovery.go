@@ -105,10 +105,10 @@ func (s Survivor) member(id string) (consensus.Server, bool) {
 type Plan struct {
 	From    Survivor
 	Voters  int                // in From's raft configuration
-	Missing []consensus.Server // voters whose complete data were not among the survivors
+	Missing []consensus.Server // voters that are not among the survivors, or whose data is incomplete
 }
 
-// Lossless reports whether From has every acknowledged write. That is certain only if it could win an
+// Lossless reports whether From is certain to have every acknowledged write. It is if it could win an
 // election, that is, if its log is at least as up to date as the logs of a majority of the voters
 // (Ongaro and Ousterhout, section 5.4.1).
 func (p Plan) Lossless() bool { return p.Voters-len(p.Missing) > p.Voters/2 }
