@@ -14,7 +14,8 @@ import (
 	"github.com/hashicorp/serf/serf"
 )
 
-// testAgentSelf covers an agent's information about itself, and its commands for operators.
+// testAgentSelf covers an agent's information about itself, certificates, the operator endpoints, and a
+// configuration reload.
 func testAgentSelf(t *testing.T, c cluster) {
 	local := c.client.Agent()
 	self, err := local.Self()
@@ -73,26 +74,26 @@ func testAgentSelf(t *testing.T, c cluster) {
 	must(t, local.ServiceDeregister("from-file"))
 }
 
-// testOperator covers an operator's requests about the raft group, through the client agent.
+// testOperator covers the raft, autopilot and usage endpoints, through the client agent.
 func testOperator(t *testing.T, c cluster) {
-	group := c.client.Operator()
-	raft, err := group.RaftGetConfiguration(nil)
+	operator := c.client.Operator()
+	raft, err := operator.RaftGetConfiguration(nil)
 	if err != nil || len(raft.Servers) != 1 || !raft.Servers[0].Leader {
 		t.Errorf("RaftGetConfiguration() = %+v, %v; want one server, the leader", raft, err)
 	}
-	if state, err := group.AutopilotState(nil); err != nil || !state.Healthy || len(state.Voters) != 1 {
+	if state, err := operator.AutopilotState(nil); err != nil || !state.Healthy || len(state.Voters) != 1 {
 		t.Errorf("AutopilotState() = %+v, %v; want one healthy voter", state, err)
 	}
-	if health, err := group.AutopilotServerHealth(nil); err != nil || !health.Healthy {
+	if health, err := operator.AutopilotServerHealth(nil); err != nil || !health.Healthy {
 		t.Errorf("AutopilotServerHealth() = %+v, %v; want healthy", health, err)
 	}
-	settings, err := group.AutopilotGetConfiguration(nil)
+	settings, err := operator.AutopilotGetConfiguration(nil)
 	must(t, err)
 	settings.MaxTrailingLogs = 300
-	if done, err := group.AutopilotCASConfiguration(settings, nil); err != nil || !done {
+	if done, err := operator.AutopilotCASConfiguration(settings, nil); err != nil || !done {
 		t.Errorf("AutopilotCASConfiguration() = %t, %v; want true", done, err)
 	}
-	if usage, _, err := group.Usage(nil); err != nil || usage.Usage["dc1"].Nodes == 0 {
+	if usage, _, err := operator.Usage(nil); err != nil || usage.Usage["dc1"].Nodes == 0 {
 		t.Errorf("Usage() = %+v, %v; want nodes in dc1", usage, err)
 	}
 }
@@ -140,7 +141,7 @@ func testMembers(t *testing.T, c cluster) {
 	leaving := startAgent(t, c.requestLog, "leaving", "")
 	failing := startAgent(t, c.requestLog, "failing", "")
 	for _, a := range []*agent{leaving, failing} {
-		eventually(t, a.name+" joins", func() error { return a.Agent().Join(c.server.gossip(), false) })
+		eventually(t, a.name+" joins", func() error { return a.Agent().Join(c.server.gossipAddress(), false) })
 		awaitMember(a.name, serf.StatusAlive)
 	}
 	if wan, err := c.client.Agent().Members(true); err != nil || len(wan) != 0 {

@@ -35,7 +35,7 @@ func deregister(t *testing.T, c cluster, nodes ...string) {
 	}
 }
 
-// testCatalog covers a node without an agent.
+// testCatalog covers the catalog, with nodes that have no agent.
 func testCatalog(t *testing.T, c cluster) {
 	client := c.client.Catalog()
 	_, err := client.Register(&api.CatalogRegistration{

@@ -44,7 +44,7 @@ func testChecks(t *testing.T, c cluster) {
 	must(t, local.ServiceDeregister("ttl"))
 }
 
-// listen listens on a port of loopback until the test ends.
+// listen listens on a loopback port until the test ends.
 func listen(t *testing.T) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -69,16 +69,16 @@ func testProbes(t *testing.T, c cluster) {
 	defer h2.Close()
 	healthServer, rpc := grpchealth.NewServer(), grpc.NewServer()
 	grpc_health_v1.RegisterHealthServer(rpc, healthServer)
-	l, plain := listen(t), listen(t)
-	go func() { _ = rpc.Serve(l) }() // until it is stopped
+	grpcListener, tcpListener := listen(t), listen(t)
+	go func() { _ = rpc.Serve(grpcListener) }() // until it is stopped
 	defer rpc.Stop()
 	failFile := filepath.Join(t.TempDir(), "fail")
 	local := c.client.Agent()
 	for name, check := range map[string]*api.AgentServiceCheck{
 		"http":   {HTTP: web.URL},
 		"script": {Args: []string{"sh", "-c", "! test -e " + failFile + " || exit 2"}},
-		"grpc":   {GRPC: l.Addr().String()},
-		"tcp":    {TCP: plain.Addr().String()},
+		"grpc":   {GRPC: grpcListener.Addr().String()},
+		"tcp":    {TCP: tcpListener.Addr().String()},
 		"h2ping": {H2PING: h2.Listener.Addr().String(), TLSSkipVerify: true},
 	} {
 		check.Interval, check.Timeout = "200ms", "5s"
@@ -92,7 +92,7 @@ func testProbes(t *testing.T, c cluster) {
 	failing.Store(true)
 	healthServer.SetServingStatus("", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 	must(t, os.WriteFile(failFile, nil, 0o600))
-	must(t, plain.Close())
+	must(t, tcpListener.Close())
 	h2.CloseClientConnections()
 	must(t, h2.Listener.Close())
 	all := []string{"http", "script", "grpc", "tcp", "h2ping", "alias"}

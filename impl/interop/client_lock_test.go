@@ -126,8 +126,8 @@ func testLock(t *testing.T, c cluster) {
 // testSemaphore covers three clients that compete for two slots.
 func testSemaphore(t *testing.T, c cluster) {
 	var holders []*api.Semaphore
-	for i, from := range []*agent{c.server, c.client, c.client} {
-		s, err := from.SemaphoreOpts(&api.SemaphoreOptions{Prefix: "slots", Limit: 2, Value: []byte(fmt.Sprint(i)),
+	for i, a := range []*agent{c.server, c.client, c.client} {
+		s, err := a.SemaphoreOpts(&api.SemaphoreOptions{Prefix: "slots", Limit: 2, Value: []byte(fmt.Sprint(i)),
 			SessionTTL: "10s"})
 		must(t, err)
 		holders = append(holders, s)
@@ -142,9 +142,9 @@ func testSemaphore(t *testing.T, c cluster) {
 		third <- err
 	}()
 	eventually(t, "the third client waits for a slot", func() error {
-		waiting, _, err := c.client.KV().Keys("slots/", "", nil)
-		if err == nil && len(waiting) != 4 { // three contenders and the semaphore itself
-			err = fmt.Errorf("Keys(slots/) = %q, want 4 keys", waiting)
+		keys, _, err := c.client.KV().Keys("slots/", "", nil)
+		if err == nil && len(keys) != 4 { // three contenders and the semaphore itself
+			err = fmt.Errorf("Keys(slots/) = %q, want 4 keys", keys)
 		}
 		return err
 	})

@@ -22,7 +22,7 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 	}{
 		{"snapshots", testSnapshots},
 		{"keyring", testKeyring},
-		{"kv", testKeys},
+		{"kv", testKV},
 		{"reads", testReads},
 		{"transactions", testTransactions},
 		{"catalog", testCatalog},
@@ -44,14 +44,15 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 		t.Run(area.name, func(t *testing.T) { area.test(t, c) })
 	}
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
-		return // some areas did not run
+		return // -run selects subtests, so some may not have run
 	}
 	// These endpoints need several servers; the client's own test suite covers them.
 	multiServer := []string{"DELETE /v1/operator/raft/peer", "POST /v1/operator/raft/transfer-leader"}
-	if left := c.requestLog.unused(slices.DeleteFunc(endpoints(t), func(e string) bool {
+	if unused := c.requestLog.unused(slices.DeleteFunc(endpoints(t), func(e string) bool {
 		return slices.Contains(multiServer, e)
-	})); len(left) > 0 {
-		t.Errorf("these endpoints received no successful request, want at least one each:\n%s", strings.Join(left, "\n"))
+	})); len(unused) > 0 {
+		t.Errorf("these endpoints received no successful request, want at least one each:\n%s",
+			strings.Join(unused, "\n"))
 	}
 }
 
@@ -67,8 +68,8 @@ func testSnapshots(t *testing.T, c cluster) {
 	}
 }
 
-// testKeys covers the KV store, through the client agent.
-func testKeys(t *testing.T, c cluster) {
+// testKV covers the KV store, through the client agent.
+func testKV(t *testing.T, c cluster) {
 	kv := c.client.KV()
 	put := func(key, value string, flags uint64) {
 		_, err := kv.Put(&api.KVPair{Key: key, Value: []byte(value), Flags: flags}, nil)
@@ -81,14 +82,14 @@ func testKeys(t *testing.T, c cluster) {
 	if err != nil || string(a.Value) != "1" || a.Flags != 42 || meta.LastIndex < a.ModifyIndex || !meta.KnownLeader {
 		t.Errorf("Get() = %+v, %+v, %v; want the value 1 with flags 42", a, meta, err)
 	}
-	if none, _, err := kv.Get("site/none", nil); none != nil || err != nil {
-		t.Errorf("Get() of a missing key = %+v, %v; want nil", none, err)
+	if pair, _, err := kv.Get("site/none", nil); pair != nil || err != nil {
+		t.Errorf("Get() of a missing key = %+v, %v; want nil", pair, err)
 	}
 	if all, _, err := kv.List("site/", nil); err != nil || len(all) != 2 || all[1].Key != "site/b/c" {
 		t.Errorf("List() = %+v, %v; want two entries, site/b/c last", all, err)
 	}
-	if folders, _, err := kv.Keys("site/", "/", nil); err != nil || !slices.Equal(folders, []string{"site/a", "site/b/"}) {
-		t.Errorf("Keys() = %q, %v; want [site/a site/b/]", folders, err)
+	if keys, _, err := kv.Keys("site/", "/", nil); err != nil || !slices.Equal(keys, []string{"site/a", "site/b/"}) {
+		t.Errorf("Keys() = %q, %v; want [site/a site/b/]", keys, err)
 	}
 	stale := *a
 	a.Value = []byte("3")
@@ -107,8 +108,8 @@ func testKeys(t *testing.T, c cluster) {
 	}
 	_, err = kv.DeleteTree("site/", nil)
 	must(t, err)
-	if left, _, err := kv.Keys("", "", nil); err != nil || !slices.Equal(left, []string{"other"}) {
-		t.Errorf("Keys() after DeleteTree() = %q, %v; want [other]", left, err)
+	if remaining, _, err := kv.Keys("", "", nil); err != nil || !slices.Equal(remaining, []string{"other"}) {
+		t.Errorf("Keys() after DeleteTree() = %q, %v; want [other]", remaining, err)
 	}
 	_, err = kv.Delete("other", nil)
 	must(t, err)
@@ -243,12 +244,12 @@ func testCoordinates(t *testing.T, c cluster) {
 	defer deregister(t, c, "near", "far")
 	eventually(t, "both nodes have coordinates", func() error {
 		all, _, err := c.client.Coordinate().Nodes(nil)
-		located := map[string]bool{}
+		hasCoordinate := map[string]bool{}
 		for _, e := range all {
-			located[e.Node] = true
+			hasCoordinate[e.Node] = true
 		}
-		if err == nil && !(located["near"] && located["far"]) {
-			err = fmt.Errorf("Coordinate().Nodes() lists %v, want near and far", located)
+		if err == nil && !(hasCoordinate["near"] && hasCoordinate["far"]) {
+			err = fmt.Errorf("Coordinate().Nodes() lists %v, want near and far", hasCoordinate)
 		}
 		return err
 	})

@@ -78,16 +78,16 @@ func testWatches(t *testing.T, c cluster) {
 			func(v any) bool { return v.(*api.AgentService).Port == 9 },
 		},
 	} {
-		t.Run(fmt.Sprint(w.plan["type"]), func(t *testing.T) { follow(t, c.client, w.plan, w.change, w.changed) })
+		t.Run(fmt.Sprint(w.plan["type"]), func(t *testing.T) { checkWatch(t, c.client, w.plan, w.change, w.changed) })
 	}
 	must(t, local.ServiceDeregister("watched"))
 	must(t, local.ServiceDeregister("new"))
 	deregister(t, c, "new")
 }
 
-// follow runs a plan, makes a change after its first result, and waits until a result shows the
+// checkWatch runs a plan, makes a change after its first result, and waits until a result shows the
 // change.
-func follow(t *testing.T, a *agent, params map[string]any, change func() error, changed func(any) bool) {
+func checkWatch(t *testing.T, a *agent, params map[string]any, change func() error, changed func(any) bool) {
 	plan, err := watch.Parse(params)
 	must(t, err)
 	results, done := make(chan any, 100), make(chan error, 1)

@@ -19,7 +19,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// tribune is the program under test, built once.
+// tribune is the path of the binary under test, built once.
 var tribune string
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -109,7 +109,7 @@ func (p *process) output() string {
 	return p.out.String()
 }
 
-// start runs a program. The end of the test kills it; a failed test shows its output.
+// start starts a program, and kills it when the test ends. If the test failed, it logs the output.
 func start(t *testing.T, program string, args ...string) *process {
 	t.Helper()
 	p := &process{cmd: exec.Command(program, args...), done: make(chan struct{})}
@@ -161,7 +161,7 @@ type agent struct {
 	*api.Client
 	name            string
 	http, dns, serf int    // ports
-	file            string // its configuration, which a test may change
+	file            string // path of its configuration file, which a test may change
 }
 
 // startAgent starts an agent on free ports. settings is the content of its HCL configuration file.
@@ -195,8 +195,8 @@ func startAgent(t *testing.T, l *requestLog, name, settings string, flags ...str
 // address returns the address of an agent's HTTP API.
 func (a *agent) address() string { return fmt.Sprintf("127.0.0.1:%d", a.http) }
 
-// gossip returns the address at which other agents join it.
-func (a *agent) gossip() string { return fmt.Sprintf("127.0.0.1:%d", a.serf) }
+// gossipAddress returns the address at which other agents join it.
+func (a *agent) gossipAddress() string { return fmt.Sprintf("127.0.0.1:%d", a.serf) }
 
 // cluster is the basis of most tests: a server and a client agent.
 type cluster struct {
@@ -219,7 +219,8 @@ func startCluster(t *testing.T, server, client string) cluster {
 		_, err := s.Status().Leader()
 		return err
 	})
-	c := startAgent(t, l, "c1", client, append(clientFlags, "-retry-join", s.gossip(), "-retry-interval", "200ms")...)
+	c := startAgent(t, l, "c1", client,
+		append(clientFlags, "-retry-join", s.gossipAddress(), "-retry-interval", "200ms")...)
 	for _, a := range []*agent{s, c} {
 		eventually(t, a.name+" sees both agents", func() error {
 			checks, _, err := a.Health().State(api.HealthPassing, nil)

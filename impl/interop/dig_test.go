@@ -23,7 +23,7 @@ type digOutput struct {
 	raw                           string
 }
 
-// dig queries the DNS server on a port of loopback.
+// dig queries the DNS server on a loopback port.
 func dig(t *testing.T, port int, args ...string) digOutput {
 	t.Helper()
 	args = append([]string{"@127.0.0.1", "-p", fmt.Sprint(port), "+time=5", "+tries=3"}, args...)
@@ -34,7 +34,7 @@ func dig(t *testing.T, port int, args ...string) digOutput {
 	d := digOutput{raw: string(out)}
 	sections := map[string]*[]string{"ANSWER": &d.answer, "AUTHORITY": &d.authority, "ADDITIONAL": &d.additional,
 		"": new([]string)}
-	into := sections[""]
+	records := sections[""]
 	for line := range strings.Lines(d.raw) {
 		line = strings.TrimSpace(line)
 		if _, rest, found := strings.Cut(line, ", status: "); found {
@@ -47,9 +47,9 @@ func dig(t *testing.T, port int, args ...string) digOutput {
 			d.transport = strings.TrimSuffix(rest, ")")
 		}
 		if section, found := strings.CutSuffix(line, " SECTION:"); found {
-			into = cmp.Or(sections[strings.TrimPrefix(section, ";; ")], sections[""])
+			records = cmp.Or(sections[strings.TrimPrefix(section, ";; ")], sections[""])
 		} else if line != "" && !strings.HasPrefix(line, ";") {
-			*into = append(*into, strings.Join(strings.Fields(line), " "))
+			*records = append(*records, strings.Join(strings.Fields(line), " "))
 		}
 	}
 	for _, s := range sections {
@@ -58,16 +58,16 @@ func dig(t *testing.T, port int, args ...string) digOutput {
 	return d
 }
 
-// dnsCluster starts the agents for dig. Only the server has a recursor for names outside
-// the consul domain.
-func dnsCluster(t *testing.T) cluster {
+// startDNSCluster starts the agents for dig, and registers the test data. Only the server has a recursor
+// for names outside the consul domain.
+func startDNSCluster(t *testing.T) cluster {
 	t.Helper()
 	settings := `dns_config { node_ttl = "5s"
 		service_ttl { "*" = "7s" }
 		enable_truncate = true
 		soa { min_ttl = 30 } }
 		`
-	c := startCluster(t, settings+fmt.Sprintf("recursors = [%q]", recursor(t)), settings)
+	c := startCluster(t, settings+fmt.Sprintf("recursors = [%q]", startRecursor(t)), settings)
 	for _, r := range []*api.CatalogRegistration{
 		{Node: "web1", Address: "10.1.0.1", NodeMeta: map[string]string{"rack": "r1"},
 			Service: &api.AgentService{Service: "web", Port: 8081, Tags: []string{"primary", "v1"}}},
@@ -95,8 +95,8 @@ func dnsCluster(t *testing.T) cluster {
 	return c
 }
 
-// recursor starts a DNS server for example.org, and returns its address.
-func recursor(t *testing.T) string {
+// startRecursor starts a DNS server for example.org, and returns its address.
+func startRecursor(t *testing.T) string {
 	t.Helper()
 	address := fmt.Sprintf("127.0.0.1:%d", freePorts(t, 1)[0])
 	handler := dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
@@ -126,7 +126,7 @@ func recursor(t *testing.T) string {
 
 func TestDigResolvesEveryFormOfName(t *testing.T) {
 	requireProgram(t, "dig", "dnsutils")
-	c := dnsCluster(t)
+	c := startDNSCluster(t)
 	web1 := "web1.node.dc1.consul. 7 IN A 10.1.0.1"
 	web2 := "web2.node.dc1.consul. 7 IN A 10.1.0.2"
 	rack := `web1.node.dc1.consul. 7 IN TXT "rack=r1"`
@@ -247,7 +247,7 @@ func digSizes(t *testing.T, c cluster) {
 	}
 }
 
-// digRecursor queries names of other domains at the agent that has a recursor.
+// digRecursor queries the agent that has a recursor, for names in and outside the consul domain.
 func digRecursor(t *testing.T, c cluster) {
 	for _, q := range []struct {
 		args, status string

@@ -1,17 +1,17 @@
 // Package interop tests agents with real clients: it builds cmd/tribune, starts a server and a
 // client agent as processes on loopback, and runs programs of other projects against them.
 //
-//   - client_*_test.go: the official Go client, with its locks, semaphores and
+//   - client*_test.go: the official Go client, with its locks, semaphores and
 //     watches. The tests record its requests; together they must use every endpoint of
-//     impl/httpapi successfully, apart from a few listed exceptions.
+//     impl/httpapi successfully, apart from the exceptions in endpoints_test.go and client_test.go.
 //   - dig_test.go: dig, for every form of name that the agent resolves.
 //   - unbound_test.go: a caching resolver in front of the agent.
 //   - template_test.go: consul-template, built from its Go module, as pinned in tools/.
 //   - prometheus_test.go: Prometheus and its service discovery, built likewise.
 //   - haproxy_test.go, patroni_test.go: programs that depend on DNS and on locks.
-//   - scripts_test.go: the Python and the JavaScript client, by the scripts in clients/.
+//   - scripts_test.go: the Python and the JavaScript clients, using the scripts in clients/.
 //   - migrate_test.go: a migration from a real Consul, and back.
-//   - secure_test.go: the flag -secure, with which the tools get a cluster from tribune init.
+//   - secure_test.go: the flag -secure, which runs these programs against a cluster from tribune init.
 //   - suite_test.go: the official client's own tests; suite.txt lists the exceptions.
 //
 // All tests have the build tag interop, since they take real time and need programs that may be

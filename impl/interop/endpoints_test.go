@@ -40,7 +40,8 @@ var (
 	method   = regexp.MustCompile(`[A-Z]+`)
 )
 
-// endpoints reads the agent's endpoints from the sources, as "METHOD /path".
+// endpoints reads the agent's endpoints from the sources, as "METHOD /path". It finds only rows whose path is
+// a string literal.
 func endpoints(t *testing.T) []string {
 	t.Helper()
 	files, err := filepath.Glob("../httpapi/*.go")
@@ -53,13 +54,13 @@ func endpoints(t *testing.T) []string {
 		}
 		text, err := os.ReadFile(file)
 		must(t, err)
-		for _, line := range endpoint.FindAllStringSubmatch(string(text), -1) {
-			methods := line[2]
+		for _, match := range endpoint.FindAllStringSubmatch(string(text), -1) {
+			methods := match[2]
 			if methods == "get" || methods == "put" {
 				methods = strings.ToUpper(methods)
 			}
 			for _, m := range method.FindAllString(methods, -1) {
-				all = append(all, m+" "+line[1])
+				all = append(all, m+" "+match[1])
 			}
 		}
 	}

@@ -45,8 +45,8 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 			_, _ = io.WriteString(w, name)
 		}))
 		t.Cleanup(server.Close)
-		_, text, _ := strings.Cut(server.Listener.Addr().String(), ":")
-		port, err := strconv.Atoi(text)
+		_, portText, _ := strings.Cut(server.Listener.Addr().String(), ":")
+		port, err := strconv.Atoi(portText)
 		must(t, err)
 		must(t, c.client.Agent().ServiceRegister(&api.AgentServiceRegistration{ID: name, Name: "web",
 			Address: "127.0.0.1", Port: port}))

@@ -34,15 +34,15 @@ func TestMigrateFromConsulAndBack(t *testing.T) {
 	start(t, program, "agent", "-server", "-bootstrap", "-node", "old", "-bind", "127.0.0.1", "-data-dir", t.TempDir(),
 		"-hcl", fmt.Sprintf(`disable_update_check = true performance { raft_multiplier = 1 }
 			ports { http = %d server = %d serf_lan = %d serf_wan = -1 dns = -1 }`, ports[0], ports[1], ports[2])+settings)
-	from := fmt.Sprint("http://127.0.0.1:", ports[0])
-	consul, err := api.NewClient(&api.Config{Address: from})
+	consulURL := fmt.Sprint("http://127.0.0.1:", ports[0])
+	consul, err := api.NewClient(&api.Config{Address: consulURL})
 	must(t, err)
 	target := startCluster(t, settings, settings).client
 	t.Setenv("CONSUL_HTTP_ADDR", target.address())
 
-	want := addData(t, consul, from, "first")
+	want := addData(t, consul, consulURL, "first")
 	for _, step := range []string{"check", "load", "compare"} {
-		t.Logf("tribune migrate %s:\n%s", step, output(t, ".", tribune, "migrate", step, from))
+		t.Logf("tribune migrate %s:\n%s", step, output(t, ".", tribune, "migrate", step, consulURL))
 	}
 	if diff := gocmp.Diff(want, readData(t, target.Client, want.Token.AccessorID), cmpopts.EquateEmpty()); diff != "" {
 		t.Errorf("data after the migration (-Consul +Tribune):\n%s", diff)
@@ -51,7 +51,7 @@ func TestMigrateFromConsulAndBack(t *testing.T) {
 	want = addData(t, target.Client, "http://"+target.address(), "second")
 	file := filepath.Join(t.TempDir(), "back.snap")
 	output(t, ".", tribune, "snapshot", "save", file)
-	output(t, ".", program, "snapshot", "restore", "-http-addr", from, file)
+	output(t, ".", program, "snapshot", "restore", "-http-addr", consulURL, file)
 	if diff := gocmp.Diff(want, readData(t, consul, want.Token.AccessorID), cmpopts.EquateEmpty()); diff != "" {
 		t.Errorf("data after restoring to Consul (-Tribune +Consul):\n%s", diff)
 	}
@@ -65,7 +65,7 @@ type migratedData struct {
 	Proxies  []*api.CatalogService
 }
 
-// addData adds one item of each kind at the agent with the URL base, and returns all data.
+// addData adds one item of each kind through the agent whose URL is base, and returns all data.
 func addData(t *testing.T, c *api.Client, base, name string) migratedData {
 	t.Helper()
 	eventually(t, "register a node", func() error {

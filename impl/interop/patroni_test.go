@@ -49,18 +49,18 @@ func TestPatroniFailsOver(t *testing.T) {
 	uid, err := strconv.Atoi(owner.Uid)
 	must(t, err)
 	c := startCluster(t, "", "")
-	database := func(name string, a *agent) *process {
+	startDatabase := func(name string, a *agent) *process {
 		root := t.TempDir()
-		folder := filepath.Join(root, name)
+		dir := filepath.Join(root, name)
 		ports := freePorts(t, 2)
 		must(t, os.Chmod(filepath.Dir(root), 0o755)) // PostgreSQL's user needs access
-		must(t, os.Mkdir(folder, 0o700))
-		must(t, os.Chown(folder, uid, -1))
-		file := filepath.Join(folder, "patroni.yaml")
-		must(t, os.WriteFile(file, fmt.Appendf(nil, patroniConfig, name, ports[0], ports[1], a.http, folder,
+		must(t, os.Mkdir(dir, 0o700))
+		must(t, os.Chown(dir, uid, -1))
+		file := filepath.Join(dir, "patroni.yaml")
+		must(t, os.WriteFile(file, fmt.Appendf(nil, patroniConfig, name, ports[0], ports[1], a.http, dir,
 			binaries[len(binaries)-1], ifSecure(patroniTLSConfig)), 0o644))
 		p := start(t, "setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", program, file)
-		t.Cleanup(func() { stop(p) })
+		t.Cleanup(func() { stopPatroni(p) })
 		return p
 	}
 	awaitLeader := func(name string) {
@@ -77,9 +77,9 @@ func TestPatroniFailsOver(t *testing.T) {
 			return nil
 		})
 	}
-	first := database("one", c.client)
+	first := startDatabase("one", c.client)
 	awaitLeader("one")
-	database("two", c.server)
+	startDatabase("two", c.server)
 	eventually(t, "the replica is running", func() error {
 		member, _, err := c.server.KV().Get("service/books/members/two", nil)
 		if err != nil || member == nil || !strings.Contains(string(member.Value), `"state":"running"`) {
@@ -87,12 +87,12 @@ func TestPatroniFailsOver(t *testing.T) {
 		}
 		return nil
 	})
-	stop(first)
+	stopPatroni(first)
 	awaitLeader("two")
 }
 
-// stop makes Patroni shut down with its database, which would outlive it otherwise.
-func stop(p *process) {
+// stopPatroni makes Patroni shut down with its database, which would outlive it otherwise.
+func stopPatroni(p *process) {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have exited already
 	<-p.done
 }

@@ -71,9 +71,9 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 	must(t, os.WriteFile(file, fmt.Appendf(nil, prometheusConfig, c.client.address(), ifSecure(prometheusTLSConfig)), 0o600))
 	start(t, program, "--config.file", file, "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", address)
-	awaitTargets := func(when string, want ...string) {
+	awaitTargets := func(step string, want ...string) {
 		t.Helper()
-		eventually(t, when, func() error {
+		eventually(t, step, func() error {
 			all, err := targets(address)
 			var got []string
 			for _, a := range all {

@@ -34,14 +34,14 @@ const nodePackage = "consul@2.0.1"
 
 func TestJavaScriptClient(t *testing.T) {
 	npm := requireProgram(t, "npm", "npm")
-	folder := t.TempDir()
-	if out, err := exec.Command(npm, "install", "--no-audit", "--no-fund", "--prefix", folder,
+	dir := t.TempDir()
+	if out, err := exec.Command(npm, "install", "--no-audit", "--no-fund", "--prefix", dir,
 		nodePackage).CombinedOutput(); err != nil {
 		t.Skipf("cannot install %s: %v\n%s", nodePackage, err, out)
 	}
 	text, err := os.ReadFile("clients/client.js")
 	must(t, err)
-	file := filepath.Join(folder, "client.js") // beside the packages that it requires
+	file := filepath.Join(dir, "client.js") // beside the packages that it requires
 	must(t, os.WriteFile(file, text, 0o600))
 	c := startCluster(t, "", "")
 	runScript(t, exec.Command(requireProgram(t, "node", "nodejs"), file, fmt.Sprint(c.client.http)))

@@ -26,18 +26,18 @@ var suiteList string
 const clientModule = "github.com/hashicorp/consul/api"
 
 // TestSuiteOfOfficialClient runs the client's own tests, unmodified, against the agent, which is
-// put on the PATH as "consul". Each must pass unless suite.txt lists it with a reason; a listed test must not
-// pass.
+// put on the PATH as "consul". Each must pass unless suite.txt lists it with a reason; a listed test is either
+// skipped or must not pass.
 func TestSuiteOfOfficialClient(t *testing.T) {
-	folder := t.TempDir()
-	source := filepath.Join(folder, "api")
+	dir := t.TempDir()
+	source := filepath.Join(dir, "api")
 	output(t, ".", "go", "mod", "download", clientModule)
 	must(t, os.CopyFS(source,
 		os.DirFS(strings.TrimSpace(output(t, ".", "go", "list", "-m", "-f", "{{.Dir}}", clientModule)))))
-	must(t, os.Symlink(tribune, filepath.Join(folder, "consul")))
-	program := filepath.Join(folder, "api.test")
+	must(t, os.Symlink(tribune, filepath.Join(dir, "consul")))
+	program := filepath.Join(dir, "api.test")
 	output(t, source, "go", "test", "-c", "-o", program, ".")
-	t.Setenv("PATH", folder+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 
 	exceptions := readExceptions(t)
 	pending := slices.DeleteFunc(strings.Fields(output(t, source, program, "-test.list", ".")), func(name string) bool {
@@ -94,7 +94,7 @@ func readExceptions(t *testing.T) map[string]exception {
 			continue
 		}
 		for _, name := range strings.Fields(line) {
-			if _, twice := exceptions[name]; twice {
+			if _, duplicate := exceptions[name]; duplicate {
 				t.Errorf("suite.txt lists %s twice, want once", name)
 			}
 			exceptions[name] = current
@@ -107,22 +107,22 @@ var resultLine = regexp.MustCompile(`^--- (PASS|FAIL|SKIP): (\w+) `)
 
 // runClientTests runs tests and reports for each whether it passed. After a panic some tests have no
 // result.
-func runClientTests(t *testing.T, program, folder string, names []string) map[string]bool {
+func runClientTests(t *testing.T, program, dir string, names []string) map[string]bool {
 	t.Helper()
 	command := exec.Command(program, "-test.v", "-test.parallel", "2", "-test.timeout", "20m", "-test.run",
 		"^("+strings.Join(names, "|")+")$")
-	command.Dir = folder
+	command.Dir = dir
 	out, err := command.CombinedOutput()
 	results := map[string]bool{}
 	running := ""
 	lines := bufio.NewScanner(bytes.NewReader(out))
 	lines.Buffer(nil, 16<<20)
 	for lines.Scan() {
-		if found := resultLine.FindStringSubmatch(lines.Text()); found != nil {
-			results[found[2]] = found[1] == "PASS"
+		if match := resultLine.FindStringSubmatch(lines.Text()); match != nil {
+			results[match[2]] = match[1] == "PASS"
 		}
-		if found := strings.Index(lines.Text(), clientModule+".Test"); found >= 0 && running == "" {
-			running, _, _ = strings.Cut(lines.Text()[found+len(clientModule)+1:], "(")
+		if i := strings.Index(lines.Text(), clientModule+".Test"); i >= 0 && running == "" {
+			running, _, _ = strings.Cut(lines.Text()[i+len(clientModule)+1:], "(")
 		}
 	}
 	if _, done := results[running]; err != nil && running != "" && !done {
@@ -136,13 +136,13 @@ func runClientTests(t *testing.T, program, folder string, names []string) map[st
 	return results
 }
 
-// excerpt returns a test's own output, without its server's.
+// excerpt returns up to 12 lines of a test's own messages, without its server's output.
 func excerpt(out, name string) string {
 	var lines []string
 	inTest := false
 	for line := range strings.Lines(out) {
-		if found, ok := strings.CutPrefix(line, "=== "); ok {
-			inTest = strings.HasSuffix(strings.TrimSpace(found), " "+name)
+		if rest, ok := strings.CutPrefix(line, "=== "); ok {
+			inTest = strings.HasSuffix(strings.TrimSpace(rest), " "+name)
 			continue
 		}
 		if inTest && (strings.Contains(line, "_test.go:") || strings.Contains(line, "Error")) &&
@@ -153,11 +153,11 @@ func excerpt(out, name string) string {
 	return strings.Join(lines[:min(len(lines), 12)], "")
 }
 
-// output runs a program in a folder and returns its standard output. The program must succeed.
-func output(t *testing.T, folder, program string, args ...string) string {
+// output runs a program in a directory and returns its standard output. The program must succeed.
+func output(t *testing.T, dir, program string, args ...string) string {
 	t.Helper()
 	command := exec.Command(program, args...)
-	command.Dir = folder
+	command.Dir = dir
 	out, err := command.Output()
 	if err != nil {
 		detail := ""

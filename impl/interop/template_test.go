@@ -33,10 +33,10 @@ func TestConsulTemplateFollowsAService(t *testing.T) {
 	c := startCluster(t, "", "")
 	must(t, os.WriteFile(source, []byte(upstream), 0o600))
 	start(t, binary, "-consul-addr", c.client.address(), "-template", source+":"+target, "-log-level", "info")
-	awaitOutput := func(when, servers, rest string) {
+	awaitOutput := func(step, servers, rest string) {
 		t.Helper()
 		want := "upstream web {\n" + servers + "}\n" + rest
-		eventually(t, when, func() error {
+		eventually(t, step, func() error {
 			text, err := os.ReadFile(target)
 			if err == nil && string(text) != want {
 				err = fmt.Errorf("consul-template rendered\n%s\nwant\n%s", text, want)

@@ -36,12 +36,13 @@ const unboundConfig = `server:
   %s: 127.0.0.1@%d
 `
 
-// resolver starts unbound, with a stub or forward zone for .consul, and returns its port.
-func resolver(t *testing.T, program, zone, address string, port int) int {
+// startUnbound starts unbound, with a stub or forward zone for .consul that points to agentPort, and returns
+// unbound's port.
+func startUnbound(t *testing.T, program, zoneClause, addrOption string, agentPort int) int {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "unbound.conf")
 	listenPort := freePorts(t, 1)[0]
-	must(t, os.WriteFile(file, fmt.Appendf(nil, unboundConfig, listenPort, zone, address, port), 0o600))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, unboundConfig, listenPort, zoneClause, addrOption, agentPort), 0o600))
 	p := start(t, program, "-d", "-c", file)
 	eventually(t, "unbound starts", func() error {
 		if !strings.Contains(p.output(), "start of service") {
@@ -68,8 +69,8 @@ func TestUnboundNegativeCaching(t *testing.T) {
 	program := requireProgram(t, "unbound", "unbound")
 	c := startCluster(t, "dns_config { soa { min_ttl = 1 } }", "dns_config { soa { min_ttl = 3600 } }")
 	register(t, c, "web1", "10.1.0.1", "web", 80, "", "v1")
-	stub := resolver(t, program, "stub-zone", "stub-addr", c.client.dns)
-	forward := resolver(t, program, "forward-zone", "forward-addr", c.server.dns)
+	stub := startUnbound(t, program, "stub-zone", "stub-addr", c.client.dns)
+	forward := startUnbound(t, program, "forward-zone", "forward-addr", c.server.dns)
 	for _, port := range []int{stub, forward} {
 		// A cached negative response must not hide other record types of the name, or other names.
 		for _, q := range []struct {

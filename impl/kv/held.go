@@ -7,8 +7,8 @@ import (
 	"tribune/impl/store"
 )
 
-// Held returns the locked keys by the ID of their session, sorted, with the index for a blocking
-// query. Only changes of locked keys wake ws.
+// Held returns the index for a blocking query, and the sorted keys that each session has locked, by session
+// ID in lower case. Only changes of locked keys wake ws.
 func Held(tx *store.Txn, ws store.WatchSet) (uint64, map[string][]string, error) {
 	rows, err := tx.Get(entries, "session_prefix", "")
 	if err != nil {

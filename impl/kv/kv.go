@@ -170,6 +170,7 @@ func List(tx *store.Txn, ws store.WatchSet, prefix string) (uint64, []*api.DirEn
 	return table, found, nil
 }
 
+// deletedUnder returns the highest index of the tombstones under a prefix, or 0 if there are none.
 func deletedUnder(tx *store.Txn, prefix string) (uint64, error) {
 	rows, err := tx.Get(tombstones, "id_prefix", prefix)
 	if err != nil {
@@ -198,8 +199,8 @@ func KeysOf(found []*api.DirEntry, prefix, separator string) []string {
 	for _, e := range found {
 		key := e.Key
 		if separator != "" {
-			if at := strings.Index(key[len(prefix):], separator); at >= 0 {
-				key = key[:len(prefix)+at+len(separator)]
+			if i := strings.Index(key[len(prefix):], separator); i >= 0 {
+				key = key[:len(prefix)+i+len(separator)]
 			}
 		}
 		if len(keys) == 0 || keys[len(keys)-1] != key {

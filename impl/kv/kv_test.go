@@ -34,7 +34,7 @@ func apply(t interface{ Fatal(...any) }, s *store.Store, index uint64, op api.KV
 	return ok
 }
 
-// reference is the key/value store as a plain map.
+// reference is a model of the key/value store, without locks.
 type reference map[string]api.DirEntry
 
 func (r reference) apply(index uint64, op api.KVOp, e api.DirEntry) bool {
@@ -91,7 +91,7 @@ func genWrite(t *rapid.T, r reference) (api.KVOp, api.DirEntry) {
 			"value")),
 		Flags: rapid.Uint64Range(0, 1).Draw(t, "flags"),
 	}
-	if rapid.Bool().Draw(t, "guess") {
+	if rapid.Bool().Draw(t, "use current index") {
 		e.ModifyIndex = r[e.Key].ModifyIndex
 	} else {
 		e.ModifyIndex = rapid.Uint64Range(0, 20).Draw(t, "cas")
@@ -111,7 +111,7 @@ func TestStoreEqualsReference(t *testing.T) {
 				t.Fatalf("write %d: Apply(%s, %+v) = %t, want %t", index, op, e, got, want)
 			}
 			for _, prefix := range append(keys, "") {
-				at, found, err := kv.List(s.Read(), nil, prefix)
+				listIndex, found, err := kv.List(s.Read(), nil, prefix)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -122,10 +122,11 @@ func TestStoreEqualsReference(t *testing.T) {
 				if want := r.list(prefix); !slices.Equal(got, want) {
 					t.Fatalf("after write %d: List(%q) =\n%v, want\n%v", index, prefix, got, want)
 				}
-				if len(found) > 0 && at < highest[prefix] {
-					t.Fatalf("after write %d: List(%q) = index %d, want at least %d", index, prefix, at, highest[prefix])
+				if len(found) > 0 && listIndex < highest[prefix] {
+					t.Fatalf("after write %d: List(%q) = index %d, want at least %d",
+						index, prefix, listIndex, highest[prefix])
 				}
-				highest[prefix] = max(highest[prefix], at)
+				highest[prefix] = max(highest[prefix], listIndex)
 			}
 		}
 	})
@@ -216,18 +217,18 @@ func TestExportAndImport(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		other := newStore(t)
-		if err := other.Restore(func(tx *store.Txn) error { return kv.Import(tx, d) }); err != nil {
+		restored := newStore(t)
+		if err := restored.Restore(func(tx *store.Txn) error { return kv.Import(tx, d) }); err != nil {
 			t.Fatal(err)
 		}
-		got, err := kv.Export(other.Read())
+		got, err := kv.Export(restored.Read())
 		if err != nil || fmt.Sprint(got) != fmt.Sprint(d) {
 			t.Fatalf("Export() after Import() = %v, %v; want %v", got, err, d)
 		}
 	})
 }
 
-func TestDeleteEverythingKeepsIndex(t *testing.T) {
+func TestDeletingAllKeysRaisesIndexOfEveryPrefix(t *testing.T) {
 	s := newStore(t)
 	for i, k := range []string{"a", "a/b", "z"} {
 		apply(t, s, uint64(i+1), api.KVSet, api.DirEntry{Key: k})

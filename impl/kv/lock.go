@@ -12,7 +12,7 @@ import (
 	"tribune/impl/store"
 )
 
-// errNoSession refuses a lock without a session. Clients match on the text.
+// errNoSession is the error for a lock or unlock without a session. Clients match on the text.
 var errNoSession = errors.New("missing session")
 
 // sessionIndex indexes the entries by the session that holds their lock.
@@ -21,10 +21,10 @@ func sessionIndex() *memdb.IndexSchema {
 		Indexer: &memdb.StringFieldIndex{Field: "Session", Lowercase: true}}
 }
 
-// freed records that a key lost its lock at a session's end or a restore. The leader measures the
-// following lock-delay with its clock, outside this package. A lock request that the leader
-// proposed before it saw that loss must be refused here.
-type freed struct {
+// lostLock records that a key lost its lock, because the session ended or a snapshot was restored, and that a
+// lock-delay began. The leader times the delay with its own clock, outside this package. A lock request that
+// the leader proposed before it saw the loss must be refused here.
+type lostLock struct {
 	Key   string
 	Index uint64
 	Delay time.Duration
@@ -41,11 +41,11 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 	if err != nil {
 		return false, err
 	}
-	_, row, err := tx.First(freedKeys, "id", e.Key)
+	_, row, err := tx.First(lostLocks, "id", e.Key)
 	if err != nil {
 		return false, fmt.Errorf("kv: lock-delay of %q: %w", e.Key, err)
 	}
-	lost, _ := row.(*freed)
+	lost, _ := row.(*lostLock)
 	if lost != nil && lost.Index > asOf {
 		return false, nil
 	}
@@ -68,7 +68,7 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 		}
 	}
 	if lost != nil {
-		if err := tx.Delete(freedKeys, lost); err != nil {
+		if err := tx.Delete(lostLocks, lost); err != nil {
 			return false, fmt.Errorf("kv: lock-delay of %q: %w", e.Key, err)
 		}
 	}
@@ -99,7 +99,7 @@ func replace(tx *store.Txn, index uint64, e api.DirEntry) error {
 }
 
 // EndLocks releases the locks of an ended session, or deletes the entries if the session's
-// behaviour says so, and returns the keys, sorted.
+// Behavior is api.SessionDelete, and returns the keys, sorted.
 func EndLocks(tx *store.Txn, index uint64, s api.Session) ([]string, error) {
 	rows, err := tx.Get(entries, "session", s.ID)
 	if err != nil {
@@ -113,7 +113,7 @@ func EndLocks(tx *store.Txn, index uint64, s api.Session) ([]string, error) {
 	for _, old := range held {
 		keys = append(keys, old.Key)
 		if s.LockDelay > 0 {
-			if err := tx.Insert(freedKeys, &freed{old.Key, index, s.LockDelay}); err != nil {
+			if err := tx.Insert(lostLocks, &lostLock{old.Key, index, s.LockDelay}); err != nil {
 				return nil, fmt.Errorf("kv: lock-delay of %q: %w", old.Key, err)
 			}
 		}

@@ -19,7 +19,7 @@ func TestLockAndUnlock(t *testing.T) {
 		op      api.KVOp
 		session string
 		ok      bool
-		after   string // value, session, LockIndex, ModifyIndex
+		want    string // value, session, LockIndex, ModifyIndex
 	}{
 		{api.KVUnlock, "a", false, "none"},
 		{api.KVLock, "a", true, "lock a 1 12"},
@@ -46,14 +46,14 @@ func TestLockAndUnlock(t *testing.T) {
 		if e != nil {
 			got = fmt.Sprintf("%s %s %d %d", e.Value, e.Session, e.LockIndex, e.ModifyIndex)
 		}
-		if got != step.after {
+		if got != step.want {
 			t.Errorf("Get(k) after %s by session %q at index %d = %s, want %s",
-				step.op, step.session, index, got, step.after)
+				step.op, step.session, index, got, step.want)
 		}
 	}
 }
 
-func TestRepeatedLockWakesOnlyForNewValue(t *testing.T) {
+func TestRepeatedLockRaisesIndexOnlyForNewValueOrFlags(t *testing.T) {
 	s := newStore(t)
 	for i, step := range []struct {
 		value string
@@ -62,7 +62,7 @@ func TestRepeatedLockWakesOnlyForNewValue(t *testing.T) {
 	}{{"v", 1, 1}, {"v", 1, 1}, {"v", 2, 3}, {"w", 2, 4}, {"w", 2, 4}} {
 		if !apply(t, s, uint64(i+1), api.KVLock, api.DirEntry{Key: "k", Value: []byte(step.value), Flags: step.flags,
 			Session: "a"}) {
-			t.Errorf("step %d: the lock was refused, want success", i)
+			t.Errorf("step %d: Apply(lock) = false, want true", i)
 		}
 		if index, _, err := kv.List(s.Read(), nil, ""); err != nil || index != step.want {
 			t.Errorf("step %d: List() = index %d, %v; want index %d", i, index, err, step.want)
@@ -95,9 +95,9 @@ func TestEndOfSessionReleasesLocks(t *testing.T) {
 		if err != nil || !slices.Equal(keys, []string{"a", "b"}) {
 			t.Errorf("%s: EndLocks() = %v, %v; want a and b", behavior, keys, err)
 		}
-		index, left, err := kv.Keys(s.Read(), nil, "", "")
-		if err != nil || index != 4 || !slices.Equal(left, want) {
-			t.Errorf("%s: Keys() = %v at index %d, %v; want %v at 4", behavior, left, index, err, want)
+		index, remaining, err := kv.Keys(s.Read(), nil, "", "")
+		if err != nil || index != 4 || !slices.Equal(remaining, want) {
+			t.Errorf("%s: Keys() = %v at index %d, %v; want %v at 4", behavior, remaining, index, err, want)
 		}
 		if _, e, _ := kv.Get(s.Read(), nil, "other"); e.Session != "theirs" {
 			t.Errorf("%s: the other session's entry = %+v, want it still locked", behavior, e)

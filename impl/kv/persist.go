@@ -8,24 +8,23 @@ import (
 	"tribune/impl/store"
 )
 
-// Reap removes the tombstones of deletions up to and including a raft index, and the records of
-// locks lost until then. This can change the index of a prefix, so a blocking query may return once with
-// unchanged entries.
+// Reap removes the tombstones and the records of lost locks whose raft index is at most upTo. This can
+// change the index of a prefix, so a blocking query may return once with unchanged entries.
 func Reap(tx *store.Txn, upTo uint64) error {
 	if err := reap(tx, tombstones, func(row any) bool { return row.(*tombstone).Index <= upTo }); err != nil {
 		return err
 	}
-	return reap(tx, freedKeys, func(row any) bool { return row.(*freed).Index <= upTo })
+	return reap(tx, lostLocks, func(row any) bool { return row.(*lostLock).Index <= upTo })
 }
 
-func reap(tx *store.Txn, table string, due func(row any) bool) error {
+func reap(tx *store.Txn, table string, expired func(row any) bool) error {
 	rows, err := tx.Get(table, "id_prefix", "")
 	if err != nil {
 		return fmt.Errorf("kv: reap %s: %w", table, err)
 	}
 	var old []any
 	for row := rows.Next(); row != nil; row = rows.Next() {
-		if due(row) {
+		if expired(row) {
 			old = append(old, row)
 		}
 	}
@@ -44,12 +43,12 @@ func LastReapable(tx *store.Txn) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	rows, err := tx.Get(freedKeys, "id_prefix", "")
+	rows, err := tx.Get(lostLocks, "id_prefix", "")
 	if err != nil {
 		return 0, fmt.Errorf("kv: lock-delays: %w", err)
 	}
 	for row := rows.Next(); row != nil; row = rows.Next() {
-		last = max(last, row.(*freed).Index)
+		last = max(last, row.(*lostLock).Index)
 	}
 	return last, nil
 }
@@ -70,7 +69,8 @@ type Tombstone struct {
 	Index uint64
 }
 
-// Freed is a lock in a Dump that was lost at the end of its session, or by a restore.
+// Freed is a lost lock in a Dump: the key's session ended, or a snapshot was restored, and a lock-delay
+// began at Index.
 type Freed struct {
 	Key   string
 	Index uint64
@@ -91,11 +91,11 @@ func Export(tx *store.Txn) (Dump, error) {
 	for row := rows.Next(); row != nil; row = rows.Next() {
 		d.Tombstones = append(d.Tombstones, Tombstone(*row.(*tombstone)))
 	}
-	if rows, err = tx.Get(freedKeys, "id_prefix", ""); err != nil {
+	if rows, err = tx.Get(lostLocks, "id_prefix", ""); err != nil {
 		return Dump{}, fmt.Errorf("kv: %w", err)
 	}
 	for row := rows.Next(); row != nil; row = rows.Next() {
-		d.Freed = append(d.Freed, Freed(*row.(*freed)))
+		d.Freed = append(d.Freed, Freed(*row.(*lostLock)))
 	}
 	if rows, err = tx.Get(lockMarks, "id_prefix", ""); err != nil {
 		return Dump{}, fmt.Errorf("kv: %w", err)
@@ -127,8 +127,8 @@ func Import(tx *store.Txn, d Dump) error {
 		}
 	}
 	for _, f := range d.Freed {
-		row := freed(f)
-		if err := tx.Insert(freedKeys, &row); err != nil {
+		row := lostLock(f)
+		if err := tx.Insert(lostLocks, &row); err != nil {
 			return fmt.Errorf("kv: restore the lock-delay of %q: %w", f.Key, err)
 		}
 	}

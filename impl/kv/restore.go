@@ -16,10 +16,10 @@ type LockMark struct {
 	LockIndex uint64
 }
 
-// Supersede preserves the guarantees of locks across a restore at an index. The transaction
-// holds the restored state, and old is the state that it replaces. A holder that loses its lock by
+// Supersede preserves the guarantees of locks across a snapshot restore at an index. The transaction
+// holds the restored state, and old is the state that it replaces. A holder that loses its lock in
 // the restore is protected by its session's lock-delay, as if the session had ended; lockDelays holds the
-// delays by session ID, in lower case. Supersede returns the locks lost in this way.
+// delays by session ID, in lower case. Supersede returns the lost locks for which a delay begins.
 func Supersede(tx *store.Txn, index uint64, old Dump, lockDelays map[string]time.Duration) ([]Freed, error) {
 	var lost []Freed
 	marks := slices.Clone(old.LockMarks)
@@ -40,7 +40,7 @@ func Supersede(tx *store.Txn, index uint64, old Dump, lockDelays map[string]time
 	return lost, Import(tx, Dump{Freed: slices.Concat(old.Freed, lost), LockMarks: marks})
 }
 
-// raiseLockMark stores m unless the key's entry or its current mark is as high.
+// raiseLockMark stores m unless the key's entry or its current mark has at least m's LockIndex.
 func raiseLockMark(tx *store.Txn, m LockMark) error {
 	e, _, err := find(tx, m.Key)
 	if err != nil || e != nil && e.LockIndex >= m.LockIndex {

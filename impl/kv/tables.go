@@ -14,7 +14,7 @@ import (
 const (
 	entries    = "kvs"
 	tombstones = "tombstones"
-	freedKeys  = "freed"
+	lostLocks  = "freed"
 	lockMarks  = "lock-marks"
 )
 
@@ -36,7 +36,7 @@ func Tables() []*memdb.TableSchema {
 	return []*memdb.TableSchema{
 		{Name: entries, Indexes: rows},
 		{Name: tombstones, Indexes: byKey()},
-		{Name: freedKeys, Indexes: byKey()},
+		{Name: lostLocks, Indexes: byKey()},
 		{Name: lockMarks, Indexes: byKey()},
 	}
 }
@@ -53,7 +53,7 @@ func (keyIndex) FromObject(row any) (bool, []byte, error) {
 		return true, []byte(row.Key), nil
 	case *LockMark:
 		return true, []byte(row.Key), nil
-	case *freed:
+	case *lostLock:
 		return true, []byte(row.Key), nil
 	}
 	return false, nil, nil

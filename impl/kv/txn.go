@@ -7,12 +7,12 @@ import (
 	"tribune/impl/store"
 )
 
-// failure is the reason why an operation of a transaction failed. The texts are Consul's.
-type failure string
+// opError is the error of a failed operation in a transaction. The texts are Consul's.
+type opError string
 
-func (f failure) Error() string { return string(f) }
+func (f opError) Error() string { return string(f) }
 
-func failed(format string, args ...any) error { return failure(fmt.Sprintf(format, args...)) }
+func opErrorf(format string, args ...any) error { return opError(fmt.Sprintf(format, args...)) }
 
 // Step applies a transaction's operation at a raft index and returns the resulting entries. They include
 // the Value only for the get verbs. After an error the caller must abort the transaction. Step does not
@@ -30,7 +30,7 @@ func Step(tx *store.Txn, index uint64, op api.TxnKVOp, asOf uint64) ([]api.DirEn
 	}
 	write, known := verbs[op.Verb]
 	if !known {
-		return nil, failed("unknown KV verb %q", op.Verb)
+		return nil, opErrorf("unknown KV verb %q", op.Verb)
 	}
 	ok, err := Apply(tx, index, api.KVApplyRequest{Op: write, AsOf: asOf, Entry: api.DirEntry{
 		Key: op.Key, Value: op.Value, Flags: op.Flags, Session: op.Session, RaftIndex: api.RaftIndex{ModifyIndex: op.Index},
@@ -39,7 +39,7 @@ func Step(tx *store.Txn, index uint64, op api.TxnKVOp, asOf uint64) ([]api.DirEn
 		return nil, err
 	}
 	if !ok {
-		return nil, refused(write, op.Key)
+		return nil, conflictError(write, op.Key)
 	}
 	switch write {
 	case api.KVDelete, api.KVDeleteCAS, api.KVDeleteTree:
@@ -57,16 +57,16 @@ func withoutValue(e api.DirEntry) api.DirEntry {
 	return e
 }
 
-func refused(op api.KVOp, key string) error {
+func conflictError(op api.KVOp, key string) error {
 	switch op {
 	case api.KVLock:
-		return failed("failed to lock key %q, lock is already held", key)
+		return opErrorf("failed to lock key %q, lock is already held", key)
 	case api.KVUnlock:
-		return failed("failed to unlock key %q, lock isn't held, or is held by another session", key)
+		return opErrorf("failed to unlock key %q, lock isn't held, or is held by another session", key)
 	case api.KVDeleteCAS:
-		return failed("failed to delete key %q, index is stale", key)
+		return opErrorf("failed to delete key %q, index is stale", key)
 	}
-	return failed("failed to set key %q, index is stale", key)
+	return opErrorf("failed to set key %q, index is stale", key)
 }
 
 func get(tx *store.Txn, op api.TxnKVOp) ([]api.DirEntry, error) {
@@ -87,7 +87,7 @@ func get(tx *store.Txn, op api.TxnKVOp) ([]api.DirEntry, error) {
 	case op.Verb == api.TxnGetOrEmpty:
 		return []api.DirEntry{{Key: op.Key}}, nil
 	}
-	return nil, failed("key %q doesn't exist", op.Key)
+	return nil, opErrorf("key %q doesn't exist", op.Key)
 }
 
 func check(tx *store.Txn, op api.TxnKVOp) ([]api.DirEntry, error) {
@@ -96,17 +96,19 @@ func check(tx *store.Txn, op api.TxnKVOp) ([]api.DirEntry, error) {
 	case err != nil:
 		return nil, err
 	case op.Verb == api.TxnCheckNotExists && e != nil:
-		return nil, failed("key %q exists", op.Key)
+		return nil, opErrorf("key %q exists", op.Key)
 	case op.Verb == api.TxnCheckNotExists:
 		return nil, nil
 	case op.Verb == api.TxnCheckSession && e == nil:
-		return nil, failed("failed to check session, key %q doesn't exist", op.Key)
+		return nil, opErrorf("failed to check session, key %q doesn't exist", op.Key)
 	case op.Verb == api.TxnCheckSession && e.Session != op.Session:
-		return nil, failed("failed session check for key %q, current session %q != %q", op.Key, e.Session, op.Session)
+		return nil, opErrorf("failed session check for key %q, current session %q != %q",
+			op.Key, e.Session, op.Session)
 	case op.Verb == api.TxnCheckIndex && e == nil:
-		return nil, failed("failed to check index, key %q doesn't exist", op.Key)
+		return nil, opErrorf("failed to check index, key %q doesn't exist", op.Key)
 	case op.Verb == api.TxnCheckIndex && e.ModifyIndex != op.Index:
-		return nil, failed("failed index check for key %q, current modify index %d != %d", op.Key, e.ModifyIndex, op.Index)
+		return nil, opErrorf("failed index check for key %q, current modify index %d != %d",
+			op.Key, e.ModifyIndex, op.Index)
 	}
 	return []api.DirEntry{withoutValue(*e)}, nil
 }

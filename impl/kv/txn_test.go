@@ -9,13 +9,13 @@ import (
 	"tribune/impl/kv"
 )
 
-// TestTransactionVerbs begins with a=1, modified at 1, and b=2, which the session "mine" has locked
-// at 2.
+// TestTransactionVerbs applies each operation at index 9 to a store that holds a=1, written at index 1,
+// and b=2, which the session "mine" locked at index 2.
 func TestTransactionVerbs(t *testing.T) {
 	for _, c := range []struct {
-		op    api.TxnKVOp
-		want  string // each entry as key=value@index
-		error string
+		op      api.TxnKVOp
+		want    string // each entry as key=value@index
+		wantErr string
 	}{
 		{api.TxnKVOp{Verb: "get", Key: "a"}, "a=1@1", ""},
 		{api.TxnKVOp{Verb: "get", Key: "none"}, "", `key "none" doesn't exist`},
@@ -58,8 +58,9 @@ func TestTransactionVerbs(t *testing.T) {
 		for _, e := range found {
 			got = append(got, fmt.Sprintf("%s=%s@%d", e.Key, e.Value, e.ModifyIndex))
 		}
-		if strings.Join(got, " ") != c.want || (err == nil) != (c.error == "") || err != nil && err.Error() != c.error {
-			t.Errorf("Step(%+v) = %q, %v; want %q, %q", c.op, got, err, c.want, c.error)
+		if strings.Join(got, " ") != c.want || (err == nil) != (c.wantErr == "") ||
+			err != nil && err.Error() != c.wantErr {
+			t.Errorf("Step(%+v) = %q, %v; want %q, %q", c.op, got, err, c.want, c.wantErr)
 		}
 	}
 }

@@ -10,7 +10,8 @@ import (
 )
 
 // FailoverOrder returns the datacenters that a prepared query tries, given the other datacenters sorted
-// by distance. When choosing the NearestN datacenters, it prefers reachable ones to nearer unreachable ones.
+// by distance: first the NearestN, then the known ones that f names, without duplicates. When choosing the
+// NearestN, it prefers reachable datacenters to nearer unreachable ones.
 func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
 	var nearest, unreachable []string
 	for _, dc := range others {
@@ -43,8 +44,8 @@ const (
 	failoverTimeout = 3 * time.Second
 )
 
-// Failover returns the instances of the first datacenter in order that responds in time with any, and its
-// position in order, or -1 if none does. It queries one datacenter at a time while they respond quickly.
+// Failover finds the first datacenter in order that returns at least one instance in time. It returns its index
+// and the instances, or -1 if there is none. Until hedgeAfter it queries one datacenter at a time.
 // The function query must return when its context ends.
 func Failover(ctx context.Context, order []string,
 	query func(ctx context.Context, datacenter string) []api.CheckServiceNode) (int, []api.CheckServiceNode) {
@@ -67,7 +68,7 @@ func Failover(ctx context.Context, order []string,
 		}
 	}
 	hedge, skip := time.After(hedgeAfter), time.After(skipAfter)
-	skipSilent := false
+	skipUnresponsive := false
 	for slices.Contains(responded, false) {
 		queryUpTo(slices.Index(responded, false) + 1)
 		select {
@@ -76,10 +77,10 @@ func Failover(ctx context.Context, order []string,
 		case <-hedge:
 			queryUpTo(len(order))
 		case <-skip:
-			skipSilent = true
+			skipUnresponsive = true
 		}
 		for i := range order {
-			if !responded[i] && !skipSilent {
+			if !responded[i] && !skipUnresponsive {
 				break
 			}
 			if responded[i] && len(found[i]) > 0 {

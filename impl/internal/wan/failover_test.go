@@ -38,10 +38,10 @@ func TestFailover(t *testing.T) {
 		instances int
 	}
 	healthy, empty := datacenter{100 * ms, 1}, datacenter{100 * ms, 0}
-	slow, silent := datacenter{time.Second, 1}, datacenter{time.Hour, 1}
+	slow, unresponsive := datacenter{time.Second, 1}, datacenter{time.Hour, 1}
 	type outcome struct {
 		position, queried int
-		took              time.Duration
+		elapsed           time.Duration
 	}
 	for _, c := range []struct {
 		name        string
@@ -52,9 +52,10 @@ func TestFailover(t *testing.T) {
 		{"first is healthy", []datacenter{healthy, healthy}, outcome{0, 1, 100 * ms}},
 		{"first is empty", []datacenter{empty, healthy, healthy}, outcome{1, 2, 200 * ms}},
 		{"first is slow", []datacenter{slow, healthy}, outcome{0, 2, time.Second}},
-		{"several are silent", []datacenter{silent, silent, healthy, healthy}, outcome{2, 4, 1500 * ms}},
+		{"several are unresponsive", []datacenter{unresponsive, unresponsive, healthy, healthy},
+			outcome{2, 4, 1500 * ms}},
 		{"all are empty", []datacenter{empty, empty}, outcome{-1, 2, 200 * ms}},
-		{"all are silent", []datacenter{silent, silent}, outcome{-1, 2, 3 * time.Second}},
+		{"all are unresponsive", []datacenter{unresponsive, unresponsive}, outcome{-1, 2, 3 * time.Second}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var order []string

@@ -22,7 +22,8 @@ const (
 	tagJoinAddress = "wan_join_addr" // set only if the WAN port is bound to an address other than the LAN address
 )
 
-// Announce adds the bind address of a server's WAN port to its tags in the LAN pool.
+// Announce adds a server's WAN gossip port to its tags in the LAN pool. It also adds the port's bind address,
+// unless that is unspecified or equals lan.
 func Announce(tags map[string]string, bind netip.AddrPort, lan netip.Addr) {
 	tags[tagJoinPort] = strconv.Itoa(int(bind.Port()))
 	if ip := bind.Addr(); !ip.IsUnspecified() && ip != lan {
@@ -48,7 +49,7 @@ func (r *Router) floodJoin() {
 }
 
 // reconcile joins servers that the LAN pool or a link's probes show to be alive but the WAN pool does not,
-// and removes failed servers that have left the LAN pool.
+// and marks failed WAN members as left if they have left the LAN pool.
 func (r *Router) reconcile() {
 	var missing []string
 	status := map[string]int{}
@@ -104,10 +105,10 @@ func (r *Router) Join(ctx context.Context, addresses []string) (warnings []strin
 // diagnoseTimeout leaves the other datacenter time to discover this one, and for a round of probes.
 const diagnoseTimeout = probeInterval + probeTimeout
 
-// diagnose waits up to diagnoseTimeout for the link to work in both directions. It returns a description
-// of the last failure, or "" if there is none.
+// diagnose waits up to diagnoseTimeout for the link to work in both directions. It returns "" once it does,
+// and otherwise a description of the last failure that it saw, if any.
 func (l *link) diagnose(ctx context.Context) (problem string) {
-	for deadline := time.Now().Add(diagnoseTimeout); time.Now().Before(deadline); time.Sleep(retryPause) {
+	for deadline := time.Now().Add(diagnoseTimeout); time.Now().Before(deadline); time.Sleep(retryDelay) {
 		s, err := l.await(ctx)
 		if err != nil {
 			break

@@ -13,13 +13,13 @@ import (
 	"tribune/impl/rpc"
 )
 
-// A link probes the server in use every probeInterval. If that server does not respond, the link
-// probes all servers concurrently. An outage is therefore detected within three probeTimeouts, and a
+// A link probes the server in use every probeInterval. If that server does not respond or has no leader,
+// the link probes all servers concurrently. An outage is therefore detected within three probeTimeouts, and a
 // recovery within one probeTimeout plus a handshake.
 const (
 	probeInterval = 2 * time.Second
 	probeTimeout  = 3 * time.Second
-	minProbePause = 100 * time.Millisecond // limits the rate of the probes that failed requests trigger
+	minProbeDelay = 100 * time.Millisecond // limits the rate of the probes that failed requests trigger
 
 	rttSamples   = 8  // the round-trip time is the minimum of this many, which excludes queueing delay
 	oneWayProbes = 10 // consecutive one-way probes before a warning; the directions recover at different times
@@ -42,7 +42,7 @@ type link struct {
 	requests, probes *rpc.Client
 	wake             chan struct{} // requests an immediate probe
 	recovered        chan<- struct{}
-	probed           chan struct{} // closed once state is set
+	probed           chan struct{} // closed when state is first set
 
 	ctx  context.Context
 	stop context.CancelFunc
@@ -102,7 +102,7 @@ func (l *link) run() {
 		case <-l.ctx.Done():
 		case <-next:
 		case <-l.wake:
-			time.Sleep(minProbePause)
+			time.Sleep(minProbeDelay)
 		}
 	}
 	if err := errors.Join(l.requests.Close(), l.probes.Close()); err != nil {

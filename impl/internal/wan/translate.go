@@ -70,17 +70,17 @@ func translateService(s *api.NodeService) {
 }
 
 func nodeAddress(lan string, tagged map[string]string) string {
-	return firstOther(lan, tagged["wan"], tagged["wan_ipv4"])
+	return firstNonLAN(lan, tagged["wan"], tagged["wan_ipv4"])
 }
 
 func serviceAddress(lan string, port int, tagged map[string]api.ServiceAddress) (string, int) {
 	wan, v4 := tagged["wan"], tagged["wan_ipv4"]
-	return firstOther(lan, wan.Address, v4.Address), cmp.Or(wan.Port, v4.Port, port)
+	return firstNonLAN(lan, wan.Address, v4.Address), cmp.Or(wan.Port, v4.Port, port)
 }
 
-// firstOther returns the first candidate that differs from lan, or else lan. Agents default unset
+// firstNonLAN returns the first candidate that differs from lan, or else lan. Agents default unset
 // tagged addresses to the LAN address, and such a default must not hide one that was set explicitly.
-func firstOther(lan string, candidates ...string) string {
+func firstNonLAN(lan string, candidates ...string) string {
 	for _, a := range candidates {
 		if a != "" && a != lan {
 			return a

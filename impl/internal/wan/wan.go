@@ -1,8 +1,8 @@
 // Package wan connects a server with the servers of other datacenters.
 //
 // The servers of all datacenters form one gossip pool, in which each is named NODE.DATACENTER.
-// Gossip reports which servers exist, but takes most of a minute to notice a dead link and as long to
-// notice its return. So a Router also keeps a link to each other datacenter, which it probes over
+// Gossip reports which servers exist, but takes most of a minute to detect a link's failure, and as long to
+// detect its recovery. So a Router also keeps a link to each other datacenter, which it probes over
 // the path that requests take.
 package wan
 
@@ -37,7 +37,7 @@ type Config struct {
 // Router sends requests to other datacenters.
 type Router struct {
 	config    Config
-	recovered chan struct{} // signals that a link has come back
+	recovered chan struct{} // signals that a datacenter has become reachable
 
 	ctx  context.Context // ends when the router closes
 	stop context.CancelFunc
@@ -51,7 +51,7 @@ type Router struct {
 func Start(c Config) *Router {
 	r := &Router{config: c, recovered: make(chan struct{}, 1), links: map[string]*link{}}
 	r.ctx, r.stop = context.WithCancel(context.Background())
-	r.wg.Go(r.followMembers)
+	r.wg.Go(r.watchMembers)
 	r.wg.Go(r.floodJoin)
 	return r
 }
@@ -69,7 +69,7 @@ func MemberName(node, datacenter string) string { return node + "." + datacenter
 
 func datacenterOf(m api.Member) string { return m.Tags["dc"] }
 
-func (r *Router) followMembers() {
+func (r *Router) watchMembers() {
 	for {
 		r.update()
 		select {
@@ -123,7 +123,7 @@ func (r *Router) link(datacenter string) *link {
 const TextUnreachable = "Remote DC has no server currently reachable"
 
 const (
-	retryPause   = 200 * time.Millisecond
+	retryDelay   = 200 * time.Millisecond
 	retryTimeout = 4 * time.Second // measured from the first failure
 )
 
@@ -157,7 +157,7 @@ func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(
 		select {
 		case <-ctx.Done():
 			return err
-		case <-time.After(retryPause):
+		case <-time.After(retryDelay):
 		}
 	}
 }
@@ -167,7 +167,7 @@ type Datacenter struct {
 	Name      string
 	Reachable bool
 	// RTT is the measured round-trip time, or an estimate from the coordinates if no probe has succeeded yet.
-	// Coordinates need minutes to settle, and cannot express every detour of a route.
+	// Measurements are preferred because coordinates take minutes to converge, and cannot model indirect routes.
 	RTT time.Duration
 }
 
@@ -180,7 +180,7 @@ func (r *Router) Datacenters() []Datacenter {
 	for name, l := range links {
 		s := l.current()
 		if s.rtt == 0 {
-			s.rtt = r.estimate(name)
+			s.rtt = r.estimateRTT(name)
 		}
 		all = append(all, Datacenter{Name: name, Reachable: s.server != "", RTT: s.rtt})
 	}
@@ -190,8 +190,9 @@ func (r *Router) Datacenters() []Datacenter {
 	return all
 }
 
-// estimate returns the median distance to the servers of a datacenter by their coordinates.
-func (r *Router) estimate(datacenter string) time.Duration {
+// estimateRTT returns the median round-trip time to the servers of a datacenter, computed from their
+// coordinates, or coordinate.Unknown if none has a coordinate.
+func (r *Router) estimateRTT(datacenter string) time.Duration {
 	local := []api.NodeCoordinate{{Coord: r.config.Pool.Coordinate()}}
 	var rtts []time.Duration
 	for _, s := range r.config.Pool.Servers(datacenter) {
@@ -223,7 +224,7 @@ func (r *Router) Coordinates() []api.DatacenterCoordinates {
 	return all
 }
 
-// ForceLeave moves a failed member to "left"; with prune it forgets the member. The name of a
+// ForceLeave moves a failed member to "left"; with prune it removes the member. The name of a
 // datacenter stands for all its servers. Live members are skipped, since they would refute the leave.
 func (r *Router) ForceLeave(name string, prune bool) error {
 	members := slices.DeleteFunc(r.config.Pool.Members(), func(m api.Member) bool {

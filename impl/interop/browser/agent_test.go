@@ -34,12 +34,12 @@ func TestMain(m *testing.M) {
 }
 
 const (
-	management = "11111111-1111-4111-8111-111111111111"
+	managementToken = "11111111-1111-4111-8111-111111111111"
 
-	// server configures a single-server cluster, whose leader cannot change under load.
-	server  = `server = true bootstrap = true performance { raft_multiplier = 1 } `
-	withACL = `primary_datacenter = "dc1" acl { enabled = true default_policy = "deny" tokens {
-		initial_management = "` + management + `" agent = "` + management + `" } } `
+	// serverConfig configures a single-server cluster, whose leader cannot change under load.
+	serverConfig = `server = true bootstrap = true performance { raft_multiplier = 1 } `
+	aclConfig    = `primary_datacenter = "dc1" acl { enabled = true default_policy = "deny" tokens {
+		initial_management = "` + managementToken + `" agent = "` + managementToken + `" } } `
 )
 
 // agent is a running agent process. Each has its own loopback address and uses ports below the
@@ -82,12 +82,12 @@ func (a *agent) start() {
 	a.t.Cleanup(a.kill)
 }
 
-func (a *agent) try(method, path, body string) (string, error) {
+func (a *agent) tryCall(method, path, body string) (string, error) {
 	r, err := http.NewRequest(method, a.url+path, strings.NewReader(body))
 	if err != nil {
 		return "", err
 	}
-	r.Header.Set("X-Consul-Token", management)
+	r.Header.Set("X-Consul-Token", managementToken)
 	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return "", err
@@ -100,10 +100,10 @@ func (a *agent) try(method, path, body string) (string, error) {
 	return string(b), err
 }
 
-// call sends a request to the API and returns the response.
+// call sends a request to the API and returns the response body. It fails the test unless the status is 200.
 func (a *agent) call(method, path, body string) string {
 	a.t.Helper()
-	got, err := a.try(method, path, body)
+	got, err := a.tryCall(method, path, body)
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func (a *agent) call(method, path, body string) string {
 func (a *agent) await(path, want string) {
 	a.t.Helper()
 	eventually(a.t, func() error {
-		if got, err := a.try("GET", path, ""); err != nil || !strings.Contains(got, want) {
+		if got, err := a.tryCall("GET", path, ""); err != nil || !strings.Contains(got, want) {
 			return fmt.Errorf("GET %s = %.500q, %v; want %q in it", path, got, err, want)
 		}
 		return nil
@@ -130,7 +130,7 @@ func (a *agent) create(path, body string) (ids struct{ ID, AccessorID, SecretID 
 	return ids
 }
 
-// register registers an instance with a check on the node app-N.
+// register registers an instance with a check on the node app-N, where N is node.
 func (a *agent) register(node int, service, status, output string) {
 	a.t.Helper()
 	a.call("PUT", "/v1/catalog/register", fmt.Sprintf(`{

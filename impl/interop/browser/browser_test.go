@@ -67,8 +67,8 @@ func chromium(t *testing.T) string {
 	return ""
 }
 
-// newTab starts a browser. The test fails if a page writes to the console, or requests a URL that does
-// not begin with prefix.
+// newTab starts a browser. The test fails if a page writes a console message that is not tolerated, or
+// requests a URL that does not begin with prefix.
 func newTab(t *testing.T, prefix string) *tab {
 	t.Helper()
 	options := []chromedp.ExecAllocatorOption{
@@ -149,9 +149,9 @@ func evaluate[T any](b *tab, expression string) T {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, timeout)
 	defer cancel()
-	drawn := fmt.Sprintf("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))).then(() => %s)",
-		expression)
-	v, err := chromedp.Run(ctx, chromedp.Evaluate[T](drawn, chromedp.EvalAwaitPromise))
+	afterPaint := fmt.Sprintf(
+		"new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))).then(() => %s)", expression)
+	v, err := chromedp.Run(ctx, chromedp.Evaluate[T](afterPaint, chromedp.EvalAwaitPromise))
 	if err != nil {
 		b.t.Fatalf("%s: %v", expression, err)
 	}

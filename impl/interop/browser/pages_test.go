@@ -20,7 +20,7 @@ import (
 //go:embed testdata/audit.js
 var auditScript string
 
-// audit checks the accessibility of the page at three widths, in light and dark.
+// audit checks the accessibility of the page at three widths, one of them with the dark colour scheme.
 func (b *tab) audit(name string) {
 	b.t.Helper()
 	for _, screen := range []struct {
@@ -42,9 +42,10 @@ func (b *tab) audit(name string) {
 	}
 	tree, err := chromedp.Call(b.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 	b.check(tree, err)
-	named := []string{"link", "button", "textbox", "searchbox", "combobox", "heading", "image", "columnheader", "navigation"}
+	roles := []string{"link", "button", "textbox", "searchbox", "combobox", "heading", "image",
+		"columnheader", "navigation"}
 	for _, n := range tree.Nodes {
-		if n.Ignored || n.Role == nil || !slices.Contains(named, strings.Trim(string(n.Role.Value), `"`)) {
+		if n.Ignored || n.Role == nil || !slices.Contains(roles, strings.Trim(string(n.Role.Value), `"`)) {
 			continue
 		}
 		if n.Name == nil || string(n.Name.Value) == `""` {
@@ -94,7 +95,7 @@ func (a *agent) checkPages(b *tab, pages []pageCase) {
 }
 
 func TestPages(t *testing.T) {
-	a := startAgent(t, "server-1", server)
+	a := startAgent(t, "server-1", serverConfig)
 	b := newTab(t, a.url)
 	b.tolerated = []string{"/services/absent"}
 	a.checkPages(b, []pageCase{{"healthy", "", []string{"Everything is passing"}}})
@@ -122,7 +123,7 @@ func TestPages(t *testing.T) {
 }
 
 func TestAccessControlPages(t *testing.T) {
-	a := startAgent(t, "server-1", server+withACL)
+	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	policy := a.create("/v1/acl/policy", `{"Name": "config", "Description": "Changes the configuration",
 		"Rules": "key_prefix \"config/\" {\n  policy = \"write\"\n}\nkey \"config/root\" {\n  policy = \"deny\"\n}"}`)
 	role := a.create("/v1/acl/role", `{"Name": "deployer", "Policies": [{"Name": "config"}],
@@ -133,7 +134,7 @@ func TestAccessControlPages(t *testing.T) {
 		{"anonymous", "", []string{"no nodes that you may read", "Sign in"}},
 		{"sign-in", "sign-in", []string{"Secret ID"}},
 	})
-	a.signIn(b, management)
+	a.signIn(b, managementToken)
 	rules := []string{"config/", "write", "config/root", "deny", "web-sidecar-proxy"}
 	for _, s := range []pageCase{
 		{"self", "acls/self", []string{"global-management", "operator"}},
@@ -146,20 +147,21 @@ func TestAccessControlPages(t *testing.T) {
 	} {
 		a.checkPages(b, []pageCase{s})
 		html := evaluate[string](b, "document.documentElement.outerHTML")
-		if strings.Contains(html, management) || strings.Contains(html, token.SecretID) {
+		if strings.Contains(html, managementToken) || strings.Contains(html, token.SecretID) {
 			t.Errorf("the HTML of page %s contains a token's SecretID, want no secrets", s.path)
 		}
 	}
 }
 
-// TestHostileTexts puts markup into the fields that the UI shows, and follows the links from page to page.
-func TestHostileTexts(t *testing.T) {
+// TestMarkupIsEscaped puts markup and control characters into the fields that the UI shows, and follows the
+// links from page to page.
+func TestMarkupIsEscaped(t *testing.T) {
 	const markup = `"'></textarea></title><img class=planted src=x onerror=console.log(1)>{{.}}&lt;%2F?#`
 	hostile := markup + "\u202e\x1b\r\n\nevent: page\ndata: " + strings.Repeat("w", 100)
 	quoted, _ := json.Marshal(hostile)
 	fill := strings.NewReplacer("$", string(quoted)).Replace
 
-	a := startAgent(t, "server-1", server+withACL)
+	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	a.call("PUT", "/v1/catalog/register", fill(`{"Node": $, "Address": $, "TaggedAddresses": {$: "a", "b": $}, "NodeMeta": {$: $},
 		"Service": {"ID": $, "Service": $, "Address": $, "Tags": [$], "Meta": {$: $, "link": "javascript:console.log(1)"}},
 		"Checks": [{"CheckID": $, "Name": $, "Status": "warning", "Notes": $, "Output": $, "Type": $, "Definition": {"HTTP": $}},
@@ -180,7 +182,7 @@ func TestHostileTexts(t *testing.T) {
 	a.await("/v1/coordinate/nodes", "planted")
 
 	b := newTab(t, a.url)
-	a.signIn(b, management)
+	a.signIn(b, managementToken)
 	b.do(chromedp.EmulateViewport(360, 640))
 	queue := []string{a.url + "/ui/dc1/search?filter=" + url.QueryEscape(markup)}
 	withMarkup := 0

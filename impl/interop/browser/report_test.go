@@ -48,13 +48,13 @@ func runScenario(t *testing.T, scenario string, args ...string) string {
 	dir := t.TempDir()
 	all := append([]string{"run", "tribune/cmd/simctl", "run", "-seed", "1", "-report", dir}, args...)
 	out, err := goCommand(append(all, "scenarios/"+scenario+".yaml")...)
-	var status *exec.ExitError
-	if err != nil && !errors.As(err, &status) {
+	var exitErr *exec.ExitError
+	if err != nil && !errors.As(err, &exitErr) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(dir, scenario+"-1", "report.html")
 	if info, err := os.Stat(file); err != nil || info.Size() > 10<<20 {
-		t.Fatalf("simctl run %s: Stat(%s) = %v, want a report of at most 10 MB; output:\n%s", scenario, file, err, out)
+		t.Fatalf("simctl run %s: Stat(%s) = %v, want a report of at most 10 MiB; output:\n%s", scenario, file, err, out)
 	}
 	return file
 }
@@ -129,23 +129,25 @@ func checkFindings(b *tab) {
 func checkTimeline(b *tab) {
 	t := b.t
 	length := func() float64 { return evaluate[float64](b, "report.view.length") }
-	whole := length()
+	fullLength := length()
 	b.do(chromedp.KeyEvent("+"))
-	if got := length(); got != whole/2 {
-		t.Errorf("window length after the key + = %v, want %v", got, whole/2)
+	if got := length(); got != fullLength/2 {
+		t.Errorf("window length after the key + = %v, want %v", got, fullLength/2)
 	}
 	b.do(chromedp.KeyEvent("0"), chromedp.Click(chromedp.CSS("#zoom-in")), chromedp.Click(chromedp.CSS("#zoom-in")))
-	if got := length(); got != whole/4 {
-		t.Errorf("window length after two clicks on zoom-in = %v, want %v", got, whole/4)
+	if got := length(); got != fullLength/4 {
+		t.Errorf("window length after two clicks on zoom-in = %v, want %v", got, fullLength/4)
 	}
-	type box struct{ X, Y float64 }
-	at := evaluate[box](b, "(() => { report.chart.scrollIntoView(); const r = report.chart.getBoundingClientRect(); "+
-		"return { x: r.left + 400, y: r.top + 200 } })()")
+	type point struct{ X, Y float64 }
+	cursor := evaluate[point](b,
+		"(() => { report.chart.scrollIntoView(); const r = report.chart.getBoundingClientRect(); "+
+			"return { x: r.left + 400, y: r.top + 200 } })()")
 	before := length()
-	b.do(chromedp.MouseEvent(input.DispatchMouseEventTypeMouseWheel, at.X, at.Y, func(p *input.DispatchMouseEventParams) {
-		p.DeltaX = 0.01 // both deltas must be set
-		p.DeltaY = -300
-	}))
+	b.do(chromedp.MouseEvent(input.DispatchMouseEventTypeMouseWheel, cursor.X, cursor.Y,
+		func(p *input.DispatchMouseEventParams) {
+			p.DeltaX = 0.01 // both deltas must be set
+			p.DeltaY = -300
+		}))
 	eventually(t, func() error { // wheel events are asynchronous
 		if got := length(); got >= before {
 			return fmt.Errorf("window length after a wheel event = %v, want less than %v", got, before)
@@ -153,7 +155,7 @@ func checkTimeline(b *tab) {
 		return nil
 	})
 	from := evaluate[float64](b, "report.view.from")
-	b.do(chromedp.DragAndDropXY(at.X, at.Y, at.X-120, at.Y))
+	b.do(chromedp.DragAndDropXY(cursor.X, cursor.Y, cursor.X-120, cursor.Y))
 	if got := evaluate[float64](b, "report.view.from"); got <= from {
 		t.Errorf("window start after a drag = %v, want more than %v", got, from)
 	}
@@ -235,8 +237,8 @@ func TestPageOfAHarnessRun(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "split.html")
 	out, err := goCommand("test", "tribune/examples/register", "-harness.case", "testdata/split.yaml",
 		"-harness.page", file)
-	if _, missing := os.Stat(file); missing != nil {
-		t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", missing, err, out)
+	if _, statErr := os.Stat(file); statErr != nil {
+		t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", statErr, err, out)
 	}
 	b := open(t, file)
 	if got := b.text("#outcome"); got != "1 of 1 checks failed" {
@@ -250,13 +252,13 @@ func TestPageOfAHarnessRun(t *testing.T) {
 	}
 }
 
-// TestReportOfALongRun draws ten minutes with 30,000 operations.
+// TestReportOfALongRun opens the report of a ten-minute run with 30,000 operations, and logs its drawing time.
 func TestReportOfALongRun(t *testing.T) {
 	b := open(t, artifact(t, "TestPageOfALongRun"))
 	b.do(chromedp.Click(chromedp.CSS("[data-finding]")))
 	b.await("#details", "an old value")
 	b.do(chromedp.KeyEvent("0"))
-	best := evaluate[float64](b, "Math.min(...Array.from({ length: 10 }, () => { const t = performance.now(); "+
+	minMillis := evaluate[float64](b, "Math.min(...Array.from({ length: 10 }, () => { const t = performance.now(); "+
 		"report.draw(); return performance.now() - t }))")
-	t.Logf("drawing %d operations takes %.1f ms", evaluate[int](b, "report.run.ops.length"), best)
+	t.Logf("drawing %d operations takes %.1f ms", evaluate[int](b, "report.run.ops.length"), minMillis)
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// TestThreeFailures keeps the problems page open while an HTTP check, a TTL check and a node fail and recover.
-func TestThreeFailures(t *testing.T) {
+// TestProblemsPageUpdatesLive keeps the problems page open while an HTTP check, a TTL check and a node fail
+// and recover.
+func TestProblemsPageUpdatesLive(t *testing.T) {
 	var broken atomic.Bool
 	billing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if broken.Load() {
@@ -22,7 +23,7 @@ func TestThreeFailures(t *testing.T) {
 		}
 	}))
 	t.Cleanup(billing.Close)
-	a := startAgent(t, "server-1", server+fmt.Sprintf(`check_update_interval = "0s" services = [
+	a := startAgent(t, "server-1", serverConfig+fmt.Sprintf(`check_update_interval = "0s" services = [
 		{ name = "billing" check { http = %q interval = "1s" timeout = "1m" } },
 		{ name = "backup" check { ttl = "1h" status = "passing" } }]`, billing.URL))
 	client := startAgent(t, "app-1", fmt.Sprintf(`retry_join = [%q] service { name = "web" }`, a.ip+":28301"))
@@ -45,7 +46,7 @@ func TestThreeFailures(t *testing.T) {
 }
 
 func TestUpdateKeepsScrollFocusAndSelection(t *testing.T) {
-	a := startAgent(t, "server-1", server)
+	a := startAgent(t, "server-1", serverConfig)
 	for i := range 70 {
 		a.register(1, fmt.Sprintf("s%02d", i), "passing", "")
 	}
@@ -70,7 +71,7 @@ func TestUpdateKeepsScrollFocusAndSelection(t *testing.T) {
 }
 
 func TestStreamClosesAndResumes(t *testing.T) {
-	a := startAgent(t, "server-1", server)
+	a := startAgent(t, "server-1", serverConfig)
 	b := newTab(t, a.url)
 	b.tolerated = []string{"net::ERR_"}
 	b.do(a.page(""))
@@ -91,7 +92,7 @@ func TestStreamClosesAndResumes(t *testing.T) {
 }
 
 func TestConflictOnSaving(t *testing.T) {
-	a := startAgent(t, "server-1", server)
+	a := startAgent(t, "server-1", serverConfig)
 	a.call("PUT", "/v1/kv/config/web?flags=42", "\r\nworkers = 4\r\n")
 	b := newTab(t, a.url)
 	b.tolerated = []string{"status of 409"}
@@ -111,7 +112,7 @@ func TestConflictOnSaving(t *testing.T) {
 }
 
 func TestWithoutJavaScript(t *testing.T) {
-	a := startAgent(t, "server-1", server)
+	a := startAgent(t, "server-1", serverConfig)
 	a.create("/v1/session/create", `{"Name": "scheduler"}`)
 	b := newTab(t, a.url)
 	b.check(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
@@ -126,8 +127,9 @@ func TestWithoutJavaScript(t *testing.T) {
 }
 
 func TestDatacenters(t *testing.T) {
-	a := startAgent(t, "server-1", server)
-	other := startAgent(t, "server-2", server+fmt.Sprintf(`datacenter = "dc2" retry_join_wan = [%q]`, a.ip+":28302"))
+	a := startAgent(t, "server-1", serverConfig)
+	other := startAgent(t, "server-2",
+		serverConfig+fmt.Sprintf(`datacenter = "dc2" retry_join_wan = [%q]`, a.ip+":28302"))
 	a.await("/v1/catalog/nodes?dc=dc2", "server-2")
 	b := newTab(t, a.url)
 	b.do(a.page("services"))
@@ -148,7 +150,7 @@ func TestDatacenters(t *testing.T) {
 }
 
 func TestSignInWithFewRights(t *testing.T) {
-	a := startAgent(t, "server-1", server+withACL)
+	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	a.register(1, "web", "critical", "refused")
 	a.register(1, "payroll", "critical", "")
 	a.register(2, "web", "critical", "payroll")

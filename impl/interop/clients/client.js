@@ -1,4 +1,4 @@
-// Uses an agent through the npm package consul, as its documentation does. Argument: the
+// Tests an agent through the npm package consul, with the calls that it documents. Argument: the
 // port of the HTTP API.
 const assert = require("assert");
 const fs = require("fs");
