@@ -41,8 +41,8 @@ type Config struct {
 	FSM raft.FSM
 	// Stream carries raft's connections to and from other servers.
 	Stream raft.StreamLayer
-	// Address returns the current address of another server, "" if unknown. Raft then uses the
-	// address in the raft group, as it does if Address is nil. That address is outdated if servers
+	// Address returns the current address of another server, or "" if unknown. For "", or if Address
+	// is nil, raft uses the address in the raft group. That address is outdated if servers
 	// have moved and there is no leader to record it.
 	Address func(id string) string
 	// Admit returns an error if messages from a server with this ID at this address must be
@@ -317,8 +317,8 @@ func (n *Node) VerifyLeader() error { return wrapRaftError(n.raft.VerifyLeader()
 // remaining returns the time until the context's deadline, or zero (raft's "no limit") without a
 // deadline.
 func remaining(ctx context.Context) time.Duration {
-	if at, ok := ctx.Deadline(); ok {
-		return max(time.Until(at), time.Nanosecond)
+	if deadline, ok := ctx.Deadline(); ok {
+		return max(time.Until(deadline), time.Nanosecond)
 	}
 	return 0
 }

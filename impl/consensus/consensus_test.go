@@ -30,28 +30,28 @@ func TestMain(m *testing.M) {
 // recordingFSM is a state machine that records the applied commands.
 type recordingFSM struct{ applied []string }
 
-func (t *recordingFSM) Apply(l *raft.Log) any {
-	t.applied = append(t.applied, string(l.Data))
-	return len(t.applied)
+func (f *recordingFSM) Apply(l *raft.Log) any {
+	f.applied = append(f.applied, string(l.Data))
+	return len(f.applied)
 }
 
-func (t *recordingFSM) Snapshot() (raft.FSMSnapshot, error) {
-	return recordingSnapshot(strings.Join(t.applied, "\n")), nil
+func (f *recordingFSM) Snapshot() (raft.FSMSnapshot, error) {
+	return recordingSnapshot(strings.Join(f.applied, "\n")), nil
 }
 
-func (t *recordingFSM) Restore(r io.ReadCloser) error {
+func (f *recordingFSM) Restore(r io.ReadCloser) error {
 	b, err := io.ReadAll(r)
-	t.applied = strings.Split(string(b), "\n")
+	f.applied = strings.Split(string(b), "\n")
 	return err
 }
 
 type recordingSnapshot string
 
-func (s recordingSnapshot) Persist(k raft.SnapshotSink) error {
-	if _, err := k.Write([]byte(s)); err != nil {
+func (s recordingSnapshot) Persist(sink raft.SnapshotSink) error {
+	if _, err := sink.Write([]byte(s)); err != nil {
 		return err
 	}
-	return k.Close()
+	return sink.Close()
 }
 
 func (recordingSnapshot) Release() {}
@@ -101,7 +101,8 @@ func waitForLeadership(t *testing.T, n *consensus.Node) {
 func apply(t *testing.T, n *consensus.Node, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
-		if _, response, err := n.Apply(context.Background(), fmt.Appendf(nil, "command %d", i)); err != nil || response != i+1 {
+		if _, response, err := n.Apply(context.Background(),
+			fmt.Appendf(nil, "command %d", i)); err != nil || response != i+1 {
 			t.Fatalf("Apply(command %d) = %v, %v; want %d", i, response, err, i+1)
 		}
 	}
@@ -178,8 +179,9 @@ func TestReopenedServerHasEveryCommand(t *testing.T) {
 	}
 }
 
-// damage flips a byte of the only file that matches the pattern.
-func damage(t *testing.T, pattern string, at func(size int) int) string {
+// damage flips a byte of the only file that matches the pattern, and returns the file's path. offset chooses the
+// byte from the file's size without trailing zeros.
+func damage(t *testing.T, pattern string, offset func(size int) int) string {
 	t.Helper()
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) != 1 {
@@ -189,17 +191,17 @@ func damage(t *testing.T, pattern string, at func(size int) int) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b[at(len(bytes.TrimRight(b, "\x00")))] ^= 0xff
+	b[offset(len(bytes.TrimRight(b, "\x00")))] ^= 0xff
 	if err := os.WriteFile(files[0], b, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return files[0]
 }
 
-func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
+func TestDamagedFileFailsOpenAndIsUnchanged(t *testing.T) {
 	for _, c := range []struct {
 		name, pattern string
-		at            func(int) int
+		offset        func(int) int
 		want          string
 	}{
 		{"segment header", "raft/wal/*.wal", func(int) int { return 1 }, "wal cannot be opened"},
@@ -208,7 +210,7 @@ func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := dirWithCommands(t, 20, false)
-			file := damage(t, filepath.Join(dir, strings.TrimPrefix(c.pattern, "raft/")), c.at)
+			file := damage(t, filepath.Join(dir, strings.TrimPrefix(c.pattern, "raft/")), c.offset)
 			before, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
@@ -247,7 +249,7 @@ func TestDamagedSnapshotIsNotUsed(t *testing.T) {
 	}
 }
 
-func TestFollowerRefusesCommands(t *testing.T) {
+func TestServerWithoutGroupRefusesCommands(t *testing.T) {
 	n, _, err := open(t, t.TempDir(), &recordingFSM{})
 	if err != nil {
 		t.Fatal(err)

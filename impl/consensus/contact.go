@@ -16,9 +16,9 @@ import (
 // asked). A promise has three parts.
 //
 //   - Its time. A leader numbers its messages to a follower, and includes the number of the latest
-//     one that the follower has responded to. The promise was made after that response, whose time the
-//     follower knows by its own clock. So no delay, retransmission or pause can make the promise look
-//     more recent than it is.
+//     one that the follower has responded to. The promise was made after that message arrived, and the
+//     follower knows the arrival time by its own clock. So no delay, retransmission or pause can make the
+//     promise look more recent than it is.
 //   - Proof of leadership. The leader gives the time, by its own clock, since the last
 //     moment at which each server of a majority was in its term: the moment it sent a
 //     message that they responded to in that term. The follower counts as one of them, since it has also
@@ -76,8 +76,8 @@ type contact struct {
 	peers       map[raft.ServerID]*peer
 
 	// As a follower.
-	followerTerm uint64               // term to which handled belongs
-	handled      [maxInFlight]receipt // the latest messages, each at its number modulo maxInFlight
+	followerTerm uint64               // term to which receipts belongs
+	receipts     [maxReceipts]receipt // the latest messages, each at its number modulo maxReceipts
 	pending      []pendingPromise
 }
 
@@ -101,11 +101,11 @@ type pendingPromise struct {
 }
 
 const (
-	maxInFlight = 32 // receipts that a follower keeps; a promise that refers to an older message is ignored
+	maxReceipts = 32 // receipts that a follower keeps; a promise that refers to an older message is ignored
 	maxPending  = 64 // limit on pending promises; at the limit, a newer promise replaces the last one
 )
 
-// peer returns the state of a server in a term, nil if the term is over.
+// peer returns the state of a server in a term, nil if the term is over. The caller holds c.mu.
 func (c *contact) peer(id raft.ServerID, term uint64) *peer {
 	if term < c.leaderTerm {
 		return nil
@@ -199,15 +199,15 @@ func (c *contact) handlePromise(term uint64, p promise, now time.Time) {
 	}
 	if term > c.followerTerm {
 		c.followerTerm = term
-		c.handled = [maxInFlight]receipt{}
+		c.receipts = [maxReceipts]receipt{}
 	}
-	acked := c.handled[p.acked%maxInFlight]
-	c.handled[p.number%maxInFlight] = receipt{p.number, now}
+	acked := c.receipts[p.acked%maxReceipts]
+	c.receipts[p.number%maxReceipts] = receipt{p.number, now}
 	if p.age < 0 || p.acked == 0 || acked.number != p.acked {
 		return
 	}
 	next := pendingPromise{acked.at.Add(-p.age), p.index}
-	c.dropReached()
+	c.resolvePending()
 	last := len(c.pending) - 1
 	switch {
 	case last >= 0 && (c.pending[last].index == next.index || len(c.pending) == maxPending):
@@ -219,8 +219,8 @@ func (c *contact) handlePromise(term uint64, p promise, now time.Time) {
 	}
 }
 
-// dropReached drops the pending promises whose index has been applied.
-func (c *contact) dropReached() {
+// resolvePending drops the pending promises whose index has been applied, and advances fresh to their times.
+func (c *contact) resolvePending() {
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingPromise) bool {
 		if !c.hasApplied(p.index) {
 			return false
@@ -234,6 +234,6 @@ func (c *contact) dropReached() {
 func (c *contact) latest() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.dropReached()
+	c.resolvePending()
 	return c.fresh
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// followerContact returns the contact of a follower that has applied entries up to an index.
-func followerContact(applied *uint64) *contact {
+// newTestContact returns the contact of a server that has applied the entries up to *applied.
+func newTestContact(applied *uint64) *contact {
 	return &contact{hasApplied: func(index uint64) bool { return index <= *applied }}
 }
 
@@ -26,7 +26,7 @@ func TestPromiseRoundTrip(t *testing.T) {
 	}
 }
 
-func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
+func TestFollowerFreshnessFromPromises(t *testing.T) {
 	const ms = time.Millisecond
 	type message struct {
 		at      time.Duration
@@ -38,8 +38,8 @@ func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 		applied  uint64
 		want     time.Duration // result of latest, relative to the start; negative: the zero time
 	}{
-		"the first message proves nothing": {[]message{{0, 1, promise{1, 0, 5, 0}}}, 9, -1},
-		"the second message proves the first": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
+		"the first message gives no freshness": {[]message{{0, 1, promise{1, 0, 5, 0}}}, 9, -1},
+		"the second message acks the first": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
 			{90 * ms, 1, promise{2, 1, 5, 0}}}, 9, 10 * ms},
 		"the promise's age is subtracted": {[]message{{30 * ms, 1, promise{1, 0, 5, 0}},
 			{90 * ms, 1, promise{2, 1, 5, 20 * ms}}}, 9, 10 * ms},
@@ -53,19 +53,19 @@ func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 		"a response of another term does not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 2, promise{2, 1, 5, 0}}}, 9, -1},
 		"an evicted receipt does not count": {
-			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{1 + maxInFlight, 0, 5, 0}},
-				{30 * ms, 1, promise{2 + maxInFlight, 1, 5, 0}}}, 9, -1},
+			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{1 + maxReceipts, 0, 5, 0}},
+				{30 * ms, 1, promise{2 + maxReceipts, 1, 5, 0}}}, 9, -1},
 		"an old leader's message is ignored": {
 			[]message{{10 * ms, 2, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, 0}}}, 9, -1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
-			e := followerContact(&c.applied)
+			follower := newTestContact(&c.applied)
 			for _, m := range c.received {
 				time.Sleep(m.at - time.Since(start))
-				e.handlePromise(m.term, m.promise, time.Now())
+				follower.handlePromise(m.term, m.promise, time.Now())
 			}
-			fresh := e.latest()
+			fresh := follower.latest()
 			if c.want < 0 && !fresh.IsZero() || c.want >= 0 && !fresh.Equal(start.Add(c.want)) {
 				t.Errorf("%s: latest() = %v (start + %v), want start + %v", name, fresh, fresh.Sub(start), c.want)
 			}
@@ -76,25 +76,25 @@ func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 func TestFollowerSlightlyBehindStaysFresh(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		applied := uint64(0)
-		e := followerContact(&applied)
+		follower := newTestContact(&applied)
 		for n := uint64(1); n < 10000; n++ {
-			e.handlePromise(1, promise{n, n - 1, n, 0}, time.Now())
+			follower.handlePromise(1, promise{n, n - 1, n, 0}, time.Now())
 			if n > 10 {
 				applied = n - 10
 			}
-			if age := time.Since(e.latest()); n > 20 && age > 12*time.Millisecond {
+			if age := time.Since(follower.latest()); n > 20 && age > 12*time.Millisecond {
 				t.Fatalf("after message %d, latest() is %v old, want at most 12ms", n, age)
 			}
 			time.Sleep(time.Millisecond)
 		}
 		applied = 100
-		stuck := e.latest()
+		stuck := follower.latest()
 		for n := uint64(10000); n < 20000; n++ {
-			e.handlePromise(1, promise{n, n - 1, n, 0}, time.Now())
+			follower.handlePromise(1, promise{n, n - 1, n, 0}, time.Now())
 		}
-		if len(e.pending) > maxPending || !e.latest().Equal(stuck) {
+		if len(follower.pending) > maxPending || !follower.latest().Equal(stuck) {
 			t.Errorf("%d pending promises, latest() = %v; want at most %d, %v",
-				len(e.pending), e.latest(), maxPending, stuck)
+				len(follower.pending), follower.latest(), maxPending, stuck)
 		}
 	})
 }
@@ -104,11 +104,11 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		at := func(d time.Duration) time.Time { return start.Add(d) }
-		c := followerContact(new(uint64))
-		want := func(what string, want time.Time, present ...raft.ServerID) {
+		c := newTestContact(new(uint64))
+		check := func(name string, want time.Time, present ...raft.ServerID) {
 			t.Helper()
 			if got := c.confirmed(3, voters, at(time.Second), present...); !got.Equal(want) {
-				t.Errorf("%s: confirmed() = %v, want %v", what, got, want)
+				t.Errorf("%s: confirmed() = %v, want %v", name, got, want)
 			}
 		}
 		number := func(id raft.ServerID) uint64 {
@@ -120,26 +120,26 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 		}
 		c.recordResponse("b", 3, number("b"), at(10))
 		c.recordResponse("c", 3, number("c"), at(20))
-		want("entries of earlier terms not applied yet", time.Time{}, "a")
+		check("entries of earlier terms not applied yet", time.Time{}, "a")
 		c.recordBarrier(3)
-		want("itself and two followers", at(10), "a")
-		want("itself, one other and the follower", at(20), "a", "e")
-		want("itself and a follower that responded", at(20), "a", "b")
-		want("two followers without the leader", time.Time{})
+		check("the leader and two followers", at(10), "a")
+		check("the leader, a follower and the recipient", at(20), "a", "e")
+		check("the recipient has already responded", at(20), "a", "b")
+		check("two followers without the leader", time.Time{})
 		c.recordResponse("b", 3, number("b"), at(40))
 		c.recordResponse("b", 3, 1, at(30)) // a reordered response
-		want("the older of two responses", at(20), "a")
+		check("the older response of two followers counts", at(20), "a")
 		if p, _ := c.next("b", 3); p.number != 3 || p.acked != 2 || p.age != unknownAge {
 			t.Errorf("next(b, 3) = %+v, want number 3, acked 2 and an unknown age", p)
 		}
 		c.recordResponse("d", 2, 9, at(90))
-		want("a response to an earlier term", at(20), "a")
+		check("a response to an earlier term", at(20), "a")
 		if _, ok := c.next("b", 2); ok {
 			t.Error("next() in an earlier term succeeded, want a failure")
 		}
 		if p, _ := c.next("b", 4); p.number != 1 || p.acked != 0 {
 			t.Errorf("next(b, 4) = %+v, want number 1 and acked 0", p)
 		}
-		want("the term is over", time.Time{}, "a")
+		check("the term is over", time.Time{}, "a")
 	})
 }

@@ -22,9 +22,9 @@ import (
 
 // group starts and stops servers, each with its own disk.
 type group struct {
-	t       *testing.T
-	edit    func(*consensus.Config)
-	servers []*server
+	t         *testing.T
+	configure func(*consensus.Config)
+	servers   []*server
 }
 
 // server is a host with a disk, and the process that runs on it.
@@ -40,18 +40,19 @@ type server struct {
 	done    chan struct{} // closed when it has ended
 }
 
-func newGroup(t *testing.T, l *lab.Lab, servers int, edit func(*consensus.Config)) *group {
-	g := &group{t: t, edit: edit}
+func newGroup(t *testing.T, l *lab.Lab, servers int, configure func(*consensus.Config)) *group {
+	g := &group{t: t, configure: configure}
 	for i := range servers {
 		n := len(l.Nodes())
-		at := fmt.Sprintf("10.0.%d.%d", n/250, n%250+1)
-		m := l.Machine(fmt.Sprint("m", n), at)
-		g.servers = append(g.servers, &server{group: g, id: fmt.Sprintf("s%d", i+1), machine: m, disk: m.Disk(), address: at + ":8300"})
+		ip := fmt.Sprintf("10.0.%d.%d", n/250, n%250+1)
+		m := l.Machine(fmt.Sprint("m", n), ip)
+		g.servers = append(g.servers, &server{group: g, id: fmt.Sprintf("s%d", i+1), machine: m,
+			disk: m.Disk(), address: ip + ":8300"})
 	}
 	return g
 }
 
-// start starts a server, or returns the reason for its failure.
+// start opens the server, and bootstraps it if it has no state.
 func (s *server) start() error {
 	s.machine.Enter()
 	listener, err := net.Listen("tcp", s.address)
@@ -63,8 +64,8 @@ func (s *server) start() error {
 		ID: s.id, NewID: true, Dir: "/data/raft", FSM: s.fsm, Stream: loopback{listener},
 		Logger: slog.New(slog.DiscardHandler), Compaction: consensus.Compaction{Threshold: 1 << 40}, SegmentSize: 2048,
 	}
-	if s.group.edit != nil {
-		s.group.edit(&c)
+	if s.group.configure != nil {
+		s.group.configure(&c)
 	}
 	s.node, err = consensus.Open(c)
 	if err != nil {
@@ -101,8 +102,9 @@ func (s *server) stop() {
 	}
 }
 
-// leads waits until the server is the leader, and returns false if its disk fails first or five minutes pass.
-func (s *server) leads() bool {
+// awaitLeadership waits until the server is the leader. It returns false if its disk fails first or five
+// minutes pass.
+func (s *server) awaitLeadership() bool {
 	select {
 	case <-s.node.Leadership():
 		return true
@@ -113,15 +115,15 @@ func (s *server) leads() bool {
 	}
 }
 
-// work starts a single server, applies commands numbered from next, and sometimes takes a snapshot,
-// until it is done or an operation fails. It returns the acknowledged commands.
-func (s *server) work(next, commands int) (acknowledged []string) {
+// runWorkload starts a single server, applies commands numbered from first, and takes a snapshot halfway.
+// It stops the server at the end or at the first failure, and returns the acknowledged commands.
+func (s *server) runWorkload(first, commands int) (acknowledged []string) {
 	defer s.stop()
-	if s.start() != nil || !s.leads() {
+	if s.start() != nil || !s.awaitLeadership() {
 		return nil
 	}
 	for i := range commands {
-		command := fmt.Sprintf("command %d %s", next+i, strings.Repeat("x", (next+i)%7*60))
+		command := fmt.Sprintf("command %d %s", first+i, strings.Repeat("x", (first+i)%7*60))
 		if _, _, err := s.node.Apply(context.Background(), []byte(command)); err != nil {
 			return acknowledged
 		}
@@ -141,8 +143,8 @@ func (s *server) appliedAfterRestart() []string {
 		t.Fatalf("start() = %v, want nil", err)
 	}
 	defer s.stop()
-	if !s.leads() {
-		t.Fatal("leads() = false after a restart, want true")
+	if !s.awaitLeadership() {
+		t.Fatal("awaitLeadership() = false after a restart, want true")
 	}
 	if err := s.node.Barrier(t.Context()); err != nil {
 		t.Fatal(err)
@@ -153,8 +155,8 @@ func (s *server) appliedAfterRestart() []string {
 	return slices.Clone(s.fsm.applied)
 }
 
-// includes reports whether all of want are in got, in order.
-func includes(got, want []string) bool {
+// containsInOrder reports whether all of want are in got, in order.
+func containsInOrder(got, want []string) bool {
 	for _, c := range got {
 		if len(want) > 0 && c == want[0] {
 			want = want[1:]
@@ -163,15 +165,15 @@ func includes(got, want []string) bool {
 	return len(want) == 0
 }
 
-// TestPowerFailureLosesNoAcknowledgedCommand makes the disk refuse all operations from some point on,
-// for each operation in turn. Then the process restarts with the page cache intact, as after kill -9, stops
-// at another operation, and the power fails.
+// TestPowerFailureLosesNoAcknowledgedCommand makes the disk fail everything but reads from the nth operation
+// on, for each n in turn. In about half the cases the process then restarts with the page cache intact, as after
+// kill -9, and the disk fails again at a random operation. Finally the power fails.
 func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		for at, completed := 0, false; !completed; at++ {
+		for failAt, completed := 0, false; !completed; failAt++ {
 			g := newGroup(t, l, 1, func(c *consensus.Config) { c.Compaction.Trailing = 4 })
 			s := g.servers[0]
-			r := rand.New(rand.NewPCG(uint64(at), 7))
+			r := rand.New(rand.NewPCG(uint64(failAt), 7))
 			ops := 0
 			heal := func() {}
 			failAfter := func(limit int) {
@@ -182,18 +184,18 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 					return ops > limit && op != "read"
 				}})
 			}
-			failAfter(at)
-			acknowledged := s.work(0, 24)
-			completed = ops <= at
+			failAfter(failAt)
+			acknowledged := s.runWorkload(0, 24)
+			completed = ops <= failAt
 			if r.IntN(2) == 0 {
 				failAfter(r.IntN(40))
-				acknowledged = append(acknowledged, s.work(1000, 4)...)
+				acknowledged = append(acknowledged, s.runWorkload(1000, 4)...)
 			}
 			heal()
 			s.disk.Crash()
-			if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
-				t.Fatalf("disk failed at operation %d: applied after the restart:\n%q\nwant all acknowledged commands:\n%q",
-					at, got, acknowledged)
+			if got := s.appliedAfterRestart(); !containsInOrder(got, acknowledged) {
+				t.Fatalf("disk failed at operation %d: applied after the restart:\n%q\n"+
+					"want all acknowledged commands:\n%q", failAt, got, acknowledged)
 			}
 		}
 	})
@@ -215,13 +217,13 @@ func TestServerRecoversFromAnyDiskState(t *testing.T) {
 					ops++
 					return ops > limit && op != "read"
 				}})
-				acknowledged = append(acknowledged, s.work(round*100, 12)...)
+				acknowledged = append(acknowledged, s.runWorkload(round*100, 12)...)
 				heal()
 				if r.IntN(2) == 0 {
 					s.disk.Crash()
 				}
 			}
-			if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
+			if got := s.appliedAfterRestart(); !containsInOrder(got, acknowledged) {
 				t.Fatalf("seed %d: applied after the restart:\n%q\nwant all acknowledged commands:\n%q",
 					seed, got, acknowledged)
 			}
@@ -246,7 +248,7 @@ func lastFile(t *testing.T, fsys host.FS, dir, suffix string) string {
 }
 
 // flip changes a byte of a file.
-func flip(t *testing.T, fsys host.FS, name string, at int64) {
+func flip(t *testing.T, fsys host.FS, name string, offset int64) {
 	t.Helper()
 	f, err := fsys.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
@@ -254,11 +256,11 @@ func flip(t *testing.T, fsys host.FS, name string, at int64) {
 	}
 	defer f.Close()
 	b := make([]byte, 1)
-	if _, err := f.ReadAt(b, at); err != nil && err != io.EOF {
+	if _, err := f.ReadAt(b, offset); err != nil && err != io.EOF {
 		t.Fatal(err)
 	}
 	b[0] ^= 0x55
-	if _, err := f.WriteAt(b, at); err != nil {
+	if _, err := f.WriteAt(b, offset); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -278,20 +280,20 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			lab.Test(t, func(t *testing.T, l *lab.Lab) {
 				s := newGroup(t, l, 1, func(conf *consensus.Config) { conf.Compaction.Trailing = c.trailing }).servers[0]
-				acknowledged := s.work(0, 24)
+				acknowledged := s.runWorkload(0, 24)
 				if c.missing {
 					if err := s.disk.Remove(lastFile(t, s.disk, "/data/raft/snapshots", ".snap")); err != nil {
 						t.Fatal(err)
 					}
 				}
-				acknowledged = append(acknowledged, s.work(24, 24)...)
+				acknowledged = append(acknowledged, s.runWorkload(24, 24)...)
 				if len(acknowledged) != 48 {
 					t.Fatalf("%d commands were acknowledged, want 48", len(acknowledged))
 				}
 				newest := lastFile(t, s.disk, "/data/raft/snapshots", ".snap")
 				flip(t, s.disk, newest, 300)
 				if c.want == "" {
-					if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
+					if got := s.appliedAfterRestart(); !containsInOrder(got, acknowledged) {
 						t.Errorf("applied after the restart:\n%q\nwant all acknowledged commands:\n%q", got, acknowledged)
 					}
 					return
@@ -310,12 +312,13 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 	}
 }
 
-// TestTruncatedLogNeedsSnapshot removes the snapshot.
-func TestTruncatedLogNeedsSnapshot(t *testing.T) {
+// TestCompactedLogNeedsSnapshot checks that a server does not start without the snapshot that replaced its
+// first entries.
+func TestCompactedLogNeedsSnapshot(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, func(c *consensus.Config) { c.Compaction.Trailing = 1 }).servers[0]
-		if n := len(s.work(0, 10)); n != 10 {
-			t.Fatalf("work(0, 10) acknowledged %d commands, want 10", n)
+		if n := len(s.runWorkload(0, 10)); n != 10 {
+			t.Fatalf("runWorkload(0, 10) acknowledged %d commands, want 10", n)
 		}
 		if err := s.disk.Remove(lastFile(t, s.disk, "/data/raft/snapshots", ".snap")); err != nil {
 			t.Fatal(err)
@@ -331,8 +334,8 @@ func TestTruncatedLogNeedsSnapshot(t *testing.T) {
 func TestLogWithoutMetaFileIsNotTouched(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, nil).servers[0]
-		if n := len(s.work(0, 10)); n != 10 {
-			t.Fatalf("work(0, 10) acknowledged %d commands, want 10", n)
+		if n := len(s.runWorkload(0, 10)); n != 10 {
+			t.Fatalf("runWorkload(0, 10) acknowledged %d commands, want 10", n)
 		}
 		if err := s.disk.Remove("/data/raft/wal/meta.json"); err != nil {
 			t.Fatal(err)
@@ -351,7 +354,7 @@ func TestLogWithoutMetaFileIsNotTouched(t *testing.T) {
 func TestSetCompactionChangesTrailingLog(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, nil).servers[0]
-		if err := s.start(); err != nil || !s.leads() {
+		if err := s.start(); err != nil || !s.awaitLeadership() {
 			t.Fatalf("start() = %v, want a running leader", err)
 		}
 		defer s.stop()

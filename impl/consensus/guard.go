@@ -30,8 +30,8 @@ type guard struct {
 	mu  sync.Mutex
 	err error // the first failure
 
-	// reading is held by readers. raft-wal releases its state when it is closed, so a concurrent
-	// reader would find none.
+	// reading is read-locked by readers and write-locked by Close. raft-wal releases its state when it is
+	// closed, so a concurrent reader would find none.
 	reading sync.RWMutex
 }
 
@@ -54,18 +54,18 @@ type Vote struct {
 // The keys of raft's term and last vote. For a vote, raft writes the term first and then the
 // candidate.
 const (
-	termKey       = "CurrentTerm"
-	voteTerm      = "LastVoteTerm"
-	voteCandidate = "LastVoteCand"
+	termKey          = "CurrentTerm"
+	voteTermKey      = "LastVoteTerm"
+	voteCandidateKey = "LastVoteCand"
 )
 
 // readVote reads the last vote from the disk.
 func (g *guard) readVote() error {
-	term, err := g.GetUint64([]byte(voteTerm))
+	term, err := g.GetUint64([]byte(voteTermKey))
 	if err != nil {
 		return err
 	}
-	candidate, err := g.Get([]byte(voteCandidate))
+	candidate, err := g.Get([]byte(voteCandidateKey))
 	if err != nil {
 		return err
 	}
@@ -103,13 +103,13 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 	if err := g.firstErr(); err != nil {
 		return err
 	}
-	checked := make([]*raft.Log, len(logs))
+	checksummed := make([]*raft.Log, len(logs))
 	for i, l := range logs {
 		c := *l
 		c.Extensions = binary.BigEndian.AppendUint32(slices.Clone(l.Extensions), checksum(l))
-		checked[i] = &c
+		checksummed[i] = &c
 	}
-	return g.recordErr(g.WAL.StoreLogs(checked))
+	return g.recordErr(g.WAL.StoreLogs(checksummed))
 }
 
 // Close implements io.Closer. Later calls on the log return an error.
@@ -199,7 +199,7 @@ func (g *guard) awaitRotation() error {
 // Set implements raft.StableStore.
 func (g *guard) Set(key, value []byte) error {
 	err := g.writeStable(func() error { return g.WAL.Set(key, value) })
-	if err == nil && string(key) == voteCandidate {
+	if err == nil && string(key) == voteCandidateKey {
 		g.vote.Store(&Vote{g.pendingVoteTerm, string(value)})
 	}
 	return err
@@ -209,7 +209,7 @@ func (g *guard) Set(key, value []byte) error {
 func (g *guard) SetUint64(key []byte, value uint64) error {
 	err := g.writeStable(func() error { return g.WAL.SetUint64(key, value) })
 	switch {
-	case string(key) == voteTerm:
+	case string(key) == voteTermKey:
 		if err == nil {
 			g.pendingVoteTerm = value
 		}
@@ -222,8 +222,8 @@ func (g *guard) SetUint64(key []byte, value uint64) error {
 	return err
 }
 
-// writeStable writes a term or a vote, unless an earlier write has failed. The failure of a vote must reach raft,
-// which then does not grant it: a response can still leave a transport that has just closed.
+// writeStable writes to the stable store, unless an earlier write has failed. The failure of a vote must reach
+// raft, which then does not grant it: a response can still leave a transport that has just closed.
 func (g *guard) writeStable(write func() error) error {
 	if err := g.firstErr(); err != nil {
 		return err

@@ -14,10 +14,10 @@ func TestVoteFailsAfterAFailedWrite(t *testing.T) {
 	if err := g.SetUint64([]byte("CurrentTerm"), 2); err != nil {
 		t.Errorf("SetUint64(CurrentTerm) = %v, want nil, since raft would panic", err)
 	}
-	if err := g.SetUint64([]byte(voteTerm), 2); !errors.Is(err, g.err) {
-		t.Errorf("SetUint64(%s) = %v, want %v", voteTerm, err, g.err)
+	if err := g.SetUint64([]byte(voteTermKey), 2); !errors.Is(err, g.err) {
+		t.Errorf("SetUint64(%s) = %v, want %v", voteTermKey, err, g.err)
 	}
-	if err := g.Set([]byte(voteCandidate), []byte("s1")); !errors.Is(err, g.err) {
-		t.Errorf("Set(%s) = %v, want %v", voteCandidate, err, g.err)
+	if err := g.Set([]byte(voteCandidateKey), []byte("s1")); !errors.Is(err, g.err) {
+		t.Errorf("Set(%s) = %v, want %v", voteCandidateKey, err, g.err)
 	}
 }

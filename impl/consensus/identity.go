@@ -45,7 +45,7 @@ func (s *stored) identify(c Config, group []raft.Server) error {
 
 // formerID returns the ID of a server whose log does not record one. That is the node's ID or, if
 // the group does not know it, the group's ID for this server's address. In the second case the file
-// with the node's ID was lost.
+// with the node's ID was lost. If the group knows neither, formerID returns the node's ID.
 func formerID(c Config, group []raft.Server) string {
 	if len(group) == 0 || slices.ContainsFunc(group, func(s raft.Server) bool { return string(s.ID) == c.ID }) {
 		return c.ID
@@ -67,14 +67,14 @@ func (n *Node) ID() string { return n.id }
 
 // verify returns an error if a response came from a server other than the addressed one. A new
 // server may have taken over the address, and would be counted in the old one's place.
-func (serialTransport) verify(want raft.ServerID, at raft.ServerAddress, response raft.RPCHeader) error {
+func (serialTransport) verify(want raft.ServerID, target raft.ServerAddress, response raft.RPCHeader) error {
 	if len(response.ID) == 0 || raft.ServerID(response.ID) == want {
 		return nil
 	}
-	return fmt.Errorf("%w: request for %s at %s got a response from %s", errUnexpectedServer, want, at, response.ID)
+	return fmt.Errorf("%w: request for %s at %s got a response from %s", errUnexpectedServer, want, target, response.ID)
 }
 
-// errUnexpectedServer is the error for a message from an unexpected server.
+// errUnexpectedServer is the error for a response from a server other than the addressed one.
 var errUnexpectedServer = errors.New("another server has this address")
 
 // admit returns an error if Config.Admit refuses the sender of an RPC.

@@ -23,17 +23,17 @@ type localSnapshot struct {
 var errSuperseded = errors.New("a snapshot of a later state was installed meanwhile")
 
 // Persist implements raft.FSMSnapshot.
-func (o *localSnapshot) Persist(sink raft.SnapshotSink) error {
-	if k, ok := sink.(*snapshotSink); ok {
-		k.local = o
+func (s *localSnapshot) Persist(sink raft.SnapshotSink) error {
+	if fileSink, ok := sink.(*snapshotSink); ok {
+		fileSink.local = s
 	}
-	return o.FSMSnapshot.Persist(sink)
+	return s.FSMSnapshot.Persist(sink)
 }
 
 // Release implements raft.FSMSnapshot. raft always calls it last.
-func (o *localSnapshot) Release() {
-	if o.locked != nil {
-		o.locked.renameMu.Unlock()
+func (s *localSnapshot) Release() {
+	if s.locked != nil {
+		s.locked.renameMu.Unlock()
 	}
-	o.FSMSnapshot.Release()
+	s.FSMSnapshot.Release()
 }

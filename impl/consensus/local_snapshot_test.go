@@ -11,40 +11,40 @@ import (
 // textSnapshot is a state machine's snapshot.
 type textSnapshot string
 
-func (s textSnapshot) Persist(k raft.SnapshotSink) error {
-	_, err := k.Write([]byte(s))
+func (s textSnapshot) Persist(sink raft.SnapshotSink) error {
+	_, err := sink.Write([]byte(s))
 	return err
 }
 
 func (textSnapshot) Release() {}
 
-// snapshots returns an empty store, and a function that begins a snapshot in it.
-func snapshots(t *testing.T) (*snapshotStore, func(index uint64) raft.SnapshotSink) {
+// newTestStore returns an empty store, and a function that begins a snapshot in it.
+func newTestStore(t *testing.T) (*snapshotStore, func(index uint64) raft.SnapshotSink) {
 	s, err := openSnapshots(t.TempDir(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s, func(index uint64) raft.SnapshotSink {
-		k, err := s.Create(1, index, 4, raft.Configuration{}, 0, nil)
+		sink, err := s.Create(1, index, 4, raft.Configuration{}, 0, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return k
+		return sink
 	}
 }
 
-// scenarios/overtaken-snapshots.yaml covers this test and the next in a cluster.
+// scenarios/overtaken-snapshots.yaml exercises the cases of this test and the next in a cluster.
 func TestSupersededLocalSnapshotFails(t *testing.T) {
-	s, create := snapshots(t)
+	s, create := newTestStore(t)
 	local := &localSnapshot{FSMSnapshot: textSnapshot("mine")}
-	k := create(854)
-	if err := local.Persist(k); err != nil {
+	sink := create(854)
+	if err := local.Persist(sink); err != nil {
 		t.Fatal(err)
 	}
 	if err := create(1011).Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Close(); !errors.Is(err, errSuperseded) {
+	if err := sink.Close(); !errors.Is(err, errSuperseded) {
 		t.Errorf("Close() of the superseded snapshot = %v, want errSuperseded", err)
 	}
 	local.Release()
@@ -60,13 +60,13 @@ func TestSupersededLocalSnapshotFails(t *testing.T) {
 }
 
 func TestInstallationWaitsForLocalSnapshot(t *testing.T) {
-	s, create := snapshots(t)
+	s, create := newTestStore(t)
 	local := &localSnapshot{FSMSnapshot: textSnapshot("mine")}
-	k := create(854)
-	if err := local.Persist(k); err != nil {
+	sink := create(854)
+	if err := local.Persist(sink); err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Close(); err != nil {
+	if err := sink.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if s.renameMu.TryLock() {

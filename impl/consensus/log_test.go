@@ -39,14 +39,14 @@ func (s modelLog) equal(model modelLog) bool {
 	return slices.Equal(s.entries, model.entries) && (s.first == model.first || len(s.entries) == 0)
 }
 
-const testSegment = 1024
+const testSegmentSize = 1024
 
-// openTest opens the log in dir as Open does, but with small segments.
-func openTest(dir string) (*guard, error) {
+// openTestLog opens the log in dir as Open does, but with small segments.
+func openTestLog(dir string) (*guard, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	log, err := openLog(dir, testSegment, hclog.NewNullLogger())
+	log, err := openLog(dir, testSegmentSize, hclog.NewNullLogger())
 	if err != nil {
 		return nil, err
 	}
@@ -61,8 +61,8 @@ func newDisk(l *lab.Lab) *simdisk.Disk {
 	return m.Disk()
 }
 
-// read returns the entries of a log, and checks their metadata.
-func read(g *guard) (modelLog, error) {
+// readLog returns the entries of a log, and checks their metadata.
+func readLog(g *guard) (modelLog, error) {
 	first, err := g.FirstIndex()
 	if err != nil {
 		return modelLog{}, err
@@ -88,16 +88,16 @@ func read(g *guard) (modelLog, error) {
 func batchOf(first uint64, data ...string) []*raft.Log {
 	var logs []*raft.Log
 	for i, d := range data {
-		at := first + uint64(i)
-		logs = append(logs, &raft.Log{Index: at, Term: at / 3, Data: []byte(d), Extensions: []byte("ext")})
+		index := first + uint64(i)
+		logs = append(logs, &raft.Log{Index: index, Term: index / 3, Data: []byte(d), Extensions: []byte("ext")})
 	}
 	return logs
 }
 
-// change is a random step, for the log and for the model.
+// change is a generated operation on the log, with the model that results from it.
 type change struct {
-	do   func(g *guard) error
-	next modelLog
+	apply func(g *guard) error
+	next  modelLog
 }
 
 // genChange generates a change for a log that equals the model.
@@ -130,8 +130,8 @@ func genChange(t *rapid.T, model modelLog, fill byte) change {
 	return change{func(*guard) error { return nil }, model}
 }
 
-// interrupt makes the disk refuse all operations from a random one on. Most of the time it does nothing and
-// returns nil.
+// interrupt makes the disk fail everything but reads from a random operation on. In most cases it does nothing
+// and returns nil.
 func interrupt(t *rapid.T, disk *simdisk.Disk) (heal func()) {
 	if rapid.IntRange(0, 3).Draw(t, "interrupted") > 0 {
 		return nil
@@ -145,8 +145,8 @@ func interrupt(t *rapid.T, disk *simdisk.Disk) (heal func()) {
 }
 
 // TestInterruptedLogEqualsModel compares a log with a slice. Any operation may be interrupted by a
-// disk that refuses all operations from some point on. After that the process, or the machine,
-// starts again.
+// disk that fails everything but reads from some point on. After that the process or the machine
+// restarts.
 func TestInterruptedLogEqualsModel(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		rapid.Check(t, func(t *rapid.T) {
@@ -154,7 +154,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 			if err := errors.Join(disk.MkdirAll("/wal", 0o700), disk.SyncDir("/")); err != nil {
 				t.Fatal(err)
 			}
-			g, err := openTest("/wal")
+			g, err := openTestLog("/wal")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -163,7 +163,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 			for i := range rapid.IntRange(1, 30).Draw(t, "changes") {
 				c := genChange(t, model, 'a'+byte(i%26))
 				heal := interrupt(t, disk)
-				if err := c.do(g); err == nil {
+				if err := c.apply(g); err == nil {
 					model = c.next
 				}
 				if heal != nil || rapid.IntRange(0, 4).Draw(t, "restart") == 0 {
@@ -174,13 +174,13 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 					if rapid.Bool().Draw(t, "power fails") {
 						disk.Crash()
 					}
-					reopened, err := openTest("/wal")
+					reopened, err := openTestLog("/wal")
 					if err != nil {
-						t.Fatalf("openTest() after a restart = %v, want nil", err)
+						t.Fatalf("openTestLog() after a restart = %v, want nil", err)
 					}
 					g = reopened
 				}
-				got, err := read(g)
+				got, err := readLog(g)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -197,11 +197,11 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 
 // TestBitFlipIsDetected flips one bit in each byte of the log's files in turn. The log then holds the stored
 // entries or returns an error. Damage to the last batch may look like a crash during its write.
-func TestBitFlipIsDetected(t *testing.T) { lab.Test(t, bitFlips) }
+func TestBitFlipIsDetected(t *testing.T) { lab.Test(t, testBitFlips) }
 
-func bitFlips(t *testing.T, l *lab.Lab) {
+func testBitFlips(t *testing.T, l *lab.Lab) {
 	disk := newDisk(l)
-	g, err := openTest("/wal")
+	g, err := openTestLog("/wal")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func bitFlips(t *testing.T, l *lab.Lab) {
 	if err != nil || len(entries) != 3 {
 		t.Fatalf("ReadDir() = %v, %v; want two segments and a meta file", entries, err)
 	}
-	detected, crashes := 0, 0
+	detected, likeCrash := 0, 0
 	for _, e := range entries {
 		name := "/wal/" + e.Name()
 		f, err := disk.OpenFile(name, os.O_RDWR, 0)
@@ -239,39 +239,39 @@ func bitFlips(t *testing.T, l *lab.Lab) {
 		if _, err := f.ReadAt(original, 0); err != nil {
 			t.Fatal(err)
 		}
-		for at := range bytes.TrimRight(original, "\x00") {
+		for offset := range bytes.TrimRight(original, "\x00") {
 			flipped := slices.Clone(original)
-			flipped[at] ^= 1 << (at % 8)
+			flipped[offset] ^= 1 << (offset % 8)
 			if _, err := f.WriteAt(flipped, 0); err != nil {
 				t.Fatal(err)
 			}
-			got, err := reread()
+			got, err := reopenAndRead()
 			switch {
 			case err != nil:
 				detected++
-			case slices.Equal(got.entries, stored.entries): // in the padding between frames
+			case slices.Equal(got.entries, stored.entries): // an unused byte, such as padding
 			case slices.Equal(got.entries, stored.entries[:len(stored.entries)-1]):
-				crashes++
+				likeCrash++
 			default:
 				t.Errorf("with bit %d of byte %d of %s flipped, the log holds %v, want %v or an error",
-					at%8, at, name, got, stored)
+					offset%8, offset, name, got, stored)
 			}
 			if _, err := f.WriteAt(original, 0); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	if detected < 1000 || crashes == 0 {
-		t.Errorf("%d bit flips were detected and %d looked like a crash, want at least 1000 and 1", detected, crashes)
+	if detected < 1000 || likeCrash == 0 {
+		t.Errorf("%d bit flips were detected and %d looked like a crash, want at least 1000 and 1", detected, likeCrash)
 	}
 }
 
-func reread() (modelLog, error) {
-	g, err := openTest("/wal")
+func reopenAndRead() (modelLog, error) {
+	g, err := openTestLog("/wal")
 	if err != nil {
 		return modelLog{}, err
 	}
-	got, err := read(g)
+	got, err := readLog(g)
 	if cerr := g.Close(); err == nil {
 		err = cerr
 	}
@@ -281,7 +281,7 @@ func reread() (modelLog, error) {
 func FuzzReadSegment(f *testing.F) {
 	f.Add(make([]byte, 100))
 	dir := f.TempDir()
-	g, err := openTest(dir)
+	g, err := openTestLog(dir)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -301,7 +301,7 @@ func FuzzReadSegment(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	b := make([]byte, testSegment)
+	b := make([]byte, testSegmentSize)
 	if _, err := file.ReadAt(b, 0); err != nil {
 		f.Fatal(err)
 	}

@@ -20,7 +20,7 @@ type Server struct {
 type Group struct{ node *Node }
 
 // Bootstrap gives a server without state its first group. Several servers of the group may be given
-// the same one.
+// the same one. All servers become voters; their Voter field is ignored.
 func (g Group) Bootstrap(servers []Server) error {
 	var c raft.Configuration
 	for _, s := range servers {
@@ -51,7 +51,7 @@ func (g Group) Servers() ([]Server, error) {
 // changeTimeout bounds the wait for the previous change of the group to commit.
 const changeTimeout = 5 * time.Second
 
-// AddVoter adds a server to the group, or changes its address.
+// AddVoter adds a voter to the group. For a member, it updates the address and promotes a non-voter.
 func (g Group) AddVoter(id, address string) error {
 	if !g.node.beginCall() {
 		return errClosed
@@ -60,7 +60,7 @@ func (g Group) AddVoter(id, address string) error {
 	return wrapRaftError(g.node.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(address), 0, changeTimeout).Error())
 }
 
-// AddNonvoter adds a server without a vote to the group, or changes its address.
+// AddNonvoter adds a non-voter to the group. For a member, it only updates the address.
 func (g Group) AddNonvoter(id, address string) error {
 	if !g.node.beginCall() {
 		return errClosed

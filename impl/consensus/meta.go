@@ -117,16 +117,16 @@ func (m *metaStore) recoverTail(dir string) error {
 }
 
 func decodeMeta(b []byte) (meta, error) {
-	at := bytes.IndexByte(b, '\n') + 1
+	bodyStart := bytes.IndexByte(b, '\n') + 1
 	var sum uint32
-	if _, err := fmt.Sscanf(string(b[:at]), metaHeader, &sum); err != nil {
+	if _, err := fmt.Sscanf(string(b[:bodyStart]), metaHeader, &sum); err != nil {
 		return meta{}, errors.New("unknown format of the first line")
 	}
-	if crc32.Checksum(b[at:], castagnoli()) != sum {
+	if crc32.Checksum(b[bodyStart:], castagnoli()) != sum {
 		return meta{}, errors.New("checksum mismatch")
 	}
 	var found meta
-	if err := json.Unmarshal(b[at:], &found); err != nil {
+	if err := json.Unmarshal(b[bodyStart:], &found); err != nil {
 		return meta{}, err
 	}
 	if found.Stable == nil {

@@ -39,7 +39,7 @@ func (s receivedSnapshot) Read(b []byte) (int, error) {
 
 // confirmCovered wraps the response channel of an InstallSnapshot RPC. The returned channel forwards raft's
 // response, with errAlreadyCovered turned into success.
-func (t serialTransport) confirmCovered(to chan<- raft.RPCResponse) chan<- raft.RPCResponse {
+func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
 	t.relay.Go(func() {
 		select {
@@ -48,7 +48,7 @@ func (t serialTransport) confirmCovered(to chan<- raft.RPCResponse) chan<- raft.
 				r.Success = true
 				resp.Error = nil
 			}
-			to <- resp // the channel is buffered
+			out <- resp // the channel is buffered
 		case <-t.stop:
 		}
 	})

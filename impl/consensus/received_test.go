@@ -25,21 +25,21 @@ import (
 // sends.
 type fakeLeader struct {
 	t         *testing.T
-	to        raft.ServerAddress
+	target    raft.ServerAddress
 	transport *raft.NetworkTransport
 	header    raft.RPCHeader
 }
 
-// follower opens a server without a leader, and a fake leader for it. Both end with the test.
-func follower(t *testing.T) (*lockedFSM, fakeLeader) {
+// startFollower opens a server without a leader, and a fake leader for it. Both end with the test.
+func startFollower(t *testing.T) (*lockedFSM, fakeLeader) {
 	t.Helper()
-	n, f, leader := followerOn(t, t.TempDir())
+	n, f, leader := startFollowerIn(t, t.TempDir())
 	t.Cleanup(func() { stop(t, n) })
 	return f, leader
 }
 
-// followerOn is like follower, but uses dir. The test stops the server.
-func followerOn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fakeLeader) {
+// startFollowerIn is like startFollower, but uses dir. The test stops the server.
+func startFollowerIn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fakeLeader) {
 	t.Helper()
 	f := &lockedFSM{}
 	n, address, err := open(t, dir, f)
@@ -50,7 +50,7 @@ func followerOn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fakeLead
 	if err != nil {
 		t.Fatal(err)
 	}
-	leader := fakeLeader{t: t, to: raft.ServerAddress(address), transport: raft.NewNetworkTransport(loopback{l}, 1,
+	leader := fakeLeader{t: t, target: raft.ServerAddress(address), transport: raft.NewNetworkTransport(loopback{l}, 1,
 		10*time.Second, io.Discard)}
 	leader.header = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"),
 		Addr: []byte(l.Addr().String())}
@@ -72,7 +72,7 @@ func entries(term, first, last uint64) []*raft.Log {
 	return all
 }
 
-// append sends entries that follow the entry previous, and reports whether they were accepted.
+// append sends entries that follow the entry at index previous, and reports whether they were accepted.
 func (leader fakeLeader) append(term, previous, previousTerm, commit uint64, entries []*raft.Log) bool {
 	leader.t.Helper()
 	ok, err := leader.tryAppend(term, previous, previousTerm, commit, entries)
@@ -84,7 +84,7 @@ func (leader fakeLeader) append(term, previous, previousTerm, commit uint64, ent
 
 func (leader fakeLeader) tryAppend(term, previous, previousTerm, commit uint64, entries []*raft.Log) (bool, error) {
 	var response raft.AppendEntriesResponse
-	err := leader.transport.AppendEntries("s1", leader.to, &raft.AppendEntriesRequest{
+	err := leader.transport.AppendEntries("s1", leader.target, &raft.AppendEntriesRequest{
 		RPCHeader: leader.header, Term: term, PrevLogEntry: previous, PrevLogTerm: previousTerm, Entries: entries,
 		LeaderCommitIndex: commit,
 	}, &response)
@@ -103,7 +103,7 @@ func (leader fakeLeader) install(term, index, indexTerm uint64, state string) bo
 
 func (leader fakeLeader) tryInstall(term, index, indexTerm uint64, state string) (bool, error) {
 	var response raft.InstallSnapshotResponse
-	err := leader.transport.InstallSnapshot("s1", leader.to, &raft.InstallSnapshotRequest{
+	err := leader.transport.InstallSnapshot("s1", leader.target, &raft.InstallSnapshotRequest{
 		RPCHeader: leader.header, SnapshotVersion: raft.SnapshotVersionMax, Term: term, LastLogIndex: index,
 		LastLogTerm:   indexTerm,
 		Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: int64(len(state)),
@@ -117,26 +117,26 @@ type lockedFSM struct {
 	recordingFSM
 }
 
-func (d *lockedFSM) Apply(l *raft.Log) any {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.recordingFSM.Apply(l)
+func (f *lockedFSM) Apply(l *raft.Log) any {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.recordingFSM.Apply(l)
 }
 
-func (d *lockedFSM) Restore(r io.ReadCloser) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.recordingFSM.Restore(r)
+func (f *lockedFSM) Restore(r io.ReadCloser) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.recordingFSM.Restore(r)
 }
 
 // waitFor waits until exactly these commands were applied.
-func (d *lockedFSM) waitFor(t *testing.T, want ...string) {
+func (f *lockedFSM) waitFor(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
 	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		d.mu.Lock()
-		got = slices.Clone(d.applied)
-		d.mu.Unlock()
+		f.mu.Lock()
+		got = slices.Clone(f.applied)
+		f.mu.Unlock()
 		if slices.Equal(got, want) {
 			return
 		}
@@ -147,7 +147,7 @@ func (d *lockedFSM) waitFor(t *testing.T, want ...string) {
 // Regression test for the scenario interrupted-snapshots, seed 3, where a snapshot delayed by a partition arrived
 // after a newer one.
 func TestOldSnapshotIsNotInstalled(t *testing.T) {
-	f, leader := follower(t)
+	f, leader := startFollower(t)
 	if !leader.append(2, 0, 0, 3, entries(2, 1, 3)) {
 		t.Fatal("AppendEntries() of the first entries was refused, want success")
 	}
@@ -164,10 +164,10 @@ func TestOldSnapshotIsNotInstalled(t *testing.T) {
 // Regression test for scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
 // resent the snapshot forever.
 func TestRepeatedSnapshotIsConfirmed(t *testing.T) {
-	f, leader := follower(t)
+	f, leader := startFollower(t)
 	for range 3 {
 		if !leader.install(2, 10, 2, "one\ntwo") {
-			t.Fatal("InstallSnapshot() of a covered snapshot was refused, want success")
+			t.Fatal("InstallSnapshot() at index 10 was refused, want success each time")
 		}
 	}
 	if !leader.append(2, 10, 2, 12, entries(2, 11, 12)) {
@@ -188,7 +188,7 @@ func TestEntriesOverlappingSnapshotAreAppended(t *testing.T) {
 		"after the snapshot":      {11, 12, []string{"one", "11 of 2", "12 of 2"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, leader := follower(t)
+			f, leader := startFollower(t)
 			if !leader.install(2, 10, 2, "one") {
 				t.Fatal("InstallSnapshot() at index 10 was refused, want success")
 			}
@@ -205,7 +205,7 @@ func TestEntriesOverlappingSnapshotAreAppended(t *testing.T) {
 }
 
 func TestEntriesAfterSnapshotCanBeRepeated(t *testing.T) {
-	f, leader := follower(t)
+	f, leader := startFollower(t)
 	if !leader.install(2, 10, 2, "one") {
 		t.Fatal("InstallSnapshot() at index 10 was refused, want success")
 	}
@@ -225,11 +225,12 @@ func TestEntriesAfterSnapshotCanBeRepeated(t *testing.T) {
 const refusedID = "stranger"
 
 func TestSnapshotOfRefusedServerChangesNothing(t *testing.T) {
-	n, f, leader := followerOn(t, t.TempDir())
+	n, f, leader := startFollowerIn(t, t.TempDir())
 	defer stop(t, n)
-	stranger := leader
-	stranger.header.ID = []byte(refusedID)
-	if ok, err := stranger.tryInstall(9, 10, 9, "one"); ok || err == nil || !strings.Contains(err.Error(), "not admitted") {
+	refused := leader
+	refused.header.ID = []byte(refusedID)
+	if ok, err := refused.tryInstall(9, 10, 9, "one"); ok || err == nil ||
+		!strings.Contains(err.Error(), "not admitted") {
 		t.Errorf("InstallSnapshot() = %t, %v; want the error of Admit", ok, err)
 	}
 	if id, _ := n.Leader(); id != "" || n.Status().Term != 0 {
@@ -239,12 +240,12 @@ func TestSnapshotOfRefusedServerChangesNothing(t *testing.T) {
 }
 
 // After its log has failed, a server may take a while to close. Meanwhile it must not acknowledge any message.
-func TestServerWithFailedLogStopsTakingPart(t *testing.T) { lab.Test(t, failedLog) }
+func TestServerWithFailedLogStopsTakingPart(t *testing.T) { lab.Test(t, testFailedLog) }
 
-func failedLog(t *testing.T, l *lab.Lab) {
+func testFailedLog(t *testing.T, l *lab.Lab) {
 	m := l.Machine("m", "10.0.0.1")
 	m.Enter()
-	n, f, leader := followerOn(t, "/raft")
+	n, f, leader := startFollowerIn(t, "/raft")
 	defer stop(t, n)
 	if !leader.append(2, 0, 0, 3, entries(2, 1, 3)) {
 		t.Fatal("AppendEntries() of the first entries was refused, want success")
@@ -281,26 +282,26 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			n, _, leader := followerOn(t, dir)
+			n, _, leader := startFollowerIn(t, dir)
 			if !leader.append(2, 0, 0, 0, entries(2, 1, r.log)) {
 				t.Fatal("AppendEntries() of the first entries was refused, want success")
 			}
 			stop(t, n)
-			before := t.TempDir()
-			if err := os.CopyFS(before, os.DirFS(filepath.Join(dir, "wal"))); err != nil {
+			oldLog := t.TempDir()
+			if err := os.CopyFS(oldLog, os.DirFS(filepath.Join(dir, "wal"))); err != nil {
 				t.Fatal(err)
 			}
-			n, _, leader = followerOn(t, dir)
+			n, _, leader = startFollowerIn(t, dir)
 			if !leader.install(3, 10, r.term, "one") {
 				t.Fatal("InstallSnapshot() at index 10 was refused, want success")
 			}
 			stop(t, n)
 			// Put the old log back, as if the process had ended after storing the snapshot and before dropping the log.
 			if err := errors.Join(os.RemoveAll(filepath.Join(dir, "wal")), os.CopyFS(filepath.Join(dir, "wal"),
-				os.DirFS(before))); err != nil {
+				os.DirFS(oldLog))); err != nil {
 				t.Fatal(err)
 			}
-			n, f, leader := followerOn(t, dir)
+			n, f, leader := startFollowerIn(t, dir)
 			defer stop(t, n)
 			if !leader.append(3, 10, r.term, 12, entries(3, 11, 12)) {
 				t.Fatal("AppendEntries() of the entries after the snapshot was refused, want success")
@@ -312,7 +313,7 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 
 // The entries of an old leader are still in the log when a new leader repeats the common ones.
 func TestFollowerCommitsOnlyEntriesOfItsLeader(t *testing.T) {
-	f, leader := follower(t)
+	f, leader := startFollower(t)
 	if !leader.append(2, 0, 0, 2, entries(2, 1, 5)) {
 		t.Fatal("AppendEntries() of the first entries was refused, want success")
 	}

@@ -21,8 +21,8 @@ import (
 const peersFile = "peers.json"
 
 // recover replaces the raft group with the one in peers.json, if that file exists, and removes the file.
-// All entries of the log then count as committed. Without the file, recover refuses a snapshot
-// without a log: the votes and the later entries are lost.
+// All entries of the log then count as committed. Without the file, recover only checks that no
+// votes or entries are lost (see checkComplete).
 func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
 	file := path.Join(c.Dir, peersFile)
 	b, err := os.ReadFile(file)
@@ -96,7 +96,7 @@ type peersEntry struct {
 	NonVoter bool   `json:"non_voter"`
 }
 
-// WritePeers writes peers.json to the raft directory of a stopped server, and returns the file's name.
+// WritePeers writes peers.json to the raft directory of a stopped server, and returns the file's path.
 func WritePeers(dir string, group []Server) (string, error) {
 	var peers []peersEntry
 	for _, s := range group {
@@ -126,11 +126,11 @@ func parsePeers(b []byte, current []raft.Server) (raft.Configuration, error) {
 	var addresses []raft.ServerAddress
 	if json.Unmarshal(b, &addresses) == nil {
 		for _, a := range addresses {
-			at := slices.IndexFunc(current, func(s raft.Server) bool { return s.Address == a })
-			if at < 0 {
+			i := slices.IndexFunc(current, func(s raft.Server) bool { return s.Address == a })
+			if i < 0 {
 				return next, fmt.Errorf("no server of the group was at %s; the group was %s", a, describe(current))
 			}
-			next.Servers = append(next.Servers, raft.Server{ID: current[at].ID, Address: a})
+			next.Servers = append(next.Servers, raft.Server{ID: current[i].ID, Address: a})
 		}
 		return next, nil
 	}

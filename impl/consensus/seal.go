@@ -16,7 +16,7 @@ import (
 // cleanly.
 const endKey = "LastEntry"
 
-// seal records the end of the log.
+// seal records the end of the log, unless a write has failed.
 func (g *guard) seal() error {
 	if g.firstErr() != nil {
 		return nil // the content of the disk is unknown

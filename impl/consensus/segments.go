@@ -96,8 +96,8 @@ func readWritten(f *os.File) ([]byte, error) {
 }
 
 // readAt fills b from a file, starting at an offset.
-func readAt(f *os.File, b []byte, at int64) error {
-	_, err := io.ReadFull(io.NewSectionReader(f, at, int64(len(b))), b)
+func readAt(f *os.File, b []byte, offset int64) error {
+	_, err := io.ReadFull(io.NewSectionReader(f, offset, int64(len(b))), b)
 	return err
 }
 
@@ -120,24 +120,24 @@ type batch struct {
 	index   uint64 // start of the segment's index if it is sealed, else 0
 }
 
-// readBatch reads the batch whose frames begin at an offset; its checksum includes the bytes from
-// start on. It returns false for an incomplete batch.
-func readBatch(b []byte, start, at int) (batch, bool) {
+// readBatch reads the batch whose frames begin at offset; its checksum includes the bytes from
+// start on. It returns false if the batch is incomplete or its checksum does not match.
+func readBatch(b []byte, start, offset int) (batch, bool) {
 	var found batch
-	for at+frameHeader <= len(b) {
-		size := int(binary.LittleEndian.Uint32(b[at+4:]))
-		switch b[at] {
+	for offset+frameHeader <= len(b) {
+		size := int(binary.LittleEndian.Uint32(b[offset+4:]))
+		switch b[offset] {
 		case entryFrame:
 			found.entries++
 		case indexFrame:
-			found.index = uint64(at + frameHeader)
+			found.index = uint64(offset + frameHeader)
 		case commitFrame:
-			found.end = at + frameHeader
-			return found, crc32.Checksum(b[start:at], castagnoli()) == uint32(size)
+			found.end = offset + frameHeader
+			return found, crc32.Checksum(b[start:offset], castagnoli()) == uint32(size)
 		default:
 			return batch{}, false
 		}
-		at += frameHeader + (size+frameHeader-1)/frameHeader*frameHeader
+		offset += frameHeader + (size+frameHeader-1)/frameHeader*frameHeader
 	}
 	return batch{}, false
 }
@@ -148,15 +148,15 @@ func readBatch(b []byte, start, at int) (batch, bool) {
 func scan(b []byte) (batch, error) {
 	var complete batch
 	b = b[:min(len(b), len(bytes.TrimRight(b, "\x00"))+frameHeader)] // a checksum may end in zeros
-	for at := segmentHeader; ; at = complete.end {
-		next, ok := readBatch(b, complete.end, at)
+	for offset := segmentHeader; ; offset = complete.end {
+		next, ok := readBatch(b, complete.end, offset)
 		if !ok {
 			break
 		}
 		complete = batch{next.end, complete.entries + next.entries, next.index}
 	}
-	for at := max(complete.end, segmentHeader); at+frameHeader <= len(b); at += frameHeader {
-		if later, ok := readBatch(b, at, at); ok && later.entries > 0 {
+	for offset := max(complete.end, segmentHeader); offset+frameHeader <= len(b); offset += frameHeader {
+		if later, ok := readBatch(b, offset, offset); ok && later.entries > 0 {
 			return batch{}, fmt.Errorf("unreadable data at byte %d, with valid data after it at byte %d",
 				complete.end, later.end)
 		}

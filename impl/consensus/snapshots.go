@@ -21,7 +21,7 @@ import (
 	"tribune/impl/system"
 )
 
-// A snapshot is one file, TERM-INDEX.snap: the line snapshotMagic, the length of the metadata (4
+// A snapshot is one file, TERM-INDEX.snap (both in hex): the line snapshotMagic, the length of the metadata (4
 // bytes, big endian), the metadata (a raft.SnapshotMeta as JSON), the state, and a trailer of
 // the state's length (8 bytes) and the CRC-32C of everything before the trailer (4 bytes). It is
 // written under a temporary name and renamed once it is durable, so a file with this name is
@@ -40,7 +40,7 @@ type snapshotStore struct {
 	log *slog.Logger
 
 	renameMu sync.Mutex // held while a snapshot is renamed into place; see localSnapshot
-	newest   uint64     // the highest index of a renamed snapshot
+	newest   uint64     // the highest index of a snapshot renamed since the store was opened
 }
 
 const retainedSnapshots = 2
@@ -227,7 +227,7 @@ func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err
 	if err != nil {
 		return intact, err
 	}
-	var lost uint64 // last entry of a corrupt newer snapshot
+	var corruptIndex uint64 // last entry of a corrupt newer snapshot
 	var corrupt error
 	for _, name := range names {
 		meta, r, err := s.Open(strings.TrimSuffix(name, snapshotSuffix))
@@ -240,12 +240,12 @@ func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err
 			continue
 		}
 		corrupt = err
-		if _, err := fmt.Sscanf(name, "%x-%x", new(uint64), &lost); err != nil {
+		if _, err := fmt.Sscanf(name, "%x-%x", new(uint64), &corruptIndex); err != nil {
 			return intact, fmt.Errorf("%s: invalid snapshot name", path.Join(s.dir, name))
 		}
 	}
 	switch {
-	case corrupt != nil && (first == 0 || first > intact.Index+1 || last < lost):
+	case corrupt != nil && (first == 0 || first > intact.Index+1 || last < corruptIndex):
 		return intact, corrupt
 	case first > intact.Index+1:
 		return intact, fmt.Errorf("%s holds no snapshot up to entry %d, where the log begins", s.dir, first)

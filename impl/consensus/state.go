@@ -68,28 +68,28 @@ func (s *state) Snapshot() (raft.FSMSnapshot, error) {
 	if s.delivered < s.index.Load() {
 		return nil, raft.ErrNothingNewToSnapshot // the state is newer than raft assumes
 	}
-	from, err := s.FSM.Snapshot()
+	snapshot, err := s.FSM.Snapshot()
 	if err != nil {
 		return nil, err
 	}
-	return &localSnapshot{FSMSnapshot: from}, nil
+	return &localSnapshot{FSMSnapshot: snapshot}, nil
 }
 
 // Restore implements raft.FSM. It reads the index from the snapshot, which raft has wrapped.
-func (s *state) Restore(from io.ReadCloser) error {
+func (s *state) Restore(source io.ReadCloser) error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
-	if err := s.FSM.Restore(from); err != nil {
+	if err := s.FSM.Restore(source); err != nil {
 		return err
 	}
 	for {
-		switch r := from.(type) {
+		switch r := source.(type) {
 		case *snapshotReader:
 			s.index.Store(r.index)
 			s.delivered = r.index
 			return nil
 		case raft.ReadCloserWrapper:
-			from = r.WrappedReadCloser()
+			source = r.WrappedReadCloser()
 		default:
 			return nil
 		}
@@ -107,14 +107,14 @@ func (n *Node) Capture(f func(index uint64)) {
 // hasApplied reports whether the state machine has applied everything up to an index. Raft's internal entries
 // do not change the state machine, and count as applied once raft has processed them.
 func (n *Node) hasApplied(index uint64) bool {
-	at := n.state.index.Load()
-	if at >= index {
+	applied := n.state.index.Load()
+	if applied >= index {
 		return true
 	}
 	if !n.log.running.Load() || n.raft.AppliedIndex() < index {
 		return false
 	}
-	for i := at + 1; i <= index; i++ {
+	for i := applied + 1; i <= index; i++ {
 		if e, err := n.Entry(i); err != nil || e.Command {
 			return false
 		}
@@ -125,14 +125,14 @@ func (n *Node) hasApplied(index uint64) bool {
 // Fresh returns a moment of this server's clock such that every write acknowledged before it, by
 // any leader, is applied here; zero if none is known. It holds for any network delay and any pause
 // of a server: contact.go explains why. On a healthy follower it is about a fifth of a second ago.
-// It ages while the state is behind or the leader is out of touch with a majority.
+// It ages while the state is behind or the leader has no contact with a majority.
 func (n *Node) Fresh() time.Time {
 	n.contact.advance(n.inTerm(n.raft.CurrentTerm(), time.Now(), raft.ServerID(n.id)))
 	return n.contact.latest()
 }
 
 // CaughtUp reports whether this server has applied all entries that were acknowledged before it was
-// opened.
+// opened. Once true, it stays true, also for the Node that Reopen returns.
 func (n *Node) CaughtUp() bool {
 	if !n.caughtUp.Load() && !n.Fresh().Before(n.opened) {
 		n.caughtUp.Store(true)

@@ -15,7 +15,7 @@ type stored struct {
 	hadState  bool   // the disk had raft state when the server started
 }
 
-// load checks the stored state and determines this server's ID. It returns the newest snapshot and
+// load checks the stored state and determines this server's ID. It returns the newest intact snapshot and
 // the raft group.
 func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, err error) {
 	contents, err := s.checkLog(c.Dir)
@@ -55,27 +55,28 @@ type logContents struct {
 
 // checkLog reads the whole log once, so that a damaged segment is found at the start and not when
 // raft first needs the entry.
-func (s *stored) checkLog(dir string) (h logContents, err error) {
-	if h.first, err = s.log.FirstIndex(); err != nil {
-		return h, fmt.Errorf("the raft log in %s cannot be read: %w", dir, err)
+func (s *stored) checkLog(dir string) (contents logContents, err error) {
+	if contents.first, err = s.log.FirstIndex(); err != nil {
+		return contents, fmt.Errorf("the raft log in %s cannot be read: %w", dir, err)
 	}
-	if h.last, err = s.log.LastIndex(); err != nil {
-		return h, fmt.Errorf("the raft log in %s cannot be read: %w", dir, err)
+	if contents.last, err = s.log.LastIndex(); err != nil {
+		return contents, fmt.Errorf("the raft log in %s cannot be read: %w", dir, err)
 	}
-	for i := h.first; i <= h.last && i > 0; i++ {
+	for i := contents.first; i <= contents.last && i > 0; i++ {
 		var entry raft.Log
 		if err := s.log.GetLog(i, &entry); err != nil {
-			return h, fmt.Errorf("the raft log in %s is corrupt at entry %d (of %d to %d): %w", dir, i, h.first, h.last, err)
+			return contents, fmt.Errorf("the raft log in %s is corrupt at entry %d (of %d to %d): %w",
+				dir, i, contents.first, contents.last, err)
 		}
 		if entry.Index != i {
-			return h, fmt.Errorf("the raft log in %s is corrupt at entry %d (of %d to %d): it holds entry %d", dir, i,
-				h.first, h.last, entry.Index)
+			return contents, fmt.Errorf("the raft log in %s is corrupt at entry %d (of %d to %d): it holds entry %d",
+				dir, i, contents.first, contents.last, entry.Index)
 		}
 		if entry.Type == raft.LogConfiguration {
-			h.group = raft.DecodeConfiguration(entry.Data).Servers
+			contents.group = raft.DecodeConfiguration(entry.Data).Servers
 		}
 	}
-	return h, nil
+	return contents, nil
 }
 
 // dropDivergedLog drops the log, with the entries from first to last, if it does not continue the newest

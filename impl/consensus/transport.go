@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// serialTransport makes raft handle heartbeats with all other messages. By default raft 1.8 handles them
-// outside its main goroutine, to stay responsive while that waits for the disk. A heartbeat of an old
+// serialTransport makes raft handle heartbeats on its main goroutine, like all other messages. By default raft 1.8
+// handles them concurrently, to stay responsive while the main goroutine waits for the disk. A heartbeat of an old
 // leader may then write its term while the main goroutine begins an election in the next one. That sets the
 // term back, in memory and on disk.
 //

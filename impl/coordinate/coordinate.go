@@ -4,7 +4,7 @@
 // et al., "Vivaldi: A Decentralized Network Coordinate System", 2004); this package only stores and
 // compares them.
 //
-// Package fsm makes sure that the nodes are in the catalog.
+// Package fsm stores coordinates only for nodes that are in the catalog.
 package coordinate
 
 import (
@@ -23,10 +23,10 @@ import (
 
 const (
 	coordinates = "coordinates"
-	removals    = "coordinates gone" // the index for nodes without coordinates
+	removals    = "coordinates gone" // names the blocking-query index of nodes without coordinates
 )
 
-// indexName returns the name of one node's index.
+// indexName returns the name under which the store keeps one node's blocking-query index.
 func indexName(node string) string { return coordinates + "." + strings.ToLower(node) }
 
 // row is a row of the table. Rows never change once inserted.
@@ -45,13 +45,13 @@ func Tables() []*memdb.TableSchema {
 	}}}
 }
 
-// Check returns an error for an invalid coordinate: it must have the same dimensions as all others,
+// Check returns an error for an invalid coordinate: it must have serf's default number of dimensions,
 // and no infinity or NaN. The error texts are Consul's.
 func Check(c *api.Coordinate) error {
-	switch known := coordinate.NewCoordinate(coordinate.DefaultConfig()); {
+	switch reference := coordinate.NewCoordinate(coordinate.DefaultConfig()); {
 	case c == nil || !(*coordinate.Coordinate)(c).IsValid():
 		return errors.New("invalid coordinate")
-	case !known.IsCompatibleWith((*coordinate.Coordinate)(c)):
+	case !reference.IsCompatibleWith((*coordinate.Coordinate)(c)):
 		return errors.New("incompatible coordinate")
 	}
 	return nil
@@ -61,7 +61,8 @@ func Check(c *api.Coordinate) error {
 const Unknown = time.Duration(math.MaxInt64)
 
 // Distance estimates the round trip time between two nodes from the first pair of their valid
-// coordinates that is in the same segment. It returns Unknown if there is no such pair.
+// coordinates that is in the same segment. It returns Unknown if there is no such pair, or if the
+// distance overflows a time.Duration.
 func Distance(a, b []api.NodeCoordinate) time.Duration {
 	for _, x := range a {
 		for _, y := range b {

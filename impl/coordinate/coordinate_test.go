@@ -14,34 +14,36 @@ import (
 	"tribune/impl/store"
 )
 
-// at returns a coordinate at a distance in milliseconds along the first axis.
-func at(ms float64) *api.Coordinate {
+// coordAt returns a coordinate at a distance in milliseconds along the first axis.
+func coordAt(ms float64) *api.Coordinate {
 	return &api.Coordinate{Vec: []float64{ms / 1000, 0, 0, 0, 0, 0, 0, 0}}
 }
 
 func TestInvalidCoordinates(t *testing.T) {
 	changed := func(f func(c *api.Coordinate)) *api.Coordinate {
-		c := at(1)
+		c := coordAt(1)
 		f(c)
 		return c
 	}
 	for _, c := range []struct {
-		what string
+		name string
 		c    *api.Coordinate
 		want string
 	}{
-		{"valid", at(1), ""},
+		{"valid", coordAt(1), ""},
 		{"none", nil, "invalid coordinate"},
 		{"not a number", changed(func(c *api.Coordinate) { c.Vec[3] = math.NaN() }), "invalid coordinate"},
 		{"an infinite height", changed(func(c *api.Coordinate) { c.Height = math.Inf(1) }), "invalid coordinate"},
-		{"an infinite adjustment", changed(func(c *api.Coordinate) { c.Adjustment = math.Inf(-1) }), "invalid coordinate"},
-		{"an error that is not a number", changed(func(c *api.Coordinate) { c.Error = math.NaN() }), "invalid coordinate"},
+		{"an infinite adjustment", changed(func(c *api.Coordinate) { c.Adjustment = math.Inf(-1) }),
+			"invalid coordinate"},
+		{"a NaN error", changed(func(c *api.Coordinate) { c.Error = math.NaN() }), "invalid coordinate"},
 		{"too few dimensions", changed(func(c *api.Coordinate) { c.Vec = c.Vec[:7] }), "incompatible coordinate"},
 		{"no dimensions", &api.Coordinate{}, "incompatible coordinate"},
 		{"too many dimensions", changed(func(c *api.Coordinate) { c.Vec = append(c.Vec, 0) }), "incompatible coordinate"},
 	} {
-		if err := coordinate.Check(c.c); c.want == "" && err != nil || c.want != "" && (err == nil || err.Error() != c.want) {
-			t.Errorf("%s: Check() = %v, want %q", c.what, err, c.want)
+		if err := coordinate.Check(c.c); c.want == "" && err != nil ||
+			c.want != "" && (err == nil || err.Error() != c.want) {
+			t.Errorf("%s: Check() = %v, want %q", c.name, err, c.want)
 		}
 	}
 }
@@ -51,32 +53,33 @@ func TestDistance(t *testing.T) {
 		return api.NodeCoordinate{Node: "n", Segment: segment, Coord: c}
 	}
 	list := func(all ...api.NodeCoordinate) []api.NodeCoordinate { return all }
-	high := at(3)
+	high := coordAt(3)
 	high.Height = 0.002
-	huge := at(math.MaxFloat64)
+	huge := coordAt(math.MaxFloat64)
 	for _, c := range []struct {
-		what string
+		name string
 		a, b []api.NodeCoordinate
 		want time.Duration
 	}{
-		{"along an axis", list(in("", at(1))), list(in("", at(11))), 10 * time.Millisecond},
-		{"with heights", list(in("", at(1))), list(in("", high)), 4 * time.Millisecond},
-		{"no coordinate", list(in("", at(1))), nil, coordinate.Unknown},
-		{"other segments", list(in("a", at(1))), list(in("b", at(2))), coordinate.Unknown},
-		{"the shared segment", list(in("a", at(1)), in("b", at(5))), list(in("b", at(7)), in("c", at(1))),
-			2 * time.Millisecond},
-		{"nil coordinate", list(in("", nil)), list(in("", at(1))), coordinate.Unknown},
-		{"other dimensions", list(in("", at(1))), list(in("", &api.Coordinate{Vec: []float64{1}})), coordinate.Unknown},
-		{"more than a time.Duration", list(in("", at(1))), list(in("", huge)), coordinate.Unknown},
+		{"along an axis", list(in("", coordAt(1))), list(in("", coordAt(11))), 10 * time.Millisecond},
+		{"with heights", list(in("", coordAt(1))), list(in("", high)), 4 * time.Millisecond},
+		{"no coordinate", list(in("", coordAt(1))), nil, coordinate.Unknown},
+		{"other segments", list(in("a", coordAt(1))), list(in("b", coordAt(2))), coordinate.Unknown},
+		{"the shared segment", list(in("a", coordAt(1)), in("b", coordAt(5))),
+			list(in("b", coordAt(7)), in("c", coordAt(1))), 2 * time.Millisecond},
+		{"nil coordinate", list(in("", nil)), list(in("", coordAt(1))), coordinate.Unknown},
+		{"other dimensions", list(in("", coordAt(1))), list(in("", &api.Coordinate{Vec: []float64{1}})),
+			coordinate.Unknown},
+		{"more than a time.Duration", list(in("", coordAt(1))), list(in("", huge)), coordinate.Unknown},
 	} {
 		if got := coordinate.Distance(c.a, c.b); got.Round(time.Microsecond) != c.want.Round(time.Microsecond) {
-			t.Errorf("%s: Distance() = %v, want %v", c.what, got, c.want)
+			t.Errorf("%s: Distance() = %v, want %v", c.name, got, c.want)
 		}
 	}
 }
 
-// woken reports whether one of the channels is closed.
-func woken(ws store.WatchSet) bool {
+// anyClosed reports whether one of the channels is closed.
+func anyClosed(ws store.WatchSet) bool {
 	for c := range ws {
 		select {
 		case <-c:
@@ -87,9 +90,9 @@ func woken(ws store.WatchSet) bool {
 	return false
 }
 
-// TestTableEqualsMap compares the table with a map from node to coordinate, before and after a
+// TestTableMatchesModel compares the table with a map from node to coordinate, before and after a
 // snapshot.
-func TestTableEqualsMap(t *testing.T) {
+func TestTableMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
 		model := map[string]float64{}
@@ -101,7 +104,7 @@ func TestTableEqualsMap(t *testing.T) {
 			_, known := model[strings.ToLower(node)]
 			if rapid.Bool().Draw(t, "put") {
 				ms := float64(rapid.IntRange(0, 9).Draw(t, "ms"))
-				must(t, coordinate.Put(tx, index+1, api.NodeCoordinate{Node: node, Coord: at(ms)}))
+				must(t, coordinate.Put(tx, index+1, api.NodeCoordinate{Node: node, Coord: coordAt(ms)}))
 				model[strings.ToLower(node)] = ms
 				last = index + 1
 				modified[strings.ToLower(node)] = index + 1
@@ -122,7 +125,7 @@ func TestTableEqualsMap(t *testing.T) {
 			}
 			tx.Commit()
 			for other, ws := range others {
-				if woken(ws) {
+				if anyClosed(ws) {
 					t.Fatalf("the watch of Node(%s) fired after a change of %s, want no wake-up", other, node)
 				}
 			}

@@ -29,7 +29,7 @@ const (
 // Service reads the definition of a service.
 func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 	var d api.ServiceDefinition
-	m := errorList{from: from}
+	errs := errorList{from: from}
 	rest := map[string]any{}
 	for _, key := range slices.Sorted(maps.Keys(tree)) {
 		value := tree[key]
@@ -37,7 +37,7 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 		switch name {
 		case "check", "checks":
 			checks, err := checksIn(value, from)
-			m.add(key, err)
+			errs.add(key, err)
 			if name == "check" && from == Body { // clients may send an empty check to mean no check
 				checks = slices.DeleteFunc(checks, func(c api.CheckDefinition) bool { return reflect.ValueOf(c).IsZero() })
 			}
@@ -66,18 +66,18 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 			rest[name] = value
 		}
 	}
-	m.decode(rest, tree, &d)
+	errs.decode(rest, tree, &d)
 	if d.Connect != nil && !d.Connect.Native {
 		d.Connect = nil // it only requested a sidecar proxy, and Tribune has no service mesh
 	}
-	return d, m.err()
+	return d, errs.err()
 }
 
 // Check reads the definition of a check.
 func Check(tree map[string]any, from Source) (api.CheckDefinition, error) {
 	var d api.CheckDefinition
 	container := ""
-	m := errorList{from: from}
+	errs := errorList{from: from}
 	rest := map[string]any{}
 	for _, key := range slices.Sorted(maps.Keys(tree)) {
 		value := tree[key]
@@ -90,7 +90,7 @@ func Check(tree map[string]any, from Source) (api.CheckDefinition, error) {
 		case "dockercontainerid":
 			var ok bool
 			if container, ok = value.(string); !ok && value != nil {
-				m.add(key, fmt.Errorf("%v is not a string", value))
+				errs.add(key, fmt.Errorf("%v is not a string", value))
 			}
 		case "shell", "namespace", "partition", "exposedport", "proxyhttp", "proxygrpc":
 			// Ignored: these belong to Docker checks, Consul Enterprise and the service mesh.
@@ -98,11 +98,11 @@ func Check(tree map[string]any, from Source) (api.CheckDefinition, error) {
 			rest[name] = value
 		}
 	}
-	m.decode(rest, tree, &d)
+	errs.decode(rest, tree, &d)
 	if container != "" {
 		d.ScriptArgs = InContainer(container, d.ScriptArgs)
 	}
-	return d, m.err()
+	return d, errs.err()
 }
 
 // InContainer returns a command line that runs args in a Docker container and exits with the same
@@ -114,8 +114,8 @@ func InContainer(container string, args []string) []string {
 // Container reports whether a command has the form that InContainer returns.
 func Container(args []string) bool { return len(args) > 2 && args[0] == "docker" && args[1] == "exec" }
 
-// Services reads one service or a list of them. For a file it continues after errors, and the error
-// joins a *FieldError for each error found.
+// Services reads one service or a list of them. For a file it continues after an invalid service, until it
+// has maxErrors errors, and the error joins a *FieldError for each.
 func Services(value any, from Source) ([]api.ServiceDefinition, error) {
 	return readAll(value, from, "service", Service)
 }
@@ -144,7 +144,7 @@ func readAll[Item any](value any, from Source, noun string,
 			return nil, err
 		}
 		for _, e := range fault.All(err) {
-			errs = append(errs, within(e, strconv.Itoa(i), noun+nameOf(tree)))
+			errs = append(errs, prependPath(e, strconv.Itoa(i), noun+nameOf(tree)))
 		}
 		list = append(list, item)
 	}

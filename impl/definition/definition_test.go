@@ -14,7 +14,7 @@ import (
 	"tribune/impl/definition"
 )
 
-var want = api.ServiceDefinition{
+var wantService = api.ServiceDefinition{
 	ID: "web-1", Name: "web", Tags: []string{"a", "b"}, Address: "10.0.0.1", Port: 80, EnableTagOverride: true,
 	Meta: map[string]string{"version": "2", "My_Key": "kept"}, Weights: &api.Weights{Passing: 5, Warning: 1},
 	TaggedAddresses: map[string]api.ServiceAddress{"lan": {Address: "10.0.0.2", Port: 81}},
@@ -72,7 +72,7 @@ func TestServiceInHCLAndBothSpellingsOfJSON(t *testing.T) {
 		if err != nil {
 			t.Errorf("Service(%s) failed: %v", name, err)
 		}
-		if diff := cmp.Diff(want, got); diff != "" {
+		if diff := cmp.Diff(wantService, got); diff != "" {
 			t.Errorf("Service(%s) differs (-want +got):\n%s", name, diff)
 		}
 	}

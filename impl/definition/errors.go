@@ -30,16 +30,16 @@ func (e *FieldError) Unwrap() error { return e.Err }
 // Deprecated: Use [FieldError].
 type Mistake = FieldError
 
-// within returns err as a FieldError with key prepended to its path, and text, if not empty, prepended
+// prependPath returns err as a FieldError with key prepended to its path, and prefix, if not empty, prepended
 // to its message.
-func within(err error, key, text string) *FieldError {
+func prependPath(err error, key, prefix string) *FieldError {
 	path := []string{key}
 	if inner, ok := err.(*FieldError); ok {
 		path = append(path, inner.Path...)
 		err = inner.Err
 	}
-	if text != "" {
-		err = fmt.Errorf("%s: %w", text, err)
+	if prefix != "" {
+		err = fmt.Errorf("%s: %w", prefix, err)
 	}
 	return &FieldError{Path: path, Err: err}
 }
@@ -59,39 +59,39 @@ type errorList struct {
 	errs []error
 }
 
-func (m *errorList) err() error {
-	if m.from == Body && len(m.errs) > 0 {
-		return m.errs[0]
+func (l *errorList) err() error {
+	if l.from == Body && len(l.errs) > 0 {
+		return l.errs[0]
 	}
-	return errors.Join(m.errs...)
+	return errors.Join(l.errs...)
 }
 
-// add records an error in the value of a key. An error that has its own path keeps it.
-func (m *errorList) add(key string, err error) {
+// add records an error in the value of a key. For a file, the key is prepended to the error's path.
+func (l *errorList) add(key string, err error) {
 	for _, e := range fault.All(err) {
-		switch _, inner := e.(*FieldError); {
-		case m.from == Body && errors.As(e, new(unknownField)):
-			m.errs = append(m.errs, e) // without a prefix, as in Consul
-		case m.from == Body:
-			m.errs = append(m.errs, fmt.Errorf("%s: %w", key, e))
-		case inner:
-			m.errs = append(m.errs, within(e, key, ""))
+		switch _, hasPath := e.(*FieldError); {
+		case l.from == Body && errors.As(e, new(unknownField)):
+			l.errs = append(l.errs, e) // without a prefix, as in Consul
+		case l.from == Body:
+			l.errs = append(l.errs, fmt.Errorf("%s: %w", key, e))
+		case hasPath:
+			l.errs = append(l.errs, prependPath(e, key, ""))
 		default:
-			m.errs = append(m.errs, within(e, key, key))
+			l.errs = append(l.errs, prependPath(e, key, key))
 		}
 	}
 }
 
-// decode decodes tree, whose keys are normalized, into the struct into, and records the errors. original
-// has the keys as the user wrote them, for error messages.
-func (m *errorList) decode(tree, original map[string]any, into any) {
-	if m.from == Body {
+// decode decodes tree, whose keys are normalized, into the struct that target points to, and records the errors.
+// original has the keys as the user wrote them, for error messages.
+func (l *errorList) decode(tree, original map[string]any, target any) {
+	if l.from == Body {
 		if len(tree) > maxErrors { // bound the work: no definition has this many keys, so an unknown one remains
 			for _, key := range slices.Sorted(maps.Keys(tree))[maxErrors:] {
 				delete(tree, key)
 			}
 		}
-		m.errs = append(m.errs, decode(tree, into, m.from, func(name string, err error) error {
+		l.errs = append(l.errs, decode(tree, target, l.from, func(name string, err error) error {
 			if err == nil {
 				return unknownField(originalKey(name, original))
 			}
@@ -100,30 +100,31 @@ func (m *errorList) decode(tree, original map[string]any, into any) {
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(tree)) { // one at a time, so that no error hides another
-		if len(m.errs) >= maxErrors {
+		if len(l.errs) >= maxErrors {
 			return
 		}
-		m.errs = append(m.errs, decode(map[string]any{key: tree[key]}, into, m.from, func(name string, err error) error {
-			name = originalKey(name, original)
-			if err == nil && (key == "connect" || key == "proxy") {
-				return nil // tolerate unknown service mesh settings
-			}
-			if err == nil {
-				err = fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name, keysOf(into)))
-			} else {
-				err = fmt.Errorf("%s: %w", name, describeType(err))
-			}
-			return &FieldError{strings.Split(name, "."), err}
-		})...)
+		l.errs = append(l.errs, decode(map[string]any{key: tree[key]}, target, l.from,
+			func(name string, err error) error {
+				name = originalKey(name, original)
+				if err == nil && (key == "connect" || key == "proxy") {
+					return nil // tolerate unknown service mesh settings
+				}
+				if err == nil {
+					err = fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name, keysOf(target)))
+				} else {
+					err = fmt.Errorf("%s: %w", name, describeType(err))
+				}
+				return &FieldError{strings.Split(name, "."), err}
+			})...)
 	}
 }
 
 // decode decodes a tree and returns the result of describe for each problem. It passes describe the
 // error for an invalid value, and nil for an unknown key.
-func decode(tree map[string]any, into any, from Source, describe func(name string, err error) error) []error {
+func decode(tree map[string]any, target any, from Source, describe func(name string, err error) error) []error {
 	var meta mapstructure.Metadata
 	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
-		Result:     into,
+		Result:     target,
 		Metadata:   &meta,
 		MatchName:  func(key, field string) bool { return strings.EqualFold(strings.ReplaceAll(key, "_", ""), field) },
 		DecodeHook: mapstructure.ComposeDecodeHookFunc(verbatim, from.unwrap, from.duration),
