@@ -76,7 +76,7 @@ func folded(members []api.Member) map[string]bool {
 	return names
 }
 
-// warnExcluded logs, once, live agents that stay out of the catalog.
+// warnExcluded logs the live agents that are newly excluded from the catalog.
 func (d *Duties) warnExcluded(others []api.Member) {
 	alive := slices.DeleteFunc(slices.Clone(others), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
 	for _, m := range d.memberHistory.exclude(alive) {
@@ -88,7 +88,7 @@ func (d *Duties) warnExcluded(others []api.Member) {
 }
 
 // handleAbsence handles a node with the check serfHealth that gossip does not list. It returns false
-// until the node has been removed or its check is critical.
+// until the node has been removed or its check is critical, unless the grace period of a restore protects the node.
 func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done bool) {
 	if c.CreateIndex < d.graceIndex() {
 		return true // its agent may not have moved to this cluster yet
@@ -148,12 +148,12 @@ func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners,
 		}
 		return rank
 	}
-	best := slices.Clone(members)
-	slices.SortStableFunc(best, func(a, b api.Member) int { return rank(b) - rank(a) })
+	ranked := slices.Clone(members)
+	slices.SortStableFunc(ranked, func(a, b api.Member) int { return rank(b) - rank(a) })
 	ids := map[string]bool{}
 	names := map[string]bool{}
 	won := map[string]bool{}
-	for _, m := range best {
+	for _, m := range ranked {
 		if id, name := m.Tags["id"], fold(m.Name); !ids[id] && !names[name] {
 			ids[id] = id != ""
 			names[name] = true

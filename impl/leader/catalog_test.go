@@ -87,21 +87,22 @@ func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 					names(winners), names(others), names(members))
 			}
 			next := map[string]api.Node{}
-			by := map[string]api.Member{}
+			byID := map[string]api.Member{}
 			for _, m := range winners {
 				id := m.Tags["id"]
-				if _, dup := by[id]; dup {
+				if _, dup := byID[id]; dup {
 					t.Fatalf("resolveConflicts(%q) = %q with the ID %s twice, want unique IDs",
 						names(members), names(winners), id)
 				}
-				by[id], next[m.Name] = m, api.Node{Node: m.Name, ID: id}
+				byID[id], next[m.Name] = m, api.Node{Node: m.Name, ID: id}
 			}
 			for _, m := range members {
 				id := m.Tags["id"]
 				alive := m.Status == gossip.StatusAlive
-				if alive && by[id].Status != gossip.StatusAlive || alive && nodes[m.Name].ID == id && nodes[by[id].Name].ID != id {
+				if alive && byID[id].Status != gossip.StatusAlive ||
+					alive && nodes[m.Name].ID == id && nodes[byID[id].Name].ID != id {
 					t.Fatalf("resolveConflicts(%q) gave the ID %s to %s, want the live member %s to keep it",
-						names(members), id, by[id].Name, m.Name)
+						names(members), id, byID[id].Name, m.Name)
 				}
 			}
 			if second, _ := resolveConflicts(members, next); names(second) != names(winners) {

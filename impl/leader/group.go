@@ -18,7 +18,7 @@ type group struct {
 func newGroup(d *Duties) *group { return &group{Duties: d, history: newHistory()} }
 
 // sync makes the changes that are possible now. It returns false, so that it soon runs again, if more may
-// follow: after any change, while a server waits for its vote, and while two or more voters have failed.
+// follow: if it planned any change, while the group has a non-voter, and while two or more voters have failed.
 func (g *group) sync(ctx context.Context) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {
@@ -58,7 +58,7 @@ func (g *group) apply(c change) error {
 	return g.Server.SetServer(c.server)
 }
 
-// admissible checks a server's raft group before the server is added. A server that does not respond
+// admissible reports whether a server may be added, by querying its raft group. A server that does not respond
 // would only make majorities harder to reach. A server with a group of entirely other servers
 // belongs to another cluster, and would lose its data here.
 func (g *group) admissible(ctx context.Context, members []consensus.Server, c change) bool {
@@ -81,8 +81,8 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 
 // promote makes non-voters into voters, once they have all writes acknowledged before their
 // start. (A voter without these entries would help to lose them; Ongaro's thesis, section 4.2.1.)
-// If the group has Expect voters, a non-voter must also have been healthy for the stabilization period.
-// promote returns true if there were no non-voters.
+// If the group has Expect voters, a non-voter must also have been caught up for the stabilization period.
+// promote reports whether the group had no non-voters.
 func (g *group) promote(ctx context.Context, stabilization time.Duration) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {
@@ -97,18 +97,18 @@ func (g *group) promote(ctx context.Context, stabilization time.Duration) (done 
 	done = true
 	for _, m := range members {
 		if m.Voter {
-			delete(g.healthy, m.ID)
+			delete(g.caughtUp, m.ID)
 			continue
 		}
 		done = false
 		if !g.Server.CaughtUp(ctx, m) {
-			delete(g.healthy, m.ID)
+			delete(g.caughtUp, m.ID)
 			continue
 		}
-		if g.healthy[m.ID].IsZero() {
-			g.healthy[m.ID] = time.Now()
+		if g.caughtUp[m.ID].IsZero() {
+			g.caughtUp[m.ID] = time.Now()
 		}
-		if voters >= g.Expect && time.Since(g.healthy[m.ID]) < stabilization {
+		if voters >= g.Expect && time.Since(g.caughtUp[m.ID]) < stabilization {
 			continue
 		}
 		g.Logger.Info("promoting a server to voter: it has caught up", "id", m.ID, "address", m.Address)

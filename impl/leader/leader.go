@@ -6,7 +6,7 @@
 //   - group.go syncs the raft group with the servers in gossip (Consul: autopilot); plan.go
 //     decides about the changes.
 //   - catalog.go syncs the catalog's nodes with the members in gossip; member_history.go distinguishes former
-//     members from nodes that this server has not seen yet; newcomers.go adds new ones.
+//     members from nodes that this server has not seen yet; newcomers.go lets new members register themselves.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
 //   - restore.go ends the grace period of a restore, and discards an unfinished one.
@@ -36,7 +36,8 @@ type Server interface {
 
 	// Members lists the members of the gossip pool.
 	Members() []api.Member
-	// Servers lists the servers of this datacenter among them, including this one.
+	// Servers lists the servers of this datacenter among them, including this one. It omits new servers that
+	// must not join the raft group because they lack the required ACL support.
 	Servers() []gossip.Server
 
 	// Group lists the raft group.
@@ -97,7 +98,7 @@ func New(c Config) *Duties {
 
 // duty is a task that is repeated during a leadership term.
 type duty struct {
-	run      func(context.Context) (done bool) // if not done, it is repeated after retryPause
+	run      func(context.Context) (done bool) // if not done, it is repeated within retryPause
 	interval time.Duration
 	due      <-chan struct{} // receives when the task is due earlier; may be nil
 }

@@ -69,7 +69,7 @@ func (s *server) GroupOf(ctx context.Context, _ string) ([]consensus.Server, err
 
 func (s *server) CaughtUp(context.Context, consensus.Server) bool { return true }
 
-// newServer returns a server with sessions of a node. Their TTL is 10 s.
+// newServer returns a server with the given sessions, all on one node and with a TTL of 10 s.
 func newServer(t *testing.T, sessions ...string) *server {
 	state, err := fsm.New(slog.New(slog.DiscardHandler), func(string, time.Duration) {})
 	if err != nil {
@@ -129,7 +129,7 @@ func TestUnresponsiveServerDoesNotDelaySessionExpiry(t *testing.T) {
 	})
 }
 
-// interruptedServer is a server that loses its leadership while a session's end is being committed.
+// interruptedServer is a server that loses its leadership while a session's destruction is being committed.
 type interruptedServer struct {
 	*server
 	applied bool // the next leader commits the session's destruction
@@ -145,16 +145,16 @@ func (s interruptedServer) Commit(ctx context.Context, t fsm.Type, request any) 
 	return fault.Wrap(fault.Unknown, ctx.Err())
 }
 
-// TestRenewalWhileLeadershipChanges renews a session that began to end in an earlier term of the same server.
+// TestRenewalWhileLeadershipChanges renews a session whose destruction began in an earlier term of the same server.
 func TestRenewalWhileLeadershipChanges(t *testing.T) {
-	for name, applied := range map[string]bool{"the end was committed": true, "the end was lost": false} {
+	for name, applied := range map[string]bool{"destruction committed": true, "destruction lost": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := interruptedServer{newServer(t, "x"), applied}
 				duties, end := lead(t, s, s.state.Store())
 				time.Sleep(25 * time.Second)
 				if found, err := duties.RenewSession("x"); fault.Of(err) != fault.Unknown {
-					t.Errorf("RenewSession() while its end is being committed = %v, %v; want fault.Unknown", found, err)
+					t.Errorf("RenewSession() during the destruction = %v, %v; want fault.Unknown", found, err)
 				}
 				end()
 				if found, err := duties.RenewSession("x"); fault.Of(err) != fault.Unknown {
@@ -173,13 +173,13 @@ func TestRenewalWhileLeadershipChanges(t *testing.T) {
 // the catalog lacks.
 type shortTermServer struct {
 	*server
-	lose    context.CancelFunc
+	endTerm context.CancelFunc
 	commits atomic.Int32
 }
 
 func (s *shortTermServer) Commit(ctx context.Context, t fsm.Type, request any) error {
 	s.commits.Add(1)
-	s.lose()
+	s.endTerm()
 	return s.server.Commit(ctx, t, request)
 }
 
@@ -191,8 +191,8 @@ func (s *shortTermServer) Members() []api.Member {
 }
 
 func TestNoCommandAfterTerm(t *testing.T) {
-	term, lose := context.WithCancel(t.Context())
-	s := &shortTermServer{server: newServer(t), lose: lose}
+	term, endTerm := context.WithCancel(t.Context())
+	s := &shortTermServer{server: newServer(t), endTerm: endTerm}
 	duties := newDuties(s, s.state.Store())
 	duties.Begin()
 	duties.Run(term)
@@ -275,13 +275,13 @@ func TestAbsentNodeFailsUnlessDeregistered(t *testing.T) {
 	})
 }
 
-// departed is a server with a former member in its gossip pool.
-type departed struct {
+// formerMemberServer is a server with a former member in its gossip pool.
+type formerMemberServer struct {
 	*server
 	members []api.Member
 }
 
-func (s departed) Members() []api.Member { return s.members }
+func (s formerMemberServer) Members() []api.Member { return s.members }
 
 func TestNodeWithNameOfFormerMember(t *testing.T) {
 	member := func(name string, status int) api.Member {
@@ -301,10 +301,10 @@ func TestNodeWithNameOfFormerMember(t *testing.T) {
 		{"a node without an agent", api.RegisterRequest{Node: "A"}, true},
 		{"a node without an agent, with an ID", api.RegisterRequest{ID: "2", Node: "a"}, true},
 	} {
-		for how, members := range map[string][]api.Member{"left": left, "renamed": renamed} {
-			t.Run(c.name+", "+how, func(t *testing.T) {
+		for cause, members := range map[string][]api.Member{"left": left, "renamed": renamed} {
+			t.Run(c.name+", "+cause, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					s := departed{newServer(t), members}
+					s := formerMemberServer{newServer(t), members}
 					if err := s.Commit(t.Context(), fsm.RegisterType, c.node); err != nil {
 						t.Fatal(err)
 					}
@@ -321,17 +321,17 @@ func TestNodeWithNameOfFormerMember(t *testing.T) {
 	}
 }
 
-// withMembers is a server with members in its gossip pool.
-type withMembers struct {
+// membersServer is a server with members in its gossip pool.
+type membersServer struct {
 	*server
 	members []api.Member
 }
 
-func (s withMembers) Members() []api.Member { return s.members }
+func (s membersServer) Members() []api.Member { return s.members }
 
 func TestNewNodeHasMetadata(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := withMembers{server: newServer(t)}
+		s := membersServer{server: newServer(t)}
 		want := map[string]map[string]string{
 			"s1": {"rack": "r1"},
 			"c2": {"rack": "r2"},
@@ -345,7 +345,7 @@ func TestNewNodeHasMetadata(t *testing.T) {
 		duties.Node = &api.Node{Meta: want["s1"]}
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
-		time.AfterFunc(time.Second, func() { // the agent of c1 stays silent
+		time.AfterFunc(time.Second, func() { // only c2 registers itself; c1 never does
 			commit := func(r api.RegisterRequest) error { return s.Commit(ctx, fsm.RegisterType, r) }
 			if err := duties.Register(api.RegisterRequest{Node: "c2", ID: "c2", NodeMeta: want["c2"]}, commit); err != nil {
 				t.Error(err)

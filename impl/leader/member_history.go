@@ -29,7 +29,7 @@ type absence int
 const (
 	undecided absence = iota // the node may still appear
 	dead                     // this server has never seen the node, which is presumed dead
-	removed                  // the node was a member, and is to be removed from the catalog
+	removed                  // the node was a member, or has been missing for the reconnect time: deregister it
 )
 
 // A node that does not appear counts as dead after deadAfterAbsence, which is longer than gossip

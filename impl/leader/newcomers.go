@@ -65,7 +65,8 @@ func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest
 		return err
 	}
 	if entry.Service != nil {
-		d.MembersChanged(d.Server.Members()) // the client may lack the right to add a server's service
+		// Let syncCatalog add a server's service, since the client may lack the right to.
+		d.MembersChanged(d.Server.Members())
 	} else {
 		d.Logger.Info("member joined, marking health alive", "member", r.Node)
 	}

@@ -12,16 +12,16 @@ import (
 // history is what the leader records about the servers between syncs. It includes former servers,
 // since gossip keeps no trace of removed members.
 type history struct {
-	known   map[string]gossip.Server // by ID
-	failed  map[string]time.Time     // when each failed voter was first seen as failed, by ID
-	healthy map[string]time.Time     // since when each non-voter has been caught up, by ID
+	known    map[string]gossip.Server // by ID
+	failed   map[string]time.Time     // when each failed voter was first seen as failed, by ID
+	caughtUp map[string]time.Time     // since when each non-voter has been caught up, by ID
 }
 
 func newHistory() history {
 	return history{
-		known:   map[string]gossip.Server{},
-		failed:  map[string]time.Time{},
-		healthy: map[string]time.Time{},
+		known:    map[string]gossip.Server{},
+		failed:   map[string]time.Time{},
+		caughtUp: map[string]time.Time{},
 	}
 }
 
@@ -156,9 +156,9 @@ func (h *history) removableDead(group []consensus.Server, byID map[string]gossip
 }
 
 // additions returns the changes that add live servers under their addresses. No two servers of a
-// group may have one address. So a server that has a live server's address but is not live there
-// must be removed first: it has moved, or its disk was lost and the live one is its successor with
-// a new ID.
+// group may have one address. So a server that is in the group under another, live server's address,
+// but is not alive there itself, must be removed first: it has moved, or its disk was lost and the live
+// one is its successor with a new ID.
 func additions(group []consensus.Server, seen []gossip.Server, byID map[string]gossip.Server, self string) []change {
 	var plan []change
 	group = slices.Clone(group)
@@ -171,10 +171,10 @@ func additions(group []consensus.Server, seen []gossip.Server, byID map[string]g
 	}
 	for progress := true; progress; {
 		progress = false
-		outdated := -1 // server in the group with an address that is now another's
+		outdated := -1 // index in group of a server whose address now belongs to another
 		for _, s := range live {
-			at := find(func(m consensus.Server) bool { return m.ID == s.ID })
-			if at >= 0 && group[at].Address == s.Address {
+			i := find(func(m consensus.Server) bool { return m.ID == s.ID })
+			if i >= 0 && group[i].Address == s.Address {
 				continue
 			}
 			if holder := find(func(m consensus.Server) bool { return m.Address == s.Address }); holder >= 0 {
@@ -185,9 +185,9 @@ func additions(group []consensus.Server, seen []gossip.Server, byID map[string]g
 				continue
 			}
 			next := consensus.Server{ID: s.ID, Address: s.Address}
-			if at >= 0 {
-				next.Voter = group[at].Voter
-				group = slices.Delete(group, at, at+1)
+			if i >= 0 {
+				next.Voter = group[i].Voter
+				group = slices.Delete(group, i, i+1)
 			}
 			group = append(group, next)
 			plan = append(plan, change{server: next, name: s.Name, reason: "it is alive"})

@@ -14,43 +14,43 @@ import (
 	"tribune/impl/gossip"
 )
 
-// voters parses "a b@9 c?": servers a, b (at another address) and c (without a vote).
-func voters(text string) []consensus.Server {
+// parseGroup parses "a b@9 c?": servers a, b (at another address) and c (without a vote).
+func parseGroup(text string) []consensus.Server {
 	var group []consensus.Server
 	for _, f := range strings.Fields(text) {
 		f, nonvoter := strings.CutSuffix(f, "?")
-		id, at, other := strings.Cut(f, "@")
-		if !other {
-			at = id
+		id, address, hasAddress := strings.Cut(f, "@")
+		if !hasAddress {
+			address = id
 		}
-		group = append(group, consensus.Server{ID: id, Address: at, Voter: !nonvoter})
+		group = append(group, consensus.Server{ID: id, Address: address, Voter: !nonvoter})
 	}
 	return group
 }
 
-// seen parses a list of servers in gossip, each ID[@ADDRESS][:STATUS], such as "a b:failed c@9:alive".
-func seen(text string) []gossip.Server {
+// parseGossip parses a list of servers in gossip, each ID[@ADDRESS][:STATUS], such as "a b:failed c@9:alive".
+func parseGossip(text string) []gossip.Server {
 	states := map[string]int{"": gossip.StatusAlive, "alive": gossip.StatusAlive, "leaving": gossip.StatusLeaving,
 		"left": gossip.StatusLeft, "failed": gossip.StatusFailed}
 	var found []gossip.Server
 	for _, f := range strings.Fields(text) {
 		f, state, _ := strings.Cut(f, ":")
-		id, at, other := strings.Cut(f, "@")
-		if !other {
-			at = id
+		id, address, hasAddress := strings.Cut(f, "@")
+		if !hasAddress {
+			address = id
 		}
-		found = append(found, gossip.Server{Name: "node-" + id, ID: id, Address: at, Status: states[state]})
+		found = append(found, gossip.Server{Name: "node-" + id, ID: id, Address: address, Status: states[state]})
 	}
 	return found
 }
 
-func show(plan []change) string {
+func formatPlan(plan []change) string {
 	var s []string
-	for _, t := range plan {
-		if t.remove {
-			s = append(s, "-"+t.server.ID)
+	for _, c := range plan {
+		if c.remove {
+			s = append(s, "-"+c.server.ID)
 		} else {
-			s = append(s, "+"+t.server.ID+"@"+t.server.Address)
+			s = append(s, "+"+c.server.ID+"@"+c.server.Address)
 		}
 	}
 	return strings.Join(s, " ")
@@ -69,23 +69,23 @@ func TestPlan(t *testing.T) {
 		{"one left", "a b c", "a b:left c", "", 3, "-b"},
 		{"one is leaving: not yet", "a b c", "a b:leaving c", "", 3, ""},
 		{"one failed: it may come back", "a b c", "a b:failed c", "", 3, ""},
-		{"one failed and another took its place", "a b c d", "a b:failed c d", "", 3, "-b"},
+		{"one failed and another replaced it", "a b c d", "a b:failed c d", "", 3, "-b"},
 		{"two failed, one was replaced: one is removed", "a b c d e f", "a b:failed c:failed d e f", "", 5, "-b"},
 		{"one of four failed after bootstrap", "a b c d", "a b:failed c d", "", 0, "-b"},
 		{"two of five failed in a group that grew from one", "a b c d e", "a b:failed c:failed d e", "", 1, "-b -c"},
 		{"a non-voter that failed", "a b c d?", "a b c d:failed", "", 3, "-d"},
 		{"failed ones stay in a group that grew from one", "a b c", "a b:failed c", "", 1, ""},
-		{"a lost disk: the same address, another identity", "a b c", "a x@b c", "", 3, "-b +x@b"},
+		{"a lost disk: the same address, another ID", "a b c", "a x@b c", "", 3, "-b +x@b"},
 		{"one moved to where another had been", "a b c", "a b@c c@9", "", 3, "+c@9 +b@c"},
 		{"two swapped addresses", "a b c", "a b@c c@b", "", 3, "-b +c@b +b@c"},
 		{"two claim one address: wait", "a b c", "a b c x@b", "", 3, ""},
 		{"a new server has the address of a failed one", "a b c", "a b:failed x@b c", "", 3, "-b +x@b"},
 		{"one failed, and one lost its address", "a b c d e f", "a b:failed x@c d e f", "", 5, "-c +x@c"},
-		{"forgotten by gossip", "a b c d", "a c d", "b:failed", 3, "-b"},
+		{"removed from gossip", "a b c d", "a c d", "b:failed", 3, "-b"},
 		{"not seen yet: the leader has just started", "a b c", "a", "", 3, ""},
 		{"renamed: its old name failed", "a b c", "a b:failed b c", "", 3, ""},
 		{"renamed: its old name comes last", "a b c", "a b c b:failed", "", 3, ""},
-		{"two claim one identity: the first counts", "a b c", "a b b@9 c", "", 3, ""},
+		{"two claim one ID: the first wins", "a b c", "a b b@9 c", "", 3, ""},
 		{"the leader never removes itself", "a b c", "a:left b c", "", 3, ""},
 		{"no live majority for a removal", "a b c", "a b:left c:failed", "", 3, ""},
 		{"a non-voter that left", "a b? c", "a b:left c", "", 3, "-b"},
@@ -93,8 +93,9 @@ func TestPlan(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := newHistory()
 			want := wantedSize(c.expect, api.AutopilotConfig{CleanupDeadServers: true})
-			h.plan(nil, seen(c.known), "a", want, time.Now())
-			if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, time.Now())); got != c.want {
+			h.plan(nil, parseGossip(c.known), "a", want, time.Now())
+			got := formatPlan(h.plan(parseGroup(c.group), parseGossip(c.seen), "a", want, time.Now()))
+			if got != c.want {
 				t.Errorf("plan(group %q, gossip %q) = %q, want %q", c.group, c.seen, got, c.want)
 			}
 		})
@@ -118,10 +119,11 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 		h := newHistory()
 		want := size{expect: c.expect}
 		now := time.Now()
-		if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, now)); got != "" {
+		if got := formatPlan(h.plan(parseGroup(c.group), parseGossip(c.seen), "a", want, now)); got != "" {
 			t.Errorf("%s: first plan() = %q, want no changes", c.name, got)
 		}
-		if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, now.Add(deadAfter))); got != c.want {
+		got := formatPlan(h.plan(parseGroup(c.group), parseGossip(c.seen), "a", want, now.Add(deadAfter)))
+		if got != c.want {
 			t.Errorf("%s: plan() after deadAfter = %q, want %q", c.name, got, c.want)
 		}
 	}
@@ -129,11 +131,11 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 
 func TestRemovalsTogetherKeepMinQuorum(t *testing.T) {
 	h := newHistory()
-	group := voters("a b c d e f g")
+	group := parseGroup("a b c d e f g")
 	want := size{expect: 5, minVoters: 5}
 	now := time.Now()
-	h.plan(group, seen("a b c:failed d:failed e f g"), "a", want, now)
-	got := show(h.plan(group, seen("a b:failed c:failed d:failed e f g"), "a", want, now.Add(deadAfter)))
+	h.plan(group, parseGossip("a b c:failed d:failed e f g"), "a", want, now)
+	got := formatPlan(h.plan(group, parseGossip("a b:failed c:failed d:failed e f g"), "a", want, now.Add(deadAfter)))
 	if got != "-b -c" {
 		t.Errorf("plan() with one newly failed and two dead servers of seven = %q, want %q", got, "-b -c")
 	}
@@ -145,37 +147,40 @@ func TestPlanKeepsLiveServersAndConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		states := []string{"alive", "failed", "left", "leaving"}
 		h := newHistory()
-		group := voters("a b c")
+		group := parseGroup("a b c")
 		want := size{expect: rapid.SampledFrom([]int{0, 1, 3, 5}).Draw(t, "expected")}
 		for range rapid.IntRange(1, 6).Draw(t, "rounds") {
-			now := "a"
+			members := "a"
 			for _, id := range strings.Fields("b c d e f") {
 				if rapid.Bool().Draw(t, id+" is a member") {
-					now += fmt.Sprintf(" %s@%d:%s", id, rapid.IntRange(1, 9).Draw(t, id+" at"),
-						rapid.SampledFrom(states).Draw(t, id+" is"))
+					members += fmt.Sprintf(" %s@%d:%s", id, rapid.IntRange(1, 9).Draw(t, id+" address"),
+						rapid.SampledFrom(states).Draw(t, id+" status"))
 				}
 			}
 			for pass := 0; ; pass++ {
-				plan := h.plan(group, seen(now), "a", want, time.Now())
+				plan := h.plan(group, parseGossip(members), "a", want, time.Now())
 				if len(plan) == 0 {
 					break
 				}
 				if pass == 10 {
-					t.Fatalf("members %q, group %v: plan() = %q after 10 passes, want no changes", now, group, show(plan))
+					t.Fatalf("members %q, group %v: plan() = %q after 10 passes, want no changes",
+						members, group, formatPlan(plan))
 				}
 				for _, p := range plan {
-					group = apply(t, group, seen(now), p)
+					group = apply(t, group, parseGossip(members), p)
 				}
 			}
 		}
 	})
 }
 
+// apply returns the group after a change. It fails the test if the change removes a live server.
 func apply(t *rapid.T, group []consensus.Server, members []gossip.Server, c change) []consensus.Server {
 	group = slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool {
 		if m.ID == c.server.ID && c.remove {
 			for _, q := range members {
-				if q.ID == m.ID && q.Status == gossip.StatusAlive && q.Address == m.Address && !shared(members, q) {
+				if q.ID == m.ID && q.Status == gossip.StatusAlive && q.Address == m.Address &&
+					!sharesAddress(members, q) {
 					t.Fatalf("plan() removes %s, which is alive at %s (reason: %s); want it kept",
 						m.ID, m.Address, c.reason)
 				}
@@ -189,8 +194,8 @@ func apply(t *rapid.T, group []consensus.Server, members []gossip.Server, c chan
 	return group
 }
 
-// shared reports whether another live member claims the same address; one of them must then be removed.
-func shared(members []gossip.Server, p gossip.Server) bool {
+// sharesAddress reports whether another live member claims the same address; the plan may then remove either.
+func sharesAddress(members []gossip.Server, p gossip.Server) bool {
 	return slices.ContainsFunc(members, func(q gossip.Server) bool {
 		return q.ID != p.ID && q.Address == p.Address && q.Status == gossip.StatusAlive
 	})
@@ -201,7 +206,7 @@ func TestDisjoint(t *testing.T) {
 		ours, theirs string
 		want         bool
 	}{{"a b c", "", false}, {"a b c", "c d e", false}, {"a b c", "d e", true}, {"a", "a@9", false}} {
-		if got := disjoint(voters(c.ours), voters(c.theirs)); got != c.want {
+		if got := disjoint(parseGroup(c.ours), parseGroup(c.theirs)); got != c.want {
 			t.Errorf("disjoint(%q, %q) = %v, want %v", c.ours, c.theirs, got, c.want)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 const (
 	minCriticalLimit = time.Minute // shortest time limit, as in Consul's agents
-	criticalParts    = 8           // how many times the elapsed time is recorded per time limit
+	recordsPerLimit  = 8           // how many times the elapsed time is recorded per time limit
 )
 
 // criticalServices removes services without an agent whose checks are critical for too long. The
@@ -83,7 +83,7 @@ func (c criticalChecks) updates(all []api.HealthCheck, now time.Time) []api.Crit
 		update := api.CriticalTimeNote{Node: check.Node, CheckID: check.CheckID, CriticalTime: check.CriticalTime}
 		elapsed := now.Sub(c[key].at)
 		update.CriticalTime.Lasted += elapsed
-		if update.Over = update.CriticalTime.Lasted >= limit; update.Over || elapsed >= limit/criticalParts {
+		if update.Over = update.CriticalTime.Lasted >= limit; update.Over || elapsed >= limit/recordsPerLimit {
 			updates = append(updates, update)
 		}
 	}

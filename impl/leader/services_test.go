@@ -14,27 +14,27 @@ func TestCriticalTimeContinuesAfterNewLeader(t *testing.T) {
 	c := api.HealthCheck{Node: "n", CheckID: "c", ServiceID: "s", CriticalTime: api.CriticalTime{Since: 7}}
 	c.Definition.DeregisterCriticalServiceAfter = api.Duration(8 * time.Minute)
 	start := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
-	w := criticalChecks{}
+	checks := criticalChecks{}
 	updatesAfter := func(after time.Duration) string {
 		var text []string
-		updates := w.updates([]api.HealthCheck{c}, start.Add(after))
+		updates := checks.updates([]api.HealthCheck{c}, start.Add(after))
 		for _, n := range updates {
 			text = append(text, fmt.Sprint(n.CriticalTime.Since, " ", n.CriticalTime.Lasted, " ", n.Over))
 			c.CriticalTime = n.CriticalTime
 		}
-		w.markRecorded(updates, start.Add(after))
+		checks.markRecorded(updates, start.Add(after))
 		return strings.Join(text, ", ")
 	}
 	for _, s := range []struct {
 		after time.Duration
 		want  string
-		then  func()
+		next  func()
 	}{
 		{0, "", nil},
 		{59 * time.Second, "", nil},
 		{60 * time.Second, "7 1m0s false", nil},
 		{119 * time.Second, "", nil},
-		{125 * time.Second, "7 2m5s false", func() { w = criticalChecks{} }}, // another leader
+		{125 * time.Second, "7 2m5s false", func() { checks = criticalChecks{} }}, // another leader
 		{time.Hour, "", nil},
 		{time.Hour + 5*time.Minute, "7 7m5s false", nil},
 		{time.Hour + 5*time.Minute + 54*time.Second, "", nil},
@@ -46,8 +46,8 @@ func TestCriticalTimeContinuesAfterNewLeader(t *testing.T) {
 		if got := updatesAfter(s.after); got != s.want {
 			t.Errorf("updates() after %v = %q, want %q", s.after, got, s.want)
 		}
-		if s.then != nil {
-			s.then()
+		if s.next != nil {
+			s.next()
 		}
 	}
 }

@@ -118,7 +118,8 @@ func (l *leases) begin() {
 	l.due = map[string]time.Time{}
 }
 
-// expired returns the IDs of the sessions whose leases have expired.
+// expired returns the IDs of the sessions whose leases have expired. It starts a lease for each new session
+// with a TTL, and drops the leases of sessions that are not in all.
 func (l *leases) expired(all []api.Session, now time.Time) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"tribune/impl/api"
 )
 
-func TestSessionAfterFailedEndCanBeRenewed(t *testing.T) {
+func TestSessionCanBeRenewedAfterFailedDestroy(t *testing.T) {
 	var l leases
 	s := api.Session{ID: "x", TTL: "10s"}
 	renewed := func(now time.Time) bool {

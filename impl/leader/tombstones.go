@@ -16,9 +16,10 @@ const tombstoneTTL = 15 * time.Minute
 // time, so the duty records when the state reached certain indexes.
 type tombstones struct {
 	*Duties
-	reached []mark
+	marks []mark
 }
 
+// mark records that the state had reached an index at a time.
 type mark struct {
 	at    time.Time
 	index uint64
@@ -27,15 +28,15 @@ type mark struct {
 func newTombstones(d *Duties) *tombstones { return &tombstones{Duties: d} }
 
 // due records the latest index, and returns the index up to which all entries are older than
-// tombstoneTTL, 0 if there is none.
+// tombstoneTTL, or 0 if that index has not advanced since the last call.
 func (t *tombstones) due(now time.Time, latest uint64) uint64 {
-	if n := len(t.reached); latest > 0 && (n == 0 || t.reached[n-1].index < latest) {
-		t.reached = append(t.reached, mark{now, latest})
+	if n := len(t.marks); latest > 0 && (n == 0 || t.marks[n-1].index < latest) {
+		t.marks = append(t.marks, mark{now, latest})
 	}
 	var due uint64
-	for len(t.reached) > 0 && now.Sub(t.reached[0].at) >= tombstoneTTL {
-		due = t.reached[0].index
-		t.reached = t.reached[1:]
+	for len(t.marks) > 0 && now.Sub(t.marks[0].at) >= tombstoneTTL {
+		due = t.marks[0].index
+		t.marks = t.marks[1:]
 	}
 	return due
 }
@@ -55,7 +56,7 @@ func (t *tombstones) remove(ctx context.Context) (done bool) {
 		if ctx.Err() == nil {
 			t.Logger.Warn("could not remove old tombstones", "error", err)
 		}
-		t.reached = append([]mark{{time.Now().Add(-tombstoneTTL), due}}, t.reached...) // retry at the next run
+		t.marks = append([]mark{{time.Now().Add(-tombstoneTTL), due}}, t.marks...) // retry at the next run
 		return false
 	}
 	return true

@@ -7,7 +7,7 @@ import (
 
 func TestTombstonesAreDueAfterTheirTTL(t *testing.T) {
 	start := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
-	var old tombstones
+	var ts tombstones
 	for _, c := range []struct {
 		after  time.Duration
 		latest uint64
@@ -24,7 +24,7 @@ func TestTombstonesAreDueAfterTheirTTL(t *testing.T) {
 		{2 * time.Hour, 30, 30},
 		{3 * time.Hour, 30, 0},
 	} {
-		got := old.due(start.Add(c.after), c.latest)
+		got := ts.due(start.Add(c.after), c.latest)
 		if got != c.want {
 			t.Errorf("due(after %v, latest %d) = %d, want %d", c.after, c.latest, got, c.want)
 		}

@@ -44,12 +44,12 @@ func New(a Authority, times api.QueryTimes) *Certificates {
 	return &Certificates{authority: a, times: times, certs: map[cacheKey]*cachedCert{}}
 }
 
-// retryDelay is the pause before the next request to servers that did not respond.
+// retryDelay is the pause after a failed request to the servers.
 const retryDelay = time.Second
 
 // Leaf returns the certificate of a service, which need not be registered. If o.MinQueryIndex is the
 // index of the current certificate, Leaf blocks until that certificate is renewed, because it is due or
-// the active root has changed, or until the wait time ends. While no server responds, it returns the
+// the active root has changed, or until the wait time ends. If a renewal fails, it returns the
 // cached certificate until that expires. The authority of o.Datacenter signs the certificate.
 func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOptions) (api.CALeaf, error) {
 	key := cacheKey{service: service}
@@ -77,7 +77,8 @@ func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOpti
 	}
 }
 
-// entry returns the cache entry for key. When it adds one, it removes the expired ones.
+// entry returns the cache entry for key. When it adds one, it removes the entries that have no
+// valid certificate and are not in use.
 func (c *Certificates) entry(key cacheKey) *cachedCert {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -83,9 +83,9 @@ func TestRenewalWhenDueAndAfterRootRotation(t *testing.T) {
 		var a authority
 		a.rotate(t)
 		certs := leaf.New(&a, api.QueryTimes{Max: 1000 * time.Hour})
-		get := func(after uint64) api.CALeaf {
+		get := func(index uint64) api.CALeaf {
 			t.Helper()
-			l, err := certs.Leaf(t.Context(), "web", api.QueryOptions{MinQueryIndex: after, MaxQueryTime: 1000 * time.Hour})
+			l, err := certs.Leaf(t.Context(), "web", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: 1000 * time.Hour})
 			if err != nil {
 				t.Fatal(err)
 			}

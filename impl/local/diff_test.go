@@ -32,7 +32,7 @@ func TestForeignCatalogChangesAreReverted(t *testing.T) {
 			EnableTagOverride: true, Weights: api.Weights{Passing: 1, Warning: 1}}})
 		a.catalog.take()
 		time.Sleep(2 * time.Minute)
-		// The last direct registration also cleared the node's metadata.
+		// The last direct registration also cleared the node's metadata, which the registration of web1 restores.
 		a.wantWrites("deregister stray, register web1 with alive critical, deregister lost")
 		if n := a.Services(); n[0].ID != "db" || !slices.Equal(n[0].Tags, []string{"b"}) {
 			t.Errorf("Services() = %+v, want db with tag b first", n)
@@ -94,7 +94,7 @@ func TestStartComparesBeforeWriting(t *testing.T) {
 			if _, err := a.catalog.Register(t.Context(), r); err != nil {
 				t.Fatal(err)
 			}
-			a.restart(local.Definitions{Checks: []api.CheckDefinition{named("up")}})
+			a.restart(local.Definitions{Checks: []api.CheckDefinition{namedHTTP("up")}})
 			if n := a.Services(); !slices.Equal(n[0].Tags, []string{"b"}) {
 				t.Errorf("Services() = %+v, want tag b", n)
 			}

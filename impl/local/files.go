@@ -46,7 +46,7 @@ func (f files) saveService(d api.ServiceDefinition) error {
 
 func (f files) saveCheck(d api.CheckDefinition) error { return f.save(checksDir, d.CheckID, d) }
 
-// concurrentWrites is the number of files written at a time. Concurrency pays because
+// concurrentWrites is the number of files written at a time. Concurrency helps because
 // file systems batch concurrent fsyncs into one journal commit.
 const concurrentWrites = 32
 
@@ -138,11 +138,11 @@ func readAll[Record any, Pointer interface {
 	*Record
 	record
 }](f files, dir string) (found []Record, complete bool, err error) {
-	at := path.Join(f.dir, dir)
-	if err := system.MakeDir(at, 0o700); err != nil {
+	dirPath := path.Join(f.dir, dir)
+	if err := system.MakeDir(dirPath, 0o700); err != nil {
 		return nil, false, err
 	}
-	entries, err := os.ReadDir(at)
+	entries, err := os.ReadDir(dirPath)
 	if err != nil {
 		return nil, false, err
 	}
@@ -152,7 +152,7 @@ func readAll[Record any, Pointer interface {
 			continue
 		}
 		var r Record
-		name := path.Join(at, e.Name())
+		name := path.Join(dirPath, e.Name())
 		b, err := os.ReadFile(name)
 		if err == nil {
 			err = json.Unmarshal(b, &r)

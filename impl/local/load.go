@@ -20,8 +20,8 @@ type Definitions struct {
 // directory. Services come first, since a check may refer to any of them. The configuration
 // overrides registrations on disk.
 func (s *State) load(d Definitions) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	if err := s.defineServices(d.Services); err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (s *State) loadServices() (complete bool, err error) {
 	}
 	for _, stored := range services {
 		r := stored.ServiceDefinition
-		if s.has(r.ID) {
+		if s.hasService(r.ID) {
 			err = errors.Join(err, s.files.deleteService(r.ID))
 			continue
 		}
@@ -52,13 +52,13 @@ func (s *State) loadServices() (complete bool, err error) {
 			complete = false
 			continue
 		}
-		s.insert(&service{NodeService: instance(r), token: r.Token})
+		s.insert(&service{NodeService: toNodeService(r), token: r.Token})
 	}
 	return complete, err
 }
 
 // loadChecks registers the checks on disk. Checks of a missing service are removed, but only if all
-// services could be read: an unreadable one may come back.
+// services could be loaded (complete): an unreadable one may be readable at the next start.
 func (s *State) loadChecks(complete bool) error {
 	checks, _, err := readAll[storedCheck](s.files, checksDir)
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *State) loadChecks(complete bool) error {
 	}
 	for _, stored := range checks {
 		c := stored.CheckDefinition
-		orphaned := c.ServiceID != "" && !s.has(c.ServiceID)
+		orphaned := c.ServiceID != "" && !s.hasService(c.ServiceID)
 		if s.checks[c.CheckID] != nil || orphaned && complete {
 			err = errors.Join(err, s.files.deleteOrphanCheck(c.CheckID))
 			continue
@@ -105,14 +105,14 @@ func (s *State) loadTTLResults() error {
 	if err != nil {
 		return err
 	}
-	for _, f := range results {
-		c := s.checks[f.ID]
-		if c == nil || c.probe == nil || c.definition.TTL == 0 || time.Now().After(f.Until) {
-			err = errors.Join(err, s.files.remove(ttlResultsDir, f.ID))
+	for _, r := range results {
+		c := s.checks[r.ID]
+		if c == nil || c.probe == nil || c.definition.TTL == 0 || time.Now().After(r.Until) {
+			err = errors.Join(err, s.files.remove(ttlResultsDir, r.ID))
 			continue
 		}
-		if _, invalid := c.probe.Touch(f.Status, f.Output); invalid != nil {
-			s.log.Error("ignoring an invalid check result on disk", "check", f.ID, "error", invalid)
+		if _, invalid := c.probe.Touch(r.Status, r.Output); invalid != nil {
+			s.log.Error("ignoring an invalid check result on disk", "check", r.ID, "error", invalid)
 		}
 	}
 	return err
@@ -140,8 +140,8 @@ func (s *State) defineChecks(list []api.CheckDefinition) error {
 // ones are removed. Registrations made through the API under other IDs stay, including checks of services
 // that the configuration still defines.
 func (s *State) Reload(d Definitions) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	if err := Validate(s.prober, d); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func TestConfigurationOverridesDisk(t *testing.T) {
 	})
 }
 
-func TestReloadChangesOnlyNewDefinitions(t *testing.T) {
+func TestReloadAppliesOnlyDifferences(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		disk := api.CheckDefinition{Name: "disk", HTTP: "x"}
 		a.restart(local.Definitions{
@@ -76,7 +76,7 @@ func TestReloadDeregistersRemovedCheck(t *testing.T) {
 func TestConfiguredCheckOfServiceOnDisk(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(), false))
-		up := named("up")
+		up := namedHTTP("up")
 		up.ServiceID = "web1"
 		fromConfig := local.Definitions{Checks: []api.CheckDefinition{up}}
 		a.must(a.Reload(fromConfig))
@@ -89,14 +89,14 @@ func TestConfiguredCheckOfServiceOnDisk(t *testing.T) {
 
 func TestReloadKeepsOtherChecksOfService(t *testing.T) {
 	withAgent(t, func(a *agent) {
-		ofWeb := func(c api.CheckDefinition) api.CheckDefinition {
+		forWeb := func(c api.CheckDefinition) api.CheckDefinition {
 			c.ServiceID = "web1"
 			return c
 		}
 		fromConfig := local.Definitions{Services: []api.ServiceDefinition{web(http("inside"))},
-			Checks: []api.CheckDefinition{ofWeb(named("beside")), ofWeb(named("old"))}}
+			Checks: []api.CheckDefinition{forWeb(namedHTTP("beside")), forWeb(namedHTTP("old"))}}
 		a.restart(fromConfig)
-		a.must(a.AddCheck(ofWeb(named("api"))))
+		a.must(a.AddCheck(forWeb(namedHTTP("api"))))
 		for _, id := range []string{"inside", "beside", "api"} {
 			a.UpdateCheck(id, api.HealthPassing, "fine")
 		}
@@ -113,15 +113,15 @@ func TestReloadKeepsOtherChecksOfService(t *testing.T) {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
 		// A check may move between a service's definition and the top level.
-		a.must(a.Reload(local.Definitions{Services: []api.ServiceDefinition{web(named("beside"))},
-			Checks: []api.CheckDefinition{ofWeb(named("inside"))}}))
+		a.must(a.Reload(local.Definitions{Services: []api.ServiceDefinition{web(namedHTTP("beside"))},
+			Checks: []api.CheckDefinition{forWeb(namedHTTP("inside"))}}))
 		if got, want := a.summary(), "web1[api=passing beside=passing inside=passing] node[]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})
 }
 
-func named(id string) api.CheckDefinition {
+func namedHTTP(id string) api.CheckDefinition {
 	c := http(id)
 	c.Name = id
 	return c

@@ -11,7 +11,7 @@
 //   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them.
 //   - files.go keeps registrations across restarts; stored.go also reads Consul's.
 //
-// A running check is a Probe. The Prober that makes probes is passed in.
+// A running check is a Probe. The Prober that creates probes is passed in.
 package local
 
 import (
@@ -42,12 +42,12 @@ type Probe interface {
 	Touch(status, output string) (kept string, err error)
 }
 
-// Prober makes probes.
+// Prober creates probes.
 type Prober interface {
 	// Validate returns an error for an invalid definition; fromConfig is set for definitions of the
 	// configuration.
 	Validate(d api.CheckDefinition, fromConfig bool) error
-	// Start runs a check until it is stopped.
+	// Start starts a probe, which runs until it is stopped.
 	Start(api.CheckDefinition) (Probe, error)
 }
 
@@ -76,12 +76,12 @@ type State struct {
 	sync   *syncer
 	prober Prober
 
-	// changing serializes registrations and deregistrations, which wait for probes to stop and for
+	// changeMu serializes registrations and deregistrations, which wait for probes to stop and for
 	// files to be written.
-	changing sync.Mutex
+	changeMu sync.Mutex
 
 	stop context.CancelFunc
-	wait sync.WaitGroup
+	wg   sync.WaitGroup
 }
 
 // New returns a state without services and checks. The caller must call Start once it has the
@@ -90,8 +90,8 @@ func New(c Config) *State {
 	t := newTable(c.Node, c.DiscardOutput)
 	return &State{
 		table: t, config: c, log: c.Logger, files: files{c.Dir, c.Logger},
-		sync: &syncer{table: t, config: c, log: c.Logger, pushNow: make(chan struct{}, 1), full: make(chan struct{}, 1),
-			flushes: make(chan chan struct{}), done: make(chan struct{})},
+		sync: &syncer{table: t, config: c, log: c.Logger, pushNow: make(chan struct{}, 1),
+			compareNow: make(chan struct{}, 1), flushes: make(chan chan struct{}), done: make(chan struct{})},
 	}
 }
 
@@ -103,8 +103,8 @@ func (s *State) Start(p Prober, d Definitions) error {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s.stop = cancel
-	s.wait.Go(func() { s.sync.run(ctx) })
-	s.wait.Go(func() { s.reap(ctx) })
+	s.wg.Go(func() { s.sync.run(ctx) })
+	s.wg.Go(func() { s.reap(ctx) })
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (s *State) Start(p Prober, d Definitions) error {
 func (s *State) StopSync() {
 	if s.stop != nil {
 		s.stop()
-		s.wait.Wait()
+		s.wg.Wait()
 	}
 }
 
@@ -121,9 +121,9 @@ func (s *State) StopSync() {
 // catalog and on disk.
 func (s *State) Close() {
 	s.StopSync()
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	for _, c := range s.all() {
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
+	for _, c := range s.allChecks() {
 		if c.probe != nil {
 			c.probe.Stop()
 		}
@@ -155,7 +155,7 @@ func (s *State) SetDiscardOutput(discard bool) {
 }
 
 // Sync schedules a full comparison with the catalog.
-func (s *State) Sync() { trigger(s.sync.full) }
+func (s *State) Sync() { trigger(s.sync.compareNow) }
 
 // Flush waits until the catalog has received all changes or an attempt has failed. It gives up after ten
 // seconds, or when ctx is done. It lets the HTTP API write a change to the catalog before responding, as

@@ -105,7 +105,7 @@ func TestLastOfTwoChecksWithSameIDWins(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		first, last := http("up"), http("up")
 		last.Interval = time.Hour
-		a.must(a.AddService(web(first, named("other"), last), false))
+		a.must(a.AddService(web(first, namedHTTP("other"), last), false))
 		a.wantProbeCalls("start other, start up")
 		if c := a.Checks(); len(c) != 2 || c[1].Interval != "1h0m0s" {
 			t.Errorf("Checks() = %+v, want two, the second with an interval of 1h", c)
@@ -202,7 +202,7 @@ func TestMaintenanceMode(t *testing.T) {
 			t.Errorf("status() = %q, want maintenance", got)
 		}
 		if c := a.Checks()[1]; c.Notes != "upgrade" || c.Status != api.HealthCritical || c.Type != "maintenance" {
-			t.Errorf("Checks()[1] = %+v, want a critical maintenance check with the note upgrade", c)
+			t.Errorf("Checks()[1] = %+v, want a critical maintenance check with the notes \"upgrade\"", c)
 		}
 		a.restart(local.Definitions{})
 		if got := status(); got != api.HealthMaintenance {
@@ -219,18 +219,19 @@ func TestMaintenanceMode(t *testing.T) {
 }
 
 func TestIPAddressSetsTaggedAddress(t *testing.T) {
-	at := func(address string) api.ServiceAddress { return api.ServiceAddress{Address: address, Port: 80} }
-	elsewhere := map[string]api.ServiceAddress{"wan_ipv4": {Address: "192.0.2.1", Port: 8080}}
+	addr := func(address string) api.ServiceAddress { return api.ServiceAddress{Address: address, Port: 80} }
+	explicit := map[string]api.ServiceAddress{"wan_ipv4": {Address: "192.0.2.1", Port: 8080}}
 	for _, s := range []struct {
 		address     string
 		given, want map[string]api.ServiceAddress
 	}{
-		{"10.0.0.1", nil, map[string]api.ServiceAddress{"lan_ipv4": at("10.0.0.1"), "wan_ipv4": at("10.0.0.1")}},
-		{"2001:db8::1", nil, map[string]api.ServiceAddress{"lan_ipv6": at("2001:db8::1"), "wan_ipv6": at("2001:db8::1")}},
-		{"10.0.0.1", elsewhere, map[string]api.ServiceAddress{"lan_ipv4": at("10.0.0.1"),
+		{"10.0.0.1", nil, map[string]api.ServiceAddress{"lan_ipv4": addr("10.0.0.1"), "wan_ipv4": addr("10.0.0.1")}},
+		{"2001:db8::1", nil, map[string]api.ServiceAddress{"lan_ipv6": addr("2001:db8::1"),
+			"wan_ipv6": addr("2001:db8::1")}},
+		{"10.0.0.1", explicit, map[string]api.ServiceAddress{"lan_ipv4": addr("10.0.0.1"),
 			"wan_ipv4": {Address: "192.0.2.1", Port: 8080}}},
 		{"web.example.com", nil, nil},
-		{"", elsewhere, elsewhere},
+		{"", explicit, explicit},
 	} {
 		withAgent(t, func(a *agent) {
 			a.must(a.AddService(api.ServiceDefinition{Name: "web", Address: s.address, Port: 80,
@@ -263,10 +264,10 @@ func TestRegistrationsSurvivePowerFailure(t *testing.T) {
 	})
 }
 
-// The disk refuses some operations. A removal that is repeated until it succeeds must survive a
+// One disk operation fails. A removal that is repeated until it succeeds must survive a
 // power failure.
 func TestRemovalSurvivesPowerFailure(t *testing.T) {
-	for name, remove := range map[string]func(a *agent) error{
+	for want, remove := range map[string]func(a *agent) error{
 		"node[]":                      func(a *agent) error { return a.RemoveService("web1") },
 		"web1[] node[]":               func(a *agent) error { return a.RemoveCheck("alive") },
 		"web1[alive=critical] node[]": func(a *agent) error { return a.ServiceMaintenance("web1", false, "", "") },
@@ -275,7 +276,7 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 			withAgent(t, func(a *agent) {
 				a.must(a.AddService(web(ttl("alive")), false))
 				a.must(a.Touch("alive", api.HealthCritical, ""))
-				if strings.HasPrefix(name, "web1[alive") {
+				if strings.HasPrefix(want, "web1[alive") {
 					a.must(a.ServiceMaintenance("web1", true, "", ""))
 				}
 				heal := a.disk.Fail(simdisk.FailRule{Skip: n / 5, Times: 1})
@@ -286,15 +287,15 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 				a.stop()
 				a.disk.Crash()
 				a.start(local.Definitions{})
-				if got := a.summary(); got != name {
-					t.Errorf("with disk operation %d failing, summary() = %s, want %s", n/5, got, name)
+				if got := a.summary(); got != want {
+					t.Errorf("with disk operation %d failing, summary() = %s, want %s", n/5, got, want)
 				}
 			})
 		}
 	}
 }
 
-// The disk refuses one operation of a removal, and then the power fails, at once or after the agent
+// One disk operation of a removal fails, and then the power fails, at once or after the agent
 // has restarted. Without its checks the service would count as passing.
 func TestServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
 	for n := range 64 {
@@ -363,19 +364,19 @@ func TestTTLStatusSurvivesRestartWithinTTL(t *testing.T) {
 
 func TestCheckOnDiskBeginsCritical(t *testing.T) {
 	withAgent(t, func(a *agent) {
-		up := named("up")
+		up := namedHTTP("up")
 		up.Status = api.HealthPassing
 		a.must(a.AddCheck(up))
 		a.restart(local.Definitions{Checks: []api.CheckDefinition{{Name: "static", HTTP: "x", Status: api.HealthPassing}}})
 		if got, want := a.summary(), "node[static=passing up=critical]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
-		a.must(a.AddCheck(up)) // unchanged, so it continues
+		a.must(a.AddCheck(up)) // unchanged, so its probe keeps running
 		a.wantProbeCalls("start static, start up")
 	})
 }
 
-// summary returns the agent's state in a short form.
+// summary lists the statuses of the agent's checks by service, such as "web1[up=passing] node[]".
 func (a *agent) summary() string {
 	parts := map[string][]string{"node": nil}
 	var order []string

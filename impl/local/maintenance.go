@@ -11,28 +11,28 @@ const (
 	serviceMaintenanceName = "Service Maintenance Mode"
 	nodeMaintenanceNotes   = "Maintenance mode is enabled for this node, but no reason was provided. This is a " +
 		"default message."
-	serviceMaintenanceNote = "Maintenance mode is enabled for this service, but no reason was provided. This is a " +
+	serviceMaintenanceNotes = "Maintenance mode is enabled for this service, but no reason was provided. This is a " +
 		"default message."
 )
 
 // ServiceMaintenance enables or disables maintenance mode for a service, by adding or removing a critical check.
 func (s *State) ServiceMaintenance(id string, on bool, reason, token string) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	if !s.has(id) {
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
+	if !s.hasService(id) {
 		return errUnknownService(id)
 	}
 	return s.setMaintenance(on, api.CheckDefinition{
 		CheckID: api.ServiceMaintenance + id, Name: serviceMaintenanceName, ServiceID: id,
-		Notes: cmp.Or(reason, serviceMaintenanceNote), Status: api.HealthCritical, Token: token,
+		Notes: cmp.Or(reason, serviceMaintenanceNotes), Status: api.HealthCritical, Token: token,
 	})
 }
 
 // NodeMaintenance enables or disables maintenance mode for all services of this agent, by adding or
 // removing a critical node check.
 func (s *State) NodeMaintenance(on bool, reason, token string) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	return s.setMaintenance(on, api.CheckDefinition{
 		CheckID: api.NodeMaintenanceID, Name: nodeMaintenanceName,
 		Notes: cmp.Or(reason, nodeMaintenanceNotes), Status: api.HealthCritical, Token: token,

@@ -215,7 +215,7 @@ func (s *syncer) pushNode(ctx context.Context) error {
 	return s.register(ctx, r, func() {})
 }
 
-// register writes to the catalog and, on success, calls done under mu.
+// register writes to the catalog. If the write succeeds or is denied (see finish), it calls done under mu.
 func (s *syncer) register(ctx context.Context, r api.RegisterRequest, done func()) error {
 	_, err := s.config.Catalog.Register(ctx, r)
 	if err == nil {
@@ -272,7 +272,7 @@ func (s *syncer) deregister(ctx context.Context, token string, r api.DeregisterR
 	return s.finish(err, done)
 }
 
-// finish handles the result of a write. A denied write counts as done: it is tried again only at
+// finish handles the result of a write. A denied write counts as done: it is retried only at
 // the next full comparison.
 func (s *syncer) finish(err error, done func()) error {
 	denied := err != nil && fault.Of(err) == fault.Denied

@@ -14,8 +14,8 @@ func TestOverriddenTagsStay(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		d := web(ttl("alive"))
 		d.Tags, d.EnableTagOverride = []string{"standby"}, true
-		files := local.Definitions{Services: []api.ServiceDefinition{d}}
-		a.restart(files)
+		fromConfig := local.Definitions{Services: []api.ServiceDefinition{d}}
+		a.restart(fromConfig)
 		override := a.catalog.last
 		override.Service.Tags = []string{"main"}
 		_, err := a.catalog.Register(t.Context(), override)
@@ -26,10 +26,10 @@ func TestOverriddenTagsStay(t *testing.T) {
 		}{
 			{"a new status", func() { a.must(a.Touch("alive", api.HealthPassing, "")) }},
 			{"maintenance", func() { a.must(a.ServiceMaintenance(d.ID, true, "", "")) }},
-			{"a reload", func() { a.must(a.Reload(files)) }},
+			{"a reload", func() { a.must(a.Reload(fromConfig)) }},
 			{"a full sync", func() { a.Sync() }},
-			{"a second reload", func() { a.must(a.Reload(files)) }},
-			{"a restart", func() { a.restart(files) }},
+			{"a second reload", func() { a.must(a.Reload(fromConfig)) }},
+			{"a restart", func() { a.restart(fromConfig) }},
 		} {
 			step.do()
 			a.settle()

@@ -19,8 +19,8 @@ import (
 // With replace, checks that the definition does not name are removed, except for maintenance checks. An
 // invalid definition returns an error of kind fault.Invalid and changes nothing.
 func (s *State) AddService(d api.ServiceDefinition, replace bool) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	return s.addService(d, replace, false)
 }
 
@@ -52,7 +52,7 @@ func (s *State) addService(d api.ServiceDefinition, replace, fromConfig bool) er
 			added = append(added, k)
 		}
 	}
-	s.insert(&service{NodeService: instance(d), token: d.Token, fromConfig: fromConfig}, added...)
+	s.insert(&service{NodeService: toNodeService(d), token: d.Token, fromConfig: fromConfig}, added...)
 	var errs []error
 	for _, c := range added {
 		errs = append(errs, s.startProbe(c))
@@ -68,9 +68,9 @@ func (s *State) addService(d api.ServiceDefinition, replace, fromConfig bool) er
 	return errors.Join(errs...)
 }
 
-// instance returns the catalog's form of a definition. An IP address also becomes the tagged
+// toNodeService returns the catalog's form of a definition. An IP address also becomes the tagged
 // address of its family, unless the definition sets one (as in Consul).
-func instance(d api.ServiceDefinition) api.NodeService {
+func toNodeService(d api.ServiceDefinition) api.NodeService {
 	n := api.NodeService{
 		Kind: d.Kind, ID: d.ID, Service: d.Name, Tags: slices.Clone(d.Tags), Address: d.Address,
 		TaggedAddresses: maps.Clone(d.TaggedAddresses),
@@ -148,8 +148,8 @@ func checksOf(p Prober, d api.ServiceDefinition, fromConfig bool) ([]api.CheckDe
 
 // AddCheck registers a check of the node, or of a registered service.
 func (s *State) AddCheck(c api.CheckDefinition) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	return s.addCheck(c, false)
 }
 
@@ -161,7 +161,7 @@ func (s *State) addCheck(c api.CheckDefinition, fromConfig bool) error {
 	if err := validateCheck(s.prober, c, fromConfig); err != nil {
 		return err
 	}
-	if c.ServiceID != "" && !s.has(c.ServiceID) {
+	if c.ServiceID != "" && !s.hasService(c.ServiceID) {
 		return errNoServiceForCheck(c.ServiceID)
 	}
 	if !fromConfig {
@@ -231,13 +231,13 @@ func (s *State) startProbe(c *check) error {
 // RemoveService deregisters a service with its checks. An unknown ID is an error of kind
 // fault.NotFound.
 func (s *State) RemoveService(id string) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	return s.removeService(id)
 }
 
 func (s *State) removeService(id string) error {
-	if !s.has(id) {
+	if !s.hasService(id) {
 		return errUnknownService(id)
 	}
 	checks := s.activeChecks(id)
@@ -274,8 +274,8 @@ func (s *State) removeService(id string) error {
 
 // RemoveCheck deregisters a check. An unknown ID is an error of kind fault.NotFound.
 func (s *State) RemoveCheck(id string) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	err := s.removeCheck(id)
 	s.push()
 	return err

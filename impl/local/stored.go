@@ -96,11 +96,11 @@ type ttlResult struct {
 	Until  time.Time
 }
 
-func (f *ttlResult) id() string { return f.ID }
+func (r *ttlResult) id() string { return r.ID }
 
 // UnmarshalJSON implements json.Unmarshaler. Consul names the check in CheckID, and its
 // Expires is in seconds since 1970.
-func (f *ttlResult) UnmarshalJSON(b []byte) error {
+func (r *ttlResult) UnmarshalJSON(b []byte) error {
 	var stored struct {
 		ID, CheckID, Status, Output string
 		Until                       time.Time
@@ -109,9 +109,9 @@ func (f *ttlResult) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &stored); err != nil {
 		return err
 	}
-	*f = ttlResult{ID: cmp.Or(stored.ID, stored.CheckID), Status: stored.Status, Output: stored.Output, Until: stored.Until}
+	*r = ttlResult{ID: cmp.Or(stored.ID, stored.CheckID), Status: stored.Status, Output: stored.Output, Until: stored.Until}
 	if stored.Expires != 0 {
-		f.Until = time.Unix(stored.Expires, 0)
+		r.Until = time.Unix(stored.Expires, 0)
 	}
 	return nil
 }

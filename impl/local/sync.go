@@ -15,12 +15,12 @@ import (
 // Intervals and timeouts of anti-entropy (Consul documentation: Anti-Entropy).
 const (
 	// syncInterval is the time between full comparisons with the catalog in a cluster of up to
-	// scaleAt agents. Each doubling of the cluster adds an interval.
-	syncInterval = time.Minute
-	scaleAt      = 128
-	// The delay after a failure starts at firstRetry and doubles up to maxRetry.
-	firstRetry = time.Second
-	maxRetry   = 15 * time.Second
+	// scaleThreshold agents. Each doubling of the cluster adds an interval.
+	syncInterval   = time.Minute
+	scaleThreshold = 128
+	// The delay after a failure starts at minRetryDelay and doubles up to maxRetryDelay.
+	minRetryDelay = time.Second
+	maxRetryDelay = 15 * time.Second
 	// syncTimeout bounds one sync: the comparison and all pushes that follow it.
 	syncTimeout = 30 * time.Second
 	// flushTimeout bounds the wait for a change to reach the catalog. It exceeds the time for which
@@ -31,10 +31,10 @@ const (
 // syncer keeps the catalog in sync with a table.
 type syncer struct {
 	*table
-	config  Config
-	log     *slog.Logger
-	pushNow chan struct{} // push pending changes now
-	full    chan struct{} // compare with the catalog
+	config     Config
+	log        *slog.Logger
+	pushNow    chan struct{} // push pending changes now
+	compareNow chan struct{} // compare with the catalog
 	// flushes takes channels to close once everything has been pushed, or an attempt has failed.
 	flushes chan chan struct{}
 	done    chan struct{} // closed when run has ended
@@ -75,10 +75,10 @@ func (s *syncer) pendingFlushes() (all []chan struct{}) {
 
 // scaledInterval returns the time between full comparisons for a cluster of the given size.
 func scaledInterval(members int) time.Duration {
-	if members <= scaleAt {
+	if members <= scaleThreshold {
 		return syncInterval
 	}
-	return syncInterval * time.Duration(math.Ceil(math.Log2(float64(members))-math.Log2(scaleAt))+1)
+	return syncInterval * time.Duration(math.Ceil(math.Log2(float64(members))-math.Log2(scaleThreshold))+1)
 }
 
 // stagger adds a random jitter of up to d/16, so that agents that started together spread out.
@@ -90,20 +90,20 @@ func (s *syncer) run(ctx context.Context) {
 	defer close(s.done)
 	compareTimer := time.NewTimer(0)
 	defer compareTimer.Stop()
-	outputs := time.NewTimer(time.Hour)
-	defer outputs.Stop()
-	retry := firstRetry
+	outputTimer := time.NewTimer(time.Hour)
+	defer outputTimer.Stop()
+	retryDelay := minRetryDelay
 	compared := false // a full comparison has succeeded since the start or the last failure
 	for {
 		var waiting []chan struct{}
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.full:
+		case <-s.compareNow:
 			compared = false
 		case <-compareTimer.C:
 			compared = false
-		case <-outputs.C:
+		case <-outputTimer.C:
 		case <-s.pushNow:
 		case pushed := <-s.flushes:
 			waiting = append(s.pendingFlushes(), pushed)
@@ -118,14 +118,14 @@ func (s *syncer) run(ctx context.Context) {
 		switch {
 		case err != nil:
 			s.log.Warn("anti-entropy sync failed, retrying", "error", err)
-			compareTimer.Reset(stagger(retry))
-			retry = min(2*retry, maxRetry)
+			compareTimer.Reset(stagger(retryDelay))
+			retryDelay = min(2*retryDelay, maxRetryDelay)
 			compared = false
 		case !compared:
 			compareTimer.Reset(stagger(scaledInterval(s.config.Members())))
-			compared, retry = true, firstRetry
+			compared, retryDelay = true, minRetryDelay
 		}
-		outputs.Reset(s.nextOutput())
+		outputTimer.Reset(s.nextOutput())
 	}
 }
 

@@ -163,7 +163,7 @@ func TestDeniedRegistrationIsRetriedAtNextComparison(t *testing.T) {
 	})
 }
 
-func TestOutputOfCheckMayLag(t *testing.T) {
+func TestOutputChangeIsDelayed(t *testing.T) {
 	withOutputDelay(t, func(a *agent) {
 		a.must(a.AddService(web(http("up")), false))
 		a.UpdateCheck("up", api.HealthPassing, "1")
@@ -181,7 +181,7 @@ func TestOutputOfCheckMayLag(t *testing.T) {
 	})
 }
 
-func TestFirstOutputOfFailingCheckDoesNotLag(t *testing.T) {
+func TestFirstOutputOfFailingCheckIsNotDelayed(t *testing.T) {
 	withOutputDelay(t, func(a *agent) {
 		a.must(a.AddService(web(http("up")), false))
 		a.settle()
@@ -200,7 +200,7 @@ func withOutputDelay(t *testing.T, f func(a *agent)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		a := newAgent(t, l)
-		a.delay = 5 * time.Minute
+		a.outputDelay = 5 * time.Minute
 		a.start(local.Definitions{})
 		defer a.stop()
 		f(a)
@@ -292,7 +292,7 @@ func TestDeregisterCriticalServiceAfter(t *testing.T) {
 
 // step is an event at an agent, or a change of the catalog by another client.
 type step struct {
-	what   string
+	kind   string
 	id     string
 	number int
 }
@@ -300,8 +300,8 @@ type step struct {
 func steps() *rapid.Generator[[]step] {
 	return rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) step {
 		return step{
-			what: rapid.SampledFrom([]string{"add", "remove", "result", "remove check", "restart", "stray", "lose", "fail",
-				"heal", "pause", "wait"}).Draw(rt, "what"),
+			kind: rapid.SampledFrom([]string{"add", "remove", "result", "remove check", "restart", "stray", "lose", "fail",
+				"heal", "pause", "wait"}).Draw(rt, "kind"),
 			id:     rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "id"),
 			number: rapid.IntRange(0, 2).Draw(rt, "number"),
 		}
@@ -314,11 +314,11 @@ type model struct {
 	checks   map[string]string // status by check ID
 }
 
-// do applies a step to the agent and to the model.
-func (m model) do(a *agent, s step) error {
+// apply applies a step to the agent and to the model.
+func (m model) apply(a *agent, s step) error {
 	c := "of-" + s.id
 	ctx := context.Background()
-	switch s.what {
+	switch s.kind {
 	case "add":
 		m.services[s.id] = s.number
 		if m.checks[c] == "" {
@@ -331,7 +331,7 @@ func (m model) do(a *agent, s step) error {
 		delete(m.services, s.id)
 		delete(m.checks, c)
 		if err := a.RemoveService(s.id); (err == nil) != exists {
-			return fmt.Errorf("removing %s: %w", s.id, err)
+			return fmt.Errorf("RemoveService(%s) = %w, want success: %t", s.id, err, exists)
 		}
 	case "result":
 		status := []string{api.HealthPassing, api.HealthWarning, api.HealthCritical}[s.number]
@@ -343,13 +343,13 @@ func (m model) do(a *agent, s step) error {
 		exists := m.checks[c] != ""
 		delete(m.checks, c)
 		if err := a.RemoveCheck(c); (err == nil) != exists {
-			return fmt.Errorf("removing %s: %w", c, err)
+			return fmt.Errorf("RemoveCheck(%s) = %w, want success: %t", c, err, exists)
 		}
 	case "restart":
 		a.stop()
 		a.start(local.Definitions{})
 		for c := range m.checks {
-			m.checks[c] = api.HealthCritical // no TTL update arrived
+			m.checks[c] = api.HealthCritical // only Touch saves a result on disk, not UpdateCheck
 		}
 	case "stray":
 		n := []string{"a", "b", "x"}[s.number]
@@ -361,7 +361,7 @@ func (m model) do(a *agent, s step) error {
 		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
 	case "heal":
 		a.catalog.fail(nil)
-	case "pause": // in the middle of a write
+	case "pause": // short enough to end in the middle of a write
 		time.Sleep(time.Duration(s.number*5) * time.Millisecond)
 	case "wait":
 		time.Sleep(time.Duration(s.number*30) * time.Second)
@@ -369,8 +369,8 @@ func (m model) do(a *agent, s step) error {
 	return nil
 }
 
-// syncWithin is the longest time until the next full comparison, with a margin for its writes.
-const syncWithin = time.Minute + time.Minute/16 + 2*time.Second
+// maxSyncTime is the longest time until the next full comparison, with a margin for its writes.
+const maxSyncTime = time.Minute + time.Minute/16 + 2*time.Second
 
 // TestAntiEntropyConverges compares anti-entropy with a model: after any events at the agent and
 // any changes by other clients, the catalog soon holds exactly the agent's registrations.
@@ -385,12 +385,12 @@ func TestAntiEntropyConverges(t *testing.T) {
 			defer func() { a.stop() }()
 			m := model{map[string]int{}, map[string]string{}}
 			for _, s := range sequence {
-				if failure = m.do(a, s); failure != nil {
+				if failure = m.apply(a, s); failure != nil {
 					return
 				}
 			}
 			a.catalog.fail(nil)
-			time.Sleep(syncWithin)
+			time.Sleep(maxSyncTime)
 			failure = m.compare(a)
 		})
 		if failure != nil {

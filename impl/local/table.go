@@ -61,11 +61,11 @@ type service struct {
 // check is a check of this agent.
 type check struct {
 	api.HealthCheck
-	definition api.CheckDefinition
-	fromConfig bool
-	probe      Probe     // nil for a check without a probe, such as maintenance
-	critical   time.Time // start of the critical status; zero: not critical
-	due        time.Time // time to push a new output to the catalog; zero: nothing to push
+	definition    api.CheckDefinition
+	fromConfig    bool
+	probe         Probe     // nil for a check without a probe, such as maintenance
+	criticalSince time.Time // start of the critical status; zero: not critical
+	due           time.Time // time to push a new output to the catalog; zero: nothing to push
 	syncState
 }
 
@@ -75,8 +75,8 @@ type syncState struct {
 	deleted bool // to be removed from the catalog, and then here
 }
 
-// all lists the checks, sorted by ID.
-func (t *table) all() []*check {
+// allChecks lists the checks, sorted by ID.
+func (t *table) allChecks() []*check {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return sorted(t.checks)
@@ -135,8 +135,7 @@ func (t *table) notify() {
 	t.changed = make(chan struct{})
 }
 
-// Changed returns a channel that closes at the next change of a service or a
-// check.
+// Changed returns a channel that closes at the next change of a service or a check.
 func (t *table) Changed() <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -152,8 +151,8 @@ func sorted[Entry any](table map[string]*Entry) []*Entry {
 	return list
 }
 
-// has reports whether a service is registered.
-func (t *table) has(serviceID string) bool {
+// hasService reports whether a service is registered.
+func (t *table) hasService(serviceID string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := t.services[serviceID]
@@ -161,7 +160,7 @@ func (t *table) has(serviceID string) bool {
 }
 
 // insert atomically adds the service n, which may be nil, and the given checks, so that the service never
-// appears without its checks. A service equal to the catalog's needs no push; existing checks keep their status.
+// appears without its checks. A synced service that is unchanged needs no push; existing checks keep their status.
 func (t *table) insert(n *service, checks ...*check) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -177,7 +176,7 @@ func (t *table) insert(n *service, checks ...*check) {
 	}
 	for _, c := range checks {
 		if old := t.checks[c.CheckID]; old != nil && !old.deleted {
-			c.Status, c.Output, c.critical = old.Status, old.Output, old.critical
+			c.Status, c.Output, c.criticalSince = old.Status, old.Output, old.criticalSince
 		}
 		c.trackCritical()
 		t.setCheck(c)

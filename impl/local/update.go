@@ -9,11 +9,11 @@ import (
 	"tribune/impl/fault"
 )
 
-// reapEvery is the time between searches for services that have been critical for too long. minReap
-// is the lower bound on DeregisterCriticalServiceAfter.
+// reapInterval is the time between searches for services that have been critical for too long.
+// minCriticalLimit is the lower bound on DeregisterCriticalServiceAfter.
 const (
-	reapEvery = 30 * time.Second
-	minReap   = time.Minute
+	reapInterval     = 30 * time.Second
+	minCriticalLimit = time.Minute
 )
 
 // UpdateCheck records the result of a check. It ignores checks that no longer exist.
@@ -29,9 +29,9 @@ func (s *State) UpdateCheck(id, status, output string) {
 	}
 	// A check starts as critical, so a check that always fails never changes status. Push its first output
 	// without OutputDelay, since that output explains the failure.
-	firstCause := status != api.HealthPassing && c.Output == "" && c.due.IsZero()
+	firstFailureOutput := status != api.HealthPassing && c.Output == "" && c.due.IsZero()
 	c.Output = output
-	if c.Status == status && s.config.OutputDelay > 0 && !firstCause {
+	if c.Status == status && s.config.OutputDelay > 0 && !firstFailureOutput {
 		if c.due.IsZero() {
 			delay := s.config.OutputDelay
 			s.setDue(c, time.Now().Add(delay/2+rand.N(delay)))
@@ -53,16 +53,17 @@ func (s *State) UpdateCheck(id, status, output string) {
 // trackCritical records since when a check has been critical.
 func (c *check) trackCritical() {
 	if c.Status != api.HealthCritical {
-		c.critical = time.Time{}
-	} else if c.critical.IsZero() {
-		c.critical = time.Now()
+		c.criticalSince = time.Time{}
+	} else if c.criticalSince.IsZero() {
+		c.criticalSince = time.Now()
 	}
 }
 
-// Touch sets the status of a TTL check. An unknown ID is an error of kind fault.NotFound.
+// Touch sets the status of a TTL check, restarts its TTL, and saves the result on disk. An unknown ID is an
+// error of kind fault.NotFound.
 func (s *State) Touch(id, status, output string) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
 	s.mu.Lock()
 	c := s.checks[id]
 	s.mu.Unlock()
@@ -82,7 +83,7 @@ func (s *State) Touch(id, status, output string) error {
 // reap periodically deregisters services with a check that was critical for longer than its
 // definition allows.
 func (s *State) reap(ctx context.Context) {
-	tick := time.NewTicker(reapEvery)
+	tick := time.NewTicker(reapInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -107,8 +108,8 @@ func (s *State) overdue() []*check {
 	var list []*check
 	for _, c := range sorted(s.checks) {
 		limit := c.definition.DeregisterCriticalServiceAfter
-		if limit > 0 && c.ServiceID != "" && !c.deleted && !c.critical.IsZero() && time.Since(c.critical) > max(limit,
-			minReap) {
+		if limit > 0 && c.ServiceID != "" && !c.deleted && !c.criticalSince.IsZero() &&
+			time.Since(c.criticalSince) > max(limit, minCriticalLimit) {
 			list = append(list, c)
 		}
 	}

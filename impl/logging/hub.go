@@ -8,12 +8,12 @@ import (
 	"sync"
 )
 
-// Hub is a slog.Handler that forwards lines to a second handler, with a variable level, and to
-// listeners, each with its own level.
+// Hub is a slog.Handler that forwards lines to the next handler, subject to a minimum level that can be
+// changed, and to listeners, each with its own level.
 type Hub struct {
 	*hub
-	next slog.Handler
-	with []func(slog.Handler) slog.Handler // the WithAttrs and WithGroup calls, replayed on each listener's handler
+	next        slog.Handler
+	derivations []func(slog.Handler) slog.Handler // WithAttrs and WithGroup calls, replayed for each listener
 }
 
 // hub is the state that a Hub shares with the handlers derived from it.
@@ -36,15 +36,15 @@ func NewHub(next slog.Handler, minLevel slog.Level) *Hub {
 	return h
 }
 
-// SetLevel changes the level of forwarded lines.
+// SetLevel sets the minimum level of the lines forwarded to the next handler.
 func (h *Hub) SetLevel(minLevel slog.Level) { h.level.Set(minLevel) }
 
 // maxUnread is the number of lines buffered for each listener. Further lines are dropped, since logging
 // must never block on a listener.
 const maxUnread = 512
 
-// Listen returns all further lines at or above a level, in the format of a handler, until stop is
-// called.
+// Listen delivers further lines at or above minLevel, formatted by the handler that format returns, until
+// stop is called. Lines are dropped while the channel is full.
 func (h *Hub) Listen(format func(io.Writer, slog.Level) slog.Handler,
 	minLevel slog.Level) (lines <-chan string, stop func()) {
 	l := &listener{lines: make(chan string, maxUnread)}
@@ -68,7 +68,7 @@ func (l *listener) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func (h *hub) listening() []*listener {
+func (h *hub) currentListeners() []*listener {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.listeners
@@ -79,20 +79,20 @@ func (h *Hub) Enabled(ctx context.Context, l slog.Level) bool {
 	if l >= h.level.Level() && h.next.Enabled(ctx, l) {
 		return true
 	}
-	return slices.ContainsFunc(h.listening(), func(o *listener) bool { return o.Enabled(ctx, l) })
+	return slices.ContainsFunc(h.currentListeners(), func(o *listener) bool { return o.Enabled(ctx, l) })
 }
 
 // Handle implements slog.Handler.
 func (h *Hub) Handle(ctx context.Context, r slog.Record) error {
-	for _, o := range h.listening() {
+	for _, o := range h.currentListeners() {
 		if !o.Enabled(ctx, r.Level) {
 			continue
 		}
-		to := o.Handler
-		for _, with := range h.with {
-			to = with(to)
+		handler := o.Handler
+		for _, derive := range h.derivations {
+			handler = derive(handler)
 		}
-		_ = to.Handle(ctx, r.Clone()) // listener.Write never fails
+		_ = handler.Handle(ctx, r.Clone()) // listener.Write never fails
 	}
 	if r.Level < h.level.Level() || !h.next.Enabled(ctx, r.Level) {
 		return nil
@@ -100,16 +100,16 @@ func (h *Hub) Handle(ctx context.Context, r slog.Record) error {
 	return h.next.Handle(ctx, r)
 }
 
-func (h *Hub) derive(with func(slog.Handler) slog.Handler) slog.Handler {
-	return &Hub{h.hub, with(h.next), append(slices.Clone(h.with), with)}
+func (h *Hub) derive(f func(slog.Handler) slog.Handler) slog.Handler {
+	return &Hub{h.hub, f(h.next), append(slices.Clone(h.derivations), f)}
 }
 
 // WithAttrs implements slog.Handler.
 func (h *Hub) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return h.derive(func(to slog.Handler) slog.Handler { return to.WithAttrs(attrs) })
+	return h.derive(func(next slog.Handler) slog.Handler { return next.WithAttrs(attrs) })
 }
 
 // WithGroup implements slog.Handler.
 func (h *Hub) WithGroup(name string) slog.Handler {
-	return h.derive(func(to slog.Handler) slog.Handler { return to.WithGroup(name) })
+	return h.derive(func(next slog.Handler) slog.Handler { return next.WithGroup(name) })
 }

@@ -24,14 +24,14 @@ func JSON(w io.Writer, minLevel slog.Level) slog.Handler { return newLineHandler
 
 // lineHandler is a slog.Handler over hclog, which has Consul's formats.
 type lineHandler struct {
-	to       hclog.Logger
+	logger   hclog.Logger
 	minLevel slog.Level
-	with     []any  // keys and values of WithAttrs
+	attrs    []any  // keys and values of WithAttrs
 	group    string // prefix of later keys, from WithGroup
 }
 
 func newLineHandler(w io.Writer, minLevel slog.Level, asJSON bool) *lineHandler {
-	return &lineHandler{minLevel: minLevel, to: hclog.New(&hclog.LoggerOptions{
+	return &lineHandler{minLevel: minLevel, logger: hclog.New(&hclog.LoggerOptions{
 		Name: rootModule, Level: hclog.Trace, Output: w, JSONFormat: asJSON,
 	})}
 }
@@ -41,24 +41,24 @@ func (h *lineHandler) Enabled(_ context.Context, l slog.Level) bool { return l >
 
 // Handle implements slog.Handler.
 func (h *lineHandler) Handle(_ context.Context, r slog.Record) error {
-	args := slices.Clip(h.with)
+	args := slices.Clip(h.attrs)
 	r.Attrs(func(a slog.Attr) bool {
 		args = appendAttr(args, h.group, a)
 		return true
 	})
-	h.to.Log(hclogLevel(r.Level), r.Message, args...)
+	h.logger.Log(hclogLevel(r.Level), r.Message, args...)
 	return nil
 }
 
 // WithAttrs implements slog.Handler.
 func (h *lineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	derived := *h
-	derived.with = slices.Clip(h.with)
+	derived.attrs = slices.Clip(h.attrs)
 	for _, a := range attrs {
 		if a.Key == partKey && h.group == "" {
-			derived.to = derived.to.Named(a.Value.String())
+			derived.logger = derived.logger.Named(a.Value.String())
 		} else {
-			derived.with = appendAttr(derived.with, h.group, a)
+			derived.attrs = appendAttr(derived.attrs, h.group, a)
 		}
 	}
 	return &derived

@@ -26,8 +26,8 @@ const Trace = slog.LevelDebug - 4
 // partKey is the key for the part of the agent that logs a line.
 const partKey = "part"
 
-// Part returns a logger for a part of the agent. Parts can be nested: joined by dots, they are the
-// module in Consul's formats.
+// Part returns a named logger for a component of the agent. Calls can be nested: joined by dots, the names
+// form the module in Consul's formats, such as agent.server.raft.
 func Part(l *slog.Logger, name string) *slog.Logger { return l.With(partKey, name) }
 
 // HCLog returns an hclog.Logger that writes to l.
@@ -35,25 +35,25 @@ func HCLog(l *slog.Logger) hclog.Logger {
 	return newBridge(l, "", nil)
 }
 
-// bridge embeds the null logger for methods of hclog's wide interface that have no meaning here
-// (changing levels, standard writers).
+// bridge is an hclog.Logger that writes to a slog.Logger. It embeds the null logger for SetLevel and GetLevel,
+// which have no meaning here.
 type bridge struct {
 	hclog.Logger
-	root *slog.Logger
-	to   *slog.Logger // root, with the name and the arguments
-	name string
-	with []any
+	root   *slog.Logger
+	logger *slog.Logger // root, with the name and the arguments
+	name   string
+	args   []any
 }
 
-func newBridge(root *slog.Logger, name string, with []any) *bridge {
-	to := root
+func newBridge(root *slog.Logger, name string, args []any) *bridge {
+	logger := root
 	if name != "" {
-		to = Part(to, name)
+		logger = Part(logger, name)
 	}
-	return &bridge{hclog.NewNullLogger(), root, to.With(with...), name, with}
+	return &bridge{hclog.NewNullLogger(), root, logger.With(args...), name, args}
 }
 
-func level(l hclog.Level) slog.Level {
+func slogLevel(l hclog.Level) slog.Level {
 	switch l {
 	case hclog.Trace:
 		return Trace
@@ -69,8 +69,8 @@ func level(l hclog.Level) slog.Level {
 }
 
 func (b *bridge) Log(l hclog.Level, msg string, args ...any) {
-	at := level(l)
-	if !b.to.Enabled(context.Background(), at) {
+	level := slogLevel(l)
+	if !b.logger.Enabled(context.Background(), level) {
 		return
 	}
 	args = slices.Clone(args)
@@ -80,7 +80,7 @@ func (b *bridge) Log(l hclog.Level, msg string, args ...any) {
 			args[i] = fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
 		}
 	}
-	b.to.Log(context.Background(), at, msg, args...)
+	b.logger.Log(context.Background(), level, msg, args...)
 }
 
 func (b *bridge) Trace(msg string, args ...any) { b.Log(hclog.Trace, msg, args...) }
@@ -89,7 +89,7 @@ func (b *bridge) Info(msg string, args ...any)  { b.Log(hclog.Info, msg, args...
 func (b *bridge) Warn(msg string, args ...any)  { b.Log(hclog.Warn, msg, args...) }
 func (b *bridge) Error(msg string, args ...any) { b.Log(hclog.Error, msg, args...) }
 
-func (b *bridge) enabled(l slog.Level) bool { return b.to.Enabled(context.Background(), l) }
+func (b *bridge) enabled(l slog.Level) bool { return b.logger.Enabled(context.Background(), l) }
 func (b *bridge) IsTrace() bool             { return b.enabled(Trace) }
 func (b *bridge) IsDebug() bool             { return b.enabled(slog.LevelDebug) }
 func (b *bridge) IsInfo() bool              { return b.enabled(slog.LevelInfo) }
@@ -97,10 +97,10 @@ func (b *bridge) IsWarn() bool              { return b.enabled(slog.LevelWarn) }
 func (b *bridge) IsError() bool             { return b.enabled(slog.LevelError) }
 
 func (b *bridge) Name() string       { return b.name }
-func (b *bridge) ImpliedArgs() []any { return b.with }
+func (b *bridge) ImpliedArgs() []any { return b.args }
 
 func (b *bridge) With(args ...any) hclog.Logger {
-	return newBridge(b.root, b.name, slices.Concat(b.with, args))
+	return newBridge(b.root, b.name, slices.Concat(b.args, args))
 }
 
 func (b *bridge) Named(name string) hclog.Logger {
@@ -111,39 +111,40 @@ func (b *bridge) Named(name string) hclog.Logger {
 }
 
 func (b *bridge) ResetNamed(name string) hclog.Logger {
-	return newBridge(b.root, name, b.with)
+	return newBridge(b.root, name, b.args)
 }
 
-func (b *bridge) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger { return Std(b.to) }
+func (b *bridge) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger { return Std(b.logger) }
 
-func (b *bridge) StandardWriter(*hclog.StandardLoggerOptions) io.Writer { return &lines{b.to} }
+func (b *bridge) StandardWriter(*hclog.StandardLoggerOptions) io.Writer { return &lineWriter{b.logger} }
 
 // Std returns a standard logger that writes to l. A line that begins with
 // "[DEBUG]" or another level in brackets, as serf and memberlist write them, is
 // logged at that level; a line without one is logged at info.
-func Std(l *slog.Logger) *log.Logger { return log.New(&lines{l}, "", 0) }
+func Std(l *slog.Logger) *log.Logger { return log.New(&lineWriter{l}, "", 0) }
 
-// lines is an io.Writer that logs each write as one line.
-type lines struct{ to *slog.Logger }
+// lineWriter is an io.Writer that logs each write as one line.
+type lineWriter struct{ logger *slog.Logger }
 
-func (w *lines) Write(p []byte) (int, error) {
+func (w *lineWriter) Write(p []byte) (int, error) {
 	text := bytes.TrimRight(p, "\n")
-	at := slog.LevelInfo
+	level := slog.LevelInfo
 	if rest, ok := bytes.CutPrefix(text, []byte("[")); ok {
 		if name, message, ok := bytes.Cut(rest, []byte("]")); ok {
-			if named, known := parse(string(name)); known {
-				at = named
+			if parsed, known := parseLevel(string(name)); known {
+				level = parsed
 				text = bytes.TrimSpace(message)
 			}
 		}
 	}
-	if ctx := context.Background(); w.to.Enabled(ctx, at) { // skip the copy for debug lines, which are the majority
-		w.to.Log(ctx, at, string(text))
+	// Skip the copy for disabled lines: most lines are debug lines.
+	if ctx := context.Background(); w.logger.Enabled(ctx, level) {
+		w.logger.Log(ctx, level, string(text))
 	}
 	return len(p), nil
 }
 
-func parse(name string) (slog.Level, bool) {
+func parseLevel(name string) (slog.Level, bool) {
 	switch name {
 	case "TRACE":
 		return Trace, true

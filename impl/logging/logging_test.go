@@ -18,15 +18,15 @@ import (
 	"tribune/impl/logging"
 )
 
-// logged returns a logger, and a function that returns its lines since the last call, without the
+// newLogger returns a logger, and a function that returns its lines since the last call, without the
 // times.
-func logged(minLevel slog.Level) (*slog.Logger, func() string) {
+func newLogger(minLevel slog.Level) (*slog.Logger, func() string) {
 	var b bytes.Buffer
 	return slog.New(logging.Handler(&b, minLevel)), func() string {
 		var lines []string
 		for line := range strings.Lines(b.String()) {
-			at, rest, _ := strings.Cut(line, " ")
-			if _, err := time.Parse("2006-01-02T15:04:05.000Z0700", at); err != nil {
+			timestamp, rest, _ := strings.Cut(line, " ")
+			if _, err := time.Parse("2006-01-02T15:04:05.000Z0700", timestamp); err != nil {
 				rest = line
 			}
 			lines = append(lines, rest)
@@ -44,7 +44,7 @@ func want(t *testing.T, got, want string) {
 }
 
 func TestHandler(t *testing.T) {
-	log, lines := logged(logging.Trace)
+	log, lines := newLogger(logging.Trace)
 	log.Log(context.Background(), logging.Trace, "details", "n", 1)
 	log.Debug("fine")
 	log.Info("two words", "text", "with a space", "quote", `"`)
@@ -87,7 +87,7 @@ func TestJSON(t *testing.T) {
 func TestMinimumLevel(t *testing.T) {
 	levels := []slog.Level{logging.Trace, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}
 	for i, minLevel := range levels {
-		log, lines := logged(minLevel)
+		log, lines := newLogger(minLevel)
 		h := logging.HCLog(log)
 		for _, f := range []func(string, ...any){h.Trace, h.Debug, h.Info, h.Warn, h.Error} {
 			f("x")
@@ -111,7 +111,7 @@ func TestMinimumLevel(t *testing.T) {
 }
 
 func TestHCLog(t *testing.T) {
-	log, lines := logged(logging.Trace)
+	log, lines := newLogger(logging.Trace)
 	h := logging.HCLog(log)
 	h.Trace("a", "n", 1)
 	h.Debug("b")
@@ -132,7 +132,7 @@ func TestHCLog(t *testing.T) {
 }
 
 func TestPart(t *testing.T) {
-	log, lines := logged(slog.LevelInfo)
+	log, lines := newLogger(slog.LevelInfo)
 	root := logging.HCLog(log)
 	part := root.Named("raft").With("id", 7)
 	part.Info("a")
@@ -156,7 +156,7 @@ func TestPart(t *testing.T) {
 }
 
 func TestStd(t *testing.T) {
-	log, lines := logged(logging.Trace)
+	log, lines := newLogger(logging.Trace)
 	for _, std := range []interface{ Print(...any) }{
 		logging.Std(log), logging.HCLog(log).StandardLogger(nil), printer{logging.HCLog(log).StandardWriter(nil)},
 	} {
@@ -184,7 +184,7 @@ type printer struct{ io.Writer }
 func (p printer) Print(v ...any) { _, _ = fmt.Fprint(p, v...) }
 
 func TestLoggerDoesNotChangeArguments(t *testing.T) {
-	log, _ := logged(slog.LevelInfo)
+	log, _ := newLogger(slog.LevelInfo)
 	args := []any{"entry", hclog.Fmt("%d", 3)}
 	logging.HCLog(log).Info("x", args...)
 	if _, ok := args[1].(hclog.Format); !ok {

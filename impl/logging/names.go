@@ -15,26 +15,26 @@ var idPattern = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 const serverKey = "server"
 
 // NameServers returns a logger that adds the names of servers to lines whose attributes contain their IDs.
-// name returns the name of a server, or "" if the ID is unknown. Debug lines stay unchanged: there
-// are many, and looking names up takes time.
+// name returns the name of a server, or "" if the ID is unknown. Lines that already have a server attribute
+// stay unchanged. So do lines below the info level: there are many, and looking names up takes time.
 func NameServers(l *slog.Logger, name func(id string) string) *slog.Logger {
-	return slog.New(naming{l.Handler(), name})
+	return slog.New(namingHandler{l.Handler(), name})
 }
 
-type naming struct {
+type namingHandler struct {
 	slog.Handler
 	name func(id string) string
 }
 
 // Handle implements slog.Handler.
-func (n naming) Handle(ctx context.Context, r slog.Record) error {
+func (n namingHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level < slog.LevelInfo {
 		return n.Handler.Handle(ctx, r)
 	}
 	var names []string
-	named := false
+	hasServerKey := false
 	r.Attrs(func(a slog.Attr) bool {
-		named = named || a.Key == serverKey
+		hasServerKey = hasServerKey || a.Key == serverKey
 		for _, id := range idPattern.FindAllString(a.Value.String(), -1) {
 			if name := n.name(id); name != "" && !slices.Contains(names, name) {
 				names = append(names, name)
@@ -42,7 +42,7 @@ func (n naming) Handle(ctx context.Context, r slog.Record) error {
 		}
 		return true
 	})
-	if len(names) > 0 && !named {
+	if len(names) > 0 && !hasServerKey {
 		r = r.Clone()
 		r.AddAttrs(slog.String(serverKey, strings.Join(names, " ")))
 	}
@@ -50,9 +50,11 @@ func (n naming) Handle(ctx context.Context, r slog.Record) error {
 }
 
 // WithAttrs implements slog.Handler.
-func (n naming) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return naming{n.Handler.WithAttrs(attrs), n.name}
+func (n namingHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return namingHandler{n.Handler.WithAttrs(attrs), n.name}
 }
 
 // WithGroup implements slog.Handler.
-func (n naming) WithGroup(name string) slog.Handler { return naming{n.Handler.WithGroup(name), n.name} }
+func (n namingHandler) WithGroup(name string) slog.Handler {
+	return namingHandler{n.Handler.WithGroup(name), n.name}
+}

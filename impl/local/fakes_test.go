@@ -46,7 +46,7 @@ func (s *fakeCatalog) fail(err error) {
 }
 
 // write applies a change to the catalog.
-func (s *fakeCatalog) write(what string, change func(tx *store.Txn, index uint64) error) (api.WriteResponse, error) {
+func (s *fakeCatalog) write(desc string, change func(tx *store.Txn, index uint64) error) (api.WriteResponse, error) {
 	time.Sleep(s.latency)
 	defer time.Sleep(s.latency)
 	s.mu.Lock()
@@ -59,25 +59,25 @@ func (s *fakeCatalog) write(what string, change func(tx *store.Txn, index uint64
 	defer tx.Abort()
 	err := change(tx, s.index)
 	tx.Commit()
-	s.writes = append(s.writes, what)
+	s.writes = append(s.writes, desc)
 	return api.WriteResponse{Index: s.index}, err
 }
 
 func (s *fakeCatalog) Register(_ context.Context, r api.RegisterRequest) (api.WriteResponse, error) {
-	what := "register node"
+	desc := "register node"
 	s.mu.Lock()
 	s.last = r
 	s.mu.Unlock()
 	if r.Service != nil {
-		what = "register " + r.Service.ID
+		desc = "register " + r.Service.ID
 	}
 	for _, c := range r.Checks {
-		what += " with " + c.CheckID + " " + c.Status
+		desc += " with " + c.CheckID + " " + c.Status
 	}
 	if r.Check != nil {
-		what = "register " + r.Check.CheckID + " " + r.Check.Status
+		desc = "register " + r.Check.CheckID + " " + r.Check.Status
 	}
-	return s.write(what, func(tx *store.Txn, index uint64) error {
+	return s.write(desc, func(tx *store.Txn, index uint64) error {
 		_, err := catalog.Register(tx, index, r)
 		return err
 	})
@@ -129,8 +129,8 @@ type probes struct {
 }
 
 type probe struct {
-	all *probes
-	d   api.CheckDefinition
+	prober *probes
+	d      api.CheckDefinition
 }
 
 // Validate refuses definitions without a probe, like the real Prober.
@@ -150,16 +150,16 @@ func (p *probes) Start(d api.CheckDefinition) (local.Probe, error) {
 }
 
 func (p probe) Stop() {
-	p.all.log = append(p.all.log, "stop "+p.d.CheckID)
-	if p.all.onStop != nil {
-		p.all.onStop()
+	p.prober.log = append(p.prober.log, "stop "+p.d.CheckID)
+	if p.prober.onStop != nil {
+		p.prober.onStop()
 	}
 }
 
 // Touch truncates the output to eight bytes.
 func (p probe) Touch(status, output string) (string, error) {
 	output = output[:min(len(output), 8)]
-	p.all.state.UpdateCheck(p.d.CheckID, status, output)
+	p.prober.state.UpdateCheck(p.d.CheckID, status, output)
 	return output, nil
 }
 
@@ -173,12 +173,12 @@ func (p *probes) take() string {
 type agent struct {
 	*testing.T
 	*local.State
-	catalog *fakeCatalog
-	probes  *probes
-	lab     *lab.Lab
-	disk    *simdisk.Disk
-	delay   time.Duration
-	log     bytes.Buffer
+	catalog     *fakeCatalog
+	probes      *probes
+	lab         *lab.Lab
+	disk        *simdisk.Disk
+	outputDelay time.Duration
+	log         bytes.Buffer
 }
 
 const node = "n1"
@@ -207,7 +207,8 @@ func (a *agent) start(d local.Definitions) {
 		Node: api.Node{ID: "11111111-2222-4333-8444-555555555555", Node: node, Address: "10.0.0.1",
 			Datacenter: "dc1", Meta: map[string]string{"a": "b"}},
 		Dir: "/data", Catalog: a.catalog, Members: func() int { return 3 },
-		Token: func() string { return "" }, Logger: slog.New(slog.NewTextHandler(&a.log, nil)), OutputDelay: a.delay,
+		Token: func() string { return "" }, Logger: slog.New(slog.NewTextHandler(&a.log, nil)),
+		OutputDelay: a.outputDelay,
 	})
 	a.probes = &probes{state: a.State}
 	if err := a.Start(a.probes, d); err != nil {
@@ -225,7 +226,7 @@ func (a *agent) restart(d local.Definitions) {
 }
 
 // settle waits until all immediate effects have happened.
-func (a *agent) settle() { a.lab.Rest() }
+func (a *agent) settle() { a.lab.Quiesce() }
 
 func (a *agent) must(err error) {
 	a.Helper()
