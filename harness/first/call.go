@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// call records the flag, address or route that a function or method call defines.
-func (p *Program) call(c *ast.CallExpr) {
+// recordCall records the flag, address or route that a function or method call defines.
+func (p *Program) recordCall(c *ast.CallExpr) {
 	name, pkg := "", ""
 	if s, ok := c.Fun.(*ast.SelectorExpr); ok {
 		name = s.Sel.Name
@@ -20,63 +20,65 @@ func (p *Program) call(c *ast.CallExpr) {
 			pkg = x.Name
 		}
 	}
-	if name := cmp.Or(text(c.Args, 0), text(c.Args, 1)); pkg == "flag" && name != "" && len(c.Args) > 2 {
+	if name := cmp.Or(stringLiteral(c.Args, 0), stringLiteral(c.Args, 1)); pkg == "flag" && name != "" &&
+		len(c.Args) > 2 {
 		p.flags = append(p.flags, "-"+name)
 	}
 	switch {
 	case pkg == "flag" && (name == "String" || name == "StringVar"):
-		p.flag(c.Args[len(c.Args)-min(len(c.Args), 3):])
+		p.recordAddressFlag(c.Args[len(c.Args)-min(len(c.Args), 3):])
 	case pkg == "flag" && (name == "Int" || name == "IntVar"):
-		p.portFlag(c.Args[len(c.Args)-min(len(c.Args), 3):])
-	case pkg == "os" && (name == "Getenv" || name == "LookupEnv") && text(c.Args, 0) == "PORT":
+		p.recordPortFlag(c.Args[len(c.Args)-min(len(c.Args), 3):])
+	case pkg == "os" && (name == "Getenv" || name == "LookupEnv") && stringLiteral(c.Args, 0) == "PORT":
 		p.Env = append(p.Env, "PORT=8080")
 		p.Port = "8080"
 	case name == "Handle" || name == "HandleFunc":
-		p.route("", text(c.Args, 0))
+		p.recordRoute("", stringLiteral(c.Args, 0))
 	case slices.Contains(methods, strings.ToUpper(name)): // r.Get or r.GET, as in chi or gin
-		p.route(strings.ToUpper(name), text(c.Args, 0))
+		p.recordRoute(strings.ToUpper(name), stringLiteral(c.Args, 0))
 	case strings.HasPrefix(name, "Listen"): // Listen, ListenAndServe, ListenTCP, ...
 		for i := range c.Args {
-			p.fixedAddress(text(c.Args, i))
+			p.recordFixedAddress(stringLiteral(c.Args, i))
 		}
 	}
 }
 
-// field records a string field of a struct that has a JSON name.
-func (p *Program) field(f *ast.Field) {
+// recordField records a string field of a struct that has a JSON name.
+func (p *Program) recordField(f *ast.Field) {
 	kind, _ := f.Type.(*ast.Ident)
 	if kind == nil || kind.Name != "string" || f.Tag == nil {
 		return
 	}
-	tag := reflect.StructTag(text([]ast.Expr{f.Tag}, 0))
+	tag := reflect.StructTag(stringLiteral([]ast.Expr{f.Tag}, 0))
 	if name, _, _ := strings.Cut(tag.Get("json"), ","); name != "" && name != "-" && !slices.Contains(p.fields, name) {
 		p.fields = append(p.fields, name)
 	}
 }
 
-// flag records a flag whose default is an address. Other machines cannot reach a loopback address,
-// so the test sets the flag.
-func (p *Program) flag(args []ast.Expr) {
-	name, address := text(args, 0), text(args, 1)
+// recordAddressFlag records a flag whose default is a listen address. If the address has a host, the test sets the
+// flag to the port alone, because other machines cannot reach a loopback address.
+func (p *Program) recordAddressFlag(args []ast.Expr) {
+	name, address := stringLiteral(args, 0), stringLiteral(args, 1)
 	host, port, err := net.SplitHostPort(address)
-	if err != nil || !p.listens(address) || host == "" {
+	if err != nil || !p.recordListenAddress(address) || host == "" {
 		return
 	}
 	p.Args = append(p.Args, "-"+name, ":"+port)
 }
 
-// portFlag records a flag whose default is a port.
-func (p *Program) portFlag(args []ast.Expr) {
-	if len(args) < 2 || !strings.Contains(strings.ToLower(text(args, 0)), "port") {
+// recordPortFlag records a flag whose default is a port.
+func (p *Program) recordPortFlag(args []ast.Expr) {
+	if len(args) < 2 || !strings.Contains(strings.ToLower(stringLiteral(args, 0)), "port") {
 		return
 	}
 	if l, ok := args[1].(*ast.BasicLit); ok {
-		p.listens(":" + l.Value)
+		p.recordListenAddress(":" + l.Value)
 	}
 }
 
-// listens reports whether a program can listen on an address. The first such address sets p.Port.
-func (p *Program) listens(address string) bool {
+// recordListenAddress reports whether an address has a wildcard or loopback host and a nonzero port. It sets p.Port
+// from such an address, unless the port is already known.
+func (p *Program) recordListenAddress(address string) bool {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !slices.Contains([]string{"", "localhost", "127.0.0.1", "0.0.0.0", "::", "::1"}, host) {
 		return false
@@ -88,11 +90,12 @@ func (p *Program) listens(address string) bool {
 	return true
 }
 
-// fixedAddress records a hard-coded listen address. It sets p.Loopback if other machines cannot reach the address.
-func (p *Program) fixedAddress(address string) {
-	known := p.Port != ""
-	host, _, _ := net.SplitHostPort(address) // listens checks the address
-	if p.listens(address) && !known && slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, host) {
+// recordFixedAddress records a hard-coded listen address, unless the port is already known. It sets p.Loopback if
+// other machines cannot reach the address.
+func (p *Program) recordFixedAddress(address string) {
+	hadPort := p.Port != ""
+	host, _, _ := net.SplitHostPort(address) // recordListenAddress validates the address
+	if p.recordListenAddress(address) && !hadPort && slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, host) {
 		p.Loopback = address
 	}
 }
@@ -100,11 +103,11 @@ func (p *Program) fixedAddress(address string) {
 // methods are the HTTP methods of the test's requests.
 var methods = []string{"DELETE", "GET", "PATCH", "POST", "PUT"}
 
-// parameter is the value of all parameters in the paths of requests.
-const parameter = "1"
+// paramValue replaces every path parameter, such as {id}, in the test's requests.
+const paramValue = "1"
 
-// route adds a request for a router's pattern, such as "GET /users/{id}" or "/users/:id".
-func (p *Program) route(method, pattern string) {
+// recordRoute adds a request for a router's pattern, such as "GET /users/{id}" or "/users/:id".
+func (p *Program) recordRoute(method, pattern string) {
 	if first, path, found := strings.Cut(pattern, " "); found {
 		method, pattern = first, strings.TrimSpace(path)
 	}
@@ -116,14 +119,14 @@ func (p *Program) route(method, pattern string) {
 		if part == "{$}" {
 			parts[i] = ""
 		} else if strings.HasPrefix(part, "{") || strings.HasPrefix(part, ":") || strings.HasPrefix(part, "*") {
-			parts[i] = parameter
+			parts[i] = paramValue
 		}
 	}
 	p.Requests = append(p.Requests, Request{method, strings.Join(parts, "/")})
 }
 
-// methodOrAddress records HTTP methods that the source names, such as http.MethodPost or "POST", and addresses.
-func (p *Program) methodOrAddress(n ast.Node) {
+// recordMethodOrAddress records n if it is an HTTP method, such as http.MethodPost or "POST", or an address.
+func (p *Program) recordMethodOrAddress(n ast.Node) {
 	name := ""
 	switch n := n.(type) {
 	case *ast.SelectorExpr:
@@ -131,7 +134,7 @@ func (p *Program) methodOrAddress(n ast.Node) {
 			name = strings.ToUpper(after)
 		}
 	case *ast.BasicLit:
-		name = text([]ast.Expr{n}, 0)
+		name = stringLiteral([]ast.Expr{n}, 0)
 		if _, _, err := net.SplitHostPort(name); err == nil {
 			p.addresses = append(p.addresses, name)
 		}
@@ -141,9 +144,9 @@ func (p *Program) methodOrAddress(n ast.Node) {
 	}
 }
 
-// anyMethod replaces each request without a method by requests with GET and all methods in the source:
+// expandMethods replaces each request without a method by requests with GET and all methods in the source:
 // its handler distinguishes the methods itself.
-func (p *Program) anyMethod() {
+func (p *Program) expandMethods() {
 	var all []Request
 	for _, r := range p.Requests {
 		if r.Method != "" {
@@ -160,8 +163,8 @@ func (p *Program) anyMethod() {
 	p.Requests = slices.Compact(all)
 }
 
-// text returns an argument that is a string literal, or "".
-func text(args []ast.Expr, i int) string {
+// stringLiteral returns the value of args[i] if it is a string literal, and "" otherwise.
+func stringLiteral(args []ast.Expr, i int) string {
 	if i >= len(args) {
 		return ""
 	}

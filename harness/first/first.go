@@ -1,4 +1,4 @@
-// Package first writes a first test for a program. It finds addresses, flags and routes in the
+// Package first generates a program's first simulation test. It finds addresses, flags and routes in the
 // program's source.
 package first
 
@@ -37,7 +37,7 @@ type Program struct {
 // Request is an HTTP request.
 type Request struct{ Method, Path string }
 
-// Writes reports whether the request has a body.
+// Writes reports whether the request has a body: its method is neither GET nor DELETE.
 func (r Request) Writes() bool { return r.Method != "GET" && r.Method != "DELETE" }
 
 // Writes reports whether one of the requests has a body.
@@ -69,7 +69,8 @@ type source struct {
 	ast  *ast.File
 }
 
-// Commands lists the folders in the tree of dir that have a func main, sorted.
+// Commands lists the folders in the tree of dir that have a func main, sorted. It skips hidden folders, testdata,
+// vendor, node_modules and packages that do not parse.
 func Commands(dir string) ([]string, error) {
 	var found []string
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
@@ -109,7 +110,8 @@ func sources(dir string) ([]source, error) {
 	return files, nil
 }
 
-// declaringFile returns the name of the file that declares a function of package main, or "".
+// declaringFile returns the name of the file that declares a function of package main, or "". It searches only
+// the test files if test is true, and only the other files otherwise.
 func declaringFile(files []source, name string, test bool) string {
 	for _, f := range files {
 		if f.test != test || f.ast.Name.Name != "main" {
@@ -129,7 +131,7 @@ func declaringFile(files []source, name string, test bool) string {
 // Deprecated: Use [Analyze].
 func Look(dir string) (Program, error) { return Analyze(dir) }
 
-// Analyze analyzes the source of the command in a folder.
+// Analyze parses the command in a folder and returns what its source reveals.
 func Analyze(dir string) (Program, error) {
 	p := Program{Dir: dir}
 	files, err := sources(dir)
@@ -145,19 +147,19 @@ func Analyze(dir string) (Program, error) {
 			ast.Inspect(f.ast, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.CallExpr:
-					p.call(n)
+					p.recordCall(n)
 				case *ast.Field:
-					p.field(n)
+					p.recordField(n)
 				}
-				p.methodOrAddress(n)
-				p.url(n)
+				p.recordMethodOrAddress(n)
+				p.recordURL(n)
 				return true
 			})
 		}
 	}
 	for _, address := range p.addresses { // in case no call reveals the listening address
-		p.fixedAddress(address)
+		p.recordFixedAddress(address)
 	}
-	p.anyMethod()
+	p.expandMethods()
 	return p, nil
 }

@@ -44,8 +44,8 @@ func main() { db.Open("db.example.com:5432"); s := http.Server{Addr: address}; s
 		"port flag": {`package main
 func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.Sprintf(":%d", *p), nil) }`,
 			Program{Port: "8082"}},
-		"fixed":   {"package main\nfunc main() { net.Listen(\"tcp\", \":7000\") }", Program{Port: "7000"}},
-		"nothing": {"package main\nfunc main() {}", Program{}},
+		"fixed address": {"package main\nfunc main() { net.Listen(\"tcp\", \":7000\") }", Program{Port: "7000"}},
+		"empty main":    {"package main\nfunc main() {}", Program{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -83,7 +83,8 @@ func (m module) layout() Layout {
 
 func (m module) inWorkspace() bool { return m.GOWORK != "" && m.GOWORK != "off" }
 
-// testModule returns the files, by name, of a test's module with the given path in the folder dir.
+// testModule returns the go.mod, and in a workspace the go.work, of a test module with the given module path in dir.
+// The keys are file names.
 func (m module) testModule(path, dir string) (map[string]string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -93,7 +94,7 @@ func (m module) testModule(path, dir string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	language := slices.MaxFunc([]string{goVersion, cmp.Or(m.Go, goVersion)}, func(a, b string) int {
+	langVersion := slices.MaxFunc([]string{goVersion, cmp.Or(m.Go, goVersion)}, func(a, b string) int {
 		return version.Compare("go"+a, "go"+b)
 	})
 	files := map[string]string{}
@@ -104,9 +105,10 @@ go %s
 
 // The harness builds the program with the versions in the go.mod of this folder.
 replace %s => %s/
-`, path, language, m.Module.Path, filepath.ToSlash(root))
+`, path, langVersion, m.Module.Path, filepath.ToSlash(root))
 	if m.inWorkspace() {
-		files["go.work"] = fmt.Sprintf("// Keeps the test out of the program's workspace.\ngo %s\n\nuse .\n", language)
+		files["go.work"] = fmt.Sprintf("// Keeps the test out of the program's workspace.\ngo %s\n\nuse .\n",
+			langVersion)
 	}
 	return files, nil
 }

@@ -65,7 +65,7 @@ func TestLayouts(t *testing.T) {
 				}
 			}
 			if err := Write(dir, File, &output); err == nil || !strings.Contains(err.Error(), "already tests") {
-				t.Errorf("second Write() = %v, want an error that names the first test", err)
+				t.Errorf("second Write() = %v, want an error that the command already has a test", err)
 			}
 		})
 	}

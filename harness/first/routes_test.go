@@ -10,7 +10,8 @@ import (
 
 func TestGeneratedTestRoutes(t *testing.T) {
 	for _, c := range []struct{ name, routes, code, sent, agree string }{
-		{"named", "GET /healthz,POST /internal/put,POST /v1/raft/append-entries,PUT /_copy,GET /kv/{k},PUT /kv/{k}", "",
+		{"internal names",
+			"GET /healthz,POST /internal/put,POST /v1/raft/append-entries,PUT /_copy,GET /kv/{k},PUT /kv/{k}", "",
 			"GET /kv/1,PUT /kv/1", "/kv/1"},
 		{"sent to peers", "POST /copy/{k},POST /push,GET /about,GET /notes,POST /notes",
 			`http.Post("http://"+peer+"/copy/"+key, "", nil); fmt.Sprintf("http://%s/push?n=%d", peer, 1)`,

@@ -19,7 +19,7 @@ func (p Program) Test() ([]byte, error) {
 		Omitted  []Request
 		DataPath string
 	}{Program: &p, DataPath: p.dataPath()}
-	p.Requests, data.Omitted = p.forClients()
+	p.Requests, data.Omitted = p.splitRequests()
 	if len(p.Requests) == 0 {
 		p.Requests = []Request{{"GET", "/"}}
 	}

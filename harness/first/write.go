@@ -15,18 +15,19 @@ import (
 	"tribune/sim/launch"
 )
 
-// File is the usual name of the test.
+// File is the default name of the test file.
 const File = "world_test.go"
 
 // About is the help text of a command that calls Write.
 const About = `Writes a first test for the command in a folder: it runs the command on two nodes of a
 simulated world, under faults, with clients that use the HTTP routes in its source.
-If the command's module has libraries or an older version of Go, the test gets a module of
-its own, DIR/world, and the command's go.mod stays as it is.`
+If the command's module has dependencies, an older Go version or a workspace, and does not
+require Tribune yet, the test gets a module of its own, DIR/world, and the command's go.mod
+stays as it is.`
 
 // Options configure the test to write.
 type Options struct {
-	File   string // name of the test; "": File
+	File   string // name of the test file; "": File
 	Layout Layout
 }
 
@@ -36,26 +37,26 @@ const LayoutUsage = "`KIND` of test: module for a module of its own, package for
 // folders are the candidate names for the test's folder, in order of preference.
 var folders = []string{"world", "worldtest"}
 
-// Write writes a test for the command in or beneath a folder, and prints how to run it.
+// Write is [Options.Write] with the given file name and the default layout.
 func Write(dir, file string, out io.Writer) error { return Options{File: file}.Write(dir, out) }
 
 // Write writes a test for the command in or beneath a folder, and prints how to run it.
 func (o Options) Write(dir string, out io.Writer) error {
-	p, err := choose(dir)
+	p, err := findCommand(dir)
 	if err != nil {
 		return err
 	}
 	var m module
-	path, noModule := launch.ImportPath(p.Dir)
-	if noModule == nil {
+	path, moduleErr := launch.ImportPath(p.Dir)
+	if moduleErr == nil {
 		if m, err = readModule(p.Dir); err != nil {
 			return err
 		}
 	}
 	layout := cmp.Or(o.Layout, m.layout())
 	if layout == OwnModule || p.Tests != "" { // the test needs a TestMain of its own
-		if noModule != nil {
-			return fmt.Errorf("%w: run go mod init first", noModule)
+		if moduleErr != nil {
+			return fmt.Errorf("%w: run go mod init first", moduleErr)
 		}
 		p.Import = path
 		if p.Dir, err = makeFolder(p.Dir); err != nil {
@@ -96,9 +97,9 @@ func makeFolder(dir string) (string, error) {
 	return "", fmt.Errorf("the test needs a folder of its own, but %s has both %s", dir, strings.Join(folders, " and "))
 }
 
-// choose returns the command in a folder, or else the only command beneath it. The command must not have a harness
-// test yet.
-func choose(dir string) (Program, error) {
+// findCommand returns the command in a folder, or else the only command beneath it. The command must not have a
+// harness test yet.
+func findCommand(dir string) (Program, error) {
 	found, err := Commands(dir)
 	switch {
 	case err != nil:
@@ -151,7 +152,7 @@ func (p Program) instructions(name string, layout Layout) string {
 		fmt.Fprintf(&b, "the program listens on %s, which clients on other machines cannot reach: use a flag, or :%s\n",
 			p.Loopback, p.Port)
 	}
-	if _, omitted := p.forClients(); len(omitted) > 0 {
+	if _, omitted := p.splitRequests(); len(omitted) > 0 {
 		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are commented out in func generate")
 	}
 	fmt.Fprintf(&b, "Wrote %s. To run it:\n\n", name)

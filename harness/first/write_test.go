@@ -49,7 +49,7 @@ func TestWrittenTestCompiles(t *testing.T) {
 	}
 }
 
-func TestChoosePrefersTheGivenFolder(t *testing.T) {
+func TestFindCommandPrefersTheGivenFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"cmd", "cmd/tool"} {
 		if err := os.Mkdir(dir, 0o700); err != nil {
@@ -60,8 +60,8 @@ func TestChoosePrefersTheGivenFolder(t *testing.T) {
 		}
 	}
 	for _, dir := range []string{"cmd", "./cmd", "cmd/"} {
-		if p, err := choose(dir); err != nil || p.Dir != "cmd" {
-			t.Errorf("choose(%q) = the command in %q, %v; want the one in cmd", dir, p.Dir, err)
+		if p, err := findCommand(dir); err != nil || p.Dir != "cmd" {
+			t.Errorf("findCommand(%q) = the command in %q, %v; want the one in cmd", dir, p.Dir, err)
 		}
 	}
 }

@@ -10,7 +10,7 @@
 //			server, client := l.Machine("server", "10.0.0.1"), l.Machine("client", "10.0.0.2")
 //			server.Do(func() { go serve(":80") })
 //			client.Do(func() { dial("server:80") })
-//			time.Sleep(time.Hour) // passes at once
+//			time.Sleep(time.Hour) // takes no real time
 //		})
 //	}
 //
@@ -43,7 +43,7 @@ type Lab struct {
 	t *testing.T
 }
 
-func (l *Lab) run(ctx context.Context, c host.Command) (int, error) {
+func (l *Lab) runCommand(ctx context.Context, c host.Command) (int, error) {
 	if l.Commands == nil {
 		return 0, &exec.Error{Name: c.Args[0], Err: exec.ErrNotFound}
 	}
@@ -62,7 +62,7 @@ type Machine struct {
 // Machine adds a running machine with one or more IP addresses.
 func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	l.t.Helper()
-	c := sim.NodeConfig{Name: name, Commands: l.run}
+	c := sim.NodeConfig{Name: name, Commands: l.runCommand}
 	for _, text := range addresses {
 		a, err := netip.ParseAddr(text)
 		if err != nil {
@@ -76,7 +76,7 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	return m
 }
 
-// watch ends the test if a goroutine of the machine panics. The runtime has already printed the panic.
+// watch exits the process if a goroutine of the machine panics. The runtime has already printed the panic.
 func (m *Machine) watch() {
 	m.Wait()
 	var p *sim.PanicError
@@ -102,7 +102,7 @@ func (m *Machine) Do(f func()) {
 	f()
 }
 
-// Cut cuts the machine off from the other machines until Heal is called.
+// Cut partitions the machine from all other machines until Heal is called.
 func (m *Machine) Cut() {
 	name := m.Name()
 	m.Heal()

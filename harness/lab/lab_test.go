@@ -29,13 +29,13 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 			web := http.Server{Handler: http.FileServer(http.Dir("/"))}
-			ended := make(chan error)
-			go func() { ended <- web.Serve(listener) }()
+			served := make(chan error)
+			go func() { served <- web.Serve(listener) }()
 			t.Cleanup(func() {
 				if err := web.Close(); err != nil {
 					t.Error(err)
 				}
-				<-ended
+				<-served
 			})
 		})
 		get := func() (string, error) {
@@ -61,7 +61,7 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 			}
 			server.Heal()
 			if output, err := get(); output != "hello" || err != nil {
-				t.Errorf("get() = %q, %v; want hello", output, err)
+				t.Errorf("get() after Heal() = %q, %v; want hello", output, err)
 			}
 		})
 		if took := time.Since(started); took < 30*time.Second || took > time.Minute {
@@ -70,8 +70,8 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 	})
 }
 
-// failing returns tests that do not pass, with a part of their expected output.
-func failing() map[string]struct {
+// failingTests returns tests that do not pass, with a part of their expected output.
+func failingTests() map[string]struct {
 	test func(t *testing.T, l *lab.Lab)
 	want string
 } {
@@ -87,13 +87,13 @@ func failing() map[string]struct {
 	}
 }
 
-// TestFailuresAreReported runs itself again for each failing test.
+// TestFailuresAreReported runs each failing test in a child process, and checks its output.
 func TestFailuresAreReported(t *testing.T) {
 	if name := os.Getenv("LAB_FAILS"); name != "" {
-		lab.Test(t, failing()[name].test)
+		lab.Test(t, failingTests()[name].test)
 		return
 	}
-	for name, c := range failing() {
+	for name, c := range failingTests() {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFailuresAreReported$")
 		cmd.Env = append(os.Environ(), "LAB_FAILS="+name)
 		if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), c.want) {

@@ -19,8 +19,8 @@ import (
 	"tribune/sim/launch"
 )
 
-// Main runs the tests and ends the process; TestMain calls it. A test binary without the patched runtime first builds
-// itself again with it, which takes some minutes the first time.
+// Main runs the tests and ends the process; TestMain calls it. A test binary without the patched runtime first rebuilds
+// itself with it, which takes a few minutes the first time.
 func Main(m *testing.M) {
 	Prepare(m)
 	os.Exit(m.Run())
@@ -28,12 +28,12 @@ func Main(m *testing.M) {
 
 // Prepare is for a TestMain that runs the tests itself. It must be the first call there.
 func Prepare(m *testing.M) {
-	launch.ChildMain(map[string]launch.Main{child: func(in []byte, _ io.Writer) { os.Exit(runSingle(m, in)) }})
+	launch.ChildMain(map[string]launch.Main{childMain: func(in []byte, _ io.Writer) { os.Exit(runSingle(m, in)) }})
 	launch.Ensure(launch.TestPackage(), true)
 }
 
-// child names the launch.Main that runs one test in a child process. A process can simulate only one world.
-const child = "lab"
+// childMain names the launch.Main that runs one test in a child process. A process can simulate only one world.
+const childMain = "lab"
 
 // childEnv is the environment variable that marks such a process.
 const childEnv = "TRIBUNE_LAB"
@@ -47,20 +47,20 @@ func Test(t *testing.T, f func(t *testing.T, l *Lab)) {
 	}
 	t.Run("lab", func(t *testing.T) {
 		if os.Getenv(childEnv) != "" {
-			run(t, f)
+			runInProcess(t, f)
 		} else {
-			start(t)
+			runInChild(t)
 		}
 	})
 }
 
-// start runs this subtest again, in a process of its own. The other subtests do not run there.
-func start(t *testing.T) {
-	call, err := json.Marshal(call{arguments(t.Name(), os.Args), os.Environ()})
+// runInChild runs this subtest again, in a process of its own. The other subtests do not run there.
+func runInChild(t *testing.T) {
+	input, err := json.Marshal(childInput{childArgs(t.Name(), os.Args), os.Environ()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := launch.Output(t.Context(), launch.Spec{Main: child, Input: call, Stderr: os.Stderr})
+	out, err := launch.Output(t.Context(), launch.Spec{Main: childMain, Input: input, Stderr: os.Stderr})
 	output, skipped := summary(string(out), t.Name()+"/"+subtest)
 	switch {
 	case err != nil:
@@ -72,13 +72,16 @@ func start(t *testing.T) {
 	}
 }
 
-// subtest is the name of the subtest in which run calls f.
+// subtest is the name of the subtest in which runInProcess calls f.
 const subtest = "lab"
 
-// run runs f in this process.
-func run(t *testing.T, f func(t *testing.T, l *Lab)) {
+// runInProcess runs f in this process.
+func runInProcess(t *testing.T, f func(t *testing.T, l *Lab)) {
 	perfect := netmodel.Link{Latency: netmodel.Constant(0), Loss: netmodel.Bernoulli(0)}
-	o := sim.Options{Seed: seed(t.Name()), Model: netmodel.Uniform{Called: "perfect", Each: perfect}, Pulse: time.Minute, Visits: true}
+	o := sim.Options{
+		Seed: seed(t.Name()), Model: netmodel.Uniform{Called: "perfect", Each: perfect},
+		Pulse: time.Minute, Visits: true,
+	}
 	err := sim.Run(o, func(w *sim.World) {
 		l := &Lab{World: w, t: t}
 		l.Machine("test", "10.255.255.254").Do(func() {
@@ -106,10 +109,10 @@ func (l *Lab) leakedStacks() string {
 	if running == 0 {
 		return ""
 	}
-	all := make([]byte, 1<<20)
-	all = all[:runtime.Stack(all, true)]
+	buf := make([]byte, 1<<20)
+	buf = buf[:runtime.Stack(buf, true)]
 	var b strings.Builder
-	for stack := range strings.SplitSeq(string(all), "\n\n") {
+	for stack := range strings.SplitSeq(string(buf), "\n\n") {
 		if first, _, _ := strings.Cut(stack, "\n"); strings.Contains(first, ", node ") {
 			b.WriteString(stack + "\n\n")
 		}
@@ -117,7 +120,7 @@ func (l *Lab) leakedStacks() string {
 	return b.String()
 }
 
-// seed returns a different seed for each test.
+// seed derives a seed from the name of a test.
 func seed(name string) uint64 {
 	h := fnv.New64a()
 	_, _ = io.WriteString(h, name) // never fails
@@ -127,13 +130,13 @@ func seed(name string) uint64 {
 // runSingle runs one test of a binary and returns the exit status of the process.
 func runSingle(m *testing.M, in []byte) int {
 	const output = 4 // the descriptor that the parent reads
-	for _, standard := range []int{1, 2} {
-		if err := syscall.Dup3(output, standard, 0); err != nil {
+	for _, fd := range []int{1, 2} {
+		if err := syscall.Dup3(output, fd, 0); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			return 2
 		}
 	}
-	var c call
+	var c childInput
 	if err := json.Unmarshal(in, &c); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 2
@@ -148,17 +151,18 @@ func runSingle(m *testing.M, in []byte) int {
 	return m.Run()
 }
 
-// call holds the arguments and the environment of a process that runs a single test.
-type call struct{ Args, Env []string }
+// childInput holds the arguments and the environment of a process that runs a single test.
+type childInput struct{ Args, Env []string }
 
-// arguments returns the arguments of a process that runs a single test. The test's own flags are kept.
-func arguments(name string, all []string) []string {
+// childArgs returns the arguments of a process that runs a single test. It keeps -test.short and the
+// flags that the test defines, and drops the other flags of package testing.
+func childArgs(name string, parentArgs []string) []string {
 	var exact []string
 	for part := range strings.SplitSeq(name, "/") {
 		exact = append(exact, "^"+regexp.QuoteMeta(part)+"$")
 	}
-	args := []string{all[0], "-test.run=" + strings.Join(exact, "/"), "-test.v"}
-	for _, arg := range all[1:] {
+	args := []string{parentArgs[0], "-test.run=" + strings.Join(exact, "/"), "-test.v"}
+	for _, arg := range parentArgs[1:] {
 		if !strings.HasPrefix(strings.TrimLeft(arg, "-"), "test.") || strings.Contains(arg, "test.short") {
 			args = append(args, arg)
 		}

@@ -14,7 +14,7 @@ type Rules struct {
 	Headers map[string]string // added to all responses
 	Blocked []string          // prefixes of blocked paths
 	Writers []netip.Prefix    // networks from which clients may write; empty allows all
-	Origins []string          // origins of other web pages that may write
+	Origins []string          // web origins from which cross-origin writes are allowed
 }
 
 // Handler passes allowed requests to next. Other requests get status 403.
@@ -45,9 +45,9 @@ func (r Rules) mayWrite(req *http.Request) bool {
 		req.Method == http.MethodOptions {
 		return true
 	}
-	from := netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	addr := netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	if client, err := netip.ParseAddrPort(req.RemoteAddr); err == nil {
-		from = client.Addr().Unmap()
+		addr = client.Addr().Unmap()
 	}
-	return slices.ContainsFunc(r.Writers, func(n netip.Prefix) bool { return n.Contains(from) })
+	return slices.ContainsFunc(r.Writers, func(n netip.Prefix) bool { return n.Contains(addr) })
 }

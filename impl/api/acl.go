@@ -13,7 +13,7 @@ const (
 // ACLHidden replaces a secret that the caller may not see.
 const ACLHidden = "<hidden>"
 
-// The ACL requests, with their request and response types.
+// The ACL RPC methods, with their request and response types.
 const (
 	MethodACLBootstrap   = "ACL.Bootstrap"   // ACLBootstrapRequest, ACLApplyResponse
 	MethodACLApply       = "ACL.Apply"       // ACLApplyRequest, ACLApplyResponse

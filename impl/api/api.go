@@ -35,7 +35,7 @@ type QueryOptions struct {
 	MaxQueryTime  time.Duration
 
 	// Filter, when not empty, is a boolean expression that each item of the
-	// result must fulfil (Consul API: Filtering).
+	// result must satisfy (Consul API: Filtering).
 	Filter string
 
 	Cache CacheOptions `codec:"-"` // used by the agent that receives the request; not forwarded
@@ -48,7 +48,7 @@ type CacheOptions struct {
 	MaxAge         time.Duration // 0: any age
 	MustRevalidate bool          // do not use a cached result
 	StaleIfError   time.Duration // accept this age if no server responds
-	Rights         uint64        // version of the token's rights; results are cached separately for each version
+	Rights         uint64        // version of the token's rights; part of the cache key
 }
 
 // A blocking query waits for DefaultWait unless it requests another time, which is capped at MaxWait.
@@ -68,8 +68,8 @@ type QueryTimes struct {
 // minWait is the wait time after a deadline has passed, since 0 would request the default.
 const minWait = time.Millisecond
 
-// WaitUntil makes a blocking query wait until a time, and not at all if that has passed. A query
-// that is retried on another server thus continues its wait.
+// WaitUntil makes a blocking query wait until t, or for a millisecond if t has passed. A query
+// that is retried on another server thus keeps its deadline.
 func (o *QueryOptions) WaitUntil(t time.Time) { o.MaxQueryTime = max(time.Until(t), minWait) }
 
 // Wait returns the effective wait time for a requested one; 0 requests the default.

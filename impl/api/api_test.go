@@ -8,7 +8,7 @@ import (
 )
 
 func TestWait(t *testing.T) {
-	set := api.QueryTimes{Default: time.Second, Max: time.Minute}
+	custom := api.QueryTimes{Default: time.Second, Max: time.Minute}
 	for _, c := range []struct {
 		times           api.QueryTimes
 		requested, want time.Duration
@@ -16,9 +16,9 @@ func TestWait(t *testing.T) {
 		{api.QueryTimes{}, 0, 5 * time.Minute},
 		{api.QueryTimes{}, time.Second, time.Second},
 		{api.QueryTimes{}, time.Hour, 10 * time.Minute},
-		{set, 0, time.Second},
-		{set, 2 * time.Second, 2 * time.Second},
-		{set, time.Hour, time.Minute},
+		{custom, 0, time.Second},
+		{custom, 2 * time.Second, 2 * time.Second},
+		{custom, time.Hour, time.Minute},
 		{api.QueryTimes{Max: time.Minute}, 0, time.Minute},
 	} {
 		if got := c.times.Wait(c.requested); got != c.want {

@@ -44,7 +44,7 @@ type CAKey struct {
 // CAInstallRequest installs a root certificate that signs from now on.
 type CAInstallRequest struct {
 	Root CAKey
-	// After is the raft index of the root to replace, or 0 for the first root. If a different root is
+	// After is the CreateIndex of the root to replace, or 0 for the first root. If a different root is
 	// active when the request is applied, nothing is changed.
 	After uint64
 }

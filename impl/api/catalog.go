@@ -51,7 +51,7 @@ type NodeService struct {
 	RaftIndex
 }
 
-// Same reports whether two instances have the same registration.
+// Same reports whether two instances are equal, ignoring their raft indexes and PeerName.
 func (s NodeService) Same(other NodeService) bool {
 	return s.Kind == other.Kind && s.ID == other.ID && s.Service == other.Service &&
 		slices.Equal(s.Tags, other.Tags) && s.Address == other.Address &&
@@ -202,7 +202,7 @@ type CatalogRequest struct {
 	// Brief omits passing checks. DNS needs only the worst status of an instance, and checks make up most of a
 	// response. Servers of earlier releases ignore it.
 	Brief  bool   `codec:",omitempty" json:",omitempty"`
-	Source Source // the nearest results come first
+	Source Source // sorts the results by distance from this location
 	// Address limits the lists of nodes and of services to those at an IP address. Servers of earlier
 	// releases ignore it.
 	Address string `codec:",omitempty" json:",omitempty"`

@@ -6,8 +6,8 @@ import (
 )
 
 // HealthCheckDefinition describes how to run a check, for programs that run the checks registered
-// in the catalog (Consul API: Catalog, Register). It has the fields of Consul's Go client,
-// except SessionName, and a few others; unknown fields are dropped.
+// in the catalog (Consul API: Catalog, Register). It has all fields of Consul's Go client
+// except SessionName, plus a few more; unknown fields are dropped.
 type HealthCheckDefinition struct {
 	HTTP                           string              `json:",omitempty"`
 	TLSServerName                  string              `json:",omitempty"`
@@ -36,8 +36,8 @@ func (d HealthCheckDefinition) Kind() string {
 		name string
 		set  bool
 	}{
-		{"http", d.HTTP != ""}, {"tcp", d.TCP != ""}, {"udp", d.UDP != ""}, {"grpc", d.GRPC != ""}, {"h2ping",
-			d.H2PING != ""}, {"os_service", d.OSService != ""},
+		{"http", d.HTTP != ""}, {"tcp", d.TCP != ""}, {"udp", d.UDP != ""}, {"grpc", d.GRPC != ""},
+		{"h2ping", d.H2PING != ""}, {"os_service", d.OSService != ""},
 	} {
 		if k.set {
 			return k.name

@@ -59,12 +59,12 @@ type CheckDefinition struct {
 	DisableRedirects bool // do not follow redirects
 	OutputMaxSize    int  // bytes; default and maximum: the agent's check_output_max_size
 
-	SuccessBeforePassing   int // successes in a row
+	SuccessBeforePassing   int // consecutive successes
 	FailuresBeforeWarning  int // default: FailuresBeforeCritical
 	FailuresBeforeCritical int
 
 	// DeregisterCriticalServiceAfter, when not zero, is the time in critical state after which the
-	// service is deregistered; at least a minute.
+	// service is deregistered. Values below a minute count as a minute.
 	DeregisterCriticalServiceAfter time.Duration
 }
 

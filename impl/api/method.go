@@ -1,6 +1,6 @@
 package api
 
-// The requests from agents to servers, by name, with the types of request and response.
+// The RPC methods that agents call on servers, with their request and response types.
 const (
 	MethodRegister              = "Catalog.Register"           // RegisterRequest, WriteResponse
 	MethodDeregister            = "Catalog.Deregister"         // DeregisterRequest, WriteResponse

@@ -32,7 +32,7 @@ type RaftPeerRequest struct {
 type AutopilotConfig struct {
 	CleanupDeadServers      bool     // remove failed servers from the group, if it keeps its quorum
 	LastContactThreshold    Duration // longest time that a healthy server may be out of contact
-	MaxTrailingLogs         uint64   // most log entries by which a healthy server may lag
+	MaxTrailingLogs         uint64   // maximum number of log entries by which a healthy server may lag
 	MinQuorum               uint     // removing failed servers leaves at least this many voters
 	ServerStabilizationTime Duration // how long a new server must be healthy to become a voter
 	RedundancyZoneTag       string

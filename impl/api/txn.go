@@ -66,8 +66,7 @@ type TxnSessionOp struct {
 func (o TxnKVOp) Known() bool {
 	switch o.Verb {
 	case TxnSet, TxnCAS, TxnLock, TxnUnlock, TxnGet, TxnGetTree, TxnGetOrEmpty, TxnCheckIndex, TxnCheckSession,
-		TxnCheckNotExists,
-		TxnDelete, TxnDeleteTree, TxnDeleteCAS:
+		TxnCheckNotExists, TxnDelete, TxnDeleteTree, TxnDeleteCAS:
 		return true
 	}
 	return false

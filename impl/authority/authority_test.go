@@ -37,7 +37,7 @@ func read(t *testing.T, s *store.Store) ([]api.CAKey, uint64) {
 	return all, index
 }
 
-func TestLastRootSigns(t *testing.T) {
+func TestLastInstalledRootIsActive(t *testing.T) {
 	s := newStore(t)
 	if all, _ := read(t, s); authority.Active(all).Cert != "" {
 		t.Errorf("Read() of an empty table = %v, want no active root", all)
@@ -53,7 +53,7 @@ func TestLastRootSigns(t *testing.T) {
 	}
 }
 
-func TestDumpHoldsEverything(t *testing.T) {
+func TestExportAndImport(t *testing.T) {
 	s, restored := newStore(t), newStore(t)
 	install(t, s, 7, 0, "a")
 	install(t, s, 9, 7, "b")

@@ -28,7 +28,7 @@ func Tables() []*memdb.TableSchema {
 }
 
 // Apply changes the configuration, and reports whether it did. It does not if the request is a
-// check-and-set with another ModifyIndex.
+// check-and-set whose ModifyIndex differs from the stored one.
 func Apply(tx *store.Txn, index uint64, r api.AutopilotApplyRequest) (bool, error) {
 	old, _, err := Read(tx)
 	if err != nil || r.CAS && r.Config.ModifyIndex != old.ModifyIndex {

@@ -14,9 +14,9 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		index, seen uint64
-		cas, want   bool
-		quorum      uint
+		index, casIndex uint64
+		cas, want       bool
+		wantQuorum      uint
 	}{
 		{5, 4, true, false, 0}, // no configuration yet
 		{6, 0, true, true, 3},
@@ -26,7 +26,7 @@ func TestApply(t *testing.T) {
 	} {
 		tx := s.Write()
 		r := api.AutopilotApplyRequest{Config: api.AutopilotConfig{MinQuorum: uint(c.index - 3),
-			RaftIndex: api.RaftIndex{ModifyIndex: c.seen}}, CAS: c.cas}
+			RaftIndex: api.RaftIndex{ModifyIndex: c.casIndex}}, CAS: c.cas}
 		if c.index > 6 {
 			r.Config.MinQuorum = uint(c.index - 4)
 		}
@@ -35,10 +35,10 @@ func TestApply(t *testing.T) {
 			t.Errorf("Apply() at index %d = %t, %v; want %t", c.index, changed, err, c.want)
 		}
 		tx.Commit()
-		if got, _, err := autopilot.Read(s.Read()); err != nil || got.MinQuorum != c.quorum ||
+		if got, _, err := autopilot.Read(s.Read()); err != nil || got.MinQuorum != c.wantQuorum ||
 			changed && (got.ModifyIndex != c.index || got.CreateIndex != 6) {
 			t.Errorf("Read() after index %d = %+v, %v; want MinQuorum %d and current indexes",
-				c.index, got, err, c.quorum)
+				c.index, got, err, c.wantQuorum)
 		}
 	}
 	saved, _, err := autopilot.Read(s.Read())

@@ -21,7 +21,7 @@ const (
 	interval = time.Hour
 )
 
-// lastRun is the time at which the server last ran.
+// lastRun is the content of the file.
 type lastRun struct {
 	Unix int64 `json:"last_seen_unix"`
 }

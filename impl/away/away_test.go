@@ -14,16 +14,16 @@ import (
 
 func TestLastRun(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
-	for file, want := range map[string]int64{"": 0, `{"last_seen_unix":1734632000}`: 1734632000, `{"last_se`: 0} {
+	for content, want := range map[string]int64{"": 0, `{"last_seen_unix":1734632000}`: 1734632000, `{"last_se`: 0} {
 		dir := t.TempDir()
-		if file != "" {
-			if err := os.WriteFile(filepath.Join(dir, "server_metadata.json"), []byte(file), 0o600); err != nil {
+		if content != "" {
+			if err := os.WriteFile(filepath.Join(dir, "server_metadata.json"), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if got, err := away.LastRun(dir, log); err != nil || got.IsZero() != (want == 0) ||
 			want != 0 && got.Unix() != want {
-			t.Errorf("file %q: LastRun() = %v, %v; want Unix time %d", file, got, err, want)
+			t.Errorf("file content %q: LastRun() = %v, %v; want Unix time %d", content, got, err, want)
 		}
 	}
 }

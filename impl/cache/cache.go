@@ -10,7 +10,7 @@
 //   - Aging results (Consul's simple caching): the agent stores a result, and fetches it again
 //     for a reader that wants a newer one. See age.go.
 //
-// Results are stored per request, with its token, and removed after three days without a reader.
+// Results are stored per request, with its token, and expire after three days without a reader.
 // All fetches are stale reads: the stored result may be old anyway, and this takes load off the leader.
 package cache
 
@@ -40,20 +40,20 @@ type Source interface {
 
 // Cache stores results. Requests without Cache.Use go to the source.
 type Cache struct {
-	source  Source
-	query   api.QueryTimes
-	success metrics.Counter
-	failure metrics.Counter
-	evicted metrics.Counter
+	source     Source
+	queryTimes api.QueryTimes
+	success    metrics.Counter
+	failure    metrics.Counter
+	evicted    metrics.Counter
 
-	mu     sync.Mutex
-	fresh  map[string]*refreshedResult
-	aging  map[string]*agingResult
-	closed bool
+	mu        sync.Mutex
+	refreshed map[string]*refreshedResult
+	aging     map[string]*agingResult
+	closed    bool
 
 	ctx  context.Context // canceled when the cache closes
 	stop context.CancelFunc
-	wait sync.WaitGroup
+	wg   sync.WaitGroup
 }
 
 var _ Source = (*Cache)(nil)
@@ -61,7 +61,7 @@ var _ Source = (*Cache)(nil)
 // New returns an empty cache; the caller must close it. t limits the wait of blocking reads.
 func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache {
 	c := &Cache{
-		source: s, query: t, fresh: map[string]*refreshedResult{}, aging: map[string]*agingResult{},
+		source: s, queryTimes: t, refreshed: map[string]*refreshedResult{}, aging: map[string]*agingResult{},
 		success: r.Counter("cache.fetch_success", "results that the agent's cache fetched", nil),
 		failure: r.Counter("cache.fetch_error", "fetches by the agent's cache that failed", nil),
 		evicted: r.Counter("cache.evict_expired", "unused results evicted from the agent's cache", nil),
@@ -75,16 +75,16 @@ func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache {
 func (c *Cache) Len() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.fresh) + len(c.aging)
+	return len(c.refreshed) + len(c.aging)
 }
 
-// Close ends all fetches and waits for them. Later reads of refreshed results go to the source.
+// Close cancels the background fetches and waits for them. Later reads of refreshed results go to the source.
 func (c *Cache) Close() {
 	c.mu.Lock()
 	c.closed = true
 	c.mu.Unlock()
 	c.stop()
-	c.wait.Wait()
+	c.wg.Wait()
 }
 
 // HealthOfService implements Source with a refreshed result.
@@ -92,7 +92,7 @@ func (c *Cache) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.
 	if !r.Cache.Use {
 		return c.source.HealthOfService(ctx, r)
 	}
-	return list(follow(ctx, c, "health", r,
+	return cloneList(readRefreshed(ctx, c, "health", r,
 		func(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], *api.QueryMeta, error) {
 			resp, err := c.source.HealthOfService(ctx, r)
 			for i := range resp.Items {
@@ -109,15 +109,15 @@ func (c *Cache) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.Lis
 	if !r.Cache.Use {
 		return c.source.ServiceNodes(ctx, r)
 	}
-	return list(follow(ctx, c, "instances", r,
+	return cloneList(readRefreshed(ctx, c, "instances", r,
 		func(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], *api.QueryMeta, error) {
 			resp, err := c.source.ServiceNodes(ctx, r)
 			return resp, &resp.QueryMeta, err
 		}))
 }
 
-// list copies the items for a reader.
-func list[Item any](resp api.List[Item], meta api.QueryMeta, err error) (api.List[Item], error) {
+// cloneList copies the items for a reader.
+func cloneList[Item any](resp api.List[Item], meta api.QueryMeta, err error) (api.List[Item], error) {
 	return api.List[Item]{Items: slices.Clone(resp.Items), QueryMeta: meta}, err
 }
 
@@ -134,12 +134,12 @@ func (c *Cache) Services(ctx context.Context, r api.CatalogRequest) (api.Service
 	return api.ServicesResponse{Services: maps.Clone(resp.Services), QueryMeta: meta}, err
 }
 
-// fetch queries the source. It returns the response, and a pointer to the response's metadata.
-type fetch[Response any] func(context.Context, api.CatalogRequest) (Response, *api.QueryMeta, error)
+// fetchFunc queries the source. It returns the response, and a pointer to the response's metadata.
+type fetchFunc[Response any] func(context.Context, api.CatalogRequest) (Response, *api.QueryMeta, error)
 
 // fetchOnce fetches a result with a stale read, and updates the metrics.
 func fetchOnce[Response any](ctx context.Context, c *Cache, r api.CatalogRequest,
-	f fetch[Response]) (Response, api.QueryMeta, error) {
+	f fetchFunc[Response]) (Response, api.QueryMeta, error) {
 	o := r.QueryOptions
 	r.QueryOptions = api.QueryOptions{
 		Datacenter: o.Datacenter, Token: o.Token, Filter: o.Filter, AllowStale: true, MinQueryIndex: o.MinQueryIndex,

@@ -48,7 +48,7 @@ func (c *catalog) takeCount() int {
 	return n
 }
 
-func (c *catalog) request() api.CatalogRequest {
+func (c *catalog) lastRequest() api.CatalogRequest {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last
@@ -59,14 +59,14 @@ func (c *catalog) read(ctx context.Context, r api.CatalogRequest) (string, api.Q
 	defer c.mu.Unlock()
 	c.requests++
 	c.last = r
-	limit := time.After(r.MaxQueryTime)
-	from := c.index // a decreased index, as after a restore, ends the wait
-	for expired := false; c.err == nil && r.MinQueryIndex >= c.index && c.index >= from && !expired; {
+	timeout := time.After(r.MaxQueryTime)
+	startIndex := c.index // a decreased index, as after a restore, ends the wait
+	for expired := false; c.err == nil && r.MinQueryIndex >= c.index && c.index >= startIndex && !expired; {
 		changed := c.changed
 		c.mu.Unlock()
 		select {
 		case <-changed:
-		case <-limit:
+		case <-timeout:
 			expired = true
 		case <-ctx.Done():
 			expired = true
@@ -101,20 +101,20 @@ func (c *catalog) Services(ctx context.Context, r api.CatalogRequest) (api.Servi
 	return api.ServicesResponse{Services: map[string][]string{name: nil}, QueryMeta: meta}, nil
 }
 
-// world is a cache in front of a catalog, in a synctest bubble.
-type world struct {
+// fixture is a cache in front of a catalog, in a synctest bubble.
+type fixture struct {
 	*testing.T
 	catalog *catalog
 	cache   *cache.Cache
 }
 
-func inWorld(t *testing.T, f func(w world)) {
+func withFixture(t *testing.T, test func(fx fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := &catalog{index: 10, changed: make(chan struct{})}
-		w := world{t, c, cache.New(c, api.QueryTimes{}, metrics.New())}
-		f(w)
-		w.cache.Close()
+		fx := fixture{t, c, cache.New(c, api.QueryTimes{}, metrics.New())}
+		test(fx)
+		fx.cache.Close()
 	})
 }
 
@@ -126,7 +126,7 @@ type result struct {
 	err  error
 }
 
-func cached(change ...func(*api.CatalogRequest)) api.CatalogRequest {
+func cachedRequest(change ...func(*api.CatalogRequest)) api.CatalogRequest {
 	r := api.CatalogRequest{Service: "web"}
 	r.Cache.Use = true
 	for _, f := range change {
@@ -136,21 +136,21 @@ func cached(change ...func(*api.CatalogRequest)) api.CatalogRequest {
 }
 
 // health reads a refreshed result.
-func (w world) health(change ...func(*api.CatalogRequest)) result {
-	resp, err := w.cache.HealthOfService(w.Context(), cached(change...))
+func (fx fixture) health(change ...func(*api.CatalogRequest)) result {
+	resp, err := fx.cache.HealthOfService(fx.Context(), cachedRequest(change...))
 	got := result{hit: resp.Cache.Hit, age: resp.Cache.Age, err: err}
 	for _, item := range resp.Items {
 		got.name += item.Node.Node
 	}
 	if err == nil && !resp.Cache.Used {
-		w.Error("HealthOfService(): Cache.Used = false, want true")
+		fx.Error("HealthOfService(): Cache.Used = false, want true")
 	}
 	return got
 }
 
 // services reads an aging result.
-func (w world) services(change ...func(*api.CatalogRequest)) result {
-	resp, err := w.cache.Services(w.Context(), cached(change...))
+func (fx fixture) services(change ...func(*api.CatalogRequest)) result {
+	resp, err := fx.cache.Services(fx.Context(), cachedRequest(change...))
 	got := result{hit: resp.Cache.Hit, age: resp.Cache.Age, err: err}
 	for name := range resp.Services {
 		got.name += name
@@ -158,10 +158,10 @@ func (w world) services(change ...func(*api.CatalogRequest)) result {
 	return got
 }
 
-func (w world) want(got, want result) {
-	w.Helper()
+func (fx fixture) want(got, want result) {
+	fx.Helper()
 	if got != want {
-		w.Errorf("read = %+v, want %+v", got, want)
+		fx.Errorf("read = %+v, want %+v", got, want)
 	}
 }
 
@@ -170,19 +170,19 @@ func waitFor(index uint64) func(*api.CatalogRequest) {
 }
 
 func TestRefreshedResult(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.want(w.health(), result{name: "10"})
-		w.want(w.health(), result{name: "10", hit: true})
-		w.catalog.set(11, nil)
+	withFixture(t, func(fx fixture) {
+		fx.want(fx.health(), result{name: "10"})
+		fx.want(fx.health(), result{name: "10", hit: true})
+		fx.catalog.set(11, nil)
 		synctest.Wait()
-		w.want(w.health(), result{name: "11", hit: true})
+		fx.want(fx.health(), result{name: "11", hit: true})
 		time.Sleep(time.Hour)
-		w.want(w.health(), result{name: "11", hit: true})
-		if r := w.catalog.request(); !r.AllowStale || r.MinQueryIndex != 11 || r.Cache.Use {
-			w.Errorf("last request to the source = %+v, want an uncached stale read with index 11", r)
+		fx.want(fx.health(), result{name: "11", hit: true})
+		if r := fx.catalog.lastRequest(); !r.AllowStale || r.MinQueryIndex != 11 || r.Cache.Use {
+			fx.Errorf("last request to the source = %+v, want an uncached stale read with index 11", r)
 		}
-		if n := w.catalog.takeCount(); n > 9 {
-			w.Errorf("the source received %d requests, want at most 9", n)
+		if n := fx.catalog.takeCount(); n > 9 {
+			fx.Errorf("the source received %d requests, want at most 9", n)
 		}
 	})
 }
@@ -190,169 +190,170 @@ func TestRefreshedResult(t *testing.T) {
 // TestReadersShareJSON checks that the JSON of an instance, once encoded for one reader, is reused by all later
 // readers until the result changes.
 func TestReadersShareJSON(t *testing.T) {
-	inWorld(t, func(w world) {
+	withFixture(t, func(fx fixture) {
 		read := func() *atomic.Pointer[[]byte] {
-			resp, err := w.cache.HealthOfService(w.Context(), cached())
+			resp, err := fx.cache.HealthOfService(fx.Context(), cachedRequest())
 			if err != nil || len(resp.Items) != 1 || resp.Items[0].JSON == nil {
-				w.Fatalf("HealthOfService() = %+v, %v; want one item with its JSON", resp.Items, err)
+				fx.Fatalf("HealthOfService() = %+v, %v; want one item with its JSON", resp.Items, err)
 			}
 			return resp.Items[0].JSON
 		}
 		first := read()
 		if read() != first {
-			w.Error("two HealthOfService() calls returned different JSON pointers, want the same one")
+			fx.Error("two HealthOfService() calls returned different JSON pointers, want the same one")
 		}
-		w.catalog.set(11, nil)
+		fx.catalog.set(11, nil)
 		synctest.Wait()
 		if read() == first {
-			w.Error("HealthOfService() after a change returned the old JSON pointer, want a new one")
+			fx.Error("HealthOfService() after a change returned the old JSON pointer, want a new one")
 		}
 	})
 }
 
 func TestReadersShareOneBlockingQuery(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.want(w.health(), result{name: "10"})
-		w.catalog.takeCount()
+	withFixture(t, func(fx fixture) {
+		fx.want(fx.health(), result{name: "10"})
+		fx.catalog.takeCount()
 		done := make(chan result)
 		for range 100 {
-			go func() { done <- w.health(waitFor(10)) }()
+			go func() { done <- fx.health(waitFor(10)) }()
 		}
 		time.Sleep(time.Minute)
-		w.catalog.set(12, nil)
+		fx.catalog.set(12, nil)
 		for range 100 {
-			w.want(<-done, result{name: "12"})
+			fx.want(<-done, result{name: "12"})
 		}
-		if n := w.catalog.takeCount(); n != 1 { // the query after the change; the previous one had already started
-			w.Errorf("the source received %d requests, want 1", n)
+		if n := fx.catalog.takeCount(); n != 1 { // the query after the change; the previous one had already started
+			fx.Errorf("the source received %d requests, want 1", n)
 		}
 	})
 }
 
 func TestMaxQueryTime(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.health()
+	withFixture(t, func(fx fixture) {
+		fx.health()
 		started := time.Now()
-		w.want(w.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second }), result{name: "10"})
+		fx.want(fx.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second }),
+			result{name: "10"})
 		if took := time.Since(started); took < 16*time.Second || took > 17*time.Second {
-			w.Errorf("the read waited for %v, want 16s to 17s", took)
+			fx.Errorf("the read waited for %v, want 16s to 17s", took)
 		}
 	})
 }
 
 func TestReadReturnsWhenIndexDecreases(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.health()
-		time.AfterFunc(time.Second, func() { w.catalog.set(3, nil) })
+	withFixture(t, func(fx fixture) {
+		fx.health()
+		time.AfterFunc(time.Second, func() { fx.catalog.set(3, nil) })
 		started := time.Now()
-		w.want(w.health(waitFor(10)), result{name: "3"})
+		fx.want(fx.health(waitFor(10)), result{name: "3"})
 		if took := time.Since(started); took != time.Second {
-			w.Errorf("the read waited for %v, want 1s", took)
+			fx.Errorf("the read waited for %v, want 1s", took)
 		}
 	})
 }
 
 func TestAgeWithoutServers(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.health()
-		w.catalog.set(10, fault.New(fault.Unavailable, "no server"))
+	withFixture(t, func(fx fixture) {
+		fx.health()
+		fx.catalog.set(10, fault.New(fault.Unavailable, "no server"))
 		synctest.Wait()
 		time.Sleep(time.Minute)
-		w.want(w.health(), result{name: "10", hit: true, age: time.Minute})
-		if n := w.catalog.takeCount(); n < 4 || n > 8 {
-			w.Errorf("the source received %d requests in a minute, want 4 to 8", n)
+		fx.want(fx.health(), result{name: "10", hit: true, age: time.Minute})
+		if n := fx.catalog.takeCount(); n < 4 || n > 8 {
+			fx.Errorf("the source received %d requests in a minute, want 4 to 8", n)
 		}
-		w.catalog.set(10, nil) // no change meanwhile
+		fx.catalog.set(10, nil) // no change meanwhile
 		time.Sleep(2 * time.Minute)
-		w.want(w.health(), result{name: "10", hit: true})
-		w.catalog.takeCount()
+		fx.want(fx.health(), result{name: "10", hit: true})
+		fx.catalog.takeCount()
 		time.Sleep(time.Hour)
-		if n := w.catalog.takeCount(); n > 9 {
-			w.Errorf("the source received %d requests in an hour without changes, want at most 9", n)
+		if n := fx.catalog.takeCount(); n > 9 {
+			fx.Errorf("the source received %d requests in an hour without changes, want at most 9", n)
 		}
-		w.catalog.set(11, nil)
+		fx.catalog.set(11, nil)
 		synctest.Wait()
-		w.want(w.health(), result{name: "11", hit: true})
+		fx.want(fx.health(), result{name: "11", hit: true})
 	})
 }
 
 func TestAgeOfBlockingReadWithoutServers(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.health()
-		w.catalog.set(10, fault.New(fault.Unavailable, "no server"))
+	withFixture(t, func(fx fixture) {
+		fx.health()
+		fx.catalog.set(10, fault.New(fault.Unavailable, "no server"))
 		synctest.Wait()
 		time.Sleep(time.Minute)
-		got := w.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second })
+		got := fx.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second })
 		if got.age < 76*time.Second || got.age > 77*time.Second {
-			w.Errorf("age = %v, want 76s to 77s", got.age)
+			fx.Errorf("age = %v, want 76s to 77s", got.age)
 		}
-		w.want(got, result{name: "10", hit: true, age: got.age})
-		time.AfterFunc(time.Second, func() { w.catalog.set(11, nil) })
-		w.want(w.health(waitFor(10)), result{name: "11"})
+		fx.want(got, result{name: "10", hit: true, age: got.age})
+		time.AfterFunc(time.Second, func() { fx.catalog.set(11, nil) })
+		fx.want(fx.health(waitFor(10)), result{name: "11"})
 	})
 }
 
 func TestFailedFetchIsNotStored(t *testing.T) {
-	inWorld(t, func(w world) {
+	withFixture(t, func(fx fixture) {
 		unavailable := fault.New(fault.Unavailable, "no server")
-		w.catalog.set(10, unavailable)
-		w.want(w.health(), result{err: unavailable})
-		if n := w.cache.Len(); n != 0 {
-			w.Errorf("Len() = %d, want 0", n)
+		fx.catalog.set(10, unavailable)
+		fx.want(fx.health(), result{err: unavailable})
+		if n := fx.cache.Len(); n != 0 {
+			fx.Errorf("Len() = %d, want 0", n)
 		}
-		w.catalog.set(10, nil)
-		w.want(w.health(), result{name: "10"})
+		fx.catalog.set(10, nil)
+		fx.want(fx.health(), result{name: "10"})
 	})
 }
 
-func TestRefusedResultIsRemoved(t *testing.T) {
+func TestOnlyUnreachableErrorsKeepResult(t *testing.T) {
 	revalidate := func(r *api.CatalogRequest) {
 		r.Cache.MustRevalidate = true
 		r.Cache.StaleIfError = time.Hour
 	}
 	for kind := fault.Internal; kind.Valid(); kind++ {
-		inWorld(t, func(w world) {
-			w.health()
-			w.services()
+		withFixture(t, func(fx fixture) {
+			fx.health()
+			fx.services()
 			refused := fault.New(kind, "no")
-			w.catalog.set(11, refused)
+			fx.catalog.set(11, refused)
 			synctest.Wait()
 			switch kind {
 			case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
-				w.want(w.health(), result{name: "10", hit: true})
-				w.want(w.services(revalidate), result{name: "10", hit: true})
+				fx.want(fx.health(), result{name: "10", hit: true})
+				fx.want(fx.services(revalidate), result{name: "10", hit: true})
 			default:
-				w.want(w.health(), result{err: refused})
-				w.want(w.services(revalidate), result{err: refused})
-				w.want(w.services(), result{err: refused})
+				fx.want(fx.health(), result{err: refused})
+				fx.want(fx.services(revalidate), result{err: refused})
+				fx.want(fx.services(), result{err: refused})
 			}
 		})
 	}
 }
 
 func TestUnreadResultsAreRemoved(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.health()
-		w.services()
+	withFixture(t, func(fx fixture) {
+		fx.health()
+		fx.services()
 		time.Sleep(2 * 24 * time.Hour)
-		w.want(w.health(), result{name: "10", hit: true})
+		fx.want(fx.health(), result{name: "10", hit: true})
 		time.Sleep(2 * 24 * time.Hour)
-		if n := w.cache.Len(); n != 2 {
-			w.Errorf("Len() = %d, want 2", n)
+		if n := fx.cache.Len(); n != 2 {
+			fx.Errorf("Len() = %d, want 2", n)
 		}
-		w.want(w.services(), result{name: "10"}) // four days old
+		fx.want(fx.services(), result{name: "10"}) // four days old
 		time.Sleep(25 * time.Hour)
-		if n := w.cache.Len(); n != 1 {
-			w.Errorf("Len() = %d, want 1", n)
+		if n := fx.cache.Len(); n != 1 {
+			fx.Errorf("Len() = %d, want 1", n)
 		}
-		w.want(w.health(), result{name: "10"})
+		fx.want(fx.health(), result{name: "10"})
 	})
 }
 
 func TestRequestsHaveSeparateResults(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.health()
-		for name, other := range map[string]func(*api.CatalogRequest){
+	withFixture(t, func(fx fixture) {
+		fx.health()
+		for name, modify := range map[string]func(*api.CatalogRequest){
 			"another token":        func(r *api.CatalogRequest) { r.Token = "x" },
 			"another filter":       func(r *api.CatalogRequest) { r.Filter = "x" },
 			"another service":      func(r *api.CatalogRequest) { r.Service = "x" },
@@ -360,25 +361,25 @@ func TestRequestsHaveSeparateResults(t *testing.T) {
 			"near another node":    func(r *api.CatalogRequest) { r.Source.Node = "x" },
 			"near another address": func(r *api.CatalogRequest) { r.Source = api.Source{Node: api.NearIP, IP: "10.0.0.1"} },
 		} {
-			if got := w.health(other); got.hit {
-				w.Errorf("%s: got a cache hit, want a miss", name)
+			if got := fx.health(modify); got.hit {
+				fx.Errorf("%s: got a cache hit, want a miss", name)
 			}
 		}
-		w.want(w.health(func(r *api.CatalogRequest) { r.Source.IP = "10.0.0.1" }), result{name: "10", hit: true})
+		fx.want(fx.health(func(r *api.CatalogRequest) { r.Source.IP = "10.0.0.1" }), result{name: "10", hit: true})
 	})
 }
 
 func TestReadersGetCopies(t *testing.T) {
-	inWorld(t, func(w world) {
+	withFixture(t, func(fx fixture) {
 		for range 2 {
-			resp, err := w.cache.ServiceNodes(w.Context(), cached())
+			resp, err := fx.cache.ServiceNodes(fx.Context(), cachedRequest())
 			if err != nil || resp.Items[0].Node != "10" {
-				w.Fatalf("cached read = %+v, %v; want node 10", resp, err)
+				fx.Fatalf("ServiceNodes() = %+v, %v; want node 10", resp, err)
 			}
 			resp.Items[0].Node = "mine"
-			s, err := w.cache.Services(w.Context(), cached())
+			s, err := fx.cache.Services(fx.Context(), cachedRequest())
 			if err != nil || len(s.Services) != 1 {
-				w.Fatalf("Services() = %+v, %v; want one service", s, err)
+				fx.Fatalf("Services() = %+v, %v; want one service", s, err)
 			}
 			s.Services["mine"] = nil
 		}
@@ -386,66 +387,68 @@ func TestReadersGetCopies(t *testing.T) {
 }
 
 func TestAgingResult(t *testing.T) {
-	type headers = api.CacheOptions
-	inWorld(t, func(w world) {
+	type options = api.CacheOptions
+	withFixture(t, func(fx fixture) {
 		unavailable := fault.New(fault.Unavailable, "no server")
-		read := func(o headers) result {
-			return w.services(func(r *api.CatalogRequest) { r.Cache = o; r.Cache.Use = true })
+		read := func(o options) result {
+			return fx.services(func(r *api.CatalogRequest) { r.Cache = o; r.Cache.Use = true })
 		}
-		w.want(read(headers{}), result{name: "10"})
+		fx.want(read(options{}), result{name: "10"})
 		time.Sleep(time.Minute)
-		w.catalog.set(11, nil)
-		w.want(read(headers{}), result{name: "10", hit: true, age: time.Minute})
-		w.want(read(headers{MaxAge: time.Minute}), result{name: "10", hit: true, age: time.Minute})
-		w.want(read(headers{MaxAge: 59 * time.Second}), result{name: "11"})
-		w.want(read(headers{MaxAge: time.Second}), result{name: "11", hit: true})
-		w.catalog.set(12, nil)
-		w.want(read(headers{MustRevalidate: true}), result{name: "12"})
-		w.catalog.set(13, unavailable)
+		fx.catalog.set(11, nil)
+		fx.want(read(options{}), result{name: "10", hit: true, age: time.Minute})
+		fx.want(read(options{MaxAge: time.Minute}), result{name: "10", hit: true, age: time.Minute})
+		fx.want(read(options{MaxAge: 59 * time.Second}), result{name: "11"})
+		fx.want(read(options{MaxAge: time.Second}), result{name: "11", hit: true})
+		fx.catalog.set(12, nil)
+		fx.want(read(options{MustRevalidate: true}), result{name: "12"})
+		fx.catalog.set(13, unavailable)
 		time.Sleep(time.Minute)
-		w.want(read(headers{MaxAge: time.Second}), result{err: unavailable})
-		w.want(read(headers{MaxAge: time.Second, StaleIfError: 59 * time.Second}), result{err: unavailable})
-		w.want(read(headers{MaxAge: time.Second, StaleIfError: time.Hour}), result{name: "12", hit: true, age: time.Minute})
-		w.want(read(headers{}), result{name: "12", hit: true, age: time.Minute})
+		fx.want(read(options{MaxAge: time.Second}), result{err: unavailable})
+		fx.want(read(options{MaxAge: time.Second, StaleIfError: 59 * time.Second}), result{err: unavailable})
+		fx.want(read(options{MaxAge: time.Second, StaleIfError: time.Hour}),
+			result{name: "12", hit: true, age: time.Minute})
+		fx.want(read(options{}), result{name: "12", hit: true, age: time.Minute})
 	})
 }
 
 func TestBlockingReadOfAgingResult(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.services()
-		time.AfterFunc(time.Second, func() { w.catalog.set(11, nil) })
-		w.want(w.services(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = time.Minute }), result{name: "11"})
-		w.want(w.services(), result{name: "11", hit: true})
+	withFixture(t, func(fx fixture) {
+		fx.services()
+		time.AfterFunc(time.Second, func() { fx.catalog.set(11, nil) })
+		fx.want(fx.services(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = time.Minute }),
+			result{name: "11"})
+		fx.want(fx.services(), result{name: "11", hit: true})
 	})
 }
 
 func TestReadWithoutCache(t *testing.T) {
-	inWorld(t, func(w world) {
+	withFixture(t, func(fx fixture) {
 		for range 2 {
-			resp, err := w.cache.HealthOfService(w.Context(), api.CatalogRequest{})
-			b, err2 := w.cache.ServiceNodes(w.Context(), api.CatalogRequest{})
-			c, err3 := w.cache.Services(w.Context(), api.CatalogRequest{})
+			resp, err := fx.cache.HealthOfService(fx.Context(), api.CatalogRequest{})
+			b, err2 := fx.cache.ServiceNodes(fx.Context(), api.CatalogRequest{})
+			c, err3 := fx.cache.Services(fx.Context(), api.CatalogRequest{})
 			if err := errors.Join(err, err2, err3); err != nil || resp.Cache.Used || b.Cache.Used || c.Cache.Used {
-				w.Errorf("reads = %v %v %v, %v; want none to use the cache", resp, b, c, err)
+				fx.Errorf("reads = %v %v %v, %v; want none to use the cache", resp, b, c, err)
 			}
 		}
-		if n := w.catalog.takeCount(); n != 6 || w.cache.Len() != 0 {
-			w.Errorf("the source received %d requests and Len() = %d, want 6 and 0", n, w.cache.Len())
+		if n := fx.catalog.takeCount(); n != 6 || fx.cache.Len() != 0 {
+			fx.Errorf("the source received %d requests and Len() = %d, want 6 and 0", n, fx.cache.Len())
 		}
 	})
 }
 
 func TestCloseEndsReads(t *testing.T) {
-	inWorld(t, func(w world) {
-		w.health()
+	withFixture(t, func(fx fixture) {
+		fx.health()
 		done := make(chan result)
-		go func() { done <- w.health(waitFor(10)) }()
+		go func() { done <- fx.health(waitFor(10)) }()
 		synctest.Wait()
-		w.cache.Close()
-		w.want(<-done, result{name: "10"})
-		if resp, err := w.cache.HealthOfService(w.Context(), cached()); err != nil || resp.Items[0].Node.Node != "10" ||
-			w.cache.Len() != 0 {
-			w.Errorf("HealthOfService() after Close = %+v, %v; want node 10, not stored", resp, err)
+		fx.cache.Close()
+		fx.want(<-done, result{name: "10"})
+		if resp, err := fx.cache.HealthOfService(fx.Context(), cachedRequest()); err != nil ||
+			resp.Items[0].Node.Node != "10" || fx.cache.Len() != 0 {
+			fx.Errorf("HealthOfService() after Close = %+v, %v; want node 10, not stored", resp, err)
 		}
 	})
 }

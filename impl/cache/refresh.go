@@ -9,7 +9,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// The delay after a failed fetch doubles each time.
+// The backoff after a failed fetch doubles from minBackoff to maxBackoff. A jitter of up to the same length is added.
 const (
 	minBackoff = time.Second
 	maxBackoff = time.Minute
@@ -22,7 +22,7 @@ type refreshedResult struct {
 	unreachableSince time.Time     // when the servers stopped responding; zero while they respond
 	stopErr          error         // why refreshing has ended
 	changed          chan struct{} // closed at a new result, and when refreshing ends
-	used             time.Time
+	lastRead         time.Time
 }
 
 func (e *refreshedResult) wake() {
@@ -30,9 +30,9 @@ func (e *refreshedResult) wake() {
 	e.changed = make(chan struct{})
 }
 
-// follow reads a refreshed result; the first read starts the refreshing.
-func follow[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
-	f fetch[Response]) (Response, api.QueryMeta, error) {
+// readRefreshed reads a refreshed result; the first read starts the background refresh.
+func readRefreshed[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
+	f fetchFunc[Response]) (Response, api.QueryMeta, error) {
 	id := key(kind, r)
 	c.mu.Lock()
 	if c.closed {
@@ -40,13 +40,13 @@ func follow[Response any](ctx context.Context, c *Cache, kind string, r api.Cata
 		resp, meta, err := f(ctx, r)
 		return resp, *meta, err
 	}
-	e := c.fresh[id]
+	e := c.refreshed[id]
 	if e == nil {
 		e = &refreshedResult{changed: make(chan struct{})}
-		c.fresh[id] = e
-		c.wait.Go(func() { refresh(c, id, e, r, f) })
+		c.refreshed[id] = e
+		c.wg.Go(func() { refresh(c, id, e, r, f) })
 	}
-	e.used = time.Now()
+	e.lastRead = time.Now()
 	response, meta, err := c.await(ctx, e, r.QueryOptions)
 	c.mu.Unlock()
 	resp, _ := response.(Response)
@@ -57,17 +57,17 @@ func follow[Response any](ctx context.Context, c *Cache, kind string, r api.Cata
 // when the result's index is greater, when the wait expires, or when the index has decreased. The
 // caller holds the mutex, so that no change is missed; await releases it while it waits.
 func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOptions) (any, api.QueryMeta, error) {
-	wait := c.query.Wait(o.MaxQueryTime)
-	limited, cancel := context.WithTimeout(ctx, wait+rand.N(wait/16+1))
+	wait := c.queryTimes.Wait(o.MaxQueryTime)
+	timeoutCtx, cancel := context.WithTimeout(ctx, wait+rand.N(wait/16+1))
 	defer cancel()
 	isHit := e.response != nil
 	startIndex := e.meta.Index
 	for e.stopErr == nil && (e.response == nil || e.meta.Index <= o.MinQueryIndex && e.meta.Index >= startIndex) {
-		until := limited
+		waitCtx := timeoutCtx
 		if e.response == nil {
-			until = ctx // the wait does not limit the first fetch
+			waitCtx = ctx // the wait does not limit the first fetch
 		}
-		if until.Err() != nil {
+		if waitCtx.Err() != nil {
 			break
 		}
 		isHit = false
@@ -75,7 +75,7 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 		c.mu.Unlock()
 		select {
 		case <-changed:
-		case <-until.Done():
+		case <-waitCtx.Done():
 		}
 		c.mu.Lock()
 	}
@@ -85,17 +85,18 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 	case e.response == nil:
 		return nil, e.meta, ctx.Err()
 	case !e.unreachableSince.IsZero():
-		return e.response, hit(e.meta, time.Since(e.unreachableSince)), nil // a hit even if the reader waited
+		return e.response, asHit(e.meta, time.Since(e.unreachableSince)), nil // a hit even if the reader waited
 	case isHit:
-		return e.response, hit(e.meta, 0), nil
+		return e.response, asHit(e.meta, 0), nil
 	}
 	meta := e.meta
 	meta.Cache.Used = true
 	return e.response, meta, nil
 }
 
-// isUnreachable reports whether an error means that no server could be reached. Only then may a stored
-// result replace the response. Other errors, such as a denial, may be permanent and must reach the reader.
+// isUnreachable reports whether an error means that no server could serve the request: none responded, there is no
+// leader, or the server is busy. Only then may a stored result replace the response. Other errors, such as a
+// denial, may be permanent and must reach the reader.
 func isUnreachable(err error) bool {
 	switch fault.Of(err) {
 	case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
@@ -107,7 +108,7 @@ func isUnreachable(err error) bool {
 // refresh keeps a result current until the cache closes, the result goes unread for idleTTL, the first fetch
 // fails, or a server rejects a later one. A retry after a failure does not block, so that the cache notices
 // at once when the servers are back.
-func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetch[Response]) {
+func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetchFunc[Response]) {
 	r.MinQueryIndex = 0
 	r.MaxQueryTime = api.MaxWait
 	backoff := minBackoff
@@ -152,13 +153,13 @@ func (c *Cache) recordFetch(id string, e *refreshedResult, resp any, meta api.Qu
 			e.wake()
 		}
 	}
-	if e.stopErr == nil && time.Since(e.used) <= idleTTL {
+	if e.stopErr == nil && time.Since(e.lastRead) <= idleTTL {
 		return true
 	}
 	if e.stopErr == nil {
 		c.evicted.Inc()
 	}
-	delete(c.fresh, id)
+	delete(c.refreshed, id)
 	e.wake()
 	return false
 }

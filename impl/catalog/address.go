@@ -18,7 +18,8 @@ func InstancesAt(tx *store.Txn, ws store.WatchSet, ip string,
 	return instancesBy(tx, ws, meta, "address", canonicalIP(ip))
 }
 
-// canonicalIP returns the key of an IP address in the index, and "" for a host name.
+// canonicalIP returns the canonical form of an IP address, which is its key in the "address" indexes.
+// It returns "" for a host name.
 func canonicalIP(address string) string {
 	ip, err := netip.ParseAddr(address)
 	if err != nil {

@@ -122,8 +122,8 @@ var (
 	states       = []string{api.HealthPassing, api.HealthWarning, api.HealthCritical}
 )
 
-// result holds a read as text without indexes, the index for a blocking query, and the
-// channels to watch.
+// result holds the rows of a read as text without their raft indexes, the index for a blocking query,
+// and the channels to watch.
 type result struct {
 	text  string
 	index uint64
@@ -135,10 +135,10 @@ func toJSON(v any) string {
 	return fmt.Sprint(string(b), err)
 }
 
-func plain(v any) string { return fmt.Sprintf("%+v", v) }
+func format(v any) string { return fmt.Sprintf("%+v", v) }
 
-// results runs the reads that the model covers, and returns their results by name.
-func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
+// readAll runs the reads that the model covers, and returns their results by name.
+func readAll(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 	tx := s.Read()
 	all := map[string]result{}
 	record := func(name string, read func(ws store.WatchSet) (uint64, any, error)) {
@@ -147,7 +147,7 @@ func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all[name] = result{plain(found), index, ws}
+		all[name] = result{format(found), index, ws}
 	}
 	record("nodes", func(ws store.WatchSet) (uint64, any, error) {
 		i, found, err := catalog.Nodes(tx, ws, nil)
@@ -181,8 +181,8 @@ func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 	for _, name := range serviceNames {
 		record("health "+name, func(ws store.WatchSet) (uint64, any, error) {
 			i, found, err := catalog.Health(tx, ws, strings.ToUpper(name), nil, nil, false)
-			if _, unshared, _ := catalog.Health(writeTx, nil, name, nil, nil, false); toJSON(found) != toJSON(unshared) {
-				t.Fatal(fmt.Sprintf("Health(%s) from the cache =\n%s\nwant\n%s", name, toJSON(found), toJSON(unshared)))
+			if _, uncached, _ := catalog.Health(writeTx, nil, name, nil, nil, false); toJSON(found) != toJSON(uncached) {
+				t.Fatal(fmt.Sprintf("Health(%s) from the cache =\n%s\nwant\n%s", name, toJSON(found), toJSON(uncached)))
 			}
 			var lines []string
 			for _, f := range found {
@@ -243,21 +243,21 @@ func (m model) expected() map[string]string {
 			byState[api.HealthAny] = append(byState[api.HealthAny], c)
 		}
 		all["node "+n] = fmt.Sprintf("%t %+v", known, instances)
-		all["checks of "+n] = plain(summarize(checks))
+		all["checks of "+n] = format(summarize(checks))
 	}
-	all["nodes"] = plain(nodes)
-	all["services"] = plain(services)
+	all["nodes"] = format(nodes)
+	all["services"] = format(services)
 	for _, state := range append(states, api.HealthAny) {
-		all["state "+state] = plain(summarize(byState[state]))
+		all["state "+state] = format(summarize(byState[state]))
 	}
 	for _, name := range serviceNames {
-		all["health "+name] = plain(health[name])
+		all["health "+name] = format(health[name])
 	}
 	return all
 }
 
-// change generates a registration or a removal.
-func change(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
+// generateChange generates a registration or a removal.
+func generateChange(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
 	node := rapid.SampledFrom(nodeNames).Draw(t, "node")
 	id := rapid.SampledFrom(serviceIDs).Draw(t, "service ID")
 	check := rapid.SampledFrom(checkIDs).Draw(t, "check ID")
@@ -278,11 +278,11 @@ func change(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
 	case "check":
 		return &api.RegisterRequest{Node: node, Address: "10.0.0.1", SkipNodeUpdate: true, Check: &api.HealthCheck{
 			CheckID: check, Status: rapid.SampledFrom(states).Draw(t, "state"),
-			ServiceID: rapid.SampledFrom([]string{"", id}).Draw(t, "of"),
+			ServiceID: rapid.SampledFrom([]string{"", id}).Draw(t, "service ID of the check"),
 		}}, api.DeregisterRequest{}
 	}
-	return &api.RegisterRequest{Node: node, Address: rapid.SampledFrom([]string{"10.0.0.1", "10.0.0.2"}).Draw(t,
-		"address")}, api.DeregisterRequest{}
+	return &api.RegisterRequest{Node: node,
+		Address: rapid.SampledFrom([]string{"10.0.0.1", "10.0.0.2"}).Draw(t, "address")}, api.DeregisterRequest{}
 }
 
 // TestReadsAndWatchesEqualModel compares every read with the model after each change. It also
@@ -292,9 +292,9 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
 		m := newModel()
-		before := results(t, s)
+		before := readAll(t, s)
 		for i := range rapid.IntRange(1, 25).Draw(t, "changes") {
-			r, d := change(t)
+			r, d := generateChange(t)
 			next := m.clone()
 			touched := d.Node
 			if r != nil {
@@ -307,7 +307,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 				deregister(t, s, uint64(i+1), d)
 				next.deregister(d)
 			}
-			after := results(t, s)
+			after := readAll(t, s)
 			want := next.expected()
 			for _, name := range slices.Sorted(maps.Keys(after)) {
 				a, b := after[name], before[name]
@@ -318,12 +318,12 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 					t.Fatalf("read %q: index went from %d to %d, want an increase; result before:\n%s\nafter:\n%s",
 						name, b.index, a.index, b.text, a.text)
 				}
-				if node := strings.TrimPrefix(strings.TrimPrefix(name, "node "), "checks of "); slices.Contains(nodeNames,
-					node) && !strings.EqualFold(node, touched) {
+				node := strings.TrimPrefix(strings.TrimPrefix(name, "node "), "checks of ")
+				if slices.Contains(nodeNames, node) && !strings.EqualFold(node, touched) {
 					_, exists := m.nodes[node]
-					_, remains := next.nodes[touched]
-					_, existed := m.nodes[touched]
-					if a.index != b.index && (exists || remains || !existed) {
+					_, touchedExists := next.nodes[touched]
+					_, touchedExisted := m.nodes[touched]
+					if a.index != b.index && (exists || touchedExists || !touchedExisted) {
 						t.Fatalf("read %q: index went from %d to %d by a change of %s, want it unchanged",
 							name, b.index, a.index, touched)
 					}
@@ -370,7 +370,7 @@ func TestExportAndImport(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
 		for i := range rapid.IntRange(0, 20).Draw(t, "changes") {
-			if r, d := change(t); r != nil {
+			if r, d := generateChange(t); r != nil {
 				_ = register(s, uint64(i+1), *r) // a refused registration changes nothing
 			} else {
 				deregister(t, s, uint64(i+1), d)
@@ -380,18 +380,18 @@ func TestExportAndImport(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		other := newStore(t)
-		if err := other.Restore(func(tx *store.Txn) error { return catalog.Import(tx, d) }); err != nil {
+		restored := newStore(t)
+		if err := restored.Restore(func(tx *store.Txn) error { return catalog.Import(tx, d) }); err != nil {
 			t.Fatal(err)
 		}
-		got, err := catalog.Export(other.Read())
+		got, err := catalog.Export(restored.Read())
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !reflect.DeepEqual(d, got) {
 			t.Errorf("Export() after Import() =\n%+v\nwant\n%+v", got, d)
 		}
-		before, after := results(t, s), results(t, other)
+		before, after := readAll(t, s), readAll(t, restored)
 		for name := range before {
 			if before[name].text != after[name].text || before[name].index != after[name].index {
 				t.Errorf("read %q after Import() = %s at index %d, want %s at index %d",
@@ -420,7 +420,7 @@ func TestWeights(t *testing.T) {
 	}
 }
 
-func TestReadFilters(t *testing.T) {
+func TestHealthFilters(t *testing.T) {
 	s := newStore(t)
 	for i, r := range []api.RegisterRequest{
 		{Node: "n1", Address: "10.0.0.1", NodeMeta: map[string]string{"rack": "1"},
@@ -503,7 +503,7 @@ func TestReadByIDWakesWhenTheIDChanges(t *testing.T) {
 	}
 }
 
-func TestNodeByNameOrIDPrefix(t *testing.T) {
+func TestResolveNodeName(t *testing.T) {
 	s := newStore(t)
 	for i, r := range []api.RegisterRequest{
 		{Node: "one", Address: "1", ID: "aa000000-0000-0000-0000-000000000001"},

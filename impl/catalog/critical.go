@@ -32,7 +32,7 @@ func CriticalChecks(tx *store.Txn) ([]api.HealthCheck, error) {
 
 // RecordCriticalTimes records, at a raft index, how long checks have been critical, and removes the
 // services of checks that reached their time limit. It ignores updates about an earlier critical
-// state that has ended meanwhile. It returns the nodes that lost a service. An update without a removal
+// period that has ended meanwhile. It returns the nodes that lost a service. An update without a removal
 // wakes no watchers.
 func RecordCriticalTimes(tx *store.Txn, index uint64, notes []api.CriticalTimeNote) (touched []string, err error) {
 	for _, n := range notes {

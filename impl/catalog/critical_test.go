@@ -15,8 +15,8 @@ import (
 
 // modelCheck is a check of a service in the model.
 type modelCheck struct {
-	critical, limited bool
-	criticalTime      api.CriticalTime
+	critical, hasLimit bool
+	criticalTime       api.CriticalTime
 }
 
 func recordTime(t interface{ Fatal(...any) }, s *store.Store, index uint64, n api.CriticalTimeNote) []string {
@@ -30,7 +30,7 @@ func recordTime(t interface{ Fatal(...any) }, s *store.Store, index uint64, n ap
 	return touched
 }
 
-// TestTimeInCriticalStateEqualsModel compares times in critical state with plain maps, while checks
+// TestTimeInCriticalStateEqualsModel compares the checks' CriticalTime with a model, while checks
 // change and the leader's updates (CriticalTimeNote) arrive late.
 func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -42,15 +42,16 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 			old, exists := m[node]
 			switch rapid.SampledFrom([]string{"check", "check", "check", "note", "note", "remove"}).Draw(t, "change") {
 			case "check":
-				p := modelCheck{critical: rapid.Bool().Draw(t, "critical"), limited: rapid.IntRange(0, 3).Draw(t, "limited") > 0}
+				p := modelCheck{critical: rapid.Bool().Draw(t, "critical"),
+					hasLimit: rapid.IntRange(0, 3).Draw(t, "limited") > 0}
 				c := api.HealthCheck{CheckID: "k", Status: api.HealthPassing, ServiceID: "web", Output: fmt.Sprint(i)}
 				if p.critical {
 					c.Status = api.HealthCritical
 				}
-				if p.limited {
+				if p.hasLimit {
 					c.Definition.DeregisterCriticalServiceAfter = api.Duration(time.Minute)
 				}
-				if p.critical && p.limited {
+				if p.critical && p.hasLimit {
 					p.criticalTime = old.criticalTime
 					if p.criticalTime.Since == 0 {
 						p.criticalTime.Since = index
@@ -64,10 +65,12 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 				}
 			case "note":
 				n := api.CriticalTimeNote{Node: node, CheckID: "k", Over: rapid.Bool().Draw(t, "over")}
-				n.CriticalTime = api.CriticalTime{Since: rapid.SampledFrom([]uint64{old.criticalTime.Since,
-					old.criticalTime.Since, 0,
-					1}).Draw(t, "since"), Lasted: time.Duration(i) * time.Second}
-				before := results(t, s)
+				n.CriticalTime = api.CriticalTime{
+					Since: rapid.SampledFrom([]uint64{old.criticalTime.Since, old.criticalTime.Since, 0, 1}).
+						Draw(t, "since"),
+					Lasted: time.Duration(i) * time.Second,
+				}
+				before := readAll(t, s)
 				touched := recordTime(t, s, index, n)
 				current := exists && n.CriticalTime.Since != 0 && n.CriticalTime.Since == old.criticalTime.Since
 				switch {
@@ -77,16 +80,17 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					old.criticalTime.Lasted = n.CriticalTime.Lasted
 					m[node] = old
 				}
-				if gone := slices.Equal(touched, []string{node}); gone != (current && n.Over) {
+				if removed := slices.Equal(touched, []string{node}); removed != (current && n.Over) {
 					t.Fatalf("RecordCriticalTimes(%+v) = %v, want its node only if it is current and over the limit",
 						n, touched)
 				}
 				if current && n.Over {
 					break
 				}
-				for name, a := range before {
-					if after := results(t, s)[name]; isWoken(a.ws) || after.index != a.index || after.text != a.text {
-						t.Fatalf("read %q after RecordCriticalTimes() = %+v, want %+v and no wake-up", name, after, a)
+				for name, prev := range before {
+					if after := readAll(t, s)[name]; isWoken(prev.ws) || after.index != prev.index ||
+						after.text != prev.text {
+						t.Fatalf("read %q after RecordCriticalTimes() = %+v, want %+v and no wake-up", name, after, prev)
 					}
 				}
 			case "remove":
@@ -114,7 +118,7 @@ func compareCriticalTimes(t *rapid.T, s *store.Store, m map[string]modelCheck) {
 	}
 }
 
-// TestChecksOnDeadNodeAreCritical generates the statuses of the checks of two nodes, each of which
+// TestChecksOnDeadNodeAreCritical checks Effective on two nodes with generated check statuses. Each node
 // may have a live agent, a dead one or none.
 func TestChecksOnDeadNodeAreCritical(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

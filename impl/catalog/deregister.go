@@ -26,7 +26,7 @@ func Deregister(tx *store.Txn, index uint64, r api.DeregisterRequest) error {
 	return removeNode(tx, index, r.Node)
 }
 
-func drop(tx *store.Txn, index uint64, table string, row any, bumped ...string) error {
+func deleteRow(tx *store.Txn, index uint64, table string, row any, bumped ...string) error {
 	if err := tx.Delete(table, row); err != nil {
 		return fmt.Errorf("catalog: remove from %s: %w", table, err)
 	}
@@ -34,7 +34,7 @@ func drop(tx *store.Txn, index uint64, table string, row any, bumped ...string) 
 }
 
 func removeCheck(tx *store.Txn, index uint64, c *api.HealthCheck) error {
-	if err := drop(tx, index, checks, c, indexName(nodes, c.Node)); err != nil {
+	if err := deleteRow(tx, index, checks, c, indexName(nodes, c.Node)); err != nil {
 		return err
 	}
 	return bumpForCheck(tx, index, *c)
@@ -50,7 +50,7 @@ func removeService(tx *store.Txn, index uint64, s *instance) error {
 			return err
 		}
 	}
-	if err := drop(tx, index, services, s, indexName(nodes, s.Node)); err != nil {
+	if err := deleteRow(tx, index, services, s, indexName(nodes, s.Node)); err != nil {
 		return err
 	}
 	return bumpForRemoval(tx, index, s.Service)
@@ -75,11 +75,11 @@ func removeNode(tx *store.Txn, index uint64, name string) error {
 		return err
 	}
 	for _, c := range nodeChecks {
-		if err := drop(tx, index, checks, c); err != nil {
+		if err := deleteRow(tx, index, checks, c); err != nil {
 			return err
 		}
 	}
-	if err := drop(tx, index, nodes, node); err != nil {
+	if err := deleteRow(tx, index, nodes, node); err != nil {
 		return err
 	}
 	if err := tx.DropIndex(indexName(nodes, name)); err != nil {

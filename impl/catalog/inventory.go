@@ -28,7 +28,7 @@ type CheckSet struct {
 	Status string
 }
 
-// Inventories lists the whole catalog, by node, without copying its rows.
+// Inventories lists the whole catalog, sorted by node, without copying its rows.
 func Inventories(tx *store.Txn, ws store.WatchSet) (uint64, []Inventory, error) {
 	index, err := tx.Watch(ws, nodes, services, checks)
 	if err != nil {

@@ -18,12 +18,12 @@ func Nodes(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []
 }
 
 func nodesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
-	by string, args ...any) (uint64, []api.Node, error) {
+	tableIndex string, args ...any) (uint64, []api.Node, error) {
 	index, err := tx.Watch(ws, nodes)
 	if err != nil {
 		return 0, nil, err
 	}
-	rows, err := all[api.Node](tx, nodes, by, args...)
+	rows, err := all[api.Node](tx, nodes, tableIndex, args...)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -46,7 +46,7 @@ func includes(m, subset map[string]string) bool {
 	return true
 }
 
-// Services returns the tags of each service with instances on nodes that match meta, by name.
+// Services returns the tags of each service with instances on nodes that match meta, keyed by service name.
 func Services(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, map[string][]string, error) {
 	names := []string{services}
 	if len(meta) > 0 {
@@ -85,18 +85,18 @@ func dedupeTags(byName map[string][]string) map[string][]string {
 	return byName
 }
 
-// AllInstances lists the instances of all services on nodes that match meta, by node and ID.
+// AllInstances lists the instances of all services on nodes that match meta, sorted by node and ID.
 func AllInstances(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []api.CatalogService, error) {
 	return instancesBy(tx, ws, meta, "id_prefix")
 }
 
 func instancesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
-	by string, args ...any) (uint64, []api.CatalogService, error) {
+	tableIndex string, args ...any) (uint64, []api.CatalogService, error) {
 	index, err := tx.Watch(ws, services, nodes)
 	if err != nil {
 		return 0, nil, err
 	}
-	rows, err := all[instance](tx, services, by, args...)
+	rows, err := all[instance](tx, services, tableIndex, args...)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -113,7 +113,7 @@ func instancesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
 	return index, found, nil
 }
 
-// TagsByName returns the tags of the instances of each service by its name.
+// TagsByName returns the tags of the instances of each service, keyed by service name.
 func TagsByName(found []api.CatalogService) map[string][]string {
 	byName := map[string][]string{}
 	for _, s := range found {
@@ -141,8 +141,8 @@ func watchNode(tx *store.Txn, ws store.WatchSet, name string) (uint64, error) {
 	return tx.Index(nodeRemovals)
 }
 
-// Instances lists the instances of a service with all of the tags, on nodes that match meta, by
-// node and ID.
+// Instances lists the instances of a service with all of the tags, on nodes that match meta, sorted
+// by node and ID.
 func Instances(tx *store.Txn, ws store.WatchSet, name string, tags []string,
 	meta map[string]string) (uint64, []api.CatalogService, error) {
 	index, err := watchService(tx, ws, name)
@@ -155,7 +155,7 @@ func Instances(tx *store.Txn, ws store.WatchSet, name string, tags []string,
 	}
 	found := slices.Grow([]api.CatalogService(nil), len(instances))
 	for _, i := range instances {
-		if tagged(i.Service.Tags, tags) && includes(i.Node.Meta, meta) {
+		if hasTags(i.Service.Tags, tags) && includes(i.Node.Meta, meta) {
 			found = append(found, catalogService(i.Node, i.Service))
 		}
 	}
@@ -176,8 +176,8 @@ func catalogService(n *api.Node, s *api.NodeService) api.CatalogService {
 	}
 }
 
-// tagged reports whether tags contains all of want, ignoring case.
-func tagged(tags, want []string) bool {
+// hasTags reports whether tags contains all of want, ignoring case.
+func hasTags(tags, want []string) bool {
 	for _, w := range want {
 		if !slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, w) }) {
 			return false
@@ -186,7 +186,7 @@ func tagged(tags, want []string) bool {
 	return true
 }
 
-// Node returns a node, nil if there is none, and its services by ID.
+// Node returns a node, nil if there is none, and its services, sorted by ID.
 func Node(tx *store.Txn, ws store.WatchSet, name string) (uint64, *api.Node, []api.NodeService, error) {
 	index, err := watchNode(tx, ws, name)
 	if err != nil {
@@ -234,8 +234,8 @@ func NodeByNameOrID(tx *store.Txn, ws store.WatchSet, nameOrID string) (uint64, 
 	if err != nil || !mayBeID || n != nil && strings.EqualFold(n.Node, nameOrID) {
 		return index, n, found, err
 	}
-	anyNode, err := tx.Watch(ws, nodes)
-	return max(index, anyNode), n, found, err
+	nodesIndex, err := tx.Watch(ws, nodes)
+	return max(index, nodesIndex), n, found, err
 }
 
 // Find returns a node, nil if it does not exist.
@@ -267,7 +267,7 @@ func CheckRequirements(tx *store.Txn, node string, required []string) error {
 	return nil
 }
 
-// ChecksOfNode lists the checks of a node and of its services, by ID.
+// ChecksOfNode lists the checks of a node and of its services, sorted by ID.
 func ChecksOfNode(tx *store.Txn, ws store.WatchSet, name string) (uint64, []api.HealthCheck, error) {
 	index, err := watchNode(tx, ws, name)
 	if err != nil {
@@ -279,11 +279,11 @@ func ChecksOfNode(tx *store.Txn, ws store.WatchSet, name string) (uint64, []api.
 
 // values copies the rows of several lists.
 func values[Row any](lists ...[]*Row) []Row {
-	rows := 0
+	total := 0
 	for _, list := range lists {
-		rows += len(list)
+		total += len(list)
 	}
-	found := slices.Grow([]Row(nil), rows)
+	found := slices.Grow([]Row(nil), total)
 	for _, list := range lists {
 		for _, row := range list {
 			found = append(found, *row)
@@ -292,8 +292,8 @@ func values[Row any](lists ...[]*Row) []Row {
 	return found
 }
 
-// ChecksOfService lists the checks of all instances of a service on nodes that match meta, by node
-// and ID.
+// ChecksOfService lists the checks of all instances of a service on nodes that match meta, sorted by
+// node and ID.
 func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 	meta map[string]string) (uint64, []api.HealthCheck, error) {
 	index, err := watchService(tx, ws, name)
@@ -304,7 +304,7 @@ func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 	if err != nil {
 		return 0, nil, err
 	}
-	found, err := onNodes(tx, rows, meta)
+	found, err := checksOnNodes(tx, rows, meta)
 	return index, found, err
 }
 
@@ -312,28 +312,28 @@ func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 func ChecksInState(tx *store.Txn, ws store.WatchSet, state string,
 	meta map[string]string) (uint64, []api.HealthCheck, error) {
 	names := []string{checks}
-	by := "state"
+	tableIndex := "state"
 	args := []any{state}
 	if len(meta) > 0 {
 		names = append(names, nodes)
 	}
 	if state == api.HealthAny {
-		by, args = "id_prefix", nil
+		tableIndex, args = "id_prefix", nil
 	}
 	index, err := tx.Watch(ws, names...)
 	if err != nil {
 		return 0, nil, err
 	}
-	rows, err := all[api.HealthCheck](tx, checks, by, args...)
+	rows, err := all[api.HealthCheck](tx, checks, tableIndex, args...)
 	if err != nil {
 		return 0, nil, err
 	}
-	found, err := onNodes(tx, rows, meta)
+	found, err := checksOnNodes(tx, rows, meta)
 	return index, found, err
 }
 
-// onNodes returns the checks on nodes that match meta.
-func onNodes(tx *store.Txn, rows []*api.HealthCheck, meta map[string]string) ([]api.HealthCheck, error) {
+// checksOnNodes returns the checks on nodes that match meta.
+func checksOnNodes(tx *store.Txn, rows []*api.HealthCheck, meta map[string]string) ([]api.HealthCheck, error) {
 	if len(meta) == 0 {
 		return values(rows), nil
 	}
@@ -364,12 +364,12 @@ func Health(tx *store.Txn, ws store.WatchSet, name string, tags []string, meta m
 		return 0, nil, err
 	}
 	return index, slices.DeleteFunc(slices.Clone(instances), func(i api.CheckServiceNode) bool {
-		return !tagged(i.Service.Tags, tags) || !includes(i.Node.Meta, meta) || passing && !passes(i.Checks)
+		return !hasTags(i.Service.Tags, tags) || !includes(i.Node.Meta, meta) || passing && !allPassing(i.Checks)
 	}), nil
 }
 
-// passes reports whether all checks are passing.
-func passes(checks []api.HealthCheck) bool {
+// allPassing reports whether all checks are passing.
+func allPassing(checks []api.HealthCheck) bool {
 	for i := range checks {
 		if checks[i].Status != api.HealthPassing {
 			return false

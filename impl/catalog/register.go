@@ -13,7 +13,7 @@ import (
 	"tribune/impl/store"
 )
 
-// refusal is the reason to refuse a request. Most texts are Consul's; clients match on them.
+// refusal is an error that rejects a request. Most texts are Consul's; clients match on them.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
@@ -110,20 +110,20 @@ func validate(tx *store.Txn, r api.RegisterRequest) error {
 	return nil
 }
 
-// sameName reports whether two names differ only in case and have the same key. strings.EqualFold
-// alone also matches letters that differ in lower case, such as s and ſ.
+// sameName reports whether two names are equal ignoring case and have the same key. strings.EqualFold
+// alone also matches letters whose lower-case forms differ, such as s and ſ.
 func sameName(a, b string) bool {
-	return strings.EqualFold(a, b) && bytes.Equal(join([]string{a}), join([]string{b}))
+	return strings.EqualFold(a, b) && bytes.Equal(encodeKey([]string{a}), encodeKey([]string{b}))
 }
 
 // removedWith reports whether removeNode removes the instance with a node. It compares keys, as
 // removeNode does: with a zero byte in a name, the keys of different nodes can overlap.
 func (i *instance) removedWith(n *api.Node) bool {
-	return bytes.HasPrefix(join([]string{i.Node, i.ID}), join([]string{n.Node}))
+	return bytes.HasPrefix(encodeKey([]string{i.Node, i.ID}), encodeKey([]string{n.Node}))
 }
 
 // conflictingNodes returns holder, the node that has the registration's name, and renamed, the node that has
-// its ID (ignoring case) under another name. Either may be nil.
+// its ID (ignoring case) under another name. Either may be nil; renamed is nil if SkipNodeUpdate applies.
 func conflictingNodes(tx *store.Txn, r api.RegisterRequest) (holder, renamed *api.Node, err error) {
 	if holder, err = first[api.Node](tx, nodes, "id", r.Node); err != nil {
 		return nil, nil, err
@@ -135,7 +135,7 @@ func conflictingNodes(tx *store.Txn, r api.RegisterRequest) (holder, renamed *ap
 	return holder, renamed, err
 }
 
-// hasOtherID reports whether a node exists and has another ID.
+// hasOtherID reports whether n exists and its ID differs from id, ignoring case. An empty ID matches any.
 func hasOtherID(n *api.Node, id string) bool {
 	return n != nil && n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
 }
@@ -182,7 +182,8 @@ func all[Row any](tx *store.Txn, table, index string, args ...any) ([]*Row, erro
 	return found, nil
 }
 
-// put inserts a row and bumps indexes.
+// put inserts or replaces a row, and advances the table's index and the named indexes to index. With index 0, none
+// advances.
 func put(tx *store.Txn, index uint64, table string, row any, bumped ...string) error {
 	if err := tx.Insert(table, row); err != nil {
 		return fmt.Errorf("catalog: write %s: %w", table, err)
@@ -296,7 +297,7 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	if old == nil || old.Service == s.Service && slices.Equal(old.Tags, s.Tags) {
 		return nil
 	}
-	if err := updateLabels(tx, index, &row); err != nil {
+	if err := syncServiceChecks(tx, index, &row); err != nil {
 		return err
 	}
 	if !strings.EqualFold(old.Service, s.Service) {
@@ -305,8 +306,8 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	return nil
 }
 
-// updateLabels updates the service name and tags in the checks of a service.
-func updateLabels(tx *store.Txn, index uint64, s *instance) error {
+// syncServiceChecks copies the service name and tags of an instance into its checks.
+func syncServiceChecks(tx *store.Txn, index uint64, s *instance) error {
 	serviceChecks, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
 	if err != nil {
 		return err
@@ -380,12 +381,12 @@ func ensureCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
 
 func sameCheck(a, b api.HealthCheck) bool {
 	a.RaftIndex, b.RaftIndex = api.RaftIndex{}, api.RaftIndex{}
-	tags := slices.Equal(a.ServiceTags, b.ServiceTags)
+	sameTags := slices.Equal(a.ServiceTags, b.ServiceTags)
 	a.ServiceTags, b.ServiceTags = nil, nil
-	return tags && a.Node == b.Node && a.CheckID == b.CheckID && a.Name == b.Name && a.Status == b.Status &&
-		a.Notes == b.Notes &&
-		a.Output == b.Output && a.ServiceID == b.ServiceID && a.ServiceName == b.ServiceName && a.Type == b.Type &&
-		a.Interval == b.Interval && a.Timeout == b.Timeout && reflect.DeepEqual(a.Definition, b.Definition)
+	return sameTags && a.Node == b.Node && a.CheckID == b.CheckID && a.Name == b.Name && a.Status == b.Status &&
+		a.Notes == b.Notes && a.Output == b.Output && a.ServiceID == b.ServiceID && a.ServiceName == b.ServiceName &&
+		a.Type == b.Type && a.Interval == b.Interval && a.Timeout == b.Timeout &&
+		reflect.DeepEqual(a.Definition, b.Definition)
 }
 
 // bumpForCheck bumps the indexes of the services that a check affects: its service or, for a node-level

@@ -10,11 +10,11 @@ import (
 // A registration changes only its own node, and IDs ignore case.
 func TestRegistrationChangesOnlyItsNode(t *testing.T) {
 	s := newStore(t)
-	both := []api.RegisterRequest{
+	requests := []api.RegisterRequest{
 		{Node: "a", ID: "x", Address: "10.0.0.1", Service: &api.NodeService{Service: "web"}},
 		{Node: "b", ID: "y", Address: "10.0.0.2", Service: &api.NodeService{Service: "web"}},
 	}
-	for i, r := range both {
+	for i, r := range requests {
 		if err := register(s, uint64(5+i), r); err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func TestRegistrationChangesOnlyItsNode(t *testing.T) {
 }
 
 func TestNodeKeepsNameWhileAlive(t *testing.T) {
-	alive := func(status string) *api.HealthCheck {
+	serfCheck := func(status string) *api.HealthCheck {
 		return &api.HealthCheck{CheckID: api.SerfCheckID, Status: status}
 	}
 	node := func(name, id string, check *api.HealthCheck) api.RegisterRequest {
@@ -57,17 +57,17 @@ func TestNodeKeepsNameWhileAlive(t *testing.T) {
 		first, second api.RegisterRequest
 		want          string
 	}{
-		{"same name and ID", node("a", "1", alive("passing")), node("A", "1", nil), ""},
-		{"another ID while it is alive", node("a", "1", alive("passing")), node("A", "2", nil),
+		{"same name and ID", node("a", "1", serfCheck("passing")), node("A", "1", nil), ""},
+		{"another ID while it is alive", node("a", "1", serfCheck("passing")), node("A", "2", nil),
 			"Node name A is reserved by node 1 with name a (10.0.0.1)"},
-		{"another ID when it is down", node("a", "1", alive("critical")), node("a", "2", nil), ""},
-		{"another ID, of a node without gossip", node("a", "1", nil), node("a", "2", nil), ""},
-		{"an ID for a node that had none", node("a", "", alive("passing")), node("a", "2", nil), ""},
-		{"no ID for a node that has one", node("a", "1", alive("passing")), node("a", "", nil), ""},
+		{"another ID when it is down", node("a", "1", serfCheck("critical")), node("a", "2", nil), ""},
+		{"another ID for a node without a serf check", node("a", "1", nil), node("a", "2", nil), ""},
+		{"an ID for a node that had none", node("a", "", serfCheck("passing")), node("a", "2", nil), ""},
+		{"no ID for a node that has one", node("a", "1", serfCheck("passing")), node("a", "", nil), ""},
 		{"another name", node("a", "1", nil), node("b", "1", nil), ""},
-		{"another name while it is alive", node("a", "1", alive("passing")), node("b", "1", nil),
+		{"another name while it is alive", node("a", "1", serfCheck("passing")), node("b", "1", nil),
 			"Node ID 1 is in use by node a (10.0.0.1), which is alive; b needs an ID of its own"},
-		{"another name when it is down", node("a", "1", alive("critical")), node("b", "1", nil), ""},
+		{"another name when it is down", node("a", "1", serfCheck("critical")), node("b", "1", nil), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStore(t)
@@ -92,9 +92,9 @@ func TestNodeKeepsNameWhileAlive(t *testing.T) {
 	}
 }
 
-// TestAgentReplacesNodeWithItsName: while gossip sees an agent as dead, another node takes its name. The agent
-// registers again before the leader sees it as alive, and then the other node gets another name.
-func TestAgentReplacesNodeWithItsName(t *testing.T) {
+// While gossip reports an agent as dead, a second node takes its name. The agent registers again before the leader
+// marks it alive, and then the second node registers under a new name. Each must end up with only its own service.
+func TestAgentReclaimsItsNodeName(t *testing.T) {
 	s := newStore(t)
 	service := func(node, id, name string) api.RegisterRequest {
 		return api.RegisterRequest{Node: node, ID: id, Address: "10.0.0.1", Service: &api.NodeService{Service: name},

@@ -6,8 +6,9 @@
 // Blocking queries wait on named raft indexes: one for all nodes, all services and all checks, and
 // one for each node and each service. The index of a service advances when one of its instances
 // changes, or the node or a check of an instance, so a change of one service does not wake the watchers of
-// another. When a service loses its last instance, its index is removed. The index "extinct"
-// takes its place, and advances whenever a service disappears. For nodes, that index is called "gone".
+// another. When a service loses its last instance, its index is removed. Reads of a missing service
+// return the index serviceRemovals instead, which advances whenever a service disappears. Likewise, reads of a
+// missing node return the index nodeRemovals.
 package catalog
 
 import (
@@ -89,7 +90,7 @@ type key func(row any) []string
 // FromObject implements memdb.SingleIndexer.
 func (k key) FromObject(row any) (bool, []byte, error) {
 	parts := k(row)
-	return len(parts) > 0, join(parts), nil
+	return len(parts) > 0, encodeKey(parts), nil
 }
 
 // FromArgs implements memdb.Indexer.
@@ -98,7 +99,7 @@ func (k key) FromArgs(args ...any) ([]byte, error) {
 	for _, a := range args {
 		parts = append(parts, a.(string))
 	}
-	return join(parts), nil
+	return encodeKey(parts), nil
 }
 
 // PrefixFromArgs implements memdb.PrefixIndexer. A prefix consists of whole parts.
@@ -108,12 +109,12 @@ func (k key) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(arg
 type prefixKey struct{ key }
 
 // PrefixFromArgs implements memdb.PrefixIndexer.
-func (b prefixKey) PrefixFromArgs(args ...any) ([]byte, error) {
-	full, err := b.FromArgs(args...)
+func (k prefixKey) PrefixFromArgs(args ...any) ([]byte, error) {
+	full, err := k.FromArgs(args...)
 	return bytes.TrimSuffix(full, []byte{0}), err
 }
 
-func join(parts []string) []byte {
+func encodeKey(parts []string) []byte {
 	size := len(parts)
 	for _, p := range parts {
 		size += len(p)

@@ -11,12 +11,12 @@ import (
 // target is the subject of a transaction's operation: a row that may exist, with functions to write
 // and remove it.
 type target struct {
-	what     string // "node", "service" or "check", with its name
-	exists   bool
-	modified uint64
-	set      func() ([]string, error)
-	remove   func() error
-	result   func() (api.TxnResult, error)
+	description string // "node", "service" or "check", with its name
+	exists      bool
+	modifyIndex uint64
+	set         func() ([]string, error)
+	remove      func() error
+	result      func() (api.TxnResult, error)
 }
 
 // Step applies a transaction's operation on a node, a service or a check at a raft index. It
@@ -25,22 +25,22 @@ type target struct {
 func Step(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, touched []string, err error) {
 	var t target
 	verb, kind := "", ""
-	var modified uint64 // the ModifyIndex that a check-and-set expects
+	var casIndex uint64 // the ModifyIndex that a check-and-set expects
 	switch {
 	case op.Node != nil:
 		verb = op.Node.Verb
 		kind = "Node"
-		modified = op.Node.Node.ModifyIndex
+		casIndex = op.Node.Node.ModifyIndex
 		t, err = nodeTarget(tx, index, verb, op.Node.Node)
 	case op.Service != nil:
 		verb = op.Service.Verb
 		kind = "Service"
-		modified = op.Service.Service.ModifyIndex
+		casIndex = op.Service.Service.ModifyIndex
 		t, err = serviceTarget(tx, index, op.Service.Node, op.Service.Service)
 	case op.Check != nil:
 		verb = op.Check.Verb
 		kind = "Check"
-		modified = op.Check.Check.ModifyIndex
+		casIndex = op.Check.Check.ModifyIndex
 		t, err = checkTarget(tx, index, op.Check.Check)
 	default:
 		return nil, nil, refusal("no operation specified")
@@ -48,19 +48,19 @@ func Step(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, t
 	if err != nil {
 		return nil, nil, err
 	}
-	stale := !t.exists && modified != 0 || t.exists && t.modified != modified
+	stale := !t.exists && casIndex != 0 || t.exists && t.modifyIndex != casIndex
 	switch {
 	case verb == api.TxnGet && !t.exists:
-		return nil, nil, refusal(t.what + " doesn't exist")
+		return nil, nil, refusal(t.description + " doesn't exist")
 	case verb == api.TxnGet:
 	case verb == api.TxnSet, verb == api.TxnCAS && !stale:
 		touched, err = t.set()
 	case verb == api.TxnDelete, verb == api.TxnDeleteCAS && t.exists && !stale:
 		return nil, nil, t.remove()
 	case verb == api.TxnCAS:
-		return nil, nil, refusal("failed to set " + t.what + ", index is stale")
+		return nil, nil, refusal("failed to set " + t.description + ", index is stale")
 	case verb == api.TxnDeleteCAS:
-		return nil, nil, refusal("failed to delete " + t.what + ", index is stale")
+		return nil, nil, refusal("failed to delete " + t.description + ", index is stale")
 	default:
 		return nil, nil, refusal(fmt.Sprintf("unknown %s verb %q", kind, verb))
 	}
@@ -72,21 +72,21 @@ func Step(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, t
 }
 
 func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, error) {
-	named := func() (*api.Node, error) { return first[api.Node](tx, nodes, "id", n.Node) }
-	find := func() (*api.Node, error) {
+	findByName := func() (*api.Node, error) { return first[api.Node](tx, nodes, "id", n.Node) }
+	findByIDOrName := func() (*api.Node, error) {
 		if n.ID != "" {
 			return first[api.Node](tx, nodes, "uuid", n.ID)
 		}
-		return named()
+		return findByName()
 	}
-	lookup := named // as in Consul, writes find the node by name; only a get looks it up by ID
+	lookup := findByName // as in Consul, writes find the node by name; only a get looks it up by ID
 	if verb == api.TxnGet {
-		lookup = find
+		lookup = findByIDOrName
 	}
 	old, err := lookup()
-	t := target{what: fmt.Sprintf("node %q", n.Node), exists: old != nil}
+	t := target{description: fmt.Sprintf("node %q", n.Node), exists: old != nil}
 	if old != nil {
-		t.modified = old.ModifyIndex
+		t.modifyIndex = old.ModifyIndex
 	}
 	t.set = func() ([]string, error) {
 		return Register(tx, index, api.RegisterRequest{
@@ -96,7 +96,7 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 	}
 	t.remove = func() error { return removeNode(tx, index, n.Node) }
 	t.result = func() (api.TxnResult, error) {
-		row, err := find()
+		row, err := findByIDOrName()
 		return api.TxnResult{Node: row}, err
 	}
 	return t, err
@@ -106,9 +106,9 @@ func serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	s.ID = cmp.Or(s.ID, s.Service)
 	find := func() (*instance, error) { return first[instance](tx, services, "id", node, s.ID) }
 	old, err := find()
-	t := target{what: fmt.Sprintf("service %q on node %q", s.ID, node), exists: old != nil}
+	t := target{description: fmt.Sprintf("service %q on node %q", s.ID, node), exists: old != nil}
 	if old != nil {
-		t.modified = old.ModifyIndex
+		t.modifyIndex = old.ModifyIndex
 	}
 	t.set = func() ([]string, error) {
 		if err := CheckRequirements(tx, node, nil); err != nil {
@@ -137,9 +137,9 @@ func checkTarget(tx *store.Txn, index uint64, c api.HealthCheck) (target, error)
 		return first[api.HealthCheck](tx, checks, "id", c.Node, c.CheckID)
 	}
 	old, err := find()
-	t := target{what: fmt.Sprintf("check %q on node %q", c.CheckID, c.Node), exists: old != nil}
+	t := target{description: fmt.Sprintf("check %q on node %q", c.CheckID, c.Node), exists: old != nil}
 	if old != nil {
-		t.modified = old.ModifyIndex
+		t.modifyIndex = old.ModifyIndex
 	}
 	t.set = func() ([]string, error) {
 		if err := CheckRequirements(tx, c.Node, nil); err != nil {
