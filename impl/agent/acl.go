@@ -69,7 +69,7 @@ func (a *Agent) openACLs() *httpapi.ACL {
 		return nil
 	}
 	if !c.Server {
-		a.rights = aclcache.New(aclcache.Config{
+		a.aclCache = aclcache.New(aclcache.Config{
 			Realm: acl.Realm{Datacenter: c.Datacenter, DefaultAllow: c.ACL.DefaultPolicy == "allow"},
 			TTL:   c.ACL.TTL(), DownPolicy: aclcache.DownPolicy(c.ACL.DownPolicy), Fetch: a.fetchIdentity,
 		})
@@ -77,7 +77,7 @@ func (a *Agent) openACLs() *httpapi.ACL {
 	return &httpapi.ACL{
 		DefaultPolicy: c.ACL.DefaultPolicy, DownPolicy: c.ACL.DownPolicy,
 		Authorize: a.authorize, DefaultToken: a.tokens.Source(agenttoken.Default), SetToken: a.setToken,
-		Registrations: a.local, ListEvents: a.reactions.events.ListVisible,
+		Registrations: a.local, ListEvents: a.handlers.events.ListVisible,
 	}
 }
 
@@ -99,7 +99,7 @@ func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, 
 	if s := a.Server(); s != nil {
 		return s.Authorize(ctx, secret)
 	}
-	resolved, err := a.rights.Resolve(ctx, secret)
+	resolved, err := a.aclCache.Resolve(ctx, secret)
 	return resolved.Rights, err
 }
 

@@ -19,7 +19,7 @@ type aclExchange struct {
 	Status               int
 	Response             string
 	Anonymous            int  // status without a token
-	Filtered             bool // whether the result for a token is marked as filtered
+	Filtered             bool // whether the response to a token without rights is marked as filtered
 }
 
 func readACLExchanges(t *testing.T, file string) (all []aclExchange) {
@@ -55,7 +55,7 @@ func TestRecordedACLExchanges(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1, `node_name = "sa" acl { tokens { initial_management = "" } }`)
 		ids := recordedIDs{}
-		var first api.ACLToken
+		var bootstrap api.ACLToken
 		writeResetFile := func(index uint64) {
 			if err := os.WriteFile("/var/tribune/acl-bootstrap-reset", fmt.Appendf(nil, "%d\r\n", index), 0o600); err != nil {
 				w.Fatal(err)
@@ -66,14 +66,14 @@ func TestRecordedACLExchanges(t *testing.T) {
 			case "bootstrap-reset-wrong-index":
 				writeResetFile(1)
 			case "bootstrap-reset-right-index":
-				writeResetFile(first.CreateIndex)
+				writeResetFile(bootstrap.CreateIndex)
 			case "acl-read-without-right":
-				s.expect(first.SecretID, fmt.Sprintf(`PUT /v1/acl/token {"AccessorID":%q,"SecretID":%q}`,
+				s.expect(bootstrap.SecretID, fmt.Sprintf(`PUT /v1/acl/token {"AccessorID":%q,"SecretID":%q}`,
 					uuidPattern.FindString(e.Response), e.Token), 200, "")
 			}
 			r := s.send(ids.translate(e.Token), ids.translate(e.Request))
 			if e.Name == "bootstrap" {
-				_ = json.Unmarshal([]byte(r.body), &first) // compared below
+				_ = json.Unmarshal([]byte(r.body), &bootstrap) // compared below
 			}
 			gotIDs := uuidPattern.FindAllString(r.body, -1)
 			for i, id := range uuidPattern.FindAllString(e.Response, len(gotIDs)) {

@@ -17,6 +17,7 @@ import (
 
 // TestEveryRouteChecksItsToken walks the table of routes. Unless it is listed here as public, a route
 // must reject an unknown token, and must show and change nothing for a token without rights.
+// The test's objects are named "planted", so that a response that leaks one contains that word.
 func TestEveryRouteChecksItsToken(t *testing.T) {
 	public := strings.Fields(`/v1/status/leader /v1/status/peers /v1/catalog/datacenters /v1/coordinate/datacenters
 		/v1/agent/version /v1/connect/ca/roots /v1/agent/connect/ca/roots /v1/acl/bootstrap /v1/acl/replication
@@ -124,7 +125,8 @@ func TestAnonymousCannotGrowTheLog(t *testing.T) {
 			before := s.agent.Server().Raft().Status().Applied
 			r := s.send(anonymous, line)
 			if after := s.agent.Server().Raft().Status().Applied; after != before || r.status == 0 {
-				w.Errorf("%s = %d %q and moved the log from %d to %d, want no entry", line, r.status, r.body, before, after)
+				w.Errorf("%s = %d %q and moved the applied index from %d to %d, want a response and no log entry",
+					line, r.status, r.body, before, after)
 			}
 		}
 	})
@@ -164,14 +166,14 @@ func TestRevocationEndsBlockingRequests(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
 		c := w.client(2)
-		var waiting sync.WaitGroup
-		// expectReturn checks that a request returns after at least from and less than to seconds.
-		expectReturn := func(a aclAgent, secret, line string, status int, from, to time.Duration) {
-			waiting.Go(func() {
+		var wg sync.WaitGroup
+		// expectReturn checks that a request returns after at least minSeconds and less than maxSeconds.
+		expectReturn := func(a aclAgent, secret, line string, status int, minSeconds, maxSeconds time.Duration) {
+			wg.Go(func() {
 				start := time.Now()
 				a.expect(secret, line, status, "")
-				if took := time.Since(start); took < from*time.Second || took >= to*time.Second {
-					w.Errorf("%s returned after %v, want %d to %d s", line, took, from, to)
+				if took := time.Since(start); took < minSeconds*time.Second || took >= maxSeconds*time.Second {
+					w.Errorf("%s returned after %v, want %d to %d s", line, took, minSeconds, maxSeconds)
 				}
 			})
 		}
@@ -187,7 +189,7 @@ func TestRevocationEndsBlockingRequests(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		s.admin("DELETE /v1/acl/token/%s", deleted.AccessorID)
 		s.admin("DELETE /v1/acl/policy/%s", narrowed.ID)
-		waiting.Wait()
+		wg.Wait()
 		time.Sleep(2 * time.Second)
 		s.expect(root, "DELETE /v1/acl/token/"+expiring.AccessorID, 404, "Cannot find token")
 	})
@@ -215,7 +217,7 @@ func TestCachedResultsArePerToken(t *testing.T) {
 			token := s.grant("reader", `node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }`)
 			s.expect(token.SecretID, line, 200, "consul")
 			if got := s.send(token.SecretID, line).header.Get("X-Cache"); got != "HIT" {
-				w.Errorf("%s again: X-Cache = %q, want HIT", line, got)
+				w.Errorf("second %s: X-Cache = %q, want HIT", line, got)
 			}
 			s.admin("DELETE /v1/acl/policy/%s", token.ID)
 			for _, secret := range []string{anonymous, token.SecretID} {
@@ -235,12 +237,12 @@ func TestAgentTokens(t *testing.T) {
 		const settings = `node_meta { rack = "r1" } service { name = "from-file" }
 			acl { enable_token_persistence = true tokens { agent_recovery = "rescue" } }`
 		c := w.client(2, settings)
-		set := func(kind, grants string) {
+		setToken := func(kind, grants string) {
 			secret := s.admin("PUT /v1/acl/token {%s}", grants).SecretID
 			c.expect("rescue", fmt.Sprintf(`PUT /v1/agent/token/%s {"Token":%q}`, kind, secret), 200, "")
 			time.Sleep(time.Second)
 		}
-		present := func(path string, want bool) {
+		expectPresent := func(path string, want bool) {
 			w.Helper()
 			if r := s.expect(root, "GET /v1/"+path, 200, ""); (r.body != "[]") != want {
 				w.Errorf("GET /v1/%s = %s, want present = %v", path, r.body, want)
@@ -250,31 +252,31 @@ func TestAgentTokens(t *testing.T) {
 		const register, deregister = `PUT /v1/agent/service/register {"Name":"web"}`, "PUT /v1/agent/service/deregister/web"
 		for _, line := range []string{register, deregister, register} { // without an agent token
 			c.expect(web.SecretID, line, 200, "")
-			present("catalog/service/web", line == register)
+			expectPresent("catalog/service/web", line == register)
 		}
 
-		present("catalog/nodes?node-meta=rack:r1", false)
-		set("agent", `"NodeIdentities":[{"NodeName":"m2","Datacenter":"dc1"}]`)
-		present("catalog/nodes?node-meta=rack:r1", true)
+		expectPresent("catalog/nodes?node-meta=rack:r1", false)
+		setToken("agent", `"NodeIdentities":[{"NodeName":"m2","Datacenter":"dc1"}]`)
+		expectPresent("catalog/nodes?node-meta=rack:r1", true)
 		s.admin("DELETE /v1/acl/token/%s", web.AccessorID)
 		c.admin(deregister)
-		present("catalog/service/web", false)
+		expectPresent("catalog/service/web", false)
 
-		present("catalog/service/from-file", false)
-		set("config_file_service_registration", `"ServiceIdentities":[{"ServiceName":"from-file"}]`)
-		present("catalog/service/from-file", true)
+		expectPresent("catalog/service/from-file", false)
+		setToken("config_file_service_registration", `"ServiceIdentities":[{"ServiceName":"from-file"}]`)
+		expectPresent("catalog/service/from-file", true)
 
 		c.expectDNS(0)
-		set("dns", `"TemplatedPolicies":[{"TemplateName":"builtin/dns"}]`)
+		setToken("dns", `"TemplatedPolicies":[{"TemplateName":"builtin/dns"}]`)
 		c.expectDNS(1)
 		c.expect(anonymous, "GET /v1/catalog/services", 200, "{}")
-		set("acl_token", `"Policies":[{"Name":"builtin/global-read-only"}]`)
+		setToken("acl_token", `"Policies":[{"Name":"builtin/global-read-only"}]`)
 
 		w.close(c.agent)
 		c = w.client(2, settings)
 		c.expect(anonymous, "GET /v1/catalog/services", 200, "from-file")
 		time.Sleep(time.Minute)
-		present("coordinate/node/m2", true)
+		expectPresent("coordinate/node/m2", true)
 		c.expect("rescue", "GET /v1/kv/a", 403, "ACL not found")
 		w.close(s.agent)
 		c.expect("rescue", "GET /v1/agent/self", 200, "")
@@ -286,10 +288,11 @@ func TestAgentTokens(t *testing.T) {
 func (s aclAgent) expectDNS(want int) {
 	s.Helper()
 	s.labMachine.Enter()
-	for name, kind := range map[string]uint16{
+	for name, qtype := range map[string]uint16{
 		"consul.service.consul.": dns.TypeA, "m1.node.consul.": dns.TypeA, "1.0.0.10.in-addr.arpa.": dns.TypePTR,
 	} {
-		if r, err := dns.Exchange(new(dns.Msg).SetQuestion(name, kind), "127.0.0.1:8600"); err != nil || len(r.Answer) != want {
+		if r, err := dns.Exchange(new(dns.Msg).SetQuestion(name, qtype), "127.0.0.1:8600"); err != nil ||
+			len(r.Answer) != want {
 			s.Errorf("DNS query for %s = %v, %v; want %d records", name, r, err, want)
 		}
 	}
@@ -302,7 +305,7 @@ func TestACLsWaitForAllServers(t *testing.T) {
 		aclsOn := w.server(2, joinsFirst)
 		aclsOn.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "would ignore them: upgrade m1")
 		aclsOn.expect(anonymous, "PUT /v1/kv/a", 500, "would ignore them: upgrade m1")
-		empty := aclsOff.expect(anonymous, "GET /v1/snapshot", 200, "").body
+		snapshotWithoutACLs := aclsOff.expect(anonymous, "GET /v1/snapshot", 200, "").body
 
 		w.close(aclsOff.agent)
 		first := w.server(1)
@@ -315,9 +318,9 @@ func TestACLsWaitForAllServers(t *testing.T) {
 		first.expect(anonymous, "GET /v1/status/peers", 200, `["10.0.0.1:8300","10.0.0.2:8300"]`)
 
 		// Restoring a snapshot from before ACLs must neither allow a bootstrap nor recreate the deleted initial token.
-		next := first.admin(`PUT /v1/acl/token {"Policies":[{"Name":"global-management"}]}`).SecretID
-		first.expect(next, "DELETE /v1/acl/token/"+first.admin("GET /v1/acl/token/self").AccessorID, 200, "")
-		first.expect(next, "PUT /v1/snapshot "+empty, 200, "")
+		newRoot := first.admin(`PUT /v1/acl/token {"Policies":[{"Name":"global-management"}]}`).SecretID
+		first.expect(newRoot, "DELETE /v1/acl/token/"+first.admin("GET /v1/acl/token/self").AccessorID, 200, "")
+		first.expect(newRoot, "PUT /v1/snapshot "+snapshotWithoutACLs, 200, "")
 		time.Sleep(5 * time.Second)
 		first.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
 		first.expect(root, "GET /v1/kv/a", 403, "ACL not found")
@@ -336,11 +339,11 @@ func TestTokenReplication(t *testing.T) {
 		primary.expect(global.SecretID, "PUT /v1/kv/a", 200, "true")
 		var local string
 		for _, dcs := range [][2]aclAgent{{primary, secondary}, {secondary, primary}} {
-			home, away := dcs[0], dcs[1]
-			local = home.admin(`PUT /v1/acl/token {"Local":true,"Policies":[{"Name":"a"}]}`).SecretID
-			home.expect(local, "PUT /v1/kv/a", 200, "true")
-			away.expect(local, "PUT /v1/kv/a", 403, "ACL not found")
-			home.expect(local, "PUT /v1/kv/a?dc="+away.agent.Config().Datacenter, 403, "anonymous token lacks")
+			issuer, other := dcs[0], dcs[1]
+			local = issuer.admin(`PUT /v1/acl/token {"Local":true,"Policies":[{"Name":"a"}]}`).SecretID
+			issuer.expect(local, "PUT /v1/kv/a", 200, "true")
+			other.expect(local, "PUT /v1/kv/a", 403, "ACL not found")
+			issuer.expect(local, "PUT /v1/kv/a?dc="+other.agent.Config().Datacenter, 403, "anonymous token lacks")
 		}
 		for range 10 { // use each token before periodic replication copies it
 			clone := primary.admin("PUT /v1/acl/token/%s/clone", global.AccessorID)
@@ -376,15 +379,15 @@ func TestTokenReplication(t *testing.T) {
 // had to wait for the token.
 func TestNewTokenHasItsPoliciesInSecondary(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
-		one := w.server(1)
-		two := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
+		primary := w.server(1)
+		secondary := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
 		client := w.server(3, `server = false bootstrap_expect = 0 bootstrap = false datacenter = "dc2"
 			primary_datacenter = "dc1" retry_join = ["10.0.0.2"]`)
 		for i := range 10 { // use each token before periodic replication copies it
-			token := one.grant(fmt.Sprint("a", i), `agent_prefix "" { policy = "read" }`)
+			token := primary.grant(fmt.Sprint("a", i), `agent_prefix "" { policy = "read" }`)
 			client.expect(token.SecretID, "GET /v1/agent/self", 200, "dc2")
-			token = one.grant(fmt.Sprint("b", i), "")
-			two.expect(token.SecretID, "GET /v1/acl/token/self", 200, fmt.Sprintf(`"Name":"b%d"`, i))
+			token = primary.grant(fmt.Sprint("b", i), "")
+			secondary.expect(token.SecretID, "GET /v1/acl/token/self", 200, fmt.Sprintf(`"Name":"b%d"`, i))
 		}
 	})
 }

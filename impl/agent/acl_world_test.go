@@ -43,7 +43,8 @@ type aclAgent struct {
 	agent *agent.Agent
 }
 
-// server starts a server on machine i, with further settings in HCL.
+// server starts an agent on machine i, with further settings in HCL. It is a server unless they say
+// otherwise.
 func (w *aclWorld) server(i int, settings ...string) aclAgent {
 	w.Helper()
 	m := w.machine(i)
@@ -118,7 +119,7 @@ func (s aclAgent) expectDenied(secret, line, right string) {
 // createdIDs holds the IDs of a new object.
 type createdIDs struct{ ID, AccessorID, SecretID string }
 
-// admin sends a request with the management token.
+// admin sends a request with the management token, checks for status 200, and returns the IDs in the response.
 func (s aclAgent) admin(format string, args ...any) (ids createdIDs) {
 	s.Helper()
 	r := s.expect(root, fmt.Sprintf(format, args...), http.StatusOK, "")

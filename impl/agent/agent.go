@@ -6,7 +6,7 @@
 //   - settings.go implements the settings of the HTTP API and the node's tagged addresses.
 //   - identity.go determines the agent's ID and address.
 //   - backend.go chooses between a server and a client.
-//   - group.go announces new leaders, and exports metrics of the raft cluster.
+//   - leader.go announces new leaders, exports the autopilot metrics, and names servers in raft's log lines.
 //   - tls.go loads and renews certificates; https.go serves the HTTP API with them.
 //   - acl.go holds the agent's tokens, and resolves the tokens of requests; acl_initial.go lists
 //     the tokens to create in a new cluster.
@@ -18,7 +18,7 @@
 //   - backup.go starts scheduled snapshots.
 //   - dns.go starts the DNS server.
 //   - events.go handles user events and watches.
-//   - http.go is the agent's side of the HTTP API; self.go and machine.go describe the agent and
+//   - http.go is the agent's side of the HTTP API; self.go and host.go describe the agent and
 //     its host there.
 //   - ui.go serves the web UI.
 package agent
@@ -58,21 +58,21 @@ const Version = "0.1.0"
 
 // Agent is a running agent.
 type Agent struct {
-	config    *config.Config
-	hub       *logging.Hub
-	log       *slog.Logger // writes to the hub
-	lock      io.Closer
-	tokens    *agenttoken.Store
-	rights    *aclcache.Cache // nil unless this is a client agent with ACLs
-	tls       *tlsconfig.Store
-	backend   backend
-	local     *local.State
-	dns       *dns.Server // nil: disabled
-	web       httpServer
-	reactions reactions
-	wait      sync.WaitGroup
+	config   *config.Config
+	hub      *logging.Hub
+	log      *slog.Logger // writes to the hub
+	lock     io.Closer
+	tokens   *agenttoken.Store
+	aclCache *aclcache.Cache // nil unless this is a client agent with ACLs
+	tls      *tlsconfig.Store
+	backend  backend
+	local    *local.State
+	dns      *dns.Server // nil: disabled
+	web      httpServer
+	handlers eventHandlers
+	wg       sync.WaitGroup
 
-	stages
+	lifecycle
 	ctx  context.Context // ends when the agent closes
 	stop context.CancelFunc
 
@@ -80,29 +80,30 @@ type Agent struct {
 	metrics  *metrics.Registry
 }
 
-// stages tracks an agent's progress through its lifecycle.
-type stages struct {
+// lifecycle tracks whether an agent has joined, failed, left or closed.
+type lifecycle struct {
 	joined chan struct{} // closed when the agent has joined its cluster, or has none to join
 	failed chan error    // the error that stops the agent
 	leave  onceAction    // leaves the cluster
 	close  onceAction    // stops the agent
 }
 
-// httpServer is the HTTP server with its addresses.
+// httpServer is the HTTP server with its listeners, connection limit and cache.
 type httpServer struct {
 	server *http.Server
-	listen []net.Listener
+	plain  []net.Listener
 	secure []net.Listener // for HTTPS
 	pipe   *pipeListener  // in-process connections for watches; nil unless only HTTPS is enabled
 	limit  *connlimit.Limit
 	cache  *cache.Cache
 }
 
-// close shuts the server down, and gives requests in progress drainTime to finish.
+// close shuts the server down, and gives requests in progress drainTime to finish. If the server
+// never started, it closes the listeners.
 func (w httpServer) close() error {
 	if w.server == nil {
 		var errs []error
-		for _, l := range slices.Concat(w.listen, w.secure) {
+		for _, l := range slices.Concat(w.plain, w.secure) {
 			errs = append(errs, l.Close())
 		}
 		return errors.Join(errs...)
@@ -122,16 +123,16 @@ type onceAction struct {
 	err  error
 }
 
-// do runs the action, or waits for a concurrent call to finish it.
-func (e *onceAction) do(f func() error) error {
-	e.once.Do(func() {
-		e.err = f()
-		close(e.done)
+// do runs f on the first call. Every call waits for that run and returns its error.
+func (o *onceAction) do(f func() error) error {
+	o.once.Do(func() {
+		o.err = f()
+		close(o.done)
 	})
-	return e.err
+	return o.err
 }
 
-// ErrNotJoined means that no agent responded within the allowed attempts.
+// ErrNotJoined means that all attempts to join that retry_max allows have failed.
 var ErrNotJoined = errors.New("could not join the cluster")
 
 // New starts an agent. If a part cannot start, New stops the others and returns the error. The agent
@@ -202,8 +203,8 @@ func (a *Agent) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fired := make(chan api.RawEvent, event.Queue)
-	if err := a.startBackend(ctx, address, newID, fired); err != nil {
+	events := make(chan api.RawEvent, event.Queue)
+	if err := a.startBackend(ctx, address, newID, events); err != nil {
 		return err
 	}
 	a.warnIfUnprotected()
@@ -214,7 +215,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if err := a.startDNS(ctx); err != nil {
 		return err
 	}
-	a.handleEvents(fired)
+	a.handleEvents(events)
 	if err := a.startWatches(); err != nil {
 		return err
 	}
@@ -223,23 +224,24 @@ func (a *Agent) open(ctx context.Context) error {
 	}
 	a.serve() // last, since a reload may arrive at once and needs all other parts
 	if !c.DisableCoordinates {
-		a.wait.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.tokens.Source(agenttoken.Agent), a.log) })
+		a.wg.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.tokens.Source(agenttoken.Agent), a.log) })
 	}
 	if c.AutoReload {
-		a.wait.Go(a.reloader.reloadOnChange)
+		a.wg.Go(a.reloader.reloadOnChange)
 	}
 	if c.WAN.Port > 0 && len(c.WAN.Join.Retry) > 0 {
-		a.wait.Go(func() { a.retryJoinWAN(a.Server()) })
+		a.wg.Go(func() { a.retryJoinWAN(a.Server()) })
 	}
 	if len(c.Join.Retry) > 0 {
-		a.wait.Go(a.retryJoin)
+		a.wg.Go(a.retryJoin)
 	} else {
 		close(a.joined)
 	}
 	return nil
 }
 
-// retryJoin tries to join the cluster until an agent responds.
+// retryJoin tries to join the cluster until it succeeds or the agent closes. After retry_max
+// attempts, if that is set, it makes Wait return ErrNotJoined.
 func (a *Agent) retryJoin() {
 	j := a.config.Join
 	for attempt := 1; ; attempt++ {
@@ -275,8 +277,8 @@ func (a *Agent) fail(err error) {
 	}
 }
 
-// Wait returns when the context ends, after a request to leave, or with the error that stops the
-// agent. Close must follow.
+// Wait returns nil when the context ends or Leave has finished, or else the error that stops the
+// agent. The caller must then call Close.
 func (a *Agent) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -311,18 +313,18 @@ func (a *Agent) Close() error { return a.close.do(a.shutdown) }
 
 func (a *Agent) shutdown() error {
 	a.stop()
-	if a.reactions.watches != nil {
-		a.reactions.watches.Close()
+	if a.handlers.watches != nil {
+		a.handlers.watches.Close()
 	}
 	errs := []error{a.web.close()}
-	if a.rights != nil {
-		a.rights.Close()
+	if a.aclCache != nil {
+		a.aclCache.Close()
 	}
 	if a.web.cache != nil {
 		a.web.cache.Close()
 	}
-	if a.reactions.rexec != nil {
-		a.reactions.rexec.Close()
+	if a.handlers.rexec != nil {
+		a.handlers.rexec.Close()
 	}
 	if a.dns != nil {
 		errs = append(errs, a.dns.Close())
@@ -333,7 +335,7 @@ func (a *Agent) shutdown() error {
 	if a.backend != nil {
 		errs = append(errs, a.backend.Close())
 	}
-	a.wait.Wait()
+	a.wg.Wait()
 	if a.lock != nil {
 		errs = append(errs, a.lock.Close())
 	}
@@ -357,10 +359,10 @@ func (a *Agent) Advertise() string { return a.backend.Advertise() }
 
 // HTTPAddr returns the first address of the HTTP API, empty if it is disabled.
 func (a *Agent) HTTPAddr() string {
-	if len(a.web.listen) == 0 {
+	if len(a.web.plain) == 0 {
 		return ""
 	}
-	return a.web.listen[0].Addr().String()
+	return a.web.plain[0].Addr().String()
 }
 
 // Config returns the configuration with which the agent started, with its templates expanded. It does

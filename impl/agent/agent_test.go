@@ -69,7 +69,7 @@ func (w world) wrap(m *lab.Machine, addr netip.Addr) machine {
 	return machine{w, m.Host(), m, m.Disk(), addr}
 }
 
-// config returns the configuration of a single server.
+// config returns the configuration of a single server, with the changes applied.
 func (m machine) config(change ...func(*config.Config)) *config.Config {
 	c := config.Default()
 	c.DataDir = "/var/tribune"
@@ -82,7 +82,7 @@ func (m machine) config(change ...func(*config.Config)) *config.Config {
 	return c
 }
 
-func (m machine) new(change ...func(*config.Config)) (*agent.Agent, error) {
+func (m machine) tryStart(change ...func(*config.Config)) (*agent.Agent, error) {
 	return m.run(m.config(change...), slog.DiscardHandler)
 }
 
@@ -97,7 +97,7 @@ func (m machine) run(c *config.Config, log slog.Handler) (a *agent.Agent, err er
 // start starts an agent, which the test must close.
 func (m machine) start(change ...func(*config.Config)) *agent.Agent {
 	m.Helper()
-	a, err := m.new(change...)
+	a, err := m.tryStart(change...)
 	if err != nil {
 		m.Fatal(err)
 	}
@@ -124,16 +124,16 @@ func (m machine) request(a *agent.Agent, method, path, body string) (status int,
 	return resp.StatusCode, string(b), errors.Join(err, resp.Body.Close())
 }
 
-// want sends a request, and checks that the response has status 200 and the body want.
-func (m machine) want(a *agent.Agent, method, path, body, want string) {
+// wantBody sends a request, and checks that the response has status 200 and the body want.
+func (m machine) wantBody(a *agent.Agent, method, path, body, want string) {
 	m.Helper()
 	if status, got, err := m.request(a, method, path, body); err != nil || status != http.StatusOK || got != want {
 		m.Errorf("%s %s = %d %q, %v; want 200 %q", method, path, status, got, err, want)
 	}
 }
 
-// ready waits until the agent's cluster accepts writes.
-func (m machine) ready(a *agent.Agent) {
+// waitReady waits until the agent's cluster accepts a write, which leaves the key "ready" in the store.
+func (m machine) waitReady(a *agent.Agent) {
 	m.Helper()
 	for start := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		status, response, err := m.request(a, "PUT", "/v1/kv/ready", "")
@@ -168,8 +168,8 @@ func TestRestart(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
-		m.ready(a)
-		m.want(a, "PUT", "/v1/kv/a", "one", "true")
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/kv/a", "one", "true")
 		before := m.self(a)
 		c := before.Config
 		if c.NodeName != "m1" || !c.Server || c.Datacenter != "dc1" || c.Version != api.ConsulVersion || len(c.NodeID) != 36 {
@@ -188,8 +188,8 @@ func TestRestart(t *testing.T) {
 		w.close(a) // no effect the second time
 
 		a = m.start()
-		m.ready(a)
-		m.want(a, "GET", "/v1/kv/a?raw", "", "one")
+		m.waitReady(a)
+		m.wantBody(a, "GET", "/v1/kv/a?raw", "", "one")
 		if after := m.self(a).Config; after != c {
 			w.Errorf("Self().Config after a restart = %+v\nwant %+v", after, c)
 		}
@@ -198,7 +198,7 @@ func TestRestart(t *testing.T) {
 }
 
 func TestNodeID(t *testing.T) {
-	const given = "AAAAAAAA-0000-4000-8000-00000000000B"
+	const configured = "AAAAAAAA-0000-4000-8000-00000000000B"
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		id := func(change ...func(*config.Config)) string {
@@ -210,11 +210,11 @@ func TestNodeID(t *testing.T) {
 		if restarted := id(); restarted != generated {
 			w.Errorf("node ID = %s, and %s after a restart; want the same", generated, restarted)
 		}
-		if got := id(func(c *config.Config) { c.NodeID = given }); got != strings.ToLower(given) {
-			w.Errorf("node ID = %s, want the configured %s in lower case", got, given)
+		if got := id(func(c *config.Config) { c.NodeID = configured }); got != strings.ToLower(configured) {
+			w.Errorf("node ID = %s, want the configured %s in lower case", got, configured)
 		}
-		if got := id(); got != strings.ToLower(given) {
-			w.Errorf("node ID after a restart = %s, want the stored %s in lower case", got, given)
+		if got := id(); got != strings.ToLower(configured) {
+			w.Errorf("node ID after a restart = %s, want the stored %s in lower case", got, configured)
 		}
 		shared := m.config()
 		for i := 2; i <= 3; i++ {
@@ -261,10 +261,10 @@ func (m machine) checkReleased() {
 	}
 }
 
-// wantStartError starts an agent that must fail, and returns the error, which must be one line.
+// wantStartError checks that an agent fails to start with a one-line error that contains want, and returns it.
 func (m machine) wantStartError(want string, change ...func(*config.Config)) error {
 	m.Helper()
-	a, err := m.new(change...)
+	a, err := m.tryStart(change...)
 	if err == nil {
 		m.close(a)
 		m.Fatalf("New() succeeded, want the error %q", want)
@@ -279,39 +279,41 @@ func TestSecondAgentOnDataDirectory(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		first := m.start()
-		m.ready(first)
+		m.waitReady(first)
 		otherPorts := func(c *config.Config) { c.Ports = config.Ports{HTTP: 9500, Server: 9300, SerfLAN: 9301} }
 		if err := m.wantStartError("data_dir: lock /var/tribune/lock: ", otherPorts); !errors.Is(err, syscall.EWOULDBLOCK) {
 			w.Errorf("New(): error = %v, want EWOULDBLOCK", err)
 		}
-		m.want(first, "PUT", "/v1/kv/a", "undisturbed", "true")
+		m.wantBody(first, "PUT", "/v1/kv/a", "undisturbed", "true")
 		w.close(first)
 		second := m.start(otherPorts)
-		m.ready(second)
-		m.want(second, "GET", "/v1/kv/a?raw", "", "undisturbed")
+		m.waitReady(second)
+		m.wantBody(second, "GET", "/v1/kv/a?raw", "", "undisturbed")
 		w.close(second)
 	})
 }
 
 func TestPortInUse(t *testing.T) {
-	for _, taken := range []struct{ network, port, want string }{
-		{"tcp", "8500", "the HTTP API 127.0.0.1:8500: "}, {"tcp", "8300", "8300"}, {"tcp", "8301", "8301"}, {"udp",
-			"8301", "8301"},
+	for _, tt := range []struct{ network, port, want string }{
+		{"tcp", "8500", "the HTTP API 127.0.0.1:8500: "},
+		{"tcp", "8300", "8300"},
+		{"tcp", "8301", "8301"},
+		{"udp", "8301", "8301"},
 	} {
-		t.Run(taken.network+" "+taken.port, func(t *testing.T) {
+		t.Run(tt.network+" "+tt.port, func(t *testing.T) {
 			inWorld(t, func(w world) {
 				m := w.machine(1)
 				var other io.Closer
 				var err error
-				if taken.network == "tcp" {
-					other, err = m.Network().Listen(w.Context(), "tcp", "0.0.0.0:"+taken.port)
+				if tt.network == "tcp" {
+					other, err = m.Network().Listen(w.Context(), "tcp", "0.0.0.0:"+tt.port)
 				} else {
-					other, err = m.Network().ListenPacket(w.Context(), "udp", "0.0.0.0:"+taken.port)
+					other, err = m.Network().ListenPacket(w.Context(), "udp", "0.0.0.0:"+tt.port)
 				}
 				if err != nil {
 					w.Fatal(err)
 				}
-				if err := m.wantStartError(taken.want); !errors.Is(err, syscall.EADDRINUSE) {
+				if err := m.wantStartError(tt.want); !errors.Is(err, syscall.EADDRINUSE) {
 					w.Errorf("New(): error = %v, want EADDRINUSE", err)
 				}
 				if err := other.Close(); err != nil {
@@ -319,7 +321,7 @@ func TestPortInUse(t *testing.T) {
 				}
 				m.checkReleased()
 				a := m.start()
-				m.ready(a)
+				m.waitReady(a)
 				w.close(a)
 			})
 		})
@@ -376,14 +378,14 @@ func TestJoinedAgentAcceptsWrites(t *testing.T) {
 	inWorld(t, func(w world) {
 		m, first := w.machine(2), w.machine(1)
 		a := first.start()
-		first.ready(a)
+		first.waitReady(a)
 		b := m.start(func(c *config.Config) {
 			c.Join.Retry = []string{"10.0.0.1"}
 			c.BootstrapExpect = 0
 		})
-		m.ready(b)
-		m.want(b, "PUT", "/v1/kv/a", "through the follower", "true")
-		first.want(a, "GET", "/v1/kv/a?raw", "", "through the follower")
+		m.waitReady(b)
+		m.wantBody(b, "PUT", "/v1/kv/a", "through the follower", "true")
+		first.wantBody(a, "GET", "/v1/kv/a?raw", "", "through the follower")
 		w.close(b)
 		w.close(a)
 	})
@@ -414,16 +416,16 @@ func TestRetryJoin(t *testing.T) {
 		time.Sleep(time.Hour)
 		first := w.machine(1)
 		a := first.start()
-		first.ready(a)
+		first.waitReady(a)
 		time.Sleep(20 * time.Second)
-		m.ready(b)
+		m.waitReady(b)
 		if n := len(b.Server().Members()); n != 2 {
 			w.Errorf("Members() has %d members, want 2", n)
 		}
 		w.close(b)
 		w.close(a)
 
-		b = m.start(retry(0)) // closed while it waits
+		b = m.start(retry(0)) // closed while it waits to retry
 		time.Sleep(time.Second)
 		w.close(b)
 	})
@@ -433,7 +435,7 @@ func TestWait(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
-		m.ready(a)
+		m.waitReady(a)
 		ctx, cancel := context.WithCancel(w.Context())
 		cancel()
 		if err := a.Run(ctx); err != nil {
@@ -442,8 +444,8 @@ func TestWait(t *testing.T) {
 		m.checkReleased()
 
 		a = m.start()
-		m.ready(a)
-		m.want(a, "PUT", "/v1/agent/leave", "", "")
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/agent/leave", "", "")
 		if err := a.Run(w.Context()); err != nil {
 			w.Errorf("Run() after a leave = %v, want nil", err)
 		}
@@ -455,7 +457,7 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
-		m.ready(a)
+		m.waitReady(a)
 		heal := m.failDisk("sync", syscall.EIO)
 		if status, response, err := m.request(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
 			w.Errorf("PUT /v1/kv/a with a broken disk = 200 %s, %v; want an error", response, err)
@@ -466,7 +468,7 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 		heal()
 		w.close(a)
 		a = m.start()
-		m.ready(a)
+		m.waitReady(a)
 		w.close(a)
 	})
 }
@@ -475,8 +477,8 @@ func TestCloseEndsBlockingQueries(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
-		m.ready(a)
-		m.want(a, "PUT", "/v1/kv/a", "one", "true")
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/kv/a", "one", "true")
 		result := make(chan string, 1)
 		go func() {
 			status, response, err := m.request(a, "GET", "/v1/kv/a?raw&wait=10m&index=1000", "")

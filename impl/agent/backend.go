@@ -45,11 +45,11 @@ type backend interface {
 
 // startBackend starts a server or a client, depending on the configuration.
 func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool,
-	fired chan<- api.RawEvent) error {
+	events chan<- api.RawEvent) error {
 	if a.config.Server {
 		names := &serverNames{}
 		sc := a.serverConfig(address)
-		sc.Events = fired
+		sc.Events = events
 		sc.TLS, sc.AutoEncrypt = a.tls, a.config.AutoEncrypt.AllowTLS
 		sc.Logger = logging.NameServers(logging.Part(a.log, "server"), names.lookup)
 		sc.Raft.NewID = newID
@@ -58,12 +58,12 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 			a.backend = s
 			names.server.Store(s)
 			a.registerAutopilotMetrics(s)
-			a.wait.Go(func() { a.announceElections(s) })
+			a.wg.Go(func() { a.announceElections(s) })
 		}
 		return err
 	}
 	cc := a.clientConfig(address)
-	cc.Events = fired
+	cc.Events = events
 	cc.TLS = a.tls
 	cc.Logger = logging.Part(a.log, "client")
 	c, err := client.New(ctx, cc)

@@ -27,6 +27,6 @@ func (a *Agent) scheduleSnapshots() error {
 	if err != nil {
 		return fmt.Errorf("snapshots.path: %w", err)
 	}
-	a.wait.Go(func() { schedule.Run(a.ctx) })
+	a.wg.Go(func() { schedule.Run(a.ctx) })
 	return nil
 }

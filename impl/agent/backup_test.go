@@ -56,13 +56,13 @@ func consulSnapshot(t *testing.T, name string) []byte {
 
 func TestSnapshotThroughEveryAgent(t *testing.T) {
 	inWorld(t, func(w world) {
-		machines, agents := w.servers(3)
+		machines, agents := w.startServers(3)
 		machines = append(machines, w.machine(9))
-		agents = append(agents, machines[3].start(joined(3, false)))
-		machines[3].ready(agents[3])
+		agents = append(agents, machines[3].start(joinServers(3, false)))
+		machines[3].waitReady(agents[3])
 		large := make([]byte, 300<<10) // spans several RPC messages and raft log entries
 		rand.Read(large)
-		machines[0].want(agents[0], "PUT", "/v1/kv/large", string(large), "true")
+		machines[0].wantBody(agents[0], "PUT", "/v1/kv/large", string(large), "true")
 		time.Sleep(5 * time.Second)
 		for i, m := range machines {
 			a := agents[i]
@@ -70,7 +70,7 @@ func TestSnapshotThroughEveryAgent(t *testing.T) {
 			m.wantCommand("snapshot save -stale -append-filename dc /a.snap", 0, "Saved and verified snapshot to index")
 			m.wantCommand("snapshot inspect -verify /a-dc1.snap", 0, "keys: 2")
 			_, good, _ := m.request(a, "GET", "/v1/snapshot", "")
-			m.want(a, "DELETE", "/v1/kv/large", "", "true")
+			m.wantBody(a, "DELETE", "/v1/kv/large", "", "true")
 			for body, want := range map[string]string{
 				good[:len(good)/2]:  "failed to read snapshot file: failed to read or write snapshot data: unexpected EOF",
 				"x" + string(large): "failed to decompress snapshot: gzip: invalid header",
@@ -91,15 +91,15 @@ func TestSnapshotThroughEveryAgent(t *testing.T) {
 
 func TestSlowRestoreInAnotherDatacenter(t *testing.T) {
 	inWorld(t, func(w world) {
-		near, far := w.machine(1), w.machine(2)
-		a, b := near.start(), far.start(func(c *config.Config) { c.Datacenter = "dc2" })
+		local, remote := w.machine(1), w.machine(2)
+		a, b := local.start(), remote.start(func(c *config.Config) { c.Datacenter = "dc2" })
 		defer w.close(a)
 		defer w.close(b)
-		far.ready(b)
-		near.wantCommand("join -wan 10.0.0.2", 0)
+		remote.waitReady(b)
+		local.wantCommand("join -wan 10.0.0.2", 0)
 		time.Sleep(5 * time.Second)
-		_, saved, _ := near.request(a, "GET", "/v1/snapshot?dc=dc2", "")
-		far.want(b, "DELETE", "/v1/kv/ready", "", "true")
+		_, saved, _ := local.request(a, "GET", "/v1/snapshot?dc=dc2", "")
+		remote.wantBody(b, "DELETE", "/v1/kv/ready", "", "true")
 		body, send := io.Pipe()
 		go func() {
 			io.WriteString(send, saved[:100])
@@ -107,11 +107,11 @@ func TestSlowRestoreInAnotherDatacenter(t *testing.T) {
 			io.WriteString(send, saved[100:])
 			send.Close()
 		}()
-		if err := near.client(a).Snapshot().Restore(&capi.WriteOptions{Datacenter: "dc2"}, body); err != nil {
+		if err := local.client(a).Snapshot().Restore(&capi.WriteOptions{Datacenter: "dc2"}, body); err != nil {
 			w.Fatalf("Restore: %v", err)
 		}
-		far.wantCommand("kv get ready", 0)
-		near.wantCommand("kv get ready", 1, "No key exists")
+		remote.wantCommand("kv get ready", 0)
+		local.wantCommand("kv get ready", 1, "No key exists")
 	})
 }
 
@@ -120,10 +120,10 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
-		m.want(a, "PUT", "/v1/kv/k", "saved", "true")
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/kv/k", "saved", "true")
 		m.wantCommand("snapshot save /a.snap", 0)
-		m.want(a, "PUT", "/v1/kv/k", "newer", "true")
+		m.wantBody(a, "PUT", "/v1/kv/k", "newer", "true")
 		m.wantCommand("services register -name web", 0)
 		get := func(index uint64) (pair *capi.KVPair, next uint64, blocked bool) {
 			start := time.Now()
@@ -134,18 +134,18 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 			}
 			return pair, meta.LastIndex, time.Since(start) >= 5*time.Second
 		}
-		_, seen, _ := get(0)
+		_, lastIndex, _ := get(0)
 		watch := func() {
-			if pair, index, blocked := get(seen); string(pair.Value) != "saved" || index <= seen || blocked {
+			if pair, index, blocked := get(lastIndex); string(pair.Value) != "saved" || index <= lastIndex || blocked {
 				w.Errorf("Get(k, WaitIndex %d) = %q at index %d, blocked %t; want \"saved\" at a higher index, at once",
-					seen, pair.Value, index, blocked)
+					lastIndex, pair.Value, index, blocked)
 			}
 		}
-		var waiting sync.WaitGroup
-		waiting.Go(watch)
+		var wg sync.WaitGroup
+		wg.Go(watch)
 		time.Sleep(time.Second)
 		m.wantCommand("snapshot restore /a.snap", 0)
-		waiting.Wait()
+		wg.Wait()
 		watch() // a watcher that was between two requests
 		w.awaitHealth(2*time.Second, m.client(a), "web", "m1=passing")
 
@@ -153,8 +153,8 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 		if index != pair.ModifyIndex {
 			w.Errorf("Get(k) without WaitIndex: index = %d, want the ModifyIndex %d", index, pair.ModifyIndex)
 		}
-		_, raised, _ := get(seen)
-		for _, index := range []uint64{index, raised} {
+		_, raisedIndex, _ := get(lastIndex)
+		for _, index := range []uint64{index, raisedIndex} {
 			if _, next, blocked := get(index); !blocked || next != index {
 				w.Errorf("Get(k, WaitIndex %d): index %d, blocked %t; want it to block and keep the index",
 					index, next, blocked)
@@ -176,7 +176,7 @@ func TestMigrateKeepsLocksDuringGracePeriod(t *testing.T) {
 		w.close(a)
 		a = m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		if pair, _, err := m.client(a).KV().Get("ready", nil); err != nil || pair.CreateIndex <= 45 {
 			w.Errorf("Get(ready) = %+v, %v; want a CreateIndex above the snapshot's index 45", pair, err)
 		}
@@ -203,9 +203,9 @@ func TestMigrateRefusesConflicts(t *testing.T) {
 
 func TestRecoverLostMajority(t *testing.T) {
 	inWorld(t, func(w world) {
-		machines, agents := w.servers(3)
+		machines, agents := w.startServers(3)
 		m := machines[0]
-		m.ready(agents[0])
+		m.waitReady(agents[0])
 		time.Sleep(5 * time.Second)
 		w.close(agents[1])
 		w.close(agents[2])
@@ -224,7 +224,7 @@ func TestRecoverLostMajority(t *testing.T) {
 					w.Fatal(err)
 				}
 			}
-			agents[i] = other.start(joined(3, true))
+			agents[i] = other.start(joinServers(3, true))
 			defer w.close(agents[i])
 		}
 		time.Sleep(30 * time.Second)
@@ -253,7 +253,7 @@ func TestScheduledSnapshots(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start(withScheduledSnapshots)
-		m.ready(a)
+		m.waitReady(a)
 		m.putFile("/backups/manual.snap", nil)
 		m.putFile("/backups/dc1-m1-19990101T000000Z.snap.unverified", nil)
 		check := func(minAge, maxAge float64) {
@@ -288,7 +288,7 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 		m := w.machine(1)
 		a := m.start(func(c *config.Config) { c.NodeMeta = map[string]string{"db_password": password, "rack": "r7"} })
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.AfterFunc(3*time.Second, func() {
 			m.request(a, "PUT", "/v1/kv/logged?token="+token, password)
 			m.request(a, "GET", "/v1/query/"+token, "")
@@ -296,12 +296,12 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 		m.wantCommand("debug -capture disk", 1, "target not found: disk")
 		m.wantCommand("debug -duration 10s -interval 5s -output /d", 0, "enable_debug", "Saved debug archive: /d.tar.gz")
 		m.wantCommand("debug -output /d", 1, "already exists")
-		packed, _ := os.ReadFile("/d.tar.gz")
-		unpacked, err := gzip.NewReader(bytes.NewReader(packed))
+		compressed, _ := os.ReadFile("/d.tar.gz")
+		reader, err := gzip.NewReader(bytes.NewReader(compressed))
 		if err != nil {
 			w.Fatal(err)
 		}
-		content, _ := io.ReadAll(unpacked)
+		content, _ := io.ReadAll(reader)
 		for part, want := range map[string]bool{
 			"d/index.json": true, "d/host.json": true, "d/members.json": true, "d/listpeers.json": true,
 			"consul.raft.apply": true, `"r7"`: true, "/v1/kv/logged": true, a.Config().NodeID: true,
@@ -316,14 +316,14 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 
 func TestRestoreWithACLs(t *testing.T) {
 	const consulReader = "11111111-1111-1111-1111-111111111111"
-	without, with := consulSnapshot(t, "consul-1.21.4.snap"), consulSnapshot(t, "consul-1.7.3-acl.snap")
+	withoutACL, withACL := consulSnapshot(t, "consul-1.21.4.snap"), consulSnapshot(t, "consul-1.7.3-acl.snap")
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
 		revoked := s.grant("backup", `acl = "write"`)
 		body, send := io.Pipe()
 		time.AfterFunc(time.Second, func() {
 			s.expect(root, "DELETE /v1/acl/policy/"+revoked.ID, 200, "")
-			send.Write(with)
+			send.Write(withACL)
 			send.Close()
 		})
 		err := s.client(s.agent).Snapshot().Restore(&capi.WriteOptions{Token: revoked.SecretID}, body)
@@ -332,10 +332,10 @@ func TestRestoreWithACLs(t *testing.T) {
 		}
 		s.expectDenied(revoked.SecretID, "GET /v1/snapshot?stale", `'acl:write'`)
 
-		s.expect(root, "PUT /v1/snapshot "+string(without), 200, "")
+		s.expect(root, "PUT /v1/snapshot "+string(withoutACL), 200, "")
 		s.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
 
-		s.expect(root, "PUT /v1/snapshot "+string(with), 200, "")
+		s.expect(root, "PUT /v1/snapshot "+string(withACL), 200, "")
 		s.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
 		s.expect(revoked.SecretID, "GET /v1/kv/app/a", 403, "ACL not found")
 		s.expect(consulReader, "GET /v1/kv/app/a?raw", 200, "1")
@@ -351,7 +351,7 @@ func TestGracePeriodAppliesOnlyToRestoredSessions(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(time.Second) // the leader registers its node
 		m.request(a, "PUT", "/v1/session/create", `{"Name": "restored", "TTL": "10s"}`)
 		m.wantCommand("snapshot save /a.snap", 0)

@@ -15,16 +15,16 @@ import (
 // A client agent serves cached results after it has lost its only server.
 func TestCachedResponseWithoutServers(t *testing.T) {
 	inWorld(t, func(w world) {
-		one, two := w.machine(1), w.machine(2)
-		server := one.start()
-		one.ready(server)
-		client := two.start(func(c *config.Config) {
+		m1, m2 := w.machine(1), w.machine(2)
+		server := m1.start()
+		m1.waitReady(server)
+		client := m2.start(func(c *config.Config) {
 			c.Server = false
 			c.BootstrapExpect = 0
 			c.Join.Retry = []string{"10.0.0.1"}
 		})
-		two.ready(client)
-		c := two.client(client)
+		m2.waitReady(client)
+		c := m2.client(client)
 		register := func(node string) {
 			if _, err := c.Catalog().Register(&capi.CatalogRegistration{Node: node, Address: "10.9.9.9",
 				Service: &capi.AgentService{Service: "web"}}, nil); err != nil {
@@ -66,7 +66,7 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 		if _, meta, err := c.Catalog().Services(fresh); err != nil || meta.CacheAge < 9*time.Minute {
 			w.Errorf("cached Services() = %+v, %v; want an age of at least 9 minutes", meta, err)
 		}
-		if status, response, _ := two.request(client, "GET", "/v1/health/service/web?cached&consistent",
+		if status, response, _ := m2.request(client, "GET", "/v1/health/service/web?cached&consistent",
 			""); status != 400 || response != "Cannot specify ?cached with ?consistent, conflicting semantics." {
 			w.Errorf("GET with ?cached&consistent = %d %s, want 400 for the conflict", status, response)
 		}
@@ -81,9 +81,9 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
-		m.ready(a)
+		m.waitReady(a)
 		for i := range 20 { // without tags, which are shown as an empty list
-			m.want(a, "PUT", "/v1/catalog/register",
+			m.wantBody(a, "PUT", "/v1/catalog/register",
 				fmt.Sprintf(`{"Node": "n%d", "Address": "10.9.9.9", "Service": {"Service": "web"},
 				"Checks": [{"Name": "node", "Status": "passing"}, {"Name": "web", "ServiceID": "web"}]}`, i), "true")
 		}
@@ -97,11 +97,11 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 		}
 		const readers = 6 // per path; half of them use the cache
 		responses := make([][readers]string, len(paths))
-		var wait sync.WaitGroup
+		var wg sync.WaitGroup
 		for reader := range readers {
 			option := []string{"", "&cached"}[reader%2]
 			for i, path := range paths {
-				wait.Go(func() {
+				wg.Go(func() {
 					status, response, err := m.request(a, "GET", path+option, "")
 					if responses[i][reader] = response; err != nil || status != 200 {
 						w.Errorf("GET %s = %d %s, %v; want 200", path+option, status, response, err)
@@ -109,7 +109,7 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 				})
 			}
 		}
-		wait.Wait()
+		wg.Wait()
 		for i, path := range paths {
 			for _, response := range responses[i] {
 				if first := responses[i][0]; response != first || !strings.Contains(response, "web") ||

@@ -13,7 +13,7 @@ import (
 	"tribune/impl/api"
 )
 
-// client returns Consul's official client for an agent, on the agent's machine.
+// client returns Consul's official API client for an agent, on the agent's machine.
 func (m machine) client(a *agent.Agent) *capi.Client {
 	m.Helper()
 	c := capi.DefaultConfig()
@@ -32,7 +32,7 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		c := m.client(a)
 		catalog := c.Catalog()
 		health := c.Health()
@@ -77,8 +77,8 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 		if _, err := catalog.Deregister(&capi.CatalogDeregistration{Node: "db1", ServiceID: "pg-1"}, nil); err != nil {
 			w.Error(err)
 		}
-		if left, _, err := health.Node("db1", nil); err != nil || len(left) != 1 {
-			w.Errorf("Health().Node(db1) after Deregister() = %+v, %v; want one check", left, err)
+		if remaining, _, err := health.Node("db1", nil); err != nil || len(remaining) != 1 {
+			w.Errorf("Health().Node(db1) after Deregister() = %+v, %v; want one check", remaining, err)
 		}
 	})
 }
@@ -101,14 +101,14 @@ func registerDatabase(w world, catalog *capi.Catalog) {
 // countChecks reads the checks of registerDatabase through each endpoint. Each function adjusts its
 // count so that the expected result is 2.
 func countChecks(w world, health *capi.Health) {
-	for what, read := range map[string]func() (int, error){
+	for name, read := range map[string]func() (int, error){
 		"checks of a node":    func() (int, error) { l, _, err := health.Node("db1", nil); return len(l), err },
 		"checks of a service": func() (int, error) { l, _, err := health.Checks("pg", nil); return len(l) + 1, err },
 		"checks in state warning": func() (int, error) {
 			l, _, err := health.State("warning", nil)
 			return len(l) + 1, err
 		},
-		// The result includes the server's serfHealth.
+		// The result includes the server's serfHealth check.
 		"checks in any state": func() (int, error) { l, _, err := health.State("any", nil); return len(l) - 1, err },
 		"instances": func() (int, error) {
 			l, _, err := health.Service("pg", "", false, nil)
@@ -120,7 +120,7 @@ func countChecks(w world, health *capi.Health) {
 		},
 	} {
 		if n, err := read(); n != 2 || err != nil {
-			w.Errorf("%s: adjusted count = %d, %v; want 2", what, n, err)
+			w.Errorf("%s: adjusted count = %d, %v; want 2", name, n, err)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		c := m.client(a)
 		register := func(service, tag string) {
 			if _, err := c.Catalog().Register(&capi.CatalogRegistration{Node: "n-" + service, Address: "192.0.2.1",
@@ -153,22 +153,22 @@ func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			register("web", "2")
 		}()
-		found, after, err := c.Health().Service("web", "", false, &capi.QueryOptions{WaitIndex: meta.LastIndex,
+		found, newMeta, err := c.Health().Service("web", "", false, &capi.QueryOptions{WaitIndex: meta.LastIndex,
 			WaitTime: time.Minute})
 		if waited := time.Since(start); err != nil || waited < 9*time.Second || waited > 11*time.Second ||
-			after.LastIndex <= meta.LastIndex || found[0].Service.Tags[0] != "2" {
+			newMeta.LastIndex <= meta.LastIndex || found[0].Service.Tags[0] != "2" {
 			w.Errorf("blocking Health().Service(web) returned after %v with %+v, %v; want the change after 10s",
-				waited, after, err)
+				waited, newMeta, err)
 		}
 	})
 }
 
-func TestInvalidRegistrations(t *testing.T) {
+func TestCatalogResponses(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		for _, c := range []struct {
 			method, path, body string
 			status             int
@@ -213,7 +213,7 @@ func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		c := m.client(a)
 		want := capi.HealthCheckDefinition{
 			HTTP: "http://db/health", Header: map[string][]string{"A": {"b"}}, Method: "PUT", TLSSkipVerify: true,

@@ -14,8 +14,8 @@ import (
 	"tribune/impl/config"
 )
 
-// joined configures an agent that joins the machines 1 to n.
-func joined(n int, server bool) func(*config.Config) {
+// joinServers configures an agent that joins the machines 1 to n: as one of n servers, or as a client agent.
+func joinServers(n int, server bool) func(*config.Config) {
 	return func(c *config.Config) {
 		c.Server, c.BootstrapExpect = server, 0
 		if server {
@@ -28,32 +28,32 @@ func joined(n int, server bool) func(*config.Config) {
 	}
 }
 
-// servers starts a cluster of n servers; the caller must close it.
-func (w world) servers(n int) (machines []machine, agents []*agent.Agent) {
+// startServers starts a cluster of n servers; the caller must close it.
+func (w world) startServers(n int) (machines []machine, agents []*agent.Agent) {
 	w.Helper()
 	for i := range n {
 		m := w.machine(i + 1)
 		machines = append(machines, m)
-		agents = append(agents, m.start(joined(n, true)))
+		agents = append(agents, m.start(joinServers(n, true)))
 	}
 	return machines, agents
 }
 
-// eventually waits until f returns no error.
-func (w world) eventually(limit time.Duration, f func() error) {
+// eventually waits until f returns no error, and fails the test after the timeout.
+func (w world) eventually(timeout time.Duration, f func() error) {
 	w.Helper()
 	for start := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		err := f()
 		if err == nil {
 			return
 		}
-		if time.Since(start) > limit {
-			w.Fatalf("the condition did not hold within %v: %v", limit, err)
+		if time.Since(start) > timeout {
+			w.Fatalf("the condition did not hold within %v: %v", timeout, err)
 		}
 	}
 }
 
-// health returns the status of a service's instances, read through an agent.
+// health returns "NODE=STATUS" for each instance of a service, separated by spaces.
 func health(c *capi.Client, service string) (string, error) {
 	found, _, err := c.Health().Service(service, "", false, nil)
 	var list []string
@@ -63,9 +63,9 @@ func health(c *capi.Client, service string) (string, error) {
 	return strings.Join(list, " "), err
 }
 
-func (w world) awaitHealth(limit time.Duration, c *capi.Client, service, want string) {
+func (w world) awaitHealth(timeout time.Duration, c *capi.Client, service, want string) {
 	w.Helper()
-	w.eventually(limit, func() error {
+	w.eventually(timeout, func() error {
 		got, err := health(c, service)
 		if err == nil && got != want {
 			err = fmt.Errorf("health of %s = %q, want %q", service, got, want)
@@ -76,10 +76,10 @@ func (w world) awaitHealth(limit time.Duration, c *capi.Client, service, want st
 
 func TestClientAgentServesAllRequests(t *testing.T) {
 	inWorld(t, func(w world) {
-		_, servers := w.servers(1)
+		_, servers := w.startServers(1)
 		m := w.machine(9)
-		a := m.start(joined(1, false))
-		m.ready(a)
+		a := m.start(joinServers(1, false))
+		m.waitReady(a)
 		c := m.client(a)
 		if self, err := c.Agent().Self(); err != nil || self["Config"]["Server"] != false ||
 			self["Stats"]["consul"].(map[string]any)["known_servers"] != "1" {
@@ -139,32 +139,32 @@ func TestClientAgentServesAllRequests(t *testing.T) {
 
 func TestLeaveRemovesNodeFromCatalog(t *testing.T) {
 	inWorld(t, func(w world) {
-		_, servers := w.servers(1)
+		_, servers := w.startServers(1)
 		m := w.machine(9)
-		a := m.start(joined(1, false))
-		m.ready(a)
+		a := m.start(joinServers(1, false))
+		m.waitReady(a)
 		if err := a.Local().AddService(api.ServiceDefinition{Name: "web",
 			Checks: []api.CheckDefinition{{CheckID: "alive", TTL: time.Hour}}}, false); err != nil {
 			w.Fatal(err)
 		}
 		c := w.machine(1).client(servers[0])
-		nodes := func(want int) error {
+		checkNodeCount := func(want int) error {
 			nodes, _, err := c.Catalog().Nodes(nil)
 			if err == nil && len(nodes) != want {
 				err = fmt.Errorf("Catalog().Nodes() = %d nodes, want %d", len(nodes), want)
 			}
 			return err
 		}
-		w.eventually(10*time.Second, func() error { return nodes(2) })
-		left := make(chan error)
-		go func() { left <- a.Leave(w.Context()) }()
-		w.eventually(10*time.Second, func() error { return nodes(1) })
+		w.eventually(10*time.Second, func() error { return checkNodeCount(2) })
+		leaveErr := make(chan error)
+		go func() { leaveErr <- a.Leave(w.Context()) }()
+		w.eventually(10*time.Second, func() error { return checkNodeCount(1) })
 		a.Local().UpdateCheck("alive", api.HealthPassing, "")
 		time.Sleep(time.Second)
-		if err := nodes(1); err != nil {
+		if err := checkNodeCount(1); err != nil {
 			w.Error(err)
 		}
-		if err := <-left; err != nil {
+		if err := <-leaveErr; err != nil {
 			w.Error(err)
 		}
 		w.close(a)
@@ -174,10 +174,10 @@ func TestLeaveRemovesNodeFromCatalog(t *testing.T) {
 
 func TestClientAgentSurvivesServerFailure(t *testing.T) {
 	inWorld(t, func(w world) {
-		machines, servers := w.servers(3)
+		machines, servers := w.startServers(3)
 		m := w.machine(9)
-		a := m.start(joined(3, false))
-		m.ready(a)
+		a := m.start(joinServers(3, false))
+		m.waitReady(a)
 		for i := range servers {
 			machines[i].labMachine.Cut() // drops all its packets
 			start := time.Now()
@@ -238,12 +238,13 @@ func (w world) must(err error) {
 	}
 }
 
-// withService runs f with a server, and a client agent that has a service with two checks.
+// withService runs f with a server, and a client agent that has the service web with a TTL check and an
+// HTTP check. local talks to the client agent, remote to the server; the HTTP check receives *status.
 func (w world) withService(f func(m machine, local *capi.Agent, remote *capi.Client, status *int)) {
-	_, servers := w.servers(1)
+	_, servers := w.startServers(1)
 	m := w.machine(9)
-	a := m.start(joined(1, false))
-	m.ready(a)
+	a := m.start(joinServers(1, false))
+	m.waitReady(a)
 	status := http.StatusOK
 	target := m.serveStatus(&status)
 	local := m.client(a).Agent()
@@ -252,8 +253,8 @@ func (w world) withService(f func(m machine, local *capi.Agent, remote *capi.Cli
 		Weights:         &capi.AgentWeights{Passing: 3, Warning: 1},
 		TaggedAddresses: map[string]capi.ServiceAddress{"lan": {Address: "10.0.0.9", Port: 7000}},
 		Checks: capi.AgentServiceChecks{
-			{CheckID: "up", HTTP: "http://10.0.0.9:7000/", Interval: "5s", Timeout: "1s"}, {CheckID: "alive",
-				TTL: "30s", Status: "passing"},
+			{CheckID: "up", HTTP: "http://10.0.0.9:7000/", Interval: "5s", Timeout: "1s"},
+			{CheckID: "alive", TTL: "30s", Status: "passing"},
 		},
 	}))
 	remote := w.machine(1).client(servers[0])
@@ -292,12 +293,12 @@ func TestCheckResultsReachCatalogAtOnce(t *testing.T) {
 
 func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 	inWorld(t, func(w world) {
-		_, servers := w.servers(1)
+		_, servers := w.startServers(1)
 		defer w.close(servers[0])
 		m := w.machine(2)
-		a := m.start(joined(1, false))
+		a := m.start(joinServers(1, false))
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		for _, c := range []struct {
 			path, body string
 			want       string
@@ -311,7 +312,7 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 			{"check/deregister/c", "", `"CheckID":"n"`},
 			{"service/deregister/web", "", `[]`},
 		} {
-			m.want(a, "PUT", "/v1/agent/"+c.path, c.body, "")
+			m.wantBody(a, "PUT", "/v1/agent/"+c.path, c.body, "")
 			_, response, err := m.request(a, "GET", "/v1/health/service/web", "")
 			if err != nil || !strings.Contains(response, c.want) ||
 				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) {
@@ -407,8 +408,8 @@ func TestInvalidRegistrationStatus(t *testing.T) {
 				w.Errorf("PUT %s %.80s = %d %q, %v; want %d %q", c.path, c.body, status, got, err, c.status, c.text)
 			}
 		}
-		m.want(a, "GET", "/v1/agent/services", "", "{}")
-		m.want(a, "GET", "/v1/agent/checks", "", "{}")
+		m.wantBody(a, "GET", "/v1/agent/services", "", "{}")
+		m.wantBody(a, "GET", "/v1/agent/checks", "", "{}")
 		w.close(a)
 	})
 }

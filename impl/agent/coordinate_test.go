@@ -15,7 +15,7 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		c := m.client(a).Coordinate()
 		time.Sleep(40 * time.Second) // up to 30s until the agent sends it, plus the server's batching delay
 		nodes, meta, err := c.Nodes(nil)
@@ -55,10 +55,10 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 func TestDisableCoordinates(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		m.file("/etc/a.hcl", "disable_coordinates = true")
+		m.writeEtcFile("/etc/a.hcl", "disable_coordinates = true")
 		a := m.startFrom("/etc/a.hcl")
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(40 * time.Second)
 		for _, path := range []string{"/v1/coordinate/nodes", "/v1/coordinate/node/n1", "/v1/coordinate/datacenters"} {
 			if status, response, err := m.request(a, "GET", path, ""); err != nil || status != 401 ||
@@ -77,7 +77,7 @@ func TestCoordinateResponses(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		for _, c := range []struct {
 			method, path, body string
 			status             int
@@ -101,7 +101,7 @@ func TestCoordinateResponses(t *testing.T) {
 			}
 		}
 		time.Sleep(6 * time.Second)
-		m.want(a, "GET", "/v1/coordinate/node/M1", "",
+		m.wantBody(a, "GET", "/v1/coordinate/node/M1", "",
 			`[{"Node":"m1","Segment":"","Coord":{"Vec":[1,2,3,4,5,6,7,8],"Error":0,"Adjustment":0,"Height":0}}]`)
 		if status, _, err := m.request(a, "GET", "/v1/coordinate/node/m1?segment=other", ""); err != nil || status != 404 {
 			w.Errorf("GET /v1/coordinate/node/m1?segment=other = %d, %v; want 404", status, err)
@@ -112,12 +112,12 @@ func TestCoordinateResponses(t *testing.T) {
 // A client agent sends its coordinate, and can sort results by their distance from itself.
 func TestClientAgentSendsCoordinate(t *testing.T) {
 	inWorld(t, func(w world) {
-		machines, servers := w.servers(1)
+		machines, servers := w.startServers(1)
 		defer w.close(servers[0])
 		m := w.machine(9)
-		a := m.start(joined(1, false))
+		a := m.start(joinServers(1, false))
 		defer w.close(a)
-		machines[0].ready(servers[0])
+		machines[0].waitReady(servers[0])
 		time.Sleep(40 * time.Second)
 		nodes, _, err := m.client(a).Coordinate().Nodes(nil)
 		if err != nil || len(nodes) != 2 || nodes[0].Node != "m1" || nodes[1].Node != "m9" {
@@ -140,7 +140,7 @@ func TestClientAgentSendsCoordinate(t *testing.T) {
 		if r, _, err := q.Execute("q", nil); err != nil || nodesOf(r) != "m1" {
 			w.Errorf("Execute(q) = %+v, %v; want m1", r, err)
 		}
-		m.want(a, "DELETE", "/v1/query/"+id, "", "")
+		m.wantBody(a, "DELETE", "/v1/query/"+id, "", "")
 		if _, _, err := q.Execute("q", nil); err == nil {
 			w.Error("Execute() of a deleted query succeeded, want an error")
 		}

@@ -55,13 +55,14 @@ func withPort(addresses string, port int) []string {
 }
 
 // executeQuery runs a prepared query for DNS.
-func (a *Agent) executeQuery(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
-	found, err := a.dnsBackend().QueryExecute(ctx, api.QueryExecuteRequest{
+func (a *Agent) executeQuery(ctx context.Context, name string, client netip.Addr,
+	o api.QueryOptions) (dns.Executed, error) {
+	resp, err := a.dnsBackend().QueryExecute(ctx, api.QueryExecuteRequest{
 		QueryIDOrName: name, Source: api.Source{IP: client.String()}, Agent: a.config.NodeName, Brief: true, QueryOptions: o,
 	})
-	e := dns.Executed{Instances: found.Nodes, Datacenter: found.Datacenter, TTL: -1, QueryMeta: found.QueryMeta}
-	if err == nil && found.DNS.TTL != "" {
-		e.TTL, err = time.ParseDuration(found.DNS.TTL)
+	e := dns.Executed{Instances: resp.Nodes, Datacenter: resp.Datacenter, TTL: -1, QueryMeta: resp.QueryMeta}
+	if err == nil && resp.DNS.TTL != "" {
+		e.TTL, err = time.ParseDuration(resp.DNS.TTL)
 	}
 	return e, err
 }

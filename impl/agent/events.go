@@ -14,19 +14,19 @@ import (
 	"tribune/impl/watch"
 )
 
-// reactions holds the handlers of user events, remote execution and watches.
-type reactions struct {
+// eventHandlers holds the components that handle user events, remote execution and watches.
+type eventHandlers struct {
 	events  *event.Events
 	rexec   *rexec.Runner
 	watches *watch.Engine // nil: both HTTP and HTTPS are disabled
 }
 
 // handleEvents starts the handling of events from gossip.
-func (a *Agent) handleEvents(fired <-chan api.RawEvent) {
+func (a *Agent) handleEvents(events <-chan api.RawEvent) {
 	c := a.config
-	a.reactions.rexec = rexec.New(rexec.Config{Node: c.NodeName, Dir: c.DataDir, KV: a.withToken(agenttoken.Agent),
+	a.handlers.rexec = rexec.New(rexec.Config{Node: c.NodeName, Dir: c.DataDir, KV: a.withToken(agenttoken.Agent),
 		Logger: a.log})
-	a.reactions.events = event.New(event.Config{
+	a.handlers.events = event.New(event.Config{
 		Node: c.NodeName, Datacenter: c.Datacenter, Services: a.local.Services, Fire: a.backend.Fire, Query: c.Query,
 		Logger:     a.log,
 		FireRemote: a.federation().fire,
@@ -34,7 +34,7 @@ func (a *Agent) handleEvents(fired <-chan api.RawEvent) {
 		Restored:   a.local.Sync,
 		Internal:   map[string]func(api.UserEvent){rexec.EventName: a.remoteExec},
 	})
-	a.wait.Go(func() { a.reactions.events.Run(a.ctx, fired) })
+	a.wg.Go(func() { a.handlers.events.Run(a.ctx, events) })
 }
 
 // remoteExec runs the command of a remote execution event, if the configuration allows it.
@@ -43,7 +43,7 @@ func (a *Agent) remoteExec(e api.UserEvent) {
 		a.log.Info("ignoring a remote execution: disable_remote_exec is true", "event", e.ID)
 		return
 	}
-	a.reactions.rexec.Handle(e)
+	a.handlers.rexec.Handle(e)
 }
 
 // startWatches starts the configured watches. They use this agent's own HTTP API, whose listeners are
@@ -60,8 +60,8 @@ func (a *Agent) startWatches() error {
 	if a.web.pipe != nil {
 		c.Dialer = a.web.pipe
 	}
-	a.reactions.watches = watch.New(c)
-	a.reactions.watches.Set(list)
+	a.handlers.watches = watch.New(c)
+	a.handlers.watches.Set(list)
 	return nil
 }
 

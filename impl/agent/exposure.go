@@ -11,21 +11,21 @@ import (
 // for gossip, RPC or the HTTP API on an address other than loopback.
 func (a *Agent) warnIfUnprotected() {
 	c, rpc := a.config, a.config.TLS.InternalRPC
-	cluster := slices.ContainsFunc([]string{c.BindAddr, c.SerfLAN, c.WAN.Bind}, func(address string) bool {
+	clusterExposed := slices.ContainsFunc([]string{c.BindAddr, c.SerfLAN, c.WAN.Bind}, func(address string) bool {
 		return !net.ParseIP(cmp.Or(address, c.BindAddr)).IsLoopback()
 	})
-	plainHTTP := slices.ContainsFunc(a.web.listen, isExposed)
-	api := plainHTTP || slices.ContainsFunc(a.web.secure, isExposed)
+	plainHTTP := slices.ContainsFunc(a.web.plain, isExposed)
+	apiExposed := plainHTTP || slices.ContainsFunc(a.web.secure, isExposed)
 	encrypted := a.backend.Stats()["serf_lan"]["encrypted"] == "true" // the key may come from a keyring file
 
 	var missing []string
-	if (cluster || api) && (!c.ACL.Enabled || c.ACL.DefaultPolicy != "deny") {
+	if (clusterExposed || apiExposed) && (!c.ACL.Enabled || c.ACL.DefaultPolicy != "deny") {
 		missing = append(missing, "ACLs that deny by default")
 	}
-	if cluster && (!encrypted || !c.Encrypt.VerifyIncoming || !c.Encrypt.VerifyOutgoing) {
+	if clusterExposed && (!encrypted || !c.Encrypt.VerifyIncoming || !c.Encrypt.VerifyOutgoing) {
 		missing = append(missing, "gossip encryption")
 	}
-	if cluster && (!rpc.VerifyServerHostname || c.Server && !rpc.VerifyIncoming) {
+	if clusterExposed && (!rpc.VerifyServerHostname || c.Server && !rpc.VerifyIncoming) {
 		missing = append(missing, "verified TLS between agents")
 	}
 	if plainHTTP {

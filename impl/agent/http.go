@@ -30,11 +30,11 @@ func (a *Agent) listen() error {
 		return nil
 	}
 	for _, address := range strings.Fields(cmp.Or(c.Addresses.HTTP, c.ClientAddr)) {
-		listen, err := a.listenHTTP(address)
+		l, err := a.listenHTTP(address)
 		if err != nil {
 			return err
 		}
-		a.web.listen = append(a.web.listen, listen)
+		a.web.plain = append(a.web.plain, l)
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (a *Agent) serve() {
 	a.web.server = &http.Server{
 		Handler: connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, httpapi.New(httpapi.Config{
 			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: stubs,
-			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.reactions.events,
+			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.handlers.events,
 			Authority: a.authority(), Operator: a.operator(), Backend: a.backend, WAN: a.federation(),
 			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls,
 		})))),
@@ -65,7 +65,7 @@ func (a *Agent) serve() {
 	}
 	for _, l := range a.listeners() {
 		a.log.Info("Starting server", "address", l.Addr().String(), "network", l.Addr().Network())
-		a.wait.Go(func() {
+		a.wg.Go(func() {
 			if err := a.web.server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				a.fail(fmt.Errorf("the HTTP API %s stopped: %w", l.Addr(), err))
 			}
@@ -95,7 +95,8 @@ type cachedCatalog struct {
 }
 
 // HealthOfService implements httpapi.Catalog.
-func (c cachedCatalog) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
+func (c cachedCatalog) HealthOfService(ctx context.Context,
+	r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
 	return readCached(ctx, c.acls, r, c.cache.HealthOfService)
 }
 
@@ -118,8 +119,8 @@ type authority struct {
 
 func (a *Agent) authority() authority {
 	var servers leaf.Authority = a.Server()
-	if k, ok := a.backend.(*client.Client); ok {
-		servers = client.Authority{Client: k}
+	if c, ok := a.backend.(*client.Client); ok {
+		servers = client.Authority{Client: c}
 	}
 	return authority{servers, leaf.New(servers, a.config.Query)}
 }
@@ -146,7 +147,8 @@ func (a httpAgent) Listen(level string, asJSON bool) (<-chan string, func(), err
 		format = logging.JSON
 	}
 	lines, stop := a.hub.Listen(format, minLevel)
-	a.log.Info("streaming the log to a monitor client", "level", cmp.Or(level, "info")) // the client's first line, unless filtered
+	// The client receives this line too, unless its level filters it out.
+	a.log.Info("streaming the log to a monitor client", "level", cmp.Or(level, "info"))
 	return lines, stop, nil
 }
 

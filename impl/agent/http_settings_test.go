@@ -31,7 +31,7 @@ func TestUnixSockets(t *testing.T) {
 func testUnixSocket(t *testing.T, others string) {
 	c := config.Default()
 	socket := filepath.Join(t.TempDir(), "http.sock")
-	seen := filepath.Join(t.TempDir(), "seen")
+	marker := filepath.Join(t.TempDir(), "seen")
 	stale, err := net.Listen("unix", socket) // left by a killed process
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func testUnixSocket(t *testing.T, others string) {
 	c.ClientAddr = "127.0.0.155"
 	c.Addresses.HTTP = others + config.UnixPrefix + socket
 	c.UnixSocket = host.Owner{Mode: "0600"}
-	c.Watches = []map[string]any{{"type": "nodes", "args": []any{"touch", seen}}}
+	c.Watches = []map[string]any{{"type": "nodes", "args": []any{"touch", marker}}}
 	a, err := agent.New(t.Context(), c, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
@@ -68,11 +68,11 @@ func testUnixSocket(t *testing.T, others string) {
 		t.Errorf("GET /v1/agent/members over the socket: status = %s, want 200", r.Status)
 	}
 	for started := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		if _, err := os.Stat(seen); err == nil {
+		if _, err := os.Stat(marker); err == nil {
 			break
 		}
 		if time.Since(started) > time.Minute {
-			t.Fatalf("the watch handler did not create %s within a minute", seen)
+			t.Fatalf("the watch handler did not create %s within a minute", marker)
 		}
 	}
 	if err := a.Close(); err != nil {
@@ -89,7 +89,7 @@ func TestHTTPSettings(t *testing.T) {
 			c.HTTP.Profiles = true
 			c.HTTP.MaxStale = 1 << 40
 		})
-		m.ready(a)
+		m.waitReady(a)
 		client := http.Client{Transport: &http.Transport{DialContext: m.Network().Dial, DisableKeepAlives: true}}
 		for _, c := range []struct {
 			method, path string
@@ -138,7 +138,7 @@ func TestTaggedAddresses(t *testing.T) {
 func TestNodeIDFromMachineID(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		m.file("/etc/machine-id", "0123456789abcdef0123456789abcdef\n")
+		m.writeEtcFile("/etc/machine-id", "0123456789abcdef0123456789abcdef\n")
 		a := m.start(func(c *config.Config) { c.RandomNodeID = false })
 		sum := sha512.Sum512([]byte("01234567-89ab-cdef-0123-456789abcdef"))
 		if got := strings.ReplaceAll(a.Config().NodeID, "-", ""); got != hex.EncodeToString(sum[:16]) {

@@ -25,7 +25,7 @@ func (a *Agent) listenHTTPS() error {
 		}
 		a.web.secure = append(a.web.secure, l)
 	}
-	if len(a.web.listen) == 0 {
+	if len(a.web.plain) == 0 {
 		a.web.pipe = newPipeListener()
 	}
 	return nil
@@ -34,7 +34,7 @@ func (a *Agent) listenHTTPS() error {
 // listeners returns all listeners of the HTTP server. The connection limit applies before the TLS handshake.
 func (a *Agent) listeners() []net.Listener {
 	var all []net.Listener
-	for _, l := range a.web.listen {
+	for _, l := range a.web.plain {
 		all = append(all, a.web.limit.Listener(l))
 	}
 	for _, l := range a.web.secure {

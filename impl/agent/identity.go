@@ -17,8 +17,9 @@ import (
 )
 
 // resolveNodeID sets the node's ID: the configured ID, else the one stored in the data directory, else a
-// new one. It stores the ID, and reports whether it generated a random one.
-func (a *Agent) resolveNodeID() (created bool, err error) {
+// new one, which is random or derived from the machine ID. It stores the ID, and reports whether it
+// generated a random one.
+func (a *Agent) resolveNodeID() (generated bool, err error) {
 	file := path.Join(a.config.DataDir, "node-id")
 	b, err := os.ReadFile(file)
 	stored := strings.TrimSpace(string(b))
@@ -36,7 +37,7 @@ func (a *Agent) resolveNodeID() (created bool, err error) {
 		id = machineID()
 	}
 	if id == "" {
-		created = true
+		generated = true
 		if id, err = uuid.GenerateUUIDWithReader(rand.Reader); err != nil {
 			return false, fmt.Errorf("node_id: %w", err)
 		}
@@ -48,11 +49,11 @@ func (a *Agent) resolveNodeID() (created bool, err error) {
 	if a.config.NodeID == stored {
 		return false, nil
 	}
-	return created, system.ReplaceFile(file, []byte(a.config.NodeID+"\n"))
+	return generated, system.ReplaceFile(file, []byte(a.config.NodeID+"\n"))
 }
 
 // advertise returns the address to advertise to other agents: advertise_addr, else bind_addr, else the
-// machine's only suitable address.
+// machine's only suitable address. A wildcard counts as unset, but selects the IP version.
 func (a *Agent) advertise() (netip.Addr, error) {
 	ipv6 := false
 	for _, text := range []string{a.config.AdvertiseAddr, a.config.BindAddr} {
@@ -93,18 +94,18 @@ func (a *Agent) advertise() (netip.Addr, error) {
 // the private IPv4 or public IPv6 addresses, as in Consul (Agents Command-line Reference, -bind).
 // Unlike Consul, it falls back to the family's other addresses if there are none.
 func advertiseCandidates(found []netip.Addr, ipv6 bool) []netip.Addr {
-	var best, others []netip.Addr
+	var preferred, others []netip.Addr
 	for _, a := range found {
 		switch {
 		case a.Is6() != ipv6:
 		case a.IsPrivate() != ipv6:
-			best = append(best, a)
+			preferred = append(preferred, a)
 		default:
 			others = append(others, a)
 		}
 	}
-	if len(best) > 0 {
-		return best
+	if len(preferred) > 0 {
+		return preferred
 	}
 	return others
 }

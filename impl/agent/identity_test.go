@@ -41,7 +41,7 @@ func TestAdvertisedAddressAmongSeveral(t *testing.T) {
 		t.Run(c.bind+" of "+c.addresses, func(t *testing.T) {
 			inWorld(t, func(w world) {
 				m := w.wrap(w.lab.Machine("m", strings.Fields(c.addresses)...), netip.Addr{})
-				a, err := m.new(func(o *config.Config) { o.BindAddr = c.bind })
+				a, err := m.tryStart(func(o *config.Config) { o.BindAddr = c.bind })
 				got := fmt.Sprint(err)
 				if err == nil {
 					got = a.Advertise()

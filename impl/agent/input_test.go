@@ -12,7 +12,8 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// badRequest is an invalid request, with Consul's status and the expected error message.
+// badRequest is a request that is invalid or names an unknown object, with the expected status and a part
+// of the expected body.
 type badRequest struct {
 	request, body string // request is "METHOD TARGET"
 	status        int
@@ -273,7 +274,7 @@ var withoutInput = []string{
 	"GET /v1/agent/version", "PUT /v1/agent/reload", "PUT /v1/agent/leave",
 }
 
-// stateDigest returns a digest of the replicated state, and the agent's own registrations.
+// stateDigest returns a digest of the replicated state, followed by the agent's own registrations.
 func (m machine) stateDigest(a *agent.Agent) string {
 	m.Helper()
 	digest, err := a.Server().StateDigest()
@@ -289,8 +290,8 @@ func TestInvalidRequests(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
-		m.want(a, "PUT", "/v1/agent/service/register", `{"Name": "web", "Check": {"CheckID": "c", "TTL": "1h"}}`, "")
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/agent/service/register", `{"Name": "web", "Check": {"CheckID": "c", "TTL": "1h"}}`, "")
 		w.eventually(30*time.Second, func() error {
 			if !strings.Contains(fmt.Sprint(m.request(a, "GET", "/v1/catalog/service/web", "")), "m1") {
 				return errors.New("the service is not in the catalog")
@@ -309,16 +310,16 @@ func TestInvalidRequests(t *testing.T) {
 				w.Errorf("%s %.80s changed the state, want no change", c.request, c.body)
 			}
 			path, _, _ := strings.Cut(c.request, "?")
-			untested = slices.DeleteFunc(untested, func(served string) bool {
-				return path == served || strings.HasSuffix(served, "/") && strings.HasPrefix(path, served)
+			untested = slices.DeleteFunc(untested, func(route string) bool {
+				return path == route || strings.HasSuffix(route, "/") && strings.HasPrefix(path, route)
 			})
 		}
 		slices.Sort(untested)
 		if want := slices.Sorted(slices.Values(withoutInput)); !slices.Equal(untested, want) {
 			w.Errorf("endpoints without an invalid request = %q, want %q", untested, want)
 		}
-		for _, served := range httpapi.Paths() {
-			_, path, _ := strings.Cut(served, " ")
+		for _, route := range httpapi.Paths() {
+			_, path, _ := strings.Cut(route, " ")
 			if status, got, err := m.request(a, "PATCH", path, ""); status != 405 || got != "method PATCH not allowed" ||
 				err != nil {
 				w.Errorf("PATCH %s = %d %q, %v; want 405", path, status, got, err)

@@ -11,14 +11,14 @@ import (
 	"tribune/impl/config"
 )
 
-// The client reaches the limit with blocking queries, which is the usual cause.
+// The client reaches the connection limit with blocking queries, the usual cause in production.
 func TestTooManyConnections(t *testing.T) {
 	inWorld(t, func(w world) {
-		m, far := w.machine(1), w.machine(2)
-		m.file("/etc/a.hcl", "client_addr = \"0.0.0.0\"\nlimits { http_max_conns_per_client = 3 }")
+		m, remote := w.machine(1), w.machine(2)
+		m.writeEtcFile("/etc/a.hcl", "client_addr = \"0.0.0.0\"\nlimits { http_max_conns_per_client = 3 }")
 		a := m.startFrom("/etc/a.hcl")
 		defer w.close(a)
-		transport := &http.Transport{DialContext: far.Network().Dial}
+		transport := &http.Transport{DialContext: remote.Network().Dial}
 		defer transport.CloseIdleConnections()
 		c, err := capi.NewClient(&capi.Config{Address: "10.0.0.1:8500", HttpClient: &http.Client{Transport: transport}})
 		if err != nil {
@@ -41,7 +41,7 @@ func TestTooManyConnections(t *testing.T) {
 			!strings.Contains(err.Error(), "the agent allows 3") {
 			w.Errorf("Get() on a fourth connection = %v, want status 429 with the limit", err)
 		}
-		m.file("/etc/a.hcl", "client_addr = \"0.0.0.0\"\nlimits { http_max_conns_per_client = 4 }")
+		m.writeEtcFile("/etc/a.hcl", "client_addr = \"0.0.0.0\"\nlimits { http_max_conns_per_client = 4 }")
 		if err := a.Reload(); err != nil {
 			w.Fatal(err)
 		}
@@ -62,7 +62,7 @@ func TestTooLargeValueHasErrorTextForVault(t *testing.T) {
 		m := w.machine(1)
 		a := m.start(func(c *config.Config) { c.KVMaxValueSize = 10 })
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		c := m.client(a)
 		value := []byte("12345678901")
 		_, err := c.KV().Put(&capi.KVPair{Key: "key", Value: value}, nil)

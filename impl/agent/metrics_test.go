@@ -39,10 +39,10 @@ func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 // exercise sends KV, catalog and session requests, so that their metrics have samples.
 func (m machine) exercise(a *agent.Agent) {
 	m.Helper()
-	m.ready(a)
+	m.waitReady(a)
 	for _, r := range []struct{ method, path, body string }{
-		{"PUT", "/v1/kv/a", "1"}, {"PUT", "/v1/kv/b", "2"}, {"GET", "/v1/kv/a?consistent", ""}, {"GET",
-			"/v1/kv/none?stale", ""},
+		{"PUT", "/v1/kv/a", "1"}, {"PUT", "/v1/kv/b", "2"}, {"GET", "/v1/kv/a?consistent", ""},
+		{"GET", "/v1/kv/none?stale", ""},
 		{"PUT", "/v1/catalog/register", `{"Node": "n", "Address": "10.9.9.9", "Service": {"Service": "web"}}`},
 		{"PUT", "/v1/session/create", `{"TTL": "60s"}`},
 	} {
@@ -134,7 +134,7 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 	listed := regexp.MustCompile("(?m)^\\| `consul_.*$").FindAllString(string(b), -1)
 	inWorld(t, func(w world) {
 		var rows []string
-		agentsOf := map[string]string{}
+		rolesByRow := map[string]string{}
 		for i, role := range []string{"server", "client"} {
 			a := w.machine(i + 1).start(func(c *config.Config) {
 				if role == "client" {
@@ -145,11 +145,11 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 			})
 			for _, d := range a.Metrics().Definitions() {
 				row := fmt.Sprintf("| `%s` | %s | %s | %s", d.Prometheus(), d.Kind, strings.Join(d.Labels, ", "), d.Help)
-				agentsOf[row] += role
+				rolesByRow[row] += role
 			}
 			w.close(a)
 		}
-		for row, role := range agentsOf {
+		for row, role := range rolesByRow {
 			if role == "serverclient" {
 				role = "all"
 			}

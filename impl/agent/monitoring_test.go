@@ -20,11 +20,11 @@ func TestMonitoringFilesUseExistingMetrics(t *testing.T) {
 	}
 	inWorld(t, func(w world) {
 		exposed := ""
-		for i, role := range []func(*config.Config){withScheduledSnapshots, joined(1, false)} {
+		for i, role := range []func(*config.Config){withScheduledSnapshots, joinServers(1, false)} {
 			m := w.machine(i + 1)
 			a := m.start(role)
 			defer w.close(a)
-			m.ready(a)
+			m.waitReady(a)
 			_, page, _ := m.request(a, "GET", "/v1/agent/metrics?format=prometheus", "")
 			exposed += page
 		}

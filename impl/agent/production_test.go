@@ -24,7 +24,7 @@ func TestConsulConfigurations(t *testing.T) {
 	}
 	inWorld(t, func(w world) {
 		start := func(m machine, file string) (*agent.Agent, []string) {
-			m.file("/etc/"+file, texts[file])
+			m.writeEtcFile("/etc/"+file, texts[file])
 			c, err := config.Load([]string{"-config-file", "/etc/" + file})
 			w.must(err)
 			a, err := m.run(c, slog.DiscardHandler)

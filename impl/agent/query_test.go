@@ -44,7 +44,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		m.registerWeb(a, "n1", "192.0.2.1", "passing", 1, "v1")
 		m.registerWeb(a, "n2", "192.0.2.2", "warning", 9, "v2")
@@ -114,8 +114,8 @@ const (
 	noInstances = `"Nodes":[],"DNS":{"TTL":""},"Datacenter":"dc1","Failovers":0,"PeerName":"","Index":1,` +
 		`"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0,` +
 		`"ResultsFilteredByACLs":false}`
-	// shownQuery is a query as the API shows it, after its ID.
-	shownQuery = `"Name":"q","Session":"","Token":"","Template":{"Type":"","Regexp":"","RemoveEmptyTags":false},` +
+	// queryJSON is what follows the ID in the API's encoding of the query q.
+	queryJSON = `"Name":"q","Session":"","Token":"","Template":{"Type":"","Regexp":"","RemoveEmptyTags":false},` +
 		`"Service":{"Service":"consul","Failover":{"NearestN":0,"Datacenters":null,"Targets":null,` +
 		`"SkipLocalDatacenter":false},"OnlyPassing":false,"IgnoreCheckIDs":null,"Near":"_agent","Tags":["!x"],` +
 		`"NodeMeta":null,"ServiceMeta":null,"Connect":false,"SamenessGroup":"","Peer":"","IncludeAll":false},` +
@@ -127,7 +127,7 @@ func TestPreparedQueryResponses(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		create := func(body string) string {
 			status, response, err := m.request(a, "POST", "/v1/query", body)
@@ -177,8 +177,8 @@ func TestPreparedQueryResponses(t *testing.T) {
 			}
 		}
 		for path, want := range map[string]string{
-			"/v1/query/" + id:           `[{"ID":"` + id + `",` + shownQuery,
-			"/v1/query/q/explain":       `{"Query":{"ID":"` + id + `",` + shownQuery,
+			"/v1/query/" + id:           `[{"ID":"` + id + `",` + queryJSON,
+			"/v1/query/q/explain":       `{"Query":{"ID":"` + id + `",` + queryJSON,
 			"/v1/query/q/execute":       `"Tags":null,`,
 			"/v1/query/" + id + "?dc=x": "No path to datacenter",
 		} {

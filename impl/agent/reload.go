@@ -45,9 +45,9 @@ type reloader struct {
 }
 
 // reload loads the configuration again and applies it. The caller holds mu.
-func (l *reloader) reload() error {
-	a := l.agent
-	c, err := l.config.Reload()
+func (r *reloader) reload() error {
+	a := r.agent
+	c, err := r.config.Reload()
 	if err != nil {
 		return err
 	}
@@ -58,10 +58,10 @@ func (l *reloader) reload() error {
 	if err := expanded.Expand(); err != nil {
 		return err
 	}
-	if err := l.checkScriptsAllowed(c); err != nil {
+	if err := r.checkScriptsAllowed(c); err != nil {
 		return err
 	}
-	if a.reactions.watches == nil && len(c.Watches) > 0 {
+	if a.handlers.watches == nil && len(c.Watches) > 0 {
 		return errors.New("watches require the HTTP API, but the agent was started with ports.http = -1")
 	}
 	if a.dns != nil {
@@ -83,7 +83,7 @@ func (l *reloader) reload() error {
 		s.Quota().Set(requestLimits(c))
 	}
 	a.configureTokens(c.ACL.Tokens)
-	if c.ACL.Tokens != l.config.ACL.Tokens {
+	if c.ACL.Tokens != r.config.ACL.Tokens {
 		a.local.Sync()
 	}
 	a.local.SetNodeMeta(nodeMeta(c))
@@ -97,31 +97,31 @@ func (l *reloader) reload() error {
 	if err != nil {
 		return err
 	}
-	if a.reactions.watches != nil {
-		a.reactions.watches.Set(watches)
+	if a.handlers.watches != nil {
+		a.handlers.watches.Set(watches)
 	}
 	a.applyTLS(certificates)
 	a.web.limit.Set(connLimitSettings(c))
-	if k, ok := a.backend.(*client.Client); ok {
-		k.Limit(rpcLimits(c))
+	if clientAgent, ok := a.backend.(*client.Client); ok {
+		clientAgent.Limit(rpcLimits(c))
 	}
 	level, _ := config.ParseLevel(c.LogLevel) // validated
 	a.hub.SetLevel(level)
 	for _, w := range expanded.Warnings {
 		a.log.Warn(w)
 	}
-	for _, key := range l.initial.NeedsRestart(c) {
+	for _, key := range r.initial.NeedsRestart(c) {
 		a.log.Warn("a changed setting needs a restart to take effect", "setting", key)
 	}
 	a.log.Info("the configuration was reloaded", "services", len(c.Services), "checks", len(c.Checks))
-	l.config = c
+	r.config = c
 	return nil
 }
 
 // checkScriptsAllowed returns an error if a configuration has script checks but the agent was started with
 // them disabled. Enabling them requires a restart.
-func (l *reloader) checkScriptsAllowed(c *config.Config) error {
-	running := l.agent.config.Probing
+func (r *reloader) checkScriptsAllowed(c *config.Config) error {
+	running := r.agent.config.Probing
 	if running.Scripts || running.LocalScripts || !c.Probing.Scripts && !c.Probing.LocalScripts {
 		return nil
 	}
@@ -143,28 +143,28 @@ const configPollInterval = 2 * time.Second
 
 // reloadOnChange reloads the configuration when its files have changed. It waits until two checks find
 // the same content, so that it reads no half-written file. Each error is logged once.
-func (l *reloader) reloadOnChange() {
+func (r *reloader) reloadOnChange() {
 	digests := func() (loaded, current string) {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		loaded, current, err := l.config.Files()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		loaded, current, err := r.config.Files()
 		if err != nil {
 			return loaded, err.Error()
 		}
-		loadedTLS, currentTLS := l.agent.tls.Bundle().Files()
+		loadedTLS, currentTLS := r.agent.tls.Bundle().Files()
 		return loaded + loadedTLS, current + currentTLS
 	}
 	var previous, rejected string
 	for {
 		select {
-		case <-l.agent.ctx.Done():
+		case <-r.agent.ctx.Done():
 			return
 		case <-time.After(configPollInterval):
 		}
 		loaded, current := digests()
 		if current != loaded && current == previous && current != rejected {
-			l.agent.log.Info("configuration files changed")
-			if l.agent.Reload() != nil {
+			r.agent.log.Info("configuration files changed")
+			if r.agent.Reload() != nil {
 				rejected = current
 			}
 		}

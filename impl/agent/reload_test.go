@@ -16,8 +16,8 @@ import (
 	"tribune/impl/host"
 )
 
-// file writes a file in /etc on the machine's disk.
-func (m machine) file(name, text string) {
+// writeEtcFile writes a file in /etc on the machine's disk.
+func (m machine) writeEtcFile(name, text string) {
 	m.Helper()
 	m.labMachine.Enter() // so that config.Load reads this machine's disk
 	if err := host.MakeDir(m.FS(), "/etc", 0o755); err != nil {
@@ -28,7 +28,7 @@ func (m machine) file(name, text string) {
 	}
 }
 
-// startFrom starts an agent from a configuration file, as the command line does. Its log is
+// startFrom starts a single server from a configuration file, as the command line does. Its log is
 // discarded unless a handler is given.
 func (m machine) startFrom(name string, log ...slog.Handler) *agent.Agent {
 	m.Helper()
@@ -47,16 +47,16 @@ func (m machine) startFrom(name string, log ...slog.Handler) *agent.Agent {
 func TestReloadDefinitions(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		m.file("/etc/a.hcl", "service { name = \"web\"\n port = 80\n check { id = \"alive\"\n ttl = \"1h\" } }\n"+
+		m.writeEtcFile("/etc/a.hcl", "service { name = \"web\"\n port = 80\n check { id = \"alive\"\n ttl = \"1h\" } }\n"+
 			"service { name = \"old\" }")
 		a := m.startFrom("/etc/a.hcl")
-		m.ready(a)
+		m.waitReady(a)
 		c := m.client(a)
 		w.must(c.Agent().UpdateTTL("alive", "fine", "pass"))
 		w.awaitHealth(time.Minute, c, "old", "m1=passing")
 		w.awaitHealth(time.Minute, c, "web", "m1=passing")
 
-		m.file("/etc/a.hcl", "service { name = \"web\"\n port = 81\n check { id = \"alive\"\n ttl = \"1h\" } }\n"+
+		m.writeEtcFile("/etc/a.hcl", "service { name = \"web\"\n port = 81\n check { id = \"alive\"\n ttl = \"1h\" } }\n"+
 			"service { name = \"new\" }\nnode_meta { x = \"y\" }\nreconnect_timeout = \"80h\"")
 		lines, stop := make(chan string, 1000), make(chan struct{})
 		logs, err := c.Agent().Monitor("warn", stop, nil)
@@ -85,10 +85,10 @@ func TestReloadDefinitions(t *testing.T) {
 		}
 		close(stop)
 		if len(lines) != 1 || !strings.Contains(<-lines, "setting=reconnect_timeout") {
-			w.Errorf("Reload() logged %d warnings, want one about reconnect_timeout", len(lines))
+			w.Errorf("Reload() did not log exactly one warning, about reconnect_timeout (%d lines unread)", len(lines))
 		}
 
-		m.file("/etc/a.hcl", "service { name = \"web\"\n port = \"eighty\" }")
+		m.writeEtcFile("/etc/a.hcl", "service { name = \"web\"\n port = \"eighty\" }")
 		if err := c.Agent().Reload(); err == nil ||
 			!strings.Contains(err.Error(), `/etc/a.hcl: line 2: service "web": port: `) {
 			w.Errorf("Reload() with an invalid port = %v, want an error with the file, line and key", err)
@@ -108,22 +108,22 @@ func TestReloadRecursorTemplate(t *testing.T) {
 		})}
 		go upstream.ActivateAndServe()
 		const client = "client_addr = \"{{ GetPrivateIP }}\"\n"
-		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55"]`)
+		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55"]`)
 		a := m.startFrom("/etc/a.hcl")
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeServerFailure {
 			w.Errorf("response with an unreachable recursor = %v, want SERVFAIL", got)
 		}
-		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
+		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
 		w.must(a.Reload())
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeNameError {
 			w.Errorf("response after reloading with a reachable recursor = %v, want NXDOMAIN", got)
 		}
-		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPublicIP }}"]`)
+		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPublicIP }}"]`)
 		if err := a.Reload(); err == nil ||
 			!strings.Contains(err.Error(), `recursors: this host has no address for the template "{{ GetPublicIP }}"`) {
 			w.Errorf("Reload() = %v, want an error about the template", err)
 		}
-		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:8600"]`+"\nservice { name = \"web\" }")
+		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:8600"]`+"\nservice { name = \"web\" }")
 		if err := a.Reload(); err == nil || !strings.Contains(err.Error(), "is this server itself") {
 			w.Errorf("Reload() with the agent as its own recursor = %v, want an error about that", err)
 		}
@@ -139,7 +139,7 @@ func TestReloadRecursorTemplate(t *testing.T) {
 func TestReloadWarnsOfSettingsThatNeedRestart(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		m.file("/etc/a.hcl", `reconnect_timeout = "72h"`)
+		m.writeEtcFile("/etc/a.hcl", `reconnect_timeout = "72h"`)
 		var log lab.Output
 		a := m.startFrom("/etc/a.hcl", slog.NewTextHandler(&log, nil))
 		defer w.close(a)
@@ -147,7 +147,7 @@ func TestReloadWarnsOfSettingsThatNeedRestart(t *testing.T) {
 			timeout string
 			warned  bool
 		}{{"73h", true}, {"73h", true}, {"74h", true}, {"72h", false}, {"72h", false}} {
-			m.file("/etc/a.hcl", fmt.Sprintf("reconnect_timeout = %q", c.timeout))
+			m.writeEtcFile("/etc/a.hcl", fmt.Sprintf("reconnect_timeout = %q", c.timeout))
 			log.Reset()
 			w.must(a.Reload())
 			if warned := strings.Contains(log.String(), "setting=reconnect_timeout"); warned != c.warned {
@@ -160,24 +160,25 @@ func TestReloadWarnsOfSettingsThatNeedRestart(t *testing.T) {
 func TestReloadSnapshotSettings(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		m.file("/etc/a.hcl", "")
+		m.writeEtcFile("/etc/a.hcl", "")
 		var log lab.Output
 		a := m.startFrom("/etc/a.hcl", slog.NewTextHandler(&log, nil))
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		snapshots := func() int {
 			entries, err := m.FS().ReadDir("/data/raft/snapshots")
 			w.must(err)
 			return len(entries)
 		}
 		for range 50 {
-			m.want(a, "PUT", "/v1/kv/a", "x", "true")
+			m.wantBody(a, "PUT", "/v1/kv/a", "x", "true")
 		}
 		time.Sleep(5 * time.Minute)
 		if n := snapshots(); n > 0 {
 			w.Errorf("found %d snapshots below the default threshold, want 0", n)
 		}
-		m.file("/etc/a.hcl", "raft_snapshot_threshold = 40\nraft_snapshot_interval = \"5s\"\nraft_trailing_logs = 7")
+		m.writeEtcFile("/etc/a.hcl",
+			"raft_snapshot_threshold = 40\nraft_snapshot_interval = \"5s\"\nraft_trailing_logs = 7")
 		w.must(a.Reload())
 		time.Sleep(time.Minute) // the new interval applies only after the current one has elapsed
 		if n := snapshots(); n != 1 {

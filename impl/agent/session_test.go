@@ -14,7 +14,7 @@ func TestSessionsWithOfficialClient(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		sessions := m.client(a).Session()
 		id, _, err := sessions.Create(&capi.SessionEntry{Name: "mine", TTL: "30s", LockDelay: 5 * time.Second,
@@ -48,18 +48,18 @@ func TestSessionsWithOfficialClient(t *testing.T) {
 	})
 }
 
-// TestLockWithOfficialClient has two holders take turns. The second one waits until the first
+// TestLockWithOfficialClient has two clients contend for a lock. The second one waits until the first
 // unlocks, and then loses the lock when its session is destroyed.
 func TestLockWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		c := m.client(a)
-		take := func(who string) (*capi.Lock, <-chan struct{}) {
-			l, err := c.LockOpts(&capi.LockOptions{Key: "service/leader", Value: []byte(who), SessionTTL: "10s",
+		acquire := func(holder string) (*capi.Lock, <-chan struct{}) {
+			l, err := c.LockOpts(&capi.LockOptions{Key: "service/leader", Value: []byte(holder), SessionTTL: "10s",
 				LockDelay: time.Second})
 			if err != nil {
 				w.Fatal(err)
@@ -70,10 +70,10 @@ func TestLockWithOfficialClient(t *testing.T) {
 			}
 			return l, lost
 		}
-		first, _ := take("first")
+		first, _ := acquire("first")
 		second := make(chan (<-chan struct{}))
 		go func() {
-			l, lost := take("second")
+			l, lost := acquire("second")
 			second <- lost
 			<-lost
 			_ = l.Unlock() // it is lost already
@@ -106,7 +106,7 @@ func TestSessionResponses(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		for body, want := range map[string]string{
 			``: `"LockDelay":15000000000,"Behavior":"release","TTL":"",` +

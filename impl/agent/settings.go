@@ -19,17 +19,17 @@ import (
 )
 
 // listenHTTP opens an address of the HTTP API: an IP address or a Unix socket.
-func (a *Agent) listenHTTP(address string) (listen net.Listener, err error) {
+func (a *Agent) listenHTTP(address string) (l net.Listener, err error) {
 	if path, ok := strings.CutPrefix(address, config.UnixPrefix); ok {
-		listen, err = system.ListenUnix(path, a.config.UnixSocket)
+		l, err = system.ListenUnix(path, a.config.UnixSocket)
 	} else {
 		address = net.JoinHostPort(address, strconv.Itoa(a.config.Ports.HTTP))
-		listen, err = net.Listen("tcp", address)
+		l, err = net.Listen("tcp", address)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the HTTP API %s: %w", address, err)
 	}
-	return listen, nil
+	return l, nil
 }
 
 // withSettings applies the settings of the HTTP API to its handler.
@@ -96,10 +96,10 @@ func taggedAddresses(t config.Tagged, address netip.Addr) map[string]string {
 	} else {
 		tagged["wan_ipv4"] = wan
 	}
-	for name, given := range map[string]string{"lan_ipv4": t.LANv4, "lan_ipv6": t.LANv6, "wan_ipv4": t.WANv4,
+	for name, configured := range map[string]string{"lan_ipv4": t.LANv4, "lan_ipv6": t.LANv6, "wan_ipv4": t.WANv4,
 		"wan_ipv6": t.WANv6} {
-		if given != "" {
-			tagged[name] = given
+		if configured != "" {
+			tagged[name] = configured
 		}
 	}
 	maps.Copy(tagged, t.More)

@@ -60,8 +60,8 @@ func testSeveralAddresses(t *testing.T) {
 func TestWithoutHTTPAPI(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		const without = "ports { http = -1 }\nclient_addr = \"0.0.0.0\"\n"
-		m.file("/etc/a.hcl", without+"service { name = \"web\" }")
+		const noHTTP = "ports { http = -1 }\nclient_addr = \"0.0.0.0\"\n"
+		m.writeEtcFile("/etc/a.hcl", noHTTP+"service { name = \"web\" }")
 		a := m.startFrom("/etc/a.hcl")
 		if conn, err := m.Network().Dial(m.Context(), "tcp", "10.0.0.1:8500"); a.HTTPAddr() != "" || err == nil {
 			w.Errorf("HTTPAddr() = %q, Dial() = %v, %v; want no address and an error", a.HTTPAddr(), conn, err)
@@ -75,10 +75,10 @@ func TestWithoutHTTPAPI(t *testing.T) {
 			}
 		}
 		w.eventually(time.Minute, resolves("web"))
-		m.file("/etc/a.hcl", without+"service { name = \"db\" }")
+		m.writeEtcFile("/etc/a.hcl", noHTTP+"service { name = \"db\" }")
 		w.must(a.Reload())
 		w.eventually(time.Minute, resolves("db"))
-		m.file("/etc/a.hcl", watchedKey)
+		m.writeEtcFile("/etc/a.hcl", keyWatch)
 		if err := a.Reload(); err == nil ||
 			!strings.HasSuffix(err.Error(), "the agent was started with ports.http = -1") {
 			w.Errorf("Reload() with a watch = %v, want an error about ports.http", err)
@@ -115,9 +115,9 @@ func TestAddressTemplate(t *testing.T) {
 func TestScriptsNeedRestart(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		m.file("/etc/a.hcl", "")
+		m.writeEtcFile("/etc/a.hcl", "")
 		a := m.startFrom("/etc/a.hcl")
-		m.file("/etc/a.hcl",
+		m.writeEtcFile("/etc/a.hcl",
 			`enable_local_script_checks = true check { id = "disk" name = "disk" args = ["df"] interval = "1m" }`)
 		err := a.Reload()
 		if err == nil || !strings.Contains(err.Error(),
@@ -132,9 +132,9 @@ func TestScriptsNeedRestart(t *testing.T) {
 func TestAutoReload(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		m.file("/etc/a.hcl", "auto_reload_config = true")
+		m.writeEtcFile("/etc/a.hcl", "auto_reload_config = true")
 		a := m.startFrom("/etc/a.hcl")
-		m.ready(a)
+		m.waitReady(a)
 		c := m.client(a)
 		has := func(id string) bool {
 			services, err := c.Agent().Services()
@@ -150,17 +150,17 @@ func TestAutoReload(t *testing.T) {
 			}
 		}()
 		time.Sleep(time.Minute)
-		m.file("/etc/a.hcl", "auto_reload_config = true\nservice { name = \"web\" }")
+		m.writeEtcFile("/etc/a.hcl", "auto_reload_config = true\nservice { name = \"web\" }")
 		time.Sleep(5 * time.Second)
 		if !has("web") {
 			w.Error("Services() lacks web 5s after it was added to the file, want it registered")
 		}
-		m.file("/etc/a.hcl", "auto_reload_config = true\nservice {")
+		m.writeEtcFile("/etc/a.hcl", "auto_reload_config = true\nservice {")
 		time.Sleep(time.Minute)
 		if !has("web") {
 			w.Error("web was deregistered after the file became invalid, want it kept")
 		}
-		m.file("/etc/a.hcl", "auto_reload_config = true\nservice { name = \"mail\" }")
+		m.writeEtcFile("/etc/a.hcl", "auto_reload_config = true\nservice { name = \"mail\" }")
 		time.Sleep(5 * time.Second)
 		if has("web") || !has("mail") {
 			w.Errorf("after the file was fixed: web registered = %t, mail = %t; want only mail", has("web"), has("mail"))
@@ -173,7 +173,7 @@ func TestAutoReload(t *testing.T) {
 			}
 		}
 		if count != 1 {
-			w.Errorf("the invalid file was logged %d times, want once", count)
+			w.Errorf("the failed reload was logged %d times, want once", count)
 		}
 		w.close(a)
 	})
@@ -186,8 +186,8 @@ func TestQueryTimes(t *testing.T) {
 			c.Query.Default = 16 * time.Second
 			c.Query.Max = 32 * time.Second
 		})
-		m.ready(a)
-		m.want(a, "PUT", "/v1/agent/service/register", `{"Name": "web"}`, "")
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/agent/service/register", `{"Name": "web"}`, "")
 		time.Sleep(time.Minute)
 		service, _, err := m.client(a).Agent().Service("web", nil)
 		w.must(err)
@@ -209,10 +209,10 @@ func TestQueryTimes(t *testing.T) {
 
 func TestRPCLimits(t *testing.T) {
 	inWorld(t, func(w world) {
-		_, servers := w.servers(1)
+		_, servers := w.startServers(1)
 		m := w.machine(9)
-		a := m.start(joined(1, false), func(c *config.Config) { c.RPC.Rate, c.RPC.Burst = 1, 5 })
-		m.ready(a)
+		a := m.start(joinServers(1, false), func(c *config.Config) { c.RPC.Rate, c.RPC.Burst = 1, 5 })
+		m.waitReady(a)
 		time.Sleep(time.Minute)
 		var refused, served int
 		for range 10 {
@@ -241,7 +241,7 @@ func TestSessionTTLMin(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start(func(c *config.Config) { c.SessionTTLMin = time.Minute })
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(10 * time.Second)
 		c := m.client(a)
 		if _, _, err := c.Session().Create(&capi.SessionEntry{TTL: "59s"}, nil); err == nil ||
@@ -281,7 +281,7 @@ func TestHealthOfUnknownService(t *testing.T) {
 }
 
 // resolve sends a query to an agent's DNS server over TCP.
-func (m machine) resolve(a *agent.Agent, name string, kind uint16) *dns.Msg {
+func (m machine) resolve(a *agent.Agent, name string, qtype uint16) *dns.Msg {
 	m.Helper()
 	conn, err := m.Network().Dial(m.Context(), "tcp", net.JoinHostPort(a.Config().ClientAddr, "8600"))
 	if err != nil {
@@ -289,14 +289,14 @@ func (m machine) resolve(a *agent.Agent, name string, kind uint16) *dns.Msg {
 	}
 	d := dns.Conn{Conn: conn}
 	w := m.world
-	w.must(d.WriteMsg(new(dns.Msg).SetQuestion(name, kind)))
+	w.must(d.WriteMsg(new(dns.Msg).SetQuestion(name, qtype)))
 	response, err := d.ReadMsg()
 	w.must(err)
 	w.must(d.Close())
 	return response
 }
 
-// TestDNSWithoutLeader has two of three servers fail: DNS then returns old data or an error, but
+// TestDNSWithoutLeader stops two of three servers: DNS then returns stale data or an error, but
 // never an empty response.
 func TestDNSWithoutLeader(t *testing.T) {
 	for _, c := range []struct {
@@ -314,17 +314,17 @@ func TestDNSWithoutLeader(t *testing.T) {
 				var agents []*agent.Agent
 				for i := 1; i <= 3; i++ {
 					machines = append(machines, w.machine(i))
-					agents = append(agents, machines[i-1].start(joined(3, true), c.set))
+					agents = append(agents, machines[i-1].start(joinServers(3, true), c.set))
 				}
 				m, a := machines[0], agents[0]
-				m.ready(a)
+				m.waitReady(a)
 				w.must(m.client(a).Agent().ServiceRegister(&capi.AgentServiceRegistration{Name: "web", Port: 80}))
 				w.awaitHealth(time.Minute, m.client(a), "web", "m1=passing")
 				time.Sleep(time.Minute)
 				questions := map[string]uint16{"web.service.consul.": dns.TypeA, "_web._tcp.service.consul.": dns.TypeSRV,
 					"m1.node.consul.": dns.TypeA, "consul.": dns.TypeSOA}
-				for name, kind := range questions {
-					if got := m.resolve(a, name, kind); got.Rcode != dns.RcodeSuccess || len(got.Answer) == 0 {
+				for name, qtype := range questions {
+					if got := m.resolve(a, name, qtype); got.Rcode != dns.RcodeSuccess || len(got.Answer) == 0 {
 						w.Errorf("query for %s with a leader = %v, want records", name, got)
 					}
 				}
@@ -335,8 +335,8 @@ func TestDNSWithoutLeader(t *testing.T) {
 					w.Errorf("Leader() = %s, want none", leader)
 				}
 				questions["consul."] = dns.TypeNS
-				for name, kind := range questions {
-					got := m.resolve(a, name, kind)
+				for name, qtype := range questions {
+					got := m.resolve(a, name, qtype)
 					if got.Rcode != c.want || (len(got.Answer) > 0) != (c.want == dns.RcodeSuccess) {
 						w.Errorf("query for %s without a leader = %v, want %s", name, got, dns.RcodeToString[c.want])
 					}

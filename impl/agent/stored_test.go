@@ -21,7 +21,7 @@ import (
 )
 
 // TestOpenDataOfEarlierReleases starts a server and a client agent on the data directories of earlier releases, and
-// compares their responses with those that the releases gave. Commit 7e239f6 (0.1.0) wrote format-1, and
+// compares their responses with those recorded from these releases. Commit 7e239f6 (0.1.0) wrote format-1, and
 // commit 48a2c50 wrote format-1b.
 func TestOpenDataOfEarlierReleases(t *testing.T) {
 	for _, name := range []string{"format-1", "format-1b"} {
@@ -60,7 +60,7 @@ func openStored(m machine, archive []byte, recorded map[string]any) {
 	defer m.close(server)
 	client := start("127.0.3.2", "-node worker -data-dir /data/c1 -retry-join 127.0.3.1")
 	defer m.close(client)
-	m.ready(client)
+	m.waitReady(client)
 	time.Sleep(time.Minute) // for anti-entropy
 
 	check := func(a *agent.Agent, path string, want any, ignored ...string) {
@@ -86,7 +86,7 @@ func openStored(m machine, archive []byte, recorded map[string]any) {
 }
 
 // wantSubset checks that the JSON value got contains want, except for the ignored keys.
-// Later releases may add keys, and omit empty strings.
+// A null in want matches anything. Later releases may add keys, and omit empty strings.
 func wantSubset(t *testing.T, where string, got, want any, ignored []string) {
 	switch want := want.(type) {
 	case nil:

@@ -18,22 +18,22 @@ func placement(c *capi.Client, service string) string {
 	if err != nil || nerr != nil {
 		return fmt.Sprint(err, nerr)
 	}
-	var with, all []string
+	var hosting, all []string
 	for _, i := range instances {
-		with = append(with, i.Node)
+		hosting = append(hosting, i.Node)
 	}
 	for _, n := range nodes {
 		all = append(all, n.Node)
 	}
-	return strings.Join(with, " ") + " of " + strings.Join(all, " ")
+	return strings.Join(hosting, " ") + " of " + strings.Join(all, " ")
 }
 
 func named(name, id string) func(*config.Config) {
 	return func(c *config.Config) { c.NodeName, c.NodeID = name, id }
 }
 
-// wantStable waits until the placement of the service web is want, and checks that it stays so for limit.
-func (w world) wantStable(limit time.Duration, c *capi.Client, want string) {
+// wantStable waits until the placement of the service web is want, and checks that it stays so for the duration.
+func (w world) wantStable(duration time.Duration, c *capi.Client, want string) {
 	w.Helper()
 	w.eventually(time.Minute, func() error {
 		if got := placement(c, "web"); got != want {
@@ -45,7 +45,7 @@ func (w world) wantStable(limit time.Duration, c *capi.Client, want string) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	for start := time.Now(); time.Since(start) < limit; time.Sleep(7 * time.Second) {
+	for start := time.Now(); time.Since(start) < duration; time.Sleep(7 * time.Second) {
 		if got := placement(c, "web"); got != want {
 			w.Fatalf("placement after %v = %q, want %q", time.Since(start), got, want)
 		}
@@ -59,21 +59,21 @@ func (w world) wantStable(limit time.Duration, c *capi.Client, want string) {
 	}
 }
 
-const web = `{"Name": "web", "Port": 80}`
+const webService = `{"Name": "web", "Port": 80}`
 
 // The renamed agent keeps its data directory, and so its ID.
 func TestRenamedAgentKeepsServices(t *testing.T) {
 	inWorld(t, func(w world) {
-		machines, servers := w.servers(1)
+		machines, servers := w.startServers(1)
 		defer w.close(servers[0])
 		c := machines[0].client(servers[0])
 		m := w.machine(9)
-		a := m.start(joined(1, false), named("old", ""))
-		m.ready(a)
-		m.want(a, "PUT", "/v1/agent/service/register", web, "")
+		a := m.start(joinServers(1, false), named("old", ""))
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(time.Minute, c, "old of m1 old")
 		w.close(a)
-		a = m.start(joined(1, false), named("new", ""))
+		a = m.start(joinServers(1, false), named("new", ""))
 		defer w.close(a)
 		w.wantStable(20*time.Minute, c, "new of m1 new")
 	})
@@ -83,18 +83,18 @@ func TestRenamedAgentKeepsServices(t *testing.T) {
 func TestCopiedAgentDoesNotReplaceOriginal(t *testing.T) {
 	const id = "0c0c0c0c-0c0c-0c0c-0c0c-0c0c0c0c0c0c"
 	inWorld(t, func(w world) {
-		machines, servers := w.servers(1)
+		machines, servers := w.startServers(1)
 		defer w.close(servers[0])
 		c := machines[0].client(servers[0])
 		first, second := w.machine(8), w.machine(9)
-		a := first.start(joined(1, false), named("original", id))
-		first.ready(a)
-		first.want(a, "PUT", "/v1/agent/service/register", web, "")
+		a := first.start(joinServers(1, false), named("original", id))
+		first.waitReady(a)
+		first.wantBody(a, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(time.Minute, c, "original of m1 original")
-		b := second.start(joined(1, false), named("copy", id))
+		b := second.start(joinServers(1, false), named("copy", id))
 		defer w.close(b)
-		second.ready(b)
-		second.want(b, "PUT", "/v1/agent/service/register", web, "")
+		second.waitReady(b)
+		second.wantBody(b, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(20*time.Minute, c, "original of m1 original")
 		w.close(a)
 		w.eventually(5*time.Minute, func() error {
@@ -110,17 +110,17 @@ func TestCopiedAgentDoesNotReplaceOriginal(t *testing.T) {
 // The rebuilt agent has an empty disk, and so a new ID.
 func TestRebuiltAgentTakesOverName(t *testing.T) {
 	inWorld(t, func(w world) {
-		machines, servers := w.servers(1)
+		machines, servers := w.startServers(1)
 		defer w.close(servers[0])
 		c := machines[0].client(servers[0])
 		m := w.machine(9)
-		a := m.start(joined(1, false))
-		m.ready(a)
-		m.want(a, "PUT", "/v1/agent/service/register", web, "")
+		a := m.start(joinServers(1, false))
+		m.waitReady(a)
+		m.wantBody(a, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(time.Minute, c, "m9 of m1 m9")
 		w.close(a)
 		w.must(m.disk.RemoveAll("/var"))
-		a = m.start(joined(1, false))
+		a = m.start(joinServers(1, false))
 		defer w.close(a)
 		id := m.self(a).Config.NodeID
 		w.eventually(5*time.Minute, func() error {
@@ -130,7 +130,7 @@ func TestRebuiltAgentTakesOverName(t *testing.T) {
 			}
 			return err
 		})
-		m.want(a, "PUT", "/v1/agent/service/register", web, "")
+		m.wantBody(a, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(20*time.Minute, c, "m9 of m1 m9")
 	})
 }

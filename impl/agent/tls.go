@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	expiryNotice   = 30 * 24 * time.Hour // how long before an expiry the warnings begin
-	expiryInterval = 12 * time.Hour      // time between warnings
+	expiryWarningPeriod = 30 * 24 * time.Hour // how long before an expiry the warnings begin
+	expiryCheckInterval = 12 * time.Hour      // time between checks of the certificates
 )
 
 // loadTLS builds a bundle from settings and the files that they name. The agent's role, datacenter, domain and
@@ -35,8 +35,8 @@ func loadTLS(c *config.Config, settings config.TLS) (*tlsconfig.Bundle, error) {
 	})
 }
 
-// validateTLS tolerates files that cannot be opened: a configuration is often validated on another
-// host or by another user.
+// validateTLS checks the TLS settings. It tolerates files that are missing or that it may not read: a
+// configuration is often validated on another host or by another user.
 func validateTLS(c *config.Config) error {
 	_, err := loadTLS(c, c.TLS)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
@@ -61,13 +61,13 @@ func (a *Agent) openTLS() error {
 			}
 			return 0
 		})
-	a.wait.Go(func() {
+	a.wg.Go(func() {
 		for {
 			a.logCertificateProblems()
 			select {
 			case <-a.ctx.Done():
 				return
-			case <-time.After(expiryInterval):
+			case <-time.After(expiryCheckInterval):
 			}
 		}
 	})
@@ -80,10 +80,10 @@ func (a *Agent) logCertificateProblems() {
 		a.log.Error("peers will refuse this agent's certificate", "error", err)
 	}
 	for _, e := range bundle.Expiries() {
-		switch left := time.Until(e.At); {
-		case left < 0:
+		switch remaining := time.Until(e.At); {
+		case remaining < 0:
 			a.log.Error("a certificate has expired: replace the file and reload", "file", e.File, "expired", e.At)
-		case left < expiryNotice:
+		case remaining < expiryWarningPeriod:
 			a.log.Warn("a certificate expires soon: replace the file and reload", "file", e.File, "expires", e.At)
 		}
 	}
@@ -121,7 +121,7 @@ func (a *Agent) healthCheckTLS() *tls.Config {
 // startAutoEncrypt obtains and renews a client agent's certificate, if auto_encrypt.tls is set.
 func (a *Agent) startAutoEncrypt() {
 	c := a.config
-	k, isClient := a.backend.(*client.Client)
+	clientAgent, isClient := a.backend.(*client.Client)
 	if !isClient || !c.AutoEncrypt.TLS {
 		return
 	}
@@ -130,7 +130,7 @@ func (a *Agent) startAutoEncrypt() {
 		for _, ip := range c.AutoEncrypt.IPSAN {
 			e.IPAddresses = append(e.IPAddresses, net.ParseIP(ip))
 		}
-		return k.Enroll(ctx, e)
+		return clientAgent.Enroll(ctx, e)
 	}
-	a.wait.Go(func() { autoencrypt.Run(a.ctx, a.tls, sign, a.log) })
+	a.wg.Go(func() { autoencrypt.Run(a.ctx, a.tls, sign, a.log) })
 }

@@ -31,8 +31,8 @@ const (
 	strictTLS  = caOnly + `cert_file = "/cert.pem" key_file = "/key.pem" verify_incoming = true` + "\n"
 )
 
-// install writes the files that strictTLS names.
-func (m machine) install(ca tlstest.CA, pair pki.Pair) tlsconfig.Endpoint {
+// installCerts writes the CA certificate, certificate and key that strictTLS names.
+func (m machine) installCerts(ca tlstest.CA, pair pki.Pair) tlsconfig.Endpoint {
 	m.labMachine.Enter()
 	return ca.Write("/", pair)
 }
@@ -69,8 +69,8 @@ func TestTLSOnlyAgent(t *testing.T) {
 			return 0, nil
 		}
 		m, ca := w.machine(1), tlstest.NewCA(w.T)
-		m.install(ca, ca.Issue(serverName))
-		m.file("/etc/a.hcl", strictTLS+`ports { http = -1 } auto_reload_config = true
+		m.installCerts(ca, ca.Issue(serverName))
+		m.writeEtcFile("/etc/a.hcl", strictTLS+`ports { http = -1 } auto_reload_config = true
 			watches = [{ type = "nodes", args = ["handler"] }]`)
 		defer w.close(m.startFrom("/etc/a.hcl"))
 		for name, pair := range map[string]pki.Pair{"no": {}, "another CA's": tlstest.NewCA(w.T).Issue(serverName)} {
@@ -79,7 +79,7 @@ func TestTLSOnlyAgent(t *testing.T) {
 			}
 		}
 		renewed := ca.Issue(serverName)
-		m.install(ca, renewed)
+		m.installCerts(ca, renewed)
 		time.Sleep(30 * time.Second)
 		m.wantCertificate(ca, renewed)
 		if !handled.Load() {
@@ -92,15 +92,15 @@ func TestTLSReloadWithBadFileChangesNothing(t *testing.T) {
 	inWorld(t, func(w world) {
 		m, ca := w.machine(1), tlstest.NewCA(w.T)
 		configure := func(service, token string) {
-			m.file("/etc/a.hcl", strictTLS+fmt.Sprintf(`service { name = %q }
+			m.writeEtcFile("/etc/a.hcl", strictTLS+fmt.Sprintf(`service { name = %q }
 				acl { enabled = true tokens { initial_management = %q default = %q } }`, service, root, token))
 		}
 		first, next := ca.Issue(serverName), ca.Issue(serverName)
-		m.install(ca, first)
+		m.installCerts(ca, first)
 		configure("old", root)
 		s := aclAgent{m, m.startFrom("/etc/a.hcl")}
 		defer w.close(s.agent)
-		m.ready(s.agent)
+		m.waitReady(s.agent)
 		configure("new", unknownSecret)
 		for name, pair := range map[string]pki.Pair{
 			"truncated":  {Cert: next.Cert[:200], Key: next.Key},
@@ -108,14 +108,14 @@ func TestTLSReloadWithBadFileChangesNothing(t *testing.T) {
 			"client's":   ca.Issue("client.dc1.consul"),
 			"expired":    ca.IssueAt(pki.Server.Identity("dc1", "consul"), time.Now().Add(-time.Hour), time.Minute),
 		} {
-			m.install(ca, pair)
+			m.installCerts(ca, pair)
 			if err := s.agent.Reload(); err == nil || !strings.Contains(err.Error(), "/cert.pem") {
-				w.Errorf("Reload with a %s certificate = %v, want an error that names the file", name, err)
+				w.Errorf("Reload() with the %s certificate = %v, want an error that names the file", name, err)
 			}
 			m.wantCertificate(ca, first)
 			s.expect(anonymous, "GET /v1/agent/services", 200, `"old"`)
 		}
-		m.install(ca, next)
+		m.installCerts(ca, next)
 		w.must(s.agent.Reload())
 		m.wantCertificate(ca, next)
 		s.expect(root, "GET /v1/agent/services", 200, `"new"`)
@@ -143,8 +143,8 @@ func TestTLSWarnings(t *testing.T) {
 		} {
 			var log lab.Output
 			m := w.machine(i + 1)
-			m.install(ca, ca.IssueAt(pki.Server.Identity("dc1", "consul"), time.Now(), tt.days*24*time.Hour))
-			m.file("/etc/a.hcl", tt.settings)
+			m.installCerts(ca, ca.IssueAt(pki.Server.Identity("dc1", "consul"), time.Now(), tt.days*24*time.Hour))
+			m.writeEtcFile("/etc/a.hcl", tt.settings)
 			a := m.startFrom("/etc/a.hcl", slog.NewTextHandler(&log, nil))
 			time.Sleep(time.Second)
 			w.close(a)
@@ -158,10 +158,10 @@ func TestTLSWarnings(t *testing.T) {
 func TestTLSClientCannotActAsServer(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		ca := tlstest.NewCA(w.T)
-		w.machine(1).install(ca, ca.Issue(serverName))
+		w.machine(1).installCerts(ca, ca.Issue(serverName))
 		w.server(1, strictTLS)
 		for _, name := range []string{serverName, "client.dc1.consul"} {
-			b, err := tlsconfig.Load(tlsconfig.Settings{RPC: w.machine(2).install(ca, ca.Issue(name)), Domain: "consul"})
+			b, err := tlsconfig.Load(tlsconfig.Settings{RPC: w.machine(2).installCerts(ca, ca.Issue(name)), Domain: "consul"})
 			w.must(err)
 			c := rpc.NewTLSClient(tlsconfig.NewStore(b), "dc1")
 			for method, serversOnly := range map[string]bool{
@@ -182,14 +182,14 @@ func TestTLSAutoEncrypt(t *testing.T) {
 	const token = "22222222-2222-4222-8222-222222222222"
 	withACLs(t, func(w *aclWorld) {
 		ca := tlstest.NewCA(w.T)
-		w.machine(1).install(ca, ca.Issue(serverName))
+		w.machine(1).installCerts(ca, ca.Issue(serverName))
 		w.server(1, strictTLS, fmt.Sprintf(`auto_encrypt { allow_tls = true }
 			acl { tokens { initial_agents { %q = %q } } }`, config.AnyNode, token))
 		for i, tt := range []struct {
 			token, name string
 			status      int
 		}{{token, "agent.example", 200}, {anonymous, "agent.example", 500}, {token, serverName, 500}} {
-			w.machine(i+2).install(ca, pki.Pair{})
+			w.machine(i+2).installCerts(ca, pki.Pair{})
 			c := w.client(i+2, caOnly,
 				fmt.Sprintf(`auto_encrypt { tls = true dns_san = [%q] } acl { tokens { agent = %q } }`, tt.name, tt.token))
 			c.expect(root, "PUT /v1/kv/a 1", tt.status, "")
@@ -209,9 +209,9 @@ func TestTLSAndKeyringAcrossDatacenters(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		ca, old, next := tlstest.NewCA(w.T), keyring.NewKey(), keyring.NewKey()
 		settings := strictTLS + fmt.Sprintf(`encrypt = %q retry_join_wan = ["10.0.0.1"]`, old)
-		w.machine(1).install(ca, ca.Issue(serverName))
+		w.machine(1).installCerts(ca, ca.Issue(serverName))
 		s := w.server(1, settings)
-		w.machine(2).install(ca, ca.Issue("server.dc2.consul"))
+		w.machine(2).installCerts(ca, ca.Issue("server.dc2.consul"))
 		w.server(2, settings, `datacenter = "dc2"`)
 
 		change := func(method, key string) string { return fmt.Sprintf(`%s /v1/operator/keyring {"Key":%q}`, method, key) }

@@ -30,7 +30,7 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		c := m.client(a)
 		do := m.txnRunner(a)
@@ -55,8 +55,8 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 		}
 		ok, response = do(
 			kv(capi.KVSet, "a", "9", 0), kv(capi.KVCAS, "b", "9", 12345), kv(capi.KVDelete, "b", "", 0),
-			&capi.TxnOp{Node: &capi.NodeTxnOp{Verb: capi.NodeDelete, Node: capi.Node{Node: "m1"}}}, kv(capi.KVGet,
-				"none", "", 0),
+			&capi.TxnOp{Node: &capi.NodeTxnOp{Verb: capi.NodeDelete, Node: capi.Node{Node: "m1"}}},
+			kv(capi.KVGet, "none", "", 0),
 		)
 		if ok || len(response.Results) != 0 || len(response.Errors) != 2 || response.Errors[0].OpIndex != 1 ||
 			response.Errors[1].OpIndex != 4 {
@@ -77,7 +77,7 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		do := m.txnRunner(a)
 		node := capi.Node{Node: "ext", Address: "192.0.2.1"}
 		ok, response := do(
@@ -126,7 +126,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		do := m.txnRunner(a)
 		check := func(verb capi.CheckOp, c capi.HealthCheck) *capi.TxnOp {
 			c.Node = "ext"
@@ -160,7 +160,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 			return got
 		}
 		for _, c := range []struct {
-			what string
+			name string
 			op   *capi.TxnOp
 			want string
 		}{
@@ -172,7 +172,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 		} {
 			if ok, response := do(c.op); !ok || contents() != c.want {
 				w.Errorf("deleting %s = %t, %+v, leaving %s; want success, leaving %s",
-					c.what, ok, response, contents(), c.want)
+					c.name, ok, response, contents(), c.want)
 			}
 		}
 		ok, response = do(check(capi.CheckSet, capi.HealthCheck{Status: "passing"}))
@@ -182,12 +182,12 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 	})
 }
 
-func TestInvalidTransactions(t *testing.T) {
+func TestTransactionResponses(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start(func(c *config.Config) { c.HTTP.MaxTxnLen = 1_000_000 })
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		op := `{"KV":{"Verb":"set","Key":"k","Value":"dg=="}}`
 		many := strings.TrimSuffix(strings.Repeat(op+",", 129), ",")
 		for _, c := range []struct {

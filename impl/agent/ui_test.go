@@ -66,7 +66,7 @@ func (b *browser) send(method, path, body string) *http.Response {
 	return resp
 }
 
-// expect sends a request, and checks the response's status and that it has the texts, in order.
+// expect sends a request, and checks the response's status and that its body contains the texts, in order.
 func (b *browser) expect(method, path, body string, status int, texts ...string) webPage {
 	b.Helper()
 	resp := b.send(method, path, body)
@@ -298,7 +298,8 @@ func TestUIStream(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 		if n := next("attempt 29"); n > 3 {
-			b.Errorf("the stream of /ui/dc1/services/web sent %d updates in 3 seconds, want at most 3", n)
+			b.Errorf("the stream of /ui/dc1/services/web sent %d updates before the last of 30 changes in 3s, "+
+				"want at most 3", n)
 		}
 	})
 }
@@ -321,12 +322,12 @@ func TestUIStreamOfLocks(t *testing.T) {
 // TestUIDuringOutage keeps a page open on a client agent while the servers stop.
 func TestUIDuringOutage(t *testing.T) {
 	inWorld(t, func(w world) {
-		pair := func(c *config.Config) { c.BootstrapExpect, c.Join.Retry = 2, []string{"10.0.0.1"} }
-		first, second := w.machine(1).start(pair), w.machine(2).start(pair)
+		twoServers := func(c *config.Config) { c.BootstrapExpect, c.Join.Retry = 2, []string{"10.0.0.1"} }
+		first, second := w.machine(1).start(twoServers), w.machine(2).start(twoServers)
 		m := w.machine(3)
-		a := m.start(pair, enableUI, func(c *config.Config) { c.Server, c.BootstrapExpect = false, 0 })
+		a := m.start(twoServers, enableUI, func(c *config.Config) { c.Server, c.BootstrapExpect = false, 0 })
 		defer w.close(a)
-		m.ready(a)
+		m.waitReady(a)
 		b := m.browser(a)
 		b.setCheck("db", "critical", "disk full")
 		time.Sleep(20 * time.Second)

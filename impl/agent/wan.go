@@ -39,6 +39,7 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 
 // retryJoinWAN joins the servers of retry_join_wan until the pool includes another datacenter. A
 // successful join is not enough, since the list often names the servers of this datacenter too.
+// It gives up after retry_max_wan attempts, if that is set.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
 	remote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }

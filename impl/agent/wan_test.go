@@ -45,7 +45,8 @@ func (s site) expect(method, path, body string, status int, part string) {
 	}
 }
 
-// inFederation runs f with a client agent of dc1 that translates addresses, and the servers of dc1 and dc2.
+// inFederation runs f with a client agent of dc1 that translates addresses, and the servers of dc1 (one)
+// and dc2 (two).
 func inFederation(t *testing.T, f func(client, one, two site)) {
 	inWorld(t, func(w world) {
 		one := w.site(1)
@@ -102,7 +103,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			one.expect("GET", "/v1/"+path, "", http.StatusOK, `"Address":"10.2.0.1"`)
 		}
 		for _, c := range []struct {
-			at    site
+			via   site
 			name  string
 			qtype uint16
 			want  string
@@ -117,7 +118,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			{client, "db.service.dc9", dns.TypeA, "NXDOMAIN"},
 			{client, "db.service", dns.TypeA, "NXDOMAIN"},
 		} {
-			c.at.labMachine.Enter()
+			c.via.labMachine.Enter()
 			m, err := dns.Exchange(new(dns.Msg).SetQuestion(c.name+".consul.", c.qtype), "127.0.0.1:8600")
 			if err != nil || !strings.Contains(m.String(), c.want) {
 				client.Errorf("DNS query %s %s = %v, %v; want %s", dns.TypeToString[c.qtype], c.name, m, err, c.want)
@@ -146,15 +147,15 @@ func TestDatacenterIsRemoved(t *testing.T) {
 	}
 }
 
-func TestWrongJoinsAreExplained(t *testing.T) {
+func TestWANJoinErrorsNameTheCause(t *testing.T) {
 	inWorld(t, func(w world) {
 		one := w.site(1)
 		defer one.stop()
-		hidden := w.site(2, func(c *config.Config) { c.Tagged.WAN = "10.0.0.99" })
-		defer hidden.stop()
-		hidden.expect("PUT", "/v1/agent/join/10.0.0.1:8301?wan=1", "", http.StatusInternalServerError, "a LAN pool")
-		hidden.expect("PUT", "/v1/agent/join/10.0.0.1:8302", "", http.StatusInternalServerError, "with -wan")
-		hidden.expect("PUT", "/v1/agent/join/10.0.0.1?wan=1", "", http.StatusOK, "advertises 10.0.0.99:8300")
+		unreachable := w.site(2, func(c *config.Config) { c.Tagged.WAN = "10.0.0.99" })
+		defer unreachable.stop()
+		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1:8301?wan=1", "", http.StatusInternalServerError, "a LAN pool")
+		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1:8302", "", http.StatusInternalServerError, "with -wan")
+		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1?wan=1", "", http.StatusOK, "advertises 10.0.0.99:8300")
 		one.expect("PUT", "/v1/agent/join/10.0.0.2?wan=1", "", http.StatusOK, "check advertise_addr_wan")
 	})
 }

@@ -53,7 +53,7 @@ func (a *Agent) announceElections(s *server.Server) {
 
 // registerAutopilotMetrics registers the gauges that show whether voters have failed.
 func (a *Agent) registerAutopilotMetrics(s *server.Server) {
-	onLeader := func(read func(alive, all int) int) func() float64 {
+	onLeader := func(read func(alive, total int) int) func() float64 {
 		return func() float64 {
 			if !s.Raft().IsLeader() {
 				return 0
@@ -62,22 +62,22 @@ func (a *Agent) registerAutopilotMetrics(s *server.Server) {
 		}
 	}
 	a.metrics.Gauge("autopilot.healthy", "1 on the leader if all voters of the raft group are alive, else 0", nil,
-		onLeader(func(alive, all int) int {
-			if alive < all {
+		onLeader(func(alive, total int) int {
+			if alive < total {
 				return 0
 			}
 			return 1
 		}))
 	a.metrics.Gauge("autopilot.failure_tolerance",
 		"on the leader, voters that may fail before the raft group loses its majority; on followers 0", nil,
-		onLeader(func(alive, all int) int {
-			return max(alive-(all/2+1), 0)
+		onLeader(func(alive, total int) int {
+			return max(alive-(total/2+1), 0)
 		}))
 }
 
 // countVoters returns the number of voters of the raft group that are alive according to gossip, and
 // the number of all voters.
-func countVoters(s *server.Server) (alive, all int) {
+func countVoters(s *server.Server) (alive, total int) {
 	group, err := s.Raft().Servers()
 	if err != nil {
 		return 0, 1 // a group that cannot be read is not healthy
@@ -92,10 +92,10 @@ func countVoters(s *server.Server) (alive, all int) {
 		if !member.Voter {
 			continue
 		}
-		all++
+		total++
 		if status[member.ID] == gossip.StatusAlive {
 			alive++
 		}
 	}
-	return alive, all
+	return alive, total
 }

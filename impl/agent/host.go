@@ -15,24 +15,25 @@ import (
 // hostInfo describes the agent's machine, using data from the kernel (Linux: proc(5)). Unreadable
 // parts are left empty and reported in Errors.
 func hostInfo() api.AgentHost {
-	a := api.AgentHost{CollectionTime: time.Now().UnixNano()}
+	info := api.AgentHost{CollectionTime: time.Now().UnixNano()}
 	read := func(name string) string {
 		b, err := os.ReadFile(name)
 		if err != nil {
-			a.Errors = append(a.Errors, err.Error())
+			info.Errors = append(info.Errors, err.Error())
 		}
 		return strings.TrimSpace(string(b))
 	}
-	a.Memory = parseMeminfo(read("/proc/meminfo"))
-	a.CPU = parseCPUInfo(read("/proc/cpuinfo"))
-	a.Host = &api.HostInfo{OS: runtime.GOOS, KernelArch: runtime.GOARCH, KernelVersion: read("/proc/sys/kernel/osrelease")}
+	info.Memory = parseMeminfo(read("/proc/meminfo"))
+	info.CPU = parseCPUInfo(read("/proc/cpuinfo"))
+	info.Host = &api.HostInfo{OS: runtime.GOOS, KernelArch: runtime.GOARCH,
+		KernelVersion: read("/proc/sys/kernel/osrelease")}
 	seconds, _, _ := strings.Cut(read("/proc/uptime"), ".")
-	a.Host.Uptime, _ = strconv.ParseUint(seconds, 10, 64) // 0 if unknown
+	info.Host.Uptime, _ = strconv.ParseUint(seconds, 10, 64) // 0 if unknown
 	var err error
-	if a.Host.Hostname, err = os.Hostname(); err != nil {
-		a.Errors = append(a.Errors, fmt.Sprintf("get the host name: %v", err))
+	if info.Host.Hostname, err = os.Hostname(); err != nil {
+		info.Errors = append(info.Errors, fmt.Sprintf("get the host name: %v", err))
 	}
-	return a
+	return info
 }
 
 // parseMeminfo parses the text of /proc/meminfo, whose values are in KiB.
@@ -43,7 +44,7 @@ func parseMeminfo(text string) *api.HostMemory {
 		if len(words) < 2 {
 			continue
 		}
-		n, _ := strconv.ParseUint(words[1], 10, 64) // other lines are ignored
+		n, _ := strconv.ParseUint(words[1], 10, 64) // 0 if malformed
 		switch words[0] {
 		case "MemTotal:":
 			m.Total = n << 10
