@@ -12,7 +12,7 @@ bin/tribune: FORCE
 bin/simctl: FORCE
 	go run ./cmd/simctl build -o $@
 
-# Archives and packages for Linux on amd64 and arm64, in the folder dist (docs/install.md).
+# Builds archives and packages for Linux on amd64 and arm64, in the directory dist (docs/install.md).
 dist:
 	packaging/build
 
@@ -24,8 +24,8 @@ docs:
 test:
 	go test ./...
 
-# What `go test ./...` skips: further seeds of each scenario, long searches, and tests that build
-# other programs. Their names begin with TestLong. Only packages that have such tests are linked.
+# Runs what `go test ./...` skips: more seeds of each scenario, long searches, and tests that build
+# other programs. Their names begin with TestLong. Only packages that have such tests are built.
 test-long:
 	TRIBUNE_LONG=1 go test -timeout 1h -run '^TestLong' \
 		$$(grep -rl --include='*_test.go' TRIBUNE_LONG . | xargs dirname | sort -u)
@@ -87,8 +87,8 @@ found:
 canaries:
 	TRIBUNE_LONG=1 TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
 
-# Runs the same worlds with and without the patches that make serf and memberlist faster
-# (sim/libraries), in three minutes. Run it after a change of the patches or of these libraries.
+# Checks that the patches that speed up serf and memberlist (sim/libraries) do not change any run.
+# Takes about three minutes. Run it after changing the patches or updating these libraries.
 libraries:
 	TRIBUNE_LIBRARIES=1 go test -count 1 -timeout 30m -run LibraryPatches -v ./scenarios
 

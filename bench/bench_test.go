@@ -34,7 +34,7 @@ func benchmark(b *testing.B, text string) {
 	order := runner.Order{Scenario: parse(b, text), Unchecked: true}
 	var virtual time.Duration
 	var events, transferred, peak uint64
-	begin := cpu(b, syscall.RUSAGE_CHILDREN)
+	begin := cpuTime(b, syscall.RUSAGE_CHILDREN)
 	for b.Loop() {
 		order.Seed++
 		r, err := runner.Run(b.Context(), "", order, launch.Perturb{}, runner.Listener{})
@@ -46,7 +46,7 @@ func benchmark(b *testing.B, text string) {
 		transferred += r.Carried
 		peak = max(peak, r.PeakMemory)
 	}
-	used := cpu(b, syscall.RUSAGE_CHILDREN) - begin
+	used := cpuTime(b, syscall.RUSAGE_CHILDREN) - begin
 	b.ReportMetric(virtual.Seconds()/b.Elapsed().Seconds(), "virtual-s/s")
 	b.ReportMetric(virtual.Seconds()/used.Seconds(), "virtual-s/cpu-s")
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
@@ -64,10 +64,10 @@ func parse(b *testing.B, text string) spec.Scenario {
 	return *s
 }
 
-// cpu returns the processor time so far, in user and kernel mode, of this process
-// (syscall.RUSAGE_SELF) or of completed runs (RUSAGE_CHILDREN). Other load on the machine affects
+// cpuTime returns the processor time used so far, in user and kernel mode, by this process
+// (syscall.RUSAGE_SELF) or by completed runs (RUSAGE_CHILDREN). Other load on the machine affects
 // it less than real time.
-func cpu(b *testing.B, who int) time.Duration {
+func cpuTime(b *testing.B, who int) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(who, &u); err != nil {
 		b.Fatal(err)
@@ -75,7 +75,7 @@ func cpu(b *testing.B, who int) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkFiveIdleServers runs a cluster of five servers without requests.
+// BenchmarkFiveIdleServers runs a cluster of five servers with almost no requests.
 func BenchmarkFiveIdleServers(b *testing.B) {
 	benchmark(b, "topology: {clients: 1}\nworkload: {rate: 0.01}\nduration: 120s\n")
 }
@@ -107,11 +107,11 @@ func BenchmarkPlain(b *testing.B) {
 	plain.Scenario.Plain = true
 	run := func(o runner.Order, seed int) time.Duration {
 		o.Seed = uint64(seed)
-		begin := cpu(b, syscall.RUSAGE_CHILDREN)
+		begin := cpuTime(b, syscall.RUSAGE_CHILDREN)
 		if _, err := runner.Run(b.Context(), "", o, launch.Perturb{}, runner.Listener{}); err != nil {
 			b.Fatal(err)
 		}
-		return cpu(b, syscall.RUSAGE_CHILDREN) - begin
+		return cpuTime(b, syscall.RUSAGE_CHILDREN) - begin
 	}
 	var directTime, plainTime time.Duration
 	for b.Loop() {
@@ -125,13 +125,13 @@ func BenchmarkPlain(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// BenchmarkAnHourUnderLoad shows the memory use of a virtual hour.
-func BenchmarkAnHourUnderLoad(b *testing.B) {
+// BenchmarkHourUnderLoad shows the memory use of a virtual hour.
+func BenchmarkHourUnderLoad(b *testing.B) {
 	benchmark(b, "topology: {clients: 5}\nworkload: {rate: 50}\nduration: 1h\n")
 }
 
 // BenchmarkSchedules compares the scheduling strategies over four seeds: their speed, and how many distinct
-// pairs and distinct sequences of four scheduling decisions they produce.
+// pairs of turns and sequences of four turns they produce.
 func BenchmarkSchedules(b *testing.B) {
 	const seeds = 4
 	for _, schedule := range []string{"shuffle", "walk", "pct:3"} {
@@ -165,7 +165,7 @@ func BenchmarkSchedules(b *testing.B) {
 			b.ReportMetric(float64(b.N)*virtual.Seconds()/b.Elapsed().Seconds(), "virtual-s/s")
 			b.ReportMetric(float64(turns)/virtual.Seconds(), "turns/virtual-s")
 			b.ReportMetric(pairs.Estimate(), "pairs")
-			b.ReportMetric(windows.Estimate(), "fours")
+			b.ReportMetric(windows.Estimate(), "four-turn-sequences")
 			b.ReportMetric(float64(newInLastRun), "new-in-last-run")
 			b.ReportMetric(0, "ns/op")
 		})
@@ -188,8 +188,8 @@ func BenchmarkStorm(b *testing.B) { benchmarkChecked(b, "storm: true\nduration: 
 func benchmarkChecked(b *testing.B, text string, traced bool) {
 	order := runner.Order{Scenario: parse(b, text), Trace: traced}
 	var virtual time.Duration
-	spent := func() time.Duration { return cpu(b, syscall.RUSAGE_CHILDREN) + cpu(b, syscall.RUSAGE_SELF) }
-	begin := spent()
+	totalCPU := func() time.Duration { return cpuTime(b, syscall.RUSAGE_CHILDREN) + cpuTime(b, syscall.RUSAGE_SELF) }
+	begin := totalCPU()
 	for b.Loop() {
 		order.Seed++
 		r, err := runner.Run(b.Context(), "", order, launch.Perturb{}, runner.Listener{Trace: io.Discard})
@@ -198,7 +198,7 @@ func benchmarkChecked(b *testing.B, text string, traced bool) {
 		}
 		virtual += r.Virtual
 	}
-	used := spent() - begin
+	used := totalCPU() - begin
 	b.ReportMetric(used.Seconds()/float64(b.N), "cpu-s/op")
 	b.ReportMetric(virtual.Seconds()/float64(b.N), "virtual-s/op")
 	b.ReportMetric(virtual.Seconds()/used.Seconds(), "virtual-s/cpu-s")
@@ -208,7 +208,7 @@ func benchmarkChecked(b *testing.B, text string, traced bool) {
 // clients. It includes a snapshot of the world after its first event, and the end of the process.
 func BenchmarkStart(b *testing.B) {
 	order := runner.Order{Scenario: parse(b, "topology: {servers: 5, clients: 10}\nduration: 1s\n")}
-	begin := cpu(b, syscall.RUSAGE_CHILDREN)
+	begin := cpuTime(b, syscall.RUSAGE_CHILDREN)
 	for b.Loop() {
 		order.Seed++
 		state, err := runner.LookAt(b.Context(), "", order, look.Stop{}, nil)
@@ -219,6 +219,6 @@ func BenchmarkStart(b *testing.B) {
 			b.Fatalf("LookAt stopped at %v after %d events, want at most 1ms and at least one event", state.At, state.Events)
 		}
 	}
-	used := cpu(b, syscall.RUSAGE_CHILDREN) - begin
+	used := cpuTime(b, syscall.RUSAGE_CHILDREN) - begin
 	b.ReportMetric(float64(used.Milliseconds())/float64(b.N), "cpu-ms/op")
 }

@@ -1,5 +1,5 @@
 about: >
-  Random faults of three servers with a few clients of the KV store. Its runs are short, for comparisons of searches.
+  Random faults in a cluster of three servers with a few KV clients. Short runs, for comparing search strategies.
 topology: {servers: 3, clients: 3}
 workload: {rate: 20, keys: 2}
 disk: {sync: 5ms}

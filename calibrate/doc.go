@@ -16,6 +16,6 @@
 // space does the sampling. Each namespace is connected to the router by a TUN device, so TCP, UDP and
 // all timers are the kernel's.
 //
-// `make calibrate` runs it, as root, in about a quarter of an hour. The exit status is 1 if a
-// verdict is DIFFERS. docs/calibration.md has the results and explains the differences.
+// `make calibrate` runs it, as root, in about 15 minutes. The exit status is 1 if a verdict is DIFFERS
+// or a measurement fails. docs/calibration.md has the results and explains the differences.
 package main

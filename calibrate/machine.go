@@ -64,19 +64,19 @@ func newCostMeter(dir string) (*costMeter, error) {
 		return nil, err
 	}
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(directAddress)}}
-	s := &costMeter{file: f, client: http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}}
-	return s, f.Sync()
+	m := &costMeter{file: f, client: http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}}
+	return m, f.Sync()
 }
 
 // measure measures one request to an agent and one fsync.
-func (s *costMeter) measure(ctx context.Context, address string) error {
+func (m *costMeter) measure(ctx context.Context, address string) error {
 	started := time.Now()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet,
 		"http://"+net.JoinHostPort(address, "8500")+"/v1/status/leader", nil)
 	if err != nil {
 		return err
 	}
-	response, err := s.client.Do(request)
+	response, err := m.client.Do(request)
 	if err != nil {
 		return err
 	}
@@ -87,16 +87,16 @@ func (s *costMeter) measure(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	s.costs.Message = append(s.costs.Message, time.Since(started)/2)
+	m.costs.Message = append(m.costs.Message, time.Since(started)/2)
 	const entry = 512 // typical size of a write to the log
-	if _, err := s.file.WriteAt(make([]byte, entry), s.offset); err != nil {
+	if _, err := m.file.WriteAt(make([]byte, entry), m.offset); err != nil {
 		return err
 	}
-	s.offset = (s.offset + entry) % logSize
+	m.offset = (m.offset + entry) % logSize
 	started = time.Now()
-	if err := s.file.Sync(); err != nil {
+	if err := m.file.Sync(); err != nil {
 		return fmt.Errorf("measuring fsync: %w", err)
 	}
-	s.costs.Sync = append(s.costs.Sync, time.Since(started))
+	m.costs.Sync = append(m.costs.Sync, time.Since(started))
 	return nil
 }

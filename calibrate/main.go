@@ -60,7 +60,7 @@ func main() {
 		os.Exit(exitInput)
 	}
 	launch.Ensure("tribune/calibrate", false)
-	if reason := unsupported(); reason != "" && o.load == "" {
+	if reason := unsupportedReason(); reason != "" && o.load == "" {
 		fmt.Printf("calibrate: SKIPPED: %s\n", reason)
 		return
 	}
@@ -78,7 +78,7 @@ func main() {
 
 // calibrate measures in both worlds and compares the results.
 func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
-	all, err := observe(ctx, o)
+	all, err := loadOrMeasureReal(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -112,8 +112,8 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 	return rows, nil
 }
 
-// observe measures reality, or reads stored measurements.
-func observe(ctx context.Context, o options) (all []realResults, err error) {
+// loadOrMeasureReal takes the real measurements, or reads them from the file o.load.
+func loadOrMeasureReal(ctx context.Context, o options) (all []realResults, err error) {
 	if o.load != "" {
 		text, err := os.ReadFile(o.load)
 		if err == nil {
@@ -121,7 +121,7 @@ func observe(ctx context.Context, o options) (all []realResults, err error) {
 		}
 		return all, err
 	}
-	dir, err := os.MkdirTemp(o.dir, prefix)
+	dir, err := os.MkdirTemp(o.dir, namePrefix)
 	if err != nil {
 		return nil, err
 	}
@@ -164,24 +164,24 @@ func runReal(ctx context.Context, plan Plan, program, dir string) (real realResu
 	}
 	fmt.Printf("%s: real agents\n", plan.Link)
 	started := time.Now()
-	real, err = reality{
-		Program: program, Dir: data, Prefix: prefix + strconv.Itoa(os.Getpid()) + "-", Plan: plan,
-	}.delegate(ctx, "-measure", "nice", "-n", strconv.Itoa(niceness))
+	real, err = realCluster{
+		Program: program, Dir: data, Prefix: namePrefix + strconv.Itoa(os.Getpid()) + "-", Plan: plan,
+	}.spawnRole(ctx, "-measure", "nice", "-n", strconv.Itoa(niceness))
 	if err != nil {
 		return real, err
 	}
-	late := summarize(real.Late)
+	lateness := summarize(real.Late)
 	real.Late = nil // only needed for the summary
 	fmt.Printf("%s: real agents took %v; the router's lag had a median of %s and a 99th percentile of %s\n",
-		plan.Link, time.Since(started).Round(time.Second), formatSeconds(late.quantile(0.5)),
-		formatSeconds(late.quantile(0.99)))
+		plan.Link, time.Since(started).Round(time.Second), formatSeconds(lateness.quantile(0.5)),
+		formatSeconds(lateness.quantile(0.99)))
 	return real, nil
 }
 
 // report prints the table. It returns an error if a verdict is DIFFERS.
 func report(rows []comparison) error {
 	fmt.Println()
-	if err := write(os.Stdout, rows); err != nil {
+	if err := writeTable(os.Stdout, rows); err != nil {
 		return err
 	}
 	fmt.Print(legend)
@@ -190,7 +190,7 @@ func report(rows []comparison) error {
 	}
 	for _, c := range rows {
 		if c.verdict == differs {
-			return fmt.Errorf("a measurement of the simulator differs from reality by more than its bound")
+			return fmt.Errorf("a measurement of the simulator differs from reality by more than the tolerance")
 		}
 	}
 	return nil

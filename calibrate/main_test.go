@@ -32,8 +32,8 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 		Ask: 5 * time.Millisecond, Put: 10 * time.Millisecond, Get: 10 * time.Millisecond,
 		Election: 500 * time.Millisecond, Detection: 4 * time.Second,
 	}
-	o := simInput{plan, 1, Machine{Sync: []time.Duration{time.Millisecond}}}
-	first, err := simulate(t.Context(), o)
+	input := simInput{plan, 1, Machine{Sync: []time.Duration{time.Millisecond}}}
+	first, err := simulate(t.Context(), input)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,18 +47,18 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 			}
 		}
 	}
-	second, err := simulate(t.Context(), o)
+	second, err := simulate(t.Context(), input)
 	if err != nil || !reflect.DeepEqual(first, second) {
 		t.Errorf("second simulate() = %v, %v; want %v as in the first", second, err, first)
 	}
 }
 
-// header returns an IPv4 packet of 24 bytes.
-func header(protocol byte, from, to string, fromPort, toPort byte) []byte {
+// ipv4Packet returns an IPv4 packet of 24 bytes.
+func ipv4Packet(protocol byte, from, to string, fromPort, toPort byte) []byte {
 	p := make([]byte, 24)
 	p[0], p[protocolOffset] = 0x45, protocol
 	copy(p[sourceOffset:], netip.MustParseAddr(from).AsSlice())
-	copy(p[targetOffset:], netip.MustParseAddr(to).AsSlice())
+	copy(p[destinationOffset:], netip.MustParseAddr(to).AsSlice())
 	p[21], p[23] = fromPort, toPort
 	return p
 }
@@ -70,38 +70,38 @@ func TestRouter(t *testing.T) {
 	now := time.Now()
 	const count = 4000
 	for i := range count {
-		r.route(header(protocolTCP, a, b, 1, 2), now.Add(time.Duration(i)*time.Microsecond))
+		r.route(ipv4Packet(protocolTCP, a, b, 1, 2), now.Add(time.Duration(i)*time.Microsecond))
 	}
-	if n := len(r.waiting); math.Abs(float64(n)/count-0.75) > 0.03 {
+	if n := len(r.pending); math.Abs(float64(n)/count-0.75) > 0.03 {
 		t.Errorf("route() queued %d of %d packets, want about 75 %%", n, count)
 	}
 	var last packet
-	for r.waiting.Len() > 0 {
+	for r.pending.Len() > 0 {
 		p := r.next()
-		if p.number < last.number || p.due.Before(last.due) {
-			t.Fatalf("next() returned TCP packet %d after %d, want them in order and with increasing due times",
-				p.number, last.number)
+		if p.seq < last.seq || p.due.Before(last.due) {
+			t.Fatalf("next() returned TCP packet %d after %d, want them in order and with non-decreasing due times",
+				p.seq, last.seq)
 		}
 		last = p
 	}
 	const udp = 17
 	for range count {
-		r.route(header(udp, a, b, 1, 2), now)
+		r.route(ipv4Packet(udp, a, b, 1, 2), now)
 	}
-	overtaken := false
-	for last = (packet{}); r.waiting.Len() > 0; {
+	reordered := false
+	for last = (packet{}); r.pending.Len() > 0; {
 		p := r.next()
-		overtaken = overtaken || p.number < last.number
+		reordered = reordered || p.seq < last.seq
 		last = p
 	}
-	if !overtaken {
+	if !reordered {
 		t.Error("next() returned all UDP datagrams in order, want some reordered")
 	}
-	for _, data := range [][]byte{nil, {0x60}, header(udp, a, "224.0.0.1", 1, 2)} {
+	for _, data := range [][]byte{nil, {0x60}, ipv4Packet(udp, a, "224.0.0.1", 1, 2)} {
 		r.route(data, now)
 	}
-	if len(r.waiting) > 0 {
-		t.Errorf("route() queued %d packets that are malformed or for an unknown address, want 0", len(r.waiting))
+	if len(r.pending) > 0 {
+		t.Errorf("route() queued %d packets that are malformed or for an unknown address, want 0", len(r.pending))
 	}
 }
 
@@ -141,16 +141,16 @@ func TestTableIsMarkdown(t *testing.T) {
 	var out strings.Builder
 	link := Link{Delay: 5 * time.Millisecond, Jitter: time.Millisecond, Loss: 0.02}
 	all := []time.Duration{1500 * time.Microsecond, 2 * time.Second}
-	if err := write(&out, []comparison{compare(Plan{Link: link}, Get, all, all)}); err != nil {
+	if err := writeTable(&out, []comparison{compare(Plan{Link: link}, Get, all, all)}); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if len(lines) != 3 {
-		t.Fatalf("write() printed %d lines, want 3:\n%s", len(lines), out.String())
+		t.Fatalf("writeTable() printed %d lines, want 3:\n%s", len(lines), out.String())
 	}
 	for _, word := range []string{"5ms ± 1ms, 2 % loss", "get", "1.5 ms", "2.00 s", "0.00", "same"} {
 		if !strings.Contains(lines[2], word) {
-			t.Errorf("write() printed the row %q, want it to contain %q", lines[2], word)
+			t.Errorf("writeTable() printed the row %q, want it to contain %q", lines[2], word)
 		}
 	}
 	for _, line := range lines {

@@ -16,8 +16,8 @@ import (
 	"tribune/impl/host"
 )
 
-// machines controls the nodes of a cluster.
-type machines interface {
+// nodeController controls the nodes of a cluster.
+type nodeController interface {
 	// Start starts a node's agent.
 	Start(node string) error
 	// Kill kills a node's agent (kill -9), and waits until it has exited.
@@ -28,23 +28,23 @@ type machines interface {
 
 // probe takes the measurements of a plan. It runs as a node's program in both worlds.
 type probe struct {
-	plan     Plan
-	machines machines
-	clients  map[string]*api.Client // by node
-	rng      *rand.Rand
-	logf     func(format string, args ...any)
-	writes   int
-	failed   int
+	plan       Plan
+	controller nodeController
+	clients    map[string]*api.Client // by node
+	rng        *rand.Rand
+	logf       func(format string, args ...any)
+	writes     int // number of Put measurements so far
+	failed     int // number of failed measurements so far
 }
 
 const (
-	timeout       = 20 * time.Second // timeout of a request
-	settleTimeout = 2 * time.Minute  // limit on waiting for the cluster to become healthy
-	pollInterval  = 10 * time.Millisecond
+	requestTimeout = 20 * time.Second // timeout of a request
+	settleTimeout  = 2 * time.Minute  // limit on waiting for the cluster to become healthy
+	pollInterval   = 10 * time.Millisecond
 )
 
-// Parameters of the Bulk measurement. Each read follows at least idleTime of silence, after which TCP
-// resets its congestion window (RFC 5681, section 4.1).
+// Parameters of the Bulk measurement. Each read follows an idle period of at least idleTime, during which TCP
+// shrinks its congestion window (RFC 5681, section 4.1).
 const (
 	bulkKey  = "calibrate/bulk"
 	bulkSize = 100 << 10
@@ -53,9 +53,9 @@ const (
 
 // measure starts all nodes of a cluster and takes the measurements of a plan. It leaves the cluster
 // running.
-func measure(ctx context.Context, plan Plan, network host.Network, m machines,
+func measure(ctx context.Context, plan Plan, network host.Network, m nodeController,
 	logf func(string, ...any)) (Samples, error) {
-	p := &probe{plan: plan, machines: m, clients: map[string]*api.Client{}, rng: rand.New(rand.NewPCG(1, 1)), logf: logf}
+	p := &probe{plan: plan, controller: m, clients: map[string]*api.Client{}, rng: rand.New(rand.NewPCG(1, 1)), logf: logf}
 	for _, n := range nodes() {
 		transport := &http.Transport{DialContext: network.Dial, MaxIdleConnsPerHost: 4}
 		c, err := api.NewClient(&api.Config{
@@ -73,7 +73,7 @@ func measure(ctx context.Context, plan Plan, network host.Network, m machines,
 	}
 	s := Samples{}
 	for _, phase := range phases() {
-		leader, err := p.settled(ctx)
+		leader, err := p.awaitSettled(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -107,7 +107,7 @@ func (p *probe) record(ctx context.Context, kind Measurement, s Samples, leader 
 			return fmt.Errorf("too many failed measurements: %w", err)
 		}
 		p.logf("%s: skipped: %v", kind, err)
-		*leader, err = p.settled(ctx)
+		*leader, err = p.awaitSettled(ctx)
 		return err
 	}
 	s[kind] = append(s[kind], elapsed)
@@ -127,14 +127,14 @@ func (p *probe) measureOnce(ctx context.Context, kind Measurement, number int, l
 	}
 	// Random pauses prevent synchronization with other periodic work.
 	p.pause(0, pollInterval)
-	if err := p.machines.MeasureCosts(ctx, *leader); err != nil {
+	if err := p.controller.MeasureCosts(ctx, *leader); err != nil {
 		return 0, err
 	}
 	p.pause(0, pollInterval)
 	if kind == Bulk {
 		p.pause(idleTime, 2*idleTime)
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client := p.clients[*leader]
 	started := time.Now()
@@ -161,7 +161,7 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 	p.pause(time.Second, 2*time.Second)
 	old := *leader
 	started := time.Now()
-	if err := p.machines.Kill(old); err != nil {
+	if err := p.controller.Kill(old); err != nil {
 		return 0, err
 	}
 	limited, cancel := context.WithTimeout(ctx, settleTimeout)
@@ -180,11 +180,11 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 		err = errors.New("no leader was elected")
 	}
 	cancel()
-	if err := p.machines.Start(old); err != nil {
+	if err := p.controller.Start(old); err != nil {
 		return 0, err
 	}
 	if err == nil {
-		*leader, err = p.settled(ctx)
+		*leader, err = p.awaitSettled(ctx)
 	}
 	return took, err
 }
@@ -216,7 +216,7 @@ func (p *probe) detection(ctx context.Context, leader, client string) (time.Dura
 		return 0, err
 	}
 	started := time.Now()
-	if err := p.machines.Kill(client); err != nil {
+	if err := p.controller.Kill(client); err != nil {
 		return 0, err
 	}
 	var checks api.HealthChecks
@@ -227,16 +227,16 @@ func (p *probe) detection(ctx context.Context, leader, client string) (time.Dura
 		}
 	}
 	took := time.Since(started)
-	if err := errors.Join(err, p.machines.Start(client)); err != nil {
+	if err := errors.Join(err, p.controller.Start(client)); err != nil {
 		return 0, err
 	}
-	_, err = p.settled(ctx)
+	_, err = p.awaitSettled(ctx)
 	return took, err
 }
 
-// settled waits until all servers agree on a leader, and that leader sees all nodes as healthy. It
+// awaitSettled waits until all servers agree on a leader, and that leader sees all nodes as healthy. It
 // returns the leader.
-func (p *probe) settled(ctx context.Context) (string, error) {
+func (p *probe) awaitSettled(ctx context.Context) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for {
@@ -253,7 +253,7 @@ func (p *probe) settled(ctx context.Context) (string, error) {
 
 // checkSettled checks once whether the cluster has settled.
 func (p *probe) checkSettled(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	agreed := ""
 	for _, n := range nodes() {
@@ -288,6 +288,7 @@ func nameOf(address string) string {
 	return ""
 }
 
+// pause sleeps for a random time between minimum and maximum.
 func (p *probe) pause(minimum, maximum time.Duration) {
 	time.Sleep(minimum + time.Duration(p.rng.Int64N(int64(maximum-minimum))))
 }

@@ -21,8 +21,8 @@ import (
 	"tribune/impl/host"
 )
 
-// reality runs real agents, each as a process in its own network namespace.
-type reality struct {
+// realCluster runs real agents, each as a process in its own network namespace.
+type realCluster struct {
 	Program string // path of the agent
 	Dir     string // folder of the agents' data and logs
 	Prefix  string // prefix of the namespaces' names
@@ -42,15 +42,15 @@ type realResults struct {
 
 // roles maps the argument of each helper process to its main function. The -measure process runs the router and starts
 // the -probe process in the prober's namespace, which in turn starts the agents.
-func roles() map[string]func(context.Context, reality) (realResults, error) {
-	return map[string]func(context.Context, reality) (realResults, error){"-measure": measureReal, "-probe": probeMain}
+func roles() map[string]func(context.Context, realCluster) (realResults, error) {
+	return map[string]func(context.Context, realCluster) (realResults, error){"-measure": measureReal, "-probe": probeMain}
 }
 
 // runRole is the main function of a role.
-func runRole(role func(context.Context, reality) (realResults, error)) error {
+func runRole(role func(context.Context, realCluster) (realResults, error)) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	var r reality
+	var r realCluster
 	if err := json.NewDecoder(os.Stdin).Decode(&r); err != nil {
 		return err
 	}
@@ -65,8 +65,8 @@ func runRole(role func(context.Context, reality) (realResults, error)) error {
 // other processes on the machine affect the measurements less.
 const niceness = -15
 
-// delegate runs a role in another process, which exits with this one. wrapper is a command prefix.
-func (r reality) delegate(ctx context.Context, role string, wrapper ...string) (results realResults, err error) {
+// spawnRole runs a role in another process, which exits with this one. wrapper is a command prefix.
+func (r realCluster) spawnRole(ctx context.Context, role string, wrapper ...string) (results realResults, err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return results, err
@@ -81,7 +81,7 @@ func (r reality) delegate(ctx context.Context, role string, wrapper ...string) (
 	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = timeout
+	cmd.WaitDelay = requestTimeout
 	out, err := cmd.Output()
 	switch {
 	case ctx.Err() != nil:
@@ -94,16 +94,16 @@ func (r reality) delegate(ctx context.Context, role string, wrapper ...string) (
 
 var errInterrupted = errors.New("interrupted")
 
-var _ machines = (*reality)(nil)
+var _ nodeController = (*realCluster)(nil)
 
-// prefix is the common prefix of all namespaces that this program creates; the process ID follows.
-const prefix = "tribune-calibrate-"
+// namePrefix is the common prefix of all namespaces that this program creates; the process ID follows.
+const namePrefix = "tribune-calibrate-"
 
-// namespaces is the folder in which `ip netns` keeps namespaces.
-const namespaces = "/run/netns"
+// namespaceDir is the folder in which `ip netns` keeps namespaces.
+const namespaceDir = "/run/netns"
 
-// unsupported returns the reason if this machine cannot run the real measurements; "" if it can.
-func unsupported() string {
+// unsupportedReason returns the reason if this machine cannot run the real measurements; "" if it can.
+func unsupportedReason() string {
 	if os.Getuid() != 0 {
 		return "network namespaces need root"
 	}
@@ -113,7 +113,7 @@ func unsupported() string {
 	if _, err := os.Stat("/dev/net/tun"); err != nil {
 		return "the kernel has no TUN devices: " + err.Error()
 	}
-	name := prefix + strconv.Itoa(os.Getpid()) + "-try"
+	name := namePrefix + strconv.Itoa(os.Getpid()) + "-try"
 	if err := ip("netns", "add", name); err != nil {
 		return "network namespaces cannot be created here: " + err.Error()
 	}
@@ -123,7 +123,7 @@ func unsupported() string {
 	return ""
 }
 
-// ip runs the command ip.
+// ip runs iproute2's ip command.
 func ip(args ...string) error {
 	if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("ip %s: %w: %s", strings.Join(args, " "), err, bytes.TrimSpace(out))
@@ -132,26 +132,26 @@ func ip(args ...string) error {
 }
 
 // measureReal takes the measurements of a plan in reality.
-func measureReal(ctx context.Context, r reality) (results realResults, err error) {
-	link := newRouter(r.Plan.Link.model())
-	defer link.close()
+func measureReal(ctx context.Context, r realCluster) (results realResults, err error) {
+	rt := newRouter(r.Plan.Link.model())
+	defer rt.close()
 	defer func() { err = errors.Join(err, r.removeNamespaces()) }()
 	for _, n := range append(nodes(), node{name: prober, address: proberAddress}) {
-		if err := r.connect(n, link); err != nil {
+		if err := r.connect(n, rt); err != nil {
 			return results, err
 		}
 	}
-	stop, routed := make(chan struct{}), make(chan error, 1)
-	go func() { routed <- link.run(stop) }()
-	results, err = r.delegate(ctx, "-probe", "ip", "netns", "exec", r.Prefix+prober)
+	stop, routerErr := make(chan struct{}), make(chan error, 1)
+	go func() { routerErr <- rt.run(stop) }()
+	results, err = r.spawnRole(ctx, "-probe", "ip", "netns", "exec", r.Prefix+prober)
 	close(stop)
-	err = errors.Join(err, <-routed)
-	results.Late = link.late
+	err = errors.Join(err, <-routerErr)
+	results.Late = rt.lateness
 	return results, err
 }
 
 // connect creates a node's namespace and connects it to the router.
-func (r *reality) connect(n node, link *router) error {
+func (r *realCluster) connect(n node, rt *router) error {
 	ns := r.Prefix + n.name
 	if err := ip("netns", "add", ns); err != nil {
 		return err
@@ -161,12 +161,12 @@ func (r *reality) connect(n node, link *router) error {
 		addresses = append(addresses, directAddress)
 	}
 	commands := [][]string{{"link", "set", "lo", "up"}}
-	var routed []netip.Addr
+	var ips []netip.Addr
 	for _, a := range addresses {
 		commands = append(commands, []string{"addr", "add", a + "/24", "dev", tunName})
-		routed = append(routed, netip.MustParseAddr(a))
+		ips = append(ips, netip.MustParseAddr(a))
 	}
-	if err := link.attach(filepath.Join(namespaces, ns), routed...); err != nil {
+	if err := rt.attach(filepath.Join(namespaceDir, ns), ips...); err != nil {
 		return err
 	}
 	for _, args := range append(commands, []string{"link", "set", tunName, "up"}) {
@@ -174,26 +174,26 @@ func (r *reality) connect(n node, link *router) error {
 			return err
 		}
 	}
-	// Use reno on every machine. For so few bytes all algorithms behave alike,
-	// except that some pace packets. Namespaces may always use reno.
-	return inNamespace(filepath.Join(namespaces, ns), func() error {
+	// Use Reno congestion control whatever the host's default is; it is always allowed in a namespace.
+	// For transfers this small all algorithms behave alike, except that some pace packets.
+	return inNamespace(filepath.Join(namespaceDir, ns), func() error {
 		return os.WriteFile("/proc/sys/net/ipv4/tcp_congestion_control", []byte("reno"), 0o644)
 	})
 }
 
 // removeNamespaces removes the namespaces of this run, and those left by processes that have exited.
-func (r *reality) removeNamespaces() error {
-	entries, err := os.ReadDir(namespaces)
+func (r *realCluster) removeNamespaces() error {
+	entries, err := os.ReadDir(namespaceDir)
 	if err != nil {
 		return err
 	}
 	var errs []error
 	for _, e := range entries {
-		number, _, ours := strings.Cut(strings.TrimPrefix(e.Name(), prefix), "-")
-		if !ours || !strings.HasPrefix(e.Name(), prefix) {
+		pidText, _, found := strings.Cut(strings.TrimPrefix(e.Name(), namePrefix), "-")
+		if !found || !strings.HasPrefix(e.Name(), namePrefix) {
 			continue
 		}
-		pid, err := strconv.Atoi(number)
+		pid, err := strconv.Atoi(pidText)
 		if err != nil || !strings.HasPrefix(e.Name(), r.Prefix) && syscall.Kill(pid, 0) == nil {
 			continue
 		}
@@ -203,7 +203,7 @@ func (r *reality) removeNamespaces() error {
 }
 
 // probeMain takes the measurements. The agents are child processes, and exit with this one.
-func probeMain(ctx context.Context, r reality) (results realResults, err error) {
+func probeMain(ctx context.Context, r realCluster) (results realResults, err error) {
 	r.running = map[string]*exec.Cmd{}
 	if r.costMeter, err = newCostMeter(r.Dir); err != nil {
 		return results, err
@@ -218,8 +218,8 @@ func probeMain(ctx context.Context, r reality) (results realResults, err error) 
 	return realResults{Plan: r.Plan, Samples: s, Machine: r.costMeter.costs}, err
 }
 
-// Start implements machines.
-func (r *reality) Start(name string) error {
+// Start implements nodeController.
+func (r *realCluster) Start(name string) error {
 	for _, n := range nodes() {
 		if n.name != name {
 			continue
@@ -243,14 +243,14 @@ func (r *reality) Start(name string) error {
 	return fmt.Errorf("there is no node %q", name)
 }
 
-// Kill implements machines.
-func (r *reality) Kill(name string) error {
+// Kill implements nodeController.
+func (r *realCluster) Kill(name string) error {
 	cmd := r.running[name]
 	delete(r.running, name)
 	if err := cmd.Process.Kill(); err != nil {
 		return fmt.Errorf("kill %s: %w", name, err)
 	}
-	// The signal also succeeds for a process that has exited and was not waited for, so only its status tells.
+	// Kill also succeeds on a zombie, so only the exit status shows whether the agent had already exited.
 	if err := cmd.Wait(); cmd.ProcessState == nil {
 		return fmt.Errorf("wait for %s: %w", name, err)
 	}
@@ -260,8 +260,8 @@ func (r *reality) Kill(name string) error {
 	return nil
 }
 
-// MeasureCosts implements machines.
-func (r *reality) MeasureCosts(ctx context.Context, name string) error {
+// MeasureCosts implements nodeController.
+func (r *realCluster) MeasureCosts(ctx context.Context, name string) error {
 	for _, n := range nodes() {
 		if n.name == name {
 			return r.costMeter.measure(ctx, n.address)

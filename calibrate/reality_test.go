@@ -25,7 +25,7 @@ func TestKillReportsAnEarlierExit(t *testing.T) {
 		if _, err := io.ReadAll(stdout); err != nil { // until the script exits or closes its output
 			t.Fatal(err)
 		}
-		r := reality{running: map[string]*exec.Cmd{"s1": cmd}}
+		r := realCluster{running: map[string]*exec.Cmd{"s1": cmd}}
 		got := ""
 		if err := r.Kill("s1"); err != nil {
 			got = err.Error()

@@ -28,9 +28,9 @@ type router struct {
 	direct   netip.Addr         // the address without delays and losses
 	wires    map[[2]netip.Addr]*wire
 	streams  map[stream]time.Time // due time of the last packet of each stream
-	waiting  queue
+	pending  queue
 	queued   int             // number of packets so far
-	late     []time.Duration // lateness of delivered packets
+	lateness []time.Duration // how long after its due time each packet was delivered
 	buffer   []byte
 }
 
@@ -48,7 +48,7 @@ type stream struct {
 // packet is a packet that waits for its delivery.
 type packet struct {
 	due    time.Time
-	number int // in order of arrival
+	seq    int // position in the order of arrival
 	device int
 	data   []byte
 }
@@ -59,7 +59,7 @@ type queue []packet
 func (q queue) Len() int { return len(q) }
 func (q queue) Less(i, j int) bool {
 	if q[i].due.Equal(q[j].due) {
-		return q[i].number < q[j].number
+		return q[i].seq < q[j].seq
 	}
 	return q[i].due.Before(q[j].due)
 }
@@ -150,8 +150,8 @@ func (r *router) run(stop <-chan struct{}) error {
 		default:
 		}
 		wait := maxIdleWait
-		if len(r.waiting) > 0 {
-			wait = min(max(time.Until(r.waiting[0].due), 0), maxIdleWait)
+		if len(r.pending) > 0 {
+			wait = min(max(time.Until(r.pending[0].due), 0), maxIdleWait)
 		}
 		limit := unix.NsecToTimespec(wait.Nanoseconds())
 		if _, err := unix.Ppoll(r.devices, &limit, nil); err != nil && !errors.Is(err, unix.EINTR) {
@@ -199,7 +199,7 @@ func (r *router) route(data []byte, now time.Time) {
 		r.streams[s] = due
 	}
 	r.queued++
-	heap.Push(&r.waiting, packet{due, r.queued, device, slices.Clone(data)})
+	heap.Push(&r.pending, packet{due, r.queued, device, slices.Clone(data)})
 }
 
 func (r *router) wire(from, to netip.Addr) *wire {
@@ -217,28 +217,28 @@ func (r *router) wire(from, to netip.Addr) *wire {
 
 // deliver writes the packets that are due.
 func (r *router) deliver() {
-	for len(r.waiting) > 0 {
-		late := time.Since(r.waiting[0].due)
+	for len(r.pending) > 0 {
+		late := time.Since(r.pending[0].due)
 		if late < 0 {
 			return
 		}
 		p := r.next()
-		r.late = append(r.late, late)
+		r.lateness = append(r.lateness, late)
 		// If the machine's queue is full the packet is lost, as in a real network.
 		_, _ = unix.Write(int(r.devices[p.device].Fd), p.data)
 	}
 }
 
 // next removes and returns the packet that is due first.
-func (r *router) next() packet { return heap.Pop(&r.waiting).(packet) }
+func (r *router) next() packet { return heap.Pop(&r.pending).(packet) }
 
 // Offsets and values of an IPv4 header (RFC 791, section 3.1).
 const (
-	minHeaderSize  = 20
-	protocolOffset = 9
-	sourceOffset   = 12
-	targetOffset   = 16
-	protocolTCP    = 6
+	minHeaderSize     = 20
+	protocolOffset    = 9
+	sourceOffset      = 12
+	destinationOffset = 16
+	protocolTCP       = 6
 )
 
 // parse returns the addresses of an IPv4 packet and its TCP stream, if it has one.
@@ -247,11 +247,11 @@ func parse(data []byte) (from, to netip.Addr, s stream, ok bool) {
 		return from, to, s, false
 	}
 	from, _ = netip.AddrFromSlice(data[sourceOffset : sourceOffset+4])
-	to, _ = netip.AddrFromSlice(data[targetOffset : targetOffset+4])
-	header := int(data[0]&0xf) * 4
-	if data[protocolOffset] == protocolTCP && len(data) >= header+4 {
-		s.from = netip.AddrPortFrom(from, binary.BigEndian.Uint16(data[header:]))
-		s.to = netip.AddrPortFrom(to, binary.BigEndian.Uint16(data[header+2:]))
+	to, _ = netip.AddrFromSlice(data[destinationOffset : destinationOffset+4])
+	headerSize := int(data[0]&0xf) * 4
+	if data[protocolOffset] == protocolTCP && len(data) >= headerSize+4 {
+		s.from = netip.AddrPortFrom(from, binary.BigEndian.Uint16(data[headerSize:]))
+		s.to = netip.AddrPortFrom(to, binary.BigEndian.Uint16(data[headerSize+2:]))
 	}
 	return from, to, s, true
 }

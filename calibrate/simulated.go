@@ -29,8 +29,8 @@ type simInput struct {
 	Machine Machine
 }
 
-// outcome is the result of a simulation.
-type outcome struct {
+// simResult is the result of a simulation.
+type simResult struct {
 	Samples Samples
 	Virtual time.Duration // duration of the run
 }
@@ -40,7 +40,7 @@ const childName = "calibrate"
 // children returns the table for launch.ChildMain.
 func children() map[string]launch.Main {
 	return map[string]launch.Main{childName: func(in []byte, out io.Writer) {
-		if err := execute(in, out); err != nil {
+		if err := runSimulation(in, out); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -48,31 +48,31 @@ func children() map[string]launch.Main {
 }
 
 // simulate takes the measurements of a plan in a simulated world, in its own process.
-func simulate(ctx context.Context, o simInput) (outcome, error) {
-	in, err := json.Marshal(o)
+func simulate(ctx context.Context, input simInput) (simResult, error) {
+	in, err := json.Marshal(input)
 	if err != nil {
-		return outcome{}, err
+		return simResult{}, err
 	}
 	var stderr bytes.Buffer
 	out, err := launch.Output(ctx, launch.Spec{Main: childName, Input: in, Stderr: &stderr})
 	if err != nil {
-		return outcome{}, fmt.Errorf("%s simulated, seed %d: %w\n%s", o.Plan.Name, o.Seed, err,
+		return simResult{}, fmt.Errorf("%s simulated, seed %d: %w\n%s", input.Plan.Name, input.Seed, err,
 			strings.TrimSpace(stderr.String()))
 	}
-	var result outcome
+	var result simResult
 	return result, json.Unmarshal(out, &result)
 }
 
-// execute runs a simulation in the process started for it.
-func execute(in []byte, out io.Writer) error {
-	var o simInput
-	if err := json.Unmarshal(in, &o); err != nil {
+// runSimulation runs a simulation in the process started for it.
+func runSimulation(in []byte, out io.Writer) error {
+	var input simInput
+	if err := json.Unmarshal(in, &input); err != nil {
 		return err
 	}
-	var result outcome
+	var result simResult
 	var probeErr error
-	err := sim.Run(sim.Options{Seed: o.Seed, Model: o.Machine.model(o.Plan.Link)}, func(w *sim.World) {
-		result.Samples, probeErr = probeWorld(w, o)
+	err := sim.Run(sim.Options{Seed: input.Seed, Model: input.Machine.model(input.Plan.Link)}, func(w *sim.World) {
+		result.Samples, probeErr = probeWorld(w, input)
 		result.Virtual = w.Now()
 	})
 	if err == nil {
@@ -85,8 +85,8 @@ func execute(in []byte, out io.Writer) error {
 }
 
 // probeWorld builds the cluster in a world and runs the probe in it.
-func probeWorld(w *sim.World, o simInput) (s Samples, err error) {
-	disk := simdisk.Options{Sync: o.Machine.sync()}
+func probeWorld(w *sim.World, input simInput) (s Samples, err error) {
+	disk := simdisk.Options{Sync: input.Machine.sync()}
 	for _, n := range nodes() {
 		w.AddNode(sim.NodeConfig{Name: n.name, Addrs: []netip.Addr{netip.MustParseAddr(n.address)}, Disk: disk})
 	}
@@ -94,7 +94,7 @@ func probeWorld(w *sim.World, o simInput) (s Samples, err error) {
 	go m.serveRequests()
 	probeNode := w.AddNode(sim.NodeConfig{Name: prober, Addrs: []netip.Addr{netip.MustParseAddr(proberAddress)}})
 	probeNode.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		s, err = measure(ctx, o.Plan, h.Network(), m, func(string, ...any) {})
+		s, err = measure(ctx, input.Plan, h.Network(), m, func(string, ...any) {})
 		return err
 	})
 	probeNode.Wait()
@@ -109,7 +109,7 @@ type simCluster struct {
 	requests chan func()
 }
 
-var _ machines = (*simCluster)(nil)
+var _ nodeController = (*simCluster)(nil)
 
 func (m *simCluster) serveRequests() {
 	for request := range m.requests {
@@ -127,17 +127,17 @@ func (m *simCluster) do(request func()) error {
 	return nil
 }
 
-// Start implements machines.
+// Start implements nodeController.
 func (m *simCluster) Start(name string) error {
 	return m.do(func() { m.world.Node(name).Start(program(name)) })
 }
 
-// Kill implements machines.
+// Kill implements nodeController.
 func (m *simCluster) Kill(name string) error {
 	return m.do(func() { m.world.Node(name).Kill() })
 }
 
-// MeasureCosts implements machines. It does nothing: a simulated machine's costs are inputs.
+// MeasureCosts implements nodeController. It does nothing: a simulated machine's costs are inputs.
 func (m *simCluster) MeasureCosts(context.Context, string) error { return nil }
 
 // program returns a node's agent, run as in cmd/tribune.

@@ -45,17 +45,18 @@ type verdict string
 const (
 	// same: the Kolmogorov-Smirnov test finds no difference at the 1 % level.
 	same verdict = "same"
-	// near: it finds one, but median and 90th percentile are within the bound.
+	// near: it finds one, but median and 90th percentile are within the tolerance.
 	near verdict = "close"
-	// differs: it finds one, and the median or the 90th percentile exceeds the bound.
+	// differs: it finds one, and the median or the 90th percentile exceeds the tolerance.
 	differs verdict = "DIFFERS"
 )
 
-// bound is the accepted relative difference of a quantile.
-const bound = 0.15
+// relativeTolerance is the accepted relative difference of a quantile.
+const relativeTolerance = 0.15
 
-// resolution is the absolute difference that is accepted on top of bound, since computation takes no time in the simulator.
-const resolution = 0.001 // seconds
+// absoluteTolerance is the absolute difference that is accepted on top of relativeTolerance, since
+// computation takes no time in the simulator.
+const absoluteTolerance = 0.001 // seconds
 
 // compare compares two samples.
 func compare(plan Plan, kind Measurement, real, simulated []time.Duration) comparison {
@@ -74,15 +75,15 @@ func compare(plan Plan, kind Measurement, real, simulated []time.Duration) compa
 	return c
 }
 
-// within reports whether a quantile is within the bound.
+// within reports whether a quantile is within the tolerance.
 func (c comparison) within(p float64) bool {
 	r := c.real.quantile(p)
 	s := c.simulated.quantile(p)
-	return math.Abs(r-s) <= bound*r+resolution
+	return math.Abs(r-s) <= relativeTolerance*r+absoluteTolerance
 }
 
-// write writes the table as Markdown.
-func write(out io.Writer, rows []comparison) error {
+// writeTable writes the table as Markdown.
+func writeTable(out io.Writer, rows []comparison) error {
 	t := tabwriter.NewWriter(out, 0, 0, 1, ' ', 0)
 	fmt.Fprintln(t,
 		"| links\t| measurement\t| n real\t| n sim\t| median real\t| sim\t| p90 real\t| sim"+
@@ -127,7 +128,8 @@ func (c comparison) reason() string {
 // formatQuantiles formats the median and the 90th percentile of a sample.
 func formatQuantiles(all []time.Duration) string {
 	s := summarize(all)
-	return fmt.Sprintf("%s (median) or %s (90th percentile)", formatSeconds(s.quantile(0.5)), formatSeconds(s.quantile(0.9)))
+	return fmt.Sprintf("%s (median) or %s (90th percentile)",
+		formatSeconds(s.quantile(0.5)), formatSeconds(s.quantile(0.9)))
 }
 
 // formatSeconds formats a time in a suitable unit.

@@ -30,15 +30,15 @@ func (s selectedLoss) Start() netmodel.Chain {
 		return netmodel.Bernoulli(0)
 	}
 	*s.started = true
-	return &counter{lost: s.lost}
+	return &selectedLossChain{lost: s.lost}
 }
 
-type counter struct {
+type selectedLossChain struct {
 	lost []int
 	seen int
 }
 
-func (c *counter) Lost(*rand.Rand) bool {
+func (c *selectedLossChain) Lost(*rand.Rand) bool {
 	c.seen++
 	return slices.Contains(c.lost, c.seen)
 }
@@ -46,7 +46,7 @@ func (c *counter) Lost(*rand.Rand) bool {
 // TestLinuxRetransmissionTimes measures the kernel's times for the cases of
 // TestRetransmissionTimes in sim/simnet.
 func TestLinuxRetransmissionTimes(t *testing.T) {
-	if reason := unsupported(); reason != "" {
+	if reason := unsupportedReason(); reason != "" {
 		t.Skip(reason)
 	}
 	const handshake = 2 // number of packets before the first one with data
@@ -58,9 +58,9 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 		lost   []int
 		want   time.Duration
 	}{
-		{"alone", []int{1}, 0, []int{1}, 215 * time.Millisecond},
-		{"alone twice", []int{1}, 0, []int{1, 2}, 425 * time.Millisecond},
-		{"alone thrice", []int{1}, 0, []int{1, 2, 3}, 845 * time.Millisecond},
+		{"only packet", []int{1}, 0, []int{1}, 215 * time.Millisecond},
+		{"only packet twice", []int{1}, 0, []int{1, 2}, 425 * time.Millisecond},
+		{"only packet three times", []int{1}, 0, []int{1, 2, 3}, 845 * time.Millisecond},
 		{"before another", []int{1, 1}, 20 * time.Millisecond, []int{1}, 35 * time.Millisecond},
 		{"after another", []int{1, 1}, 4 * time.Millisecond, []int{2}, 225 * time.Millisecond},
 		{"first of two", []int{2 * full}, 0, []int{1}, 20 * time.Millisecond},
@@ -101,7 +101,7 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 			}
 			t.Log(took)
 			slices.Sort(took)
-			// Allow for lateness: the kernel's timers alone add up to 4 ms, and up to 32 ms for timeouts
+			// Allow for delays: the kernel's timers fire up to 4 ms late, or up to 32 ms for timeouts
 			// above 256 ms. Taking the lower quartile discards the runs in which the machine was busy.
 			if d := took[len(took)/4]; d < c.want-time.Millisecond || d > c.want+15*time.Millisecond+c.want/16 {
 				t.Errorf("timeLossyTransfer() = %v (lower quartile), want about %v", d, c.want)
@@ -113,24 +113,24 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 // timeLossyTransfer writes with pauses over a link of 5 ms that loses some packets, and
 // returns the time until the last byte could be read.
 func timeLossyTransfer(loss netmodel.Loss, writes []int, pause time.Duration) (took time.Duration, err error) {
-	link := newRouter(netmodel.Link{Latency: netmodel.Constant(5 * time.Millisecond), Loss: loss})
-	defer link.close()
-	r := &reality{Prefix: fmt.Sprintf("%s%d-", prefix, os.Getpid())}
+	rt := newRouter(netmodel.Link{Latency: netmodel.Constant(5 * time.Millisecond), Loss: loss})
+	defer rt.close()
+	r := &realCluster{Prefix: fmt.Sprintf("%s%d-", namePrefix, os.Getpid())}
 	defer func() { err = errors.Join(err, r.removeNamespaces()) }()
 	for _, n := range nodes()[:2] {
-		if err := r.connect(n, link); err != nil {
+		if err := r.connect(n, rt); err != nil {
 			return 0, err
 		}
 	}
-	stop, routed := make(chan struct{}), make(chan error, 1)
-	go func() { routed <- link.run(stop) }()
+	stop, routerErr := make(chan struct{}), make(chan error, 1)
+	go func() { routerErr <- rt.run(stop) }()
 	defer func() {
 		close(stop)
-		err = errors.Join(err, <-routed)
+		err = errors.Join(err, <-routerErr)
 	}()
 	address := netip.AddrPortFrom(netip.MustParseAddr(nodes()[0].address), 80).String()
 	var l net.Listener
-	err = inNamespace(filepath.Join(namespaces, r.Prefix+nodes()[0].name), func() (err error) {
+	err = inNamespace(filepath.Join(namespaceDir, r.Prefix+nodes()[0].name), func() (err error) {
 		l, err = net.Listen("tcp", address)
 		return err
 	})
@@ -138,24 +138,24 @@ func timeLossyTransfer(loss netmodel.Loss, writes []int, pause time.Duration) (t
 		return 0, err
 	}
 	defer func() { _ = l.Close() }()
-	var from net.Conn
-	err = inNamespace(filepath.Join(namespaces, r.Prefix+nodes()[1].name), func() (err error) {
-		from, err = net.Dial("tcp", address)
+	var sender net.Conn
+	err = inNamespace(filepath.Join(namespaceDir, r.Prefix+nodes()[1].name), func() (err error) {
+		sender, err = net.Dial("tcp", address)
 		return err
 	})
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = from.Close() }()
-	to, err := l.Accept()
+	defer func() { _ = sender.Close() }()
+	receiver, err := l.Accept()
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = to.Close() }()
-	return timeWrites(from, to, writes, pause)
+	defer func() { _ = receiver.Close() }()
+	return timeWrites(sender, receiver, writes, pause)
 }
 
-func timeWrites(from, to net.Conn, writes []int, pause time.Duration) (time.Duration, error) {
+func timeWrites(sender, receiver net.Conn, writes []int, pause time.Duration) (time.Duration, error) {
 	start, writeErr := time.Now(), make(chan error, 1)
 	expected := 0
 	for _, size := range writes {
@@ -167,11 +167,11 @@ func timeWrites(from, to net.Conn, writes []int, pause time.Duration) (time.Dura
 			if i > 0 {
 				time.Sleep(pause)
 			}
-			_, err = from.Write(make([]byte, size))
+			_, err = sender.Write(make([]byte, size))
 		}
 		writeErr <- err
 	}()
-	if _, err := io.ReadFull(to, make([]byte, expected)); err != nil {
+	if _, err := io.ReadFull(receiver, make([]byte, expected)); err != nil {
 		return 0, err
 	}
 	return time.Since(start), <-writeErr

@@ -31,16 +31,16 @@ type member struct {
 	*agent.Agent
 	*api.Client
 	http http.Client
-	dns  string // address
+	dns  string // address of the DNS server
 }
 
-// start starts connected servers, and waits until they accept writes.
-func start(b *testing.B, servers int, configure ...func(*config.Config)) cluster {
+// startCluster starts a cluster of servers, and waits until each accepts writes.
+func startCluster(b *testing.B, servers int, configure ...func(*config.Config)) cluster {
 	b.Helper()
 	var members []*member
 	var seeds []string
 	for i := range servers {
-		m := join(b, i, servers, seeds, configure)
+		m := startServer(b, i, servers, seeds, configure)
 		members = append(members, m)
 		seeds = []string{fmt.Sprintf("127.0.0.1:%d", members[0].Config().Ports.SerfLAN)}
 	}
@@ -62,8 +62,8 @@ func start(b *testing.B, servers int, configure ...func(*config.Config)) cluster
 	return c
 }
 
-// join starts a server that joins the seed addresses.
-func join(b *testing.B, i, servers int, seeds []string, configure []func(*config.Config)) *member {
+// startServer starts a server that joins the seed addresses.
+func startServer(b *testing.B, i, servers int, seeds []string, configure []func(*config.Config)) *member {
 	b.Helper()
 	c := config.Default()
 	c.NodeName, c.DataDir = fmt.Sprintf("server-%d", i), b.TempDir()
@@ -93,9 +93,9 @@ func join(b *testing.B, i, servers int, seeds []string, configure []func(*config
 
 // connect returns clients of an agent that use the given local address, since an agent limits the
 // connections from each address.
-func connect(b *testing.B, a *agent.Agent, from string) (*api.Client, http.Client) {
+func connect(b *testing.B, a *agent.Agent, localIP string) (*api.Client, http.Client) {
 	b.Helper()
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(localIP)}}
 	transport := &http.Transport{DialContext: dialer.DialContext, MaxIdleConnsPerHost: 1 << 10}
 	b.Cleanup(transport.CloseIdleConnections)
 	client, err := api.NewClient(&api.Config{Address: a.HTTPAddr(), HttpClient: &http.Client{Transport: transport}})
@@ -115,15 +115,15 @@ func freePort(b *testing.B) int {
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// await repeats an operation until it succeeds.
+// await retries an operation until it succeeds. It fails the benchmark after 30 seconds.
 func await(b *testing.B, do func() error) {
 	b.Helper()
-	for end := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		err := do()
 		if err == nil {
 			return
 		}
-		if time.Now().After(end) {
+		if time.Now().After(deadline) {
 			b.Fatal(err)
 		}
 	}
@@ -148,8 +148,8 @@ func (m *member) get(path string) error {
 	return err
 }
 
-// checkLeader fails a benchmark if the leader has changed, as on an overloaded machine. The results would
-// include the forwarding of requests.
+// checkLeader fails a benchmark if the leader has changed, as can happen on an overloaded machine. The
+// results would then include the forwarding of requests.
 func (c cluster) checkLeader(b *testing.B) {
 	b.Helper()
 	if !c.leader.Server().Raft().IsLeader() {
@@ -183,7 +183,7 @@ func (l latencies) report(b *testing.B) {
 	b.ReportMetric(float64(l[len(l)*99/100].Nanoseconds()), "p99-ns")
 }
 
-// instance returns the registration of a service instance with a passing check, on its own node.
+// instance returns the registration of a service instance with a passing check, on node number i.
 func instance(service string, i int) *api.CatalogRegistration {
 	return &api.CatalogRegistration{
 		Node: fmt.Sprintf("node-%d", i), Address: fmt.Sprintf("10.0.%d.%d", i/250, i%250+1),

@@ -28,21 +28,21 @@ const (
 	applicationRules  = `key_prefix "k" { policy = "write" } key_prefix "k/private/" { policy = "deny" }`
 )
 
-// BenchmarkProtection reports the throughput that tokens and HTTPS cost, in percent. It alternates
+// BenchmarkProtection reports the loss of throughput from tokens and HTTPS, in percent. It alternates
 // between an unprotected cluster and a protected one, so that other load slows both alike.
 func BenchmarkProtection(b *testing.B) {
 	for _, tokens := range []int{1, 10_000} {
 		b.Run(fmt.Sprint("tokens=", tokens), func(b *testing.B) {
-			open := start(b, 3, steadyLeader)
-			open.register("web", 100)
-			open.register("few", 10)
+			unprotected := startCluster(b, 3, longRaftTimeouts)
+			unprotected.register("web", 100)
+			unprotected.register("few", 10)
 			protected, roots := startProtected(b, tokens)
 			for _, scheme := range []string{"http", "https"} {
-				baseline := operations(b, open, "http", "", nil)
+				baseline := operations(b, unprotected, "http", "", nil)
 				for i, op := range operations(b, protected, scheme, applicationSecret, roots) {
 					b.Run(scheme+"/"+op.name, func(b *testing.B) {
 						compare(b, baseline[i], op)
-						open.checkLeader(b)
+						unprotected.checkLeader(b)
 						protected.checkLeader(b)
 					})
 				}
@@ -51,9 +51,11 @@ func BenchmarkProtection(b *testing.B) {
 	}
 }
 
-func steadyLeader(c *config.Config) { c.Raft.Multiplier = 5 }
+// longRaftTimeouts makes leader changes under load unlikely.
+func longRaftTimeouts(c *config.Config) { c.Raft.Multiplier = 5 }
 
-// startProtected starts servers that deny by default and also serve HTTPS, and returns their root CA.
+// startProtected starts servers that deny by default and also serve HTTPS, and creates the given number
+// of tokens. It returns the cluster and its root CA.
 func startProtected(b *testing.B, tokens int) (cluster, *x509.CertPool) {
 	must := func(err error) {
 		if b.Helper(); err != nil {
@@ -66,9 +68,11 @@ func startProtected(b *testing.B, tokens int) (cluster, *x509.CertPool) {
 	must(err)
 	file := filepath.Join(b.TempDir(), "server.pem")
 	must(os.WriteFile(file, []byte(pair.Cert+pair.Key), 0o600))
-	c := start(b, 3, steadyLeader, func(c *config.Config) {
+	c := startCluster(b, 3, longRaftTimeouts, func(c *config.Config) {
 		c.ACL.Enabled, c.ACL.DefaultPolicy = true, "deny"
-		c.ACL.Tokens = config.ACLTokens{InitialManagement: managementSecret, Default: managementSecret, DNS: applicationSecret}
+		c.ACL.Tokens = config.ACLTokens{
+			InitialManagement: managementSecret, Default: managementSecret, DNS: applicationSecret,
+		}
 		c.Ports.HTTPS = freePort(b)
 		must(c.Merge(fmt.Appendf(nil, "tls { https { cert_file = %q key_file = %[1]q } }", file), false))
 	})
@@ -92,6 +96,7 @@ func startProtected(b *testing.B, tokens int) (cluster, *x509.CertPool) {
 	return c, roots
 }
 
+// operation is a request and the number of concurrent clients that send it.
 type operation struct {
 	name    string
 	clients int
@@ -122,17 +127,18 @@ func compare(b *testing.B, baseline, protected operation) {
 	for b.Loop() {
 		n := batch * baseline.clients
 		// Run in the order A, B, B, A, so that neither operation benefits from its position.
-		without, with := baseline.repeat(b, n), protected.repeat(b, n)
-		with += protected.repeat(b, n)
-		without += baseline.repeat(b, n)
-		ratios = append(ratios, float64(without)/float64(with))
+		baselineTime, protectedTime := baseline.repeat(b, n), protected.repeat(b, n)
+		protectedTime += protected.repeat(b, n)
+		baselineTime += baseline.repeat(b, n)
+		ratios = append(ratios, float64(baselineTime)/float64(protectedTime))
 	}
 	slices.Sort(ratios)
 	b.ReportMetric(100*(1-ratios[len(ratios)/2]), "%cost")
 	b.ReportMetric(0, "ns/op") // the combined time of both is meaningless
 }
 
-// operations returns the requests of the other benchmarks, sent with a token on persistent connections.
+// operations returns requests like those of the other benchmarks. They use persistent connections, and
+// send secret as the ACL token unless it is empty.
 func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.CertPool) []operation {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 64}
 	b.Cleanup(transport.CloseIdleConnections)
@@ -155,7 +161,8 @@ func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.Cert
 				return err
 			}
 			defer resp.Body.Close()
-			if filtered := resp.Header.Get("X-Consul-Results-Filtered-By-Acls"); resp.StatusCode != http.StatusOK || filtered != "" {
+			filtered := resp.Header.Get("X-Consul-Results-Filtered-By-Acls")
+			if resp.StatusCode != http.StatusOK || filtered != "" {
 				return fmt.Errorf("%s %s = %s, filtered by ACLs: %q; want 200, unfiltered", method, url, resp.Status, filtered)
 			}
 			_, err = io.Copy(io.Discard, resp.Body)
@@ -166,7 +173,7 @@ func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.Cert
 	await(b, func() error { return put(0) })
 	register := send(c.leader, "PUT", "/v1/agent/service/register", `{"Name":"app-0","Check":{"TTL":"1m"}}`)
 	deregister := send(c.leader, "PUT", "/v1/agent/service/deregister/app-0", "")
-	all := []operation{
+	ops := []operation{
 		{"get", 1, send(c.leader, "GET", "/v1/kv/k", "")},
 		{"get-consistent", 1, send(c.leader, "GET", "/v1/kv/k?consistent", "")},
 		{"get-follower", 1, send(c.follower, "GET", "/v1/kv/k", "")},
@@ -177,11 +184,12 @@ func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.Cert
 		{"agent-service", 1, func(i int) error { return cmp.Or(register(i), deregister(i)) }},
 	}
 	if scheme == "http" {
-		all = append(all, operation{"dns", 1, lookup(b, c.leader, "few.service.consul.")})
+		ops = append(ops, operation{"dns", 1, lookup(b, c.leader, "few.service.consul.")})
 	}
-	return all
+	return ops
 }
 
+// lookup returns an operation that sends m a DNS query for the A records of name.
 func lookup(b *testing.B, m *member, name string) func(int) error {
 	conn, err := dns.Dial("udp", m.dns)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // gRPC.
 func BenchmarkHealthService(b *testing.B) {
 	const path, instances = "/v1/health/service/web", 100
-	c := start(b, 3)
+	c := startCluster(b, 3)
 	c.register("web", instances)
 	for _, mode := range []struct {
 		name    string
@@ -52,7 +52,7 @@ func BenchmarkHealthService(b *testing.B) {
 
 // BenchmarkDNS queries the 10 instances of a service over UDP.
 func BenchmarkDNS(b *testing.B) {
-	c := start(b, 1)
+	c := startCluster(b, 1)
 	c.register("web", 10)
 	for _, qtype := range []uint16{dns.TypeA, dns.TypeSRV} {
 		b.Run(dns.TypeToString[qtype], func(b *testing.B) {
@@ -64,9 +64,9 @@ func BenchmarkDNS(b *testing.B) {
 			client := dns.Client{UDPSize: dns.DefaultMsgSize}
 			q := new(dns.Msg).SetQuestion("web.service.consul.", qtype).SetEdns0(dns.DefaultMsgSize, false)
 			c.measure(b, func(int) error {
-				a, _, err := client.ExchangeWithConn(q, conn)
-				if err == nil && len(a.Answer) != 10 {
-					err = fmt.Errorf("query %v returned %d answer records, want 10", q.Question, len(a.Answer))
+				resp, _, err := client.ExchangeWithConn(q, conn)
+				if err == nil && len(resp.Answer) != 10 {
+					err = fmt.Errorf("query %v returned %d answer records, want 10", q.Question, len(resp.Answer))
 				}
 				return err
 			})
@@ -78,7 +78,7 @@ func BenchmarkDNS(b *testing.B) {
 func BenchmarkKVGet(b *testing.B) {
 	for _, servers := range []int{1, 3} {
 		b.Run(fmt.Sprintf("servers=%d", servers), func(b *testing.B) {
-			c := start(b, servers)
+			c := startCluster(b, servers)
 			if err := c.leader.put("k", []byte("value")); err != nil {
 				b.Fatal(err)
 			}

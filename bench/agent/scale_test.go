@@ -16,7 +16,7 @@ import (
 // one service at a time. It fails if the change wakes another client.
 func BenchmarkBlockingQueries(b *testing.B) {
 	const services = 1000
-	c := start(b, 1)
+	c := startCluster(b, 1)
 	name := func(i int) string { return fmt.Sprintf("s%d", i) }
 	for i := range services {
 		c.register(name(i), 1)
@@ -83,21 +83,21 @@ func service(i, port int) *api.CatalogRegistration {
 	return r
 }
 
-// BenchmarkFillCatalog registers new services with an empty server, from sixteen clients at once,
-// and reports the memory of each service, including the part of the raft log that is kept in
+// BenchmarkFillCatalog registers new services in an empty catalog, from sixteen clients at once,
+// and reports the memory per service, including the part of the raft log that is kept in
 // memory.
 func BenchmarkFillCatalog(b *testing.B) {
-	c := start(b, 1)
-	before := heap()
+	c := startCluster(b, 1)
+	before := liveHeap()
 	c.measureConcurrent(b, 16, func(i int) error {
 		_, err := c.leader.Catalog().Register(service(i, 8080), nil)
 		return err
 	})
-	b.ReportMetric(float64(heap()-before)/float64(b.N), "heap-B/service")
+	b.ReportMetric(float64(liveHeap()-before)/float64(b.N), "heap-B/service")
 }
 
-// heap returns the number of bytes in use.
-func heap() uint64 {
+// liveHeap returns the number of heap bytes in use after a garbage collection.
+func liveHeap() uint64 {
 	var m runtime.MemStats
 	runtime.GC()
 	runtime.GC() // frees memory released by finalizers and pools
@@ -107,7 +107,7 @@ func heap() uint64 {
 
 // BenchmarkFullCatalog uses a catalog of 5,000 services.
 func BenchmarkFullCatalog(b *testing.B) {
-	c := start(b, 1)
+	c := startCluster(b, 1)
 	for i := range services {
 		if _, err := c.leader.Catalog().Register(service(i, 8080), nil); err != nil {
 			b.Fatal(err)

@@ -17,18 +17,18 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// BenchmarkSnapshot saves and restores keys with random values of 100 bytes. A save also reports the
-// slowest concurrent write, and its allocations as a share of the live heap.
+// BenchmarkSnapshot saves and restores keys with random values of 100 bytes. The save benchmark also
+// reports the slowest concurrent write, and the bytes that one save allocates as a share of the live heap.
 func BenchmarkSnapshot(b *testing.B) {
 	for _, keys := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
-			server := start(b, 1).leader
+			server := startCluster(b, 1).leader
 			server.fill(b, keys)
 			file := filepath.Join(b.TempDir(), "snap")
-			live := heap()
+			live := liveHeap()
 			before := allocated()
 			server.save(b, file)
-			growth := float64(allocated()-before) / float64(live)
+			allocatedShare := float64(allocated()-before) / float64(live)
 
 			b.Run("save", func(b *testing.B) {
 				defer reportCPU(b, cpuTime(b))
@@ -37,7 +37,7 @@ func BenchmarkSnapshot(b *testing.B) {
 					server.save(b, file)
 				}
 				b.ReportMetric(stop().Seconds()*1000, "slowest-write-ms")
-				b.ReportMetric(100*growth, "allocated-%")
+				b.ReportMetric(100*allocatedShare, "allocated-%")
 				b.ReportMetric(float64(live)/1e6, "heap-MB")
 			})
 			b.Run("restore", func(b *testing.B) {

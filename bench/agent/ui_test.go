@@ -16,9 +16,9 @@ import (
 )
 
 // BenchmarkUI measures the web UI with 2,000 services, whose 10,000 instances run on 500 nodes. One
-// instance in fifty fails, with a long output.
+// instance in fifty has a critical check with a long output.
 func BenchmarkUI(b *testing.B) {
-	c := start(b, 1)
+	c := startCluster(b, 1)
 	for n := range 500 {
 		node := fmt.Sprint("node-", n)
 		ops := api.TxnOps{{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{Node: node, Address: "10.0.0.1"}}}}
@@ -38,7 +38,7 @@ func BenchmarkUI(b *testing.B) {
 		}
 	}
 
-	for _, page := range [][2]string{{"first", ""}, {"services", "services"}, {"search", "search?filter=service-19"}} {
+	for _, page := range [][2]string{{"home", ""}, {"services", "services"}, {"search", "search?filter=service-19"}} {
 		b.Run(page[0], func(b *testing.B) {
 			var size int64
 			before := cpuTime(b)

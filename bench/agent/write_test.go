@@ -13,7 +13,7 @@ import (
 func BenchmarkKVPut(b *testing.B) {
 	for _, servers := range []int{1, 3} {
 		b.Run(fmt.Sprintf("servers=%d", servers), func(b *testing.B) {
-			c := start(b, servers)
+			c := startCluster(b, servers)
 			for _, clients := range []int{1, 16, 64} {
 				b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) {
 					c.measureConcurrent(b, clients, func(i int) error {
@@ -57,7 +57,7 @@ func (c cluster) measureConcurrent(b *testing.B, clients int, do func(i int) err
 
 // BenchmarkAgentService registers and deregisters a service with the agent.
 func BenchmarkAgentService(b *testing.B) {
-	c := start(b, 1)
+	c := startCluster(b, 1)
 	c.measure(b, func(i int) error {
 		id := fmt.Sprintf("web-%d", i)
 		s := &api.AgentServiceRegistration{

@@ -24,16 +24,16 @@ import (
 
 // cluster is a running system: one process per server, each with its own data directory.
 type cluster struct {
-	system  system
-	servers []server
-	ctx     context.Context // canceled when the cluster closes or a server exits
-	stop    context.CancelCauseFunc
-	running []*exec.Cmd
-	wg      sync.WaitGroup // waits for the processes to exit
+	system    system
+	servers   []server
+	ctx       context.Context // canceled when the cluster closes or a server exits
+	stop      context.CancelCauseFunc
+	processes []*exec.Cmd
+	wg        sync.WaitGroup // waits for the processes to exit
 }
 
-// grace is the time that a server has to exit before it is killed.
-const grace = 10 * time.Second
+// gracePeriod is the time that a server has to exit before it is killed.
+const gracePeriod = 10 * time.Second
 
 // start starts a cluster whose data directories are in dir. The caller must close it. The servers also stop
 // when ctx is canceled, and when this process dies.
@@ -41,7 +41,7 @@ func start(ctx context.Context, s system, count int, dir string) (*cluster, erro
 	c := &cluster{system: s}
 	c.ctx, c.stop = context.WithCancelCause(ctx)
 	for i := range count {
-		// Servers start at 127.0.0.2, so that the clients' source ports on 127.0.0.1 cannot collide with theirs.
+		// Server addresses begin at 127.0.0.2, so that their ports cannot collide with the clients' on 127.0.0.1.
 		srv := server{name: fmt.Sprintf("server-%d", i), ip: netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 2)})}
 		srv.dir = filepath.Join(dir, srv.name)
 		if err := errors.Join(srv.choosePorts(), os.Mkdir(srv.dir, 0o700)); err != nil {
@@ -60,7 +60,7 @@ func start(ctx context.Context, s system, count int, dir string) (*cluster, erro
 }
 
 func (c *cluster) launch(i int) error {
-	log, err := os.Create(c.servers[i].log())
+	log, err := os.Create(c.servers[i].logFile())
 	if err != nil {
 		return err
 	}
@@ -69,14 +69,14 @@ func (c *cluster) launch(i int) error {
 	p := exec.CommandContext(c.ctx, command[0], command[1:]...)
 	p.Stdout, p.Stderr = log, log
 	p.Cancel = func() error { return p.Process.Signal(syscall.SIGTERM) }
-	p.WaitDelay = grace
+	p.WaitDelay = gracePeriod
 	// With a separate process group, the terminal's interrupt reaches only this process, which then stops
 	// the servers.
 	p.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := p.Start(); err != nil {
 		return err
 	}
-	c.running = append(c.running, p)
+	c.processes = append(c.processes, p)
 	c.wg.Go(func() {
 		err := p.Wait()
 		if c.ctx.Err() == nil {
@@ -86,7 +86,7 @@ func (c *cluster) launch(i int) error {
 	return nil
 }
 
-func (s server) log() string { return s.dir + ".log" }
+func (s server) logFile() string { return s.dir + ".log" }
 
 // close stops all servers and waits for them.
 func (c *cluster) close() {
@@ -149,7 +149,7 @@ func (c *cluster) usage() (sum usage, err error) {
 	if err != nil {
 		return sum, err
 	}
-	for i, p := range c.running {
+	for i, p := range c.processes {
 		proc, err := procfs.NewProc(p.Process.Pid)
 		if err != nil {
 			return sum, c.withLog(i, err)
@@ -172,7 +172,7 @@ func (c *cluster) usage() (sum usage, err error) {
 
 // withLog appends the end of a server's log to an error.
 func (c *cluster) withLog(i int, err error) error {
-	text, _ := os.ReadFile(c.servers[i].log()) // the log is optional
+	text, _ := os.ReadFile(c.servers[i].logFile()) // the log is optional
 	const maxLogBytes = 2000
 	return fmt.Errorf("%s, %s: %w\n%s", c.system.name(), c.servers[i].name, err,
 		bytes.TrimSpace(text[max(len(text)-maxLogBytes, 0):]))

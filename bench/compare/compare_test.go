@@ -43,8 +43,8 @@ func (f fakeSystem) command(cluster []server, i int) []string {
 	return []string{os.Args[0], f.mode, cluster[i].addr(0)}
 }
 
-func (f fakeSystem) connect(to server) (client, error) {
-	h := &httpClient{base: "http://" + to.addr(0), transport: &http.Transport{}}
+func (f fakeSystem) connect(srv server) (client, error) {
+	h := &httpClient{base: "http://" + srv.addr(0), transport: &http.Transport{}}
 	send := func(ctx context.Context, _ int) error {
 		_, err := h.do(ctx, http.MethodPut, "/", nil)
 		return err
@@ -67,8 +67,8 @@ func TestStudyWritesReport(t *testing.T) {
 	if err := s.run(t.Context(), progress.New(io.Discard)); err != nil {
 		t.Fatal(err)
 	}
-	for _, servers := range sizes() {
-		r, ok := s.results.ratio(key{base, servers, kvWrite, rate}, "Other")
+	for _, servers := range clusterSizes() {
+		r, ok := s.results.ratio(key{base, servers, kvWrite, throughput}, "Other")
 		if !ok || !(r.low > 0 && r.low <= r.median && r.median <= r.high) {
 			t.Errorf("%d servers: ratio() = %v, %v; want 0 < low <= median <= high", servers, r, ok)
 		}
@@ -85,8 +85,8 @@ func TestStudyWritesReport(t *testing.T) {
 		!strings.Contains(string(page), "<svg") {
 		t.Errorf("after Write(): index.html = %.200q, %v; want %q and an <svg> in it", page, err, s.missing[0])
 	}
-	if left, err := os.ReadDir(s.dir); err != nil || len(left) > 0 {
-		t.Errorf("ReadDir after the study = %v, %v; want no entries", left, err)
+	if entries, err := os.ReadDir(s.dir); err != nil || len(entries) > 0 {
+		t.Errorf("ReadDir after the study = %v, %v; want no entries", entries, err)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestInterruptStopsTheServers(t *testing.T) {
 	}
 	interrupt()
 	c.close()
-	for _, p := range c.running {
+	for _, p := range c.processes {
 		if p.ProcessState == nil {
 			t.Errorf("after close(): process %d is still running, want it to have exited", p.Process.Pid)
 		}
@@ -164,11 +164,11 @@ func TestRatio(t *testing.T) {
 	ours := func(m metric) key { return key{base, 1, kvWrite, m} }
 	other := func(m metric) key { return key{"Other", 1, kvWrite, m} }
 	r := results{
-		ours(rate): {10, 20, 30}, other(rate): {5, 20, 10}, // 2, 1, 3
+		ours(throughput): {10, 20, 30}, other(throughput): {5, 20, 10}, // 2, 1, 3
 		ours(median): {1, 1, 1}, other(median): {2, 4, 3},
 		ours(p99): {1, 2}, other(p99): {1}, // a round is missing
 	}
-	for m, want := range map[metric]ratio{rate: {2, 1, 3}, median: {3, 2, 4}} {
+	for m, want := range map[metric]ratio{throughput: {2, 1, 3}, median: {3, 2, 4}} {
 		if got, ok := r.ratio(ours(m), "Other"); !ok || got != want {
 			t.Errorf("ratio(%s) = %v, %v; want %v", m, got, ok, want)
 		}

@@ -18,13 +18,13 @@ import (
 
 // consul is Consul, or Tribune, which takes the same command line and requests.
 type consul struct {
-	label      string
-	program    string
-	missing    string      // the error if program is empty
-	protection *protection // nil: none
+	label       string
+	program     string
+	installHint string      // the error text if program is empty
+	protection  *protection // nil: none
 }
 
-// Ports of a server.
+// Indexes into server.ports.
 const (
 	portHTTP = iota
 	portDNS
@@ -36,7 +36,7 @@ func (c consul) name() string { return c.label }
 
 func (c consul) version(ctx context.Context) (string, error) {
 	if c.program == "" {
-		return "", errors.New(c.missing)
+		return "", errors.New(c.installHint)
 	}
 	return firstLine(ctx, c.program, "version")
 }
@@ -66,16 +66,16 @@ func (c consul) command(cluster []server, i int) []string {
 	return append(args, "-hcl", c.protection.config, "-hcl", "ports { http = -1 https = "+port(portHTTP)+" }")
 }
 
-func (c consul) connect(to server) (client, error) {
-	udp, err := dns.Dial("udp", to.addr(portDNS))
+func (c consul) connect(srv server) (client, error) {
+	udp, err := dns.Dial("udp", srv.addr(portDNS))
 	if err != nil {
 		return client{}, err
 	}
-	h := &httpClient{base: "http://" + to.addr(portHTTP), transport: &http.Transport{}}
+	h := &httpClient{base: "http://" + srv.addr(portHTTP), transport: &http.Transport{}}
 	setUp := func(context.Context, int) error { return nil }
 	if c.protection != nil {
-		h = c.protection.client(to, clientSecret)
-		setUp = func(ctx context.Context, _ int) error { return c.protection.createToken(ctx, to) }
+		h = c.protection.client(srv, clientSecret)
+		setUp = func(ctx context.Context, _ int) error { return c.protection.createToken(ctx, srv) }
 	}
 	key := func(n int) string { return fmt.Sprintf("/v1/kv/key-%d", n%keys) }
 	read := func(mode string) request {
@@ -107,7 +107,7 @@ func (c consul) connect(to server) (client, error) {
 			kvRead:        read(""),
 			kvStale:       read("?stale"),
 			kvConsistent:  read("?consistent"),
-			serviceQuery:  h.healthy,
+			serviceQuery:  h.queryHealthy,
 			dnsQuery:      resolver(udp),
 			registration:  put(func(int) string { return "/v1/catalog/register" }, catalogEntry),
 			agentRegister: put(func(int) string { return "/v1/agent/service/register" }, agentEntry),
@@ -131,7 +131,7 @@ func catalogEntry(n int) object {
 		"Node":    fmt.Sprintf("node-%d", node),
 		"Address": fmt.Sprintf("10.0.0.%d", node+1),
 		"Service": object{
-			"ID": service, "Service": service, "Port": port(n),
+			"ID": service, "Service": service, "Port": instancePort(n),
 			"Tags": []string{"v1", "primary"}, "Meta": object{"version": "1.2.3"},
 		},
 		"Check": object{
@@ -149,7 +149,8 @@ func agentEntry(n int) object {
 	}
 }
 
-func port(n int) int { return 1024 + n/(services*instances)%60000 }
+// instancePort returns the port for registration number n. It changes each time all instances have been registered.
+func instancePort(n int) int { return 1024 + n/(services*instances)%60000 }
 
 // httpClient sends requests over one connection. It does not parse the responses, which would take
 // processor time from the servers.
@@ -160,7 +161,7 @@ type httpClient struct {
 	response  bytes.Buffer
 }
 
-// do returns the response, which is valid until the next request.
+// do sends a request and returns the response body, which is valid until the next request.
 func (h *httpClient) do(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, h.base+path, bytes.NewReader(body))
 	if err != nil {
@@ -184,8 +185,8 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 	return h.response.Bytes(), nil
 }
 
-// healthy queries the passing instances of a service.
-func (h *httpClient) healthy(ctx context.Context, n int) error {
+// queryHealthy queries the passing instances of a service.
+func (h *httpClient) queryHealthy(ctx context.Context, n int) error {
 	response, err := h.do(ctx, http.MethodGet, fmt.Sprintf("/v1/health/service/service-%d?passing", n%services), nil)
 	if found := bytes.Count(response, []byte(`"Checks":`)); err == nil && found != instances {
 		err = fmt.Errorf("got %d instances, want %d", found, instances)
@@ -193,7 +194,7 @@ func (h *httpClient) healthy(ctx context.Context, n int) error {
 	return err
 }
 
-// resolver queries the instances of a service by DNS.
+// resolver returns a request that queries the instances of a service by DNS.
 func resolver(udp *dns.Conn) request {
 	c := dns.Client{UDPSize: dns.DefaultMsgSize}
 	return func(ctx context.Context, n int) error {

@@ -17,7 +17,7 @@ import (
 // instance is a key with a lease, and a query reads all keys of the service.
 type etcd struct{ program string }
 
-// Ports of a server.
+// Indexes into server.ports.
 const (
 	portClient = iota
 	portPeer
@@ -38,17 +38,17 @@ func (e etcd) command(cluster []server, i int) []string {
 		peers = append(peers, s.name+"=http://"+s.addr(portPeer))
 	}
 	s := cluster[i]
-	forClients, forPeers := "http://"+s.addr(portClient), "http://"+s.addr(portPeer)
+	clientURL, peerURL := "http://"+s.addr(portClient), "http://"+s.addr(portPeer)
 	return []string{
 		e.program, "--name", s.name, "--data-dir", s.dir, "--logger", "zap", "--log-level", "error",
-		"--listen-client-urls", forClients, "--advertise-client-urls", forClients,
-		"--listen-peer-urls", forPeers, "--initial-advertise-peer-urls", forPeers,
+		"--listen-client-urls", clientURL, "--advertise-client-urls", clientURL,
+		"--listen-peer-urls", peerURL, "--initial-advertise-peer-urls", peerURL,
 		"--initial-cluster", strings.Join(peers, ","),
 	}
 }
 
-func (etcd) connect(to server) (client, error) {
-	conn, err := grpc.NewClient(to.addr(portClient), grpc.WithTransportCredentials(insecure.NewCredentials()))
+func (etcd) connect(srv server) (client, error) {
+	conn, err := grpc.NewClient(srv.addr(portClient), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return client{}, err
 	}
@@ -86,7 +86,7 @@ func (etcd) connect(to server) (client, error) {
 					return err
 				}
 				return api.put(ctx, fmt.Appendf(nil, "service-%d/%d", n/instances%services, n%instances),
-					fmt.Appendf(nil, `{"Addr":"10.0.0.%d:%d","Metadata":{"version":"1.2.3"}}`, n%instances+1, port(n)), lease)
+					fmt.Appendf(nil, `{"Addr":"10.0.0.%d:%d","Metadata":{"version":"1.2.3"}}`, n%instances+1, instancePort(n)), lease)
 			},
 		},
 		close: conn.Close,

@@ -12,14 +12,14 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// exchange is a connection that expects one request, and responds to it. The request and the
+// fakeConn is a connection that expects one request, and responds to it. The request and the
 // response are hex dumps of the messages that go.etcd.io/etcd/api/v3 produces.
-type exchange struct {
+type fakeConn struct {
 	grpc.ClientConnInterface
 	method, request, response string
 }
 
-func (e exchange) Invoke(_ context.Context, method string, request, response any, _ ...grpc.CallOption) error {
+func (e fakeConn) Invoke(_ context.Context, method string, request, response any, _ ...grpc.CallOption) error {
 	sent, err := proto.Marshal(request.(proto.Message))
 	if got := hex.EncodeToString(sent); err != nil || method != e.method || got != e.request {
 		return fmt.Errorf("got %s %s, %v; want %s %s", method, got, err, e.method, e.request)
@@ -33,14 +33,15 @@ func (e exchange) Invoke(_ context.Context, method string, request, response any
 
 func TestEtcdMessages(t *testing.T) {
 	api := func(method, request, response string) etcdAPI {
-		return etcdAPI{exchange{method: "/etcdserverpb." + method, request: request, response: response}}
+		return etcdAPI{fakeConn{method: "/etcdserverpb." + method, request: request, response: response}}
 	}
 	n, err := api("KV/Range", "0a01611201623801", "0a040801180912040a02613112040a0261322002").
 		count(t.Context(), []byte("a"), []byte("b"), true)
 	if n != 2 || err != nil {
 		t.Errorf("count() = %d, %v; want 2", n, err)
 	}
-	if err := api("KV/Put", "0a016112017618ac02", "0a0408011809").put(t.Context(), []byte("a"), []byte("v"), 300); err != nil {
+	if err := api("KV/Put", "0a016112017618ac02", "0a0408011809").
+		put(t.Context(), []byte("a"), []byte("v"), 300); err != nil {
 		t.Errorf("put(a, v, lease 300) = %v, want nil", err)
 	}
 	lease, err := api("Lease/LeaseGrant", "08d804", "0a040801180910ac0218d804").grant(t.Context(), 600)

@@ -18,8 +18,8 @@ import (
 // throughputClients is the number of clients that measure throughput. Latency is measured with one.
 const throughputClients = 16
 
-// timeout limits the retries of a request.
-const timeout = 5 * time.Minute
+// retryTimeout is how long a failing request is retried.
+const retryTimeout = 5 * time.Minute
 
 // load is a set of clients, spread evenly over the servers of a cluster.
 type load struct {
@@ -57,9 +57,9 @@ func (l *load) fill(ctx context.Context) error {
 		op    operation
 		count int
 	}{{kvWrite, keys}, {registration, services * instances}} {
-		work, ctx := errgroup.WithContext(ctx)
+		group, ctx := errgroup.WithContext(ctx)
 		for i, c := range l.clients {
-			work.Go(func() error {
+			group.Go(func() error {
 				for n := i; n < data.count; n += len(l.clients) {
 					if err := l.retry(ctx, c, data.op, n); err != nil {
 						return err
@@ -68,16 +68,16 @@ func (l *load) fill(ctx context.Context) error {
 				return nil
 			})
 		}
-		if err := work.Wait(); err != nil {
+		if err := group.Wait(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// retry repeats a request until it succeeds.
+// retry repeats a request until it succeeds, retryTimeout expires or ctx is canceled.
 func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
-	deadline := time.After(timeout)
+	deadline := time.After(retryTimeout)
 	for {
 		err := c.requests[op](ctx, n)
 		if err == nil {
@@ -93,9 +93,9 @@ func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
 	}
 }
 
-// outcome holds the durations of successful requests, in seconds and sorted.
+// outcome is the result of a series of requests.
 type outcome struct {
-	latencies []float64
+	latencies []float64 // of the successful requests, in seconds; repeat sorts them
 	failed    int
 	err       error // error of one of the failed requests
 }
@@ -107,8 +107,9 @@ func (o outcome) quantile(p float64) float64 {
 	return stat.Quantile(p, stat.Empirical, o.latencies, nil)
 }
 
-// repeat makes each client send requests sequentially while running returns true. Each sends at least one.
-func (l *load) repeat(ctx context.Context, op operation, clients []client, running func() bool) (all outcome) {
+// repeat makes each client send requests sequentially while running returns true. Each sends at least one,
+// unless ctx is canceled.
+func (l *load) repeat(ctx context.Context, op operation, clients []client, running func() bool) (total outcome) {
 	perClient := make([]outcome, len(clients))
 	var wg sync.WaitGroup
 	for i, c := range clients {
@@ -127,13 +128,13 @@ func (l *load) repeat(ctx context.Context, op operation, clients []client, runni
 	}
 	wg.Wait()
 	for _, o := range perClient {
-		all.latencies = append(all.latencies, o.latencies...)
-		if all.failed += o.failed; o.err != nil {
-			all.err = o.err
+		total.latencies = append(total.latencies, o.latencies...)
+		if total.failed += o.failed; o.err != nil {
+			total.err = o.err
 		}
 	}
-	slices.Sort(all.latencies)
-	return all
+	slices.Sort(total.latencies)
+	return total
 }
 
 // measure measures an operation for the given duration with one client, and then again with all clients.
@@ -143,17 +144,17 @@ func (l *load) measure(ctx context.Context, op operation, duration time.Duration
 			return nil, err
 		}
 	}
-	until := func() func() bool {
+	startTimer := func() func() bool {
 		end := time.Now().Add(duration)
 		return func() bool { return time.Now().Before(end) }
 	}
-	single := l.repeat(ctx, op, l.clients[:1], until())
+	single := l.repeat(ctx, op, l.clients[:1], startTimer())
 	before, err := l.cluster.usage()
 	if err != nil {
 		return nil, err
 	}
 	started := time.Now()
-	concurrent := l.repeat(ctx, op, l.clients, until())
+	concurrent := l.repeat(ctx, op, l.clients, startTimer())
 	seconds := time.Since(started).Seconds()
 	after, err := l.cluster.usage()
 	if err != nil {
@@ -167,9 +168,9 @@ func (l *load) measure(ctx context.Context, op operation, duration time.Duration
 		return nil, fmt.Errorf("%s: all requests failed: %w", op, cmp.Or(concurrent.err, single.err))
 	}
 	return map[metric]float64{
-		rate: count / seconds, cpuTime: (after.cpuSeconds - before.cpuSeconds) / count,
+		throughput: count / seconds, cpuTime: (after.cpuSeconds - before.cpuSeconds) / count,
 		median: single.quantile(.5), p90: single.quantile(.9), p99: single.quantile(.99),
-		busyMedian: concurrent.quantile(.5), busyP99: concurrent.quantile(.99),
+		concurrentMedian: concurrent.quantile(.5), concurrentP99: concurrent.quantile(.99),
 		failures:      float64(single.failed + concurrent.failed),
 		backgroundCPU: (after.otherCPU - before.otherCPU) / seconds,
 	}, nil

@@ -34,7 +34,8 @@ func main() {
 	flag.StringVar(&o.report, "report", "bench-report", "`DIR` to write the page to")
 	flag.StringVar(&o.dir, "dir", "",
 		"`DIR` for the servers' data, on the disk to measure (default: the temporary directory)")
-	flag.IntVar(&o.rounds, "rounds", 6, "how often each system is measured; with fewer than 6 the confidence is below 95 %")
+	flag.IntVar(&o.rounds, "rounds", 6,
+		"number of times each system is measured; with fewer than 6 the confidence is below 95 %")
 	flag.DurationVar(&o.duration, "time", time.Second, "time for each operation with one client, and again with 16")
 	flag.StringVar(&o.only, "only", "", "measure only operations whose names contain `TEXT`, such as write or DNS")
 	flag.BoolVar(&o.protect, "protect", false, "enable ACLs, HTTPS, TLS between servers and gossip encryption; omits etcd")
@@ -67,11 +68,11 @@ func compare(ctx context.Context, o options) (err error) {
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
 	}
-	disk, err := syncTime(dir)
+	fsyncLatency, err := syncTime(dir)
 	if err != nil {
 		return err
 	}
-	s := study{options: o, dir: dir, disk: disk, results: results{}}
+	s := study{options: o, dir: dir, fsyncLatency: fsyncLatency, results: results{}}
 	candidates, err := systems(tribune, dir, o.protect)
 	if err != nil {
 		return err
@@ -100,15 +101,15 @@ func compare(ctx context.Context, o options) (err error) {
 
 // systems returns the systems to compare, whether or not they are installed.
 func systems(tribune, dir string, protect bool) (_ []system, err error) {
-	ours := consul{label: base, program: tribune}
-	theirs := consul{
+	tribuneSystem := consul{label: base, program: tribune}
+	consulSystem := consul{
 		label: "Consul", program: os.Getenv("CONSUL"),
-		missing: "install it, for example from conda-forge, and set CONSUL to the program's path",
+		installHint: "install it, for example from conda-forge, and set CONSUL to the program's path",
 	}
 	if !protect {
-		return []system{ours, theirs, etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")}}, nil
+		return []system{tribuneSystem, consulSystem, etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")}}, nil
 	}
-	ours.protection, err = newProtection(dir)
-	theirs.protection = ours.protection
-	return []system{ours, theirs}, err
+	tribuneSystem.protection, err = newProtection(dir)
+	consulSystem.protection = tribuneSystem.protection
+	return []system{tribuneSystem, consulSystem}, err
 }

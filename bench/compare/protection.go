@@ -40,7 +40,7 @@ verify_outgoing        = true
 verify_server_hostname = true
 `
 
-// protection is the set-up of ACLs, TLS and gossip encryption for Tribune and Consul.
+// protection is the configuration of ACLs, TLS and gossip encryption for Tribune and Consul.
 type protection struct {
 	config string      // the servers' settings, in HCL
 	tls    *tls.Config // for clients
@@ -69,13 +69,15 @@ func newProtection(dir string) (*protection, error) {
 }
 
 // client returns an HTTPS client for a server. The client sends secret as its ACL token.
-func (p *protection) client(to server, secret string) *httpClient {
-	return &httpClient{base: "https://" + to.addr(portHTTP), token: secret, transport: &http.Transport{TLSClientConfig: p.tls}}
+func (p *protection) client(srv server, secret string) *httpClient {
+	return &httpClient{
+		base: "https://" + srv.addr(portHTTP), token: secret, transport: &http.Transport{TLSClientConfig: p.tls},
+	}
 }
 
 // createToken creates the clients' token, with a policy for the keys, nodes and services of the load.
-func (p *protection) createToken(ctx context.Context, to server) error {
-	h := p.client(to, managementSecret)
+func (p *protection) createToken(ctx context.Context, srv server) error {
+	h := p.client(srv, managementSecret)
 	defer h.transport.CloseIdleConnections()
 	put := func(path string, body object) error {
 		text, err := json.Marshal(body)

@@ -18,13 +18,13 @@ import (
 // base is the system that all others are compared with.
 const base = "Tribune"
 
-const abstract template.HTML = `<p>The same load on Tribune, Consul and etcd, one at a time on one machine. Ratios show how
-many times better Tribune is: above 1 it is faster, or needs less. Values are medians over the rounds. In brackets is
-the confidence interval of the median.</p>`
+const abstract template.HTML = `<p>The same load on Tribune, Consul and etcd, one at a time on one machine. Ratios
+show how many times better Tribune is: above 1 it is faster, or uses fewer resources. Values are medians over the
+rounds. Brackets hold the confidence interval of the median.</p>`
 
 func (s *study) report(command string) paper.Report {
 	sections := []paper.Section{s.comparison()}
-	for _, servers := range sizes() {
+	for _, servers := range clusterSizes() {
 		sections = append(sections, s.values(servers))
 	}
 	return paper.Report{
@@ -51,8 +51,8 @@ func (s *study) withVersion(name string) string {
 	return strings.TrimSpace(name + " " + regexp.MustCompile(`\d+(\.\d+)+`).FindString(s.versions[i]))
 }
 
-// compared returns the metrics for which ratios are reported.
-func compared() []metric { return []metric{rate, cpuTime, median} }
+// ratioMetrics returns the metrics for which ratios are reported.
+func ratioMetrics() []metric { return []metric{throughput, cpuTime, median} }
 
 func serverCount(servers int) string {
 	if servers == 1 {
@@ -61,13 +61,14 @@ func serverCount(servers int) string {
 	return fmt.Sprintf("%d servers", servers)
 }
 
-// summary lists the operations in which Tribune is clearly slower or faster.
+// summary lists the operations in which Tribune is clearly slower or faster, and the systems that
+// were not measured.
 func (s *study) summary() (sentences []string) {
 	for _, other := range s.competitors() {
 		var slower, faster []string
 		for _, op := range s.selectedOperations() {
-			for _, servers := range sizes() {
-				r, ok := s.results.ratio(key{base, servers, op, rate}, other)
+			for _, servers := range clusterSizes() {
+				r, ok := s.results.ratio(key{base, servers, op, throughput}, other)
 				text := fmt.Sprintf("%s with %s (%.2f)", op, serverCount(servers), r.median)
 				switch {
 				case ok && r.high < 1:
@@ -94,25 +95,25 @@ func (s *study) comparison() paper.Section {
 	section := paper.Section{Name: "ratios", Title: "Ratios", Method: s.summary()}
 	table := paper.Table{Name: "ratios", Title: "How many times better Tribune is", Head: []string{"operation", "servers"}}
 	for _, other := range s.competitors() {
-		for _, m := range compared() {
+		for _, m := range ratioMetrics() {
 			table.Head = append(table.Head, fmt.Sprintf("%s: %s", other, shortName(m)))
 		}
 	}
-	figures := make([]paper.Figure, len(compared()))
-	for i, m := range compared() {
+	figures := make([]paper.Figure, len(ratioMetrics()))
+	for i, m := range ratioMetrics() {
 		figures[i] = paper.Figure{
 			Name: fmt.Sprintf("ratio-%d", i+1), Title: "Ratio of " + shortName(m), LogX: true,
-			X: "how many times better Tribune is", Caption: "Points on the right of the line are better for Tribune.",
+			X: "how many times better Tribune is", Caption: "Points to the right of the line are better for Tribune.",
 		}
 		for k, other := range s.competitors() {
 			figures[i].Lines = append(figures[i].Lines, paper.Line{Name: "compared with " + s.withVersion(other), Colour: k})
 		}
 	}
 	for _, op := range s.selectedOperations() {
-		for _, servers := range sizes() {
+		for _, servers := range clusterSizes() {
 			row := []string{string(op), fmt.Sprint(servers)}
 			for k, other := range s.competitors() {
-				for i, m := range compared() {
+				for i, m := range ratioMetrics() {
 					r, ok := s.results.ratio(key{base, servers, op, m}, other)
 					if !ok {
 						row = append(row, "")
@@ -144,7 +145,7 @@ func (s *study) comparison() paper.Section {
 }
 
 func shortName(m metric) string {
-	return map[metric]string{rate: "throughput", cpuTime: "processor time", median: "latency"}[m]
+	return map[metric]string{throughput: "throughput", cpuTime: "processor time", median: "latency"}[m]
 }
 
 // values returns the section with the measurements for one cluster size.
@@ -161,11 +162,13 @@ func (s *study) values(servers int) paper.Section {
 	for _, op := range s.selectedOperations() {
 		for _, sys := range s.systems {
 			value := func(m metric) float64 { return s.results.median(key{sys.name(), servers, op, m}) }
-			if len(s.results[key{sys.name(), servers, op, rate}]) == 0 {
+			if len(s.results[key{sys.name(), servers, op, throughput}]) == 0 {
 				continue
 			}
-			row := []string{string(op), sys.name(), fmt.Sprintf("%.0f", value(rate)), fmt.Sprintf("%.0f", value(cpuTime)*1e6)}
-			for _, m := range []metric{median, p90, p99, busyMedian, busyP99} {
+			row := []string{
+				string(op), sys.name(), fmt.Sprintf("%.0f", value(throughput)), fmt.Sprintf("%.0f", value(cpuTime)*1e6),
+			}
+			for _, m := range []metric{median, p90, p99, concurrentMedian, concurrentP99} {
 				row = append(row, fmt.Sprintf("%.3g", value(m)*1e3))
 			}
 			t.Rows = append(t.Rows, row)
@@ -176,13 +179,13 @@ func (s *study) values(servers int) paper.Section {
 
 func (s *study) memory() paper.Section {
 	t := paper.Table{
-		Name: "memory", Title: "Resident memory of all servers (MiB)", Head: []string{"servers", "system", "with the data",
-			"peak under load"},
+		Name: "memory", Title: "Resident memory of all servers (MiB)",
+		Head: []string{"servers", "system", "with the data loaded", "peak under load"},
 		Note: fmt.Sprintf("The data are %d keys with values of %d bytes, and %d service instances. Pages of "+
 			"mapped files count.",
 			keys, valueSize, services*instances),
 	}
-	for _, servers := range sizes() {
+	for _, servers := range clusterSizes() {
 		for _, sys := range s.systems {
 			row := []string{fmt.Sprint(servers), sys.name()}
 			for _, m := range []metric{memory, peakMemory} {
@@ -198,12 +201,12 @@ func (s *study) method() paper.Section {
 	t := paper.Table{Name: "setting", Title: "Setup", Head: []string{"", ""}}
 	for i, sys := range s.systems {
 		t.Rows = append(t.Rows, []string{sys.name(), fmt.Sprintf("%s; %.0f requests failed", s.versions[i],
-			s.failed(sys.name()))})
+			s.failedRequests(sys.name()))})
 	}
 	t.Rows = append(t.Rows,
-		[]string{"machine", machine()},
+		[]string{"machine", describeCPU()},
 		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
-		[]string{"fsync", s.disk.Round(time.Microsecond).String()},
+		[]string{"fsync", s.fsyncLatency.Round(time.Microsecond).String()},
 		[]string{"ACLs, TLS and gossip encryption", map[bool]string{false: "off", true: "on"}[s.protect]},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
 		[]string{"confidence level of the intervals", fmt.Sprintf("%.0f %%", 100*coverage(s.rounds))},
@@ -212,16 +215,16 @@ func (s *study) method() paper.Section {
 		Name: "method", Title: "Method",
 		Method: []string{
 			"Each system runs alone, as processes on loopback addresses with new data on the same disk. A round measures one " +
-				"cluster of each system after the other; a ratio compares the values of one round. Each server " +
+				"cluster of each system in turn; a ratio compares the values of one round. Each server " +
 				"writes its log with fsync before it responds.",
 			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client has one "+
 				"connection and sends its next request after the response. The clients of a cluster use its servers in "+
 				"turn, so that followers forward some of the requests.", s.duration),
-			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a key with a " +
-				"lease, which takes two writes, and a service query reads the keys of a service. Tribune and Consul also look up " +
-				"the node and the checks of each instance, and respond in JSON. A stale read is a serializable one in etcd, a " +
-				"consistent read a linearizable one.",
-			"Both Tribune and Consul write a registration with an agent to the catalog before they respond.",
+			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a " +
+				"key with a lease, which takes two writes, and a service query reads the keys of a service. Tribune and " +
+				"Consul also look up the node and the checks of each instance, and respond in JSON. A stale read is a " +
+				"serializable one in etcd, a consistent read a linearizable one.",
+			"When a service is registered with an agent, both Tribune and Consul write it to the catalog before they respond.",
 		},
 		Tables: []paper.Table{t},
 		Limits: []string{
@@ -232,7 +235,7 @@ func (s *study) method() paper.Section {
 	}
 }
 
-func (s *study) failed(system string) (sum float64) {
+func (s *study) failedRequests(system string) (sum float64) {
 	for k, values := range s.results {
 		if k.system == system && k.metric == failures {
 			sum += floats.Sum(values)

@@ -14,21 +14,21 @@ type metric string
 
 // The metrics. Times are in seconds.
 const (
-	rate          metric = "requests per second, 16 clients"
-	cpuTime       metric = "processor time of all servers per request"
-	median        metric = "median latency, 1 client"
-	p90           metric = "90th percentile, 1 client"
-	p99           metric = "99th percentile, 1 client"
-	busyMedian    metric = "median latency, 16 clients"
-	busyP99       metric = "99th percentile, 16 clients"
-	failures      metric = "failed requests"
-	backgroundCPU metric = "cores used by other programs"
+	throughput       metric = "requests per second, 16 clients"
+	cpuTime          metric = "processor time of all servers per request"
+	median           metric = "median latency, 1 client"
+	p90              metric = "90th percentile, 1 client"
+	p99              metric = "99th percentile, 1 client"
+	concurrentMedian metric = "median latency, 16 clients"
+	concurrentP99    metric = "99th percentile, 16 clients"
+	failures         metric = "failed requests"
+	backgroundCPU    metric = "cores used by other programs"
 
-	memory     metric = "memory with the data"
+	memory     metric = "memory after loading the data"
 	peakMemory metric = "peak memory under load"
 )
 
-// key names a measured value. Metrics of a cluster have no operation.
+// key identifies a measured value. Metrics of a cluster have no operation.
 type key struct {
 	system  string
 	servers int
@@ -55,7 +55,7 @@ func medianOfSorted(sorted []float64) float64 {
 type ratio struct{ median, low, high float64 }
 
 // ratio compares k with the same value of another system. It pairs the values by round, since the
-// background load of the machine changes between rounds.
+// background load of the machine changes between rounds. It returns false if values are missing or zero.
 func (r results) ratio(k key, other string) (ratio, bool) {
 	otherKey := k
 	otherKey.system = other
@@ -65,7 +65,7 @@ func (r results) ratio(k key, other string) (ratio, bool) {
 	}
 	var ratios []float64
 	for i := range ours {
-		if k.metric == rate {
+		if k.metric == throughput {
 			ratios = append(ratios, ours[i]/theirs[i])
 		} else {
 			ratios = append(ratios, theirs[i]/ours[i])
@@ -85,9 +85,9 @@ const confidence = .95
 // trimCount returns how many of the sorted values at each end lie outside the median's confidence
 // interval. Each value is below the median with probability 1/2, for any distribution.
 func trimCount(values int) int {
-	below := distuv.Binomial{N: float64(values), P: .5}
+	binomial := distuv.Binomial{N: float64(values), P: .5}
 	k := 0
-	for 2*below.CDF(float64(k)) <= 1-confidence {
+	for 2*binomial.CDF(float64(k)) <= 1-confidence {
 		k++
 	}
 	return max(k-1, 0)

@@ -20,16 +20,16 @@ import (
 // study measures all systems in turn, several times.
 type study struct {
 	options
-	dir      string // parent directory of the servers' data
-	systems  []system
-	versions []string      // versions[i] is the version of systems[i]
-	missing  []string      // sentences about systems that were not measured
-	disk     time.Duration // median latency of fsync
-	results  results
+	dir          string // parent directory of the servers' data
+	systems      []system
+	versions     []string      // versions[i] is the version of systems[i]
+	missing      []string      // sentences about systems that were not measured
+	fsyncLatency time.Duration // median latency of fsync
+	results      results
 }
 
-// sizes returns the numbers of servers.
-func sizes() []int { return []int{1, 3} }
+// clusterSizes returns the numbers of servers to measure with.
+func clusterSizes() []int { return []int{1, 3} }
 
 // selectedOperations returns the operations to measure.
 func (s *study) selectedOperations() []operation {
@@ -40,9 +40,9 @@ func (s *study) selectedOperations() []operation {
 
 func (s *study) run(ctx context.Context, line *progress.Line) error {
 	defer line.Clear()
-	started, done, total := time.Now(), 0, s.rounds*len(sizes())*len(s.systems)
+	started, done, total := time.Now(), 0, s.rounds*len(clusterSizes())*len(s.systems)
 	for round := range s.rounds {
-		for _, servers := range sizes() {
+		for _, servers := range clusterSizes() {
 			for i := range s.systems {
 				sys := s.systems[(i+round)%len(s.systems)] // rotate the order in each round
 				if err := s.measure(ctx, sys, servers); err != nil {
@@ -92,11 +92,11 @@ func (s *study) measure(ctx context.Context, sys system, servers int) (err error
 		if l.clients[0].requests[op] == nil {
 			continue
 		}
-		found, err := l.measure(ctx, op, s.duration)
+		metrics, err := l.measure(ctx, op, s.duration)
 		if err != nil {
 			return err
 		}
-		for m, value := range found {
+		for m, value := range metrics {
 			record(op, m, value)
 		}
 	}
@@ -106,7 +106,7 @@ func (s *study) measure(ctx context.Context, sys system, servers int) (err error
 	return err
 }
 
-// syncTime measures the median time of a small write to an allocated file and its fsync.
+// syncTime measures the median time of a small write to a preallocated file and its fsync.
 func syncTime(dir string) (time.Duration, error) {
 	const size, entry, count = 1 << 20, 512, 200
 	f, err := os.Create(filepath.Join(dir, "fsync"))
@@ -130,8 +130,8 @@ func syncTime(dir string) (time.Duration, error) {
 	return durations[count/2], nil
 }
 
-// machine describes the processor.
-func machine() string {
+// describeCPU returns the number of cores and the processor's model.
+func describeCPU() string {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {
 		return "unknown"
@@ -143,7 +143,7 @@ func machine() string {
 	return fmt.Sprintf("%d cores, %s", len(cores), cores[0].ModelName)
 }
 
-// busySeconds is the processor time that the whole machine has spent.
+// busySeconds returns the processor time that the whole machine has spent.
 func busySeconds() (float64, error) {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {

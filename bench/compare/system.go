@@ -55,7 +55,7 @@ type system interface {
 	// command returns the command line of one server of a cluster.
 	command(cluster []server, i int) []string
 	// connect returns a new client.
-	connect(to server) (client, error)
+	connect(srv server) (client, error)
 }
 
 // server is the location of a server: an address with free ports, and a folder for its data.

@@ -9,7 +9,8 @@ import (
 )
 
 // TestNoMutablePackageState checks the packages that all simulated agents of one process share. They must have no init
-// functions, and their package-level variables must be initialized in their declaration and never assigned to.
+// functions, and their package-level variables must be initialized in their declaration (or by go:embed) and never
+// assigned to.
 func TestNoMutablePackageState(t *testing.T) {
 	fset, packages := parseModule(t)
 	for pkg, files := range packages {
@@ -28,7 +29,7 @@ func TestNoMutablePackageState(t *testing.T) {
 				}
 				for _, spec := range vars.Specs {
 					v := spec.(*ast.ValueSpec)
-					if v.Values == nil && !embeds(vars.Doc) && !embeds(v.Doc) {
+					if v.Values == nil && !hasEmbedDirective(vars.Doc) && !hasEmbedDirective(v.Doc) {
 						t.Errorf("%v: package-level variable %s has no initializer, want one", fset.Position(v.Pos()), v.Names[0])
 					}
 					for _, name := range v.Names {
@@ -39,7 +40,7 @@ func TestNoMutablePackageState(t *testing.T) {
 		}
 		delete(globals, "_")
 		for _, f := range files {
-			for _, id := range assigned(f) {
+			for _, id := range assignedIdents(f) {
 				// The parser resolves only the names that are declared in the same file.
 				if v := globals[id.Name]; v != nil && (id.Obj == nil || id.Obj.Decl == v) {
 					t.Errorf("%v: assignment to package-level variable %s, want it to stay constant", fset.Position(id.Pos()), id)
@@ -49,14 +50,14 @@ func TestNoMutablePackageState(t *testing.T) {
 	}
 }
 
-func embeds(doc *ast.CommentGroup) bool {
+func hasEmbedDirective(doc *ast.CommentGroup) bool {
 	return doc != nil && slices.ContainsFunc(doc.List, func(c *ast.Comment) bool {
 		return strings.HasPrefix(c.Text, "//go:embed ")
 	})
 }
 
-// assigned returns the first identifier of each assignment's target: a, for a.b[c] = d.
-func assigned(f *ast.File) (ids []*ast.Ident) {
+// assignedIdents returns the leftmost identifier of each assignment's target, such as a in a.b[c] = d.
+func assignedIdents(f *ast.File) (ids []*ast.Ident) {
 	add := func(targets ...ast.Expr) {
 		for _, target := range targets {
 			for n := range ast.Preorder(target) {

@@ -1,4 +1,4 @@
-// Package campaignflags defines the options that simctl campaign checks and passes on to simctl-campaign.
+// Package campaignflags defines the options that simctl campaign validates and passes to simctl-campaign.
 package campaignflags
 
 import (
@@ -42,10 +42,11 @@ func (o *Options) Define(f *flag.FlagSet) {
 		"and findings")
 
 	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after this time (default: when interrupted)")
-	f.Uint64Var(&o.Cases, "cases", 0, "end the search when the campaign has `N` cases in all")
-	f.IntVar(&o.Findings, "findings", 0, "end the search when the campaign has `N` findings in all")
+	f.Uint64Var(&o.Cases, "cases", 0, "end the search when the campaign has `N` cases in total")
+	f.IntVar(&o.Findings, "findings", 0, "end the search when the campaign has `N` findings in total")
 	f.DurationVar(&o.Shrink, "shrink", 5*time.Minute, "`TIME` to shrink each finding; 0: do not shrink")
-	f.DurationVar(&o.Lease, "lease", 30*time.Second, "`TIME` after which the cases of an unresponsive worker are reassigned")
+	f.DurationVar(&o.Lease, "lease", 30*time.Second,
+		"`TIME` after which the cases of an unresponsive worker are reassigned")
 	// GOMAXPROCS respects the processor limit of a container.
 	f.IntVar(&o.Parallel, "parallel", runtime.GOMAXPROCS(0), "`N` parallel runs in this process; 0: only coordinate")
 
@@ -92,21 +93,21 @@ func (o *Options) Check(f *flag.FlagSet) error {
 	if _, _, err := net.SplitHostPort(o.HTTP); o.HTTP != "" && err != nil {
 		return fmt.Errorf("-http %q: give a host and a port, such as 127.0.0.1:8080", o.HTTP)
 	}
-	coordinating := []string{"renew", "cases", "findings", "shrink", "lease", "http", "replicas"}
+	coordinatorFlags := []string{"renew", "cases", "findings", "shrink", "lease", "http", "replicas"}
 	var err error
 	for _, rule := range []struct {
-		applies bool
-		when    string
-		unused  []string
+		applies   bool
+		condition string
+		unused    []string
 	}{
-		{o.Join, "with -join", append([]string{"results", "report", "junit"}, coordinating...)},
-		{o.Results, "with -results", append([]string{"for", "parallel"}, coordinating...)},
+		{o.Join, "with -join", append([]string{"results", "report", "junit"}, coordinatorFlags...)},
+		{o.Results, "with -results", append([]string{"for", "parallel"}, coordinatorFlags...)},
 		{o.URL != "", "with -url", []string{"data", "port"}},
 		{o.URL == "", "without -url", []string{"creds", "tls-ca", "tls-cert", "tls-key", "replicas"}},
 	} {
 		f.Visit(func(given *flag.Flag) {
 			if err == nil && rule.applies && slices.Contains(rule.unused, given.Name) {
-				err = fmt.Errorf("-%s has no effect %s", given.Name, rule.when)
+				err = fmt.Errorf("-%s has no effect %s", given.Name, rule.condition)
 			}
 		})
 	}

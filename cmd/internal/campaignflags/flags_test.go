@@ -12,7 +12,7 @@ func parse(t *testing.T, args []string) (*Options, *flag.FlagSet) {
 	t.Helper()
 	o, f := new(Options), flag.NewFlagSet("", flag.ContinueOnError)
 	o.Define(f)
-	f.String("mutant", "", "")
+	f.String("mutant", "", "") // a flag that Define does not add
 	if err := f.Parse(args); err != nil {
 		t.Fatal(err)
 	}
