@@ -20,18 +20,18 @@ const (
 func (s *Server) leadACLs(ctx context.Context) {
 	for s.config.ACL.Enabled && ctx.Err() == nil {
 		restored := s.fsm.Store().Abandoned()
-		current, cancel := context.WithCancel(ctx)
-		var work sync.WaitGroup
-		work.Go(func() { s.maintainACLs(current) })
+		workCtx, cancel := context.WithCancel(ctx)
+		var wg sync.WaitGroup
+		wg.Go(func() { s.maintainACLs(workCtx) })
 		if s.secondary() {
-			work.Go(func() { s.acl.replicator.Run(current) })
+			wg.Go(func() { s.acl.replicator.Run(workCtx) })
 		}
 		select {
 		case <-ctx.Done():
 		case <-restored:
 		}
 		cancel()
-		work.Wait()
+		wg.Wait()
 	}
 }
 
@@ -40,15 +40,15 @@ func (s *Server) leadACLs(ctx context.Context) {
 func (s *Server) maintainACLs(ctx context.Context) {
 	tick := time.NewTicker(aclMaintenanceInterval)
 	defer tick.Stop()
-	logged := ""
+	lastLogged := ""
 	for {
 		err := s.activateACLs(ctx)
 		if err == nil {
 			expired := aclstate.Expired(s.fsm.Store().Read(), time.Now(), s.secondary(), maxExpiredBatch)
 			err = s.commitACLBatch(ctx, aclstate.Batch{DeleteTokens: expired})
 		}
-		if err != nil && ctx.Err() == nil && err.Error() != logged {
-			logged = err.Error()
+		if err != nil && ctx.Err() == nil && err.Error() != lastLogged {
+			lastLogged = err.Error()
 			s.log.Warn("could not update the ACL system, retrying", "error", err)
 		}
 		select {

@@ -17,13 +17,13 @@ import (
 // and may even run a release that would panic on an ACL command. So the log gets its first ACL
 // command, and the cluster its first token, only when all servers enforce ACLs.
 
-// The gossip tags of servers.
+// The gossip tags by which a server announces its ACL support.
 const (
 	tagEnforcesACLs = "acls"   // "1" or "0", as in Consul
 	tagSupportsACLs = "ft_acl" // "1" if the server can apply ACL commands
 )
 
-func (c ACLConfig) announce(tags map[string]string) {
+func (c ACLConfig) addTags(tags map[string]string) {
 	tags[tagSupportsACLs], tags[tagEnforcesACLs] = "1", "0"
 	if c.Enabled {
 		tags[tagEnforcesACLs] = "1"

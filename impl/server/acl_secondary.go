@@ -96,13 +96,13 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 	ctx, cancel = context.WithTimeout(ctx, replicaWait)
 	defer cancel()
 	for ctx.Err() == nil {
-		tx, arrival := s.fsm.Store().Read(), store.WatchSet{}
-		if aclstate.BySecret(tx, arrival, secret) != nil {
+		tx, tokenWatch := s.fsm.Store().Read(), store.WatchSet{}
+		if aclstate.BySecret(tx, tokenWatch, secret) != nil {
 			p, err := storedPrincipal(aclstate.Resolve(tx, ws, s.acl.realm, secret))
 			p.awaited = tx
 			return p, err
 		}
-		_ = s.fsm.Store().Wait(ctx, arrival) // fails only when ctx ends, which ends the loop
+		_ = s.fsm.Store().Wait(ctx, tokenWatch) // fails only when ctx ends, which ends the loop
 	}
 	// Replication is stuck, and this may be the token that is needed to repair it.
 	rights, err := acl.Compile(s.acl.realm, id)

@@ -15,14 +15,14 @@ import (
 // connection, even before gossip has started.
 //
 // A server ID belongs to one address. If live servers at two addresses have the same ID, one of
-// them runs on a copy of the other's data directory: a cloned machine, or a backup in the wrong
-// place. Both servers could vote under that ID with different logs, so the book keeps the address that it saw first.
+// them runs on a copy of the other's data directory: a cloned machine, or a backup restored on the wrong
+// one. Both servers could vote under that ID with different logs, so the book keeps the address that it saw first.
 type addressBook struct {
 	log *slog.Logger
 
 	mu     sync.Mutex
 	byID   map[string]addressEntry
-	copies map[string]bool // duplicates that have been logged, keyed by address+ID
+	logged map[string]bool // duplicates that have been logged, keyed by address+ID
 }
 
 // addressEntry is the address and state of a server.
@@ -32,7 +32,7 @@ type addressEntry struct {
 	legacy  bool // runs release 0.1.0
 }
 
-// init adds the addresses from the raft group.
+// init resets the book to the addresses in the raft group.
 func (b *addressBook) init(group []consensus.Server) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -66,13 +66,13 @@ func (b *addressBook) update(servers []gossip.Server) []gossip.Server {
 
 // logDuplicate logs a server with a duplicate ID, once per ID and address.
 func (b *addressBook) logDuplicate(id, address string) {
-	if b.copies[address+id] {
+	if b.logged[address+id] {
 		return
 	}
-	if b.copies == nil {
-		b.copies = map[string]bool{}
+	if b.logged == nil {
+		b.logged = map[string]bool{}
 	}
-	b.copies[address+id] = true
+	b.logged[address+id] = true
 	b.log.Error("two servers have the same node ID; the second is refused. If it has moved, it is accepted in a "+
 		"few seconds. If it runs on a copy of the other's data directory, stop it and start it with an empty one",
 		"id", id, "server", b.byID[id].address, "refused", address)

@@ -19,7 +19,7 @@ import (
 // never uses certificates has no private key to protect.
 func (s *Server) caRoots(ctx context.Context, c *call, _ api.QueryOptions) (api.CARootsResponse, error) {
 	if c.ended != nil {
-		if _, err := s.signer(ctx); err != nil {
+		if _, err := s.signingRoot(ctx); err != nil {
 			return api.CARootsResponse{}, err
 		}
 	}
@@ -64,7 +64,7 @@ func (s *Server) caSign(ctx context.Context, _ *call, r api.CASignRequest) (api.
 	if r.Service == "" {
 		return api.CASignResponse{}, fault.New(fault.Invalid, "Missing service name")
 	}
-	root, err := s.signer(ctx)
+	root, err := s.signingRoot(ctx)
 	if err != nil {
 		return api.CASignResponse{}, err
 	}
@@ -80,9 +80,9 @@ func (s *Server) caSign(ctx context.Context, _ *call, r api.CASignRequest) (api.
 	return api.CASignResponse{Cert: cert, RootID: pki.Fingerprint(c), Index: s.fsm.StateIndex(s.Raft().Status().Applied)}, nil
 }
 
-// signer returns the signing root. If there is none, or if it would expire before a new
-// certificate, signer creates a new one; this server must be the leader.
-func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
+// signingRoot returns the signing root. If there is none, or if it would expire before a new
+// certificate, signingRoot creates a new one; this server must be the leader.
+func (s *Server) signingRoot(ctx context.Context) (api.CAKey, error) {
 	all, _, err := authority.Read(s.fsm.Store().Read(), nil)
 	if err != nil {
 		return api.CAKey{}, err
@@ -113,8 +113,8 @@ func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
 	return authority.Active(all), err
 }
 
-// checkCertificateSupport returns an error while a server runs a different release than this one: that
-// release might panic on a root certificate in the log.
+// checkCertificateSupport returns an error while a server that has not left runs a different release than
+// this one: that release might panic on a root certificate in the log.
 func (s *Server) checkCertificateSupport() error {
 	for _, m := range s.pool.Members() {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft &&

@@ -67,7 +67,8 @@ type principal struct {
 	awaited *store.Txn
 }
 
-// errUnknownHere sends a stale read to the leader, which may have created the token just now.
+// errUnknownHere means that this server does not know the token of a stale read. The read is then forwarded
+// to the leader, which may have just created the token.
 var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooStale)
 
 // authorize resolves the token of c in the state of tx, and checks the right that c needs. It adds
@@ -83,9 +84,9 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 		if c.Query == nil || c.Query.MinQueryIndex == 0 {
 			ws = nil // nothing will wait
 		}
-		known := c.stored != nil // if the token is gone now, this server has applied its deletion
+		wasStored := c.stored != nil // if the token is gone now, this server has applied its deletion
 		c.principal, err = s.resolve(ctx, tx, ws, c.endpoint.secret(tx, c))
-		if acl.IsNotFound(err) && c.ended == nil && !known {
+		if acl.IsNotFound(err) && c.ended == nil && !wasStored {
 			err = errUnknownHere
 		}
 	}
@@ -165,9 +166,9 @@ func (s *Server) resolveAnywhere(ctx context.Context, secret string) (*acl.Autho
 // an error only if ctx ends.
 func (s *Server) awaitChange(ctx context.Context, c *call, ws store.WatchSet) error {
 	if !c.recheck.IsZero() {
-		due, cancel := context.WithDeadline(context.Background(), c.recheck)
+		recheckCtx, cancel := context.WithDeadline(context.Background(), c.recheck)
 		defer cancel()
-		ws.Add(due.Done())
+		ws.Add(recheckCtx.Done())
 	}
 	return s.fsm.Store().Wait(ctx, ws)
 }
@@ -179,7 +180,7 @@ func (s *Server) commitAs(ctx context.Context, c *call, t fsm.Type, req any) (ui
 		r.AsWriteOptions().Token = ""
 	}
 	if c.stored == nil {
-		return s.commit(ctx, t, req) // this datacenter's log does not store the token
+		return s.commit(ctx, t, req) // there is no token in the replicated state to check
 	}
 	command, err := s.fsm.Encode(t, req)
 	if err != nil {

@@ -14,7 +14,7 @@ func TestReadWithoutIndexDoesNotBlock(t *testing.T) {
 		w.leader()
 		w.mustPut(1, "key", "v")
 		for _, key := range []string{"key", "absent"} {
-			r := w.wait(1, key, api.QueryOptions{MaxQueryTime: time.Hour})
+			r := w.startRead(1, key, api.QueryOptions{MaxQueryTime: time.Hour})
 			<-r.done
 			if r.err != nil || r.took != 0 {
 				t.Errorf("read of %s = %+v, want immediate success", key, r)
@@ -23,14 +23,14 @@ func TestReadWithoutIndexDoesNotBlock(t *testing.T) {
 	})
 }
 
-// A client may have an index greater than the server's, since the cluster was restored or rebuilt.
+// A client may have an index greater than the server's if the cluster was restored or rebuilt.
 // It gets the lower index when its wait expires.
 func TestIndexAheadOfStore(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
 		index := w.mustPut(1, "key", "v")
-		r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index + 1000, MaxQueryTime: 10 * time.Second})
+		r := w.startRead(1, "key", api.QueryOptions{MinQueryIndex: index + 1000, MaxQueryTime: 10 * time.Second})
 		time.Sleep(time.Second)
 		changed := w.mustPut(1, "key", "w")
 		<-r.done
@@ -41,20 +41,22 @@ func TestIndexAheadOfStore(t *testing.T) {
 }
 
 // A client that has seen a key on one server queries a lagging server, which then applies the key's
-// creation and deletion together. The blocking query must return.
+// creation and deletion together. The blocking query must return. A single server plays the lagging one: the
+// query has a future index, and one transaction creates and deletes the key.
 func TestDeletionReachesClientOfLaggingServer(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
 		index := w.mustPut(1, "other", "v")
-		r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index + 1, MaxQueryTime: time.Minute})
+		r := w.startRead(1, "key", api.QueryOptions{MinQueryIndex: index + 1, MaxQueryTime: time.Minute})
 		time.Sleep(time.Second)
 		// Use up the next index.
-		if _, err := w.at(1).Register(w.Context(), api.RegisterRequest{Node: "n", Address: "10.0.0.1"}); err != nil {
+		if _, err := w.server(1).Register(w.Context(),
+			api.RegisterRequest{Node: "n", Address: "10.0.0.1"}); err != nil {
 			w.Fatal(err)
 		}
 		kv := func(verb string) api.TxnOp { return api.TxnOp{KV: &api.TxnKVOp{Verb: verb, Key: "key"}} }
-		if _, err := w.at(1).TxnApply(w.Context(),
+		if _, err := w.server(1).TxnApply(w.Context(),
 			api.TxnRequest{Ops: []api.TxnOp{kv(api.TxnSet), kv(api.TxnDelete)}}); err != nil {
 			w.Fatal(err)
 		}
@@ -83,19 +85,21 @@ func TestUnknownDatacenter(t *testing.T) {
 func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 	reads := map[string]func(*world, api.QueryOptions) (uint64, error){
 		"a service": func(w *world, o api.QueryOptions) (uint64, error) {
-			resp, err := w.at(1).HealthOfService(w.Context(), api.CatalogRequest{Service: "awaited", QueryOptions: o})
+			resp, err := w.server(1).HealthOfService(w.Context(),
+				api.CatalogRequest{Service: "awaited", QueryOptions: o})
 			return resp.Index, err
 		},
 		"a node": func(w *world, o api.QueryOptions) (uint64, error) {
-			resp, err := w.at(1).NodeServices(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
+			resp, err := w.server(1).NodeServices(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
 			return resp.Index, err
 		},
 		"the checks of a node": func(w *world, o api.QueryOptions) (uint64, error) {
-			resp, err := w.at(1).NodeChecks(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
+			resp, err := w.server(1).NodeChecks(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
 			return resp.Index, err
 		},
 		"a coordinate": func(w *world, o api.QueryOptions) (uint64, error) {
-			resp, err := w.at(1).CoordinateNode(w.Context(), api.CoordinateRequest{Node: "awaited", QueryOptions: o})
+			resp, err := w.server(1).CoordinateNode(w.Context(),
+				api.CoordinateRequest{Node: "awaited", QueryOptions: o})
 			return resp.Index, err
 		},
 	}
@@ -105,27 +109,27 @@ func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 				w.start(1)
 				w.leader()
 				w.waitForNode(1, "s1")
-				change := func(name string) {
+				addNode := func(name string) {
 					r := api.RegisterRequest{Node: name, Address: "192.0.2.1", Service: &api.NodeService{Service: name},
 						Check: &api.HealthCheck{Name: "c"}}
-					_, err := w.at(1).Register(w.Context(), r)
+					_, err := w.server(1).Register(w.Context(), r)
 					if err == nil {
-						_, err = w.at(1).CoordinateUpdate(w.Context(), at(name, 1))
+						_, err = w.server(1).CoordinateUpdate(w.Context(), coordinateAt(name, 1))
 					}
 					if err != nil {
 						w.Error(err)
 					}
 					time.Sleep(6 * time.Second) // until the coordinate is stored
 				}
-				change("first")
+				addNode("first")
 				index, err := read(w, api.QueryOptions{})
 				if err != nil {
 					w.Fatal(err)
 				}
 				for i := range 3 {
-					change(string(rune('a' + i)))
+					addNode(string(rune('a' + i)))
 					start := time.Now()
-					go change(string(rune('x' + i)))
+					go addNode(string(rune('x' + i)))
 					if index, err = read(w, api.QueryOptions{MinQueryIndex: index,
 						MaxQueryTime: 10 * time.Second}); err != nil || time.Since(start) < 10*time.Second {
 						w.Fatalf("blocking read %d returned after %v with error %v, want a timeout after 10s",
@@ -133,7 +137,7 @@ func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 					}
 				}
 				start := time.Now()
-				go change("awaited")
+				go addNode("awaited")
 				if _, err = read(w, api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}); err != nil ||
 					time.Since(start) > 10*time.Second {
 					w.Errorf("blocking read returned %v after the entry was added, with error %v; want success within 10s",

@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	statusTimeout          = 5 * time.Second
-	bootstrapRetryInterval = time.Second // pause between attempts
+	statusTimeout          = 5 * time.Second // timeout of a request for another server's group, term or log position
+	bootstrapRetryInterval = time.Second     // pause between attempts
 )
 
-// tryBootstrap creates the first raft group if it is time to. It reports whether the decision is
-// final: this server has a group, or must not create one.
+// tryBootstrap creates the first raft group if the expected servers are present. It reports whether the
+// decision is final: this server has a group, or must not create one.
 //
 // The algorithm is Consul's. Once the expected number of servers see each other, and all of them
 // report that they have no group, each writes the same first configuration. If one server already
@@ -25,7 +25,7 @@ func (s *Server) tryBootstrap() (done bool) {
 		return true
 	}
 	if servers, err := s.Raft().Servers(); err == nil && len(servers) > 0 {
-		return true // a leader has found this server
+		return true // a leader has added this server to its group
 	}
 	expect := s.config.BootstrapExpect
 	if s.config.Bootstrap {
@@ -57,9 +57,9 @@ func (s *Server) tryBootstrap() (done bool) {
 
 // initialVoters returns the members of the first group: the expected number of servers, with the
 // lowest IDs, so that all servers choose the same ones even if they see more. It also returns the
-// other live servers, which must be asked whether a group already exists. If a server has a different
-// bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores all
-// other servers.
+// other live servers, which must be asked whether a group already exists. If a live server has a different,
+// nonzero bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores
+// all other servers.
 func initialVoters(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,
 	conflict string) {
 	if expect == 1 {

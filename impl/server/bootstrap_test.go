@@ -8,8 +8,8 @@ import (
 	"tribune/impl/gossip"
 )
 
-// expecting returns the servers that text lists, such as "a b:failed", with bootstrap_expect set to expect.
-func expecting(expect int, text string) []gossip.Server {
+// parseServers returns the servers that text lists, such as "a b:failed", with bootstrap_expect set to expect.
+func parseServers(expect int, text string) []gossip.Server {
 	var servers []gossip.Server
 	for _, id := range strings.Fields(text) {
 		id, failed := strings.CutSuffix(id, ":failed")
@@ -30,20 +30,21 @@ func TestInitialVoters(t *testing.T) {
 		want     string
 		conflict string
 	}{
-		{"too few", expecting(3, "a b"), 3, "a b", ""},
-		{"enough", expecting(3, "c b a"), 3, "a b c", ""},
-		{"more than enough: all choose the same", expecting(3, "d b a c"), 3, "a b c", ""},
-		{"failed servers do not count", expecting(3, "a b:failed c"), 3, "a c", ""},
-		{"another value of bootstrap_expect", append(expecting(3, "a b"), expecting(5, "c")...), 3, "", "node-c"},
-		{"a server without bootstrap_expect counts", append(expecting(3, "a b"), expecting(0, "c")...), 3, "a b c", ""},
-		{"a single server, regardless of others", expecting(1, "b a"), 1, "a", ""},
+		{"too few", parseServers(3, "a b"), 3, "a b", ""},
+		{"enough", parseServers(3, "c b a"), 3, "a b c", ""},
+		{"more than enough: all choose the same", parseServers(3, "d b a c"), 3, "a b c", ""},
+		{"failed servers do not count", parseServers(3, "a b:failed c"), 3, "a c", ""},
+		{"another value of bootstrap_expect", append(parseServers(3, "a b"), parseServers(5, "c")...), 3, "", "node-c"},
+		{"a server without bootstrap_expect counts", append(parseServers(3, "a b"), parseServers(0, "c")...),
+			3, "a b c", ""},
+		{"a single server, regardless of others", parseServers(1, "b a"), 1, "a", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			group, others, conflict := initialVoters(c.seen, "a", c.expect)
 			var ids []string
 			for _, m := range group {
 				if !m.Voter || m.Address != m.ID {
-					t.Errorf("initial member = %+v, want a voter whose address equals its ID", m)
+					t.Errorf("initialVoters() has the member %+v, want a voter whose address equals its ID", m)
 				}
 				ids = append(ids, m.ID)
 			}
@@ -51,7 +52,7 @@ func TestInitialVoters(t *testing.T) {
 				t.Errorf("initialVoters() = group %q, conflict %q; want %q, %q", got, conflict, c.want, c.conflict)
 			}
 			if slices.ContainsFunc(others, func(s gossip.Server) bool { return s.ID == "a" }) {
-				t.Errorf("other servers = %v, want them without the server itself", others)
+				t.Errorf("other servers = %v, want a list without the server itself", others)
 			}
 		})
 	}

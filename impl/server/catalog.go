@@ -18,11 +18,11 @@ import (
 	"tribune/impl/store"
 )
 
-// errNoCheckID refuses a check without any identifier.
-const errNoCheckID = "Must provide a check ID or a name"
+// textNoCheckID is the error message for a check without any identifier.
+const textNoCheckID = "Must provide a check ID or a name"
 
-// errAnyAddress refuses a service with an unspecified address, such as 0.0.0.0.
-const errAnyAddress = "Invalid service address"
+// textUnspecifiedAddress is the error message for a service with an unspecified address, such as 0.0.0.0.
+const textUnspecifiedAddress = "Invalid service address"
 
 // prepareRegister validates a registration and sets its defaults. Its errors are of kind
 // fault.Internal, since Consul responds to them with status 500.
@@ -38,7 +38,7 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 		return fault.New(fault.Internal,
 			"Must provide service name (Service.Service) when adding a service")
 	case r.Service != nil && api.AnyAddress(r.Service.Address):
-		return fault.New(fault.Internal, errAnyAddress)
+		return fault.New(fault.Internal, textUnspecifiedAddress)
 	}
 	if err := checkNodeID(r.ID); err != nil {
 		return err
@@ -52,7 +52,7 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 		c := &checks[i]
 		c.CheckID = cmp.Or(c.CheckID, c.Name)
 		if c.CheckID == "" {
-			return fault.New(fault.Internal, errNoCheckID)
+			return fault.New(fault.Internal, textNoCheckID)
 		}
 	}
 	r.Checks = checks
@@ -121,7 +121,7 @@ func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogReques
 	return resp, err
 }
 
-// nodes lists nodes.
+// nodes lists the nodes that match r.NodeMeta and, if it is set, r.Address.
 func (s *Server) nodes(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.Node], error) {
 	return list(ctx, s, c, r, authz.NodeVisible, func(tx *store.Txn, ws store.WatchSet) (uint64, []api.Node, error) {
 		if r.Address != "" {
@@ -131,7 +131,7 @@ func (s *Server) nodes(ctx context.Context, c *call, r api.CatalogRequest) (api.
 	})
 }
 
-// services lists services by name.
+// services lists the names of the services, each with its tags.
 func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (api.ServicesResponse, error) {
 	keep, err := filter.By[api.CatalogService](r.Filter)
 	if err != nil {
@@ -198,7 +198,7 @@ func (s *Server) nodeChecks(ctx context.Context, c *call, r api.CatalogRequest) 
 	return list(ctx, s, c, r, authz.CheckVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			index, found, err := catalog.ChecksOfNode(tx, ws, r.Node)
-			return effective(tx, r, index, found, err)
+			return withEffectiveStatus(tx, r, index, found, err)
 		})
 }
 
@@ -207,7 +207,7 @@ func (s *Server) serviceChecks(ctx context.Context, c *call, r api.CatalogReques
 	return list(ctx, s, c, r, authz.CheckVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			index, found, err := catalog.ChecksOfService(tx, ws, r.Service, r.NodeMeta)
-			return effective(tx, r, index, found, err)
+			return withEffectiveStatus(tx, r, index, found, err)
 		})
 }
 
@@ -219,7 +219,7 @@ func (s *Server) checksInState(ctx context.Context, c *call, r api.CatalogReques
 				return catalog.ChecksInState(tx, ws, r.State, r.NodeMeta)
 			}
 			index, found, err := catalog.ChecksInState(tx, ws, api.HealthAny, r.NodeMeta)
-			index, found, err = effective(tx, r, index, found, err)
+			index, found, err = withEffectiveStatus(tx, r, index, found, err)
 			return index, slices.DeleteFunc(found, func(c api.HealthCheck) bool {
 				return r.State != api.HealthAny && c.Status != r.State
 			}), err
@@ -264,9 +264,9 @@ func dropPassingChecks(instances []api.CheckServiceNode) {
 	}
 }
 
-// effective returns the result of a read of checks, with their effective status if the request asks
-// for it. The index also covers changes of serfHealth.
-func effective(tx *store.Txn, r api.CatalogRequest, index uint64, found []api.HealthCheck,
+// withEffectiveStatus returns the result of a read of checks, with their effective status if the
+// request asks for it. The index is unchanged, since it already covers changes of serfHealth.
+func withEffectiveStatus(tx *store.Txn, r api.CatalogRequest, index uint64, found []api.HealthCheck,
 	err error) (uint64, []api.HealthCheck, error) {
 	if err == nil && r.Effective {
 		err = catalog.Effective(tx, found)

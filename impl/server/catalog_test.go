@@ -12,25 +12,24 @@ import (
 	"tribune/impl/server"
 )
 
-// state describes the members in a server's catalog: each node with its serfHealth, and its
-// services.
-func (w *world) state(i int) string {
+// catalog describes a server's catalog: one line for each node, with its address, checks and services.
+func (w *world) catalog(i int) string {
 	w.Helper()
-	nodes, err := w.at(i).Nodes(w.Context(), api.CatalogRequest{QueryOptions: stale()})
+	nodes, err := w.server(i).Nodes(w.Context(), api.CatalogRequest{QueryOptions: stale()})
 	if err != nil {
 		w.Fatal(err)
 	}
 	var lines []string
 	for _, n := range nodes.Items {
 		line := n.Node + "@" + n.Address
-		checks, err := w.at(i).NodeChecks(w.Context(), api.CatalogRequest{Node: n.Node, QueryOptions: stale()})
+		checks, err := w.server(i).NodeChecks(w.Context(), api.CatalogRequest{Node: n.Node, QueryOptions: stale()})
 		if err != nil {
 			w.Fatal(err)
 		}
 		for _, c := range checks.Items {
 			line += " " + c.CheckID + "=" + c.Status
 		}
-		services, err := w.at(i).NodeServices(w.Context(), api.CatalogRequest{Node: n.Node, QueryOptions: stale()})
+		services, err := w.server(i).NodeServices(w.Context(), api.CatalogRequest{Node: n.Node, QueryOptions: stale()})
 		if err != nil {
 			w.Fatal(err)
 		}
@@ -47,19 +46,19 @@ func (w *world) waitForCatalog(i int, want ...string) {
 	w.Helper()
 	var got string
 	for start := time.Now(); time.Since(start) < 2*time.Minute; time.Sleep(100 * time.Millisecond) {
-		if got = w.state(i); got == strings.Join(want, "\n") {
+		if got = w.catalog(i); got == strings.Join(want, "\n") {
 			return
 		}
 	}
 	w.Fatalf("the catalog of server %d is\n%s\nwant\n%s", i, got, strings.Join(want, "\n"))
 }
 
-// TestMembersInCatalog follows a server from its start to its removal, with a change of the leader
-// in between.
+// TestMembersInCatalog checks the catalog as servers join, the leader fails and returns, and a follower
+// leaves.
 func TestMembersInCatalog(t *testing.T) {
 	const alive, failed = " serfHealth=passing consul:8300", " serfHealth=critical consul:8300"
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
 		failing := w.leader()
 		w.close(failing)
@@ -78,7 +77,7 @@ func TestMembersInCatalog(t *testing.T) {
 		w.join(failing, other)
 		w.waitForCatalog(other, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
 		leaving := w.follower()
-		if err := w.at(leaving).Leave(w.Context()); err != nil {
+		if err := w.server(leaving).Leave(w.Context()); err != nil {
 			w.Fatal(err)
 		}
 		w.close(leaving)
@@ -95,7 +94,7 @@ func TestMembersInCatalog(t *testing.T) {
 // TestMemberWithNewIDKeepsName: a server returns with an empty disk before it is considered failed.
 func TestMemberWithNewIDKeepsName(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		const alive = " serfHealth=passing consul:8300"
 		w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
 		rebuilt := w.follower()
@@ -105,8 +104,9 @@ func TestMemberWithNewIDKeepsName(t *testing.T) {
 			c.DataDir = w.T.TempDir()
 		})
 		w.join(rebuilt, w.leader(rebuilt))
-		w.within(3*time.Minute, "the new ID in the catalog", func() bool {
-			resp, err := w.at(w.leader()).NodeServices(w.Context(), api.CatalogRequest{Node: fmt.Sprintf("s%d", rebuilt)})
+		w.waitFor(3*time.Minute, "the new ID in the catalog", func() bool {
+			resp, err := w.server(w.leader()).NodeServices(w.Context(),
+				api.CatalogRequest{Node: fmt.Sprintf("s%d", rebuilt)})
 			return err == nil && resp.Node != nil && resp.Node.ID == id(9) && len(resp.Services) == 1
 		})
 	})
@@ -118,10 +118,10 @@ func TestLeaveKeepsNodeWhoseNameDiffersInCase(t *testing.T) {
 	for name, nodeID := range map[string]string{"with its ID": id(3), "with another ID": id(9)} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 3, func(w *world) {
-				w.cluster(3)
+				w.startCluster(3)
 				const alive = " serfHealth=passing consul:8300"
 				w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
-				if err := w.at(3).Leave(w.Context()); err != nil {
+				if err := w.server(3).Leave(w.Context()); err != nil {
 					w.Fatal(err)
 				}
 				w.close(3)
@@ -132,9 +132,9 @@ func TestLeaveKeepsNodeWhoseNameDiffersInCase(t *testing.T) {
 				})
 				w.join(3, w.leader(3))
 				w.waitForCatalog(1, "S3@10.0.0.3"+alive, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive)
-				at := w.leader()
+				leader := w.leader()
 				web := api.RegisterRequest{Node: "S3", SkipNodeUpdate: true, Service: &api.NodeService{Service: "web", Port: 80}}
-				if _, err := w.at(at).Register(w.Context(), web); err != nil {
+				if _, err := w.server(leader).Register(w.Context(), web); err != nil {
 					w.Fatal(err)
 				}
 				time.Sleep(5 * time.Minute)
@@ -170,8 +170,8 @@ func TestAgentsWhoseNamesDifferInCase(t *testing.T) {
 
 func TestRegister(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		at := w.follower()
+		w.startCluster(3)
+		follower := w.follower()
 		web := api.RegisterRequest{Node: "ext", Address: "192.0.2.1", Service: &api.NodeService{Service: "web",
 			Port: 80}, Checks: []api.HealthCheck{{Name: "ping", Status: "passing", ServiceID: "web"}}}
 		for _, c := range []struct {
@@ -191,12 +191,12 @@ func TestRegister(t *testing.T) {
 			{"a custom status", api.RegisterRequest{Node: "x", Address: "a", Check: &api.HealthCheck{Name: "c",
 				Status: "fine"}}, ""},
 		} {
-			_, err := w.at(at).Register(w.Context(), c.r)
+			_, err := w.server(follower).Register(w.Context(), c.r)
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				w.Errorf("Register(%s) = %v, want %q", c.name, err, c.want)
 			}
 		}
-		found, err := w.at(at).HealthOfService(w.Context(), api.CatalogRequest{Service: "web", Passing: true,
+		found, err := w.server(follower).HealthOfService(w.Context(), api.CatalogRequest{Service: "web", Passing: true,
 			QueryOptions: consistent()})
 		if err != nil || len(found.Items) != 1 || found.Items[0].Node.Datacenter != "dc1" ||
 			found.Items[0].Checks[0].CheckID != "ping" {
@@ -204,20 +204,20 @@ func TestRegister(t *testing.T) {
 		}
 		o := consistent()
 		o.Filter = `Node.Address == "192.0.2.1" and Service.Port != 80`
-		if found, err := w.at(at).HealthOfService(w.Context(), api.CatalogRequest{Service: "web",
+		if found, err := w.server(follower).HealthOfService(w.Context(), api.CatalogRequest{Service: "web",
 			QueryOptions: o}); err != nil || len(found.Items) != 0 {
 			w.Errorf("HealthOfService() with a filter = %+v, %v; want none", found, err)
 		}
 		o.Filter = "nonsense ("
-		if _, err := w.at(at).HealthOfService(w.Context(), api.CatalogRequest{Service: "web",
+		if _, err := w.server(follower).HealthOfService(w.Context(), api.CatalogRequest{Service: "web",
 			QueryOptions: o}); err == nil || !strings.Contains(err.Error(), "Failed to create boolean expression evaluator") {
 			w.Errorf("HealthOfService() with an invalid filter = %v, want the parser's error", err)
 		}
-		if _, err := w.at(at).Deregister(w.Context(), api.DeregisterRequest{Node: "EXT"}); err != nil {
+		if _, err := w.server(follower).Deregister(w.Context(), api.DeregisterRequest{Node: "EXT"}); err != nil {
 			w.Error(err)
 		}
 		w.waitForEqualStates(1, 2, 3)
-		if s := w.state(at); strings.Contains(s, "ext@") {
+		if s := w.catalog(follower); strings.Contains(s, "ext@") {
 			w.Errorf("catalog after Deregister(EXT):\n%s\nwant no node ext", s)
 		}
 	})
@@ -226,8 +226,8 @@ func TestRegister(t *testing.T) {
 // TestBriefResponsesOmitPassingChecks queries each server, since a follower forwards some requests.
 func TestBriefResponsesOmitPassingChecks(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		s := w.at(1)
+		w.startCluster(3)
+		s := w.server(1)
 		if _, err := s.Register(w.Context(), api.RegisterRequest{Node: "a", Address: "192.0.2.1",
 			Service: &api.NodeService{Service: "web"}, Checks: []api.HealthCheck{
 				{CheckID: "one", Name: "one", Status: api.HealthPassing, ServiceID: "web"},
@@ -249,13 +249,13 @@ func TestBriefResponsesOmitPassingChecks(t *testing.T) {
 		}
 		for i := 1; i <= 3; i++ {
 			for brief, want := range map[bool]string{false: " one two", true: " two"} {
-				list, err := w.at(i).HealthOfService(w.Context(), api.CatalogRequest{Service: "web", Brief: brief,
+				list, err := w.server(i).HealthOfService(w.Context(), api.CatalogRequest{Service: "web", Brief: brief,
 					QueryOptions: consistent()})
 				if got := checks(list.Items); err != nil || got != want {
 					w.Errorf("HealthOfService() on server %d, brief %t: checks%s, %v; want%s", i, brief, got, err, want)
 				}
-				resp, err := w.at(i).QueryExecute(w.Context(), api.QueryExecuteRequest{QueryIDOrName: "q", Brief: brief,
-					QueryOptions: consistent()})
+				resp, err := w.server(i).QueryExecute(w.Context(),
+					api.QueryExecuteRequest{QueryIDOrName: "q", Brief: brief, QueryOptions: consistent()})
 				if got := checks(resp.Nodes); err != nil || got != want {
 					w.Errorf("QueryExecute() on server %d, brief %t: checks%s, %v; want%s", i, brief, got, err, want)
 				}
@@ -264,8 +264,8 @@ func TestBriefResponsesOmitPassingChecks(t *testing.T) {
 	})
 }
 
-// A new leader knows no members yet, and must not remove nodes from the catalog (scenario services,
-// seed 22).
+// A new leader may not know all members yet. It must not remove an unknown node from the catalog, and marks
+// it critical only after a grace period (found by services.yaml, seed 22).
 func TestNewLeaderKeepsUnknownNodes(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		s := w.start(1)

@@ -11,20 +11,20 @@ import (
 // stale reads to the leader at first. The values read must never decrease.
 func TestStaleReadsNeverGoBackAfterRestart(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		at := w.follower()
+		w.startCluster(3)
+		follower := w.follower()
 		leader := w.leader()
 		w.mustPut(leader, "n", "0000000")
-		w.close(at)
-		w.start(at)
-		w.join(at, leader)
+		w.close(follower)
+		w.start(follower)
+		w.join(follower, leader)
 		ctx, stop := context.WithCancel(w.Context())
-		written := make(chan error)
+		writeErr := make(chan error)
 		go func() {
-			defer close(written)
+			defer close(writeErr)
 			for i := 1; ctx.Err() == nil; i++ {
 				if _, err := w.put(context.Background(), leader, "n", fmt.Sprintf("%07d", i)); err != nil {
-					written <- err
+					writeErr <- err
 					return
 				}
 				time.Sleep(3 * time.Millisecond)
@@ -32,20 +32,20 @@ func TestStaleReadsNeverGoBackAfterRestart(t *testing.T) {
 		}()
 		last := ""
 		for range 1500 {
-			value, _, err := w.get(at, "n", stale())
+			value, _, err := w.get(follower, "n", stale())
 			if err != nil {
-				w.Errorf("stale get(%d, \"n\") = %v, want success", at, err)
+				w.Errorf("stale get(%d, \"n\") = %v, want success", follower, err)
 				break
 			}
 			if value < last {
-				w.Errorf("stale get(%d, \"n\") = %s, want at least the previous value %s", at, value, last)
+				w.Errorf("stale get(%d, \"n\") = %s, want at least the previous value %s", follower, value, last)
 				break
 			}
 			last = value
 			time.Sleep(time.Millisecond)
 		}
 		stop()
-		if err := <-written; err != nil {
+		if err := <-writeErr; err != nil {
 			w.Error(err)
 		}
 		if last < "0000100" {

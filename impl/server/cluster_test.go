@@ -17,10 +17,10 @@ import (
 	"tribune/impl/server"
 )
 
-// ids lists the raft group as known to a server: "1 2 3".
-func (w *world) ids(i int) string {
+// groupIDs lists the raft group as known to a server: "1 2 3".
+func (w *world) groupIDs(i int) string {
 	w.Helper()
-	servers, err := w.at(i).Raft().Servers()
+	servers, err := w.server(i).Raft().Servers()
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func (w *world) waitForGroup(i int, want string) {
 		if time.Since(start) > time.Minute {
 			w.Fatalf("server %d has the raft group %q, want %q", i, got, want)
 		}
-		got = w.ids(i)
+		got = w.groupIDs(i)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestBootstrapWaitsForExpectedServers(t *testing.T) {
 		w.start(2)
 		w.join(2, 1)
 		time.Sleep(time.Minute)
-		if got := w.ids(1) + w.ids(2); got != "" {
+		if got := w.groupIDs(1) + w.groupIDs(2); got != "" {
 			w.Errorf("raft group = %q, want none", got)
 		}
 		if _, err := w.put(w.Context(), 1, "key", "v"); fault.Of(err) != fault.NoLeader {
@@ -85,7 +85,7 @@ func TestBootstrapExpectMustAgree(t *testing.T) {
 		w.join(2, 1)
 		w.join(3, 1)
 		time.Sleep(time.Minute)
-		if got := w.ids(1) + w.ids(2) + w.ids(3); got != "" {
+		if got := w.groupIDs(1) + w.groupIDs(2) + w.groupIDs(3); got != "" {
 			w.Errorf("raft group = %q, want none", got)
 		}
 	})
@@ -95,7 +95,7 @@ func TestServerWithoutBootstrapExpect(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(2, func(c *server.Config) { c.BootstrapExpect = 0 })
 		time.Sleep(time.Minute)
-		if got := w.ids(2); got != "" {
+		if got := w.groupIDs(2); got != "" {
 			w.Errorf("raft group = %q, want none", got)
 		}
 		w.start(1, func(c *server.Config) { c.BootstrapExpect, c.Bootstrap = 0, true })
@@ -106,15 +106,15 @@ func TestServerWithoutBootstrapExpect(t *testing.T) {
 }
 
 func TestLeaveAndRejoin(t *testing.T) {
-	for _, who := range []string{"leader", "follower"} {
+	for _, role := range []string{"leader", "follower"} {
 		inWorld(t, 3, func(w *world) {
-			w.cluster(3)
+			w.startCluster(3)
 			leaver := w.leader()
-			if who == "follower" {
+			if role == "follower" {
 				leaver = w.follower()
 			}
 			w.mustPut(leaver, "key", "v")
-			if err := w.at(leaver).Leave(w.Context()); err != nil {
+			if err := w.server(leaver).Leave(w.Context()); err != nil {
 				w.Fatal(err)
 			}
 			w.close(leaver)
@@ -126,7 +126,7 @@ func TestLeaveAndRejoin(t *testing.T) {
 			}
 			w.start(leaver)
 			time.Sleep(20 * time.Second)
-			if got := w.ids(rest[0]); got != want {
+			if got := w.groupIDs(rest[0]); got != want {
 				w.Errorf("raft group = %q, want %q without the former server", got, want)
 			}
 			w.join(leaver, rest[0])
@@ -142,7 +142,7 @@ func TestLastServerLeaves(t *testing.T) {
 		w.start(1)
 		w.leader()
 		w.mustPut(1, "key", "v")
-		if err := w.at(1).Leave(w.Context()); err != nil {
+		if err := w.server(1).Leave(w.Context()); err != nil {
 			w.Error(err)
 		}
 		w.close(1)
@@ -154,10 +154,10 @@ func TestLastServerLeaves(t *testing.T) {
 
 func TestFailedServerIsReplaced(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.close(3)
 		time.Sleep(5 * time.Minute)
-		if got := w.ids(1); got != "1 2 3" {
+		if got := w.groupIDs(1); got != "1 2 3" {
 			w.Errorf("raft group = %q, want 1 2 3", got)
 		}
 		w.start(4)
@@ -167,15 +167,15 @@ func TestFailedServerIsReplaced(t *testing.T) {
 	})
 }
 
-func TestForceLeaveWithPrune(t *testing.T) {
+func TestForceLeaveRemovesServerFromGroup(t *testing.T) {
 	for _, prune := range []bool{false, true} {
 		inWorld(t, 3, func(w *world) {
-			w.cluster(3)
+			w.startCluster(3)
 			failed := w.follower()
 			w.close(failed)
 			time.Sleep(time.Minute)
 			leader := w.leader()
-			if err := w.at(leader).ForceLeave("s"+string(rune('0'+failed)), prune); err != nil {
+			if err := w.server(leader).ForceLeave("s"+string(rune('0'+failed)), prune); err != nil {
 				w.Fatal(err)
 			}
 			w.waitForGroup(leader, map[int]string{1: "2 3", 2: "1 3", 3: "1 2"}[failed])
@@ -183,13 +183,13 @@ func TestForceLeaveWithPrune(t *testing.T) {
 	}
 }
 
-func TestServerWithLostDiskGetsNewID(t *testing.T) {
+func TestServerWithLostDiskRejoinsWithNewID(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.mustPut(1, "key", "v")
 		lost := w.follower()
 		w.close(lost)
-		w.must(os.RemoveAll(w.disk(lost, "")))
+		w.must(os.RemoveAll(w.dataPath(lost, "")))
 		w.start(lost, func(c *server.Config) { c.NodeID = id(9) })
 		leader := w.leader()
 		w.join(lost, leader)
@@ -201,7 +201,7 @@ func TestServerWithLostDiskGetsNewID(t *testing.T) {
 
 func TestServerWithNewAddress(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.mustPut(1, "key", "v")
 		moved := w.follower()
 		w.close(moved)
@@ -211,8 +211,8 @@ func TestServerWithNewAddress(t *testing.T) {
 			c.NodeName = "s" + string(rune('0'+moved))
 			c.NodeID = id(moved)
 		})
-		w.within(3*time.Minute, "the new address", func() bool {
-			peers, err := w.at(w.leader()).RaftPeers(w.Context(), api.QueryOptions{})
+		w.waitFor(3*time.Minute, "the new address", func() bool {
+			peers, err := w.server(w.leader()).RaftPeers(w.Context(), api.QueryOptions{})
 			return err == nil && slices.Contains(peers, addr(7).String()+":8300") && len(peers) == 3
 		})
 		w.wantGet(7, "key", consistent(), "w")
@@ -224,7 +224,7 @@ func TestServerWithNewAddress(t *testing.T) {
 // All addresses in the raft group are outdated, and there is no leader to change them.
 func TestAllServersWithNewAddresses(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.mustPut(1, "key", "v")
 		for i := 1; i <= 3; i++ {
 			w.close(i)
@@ -237,13 +237,13 @@ func TestAllServersWithNewAddresses(t *testing.T) {
 			})
 		}
 		for i := 5; i <= 6; i++ {
-			if _, err := w.at(i).Join(w.Context(), []string{addr(4).String()}); err != nil {
+			if _, err := w.server(i).Join(w.Context(), []string{addr(4).String()}); err != nil {
 				w.Fatal(err)
 			}
 		}
 		w.wantGet(w.leader(), "key", consistent(), "v")
-		w.within(time.Minute, "the new addresses", func() bool {
-			peers, err := w.at(w.leader()).RaftPeers(w.Context(), api.QueryOptions{})
+		w.waitFor(time.Minute, "the new addresses", func() bool {
+			peers, err := w.server(w.leader()).RaftPeers(w.Context(), api.QueryOptions{})
 			return err == nil && slices.Equal(peers, []string{"10.0.0.4:8300", "10.0.0.5:8300", "10.0.0.6:8300"})
 		})
 	})
@@ -261,8 +261,8 @@ func TestClustersDoNotMerge(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		w.wantGet(1, "key", consistent(), "one")
 		w.wantGet(2, "key", consistent(), "two")
-		if w.ids(1) != "1" || w.ids(2) != "2" {
-			w.Errorf("raft groups = %q and %q, want 1 and 2", w.ids(1), w.ids(2))
+		if w.groupIDs(1) != "1" || w.groupIDs(2) != "2" {
+			w.Errorf("raft groups = %q and %q, want 1 and 2", w.groupIDs(1), w.groupIDs(2))
 		}
 	})
 }
@@ -271,12 +271,12 @@ func TestAgentOfOtherDatacenterIsRefused(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.start(2, func(c *server.Config) { c.Datacenter = "dc2" })
-		_, err := w.at(2).Join(w.Context(), []string{addr(1).String()})
+		_, err := w.server(2).Join(w.Context(), []string{addr(1).String()})
 		if err == nil || !strings.Contains(err.Error(), "wrong datacenter") {
 			w.Errorf("Join() = %v, want \"wrong datacenter\"", err)
 		}
 		time.Sleep(5 * time.Second)
-		if n := len(w.at(1).Members()); n != 1 {
+		if n := len(w.server(1).Members()); n != 1 {
 			w.Errorf("Members() has %d members, want 1", n)
 		}
 	})
@@ -285,21 +285,22 @@ func TestAgentOfOtherDatacenterIsRefused(t *testing.T) {
 // Two servers that consider each other the leader must not forward a request back and forth.
 func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		at := w.follower()
+		w.startCluster(3)
+		follower := w.follower()
 		client := rpc.NewClient()
 		for _, o := range []api.QueryOptions{{}, consistent()} {
-			_, err := rpc.Call[api.KVResponse](w.Context(), client, addr(at).String()+":8300", "Forwarded.KV.Get",
+			_, err := rpc.Call[api.KVResponse](w.Context(), client, addr(follower).String()+":8300", "Forwarded.KV.Get",
 				api.KVRequest{Key: "k", QueryOptions: o})
 			if fault.Of(err) != fault.NotLeader {
 				w.Errorf("Forwarded.KV.Get on a follower with %+v = %v: %v; want fault.NotLeader", o, fault.Of(err), err)
 			}
 		}
-		if _, err := rpc.Call[api.KVResponse](w.Context(), client, addr(at).String()+":8300", "Forwarded.KV.Get",
+		if _, err := rpc.Call[api.KVResponse](w.Context(), client, addr(follower).String()+":8300", "Forwarded.KV.Get",
 			api.KVRequest{Key: "k", QueryOptions: stale()}); err != nil {
 			w.Errorf("forwarded stale read = %v, want success", err)
 		}
-		servers, err := rpc.Call[[]consensus.Server](w.Context(), client, addr(at).String()+":8300", "Raft.Group", struct{}{})
+		servers, err := rpc.Call[[]consensus.Server](w.Context(), client, addr(follower).String()+":8300",
+			"Raft.Group", struct{}{})
 		if err != nil || len(servers) != 3 {
 			w.Errorf("Raft.Group = %v, %v; want three servers", servers, err)
 		}
@@ -341,18 +342,18 @@ func TestStatsReportACLs(t *testing.T) {
 
 func TestStatusAndStats(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		leader := w.leader()
 		for i := 1; i <= 3; i++ {
-			a, err := w.at(i).RaftLeader(context.Background(), api.QueryOptions{})
+			a, err := w.server(i).RaftLeader(context.Background(), api.QueryOptions{})
 			if err != nil || a != addr(leader).String()+":8300" {
 				w.Errorf("RaftLeader() on server %d = %q, %v; want server %d", i, a, err, leader)
 			}
-			if _, err := w.at(i).RaftLeader(context.Background(),
+			if _, err := w.server(i).RaftLeader(context.Background(),
 				api.QueryOptions{Datacenter: "dc2"}); err == nil || err.Error() != fault.TextNoPath {
 				w.Errorf("RaftLeader() of another datacenter = %v, want %q", err, fault.TextNoPath)
 			}
-			s := w.at(i).Stats()
+			s := w.server(i).Stats()
 			for section, key := range map[string]string{"raft": "commit_index", "serf_lan": "members",
 				"consul": "leader_addr", "runtime": "goroutines", "build": "version"} {
 				if s[section][key] == "" {

@@ -25,7 +25,7 @@ import (
 type termResponse struct {
 	ID     string
 	Term   uint64
-	Behind bool // the server lacks writes that were acknowledged before it started
+	Behind bool // the server may lack writes that were acknowledged before it started
 }
 
 // round is one leadership confirmation by a majority. All reads that arrive before it begins share it.
@@ -101,7 +101,8 @@ func (s *Server) runQuorumRounds() {
 }
 
 // confirmTerm returns the term in which this server leads if a majority reports no later term, else 0.
-// It first queries only as many servers as needed, and the rest if the responses take too long.
+// It first queries only as many servers as needed, one more for each that does not confirm, and the rest
+// after hedgeDelay.
 func (s *Server) confirmTerm() uint64 {
 	term, ended := s.leadership.currentTerm()
 	others, needed, err := s.otherVoters()
@@ -112,17 +113,17 @@ func (s *Server) confirmTerm() uint64 {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer cancel()
-	responses := make(chan termResponse, len(others)) // refusals have no ID
+	responses := make(chan termResponse, len(others)) // an empty ID means that the server did not confirm
 	sent := 0
 	sendUpTo := func(n int) {
 		for ; sent < min(n, len(others)); sent++ {
 			m := others[sent]
 			wg.Go(func() {
-				v, err := rpc.Call[termResponse](ctx, s.client, m.Address, methodTerm, empty{})
-				if err != nil || v.ID != m.ID || v.Term > term {
-					v = termResponse{}
+				resp, err := rpc.Call[termResponse](ctx, s.client, m.Address, methodTerm, empty{})
+				if err != nil || resp.ID != m.ID || resp.Term > term {
+					resp = termResponse{}
 				}
-				responses <- v
+				responses <- resp
 			})
 		}
 	}
@@ -132,9 +133,9 @@ func (s *Server) confirmTerm() uint64 {
 	var confirmed []string
 	for refusals := 0; len(confirmed) < needed; {
 		select {
-		case v := <-responses:
-			if v.ID != "" {
-				confirmed = append(confirmed, v.ID)
+		case resp := <-responses:
+			if resp.ID != "" {
+				confirmed = append(confirmed, resp.ID)
 				continue
 			}
 			if refusals++; refusals > len(others)-needed {

@@ -13,13 +13,13 @@ import (
 	"tribune/impl/host"
 )
 
-// consulLayer opens raft connections in Consul's format.
-type consulLayer struct {
+// consulStreamLayer opens raft connections in Consul's format.
+type consulStreamLayer struct {
 	net.Listener
 	network host.Network
 }
 
-func (c consulLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (c consulStreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	conn, err := c.network.Dial(ctx, "tcp", string(to))
@@ -42,7 +42,7 @@ func TestEntriesOfConsulAreRefused(t *testing.T) {
 		if err != nil {
 			w.Fatal(err)
 		}
-		leader := raft.NewNetworkTransport(consulLayer{listener, network}, 1, time.Second, io.Discard)
+		leader := raft.NewNetworkTransport(consulStreamLayer{listener, network}, 1, time.Second, io.Discard)
 		entries := []*raft.Log{{Index: 1, Term: 2, Type: raft.LogCommand, Data: []byte{2, 0x80}}}
 		var response raft.AppendEntriesResponse
 		err = leader.AppendEntries("s1", raft.ServerAddress(addr(1).String()+":8300"), &raft.AppendEntriesRequest{
@@ -52,8 +52,8 @@ func TestEntriesOfConsulAreRefused(t *testing.T) {
 		if err == nil || response.Success {
 			w.Errorf("AppendEntries() = %+v, %v; want an error", response, err)
 		}
-		if at := s.Raft().Status(); at.Term != 0 || at.Last != 0 {
-			w.Errorf("Status() has last index %d and term %d, want 0 and 0", at.Last, at.Term)
+		if status := s.Raft().Status(); status.Term != 0 || status.Last != 0 {
+			w.Errorf("Status() has last index %d and term %d, want 0 and 0", status.Last, status.Term)
 		}
 		if err := leader.Close(); err != nil {
 			w.Error(err)
@@ -64,7 +64,7 @@ func TestEntriesOfConsulAreRefused(t *testing.T) {
 // TestConsulGetsNoEntries: a Consul server takes over the address of a failed server.
 func TestConsulGetsNoEntries(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		failed := w.follower()
 		w.close(failed)
 		listener, err := w.machine(failed).Stack().Listen(w.Context(), "tcp",
@@ -72,9 +72,9 @@ func TestConsulGetsNoEntries(t *testing.T) {
 		if err != nil {
 			w.Fatal(err)
 		}
-		first := make(chan byte, 1000)
+		firstBytes := make(chan byte, 1000)
 		go func() {
-			defer close(first)
+			defer close(firstBytes)
 			for {
 				c, err := listener.Accept()
 				if err != nil {
@@ -82,7 +82,7 @@ func TestConsulGetsNoEntries(t *testing.T) {
 				}
 				b := make([]byte, 1)
 				if _, err := io.ReadFull(c, b); err == nil {
-					first <- b[0]
+					firstBytes <- b[0]
 				}
 				_ = c.Close()
 			}
@@ -92,14 +92,14 @@ func TestConsulGetsNoEntries(t *testing.T) {
 		if err := listener.Close(); err != nil {
 			w.Error(err)
 		}
-		calls := 0
-		for b := range first {
-			calls++
+		connections := 0
+		for b := range firstBytes {
+			connections++
 			if b == 1 {
 				w.Fatal("a connection began with Consul's raft byte 1, want another byte")
 			}
 		}
-		if calls == 0 {
+		if connections == 0 {
 			w.Error("got no connection to the failed server's address, want at least one")
 		}
 	})

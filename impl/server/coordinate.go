@@ -217,7 +217,7 @@ func sourceNode(tx *store.Txn, from api.Source) (string, error) {
 	}
 	_, nodes, err := catalog.Nodes(tx, nil, nil)
 	for _, n := range nodes {
-		if at, err := netip.ParseAddr(n.Address); err == nil && at == ip {
+		if addr, err := netip.ParseAddr(n.Address); err == nil && addr == ip {
 			return n.Node, nil
 		}
 	}

@@ -35,9 +35,9 @@ func TestCoordinateQueueMatchesModel(t *testing.T) {
 				t.Fatalf("batch size = %d, want at most coordinateBatchSize", len(b))
 			}
 			for _, c := range b {
-				if at, known := last[c.Node]; !known || c.Coord.Height != at || c.Node <= previous {
+				if height, known := last[c.Node]; !known || c.Coord.Height != height || c.Node <= previous {
 					t.Fatalf("take(): %q is followed by %q with height %v, want sorted nodes and height %v",
-						previous, c.Node, c.Coord.Height, at)
+						previous, c.Node, c.Coord.Height, height)
 				}
 				previous = c.Node
 				delete(last, c.Node)

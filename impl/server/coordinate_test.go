@@ -8,8 +8,8 @@ import (
 	"tribune/impl/api"
 )
 
-// at returns an update that places a node ms milliseconds along the first axis.
-func at(node string, ms float64) api.CoordinateUpdate {
+// coordinateAt returns an update that places a node ms milliseconds along the first axis.
+func coordinateAt(node string, ms float64) api.CoordinateUpdate {
 	return api.CoordinateUpdate{NodeCoordinate: api.NodeCoordinate{Node: node,
 		Coord: &api.Coordinate{Vec: []float64{ms / 1000, 0, 0, 0, 0, 0, 0, 0}}}}
 }
@@ -17,7 +17,7 @@ func at(node string, ms float64) api.CoordinateUpdate {
 // coordinates returns the position of each node in milliseconds along the first axis.
 func (w *world) coordinates(i int, o api.QueryOptions) map[string]float64 {
 	w.Helper()
-	resp, err := w.at(i).CoordinateNodes(w.Context(), api.CoordinateRequest{QueryOptions: o})
+	resp, err := w.server(i).CoordinateNodes(w.Context(), api.CoordinateRequest{QueryOptions: o})
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -32,9 +32,10 @@ func (w *world) coordinates(i int, o api.QueryOptions) map[string]float64 {
 // unknown nodes are ignored.
 func TestCoordinatesReachAllServers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		f := w.at(w.follower())
-		for _, u := range []api.CoordinateUpdate{at("s1", 1), at("unknown", 3), at("S2", 2), at("s1", 7)} {
+		w.startCluster(3)
+		f := w.server(w.follower())
+		for _, u := range []api.CoordinateUpdate{coordinateAt("s1", 1), coordinateAt("unknown", 3),
+			coordinateAt("S2", 2), coordinateAt("s1", 7)} {
 			if _, err := f.CoordinateUpdate(w.Context(), u); err != nil {
 				w.Fatal(err)
 			}
@@ -59,7 +60,7 @@ func TestRemovedNodeLosesCoordinate(t *testing.T) {
 				Address: "192.0.2.1"}); err != nil {
 				w.Fatal(err)
 			}
-			if _, err := s.CoordinateUpdate(w.Context(), at(node, 1)); err != nil {
+			if _, err := s.CoordinateUpdate(w.Context(), coordinateAt(node, 1)); err != nil {
 				w.Fatal(err)
 			}
 		}
@@ -99,7 +100,7 @@ func TestNearestFirst(t *testing.T) {
 				Check: &api.HealthCheck{CheckID: "up", ServiceID: "web", Status: api.HealthPassing},
 			})
 			if err == nil && n.ms > 0 {
-				_, err = s.CoordinateUpdate(w.Context(), at(n.name, n.ms))
+				_, err = s.CoordinateUpdate(w.Context(), coordinateAt(n.name, n.ms))
 			}
 			if err != nil {
 				w.Fatal(err)
@@ -126,7 +127,8 @@ func TestNearestFirst(t *testing.T) {
 			nodes, err := s.Nodes(w.Context(), r)
 			checkOrder(w, "nodes", c.from, nodes, err, c.want, func(n api.Node) string { return n.Node })
 			instances, err := s.ServiceNodes(w.Context(), r)
-			checkOrder(w, "instances", c.from, instances, err, c.want, func(i api.CatalogService) string { return i.Node })
+			checkOrder(w, "instances", c.from, instances, err, c.want,
+				func(i api.CatalogService) string { return i.Node })
 			checks, err := s.ServiceChecks(w.Context(), r)
 			checkOrder(w, "checks", c.from, checks, err, c.want, func(c api.HealthCheck) string { return c.Node })
 			checks, err = s.ChecksInState(w.Context(), r)
@@ -134,7 +136,8 @@ func TestNearestFirst(t *testing.T) {
 				func(c api.HealthCheck) string { return c.Node })
 			r.Filter = ""
 			health, err := s.HealthOfService(w.Context(), r)
-			checkOrder(w, "health", c.from, health, err, c.want, func(n api.CheckServiceNode) string { return n.Node.Node })
+			checkOrder(w, "health", c.from, health, err, c.want,
+				func(n api.CheckServiceNode) string { return n.Node.Node })
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/server"
 )
 
-// copyData stops a server and gives it a copy of another one's data directory.
+// copyData stops the server to, and replaces its data directory with a copy of that of the server from.
 func (w *world) copyData(from, to int) {
 	w.Helper()
 	w.close(to)
@@ -44,7 +44,7 @@ func withID(i int) func(*server.Config) {
 func TestServerOnCopiedDataIsRefused(t *testing.T) {
 	for _, fromLeader := range []bool{true, false} {
 		inWorld(t, 3, func(w *world) {
-			w.cluster(3)
+			w.startCluster(3)
 			leader := w.leader()
 			victim := w.follower()
 			source := leader
@@ -65,11 +65,11 @@ func TestServerOnCopiedDataIsRefused(t *testing.T) {
 	}
 }
 
-// TestCopyStartedFirstKeepsItsID starts the copy while the original server is down. Its peers
-// refuse the original one when it returns.
+// TestCopyStartedFirstKeepsItsID starts the copy while the original server is down. When the original
+// returns, writes must continue under the same leader.
 func TestCopyStartedFirstKeepsItsID(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		leader := w.leader()
 		source := w.follower()
 		victim := 6 - leader - source
@@ -77,7 +77,7 @@ func TestCopyStartedFirstKeepsItsID(t *testing.T) {
 		w.close(source)
 		w.start(victim, withID(source))
 		w.join(victim, leader)
-		w.within(30*time.Second, "a write with the copy", func() bool {
+		w.waitFor(30*time.Second, "a write with the copy", func() bool {
 			_, err := w.put(w.Context(), leader, "a", "1")
 			return err == nil
 		})
@@ -88,8 +88,8 @@ func TestCopyStartedFirstKeepsItsID(t *testing.T) {
 			w.mustPut(leader, "a", strconv.Itoa(i))
 			time.Sleep(200 * time.Millisecond)
 		}
-		if now := w.leader(source); now != leader {
-			w.Errorf("leader = %d, want still %d", now, leader)
+		if got := w.leader(source); got != leader {
+			w.Errorf("leader = %d, want still %d", got, leader)
 		}
 	})
 }

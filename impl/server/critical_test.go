@@ -12,26 +12,26 @@ import (
 
 // registerCritical registers the service web on an external node. Its check has the given status, and a
 // DeregisterCriticalServiceAfter of four minutes.
-func (w *world) registerCritical(at int, node, status string) {
+func (w *world) registerCritical(i int, node, status string) {
 	w.Helper()
 	c := api.HealthCheck{CheckID: "up", ServiceID: "web", Status: status}
 	c.Definition.DeregisterCriticalServiceAfter = api.Duration(4 * time.Minute)
 	r := api.RegisterRequest{Node: node, Address: "192.0.2.1", Service: &api.NodeService{Service: "web"}, Check: &c}
-	if _, err := w.at(at).Register(w.Context(), r); err != nil {
+	if _, err := w.server(i).Register(w.Context(), r); err != nil {
 		w.Fatal(err)
 	}
 }
 
-// web lists the nodes with the service web.
-func (w *world) web(at int) string {
+// webNodes lists the nodes with the service web.
+func (w *world) webNodes(i int) string {
 	w.Helper()
-	resp, err := w.at(at).ServiceNodes(w.Context(), api.CatalogRequest{Service: "web", QueryOptions: consistent()})
+	resp, err := w.server(i).ServiceNodes(w.Context(), api.CatalogRequest{Service: "web", QueryOptions: consistent()})
 	if err != nil {
 		w.Fatal(err)
 	}
 	var list []string
-	for _, i := range resp.Items {
-		list = append(list, i.Node)
+	for _, instance := range resp.Items {
+		list = append(list, instance.Node)
 	}
 	return strings.Join(list, " ")
 }
@@ -40,38 +40,43 @@ func (w *world) web(at int) string {
 // check was critical under the first leader must count.
 func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		reaps := func(c *server.Config) { c.ReapServices = true }
+		reapServices := func(c *server.Config) { c.ReapServices = true }
 		for i := 1; i <= 3; i++ {
-			w.start(i, reaps)
+			w.start(i, reapServices)
 		}
 		w.join(2, 1)
 		w.join(3, 1)
-		at := w.leader()
-		w.registerCritical(at, "dead", api.HealthCritical)
-		w.registerCritical(at, "healthy", api.HealthPassing)
-		w.registerCritical(at, "flapping", api.HealthCritical)
+		leader := w.leader()
+		w.registerCritical(leader, "dead", api.HealthCritical)
+		w.registerCritical(leader, "healthy", api.HealthPassing)
+		w.registerCritical(leader, "flapping", api.HealthCritical)
 		start := time.Now()
 		time.Sleep(2 * time.Minute)
-		w.registerCritical(at, "flapping", api.HealthPassing)
-		w.registerCritical(at, "flapping", api.HealthCritical)
-		w.close(at)
-		at = w.leader()
+		w.registerCritical(leader, "flapping", api.HealthPassing)
+		w.registerCritical(leader, "flapping", api.HealthCritical)
+		w.close(leader)
+		leader = w.leader()
 		for time.Since(start) < 4*time.Minute-time.Second {
-			if got := w.web(at); got != "dead flapping healthy" {
+			if got := w.webNodes(leader); got != "dead flapping healthy" {
 				w.Fatalf("nodes with the service after %v = %q, want all three", time.Since(start), got)
 			}
 			time.Sleep(5 * time.Second)
 		}
-		w.within(75*time.Second, "removal of the dead service", func() bool { return w.web(at) == "flapping healthy" })
-		if resp, err := w.at(at).NodeServices(w.Context(), api.CatalogRequest{Node: "dead"}); err != nil || resp.Node == nil {
+		w.waitFor(75*time.Second, "removal of the dead service", func() bool {
+			return w.webNodes(leader) == "flapping healthy"
+		})
+		if resp, err := w.server(leader).NodeServices(w.Context(), api.CatalogRequest{Node: "dead"}); err != nil ||
+			resp.Node == nil {
 			w.Errorf("NodeServices(dead) = %+v, %v; want the node to remain", resp, err)
 		}
-		w.within(3*time.Minute, "removal of the flapping service", func() bool { return w.web(at) == "healthy" })
+		w.waitFor(3*time.Minute, "removal of the flapping service", func() bool {
+			return w.webNodes(leader) == "healthy"
+		})
 		if took := time.Since(start); took < 6*time.Minute {
 			w.Errorf("a flapping service was removed after %v, want at least 6m", took)
 		}
 		time.Sleep(10 * time.Minute)
-		if got := w.web(at); got != "healthy" {
+		if got := w.webNodes(leader); got != "healthy" {
 			w.Errorf("nodes with the service at the end = %q, want only healthy", got)
 		}
 	})
@@ -83,14 +88,14 @@ func TestExternalServicesStayByDefault(t *testing.T) {
 		w.leader()
 		w.registerCritical(1, "dead", api.HealthCritical)
 		time.Sleep(time.Hour)
-		if got := w.web(1); got != "dead" {
+		if got := w.webNodes(1); got != "dead" {
 			w.Errorf("nodes with the service = %q, want \"dead\"", got)
 		}
 	})
 }
 
-// reads returns the status of a node's check "up", as reported by each of the four endpoints that list checks.
-func (w *world) reads(at int, node, state string, effective bool) string {
+// checkStatuses returns the status of a node's check "up", as reported by each of the four endpoints that list checks.
+func (w *world) checkStatuses(i int, node, state string, effective bool) string {
 	r := api.CatalogRequest{Node: node, Service: "web", State: state, Effective: effective}
 	var found []string
 	add := func(name string, checks []api.HealthCheck, err error) {
@@ -100,13 +105,13 @@ func (w *world) reads(at int, node, state string, effective bool) string {
 			}
 		}
 	}
-	resp, err := w.at(at).ChecksInState(w.Context(), r)
+	resp, err := w.server(i).ChecksInState(w.Context(), r)
 	add("state", resp.Items, err)
-	resp, err = w.at(at).ServiceChecks(w.Context(), r)
+	resp, err = w.server(i).ServiceChecks(w.Context(), r)
 	add("service", resp.Items, err)
-	resp, err = w.at(at).NodeChecks(w.Context(), r)
+	resp, err = w.server(i).NodeChecks(w.Context(), r)
 	add("node", resp.Items, err)
-	h, err := w.at(at).HealthOfService(w.Context(), r)
+	h, err := w.server(i).HealthOfService(w.Context(), r)
 	if err == nil && len(h.Items) == 1 {
 		add("health", h.Items[0].Checks, nil)
 	}
@@ -116,35 +121,39 @@ func (w *world) reads(at int, node, state string, effective bool) string {
 // TestEffectiveStatusOnDeadAgent kills a server with a passing service.
 func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.waitForNode(w.leader(), "s1")
 		victim := w.follower()
 		node := "s" + string(rune('0'+victim))
-		w.within(time.Minute, node+" in the catalog", func() bool { return strings.Contains(w.state(w.leader()), node+"@") })
-		_, err := w.at(w.leader()).Register(w.Context(), api.RegisterRequest{
+		w.waitFor(time.Minute, node+" in the catalog", func() bool {
+			return strings.Contains(w.catalog(w.leader()), node+"@")
+		})
+		_, err := w.server(w.leader()).Register(w.Context(), api.RegisterRequest{
 			Node: node, SkipNodeUpdate: true, Service: &api.NodeService{Service: "web"},
 			Check: &api.HealthCheck{CheckID: "up", ServiceID: "web", Status: api.HealthPassing, Output: "fine"},
 		})
 		if err != nil {
 			w.Fatal(err)
 		}
-		at := w.leader()
-		reads := func(state string, effective bool) string { return w.reads(at, node, state, effective) }
+		leader := w.leader()
+		statuses := func(state string, effective bool) string { return w.checkStatuses(leader, node, state, effective) }
 		const passing, critical = "state passing, service passing, node passing, " +
 			"health passing", "state critical, service critical, node critical, health critical"
-		if got := reads("passing", true); got != passing {
+		if got := statuses("passing", true); got != passing {
 			w.Errorf("effective statuses while the agent is alive = %s, want %s", got, passing)
 		}
-		blocked := make(chan string, 1)
-		index, err := w.at(at).ChecksInState(w.Context(), api.CatalogRequest{State: "passing", Effective: true})
+		blockingResult := make(chan string, 1)
+		initial, err := w.server(leader).ChecksInState(w.Context(),
+			api.CatalogRequest{State: "passing", Effective: true})
 		if err != nil {
 			w.Fatal(err)
 		}
 		w.close(victim)
-		at = w.leader()
+		leader = w.leader()
 		go func() {
-			resp, err := w.at(at).ChecksInState(w.Context(), api.CatalogRequest{State: "passing", Effective: true,
-				QueryOptions: api.QueryOptions{MinQueryIndex: index.Index, MaxQueryTime: 5 * time.Minute}})
+			resp, err := w.server(leader).ChecksInState(w.Context(),
+				api.CatalogRequest{State: "passing", Effective: true,
+					QueryOptions: api.QueryOptions{MinQueryIndex: initial.Index, MaxQueryTime: 5 * time.Minute}})
 			if err != nil {
 				w.Error(err)
 			}
@@ -152,27 +161,27 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 			for _, c := range resp.Items {
 				found += c.CheckID + " "
 			}
-			blocked <- found
+			blockingResult <- found
 		}()
-		w.within(2*time.Minute, "a critical serfHealth in the catalog", func() bool {
-			return strings.Contains(w.state(at), node+"@10.0.0."+node[1:]+" serfHealth=critical")
+		w.waitFor(2*time.Minute, "a critical serfHealth in the catalog", func() bool {
+			return strings.Contains(w.catalog(leader), node+"@10.0.0."+node[1:]+" serfHealth=critical")
 		})
-		if got := reads("passing", false); got != passing {
+		if got := statuses("passing", false); got != passing {
 			w.Errorf("stored statuses = %s, want %s", got, passing)
 		}
-		if got := reads("critical", true); got != critical {
+		if got := statuses("critical", true); got != critical {
 			w.Errorf("effective statuses = %s, want %s", got, critical)
 		}
-		if got := reads("passing", false); got != passing {
+		if got := statuses("passing", false); got != passing {
 			w.Errorf("stored statuses after reading the effective ones = %s, want %s", got, passing)
 		}
-		if got := reads("any", true); got != critical {
+		if got := statuses("any", true); got != critical {
 			w.Errorf("effective statuses for the state any = %s, want %s", got, critical)
 		}
-		if got := reads("passing", true); strings.Contains(got, "state") {
+		if got := statuses("passing", true); strings.Contains(got, "state") {
 			w.Errorf("effective statuses for the state passing = %s, want no result from ChecksInState", got)
 		}
-		if found := <-blocked; strings.Contains(found, "up") {
+		if found := <-blockingResult; strings.Contains(found, "up") {
 			w.Errorf("the blocking query returned %q, want no check up", found)
 		}
 	})
@@ -185,7 +194,7 @@ func TestServicesWithFilter(t *testing.T) {
 		w.waitForNode(1, "s1")
 		for _, n := range []struct{ node, service, tag, rack string }{{"n1", "web", "v1", "a"},
 			{"n2", "web", "v2", "b"}, {"n3", "db", "v1", "b"}} {
-			_, err := w.at(1).Register(w.Context(), api.RegisterRequest{Node: n.node, Address: "192.0.2.1",
+			_, err := w.server(1).Register(w.Context(), api.RegisterRequest{Node: n.node, Address: "192.0.2.1",
 				NodeMeta: map[string]string{"rack": n.rack}, Service: &api.NodeService{Service: n.service, Tags: []string{n.tag}}})
 			if err != nil {
 				w.Fatal(err)
@@ -199,14 +208,15 @@ func TestServicesWithFilter(t *testing.T) {
 			`ServicePort == 9`:                      "map[]",
 			`ServiceMeta is empty and Node == "n3"`: "map[db:[v1]]",
 		} {
-			resp, err := w.at(1).Services(w.Context(), api.CatalogRequest{QueryOptions: api.QueryOptions{Filter: filter}})
+			resp, err := w.server(1).Services(w.Context(),
+				api.CatalogRequest{QueryOptions: api.QueryOptions{Filter: filter}})
 			if got := fmt.Sprint(resp.Services); err != nil || got != want {
 				w.Errorf("Services(filter %s) = %s, %v; want %s", filter, got, err, want)
 			}
 		}
 		for filter, want := range map[string]string{"(": "Failed to create boolean expression evaluator",
 			`Nothing == "1"`: "Nothing"} {
-			if _, err := w.at(1).Services(w.Context(),
+			if _, err := w.server(1).Services(w.Context(),
 				api.CatalogRequest{QueryOptions: api.QueryOptions{Filter: filter}}); err == nil ||
 				!strings.Contains(err.Error(), want) {
 				w.Errorf("Services(filter %s) = %v, want an error with %q", filter, err, want)

@@ -11,14 +11,14 @@ import (
 	"tribune/impl/fault"
 )
 
-// membership holds the server's raft node. While the disk is full, the node is closed: the server
-// refuses writes, another server leads, and stale reads return the last state. The node is reopened
+// raftState holds the server's raft node and related state. While the disk is full, the node is closed: the
+// server refuses all requests that need a leader, and stale reads return the last state. The node is reopened
 // once there is free space.
-type membership struct {
+type raftState struct {
 	node       atomic.Pointer[consensus.Node]
 	failed     chan error     // receives the error that stops the server
 	supervisor sync.WaitGroup // waits for superviseRaft, the only writer of node after the start
-	stable     stability
+	health     healthHistory
 	lastRun    time.Time // when the server last ran before this start; zero: unknown
 }
 
@@ -110,8 +110,8 @@ func errDiskFull() error {
 // (hashicorp/raft #503, #614), and the leader would not notice the end of its lease.
 //
 // So a leader that has had an entry to write for stallTimeout, and has written none in that time,
-// goes silent: it stops responding as the leader, and its followers, without heartbeats, elect
-// another one. When its disk recovers, it finds that it no longer leads, and resumes sending.
+// suspends its raft traffic: it stops responding as the leader, and its followers, without heartbeats,
+// elect another one. When its disk recovers, it finds that it no longer leads, and resumes sending.
 const stallTimeout = 10 * time.Second
 
 // watchStall starts the stall timer for an entry that is about to be written. Call done after the write.

@@ -10,8 +10,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// stall blocks server i's syncs of files whose names end in suffix, until resume is called.
-func (w *world) stall(i int, suffix string) (resume func()) {
+// stallSyncs blocks server i's syncs of files whose names end in suffix, until resume is called.
+func (w *world) stallSyncs(i int, suffix string) (resume func()) {
 	end := make(chan struct{})
 	w.machine(i).Disk().Observe(func(o simdisk.Operation) <-chan struct{} {
 		if o.Op == "sync" && !o.After && strings.HasSuffix(o.Name, suffix) {
@@ -24,28 +24,28 @@ func (w *world) stall(i int, suffix string) (resume func()) {
 
 func TestStalledDiskEndsLeadership(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		old := w.leader()
-		at := w.follower()
-		w.mustPut(at, "key", "before")
-		resume := w.stall(old, "")
-		stuck := make(chan error, 1)
+		follower := w.follower()
+		w.mustPut(follower, "key", "before")
+		resume := w.stallSyncs(old, "")
+		writeErr := make(chan error, 1)
 		go func() {
 			_, err := w.put(w.Context(), old, "key", "stuck")
-			stuck <- err
+			writeErr <- err
 		}()
 		time.Sleep(20 * time.Second)
 		next := w.leader(old)
 		w.mustPut(next, "key", "after")
-		w.mustPut(at, "another", "after")
+		w.mustPut(follower, "another", "after")
 		if _, _, err := w.get(old, "key", api.QueryOptions{}); fault.Of(err) != fault.NoLeader {
 			w.Errorf("read on the stalled leader = %v, want fault.NoLeader", err)
 		}
-		if len(stuck) > 0 {
-			w.Errorf("the write returned %v during the stall, want it to block", <-stuck)
+		if len(writeErr) > 0 {
+			w.Errorf("the write returned %v during the stall, want it to block", <-writeErr)
 		}
 		resume()
-		if err := <-stuck; fault.Of(err) != fault.Unknown {
+		if err := <-writeErr; fault.Of(err) != fault.Unknown {
 			w.Errorf("stalled write = %v: %v; want fault.Unknown", fault.Of(err), err)
 		}
 		time.Sleep(10 * time.Second)
@@ -57,7 +57,7 @@ func TestStalledDiskEndsLeadership(t *testing.T) {
 
 func TestDiskStallsDuringElection(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		old := w.leader()
 		w.mustPut(old, "key", "before")
 		w.close(old)
@@ -65,9 +65,9 @@ func TestDiskStallsDuringElection(t *testing.T) {
 		resume := map[int]func(){}
 		leader := 0
 		for i := range w.servers {
-			resume[i] = w.stall(i, ".wal") // stall only the log, so that votes can still be stored
+			resume[i] = w.stallSyncs(i, ".wal") // stall only the log, so that votes can still be stored
 		}
-		w.within(20*time.Second, "a new raft leader", func() bool {
+		w.waitFor(20*time.Second, "a new raft leader", func() bool {
 			for i, s := range w.servers {
 				if s.Raft().IsLeader() {
 					leader = i
@@ -90,11 +90,11 @@ func TestDiskStallsDuringElection(t *testing.T) {
 	})
 }
 
-func TestSlowDiskKeepsLeadership(t *testing.T) {
+func TestSingleServerKeepsLeadershipOnStalledDisk(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
-		resume := w.stall(1, "")
+		resume := w.stallSyncs(1, "")
 		go func() {
 			time.Sleep(time.Minute)
 			resume()

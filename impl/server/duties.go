@@ -33,48 +33,48 @@ func newDuties(s *Server) *leader.Duties {
 type dutyServer struct{ server *Server }
 
 // Commit implements leader.Server.
-func (l dutyServer) Commit(ctx context.Context, t fsm.Type, request any) error {
-	_, _, err := l.server.commit(ctx, t, request)
+func (d dutyServer) Commit(ctx context.Context, t fsm.Type, request any) error {
+	_, _, err := d.server.commit(ctx, t, request)
 	return err
 }
 
 // Replaces implements leader.Server.
-func (l dutyServer) Replaces() bool { return l.server.supportsReplace() }
+func (d dutyServer) Replaces() bool { return d.server.supportsReplace() }
 
 // Members implements leader.Server.
-func (l dutyServer) Members() []api.Member { return l.server.pool.Members() }
+func (d dutyServer) Members() []api.Member { return d.server.pool.Members() }
 
 // Servers implements leader.Server.
-func (l dutyServer) Servers() []gossip.Server { return l.server.eligibleServers() }
+func (d dutyServer) Servers() []gossip.Server { return d.server.eligibleServers() }
 
 // Group implements leader.Server.
-func (l dutyServer) Group() ([]consensus.Server, error) { return l.server.Raft().Servers() }
+func (d dutyServer) Group() ([]consensus.Server, error) { return d.server.Raft().Servers() }
 
 // SetServer implements leader.Server.
-func (l dutyServer) SetServer(m consensus.Server) error {
-	set := l.server.Raft().AddNonvoter
+func (d dutyServer) SetServer(m consensus.Server) error {
+	set := d.server.Raft().AddNonvoter
 	if m.Voter {
-		set = l.server.Raft().AddVoter
+		set = d.server.Raft().AddVoter
 	}
-	return l.server.withStallWatch(func() error { return set(m.ID, m.Address) })
+	return d.server.withStallWatch(func() error { return set(m.ID, m.Address) })
 }
 
 // RemoveServer implements leader.Server.
-func (l dutyServer) RemoveServer(id string) error {
-	return l.server.withStallWatch(func() error { return l.server.Raft().RemoveServer(id) })
+func (d dutyServer) RemoveServer(id string) error {
+	return d.server.withStallWatch(func() error { return d.server.Raft().RemoveServer(id) })
 }
 
 // GroupOf implements leader.Server.
-func (l dutyServer) GroupOf(ctx context.Context, address string) ([]consensus.Server, error) {
+func (d dutyServer) GroupOf(ctx context.Context, address string) ([]consensus.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	return rpc.Call[[]consensus.Server](ctx, l.server.client, address, methodGroup, empty{})
+	return rpc.Call[[]consensus.Server](ctx, d.server.client, address, methodGroup, empty{})
 }
 
 // CaughtUp implements leader.Server.
-func (l dutyServer) CaughtUp(ctx context.Context, m consensus.Server) bool {
+func (d dutyServer) CaughtUp(ctx context.Context, m consensus.Server) bool {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	v, err := rpc.Call[termResponse](ctx, l.server.client, m.Address, methodTerm, empty{})
-	return err == nil && v.ID == m.ID && !v.Behind
+	resp, err := rpc.Call[termResponse](ctx, d.server.client, m.Address, methodTerm, empty{})
+	return err == nil && resp.ID == m.ID && !resp.Behind
 }

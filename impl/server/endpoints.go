@@ -179,7 +179,7 @@ func (s *Server) serve() {
 	var methods []rpc.Method
 	s.endpoints = map[string]*endpoint{}
 	for _, e := range s.table() {
-		e.handled = s.metrics.handled(e.Name)
+		e.handled = s.metrics.handledCounter(e.Name)
 		s.endpoints[e.Name] = &e
 		methods = append(methods, e.expose(s, fromAgent), e.expose(s, fromFollower), e.expose(s, fromRemote))
 	}

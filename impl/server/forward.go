@@ -26,9 +26,9 @@ func (c *call) retryable(err error) bool {
 }
 
 // forwardToLeader sends c to the leader, which may be this server. While there is no leader it
-// holds the request.
+// retries for up to holdTimeout.
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
-	hold := time.Now().Add(holdTimeout)
+	deadline := time.Now().Add(holdTimeout)
 	for {
 		start := time.Now()
 		wait := c.Attempt(s.config.Times.Query)
@@ -40,11 +40,11 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 			err = fault.New(fault.NoLeader, fault.TextNoLeader)
 		}
 		if took := time.Since(start); took > holdTimeout && took < wait+leaderTimeout {
-			hold = time.Now().Add(holdTimeout) // the time was spent blocking on a leader, so restart the hold timeout
+			deadline = time.Now().Add(holdTimeout) // the time was spent blocking on a leader, so restart the timeout
 		}
 		// The jitter keeps waiting requests from all retrying at once.
 		pause := holdTimeout/16 + rand.N(holdTimeout/16)
-		if time.Until(hold) < pause {
+		if time.Until(deadline) < pause {
 			return s.explainNoLeader(err)
 		}
 		select {

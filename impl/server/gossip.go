@@ -26,18 +26,18 @@ func (s *Server) Join(ctx context.Context, addresses []string) (int, error) {
 // ForceLeave moves a failed member to "left"; with prune it removes the member.
 func (s *Server) ForceLeave(name string, prune bool) error { return s.pool.Remove(name, prune) }
 
-// Fire sends an event to all agents of the LAN pool, see gossip.Pool.
+// Fire sends an event to all agents of the LAN pool; see gossip.Pool.Fire.
 func (s *Server) Fire(name string, payload []byte) error { return s.pool.Fire(name, payload) }
 
-// removalTimeout is how long a leaving server waits for its removal from the raft group
-// (Consul: raftRemoveGracePeriod).
 const (
-	removalTimeout = 5 * time.Second
-	removalTick    = 100 * time.Millisecond
+	// removalTimeout is how long a leaving server waits for its removal from the raft group
+	// (Consul: raftRemoveGracePeriod).
+	removalTimeout      = 5 * time.Second
+	removalPollInterval = 100 * time.Millisecond
 )
 
 // Leave removes the server from the raft group if possible, and announces to the other agents that
-// it leaves for good. Close must follow.
+// it leaves permanently. Close must follow.
 //
 // A leader first hands over its leadership; if that fails, it removes itself. Any other server is
 // removed by the leader, which sees it leave.
@@ -54,10 +54,10 @@ func (s *Server) Leave(ctx context.Context) error {
 			}
 		}
 	}
-	var leaving errgroup.Group // each pool waits for its message to spread
-	leaving.Go(s.pool.Leave)
-	leaving.Go(s.wan.leave)
-	if err := leaving.Wait(); err != nil {
+	var g errgroup.Group // each pool waits for its message to spread
+	g.Go(s.pool.Leave)
+	g.Go(s.wan.leave)
+	if err := g.Wait(); err != nil {
 		return fmt.Errorf("leave the gossip pool: %w", err)
 	}
 	if present && servers > 1 {
@@ -79,7 +79,7 @@ func (s *Server) inGroup() (present bool, servers int, err error) {
 func (s *Server) awaitRemoval(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()
-	tick := time.NewTicker(removalTick)
+	tick := time.NewTicker(removalPollInterval)
 	defer tick.Stop()
 	for {
 		if present, _, err := s.inGroup(); err != nil || !present {

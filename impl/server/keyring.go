@@ -14,7 +14,8 @@ import (
 const keyringTimeout = 13 * time.Second
 
 // keyring performs an operation in the WAN pool, the local LAN pool and the other datacenters' LAN pools,
-// and returns the results in that order; LocalOnly selects the local LAN pool. A failure does not stop the others.
+// and returns the results in that order. With LocalOnly, or without WAN federation, it uses only the local
+// LAN pool. A failure in one pool does not stop the others.
 func (s *Server) keyring(ctx context.Context, _ *call, r keyring.Request) ([]keyring.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()

@@ -19,10 +19,10 @@ func (s *Server) kvGet(ctx context.Context, c *call, r api.KVRequest) (api.KVRes
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			resp.Entries = nil
 			if r.Recurse {
-				s.lists <- struct{}{}
+				s.listSlots <- struct{}{}
 				index, resp.Entries, err = kv.List(tx, ws, r.Key)
 				resp.Entries = authz.Filter(c.rights, &resp.QueryMeta, resp.Entries, authz.EntryVisible)
-				<-s.lists
+				<-s.listSlots
 				return index, len(resp.Entries) > 0, err
 			}
 			index, entry, err := kv.Get(tx, ws, r.Key)

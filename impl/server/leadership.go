@@ -18,60 +18,60 @@ type leadership struct {
 // begin starts a leadership term, once the server has applied all entries committed in earlier
 // terms. It returns false if ctx, the context of the leader's duties, was already cancelled,
 // or the leadership was given up.
-func (t *leadership) begin(ctx context.Context, term uint64) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if ctx.Err() != nil || t.forfeited {
+func (l *leadership) begin(ctx context.Context, term uint64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if ctx.Err() != nil || l.forfeited {
 		return false
 	}
-	t.term = term
-	t.ended = make(chan struct{})
+	l.term = term
+	l.ended = make(chan struct{})
 	return true
 }
 
 // end ends the current term and epoch. It is called whenever raft reports a change of leadership.
-func (t *leadership) end() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.epoch++
-	t.forfeited = false
-	t.endTerm()
+func (l *leadership) end() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.epoch++
+	l.forfeited = false
+	l.endTerm()
 }
 
 // endTerm ends the leadership term, if there is one. The caller holds mu.
-func (t *leadership) endTerm() {
-	if t.term != 0 {
-		close(t.ended)
-		t.term = 0
-		t.ended = nil
+func (l *leadership) endTerm() {
+	if l.term != 0 {
+		close(l.ended)
+		l.term = 0
+		l.ended = nil
 	}
 }
 
 // currentEpoch returns the current epoch, which may lag behind raft.
-func (t *leadership) currentEpoch() int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.epoch
+func (l *leadership) currentEpoch() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.epoch
 }
 
 // forfeit gives up leadership, unless epoch has already ended. It calls f before the change
 // becomes visible.
-func (t *leadership) forfeit(epoch int, f func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.epoch == epoch && !t.forfeited {
+func (l *leadership) forfeit(epoch int, f func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.epoch == epoch && !l.forfeited {
 		f()
-		t.forfeited = true
-		t.endTerm()
+		l.forfeited = true
+		l.endTerm()
 	}
 }
 
 // currentTerm returns the term in which the server may respond as the leader, 0 if there is none, and a
 // channel that closes at its end.
-func (t *leadership) currentTerm() (term uint64, ended <-chan struct{}) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.term, t.ended
+func (l *leadership) currentTerm() (term uint64, ended <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.term, l.ended
 }
 
 // leads reports whether the server is the leader and has applied all writes acknowledged before its
@@ -88,14 +88,14 @@ func (s *Server) leads() (ended <-chan struct{}, ok bool) {
 // of the previous ones.
 func (s *Server) watchLeadership() {
 	stopDuties := func() {}
-	last := make(chan struct{})
-	close(last)
+	lastDone := make(chan struct{})
+	close(lastDone)
 	for {
 		select {
 		case <-s.ctx.Done():
 			stopDuties()
 			s.leadership.end()
-			<-last
+			<-lastDone
 			return
 		case leads := <-s.Raft().Leadership():
 			stopDuties()
@@ -109,17 +109,17 @@ func (s *Server) watchLeadership() {
 			s.metrics.becameLeader.Inc()
 			ctx, cancel := context.WithCancel(s.ctx)
 			stopDuties = cancel
-			previous := last
+			previous := lastDone
 			done := make(chan struct{})
-			last = done
-			s.wait.Go(func() {
+			lastDone = done
+			s.wg.Go(func() {
 				defer close(done)
 				<-previous
 				if s.establish(ctx) {
-					var acls sync.WaitGroup
-					acls.Go(func() { s.leadACLs(ctx) })
+					var wg sync.WaitGroup
+					wg.Go(func() { s.leadACLs(ctx) })
 					s.duties.Run(ctx)
-					acls.Wait()
+					wg.Wait()
 				}
 			})
 		}
@@ -127,8 +127,8 @@ func (s *Server) watchLeadership() {
 }
 
 const (
-	barrierTimeout = 2 * time.Minute
-	barrierPause   = 100 * time.Millisecond
+	barrierTimeout       = 2 * time.Minute
+	barrierRetryInterval = 100 * time.Millisecond
 )
 
 // establish waits until the leader has applied all entries committed before its term, and returns
@@ -150,7 +150,7 @@ func (s *Server) establish(ctx context.Context) bool {
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(barrierPause):
+		case <-time.After(barrierRetryInterval):
 		}
 	}
 }

@@ -17,21 +17,21 @@ import (
 
 // serverMetrics are the server's metrics.
 type serverMetrics struct {
-	latency      map[string]metrics.Times            // duration of requests on the leader, by method
-	handled      func(method string) metrics.Counter // registers and returns a method's counter
-	queries      metrics.Counter
-	crossDC      metrics.Counter
-	blocking     atomic.Int64
-	consistent   metrics.Times
-	applied      metrics.Counter
-	commit       metrics.Times
-	becameLeader metrics.Counter
+	latency        map[string]metrics.Times            // duration of requests on the leader, by method
+	handledCounter func(method string) metrics.Counter // registers and returns a method's counter
+	queries        metrics.Counter
+	crossDC        metrics.Counter
+	blocking       atomic.Int64
+	consistent     metrics.Times
+	applied        metrics.Counter
+	commit         metrics.Times
+	becameLeader   metrics.Counter
 }
 
 func newServerMetrics(r *metrics.Registry) *serverMetrics {
 	sm := &serverMetrics{
 		latency: map[string]metrics.Times{},
-		handled: func(method string) metrics.Counter {
+		handledCounter: func(method string) metrics.Counter {
 			return r.Counter("rpc.handled", "requests that this server handled itself", metrics.Labels{"method": method})
 		},
 		queries: r.Counter("rpc.query", "reads that this server served", nil),

@@ -21,10 +21,10 @@ import (
 type progress struct {
 	ID       string
 	Term     uint64
-	LastTerm uint64 // term of the last entry
-	Last     uint64 // index of the last entry
-	Contact  time.Duration
-	Ran      time.Time // see Server.lastRunTime
+	LastTerm uint64        // term of the last entry
+	Last     uint64        // index of the last entry
+	Contact  time.Duration // see consensus.Node.Contact
+	Ran      time.Time     // see Server.lastRunTime
 }
 
 // progress returns the position of this server's log to another server.
@@ -146,8 +146,8 @@ func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeer
 	return api.WriteResponse{}, groupFault(s.Raft().TransferTo(p.ID, p.Address))
 }
 
-// groupFault gives a kind to the error of a change of the raft group or of its leader. Raft's refusals,
-// such as that of removing the last voter, stay fault.Internal.
+// groupFault assigns a fault.Kind to an error from changing the raft group or its leader. Raft's refusals,
+// such as the refusal to remove the last voter, stay fault.Internal.
 func groupFault(err error) error {
 	switch {
 	case errors.Is(err, consensus.ErrNotLeader):
@@ -187,10 +187,10 @@ func (s *Server) usage(ctx context.Context, c *call, _ api.QueryOptions) (api.Us
 	return resp, err
 }
 
-// stability records the last change of each server's health.
-type stability struct {
-	mu    sync.Mutex
-	known map[string]healthRecord // by ID in the raft group
+// healthHistory records the last change of each server's health that groupHealth has observed.
+type healthHistory struct {
+	mu   sync.Mutex
+	byID map[string]healthRecord // by ID in the raft group
 }
 
 // healthRecord is a server's health, with the time of its last change.
@@ -200,16 +200,16 @@ type healthRecord struct {
 }
 
 // record records a server's current health, and returns the time of its last change.
-func (s *stability) record(id string, healthy bool) time.Time {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.known == nil {
-		s.known = map[string]healthRecord{}
+func (h *healthHistory) record(id string, healthy bool) time.Time {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.byID == nil {
+		h.byID = map[string]healthRecord{}
 	}
-	if old, ok := s.known[id]; !ok || old.healthy != healthy {
-		s.known[id] = healthRecord{healthy, time.Now()}
+	if old, ok := h.byID[id]; !ok || old.healthy != healthy {
+		h.byID[id] = healthRecord{healthy, time.Now()}
 	}
-	return s.known[id].since
+	return h.byID[id].since
 }
 
 // groupHealth returns the health of the servers in the raft group, by the rules of Consul's autopilot: a
@@ -229,7 +229,7 @@ func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (
 	healthyVoters := 0
 	for _, p := range all {
 		h := p.health(settings, leader.Term, leader.End)
-		h.StableSince = s.raft.stable.record(p.ID, h.Healthy)
+		h.StableSince = s.raft.health.record(p.ID, h.Healthy)
 		if _, node, _, err := catalog.Node(s.fsm.Store().Read(), nil, p.member.Name); err == nil && node != nil {
 			h.Meta = node.Meta
 		}

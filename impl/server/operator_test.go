@@ -10,14 +10,13 @@ import (
 	"tribune/impl/quota"
 )
 
-// TestOperator sends the requests to a follower, which forwards them to the
-// leader.
+// TestOperator sends the operator's requests to a follower, which forwards them to the leader.
 func TestOperator(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		leader := w.leader()
-		at := w.follower()
-		o := w.at(at).Operator()
+		follower := w.follower()
+		o := w.server(follower).Operator()
 		group, err := o.RaftConfiguration(w.Context(), api.QueryOptions{})
 		if err != nil || len(group.Servers) != 3 {
 			w.Fatalf("RaftConfiguration() = %+v, %v; want three servers", group, err)
@@ -28,12 +27,12 @@ func TestOperator(t *testing.T) {
 					s, id(leader))
 			}
 		}
-		next := 6 - leader - at
+		next := 6 - leader - follower
 		if _, err := o.TransferLeadership(w.Context(), api.RaftPeerRequest{ID: id(next)}); err != nil {
 			w.Error(err)
 		}
-		if now := w.leader(); now != next {
-			w.Errorf("leader after TransferLeadership() = %d, want %d", now, next)
+		if got := w.leader(); got != next {
+			w.Errorf("leader after TransferLeadership() = %d, want %d", got, next)
 		}
 		health := func() api.GroupHealth {
 			h, err := o.Health(w.Context(), api.QueryOptions{})
@@ -42,16 +41,19 @@ func TestOperator(t *testing.T) {
 			}
 			return h
 		}
-		w.within(10*time.Second, "a healthy group", func() bool {
+		w.waitFor(10*time.Second, "a healthy group", func() bool {
 			h := health()
 			return h.Healthy && h.FailureTolerance == 1
 		})
 		w.close(leader)
-		w.within(time.Minute, "a failed server", func() bool { h := health(); return !h.Healthy && h.FailureTolerance == 0 })
+		w.waitFor(time.Minute, "a failed server", func() bool {
+			h := health()
+			return !h.Healthy && h.FailureTolerance == 0
+		})
 		if _, err := o.RemovePeer(w.Context(), api.RaftPeerRequest{ID: id(leader)}); err != nil {
 			w.Error(err)
 		}
-		if n := w.group(next); n != 2 {
+		if n := w.groupSize(next); n != 2 {
 			w.Errorf("the group has %d servers after RemovePeer(), want 2", n)
 		}
 		for want, r := range map[string]api.RaftPeerRequest{`id "x" was not found`: {ID: "x"},
@@ -66,45 +68,46 @@ func TestOperator(t *testing.T) {
 // TestRemovePeerWithoutMajority checks that the error tells whether the server may have been removed.
 func TestRemovePeerWithoutMajority(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		leader := w.leader()
 		follower := w.follower()
 		w.close(follower)
 		w.close(6 - leader - follower)
-		_, err := w.at(leader).Operator().RemovePeer(w.Context(), api.RaftPeerRequest{ID: id(follower)})
+		_, err := w.server(leader).Operator().RemovePeer(w.Context(), api.RaftPeerRequest{ID: id(follower)})
 		if kind := fault.Of(err); kind != fault.Unknown && kind != fault.NoLeader {
 			w.Errorf("RemovePeer() = %v of kind %v, want kind %v or %v", err, kind, fault.Unknown, fault.NoLeader)
 		}
 	})
 }
 
-// TestAutopilotSettings checks that min_quorum keeps failed servers in the group.
-func TestAutopilotSettings(t *testing.T) {
+func TestMinQuorumKeepsFailedServers(t *testing.T) {
 	for _, minimum := range []uint{0, 5} {
 		inWorld(t, 5, func(w *world) {
-			w.cluster(5)
+			w.startCluster(5)
 			leader := w.leader()
-			o := w.at(leader).Operator()
+			o := w.server(leader).Operator()
 			c, err := o.Autopilot(w.Context(), api.QueryOptions{})
 			if want := api.DefaultAutopilot(); err != nil || c != want {
 				w.Errorf("Autopilot() = %+v, %v; want %+v", c, err, want)
 			}
 			c.MinQuorum = minimum
-			if resp, err := o.SetAutopilot(w.Context(), api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil || !resp.OK {
+			if resp, err := o.SetAutopilot(w.Context(), api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil ||
+				!resp.OK {
 				w.Fatalf("SetAutopilot() = %+v, %v; want OK", resp, err)
 			}
 			for range 2 {
 				w.close(w.follower())
 			}
 			time.Sleep(3 * time.Minute)
-			if n, want := w.group(leader), map[uint]int{0: 3, 5: 5}[minimum]; n != want {
+			if n, want := w.groupSize(leader), map[uint]int{0: 3, 5: 5}[minimum]; n != want {
 				w.Errorf("with min_quorum %d the group has %d servers, want %d", minimum, n, want)
 			}
 		})
 	}
 }
 
-// TestQuota stops all writes, as before a migration to other servers.
+// TestQuota sets rate limits that block all writes, as before a migration to other servers, and limit reads.
+// Only the enforcing mode refuses requests.
 func TestQuota(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		s := w.start(1)

@@ -12,7 +12,7 @@ import (
 // queryNodes executes a query and lists the nodes in its result.
 func (w *world) queryNodes(i int, r api.QueryExecuteRequest) string {
 	w.Helper()
-	resp, err := w.at(i).QueryExecute(w.Context(), r)
+	resp, err := w.server(i).QueryExecute(w.Context(), r)
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -27,15 +27,15 @@ func (w *world) queryNodes(i int, r api.QueryExecuteRequest) string {
 // with various sources, limits and consistency modes.
 func TestPreparedQueriesOnAllServers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		f := w.follower()
-		s := w.at(f)
+		s := w.server(f)
 		for i, ms := range []float64{1, 9, 4} {
 			node := string(rune('a' + i))
 			_, err := s.Register(w.Context(), api.RegisterRequest{Node: node, Address: fmt.Sprint("192.0.2.", i),
 				Service: &api.NodeService{Service: "web"}})
 			if err == nil {
-				_, err = s.CoordinateUpdate(w.Context(), at(node, ms))
+				_, err = s.CoordinateUpdate(w.Context(), coordinateAt(node, ms))
 			}
 			if err != nil {
 				w.Fatal(err)
@@ -64,7 +64,7 @@ func TestPreparedQueriesOnAllServers(t *testing.T) {
 					w.Errorf("server %d: QueryExecute(%+v) = %s, want %s", i, c.r, got, c.want)
 				}
 			}
-			if _, err := w.at(i).QueryExecute(w.Context(),
+			if _, err := w.server(i).QueryExecute(w.Context(),
 				api.QueryExecuteRequest{QueryIDOrName: "none"}); fault.Of(err) != fault.NotFound {
 				w.Errorf("QueryExecute(none) on server %d = %v, want fault.NotFound", i, err)
 			}
@@ -88,7 +88,7 @@ func TestOrderWithoutSourceIsRandom(t *testing.T) {
 			w.Fatal(err)
 		}
 		orders := map[string]bool{}
-		for range 1000 { // the chance that one of the 6 orders is missing is 1e-78
+		for range 1000 { // the chance that one of the 6 orders is missing is below 1e-78
 			orders[w.queryNodes(1, api.QueryExecuteRequest{QueryIDOrName: "q"})] = true
 		}
 		if len(orders) != 6 || !orders["abc"] || !orders["cba"] {

@@ -18,7 +18,7 @@ import (
 type lookup func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error)
 
 // readStale handles a stale read from this server's state, or forwards it to the leader if that
-// state is too old.
+// state is too old or lacks the request's token.
 func (s *Server) readStale(ctx context.Context, c *call) error {
 	if s.catchingUp() {
 		err := s.forwardToLeader(ctx, c)
@@ -32,12 +32,12 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 	}
 	c.Attempt(s.config.Times.Query)
 	s.catchUpWithLeaderReads(ctx)
-	local := s.execute(ctx, c, nil)
-	if !errors.Is(local, errTooStale) {
-		return local
+	localErr := s.execute(ctx, c, nil)
+	if !errors.Is(localErr, errTooStale) {
+		return localErr
 	}
 	err := s.forwardToLeader(ctx, c)
-	if err == nil && errors.Is(local, errUnknownHere) {
+	if err == nil && errors.Is(localErr, errUnknownHere) {
 		s.recordLeaderRead(time.Now()) // the client has now seen a state that this server lacks
 	}
 	return err
@@ -67,8 +67,9 @@ func (s *Server) recordLeaderRead(now time.Time) {
 
 // catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the leader served
 // for it, so that its clients do not see older data than before. The leader serves such reads after a start, and
-// for tokens that this server does not know yet. The wait is normally a fraction of a second. Without contact to the
-// leader it ends after holdTimeout, since old data is better than none; age then returns unknownAge.
+// for tokens that this server does not know yet. The wait is normally a fraction of a second. Without contact with
+// the leader it ends holdTimeout after the last such read, since old data is better than none; age then returns
+// unknownAge.
 func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 	const pause = 10 * time.Millisecond
 	for {
@@ -99,8 +100,8 @@ var errTooStale = errors.New("the state of this server is too stale")
 // reads that the leader has served for this server. It exceeds any useful limit.
 const unknownAge = 365 * 24 * time.Hour
 
-// age returns the maximum time for which this server's state may lack an acknowledged write. It is 0 for a
-// leader that has had contact with a majority within its lease.
+// age returns an upper bound on the staleness of this server's state: every write that was acknowledged longer
+// ago has been applied. It is 0 for a leader that has had contact with a majority within its lease.
 func (s *Server) age() time.Duration {
 	leads := s.Raft().IsLeader()
 	fresh := s.Raft().Fresh()
@@ -126,11 +127,11 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		s.metrics.blocking.Add(1)
 		defer s.metrics.blocking.Add(-1)
 		limit := s.config.Times.Query.Wait(opts.MaxQueryTime)
-		limited, cancel := context.WithTimeout(ctx, limit+rand.N(limit/16+1))
+		timeoutCtx, cancel := context.WithTimeout(ctx, limit+rand.N(limit/16+1))
 		defer cancel()
 		stop := context.AfterFunc(s.ctx, cancel)
 		defer stop()
-		waitCtx = limited
+		waitCtx = timeoutCtx
 	}
 	minIndex := opts.MinQueryIndex
 	absent, replaced := false, false

@@ -18,7 +18,8 @@ type pendingRead struct {
 	done  chan struct{}
 }
 
-func (w *world) wait(i int, key string, o api.QueryOptions) *pendingRead {
+// startRead reads a key from server i in the background.
+func (w *world) startRead(i int, key string, o api.QueryOptions) *pendingRead {
 	r := &pendingRead{done: make(chan struct{})}
 	start := time.Now()
 	go func() {
@@ -40,39 +41,39 @@ func (r *pendingRead) finished() bool {
 
 func TestBlockingQueryWakesOnlyForItsResult(t *testing.T) {
 	for _, mode := range []api.QueryOptions{{}, consistent(), stale()} {
-		for _, where := range []string{"leader", "follower"} {
+		for _, role := range []string{"leader", "follower"} {
 			inWorld(t, 3, func(w *world) {
-				w.cluster(3)
-				at := w.leader()
-				if where == "follower" {
-					at = w.follower()
+				w.startCluster(3)
+				target := w.leader()
+				if role == "follower" {
+					target = w.follower()
 				}
-				index := w.mustPut(at, "key", "old")
-				w.within(time.Second, "replication of the value", func() bool {
-					v, _, err := w.get(at, "key", mode)
+				index := w.mustPut(target, "key", "old")
+				w.waitFor(time.Second, "replication of the value", func() bool {
+					v, _, err := w.get(target, "key", mode)
 					return err == nil && v == "old"
 				})
 				mode.MinQueryIndex = index
 				mode.MaxQueryTime = time.Minute
-				r := w.wait(at, "key", mode)
-				w.mustPut(at, "another", "1")
-				w.mustPut(at, "key", "old") // the same value is no change
-				w.mustPut(at, "key/below", "1")
+				r := w.startRead(target, "key", mode)
+				w.mustPut(target, "another", "1")
+				w.mustPut(target, "key", "old") // the same value is no change
+				w.mustPut(target, "key/below", "1")
 				time.Sleep(10 * time.Second)
 				if r.finished() {
-					w.Errorf("read with %+v on a %s returned %+v without a change, want it to block", mode, where, r)
+					w.Errorf("read with %+v on a %s returned %+v without a change, want it to block", mode, role, r)
 				}
-				index = w.mustPut(at, "key", "new")
+				index = w.mustPut(target, "key", "new")
 				time.Sleep(time.Second)
 				if !r.finished() || r.err != nil || r.value != "new" || r.meta.Index != index {
-					w.Errorf("read with %+v on a %s = %+v, want the value \"new\" at index %d", mode, where, r, index)
+					w.Errorf("read with %+v on a %s = %+v, want the value \"new\" at index %d", mode, role, r, index)
 				}
 			})
 		}
 	}
 }
 
-func TestBlockingQueryTime(t *testing.T) {
+func TestBlockingQueryWaitTime(t *testing.T) {
 	for _, c := range []struct{ requested, minWait time.Duration }{
 		{0, 5 * time.Minute}, {time.Second, time.Second}, {time.Hour, 10 * time.Minute},
 	} {
@@ -80,7 +81,7 @@ func TestBlockingQueryTime(t *testing.T) {
 			w.start(1)
 			w.leader()
 			index := w.mustPut(1, "key", "v")
-			r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: c.requested})
+			r := w.startRead(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: c.requested})
 			<-r.done
 			if r.err != nil || r.value != "v" || r.meta.Index != index {
 				w.Errorf("read with a wait of %v = %+v, want the unchanged value and index", c.requested, r)
@@ -99,14 +100,14 @@ func TestIndexIsNeverZero(t *testing.T) {
 		if _, meta, err := w.get(1, "key", api.QueryOptions{}); err != nil || meta.Index != 1 {
 			w.Errorf("read of an empty store = index %d, %v; want index 1", meta.Index, err)
 		}
-		r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: 1, MaxQueryTime: time.Minute})
+		r := w.startRead(1, "key", api.QueryOptions{MinQueryIndex: 1, MaxQueryTime: time.Minute})
 		time.Sleep(time.Second)
 		index := w.mustPut(1, "key", "v")
 		<-r.done
 		if r.value != "v" || r.meta.Index != index {
 			w.Errorf("blocking read = %+v, want the value v at index %d", r, index)
 		}
-		r = w.wait(1, "key", api.QueryOptions{MinQueryIndex: index - 1})
+		r = w.startRead(1, "key", api.QueryOptions{MinQueryIndex: index - 1})
 		<-r.done
 		if r.took != 0 || r.value != "v" {
 			w.Errorf("read with an older index = %+v, want the value v at once", r)
@@ -119,10 +120,10 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 		w.start(1)
 		w.leader()
 		index := w.mustPut(1, "neighbour", "1")
-		r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute})
+		r := w.startRead(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute})
 		list := make(chan api.KVResponse, 1)
 		go func() {
-			resp, err := w.at(1).KVGet(w.Context(), api.KVRequest{Key: "dir/", Recurse: true,
+			resp, err := w.server(1).KVGet(w.Context(), api.KVRequest{Key: "dir/", Recurse: true,
 				QueryOptions: api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}})
 			if err != nil {
 				w.Error(err)
@@ -149,17 +150,17 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 	})
 }
 
-func TestDeletionWakesAndKeepsIndex(t *testing.T) {
+func TestDeletionWakesQueryAndRaisesIndex(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
 		w.mustPut(1, "dir/a", "1")
 		index := w.mustPut(1, "dir/b", "1")
-		wakes := func(what string, o api.KVOp, key string) {
+		checkWakes := func(what string, o api.KVOp, key string) {
 			w.Helper()
 			done := make(chan api.KVKeysResponse, 1)
 			go func() {
-				resp, err := w.at(1).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "dir/",
+				resp, err := w.server(1).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "dir/",
 					QueryOptions: api.QueryOptions{MinQueryIndex: index}})
 				if err != nil {
 					w.Error(err)
@@ -167,7 +168,7 @@ func TestDeletionWakesAndKeepsIndex(t *testing.T) {
 				done <- resp
 			}()
 			time.Sleep(time.Second)
-			if _, err := w.at(1).KVApply(w.Context(),
+			if _, err := w.server(1).KVApply(w.Context(),
 				api.KVApplyRequest{Op: o, Entry: api.DirEntry{Key: key}}); err != nil {
 				w.Fatal(err)
 			}
@@ -181,19 +182,19 @@ func TestDeletionWakesAndKeepsIndex(t *testing.T) {
 				index = resp.Index
 			}
 		}
-		wakes("deleting the newest key", api.KVDelete, "dir/b")
-		wakes("deleting the rest", api.KVDeleteTree, "dir/")
+		checkWakes("deleting the newest key", api.KVDelete, "dir/b")
+		checkWakes("deleting the rest", api.KVDeleteTree, "dir/")
 	})
 }
 
 func TestBlockingQuerySurvivesLeaderFailure(t *testing.T) {
 	for _, mode := range []api.QueryOptions{{}, consistent()} {
 		inWorld(t, 3, func(w *world) {
-			w.cluster(3)
-			at := w.follower()
-			index := w.mustPut(at, "key", "old")
+			w.startCluster(3)
+			follower := w.follower()
+			index := w.mustPut(follower, "key", "old")
 			mode.MinQueryIndex = index
-			r := w.wait(at, "key", mode)
+			r := w.startRead(follower, "key", mode)
 			time.Sleep(20 * time.Second)
 			w.close(w.leader())
 			w.leader()
@@ -201,7 +202,7 @@ func TestBlockingQuerySurvivesLeaderFailure(t *testing.T) {
 			if r.finished() {
 				w.Fatalf("the blocking read returned %+v when the leader stopped, want it to keep waiting", r)
 			}
-			index = w.mustPut(at, "key", "new")
+			index = w.mustPut(follower, "key", "new")
 			time.Sleep(time.Second)
 			if !r.finished() || r.err != nil || r.value != "new" || r.meta.Index != index {
 				w.Errorf("blocking read = %+v, want the value \"new\" at index %d", r, index)
@@ -212,12 +213,12 @@ func TestBlockingQuerySurvivesLeaderFailure(t *testing.T) {
 
 func TestBlockingQueryKeepsDeadlineAcrossLeaderChange(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		old := w.leader()
-		at := w.follower()
-		index := w.mustPut(at, "key", "v")
+		follower := w.follower()
+		index := w.mustPut(follower, "key", "v")
 		const requested = 5 * time.Minute
-		r := w.wait(at, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: requested})
+		r := w.startRead(follower, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: requested})
 		time.Sleep(requested - 10*time.Second)
 		if r.finished() {
 			w.Fatalf("blocking read = %+v before its wait expired, want it to keep waiting", r)
@@ -238,7 +239,7 @@ func TestCloseEndsBlockingQueries(t *testing.T) {
 		index := w.mustPut(1, "key", "v")
 		o := stale()
 		o.MinQueryIndex = index
-		reads := []*pendingRead{w.wait(1, "key", o), w.wait(1, "key", api.QueryOptions{MinQueryIndex: index})}
+		reads := []*pendingRead{w.startRead(1, "key", o), w.startRead(1, "key", api.QueryOptions{MinQueryIndex: index})}
 		time.Sleep(time.Second)
 		start := time.Now()
 		w.close(1)
@@ -251,14 +252,14 @@ func TestCloseEndsBlockingQueries(t *testing.T) {
 	})
 }
 
-func TestIsolatedLeaderRefusesReads(t *testing.T) {
+func TestReadsOnIsolatedLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		old := w.leader()
 		w.mustPut(old, "key", "old")
 		time.Sleep(time.Second)
 		w.machine(old).Cut()
-		r := w.wait(old, "key", consistent())
+		r := w.startRead(old, "key", consistent())
 		w.wantGet(old, "key", api.QueryOptions{}, "old") // within the lease
 		time.Sleep(5 * time.Second)
 		next := w.leader(old)
@@ -289,11 +290,11 @@ func TestIsolatedLeaderRefusesReads(t *testing.T) {
 
 func TestStaleReadReturnsAge(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		at := w.follower()
-		w.mustPut(at, "key", "v")
+		w.startCluster(3)
+		follower := w.follower()
+		w.mustPut(follower, "key", "v")
 		time.Sleep(time.Second)
-		if m := w.wantGet(at, "key", stale(), "v"); m.LastContact > time.Second || !m.KnownLeader ||
+		if m := w.wantGet(follower, "key", stale(), "v"); m.LastContact > time.Second || !m.KnownLeader ||
 			m.ConsistencyLevel != "stale" {
 			w.Errorf("metadata of a stale read = %+v, want a known leader and a contact within 1s", m)
 		}
@@ -302,12 +303,12 @@ func TestStaleReadReturnsAge(t *testing.T) {
 
 func TestConcurrentConsistentReads(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.mustPut(1, "key", "v")
 		var reads []*pendingRead
 		for range 200 {
 			for i := 1; i <= 3; i++ {
-				reads = append(reads, w.wait(i, "key", consistent()))
+				reads = append(reads, w.startRead(i, "key", consistent()))
 			}
 		}
 		for _, r := range reads {
@@ -321,7 +322,7 @@ func TestConcurrentConsistentReads(t *testing.T) {
 
 func TestUnreachableFollowerBarelyDelaysConsistentRead(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		leader := w.leader()
 		w.mustPut(leader, "key", "v")
 		for i := 1; i <= 3; i++ {
@@ -329,7 +330,7 @@ func TestUnreachableFollowerBarelyDelaysConsistentRead(t *testing.T) {
 				continue
 			}
 			w.machine(i).Cut()
-			r := w.wait(leader, "key", consistent())
+			r := w.startRead(leader, "key", consistent())
 			<-r.done
 			if r.err != nil || r.value != "v" || r.took > 100*time.Millisecond {
 				w.Errorf("consistent read with server %d cut off = %+v, want the value v within 100ms", i, r)

@@ -13,8 +13,8 @@ import (
 	"tribune/impl/server"
 )
 
-// disk returns a path in the data directory of a server. The test continues on that server's machine.
-func (w *world) disk(i int, name string) string {
+// dataPath returns a path in the data directory of a server. The test continues on that server's machine.
+func (w *world) dataPath(i int, name string) string {
 	w.machine(i).Enter()
 	return path.Join(dataDir, name)
 }
@@ -26,18 +26,18 @@ func (w *world) must(err error) {
 	}
 }
 
-// TestPeersFileRecoversALostMajority has one server of three continue alone. Two servers with
-// empty disks join it.
+// TestPeersFileRecoversALostMajority has one server of three continue alone. The other two then
+// join it with empty disks.
 func TestPeersFileRecoversALostMajority(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.mustPut(w.leader(), "a", "b")
 		for i := 1; i <= 3; i++ {
 			w.close(i)
 		}
-		w.must(os.RemoveAll(w.disk(2, "")))
-		w.must(os.RemoveAll(w.disk(3, "")))
-		peers := w.disk(1, "raft/peers.json")
+		w.must(os.RemoveAll(w.dataPath(2, "")))
+		w.must(os.RemoveAll(w.dataPath(3, "")))
+		peers := w.dataPath(1, "raft/peers.json")
 		w.must(os.WriteFile(peers, []byte(`[{"id": "wrong", "address": "10.0.0.1:8300"}]`), 0o600))
 		if _, err := server.New(w.Context(), w.config(1)); err == nil || !strings.Contains(err.Error(), id(1)) {
 			w.Errorf("New() with a wrong ID in peers.json = %v, want an error with the server's ID", err)
@@ -55,14 +55,14 @@ func TestPeersFileRecoversALostMajority(t *testing.T) {
 			w.start(i)
 			w.join(i, 1)
 		}
-		w.within(2*time.Minute, "three servers", func() bool { return w.group(1) == 3 })
+		w.waitFor(2*time.Minute, "three servers", func() bool { return w.groupSize(1) == 3 })
 	})
 }
 
 // TestServerWithoutItsNodeIDKeepsItsVote restarts a server with a new node ID, as after the loss of the file node-id.
 func TestServerWithoutItsNodeIDKeepsItsVote(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		leader := w.leader()
 		lost := w.follower()
 		w.close(lost)
@@ -84,7 +84,7 @@ func TestSnapshotWithoutItsLogIsRefused(t *testing.T) {
 		w.mustPut(w.leader(), "a", "b")
 		w.must(s.Raft().Snapshot())
 		w.close(1)
-		w.must(os.RemoveAll(w.disk(1, "raft/wal")))
+		w.must(os.RemoveAll(w.dataPath(1, "raft/wal")))
 		_, err := server.New(w.Context(), w.config(1))
 		if err == nil || !strings.Contains(err.Error(), "has a snapshot up to entry") ||
 			!strings.Contains(err.Error(), "peers.json") {
@@ -98,9 +98,9 @@ func TestSnapshotWithoutItsLogIsRefused(t *testing.T) {
 func TestRejoinAge(t *testing.T) {
 	for _, otherRan := range []bool{true, false} {
 		inWorld(t, 3, func(w *world) {
-			w.cluster(3)
+			w.startCluster(3)
 			w.mustPut(w.leader(), "a", "b")
-			limited := func(c *server.Config) { c.Times.RejoinAge = 168 * time.Hour }
+			withRejoinAge := func(c *server.Config) { c.Times.RejoinAge = 168 * time.Hour }
 			for i := 1; i <= 3; i++ {
 				w.close(i)
 				downtime := 200 * time.Hour
@@ -108,21 +108,21 @@ func TestRejoinAge(t *testing.T) {
 					downtime = time.Hour
 				}
 				last := fmt.Appendf(nil, `{"last_seen_unix":%d}`, time.Now().Add(-downtime).Unix())
-				w.must(os.WriteFile(w.disk(i, "server_metadata.json"), last, 0o600))
+				w.must(os.WriteFile(w.dataPath(i, "server_metadata.json"), last, 0o600))
 			}
-			w.start(2, limited)
+			w.start(2, withRejoinAge)
 			c := w.config(1)
-			limited(&c)
+			withRejoinAge(&c)
 			s, err := server.New(w.Context(), c)
 			if err == nil {
-				w.set(1, s)
-				w.start(3, limited)
+				w.setServer(1, s)
+				w.start(3, withRejoinAge)
 				w.join(1, 2)
 				w.join(3, 2)
 				w.wantGet(w.leader(), "a", consistent(), "b")
 			}
 			if refused := err != nil && strings.Contains(err.Error(), "the server at 10.0.0.2:8300 ran"); refused != otherRan {
-				w.Errorf("New() = %v, want a refusal: %t", err, otherRan)
+				w.Errorf("New() = %v; want refused = %t", err, otherRan)
 			}
 		})
 	}

@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-// TestEveryRequestNeedsARight walks the table of requests: only those listed here may lack a right.
+// TestEveryRequestNeedsARight walks the table of requests: only those listed here may have no ACL check.
 func TestEveryRequestNeedsARight(t *testing.T) {
-	open := strings.Fields(`ACL.Bootstrap ACL.Replication Catalog.Datacenters ConnectCA.Roots
+	noToken := strings.Fields(`ACL.Bootstrap ACL.Replication Catalog.Datacenters ConnectCA.Roots
 		Coordinate.ListDatacenters Status.Leader Status.Peers`)
 	// These requests are protected only by the caller's server certificate.
 	betweenServers := strings.Fields(`Coordinate.Batch WAN.Probe Raft.Group Raft.Term Raft.Claim Raft.Progress`)
 	for _, e := range new(Server).table() {
-		switch listed := slices.Contains(open, e.Name) || slices.Contains(betweenServers, e.Name) && e.ServersOnly; {
+		switch listed := slices.Contains(noToken, e.Name) || slices.Contains(betweenServers, e.Name) && e.ServersOnly; {
 		case e.allowed == nil && !listed:
 			t.Errorf("table() declares %s as public, want it declared with handle and an ACL check", e.Name)
 		case e.allowed != nil && listed:

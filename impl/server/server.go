@@ -5,7 +5,7 @@
 //   - bootstrap.go creates the first raft group from the servers in gossip.
 //   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
-//   - disk.go opens the server's raft node, and reopens it after a disk-full error.
+//   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
 //   - pipeline.go routes every request: to another datacenter (wan.go) or to the leader (forward.go).
@@ -65,7 +65,7 @@ type Config struct {
 	ACL    ACLConfig
 
 	Node         *api.Node // metadata and tagged addresses for the first registration; may be nil
-	ReapServices bool      // deregister services that are critical for too long, see package leader
+	ReapServices bool      // deregister services that are critical for too long; see package leader
 
 	Events chan<- api.RawEvent // see gossip.Config; nil: events are dropped
 
@@ -80,7 +80,7 @@ type Config struct {
 	AutoEncrypt bool             // issue certificates to client agents, and accept them
 }
 
-// Addresses are the addresses of a port.
+// Addresses holds the bind address and the advertised address of a port.
 type Addresses struct {
 	Bind      string         // "IP:PORT" to listen on
 	Advertise netip.AddrPort // for other agents
@@ -96,8 +96,8 @@ type Times struct {
 // RaftConfig holds raft's settings; zero means the default of consensus.Config.
 type RaftConfig struct {
 	NewID      bool // NodeID was created at this start
-	Multiplier int
-	Alone      bool
+	Multiplier int  // scales raft's timeouts
+	Alone      bool // the server will never have peers, so it uses much shorter timeouts
 	Compaction Compaction
 	Autopilot  api.AutopilotConfig // applies until an operator sets another one; zero: Consul's defaults
 }
@@ -119,7 +119,7 @@ type Server struct {
 	config Config
 	log    *slog.Logger
 	fsm    *fsm.FSM
-	raft   membership
+	raft   raftState
 	pool   *gossip.Pool
 	wan    federation
 
@@ -129,7 +129,7 @@ type Server struct {
 	endpoints map[string]*endpoint // by the name of the request
 	started   atomic.Bool          // all parts are open
 	quota     *quota.Quota
-	lists     chan struct{} // semaphore for concurrent reads of large lists
+	listSlots chan struct{} // semaphore for concurrent reads of large lists
 
 	leadership leadership
 	quorum     quorum
@@ -145,10 +145,10 @@ type Server struct {
 
 	ctx  context.Context // ends when the server closes
 	stop context.CancelFunc
-	wait sync.WaitGroup
+	wg   sync.WaitGroup
 
 	metrics *serverMetrics
-	close   closing
+	close   closeState
 }
 
 // Quota returns the limiter of the requests that the server accepts.
@@ -164,8 +164,8 @@ type Limits struct {
 // PortLimits limits the connections to the server port.
 type PortLimits = rpc.Limits
 
-// closing makes Close run once, and holds its result.
-type closing struct {
+// closeState makes Close run once, and holds its result.
+type closeState struct {
 	once sync.Once
 	err  error
 }
@@ -176,7 +176,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	c.Times.SessionTTLMin = cmp.Or(c.Times.SessionTTLMin, api.MinSessionTTL)
 	s := &Server{
 		config: c, log: c.Logger, quorum: quorum{kick: make(chan struct{}, 1)},
-		addressBook: addressBook{log: c.Logger}, raft: membership{failed: make(chan error, 1)},
+		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
 	s.Stubs = request.NewStubs(s)
 	s.deprecatedFields = newDeprecatedFields(s)
@@ -184,7 +184,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 		s.config.Metrics = metrics.New()
 	}
 	s.metrics = newServerMetrics(s.config.Metrics)
-	s.lists = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
+	s.listSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.quota = quota.New(c.Limits.Requests, s.config.Metrics)
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	if err := s.open(ctx); err != nil {
@@ -193,11 +193,11 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.started.Store(true)
 	s.metrics.registerGauges(s)
 	s.raft.supervisor.Go(s.superviseRaft)
-	s.wait.Go(s.watchMembers)
-	s.wait.Go(s.watchLeadership)
-	s.wait.Go(s.runQuorumRounds)
-	s.wait.Go(s.commitCoordinates)
-	s.wait.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })
+	s.wg.Go(s.watchMembers)
+	s.wg.Go(s.watchLeadership)
+	s.wg.Go(s.runQuorumRounds)
+	s.wg.Go(s.commitCoordinates)
+	s.wg.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })
 	return s, nil
 }
 
@@ -248,7 +248,7 @@ func (c Config) tags(raftID string) map[string]string {
 	tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LAN.Advertise, strconv.Itoa(int(c.RPC.Advertise.Port())))
 	tags[tagRestore] = "1"
 	tags["raft_vsn"] = "3"
-	c.ACL.announce(tags)
+	c.ACL.addTags(tags)
 	if raftID != c.NodeID {
 		gossip.SetServerID(tags, raftID)
 	}
@@ -342,7 +342,7 @@ func (s *Server) Close() error {
 		if s.client != nil {
 			errs = append(errs, s.client.Close())
 		}
-		s.wait.Wait()
+		s.wg.Wait()
 		if s.acl.cache != nil {
 			s.acl.cache.Close()
 		}

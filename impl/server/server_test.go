@@ -27,7 +27,7 @@ func TestSingleServer(t *testing.T) {
 func TestThreeServers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		start := time.Now()
-		w.cluster(3)
+		w.startCluster(3)
 		w.Logf("a leader after %v", time.Since(start))
 		for i := 1; i <= 3; i++ {
 			w.mustPut(i, "key", string(rune('0'+i)))
@@ -35,7 +35,7 @@ func TestThreeServers(t *testing.T) {
 				w.wantGet(j, "key", consistent(), string(rune('0'+i)))
 				w.wantGet(j, "key", api.QueryOptions{}, string(rune('0'+i)))
 			}
-			if n := w.group(i); n != 3 {
+			if n := w.groupSize(i); n != 3 {
 				w.Errorf("server %d has %d servers in its raft group, want 3", i, n)
 			}
 		}

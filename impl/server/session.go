@@ -43,30 +43,30 @@ func (s *Server) sessionApply(ctx context.Context, c *call,
 
 // checkSession validates a new session and sets its defaults. Its errors are of kind
 // fault.Internal, since Consul responds to them with status 500.
-func checkSession(n *api.Session, minTTL time.Duration) error {
-	if n.Node == "" {
+func checkSession(sess *api.Session, minTTL time.Duration) error {
+	if sess.Node == "" {
 		return fault.New(fault.Internal, "Must provide Node")
 	}
-	switch n.Behavior = cmp.Or(n.Behavior, api.SessionRelease); n.Behavior {
+	switch sess.Behavior = cmp.Or(sess.Behavior, api.SessionRelease); sess.Behavior {
 	case api.SessionRelease, api.SessionDelete:
 	default:
-		return fault.New(fault.Internal, "Invalid Behavior setting '%s'", n.Behavior)
+		return fault.New(fault.Internal, "Invalid Behavior setting '%s'", sess.Behavior)
 	}
-	if n.TTL != "" {
-		ttl, err := time.ParseDuration(n.TTL)
+	if sess.TTL != "" {
+		ttl, err := time.ParseDuration(sess.TTL)
 		if err != nil {
-			return fault.New(fault.Internal, "Session TTL '%s' invalid: %w", n.TTL, err)
+			return fault.New(fault.Internal, "Session TTL '%s' invalid: %w", sess.TTL, err)
 		}
 		if ttl != 0 && (ttl < minTTL || ttl > maxTTL) {
 			return fault.New(fault.Internal, "Invalid Session TTL '%d', must be between [%v=%v]", ttl, minTTL, maxTTL)
 		}
 	}
-	n.LockDelay = min(max(n.LockDelay, 0), maxLockDelay)
-	if n.ID != "" {
+	sess.LockDelay = min(max(sess.LockDelay, 0), maxLockDelay)
+	if sess.ID != "" {
 		return nil // already chosen, normally by a server that forwarded the request
 	}
 	var err error
-	n.ID, err = uuid.GenerateUUID()
+	sess.ID, err = uuid.GenerateUUID()
 	return err
 }
 

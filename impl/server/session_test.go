@@ -9,23 +9,23 @@ import (
 	"tribune/impl/api"
 )
 
-// session creates a session through the server at. Its node is s1, unless change sets another.
-func (w *world) session(at int, change func(*api.Session)) string {
+// createSession creates a session through server i. Its node is s1, unless change sets another.
+func (w *world) createSession(i int, change func(*api.Session)) string {
 	w.Helper()
 	s := api.Session{Node: "s1", NodeChecks: []string{api.SerfCheckID}}
 	if change != nil {
 		change(&s)
 	}
-	resp, err := w.at(at).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate, Session: s})
+	resp, err := w.server(i).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate, Session: s})
 	if err != nil {
 		w.Fatal(err)
 	}
 	return resp.ID
 }
 
-func (w *world) lock(at int, key, session string) bool {
+func (w *world) lock(i int, key, session string) bool {
 	w.Helper()
-	resp, err := w.at(at).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: key,
+	resp, err := w.server(i).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: key,
 		Session: session}})
 	if err != nil {
 		w.Fatal(err)
@@ -33,21 +33,21 @@ func (w *world) lock(at int, key, session string) bool {
 	return resp.OK
 }
 
-// holder returns the session that has locked a key.
-func (w *world) holder(at int, key string) string {
+// lockHolder returns the session that has locked a key.
+func (w *world) lockHolder(i int, key string) string {
 	w.Helper()
-	resp, err := w.at(at).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: consistent()})
+	resp, err := w.server(i).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: consistent()})
 	if err != nil || len(resp.Entries) != 1 {
 		w.Fatalf("KVGet(%q) = %+v, %v; want one entry", key, resp, err)
 	}
 	return resp.Entries[0].Session
 }
 
-// waitForNode waits until the catalog has a node with serfHealth.
-func (w *world) waitForNode(at int, node string) {
+// waitForNode waits until server i's catalog has the node at 10.0.0.1, with a passing serfHealth.
+func (w *world) waitForNode(i int, node string) {
 	w.Helper()
-	w.within(time.Minute, node+" in the catalog", func() bool {
-		return strings.Contains(w.state(at), node+"@10.0.0.1 serfHealth=passing")
+	w.waitFor(time.Minute, node+" in the catalog", func() bool {
+		return strings.Contains(w.catalog(i), node+"@10.0.0.1 serfHealth=passing")
 	})
 }
 
@@ -66,12 +66,12 @@ func TestInvalidSessions(t *testing.T) {
 			"Missing check 'of a service' registration":   {Node: "s1", ServiceChecks: []api.ServiceCheck{{ID: "of a service"}}},
 			"Invalid Session TTL '172800000000000', must": {Node: "s1", TTL: "48h"},
 		} {
-			if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate,
+			if _, err := w.server(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate,
 				Session: s}); err == nil || !strings.Contains(err.Error(), want) {
 				w.Errorf("creating session %+v = %v, want %s", s, err, want)
 			}
 		}
-		if _, err := w.at(1).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock,
+		if _, err := w.server(1).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock,
 			Entry: api.DirEntry{Key: "k", Session: "none"}}); err == nil ||
 			err.Error() != `raft apply failed: invalid session "none"` {
 			w.Errorf("lock with an unknown session = %v, want \"invalid session\"", err)
@@ -81,7 +81,7 @@ func TestInvalidSessions(t *testing.T) {
 
 func TestEndOfSession(t *testing.T) {
 	register := func(w *world, status string) {
-		_, err := w.at(1).Register(w.Context(), api.RegisterRequest{
+		_, err := w.server(1).Register(w.Context(), api.RegisterRequest{
 			Node: "ext", Address: "192.0.2.1", Service: &api.NodeService{Service: "web"},
 			Checks: []api.HealthCheck{{CheckID: "up", Status: status}, {CheckID: "web-up", Status: "passing", ServiceID: "web"}},
 		})
@@ -90,7 +90,7 @@ func TestEndOfSession(t *testing.T) {
 		}
 	}
 	deregister := func(w *world, r api.DeregisterRequest) {
-		if _, err := w.at(1).Deregister(w.Context(), r); err != nil {
+		if _, err := w.server(1).Deregister(w.Context(), r); err != nil {
 			w.Fatal(err)
 		}
 	}
@@ -104,7 +104,7 @@ func TestEndOfSession(t *testing.T) {
 		},
 		"the node is removed": func(w *world, _ string) { deregister(w, api.DeregisterRequest{Node: "ext"}) },
 		"it is destroyed": func(w *world, id string) {
-			if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
+			if _, err := w.server(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 				Session: api.Session{ID: id}}); err != nil {
 				w.Fatal(err)
 			}
@@ -120,39 +120,39 @@ func TestEndOfSession(t *testing.T) {
 					s.NodeChecks = []string{"up"}
 					s.ServiceChecks = []api.ServiceCheck{{ID: "web-up"}}
 				}
-				id := w.session(1, onExternalNode)
-				if !w.lock(1, "k", id) || w.holder(1, "k") != id {
+				id := w.createSession(1, onExternalNode)
+				if !w.lock(1, "k", id) || w.lockHolder(1, "k") != id {
 					w.Fatal("locking the free key k failed, want success")
 				}
 				end(w, id)
-				if holder := w.holder(1, "k"); holder != "" {
+				if holder := w.lockHolder(1, "k"); holder != "" {
 					w.Errorf("the lock is held by %q, want it released", holder)
 				}
-				if left, err := w.at(1).SessionRead(w.Context(), api.SessionRequest{ID: id}); err != nil ||
-					len(left.Items) != 0 {
-					w.Errorf("SessionRead() = %+v, %v; want no session", left, err)
+				if resp, err := w.server(1).SessionRead(w.Context(), api.SessionRequest{ID: id}); err != nil ||
+					len(resp.Items) != 0 {
+					w.Errorf("SessionRead() = %+v, %v; want no session", resp, err)
 				}
 			})
 		})
 	}
 }
 
-// TestLockDelaySurvivesNewLeader ends a session that holds a lock, and tries to take the lock at
-// once, which must fail during the delay.
+// TestLockDelaySurvivesNewLeader ends a session that holds a lock. Acquiring the lock must fail during the
+// lock-delay, both before and after a change of leader.
 func TestLockDelaySurvivesNewLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.waitForNode(1, "s1")
-		delayed := func(s *api.Session) {
+		withLockDelay := func(s *api.Session) {
 			s.LockDelay = 30 * time.Second
 			s.NodeChecks = nil
 		}
-		first := w.session(1, delayed)
-		second := w.session(1, func(s *api.Session) { s.NodeChecks = nil })
+		first := w.createSession(1, withLockDelay)
+		second := w.createSession(1, func(s *api.Session) { s.NodeChecks = nil })
 		if !w.lock(1, "k", first) {
 			w.Fatal("locking the free key k failed, want success")
 		}
-		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
+		if _, err := w.server(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
 			w.Fatal(err)
 		}
@@ -173,22 +173,22 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 	})
 }
 
-// An isolated leader must not respond to a renewal or a lock request: a new leader may have ended the session,
+// An isolated leader must fail a renewal or a lock request: a new leader may have ended the session,
 // or changed the holder of the lock.
 func TestIsolatedLeaderRefusesRenewalsAndLocks(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.waitForNode(1, "s1")
-		delayed := func(s *api.Session) {
+		withLockDelay := func(s *api.Session) {
 			s.LockDelay = 30 * time.Second
 			s.NodeChecks = nil
 		}
-		first := w.session(1, delayed)
-		second := w.session(1, delayed)
+		first := w.createSession(1, withLockDelay)
+		second := w.createSession(1, withLockDelay)
 		if !w.lock(1, "k", first) {
 			w.Fatal("locking the free key k failed, want success")
 		}
-		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
+		if _, err := w.server(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
 			w.Fatal(err)
 		}
@@ -196,13 +196,13 @@ func TestIsolatedLeaderRefusesRenewalsAndLocks(t *testing.T) {
 		w.machine(old).Cut()
 		var wg sync.WaitGroup
 		wg.Go(func() {
-			if resp, err := w.at(old).SessionRenew(w.Context(), api.SessionRequest{ID: second}); err == nil {
+			if resp, err := w.server(old).SessionRenew(w.Context(), api.SessionRequest{ID: second}); err == nil {
 				w.Errorf("SessionRenew() on the old leader = %+v, want an error", resp.Items)
 			}
 		})
 		wg.Go(func() {
-			if resp, err := w.at(old).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "k",
-				Session: second}}); err == nil {
+			if resp, err := w.server(old).KVApply(w.Context(),
+				api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "k", Session: second}}); err == nil {
 				w.Errorf("KVApply(lock) on the old leader = %t, want an error", resp.OK)
 			}
 		})
@@ -216,21 +216,21 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 		w.start(1)
 		w.leader()
 		w.waitForNode(1, "s1")
-		delayed := func(s *api.Session) {
+		withLockDelay := func(s *api.Session) {
 			s.LockDelay = time.Minute
 			s.NodeChecks = nil
 		}
-		first := w.session(1, delayed)
-		second := w.session(1, delayed)
+		first := w.createSession(1, withLockDelay)
+		second := w.createSession(1, withLockDelay)
 		if !w.lock(1, "k", first) {
 			w.Fatal("locking the free key k failed, want success")
 		}
-		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
+		if _, err := w.server(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
 			w.Fatal(err)
 		}
 		time.Sleep(17 * time.Minute)
-		if err := w.at(1).Raft().Snapshot(); err != nil {
+		if err := w.server(1).Raft().Snapshot(); err != nil {
 			w.Fatal(err)
 		}
 		w.close(1)
@@ -242,32 +242,35 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 	})
 }
 
-// TestSessionExpires measures the time since the last renewal.
+// TestSessionExpires checks that a session ends one to two TTLs after its last renewal.
 func TestSessionExpires(t *testing.T) {
 	const ttl = 20 * time.Second
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.waitForNode(1, "s1")
-		id := w.session(1, func(s *api.Session) {
+		id := w.createSession(1, func(s *api.Session) {
 			s.TTL = ttl.String()
 			s.NodeChecks = nil
 		})
-		at := w.follower()
+		follower := w.follower()
 		for range 10 {
 			time.Sleep(ttl)
-			if resp, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(resp.Items) != 1 {
+			if resp, err := w.server(follower).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil ||
+				len(resp.Items) != 1 {
 				w.Fatalf("timely SessionRenew() = %+v, %v; want the session", resp, err)
 			}
 		}
 		renewed := time.Now()
-		w.within(3*ttl, "the end of the session", func() bool {
-			resp, err := w.at(at).SessionRead(w.Context(), api.SessionRequest{ID: id, QueryOptions: consistent()})
+		w.waitFor(3*ttl, "the end of the session", func() bool {
+			resp, err := w.server(follower).SessionRead(w.Context(),
+				api.SessionRequest{ID: id, QueryOptions: consistent()})
 			return err == nil && len(resp.Items) == 0
 		})
-		if after := time.Since(renewed); after < ttl || after > 2*ttl+2*time.Second {
-			w.Errorf("the session ended %v after its renewal, want one to two TTLs", after)
+		if elapsed := time.Since(renewed); elapsed < ttl || elapsed > 2*ttl+2*time.Second {
+			w.Errorf("the session ended %v after its renewal, want one to two TTLs", elapsed)
 		}
-		if resp, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(resp.Items) != 0 {
+		if resp, err := w.server(follower).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil ||
+			len(resp.Items) != 0 {
 			w.Errorf("SessionRenew() after the expiry = %+v, %v; want no session", resp, err)
 		}
 		w.waitForEqualStates(1, 2, 3)
@@ -282,14 +285,14 @@ func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 		s := w.start(1)
 		w.leader()
 		w.waitForNode(1, "s1")
-		short := func(s *api.Session) {
+		withShortTTL := func(s *api.Session) {
 			s.TTL = ttl.String()
 			s.NodeChecks = nil
 		}
-		first, second := w.session(1, short), w.session(1, short)
+		first, second := w.createSession(1, withShortTTL), w.createSession(1, withShortTTL)
 		first, second = min(first, second), max(first, second)
 		time.Sleep(2*ttl - 2*time.Second)
-		resume := w.stall(1, "")
+		resume := w.stallSyncs(1, "")
 		time.Sleep(4 * time.Second)
 		time.AfterFunc(2*time.Second, resume)
 		renew := func(id string) int {

@@ -53,8 +53,8 @@ func (s *Server) capture() (index uint64, write func(io.Writer) error) {
 	}
 }
 
-// WriteSnapshot writes an archive of this server's state. It fails if the server has lost touch with
-// the leader, so that an outdated state is not mistaken for a new backup.
+// WriteSnapshot writes an archive of this server's state. It fails if that state may be more than 30 seconds
+// behind the leader's, so that an outdated state is not mistaken for a new backup.
 func (s *Server) WriteSnapshot(w io.Writer) error {
 	if s.age() > maxBackupLag {
 		return fmt.Errorf("this server has been out of sync with the leader for more than %v", maxBackupLag)
@@ -97,10 +97,10 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
 			return err
 		}
-		if err := s.adopt(snap.State); err != nil {
+		if err := s.adaptSnapshot(snap.State); err != nil {
 			return err
 		}
-		if err := s.replicate(ctx, c, snap, r.Grace); err != nil {
+		if err := s.replicateSnapshot(ctx, c, snap, r.Grace); err != nil {
 			return err
 		}
 		s.log.Info("restored a snapshot", "id", snap.Meta.ID, "omitted", strings.Join(snap.Omissions(), "; "))
@@ -112,8 +112,8 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 	}}, nil
 }
 
-// adopt adapts a state that may come from another cluster to this one.
-func (s *Server) adopt(state *fsm.State) (err error) {
+// adaptSnapshot adapts a state that may come from another cluster to this one.
+func (s *Server) adaptSnapshot(state *fsm.State) (err error) {
 	for i := range state.Catalog.Nodes {
 		if n := &state.Catalog.Nodes[i]; n.Datacenter != "" {
 			n.Datacenter = s.config.Datacenter
@@ -133,9 +133,9 @@ func (s *Server) adopt(state *fsm.State) (err error) {
 	return err
 }
 
-// replicate appends a snapshot's state to the log and commits the switch to it. Of concurrent
+// replicateSnapshot appends a snapshot's state to the log and commits the switch to it. Of concurrent
 // restores, the one that started last succeeds.
-func (s *Server) replicate(ctx context.Context, c *call, snap *snapshot.Snapshot, grace time.Duration) error {
+func (s *Server) replicateSnapshot(ctx context.Context, c *call, snap *snapshot.Snapshot, grace time.Duration) error {
 	var upload bytes.Buffer
 	if err := fsm.WriteUpload(&upload, snap.State); err != nil {
 		return err

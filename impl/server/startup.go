@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	longUptime = 24 * time.Hour // a server that has run for this long counts as up to date
-	sameOutage = 2 * time.Hour  // servers that stopped within this time of each other shared one outage
+	longUptime   = 24 * time.Hour // a server that has run for this long counts as up to date
+	outageWindow = 2 * time.Hour  // servers that stopped within this time of each other shared one outage
 )
 
 // checkRejoinAge returns an error if this server was down for too long while another server of its group
@@ -34,7 +34,7 @@ func (s *Server) checkRejoinAge(ctx context.Context) error {
 		return err
 	}
 	for _, m := range group {
-		if m.ID != s.Raft().ID() && s.ranAfter(ctx, m, last.Add(sameOutage)) {
+		if m.ID != s.Raft().ID() && s.ranAfter(ctx, m, last.Add(outageWindow)) {
 			return fmt.Errorf("refusing to rejoin the cluster: this server was offline for %v, longer than "+
 				"server_rejoin_age_max (%v), and the server at %s ran in the meantime. Start this one with an empty "+
 				"data directory; it will replicate the state from the other servers", downtime, limit, m.Address)
@@ -67,20 +67,20 @@ func (s *Server) checkCopy(ctx context.Context) error {
 	}
 	s.addressBook.init(group)
 	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
-	at := slices.IndexFunc(group, func(m consensus.Server) bool { return m.ID == self.ID })
-	if at < 0 || group[at].Address == self.Address {
+	i := slices.IndexFunc(group, func(m consensus.Server) bool { return m.ID == self.ID })
+	if i < 0 || group[i].Address == self.Address {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
-	known, err := rpc.Call[claim](ctx, s.client, group[at].Address, methodClaim, self)
-	if err != nil || known.ID != self.ID || known == self {
+	other, err := rpc.Call[claim](ctx, s.client, group[i].Address, methodClaim, self)
+	if err != nil || other.ID != self.ID || other == self {
 		return nil // this server has moved, or now has another address as well
 	}
-	return errDuplicateID(self.ID, known.Address, self.Address)
+	return errDuplicateID(self.ID, other.Address, self.Address)
 }
 
-// handleClaim returns this server's identity to a starting server that used to have this address.
+// handleClaim returns this server's identity to a starting server whose raft group lists it at this address.
 func (s *Server) handleClaim(_ context.Context, _ *call, other claim) (claim, error) {
 	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	if other.ID == self.ID && other.Address != self.Address {

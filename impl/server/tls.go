@@ -28,7 +28,7 @@ func (s *Server) security() rpc.Security {
 // TLSChanged closes the incoming connections that Config.TLS no longer admits.
 func (s *Server) TLSChanged() { s.port.Reauthorize() }
 
-// checkCaller refuses a request that only servers send, unless it comes from one.
+// checkCaller refuses a forwarded or ServersOnly request from a caller that is not trusted as a server.
 func (c *call) checkCaller(ctx context.Context) error {
 	if c.origin == fromSelf || c.origin == fromAgent && !c.ServersOnly || rpc.FromServer(ctx) {
 		return nil
@@ -76,7 +76,7 @@ func (s *Server) prepareAgentCert(_ *call, r *request.AgentCertRequest) error {
 
 // signAgentCert creates the certificate of a client agent.
 func (s *Server) signAgentCert(ctx context.Context, _ *call, r request.AgentCertRequest) (string, error) {
-	root, err := s.signer(ctx)
+	root, err := s.signingRoot(ctx)
 	if err != nil {
 		return "", err
 	}

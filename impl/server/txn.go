@@ -54,7 +54,7 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 // validateTxn returns the errors of operations that the leader can detect before it replicates them.
 func (s *Server) validateTxn(ops []api.TxnOp) []api.TxnError {
 	var refused []api.TxnError
-	sets := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
+	isSet := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	for i, op := range ops {
 		reason := ""
 		switch {
@@ -66,12 +66,12 @@ func (s *Server) validateTxn(ops []api.TxnOp) []api.TxnError {
 			reason = "Must provide node"
 		case op.Node != nil && !op.Reads() && checkNodeID(op.Node.Node.ID) != nil:
 			reason = checkNodeID(op.Node.Node.ID).Error()
-		case op.Service != nil && op.Service.Service.Service == "" && sets(op.Service.Verb):
+		case op.Service != nil && op.Service.Service.Service == "" && isSet(op.Service.Verb):
 			reason = "Must provide service name (Service.Service) when adding a service"
-		case op.Service != nil && api.AnyAddress(op.Service.Service.Address) && sets(op.Service.Verb):
-			reason = errAnyAddress
-		case op.Check != nil && op.Check.Check.CheckID == "" && sets(op.Check.Verb):
-			reason = errNoCheckID
+		case op.Service != nil && api.AnyAddress(op.Service.Service.Address) && isSet(op.Service.Verb):
+			reason = textUnspecifiedAddress
+		case op.Check != nil && op.Check.Check.CheckID == "" && isSet(op.Check.Verb):
+			reason = textNoCheckID
 		}
 		if reason != "" {
 			refused = append(refused, api.TxnError{OpIndex: i, What: reason})

@@ -91,7 +91,7 @@ func (f *federation) close() (err error) {
 	return err
 }
 
-// MembersWAN lists the servers of all datacenters, sorted by name.
+// MembersWAN lists the servers of all datacenters, sorted by name. It returns nil if WAN federation is disabled.
 func (s *Server) MembersWAN() []api.Member {
 	if s.wan.err != nil {
 		return nil
@@ -117,7 +117,7 @@ func (s *Server) ForceLeaveWAN(name string, prune bool) error {
 }
 
 // forwardToDatacenter sends c to a server of another datacenter. It sets no timeout: that server
-// bounds its own wait for a leader, and the router ends the request if the server goes silent.
+// bounds its own wait for a leader, and the router ends the request if that server stops responding.
 func (s *Server) forwardToDatacenter(ctx context.Context, c *call) error {
 	if c.origin == fromRemote || c.origin == fromFollower {
 		return fault.New(fault.Unavailable, "this server belongs to datacenter %s", s.config.Datacenter)

@@ -38,8 +38,8 @@ type world struct {
 	servers  map[int]*server.Server
 }
 
-// at returns a running server. The calling goroutine continues on that server's machine.
-func (w *world) at(i int) *server.Server {
+// server returns a running server. The calling goroutine continues on that server's machine.
+func (w *world) server(i int) *server.Server {
 	w.machine(i).Enter()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -55,7 +55,7 @@ func (w *world) machine(i int) *lab.Machine {
 	return w.machines[i]
 }
 
-func (w *world) set(i int, s *server.Server) {
+func (w *world) setServer(i int, s *server.Server) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if s == nil {
@@ -83,7 +83,7 @@ func addr(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})
 
 func id(i int) string { return fmt.Sprintf("00000000-0000-0000-0000-%012d", i) }
 
-// config returns the usual configuration of a server. The test continues on that server's machine.
+// config returns the default configuration of a server. The test continues on that server's machine.
 func (w *world) config(i int) server.Config {
 	w.machine(i).Enter()
 	rpc := netip.AddrPortFrom(addr(i), 8300)
@@ -112,20 +112,20 @@ func (w *world) start(i int, change ...func(*server.Config)) *server.Server {
 	if err != nil {
 		w.Fatal(err)
 	}
-	w.set(i, s)
+	w.setServer(i, s)
 	return s
 }
 
 func (w *world) close(i int) {
 	w.Helper()
-	if err := w.at(i).Close(); err != nil {
+	if err := w.server(i).Close(); err != nil {
 		w.Error(err)
 	}
-	w.set(i, nil)
+	w.setServer(i, nil)
 }
 
-// cluster starts servers 1 to n, joins them and waits for a leader.
-func (w *world) cluster(n int) {
+// startCluster starts servers 1 to n, joins them and waits for a leader.
+func (w *world) startCluster(n int) {
 	w.Helper()
 	for i := 1; i <= n; i++ {
 		w.start(i)
@@ -138,30 +138,31 @@ func (w *world) cluster(n int) {
 
 func (w *world) join(i, to int) {
 	w.Helper()
-	if _, err := w.at(i).Join(w.Context(), []string{addr(to).String()}); err != nil {
+	if _, err := w.server(i).Join(w.Context(), []string{addr(to).String()}); err != nil {
 		w.Fatal(err)
 	}
 }
 
-// within waits, in virtual time, until a condition holds.
-func (w *world) within(limit time.Duration, what string, holds func() bool) {
+// waitFor waits, in virtual time, until a condition holds.
+func (w *world) waitFor(limit time.Duration, what string, cond func() bool) {
 	w.Helper()
-	for start := time.Now(); !holds(); time.Sleep(50 * time.Millisecond) {
+	for start := time.Now(); !cond(); time.Sleep(50 * time.Millisecond) {
 		if time.Since(start) > limit {
 			w.Fatalf("timed out after %v waiting for %s", limit, what)
 		}
 	}
 }
 
-// leader waits until one server, apart from the exceptions, responds as the leader and returns its
+// leader waits until a server that is not in except serves a consistent read as the leader, and returns its
 // number.
 func (w *world) leader(except ...int) int {
 	w.Helper()
 	leader := 0
-	w.within(30*time.Second, "a leader", func() bool {
+	w.waitFor(30*time.Second, "a leader", func() bool {
 		for i := range 10 {
 			if s := w.servers[i]; s != nil && !slices.Contains(except, i) && s.Raft().IsLeader() {
-				if _, err := w.at(i).KVGet(w.Context(), api.KVRequest{Key: "x", QueryOptions: consistent()}); err == nil {
+				if _, err := w.server(i).KVGet(w.Context(),
+					api.KVRequest{Key: "x", QueryOptions: consistent()}); err == nil {
 					leader = i
 					return true
 				}
@@ -190,7 +191,8 @@ func consistent() api.QueryOptions { return api.QueryOptions{RequireConsistent: 
 func stale() api.QueryOptions { return api.QueryOptions{AllowStale: true} }
 
 func (w *world) put(ctx context.Context, i int, key, value string) (uint64, error) {
-	resp, err := w.at(i).KVApply(ctx, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: key, Value: []byte(value)}})
+	resp, err := w.server(i).KVApply(ctx,
+		api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: key, Value: []byte(value)}})
 	if err == nil && !resp.OK {
 		w.Errorf("KVApply(set %s) on server %d: OK = false, want true", key, i)
 	}
@@ -207,7 +209,7 @@ func (w *world) mustPut(i int, key, value string) uint64 {
 }
 
 func (w *world) get(i int, key string, o api.QueryOptions) (string, api.QueryMeta, error) {
-	resp, err := w.at(i).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: o})
+	resp, err := w.server(i).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: o})
 	if err != nil || len(resp.Entries) == 0 {
 		return "", resp.QueryMeta, err
 	}
@@ -223,10 +225,10 @@ func (w *world) wantGet(i int, key string, o api.QueryOptions, want string) api.
 	return meta
 }
 
-// group returns the number of servers in a server's raft group.
-func (w *world) group(i int) int {
+// groupSize returns the number of servers in a server's raft group.
+func (w *world) groupSize(i int) int {
 	w.Helper()
-	peers, err := w.at(i).RaftPeers(w.Context(), api.QueryOptions{})
+	peers, err := w.server(i).RaftPeers(w.Context(), api.QueryOptions{})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -31,11 +31,11 @@ func TestInvalidWrites(t *testing.T) {
 			{"another datacenter", api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "k"},
 				WriteOptions: api.WriteOptions{Datacenter: "dc2"}}, fault.Internal, "No path to datacenter"},
 		} {
-			if _, err := w.at(1).KVApply(w.Context(), c.r); fault.Of(err) != c.kind || err.Error() != c.text {
+			if _, err := w.server(1).KVApply(w.Context(), c.r); fault.Of(err) != c.kind || err.Error() != c.text {
 				w.Errorf("KVApply(%s) = %v: %v; want %v: %s", c.name, fault.Of(err), err, c.kind, c.text)
 			}
 		}
-		if _, err := w.at(1).KVGet(w.Context(), api.KVRequest{Key: "k",
+		if _, err := w.server(1).KVGet(w.Context(), api.KVRequest{Key: "k",
 			QueryOptions: api.QueryOptions{Datacenter: "dc2"}}); err == nil || err.Error() != fault.TextNoPath {
 			w.Errorf("KVGet() in another datacenter = %v, want %q", err, fault.TextNoPath)
 		}
@@ -47,15 +47,16 @@ func TestInvalidWrites(t *testing.T) {
 
 func TestCheckAndSetOnAllServers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		index := w.mustPut(1, "key", "0")
 		var mu sync.Mutex
 		won := 0
 		var wg sync.WaitGroup
 		for i := 1; i <= 3; i++ {
 			wg.Go(func() {
-				resp, err := w.at(i).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVCAS,
-					Entry: api.DirEntry{Key: "key", Value: []byte{byte('0' + i)}, RaftIndex: api.RaftIndex{ModifyIndex: index}}})
+				resp, err := w.server(i).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVCAS,
+					Entry: api.DirEntry{Key: "key", Value: []byte{byte('0' + i)},
+						RaftIndex: api.RaftIndex{ModifyIndex: index}}})
 				if err != nil {
 					w.Error(err)
 				}
@@ -77,7 +78,7 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 // a retry is safe.
 func TestWriteOfIsolatedLeaderHasUnknownOutcome(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		old := w.leader()
 		w.machine(old).Cut()
 		_, err := w.put(w.Context(), old, "key", "lost")
@@ -93,13 +94,13 @@ func TestWriteOfIsolatedLeaderHasUnknownOutcome(t *testing.T) {
 
 func TestForwardedWriteToLostLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		leader := w.leader()
-		at := w.follower()
-		w.mustPut(at, "warm", "1") // opens the connection
+		follower := w.follower()
+		w.mustPut(follower, "warm", "1") // opens the connection
 		w.machine(leader).Cut()
 		start := time.Now()
-		if _, err := w.put(w.Context(), at, "key", "lost"); fault.Of(err) != fault.Unknown {
+		if _, err := w.put(w.Context(), follower, "key", "lost"); fault.Of(err) != fault.Unknown {
 			w.Errorf("put() = %v: %v; want fault.Unknown", fault.Of(err), err)
 		}
 		if took := time.Since(start); took > 20*time.Second {
@@ -112,19 +113,19 @@ func TestForwardedWriteToLostLeader(t *testing.T) {
 
 func TestUnsentWriteWaitsForNextLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		at := w.follower()
-		w.mustPut(at, "warm", "1")
+		w.startCluster(3)
+		follower := w.follower()
+		w.mustPut(follower, "warm", "1")
 		w.close(w.leader())
-		w.lab.Rest() // the follower notices the end of the connection
-		w.mustPut(at, "key", "kept")
-		w.wantGet(at, "key", consistent(), "kept")
+		w.lab.Quiesce() // the follower notices the end of the connection
+		w.mustPut(follower, "key", "kept")
+		w.wantGet(follower, "key", consistent(), "kept")
 	})
 }
 
 func TestRequestWithoutLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.close(3)
 		w.close(2)
 		time.Sleep(5 * time.Second)
@@ -145,18 +146,18 @@ func TestRequestWithoutLeader(t *testing.T) {
 	})
 }
 
-func TestAcknowledgedWritesSurviveLeaders(t *testing.T) {
+func TestAcknowledgedWritesSurviveLeaderFailures(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		acknowledged := 0
 		for round := range 4 {
 			stopped := w.leader()
-			at := w.follower()
-			var writing sync.WaitGroup
+			follower := w.follower()
+			var wg sync.WaitGroup
 			ctx, cancel := context.WithCancel(w.Context())
-			writing.Go(func() {
+			wg.Go(func() {
 				for ctx.Err() == nil {
-					if _, err := w.put(ctx, at, fmt.Sprintf("key/%04d", acknowledged), "v"); err == nil {
+					if _, err := w.put(ctx, follower, fmt.Sprintf("key/%04d", acknowledged), "v"); err == nil {
 						acknowledged++
 					}
 					time.Sleep(10 * time.Millisecond)
@@ -166,14 +167,15 @@ func TestAcknowledgedWritesSurviveLeaders(t *testing.T) {
 			w.close(stopped)
 			time.Sleep(5 * time.Second)
 			cancel()
-			writing.Wait()
+			wg.Wait()
 			w.start(stopped)
-			if resp, err := w.at(at).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/",
+			if resp, err := w.server(follower).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/",
 				QueryOptions: consistent()}); err != nil || len(resp.Keys) < acknowledged {
 				w.Fatalf("round %d: KVKeys() = %d keys, %v; want at least %d", round, len(resp.Keys), err, acknowledged)
 			}
-			w.within(20*time.Second, "the restarted server to catch up", func() bool {
-				resp, err := w.at(stopped).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/", QueryOptions: stale()})
+			w.waitFor(20*time.Second, "the restarted server to catch up", func() bool {
+				resp, err := w.server(stopped).KVKeys(w.Context(),
+					api.KVKeysRequest{Prefix: "key/", QueryOptions: stale()})
 				return err == nil && len(resp.Keys) >= acknowledged
 			})
 		}
@@ -188,10 +190,10 @@ func TestAcknowledgedWritesSurviveLeaders(t *testing.T) {
 func (w *world) waitForEqualStates(servers ...int) {
 	w.Helper()
 	digests := map[string]string{}
-	w.within(10*time.Second, "equal state machines", func() bool {
+	w.waitFor(10*time.Second, "equal state machines", func() bool {
 		clear(digests)
 		for _, i := range servers {
-			d, err := w.at(i).StateDigest()
+			d, err := w.server(i).StateDigest()
 			if err != nil {
 				w.Fatal(err)
 			}
@@ -203,7 +205,7 @@ func (w *world) waitForEqualStates(servers ...int) {
 
 func TestRestartOfAllServers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.mustPut(1, "key", "v")
 		for i := 1; i <= 3; i++ {
 			w.close(i)
@@ -217,7 +219,7 @@ func TestRestartOfAllServers(t *testing.T) {
 			w.wantGet(i, "key", consistent(), "v")
 		}
 		time.Sleep(10 * time.Second)
-		if m := w.at(1).Members(); len(m) != 3 {
+		if m := w.server(1).Members(); len(m) != 3 {
 			w.Errorf("server 1 sees %d members, want 3", len(m))
 		}
 	})
@@ -225,34 +227,34 @@ func TestRestartOfAllServers(t *testing.T) {
 
 func TestOldTombstonesAreRemovedOnEveryServer(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
+		w.startCluster(3)
 		w.mustPut(1, "key", "v")
-		if _, err := w.at(1).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVDelete,
+		if _, err := w.server(1).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVDelete,
 			Entry: api.DirEntry{Key: "key"}}); err != nil {
 			w.Fatal(err)
 		}
 		time.Sleep(time.Second) // server 1 may be a follower
-		index := w.at(1).Raft().Status().Last
+		index := w.server(1).Raft().Status().Last
 		time.Sleep(14 * time.Minute)
-		if now := w.at(1).Raft().Status().Last; now != index {
-			w.Errorf("an idle cluster wrote %d entries, want 0", now-index)
+		if last := w.server(1).Raft().Status().Last; last != index {
+			w.Errorf("an idle cluster wrote %d entries, want 0", last-index)
 		}
 		time.Sleep(3 * time.Minute)
-		if now := w.at(1).Raft().Status().Last; now != index+1 {
-			w.Errorf("reaping wrote %d entries, want 1", now-index)
+		if last := w.server(1).Raft().Status().Last; last != index+1 {
+			w.Errorf("reaping wrote %d entries, want 1", last-index)
 		}
 		w.waitForEqualStates(1, 2, 3)
 		time.Sleep(20 * time.Minute)
-		if now := w.at(1).Raft().Status().Last; now != index+1 {
-			w.Errorf("%d entries were written long after the reaping, want still 1", now-index)
+		if last := w.server(1).Raft().Status().Last; last != index+1 {
+			w.Errorf("20m after reaping, the log has grown by %d entries in total, want 1", last-index)
 		}
 	})
 }
 
 func TestErrorTextOfLeaderIsForwarded(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.cluster(3)
-		_, err := w.at(w.follower()).KVApply(w.Context(), api.KVApplyRequest{Op: "swap",
+		w.startCluster(3)
+		_, err := w.server(w.follower()).KVApply(w.Context(), api.KVApplyRequest{Op: "swap",
 			Entry: api.DirEntry{Key: strings.Repeat("k", 1000)}})
 		if fault.Of(err) != fault.Internal || err.Error() != `raft apply failed: kv: unknown operation "swap"` {
 			w.Errorf("KVApply(swap) = %v: %v; want the leader's error", fault.Of(err), err)
