@@ -50,7 +50,7 @@ func BenchmarkCoordination(b *testing.B) {
 }
 
 // BenchmarkAgainstExplore runs b.N cases with simctl explore and with simctl campaign, both at once so that they run
-// under the same load. This scenario varies only in its seed, so the cases of both commands are equally long on average.
+// under the same load. This scenario varies only in its seed, so both commands run equally long cases on average.
 func BenchmarkAgainstExplore(b *testing.B) {
 	const scenario = "encryption-rollout"
 	dir := b.TempDir()

@@ -43,10 +43,11 @@ func TestWorkersJoin(t *testing.T) {
 	t.Parallel()
 	f := fake{t.TempDir()}
 	coordinator := f.start(t, "a", "-cases 100 -parallel 0 -junit junit.xml")
-	join := "-join -parallel 2 -url " + coordinator.await(`NATS at (\S+)`)
-	f.start(t, "b", join).wantExit(exitInput, "rejected: the campaign fake-test has build a, and this is build b")
+	workerOptions := "-join -parallel 2 -url " + coordinator.await(`NATS at (\S+)`)
+	f.start(t, "b", workerOptions).wantExit(exitInput,
+		"rejected: the campaign fake-test has build a, and this is build b")
 	f.start(t, "a", "").wantExit(exitInput, "a running campaign uses runs/campaign/fake-test.data")
-	w := f.start(t, "a", join)
+	w := f.start(t, "a", workerOptions)
 	f.wantComplete(coordinator, 100)
 	w.wantExit(exitOK, `this worker ran \d+ cases`)
 }

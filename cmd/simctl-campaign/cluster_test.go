@@ -21,8 +21,8 @@ import (
 	"tribune/cmd/internal/campaignflags"
 )
 
-// natsServer starts nats-server, in the version that go.mod names, with a configuration.
-func natsServer(t testing.TB, config string) *process {
+// startNATSServer starts nats-server, in the version that go.mod names, with a configuration.
+func startNATSServer(t testing.TB, config string) *process {
 	t.Helper()
 	program, err := exec.Command("go", "tool", "-n", "nats-server").Output()
 	if err != nil {
@@ -36,9 +36,9 @@ func natsServer(t testing.TB, config string) *process {
 	return startProcess(t, exec.Command(strings.TrimSpace(string(program)), "-c", file))
 }
 
-const listening = `Listening for client connections on (\S+)`
+const clientAddressPattern = `Listening for client connections on (\S+)`
 
-// startCluster starts three servers, and returns them by name with their URLs.
+// startCluster starts three servers, and returns them by name, and their URLs separated by commas.
 func startCluster(t testing.TB) (servers map[string]*process, urls string) {
 	t.Helper()
 	// The servers choose their ports, which avoids races for free ports. JetStream requires a route, and the
@@ -51,14 +51,14 @@ func startCluster(t testing.TB) (servers map[string]*process, urls string) {
 	servers = map[string]*process{}
 	var clients, routes []string
 	for _, name := range []string{"n1", "n2", "n3"} {
-		known := strings.Join(routes, ",")
-		if known == "" {
-			known = fmt.Sprintf(`"nats://%s"`, placeholder.Addr())
+		peers := strings.Join(routes, ",")
+		if peers == "" {
+			peers = fmt.Sprintf(`"nats://%s"`, placeholder.Addr())
 		}
-		s := natsServer(t, fmt.Sprintf(`server_name: %s, listen: "127.0.0.1:-1"
-			cluster {name: test, listen: "127.0.0.1:-1", routes: [%s]}`, name, known))
+		s := startNATSServer(t, fmt.Sprintf(`server_name: %s, listen: "127.0.0.1:-1"
+			cluster {name: test, listen: "127.0.0.1:-1", routes: [%s]}`, name, peers))
 		servers[name] = s
-		clients = append(clients, "nats://"+s.await(listening))
+		clients = append(clients, "nats://"+s.await(clientAddressPattern))
 		routes = append(routes, fmt.Sprintf(`"nats://%s"`, s.await(`Listening for route connections on (\S+)`)))
 	}
 	return servers, strings.Join(clients, ",")
@@ -78,7 +78,7 @@ func queueLeader(t *testing.T, urls string) (name string) {
 		}
 		cluster := s.tasks.CachedInfo().Cluster
 		if name = cluster.Leader; name == "" || len(cluster.Replicas) != 2 {
-			return fmt.Errorf("the queue has the servers %+v, want a leader and two replicas", cluster)
+			return fmt.Errorf("cluster of the task stream = %+v, want a leader and two replicas", cluster)
 		}
 		return nil
 	})
@@ -91,19 +91,19 @@ func TestClusterSurvivesKills(t *testing.T) {
 	t.Parallel()
 	servers, urls := startCluster(t)
 	f := fake{t.TempDir()}
-	coordinate := "-cases 1000 -parallel 0 -lease 2s -junit junit.xml -url " + urls
-	join := "-join -parallel 4 -url " + urls
+	coordinatorOptions := "-cases 1000 -parallel 0 -lease 2s -junit junit.xml -url " + urls
+	workerOptions := "-join -parallel 4 -url " + urls
 
 	f.set("limit", "100")
-	first, second := f.start(t, "a", join), f.start(t, "a", join)
+	first, second := f.start(t, "a", workerOptions), f.start(t, "a", workerOptions)
 	first.await("waiting for a coordinator")
-	coordinator := f.start(t, "a", coordinate)
+	coordinator := f.start(t, "a", coordinatorOptions)
 	f.awaitBlocked(first)
 	f.awaitBlocked(second)
 	first.kill() // it dies with unacknowledged cases
 
-	// progress lets cases run up to a limit, and returns once some of them are recorded.
-	progress := func(limit int) {
+	// runUpTo lets cases run up to a limit, and returns once some of them are recorded.
+	runUpTo := func(limit int) {
 		s, err := connect(campaignflags.Options{Name: "fake-test", URL: urls}, newConsole(io.Discard, io.Discard))
 		if err != nil {
 			t.Fatal(err)
@@ -117,21 +117,21 @@ func TestClusterSurvivesKills(t *testing.T) {
 			return saved.Cases > before
 		})
 	}
-	third := f.start(t, "a", join)
-	progress(400)
+	third := f.start(t, "a", workerOptions)
+	runUpTo(400)
 	coordinator.kill()
 
-	coordinator = f.start(t, "a", coordinate)
+	coordinator = f.start(t, "a", coordinatorOptions)
 	coordinator.await(`continuing after \d+ cases`)
 	leader := queueLeader(t, urls)
-	progress(800)
+	runUpTo(800)
 	servers[leader].kill()
 	second.kill()
 
-	progress(900)
+	runUpTo(900)
 	coordinator.kill() // the next coordinator must start although one NATS server is down
 	f.set("limit", "1000")
-	f.wantComplete(f.start(t, "a", coordinate), 1000)
+	f.wantComplete(f.start(t, "a", coordinatorOptions), 1000)
 	third.wantExit(exitOK, "this worker ran")
 }
 
@@ -139,9 +139,9 @@ func TestCredentialsAndTLS(t *testing.T) {
 	t.Parallel()
 	f := fake{t.TempDir()}
 	cert, key := writeCertificate(t, f.dir)
-	address := natsServer(t, fmt.Sprintf(`listen: "127.0.0.1:-1"
+	address := startNATSServer(t, fmt.Sprintf(`listen: "127.0.0.1:-1"
 		tls {cert_file: %q, key_file: %q, ca_file: %[1]q, verify: true, timeout: 60}
-		authorization {user: me, password: secret, timeout: 60}`, cert, key)).await(listening)
+		authorization {user: me, password: secret, timeout: 60}`, cert, key)).await(clientAddressPattern)
 	tls := fmt.Sprintf("-tls-ca %s -tls-cert %[1]s -tls-key %s", cert, key)
 	url := " -url tls://me:secret@" + address
 

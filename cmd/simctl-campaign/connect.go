@@ -82,7 +82,7 @@ func (e fatalError) Unwrap() error { return e.error }
 
 // retry calls op until it succeeds, fails permanently, or has failed for maxOutage.
 func retry(ctx context.Context, out *console, op func() error) error {
-	var since time.Time
+	var failingSince time.Time
 	for {
 		err := op()
 		switch {
@@ -92,9 +92,9 @@ func retry(ctx context.Context, out *console, op func() error) error {
 			return ctx.Err()
 		case permanent(err):
 			return err
-		case since.IsZero():
-			since = time.Now()
-		case time.Since(since) > maxOutage:
+		case failingSince.IsZero():
+			failingSince = time.Now()
+		case time.Since(failingSince) > maxOutage:
 			return fmt.Errorf("NATS has been failing for %v: %w", maxOutage, err)
 		}
 		out.warn(err)

@@ -25,11 +25,11 @@ func newConsole(stdout, stderr io.Writer) *console {
 func (c *console) printf(format string, args ...any) { c.write(c.stdout, format, args) }
 func (c *console) warnf(format string, args ...any)  { c.write(c.stderr, format, args) }
 
-func (c *console) write(to io.Writer, format string, args []any) {
+func (c *console) write(w io.Writer, format string, args []any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.line.Clear()
-	_, _ = fmt.Fprintf(to, format+"\n", args...) // a failed write must not stop the campaign
+	_, _ = fmt.Fprintf(w, format+"\n", args...) // a failed write must not stop the campaign
 }
 
 func (c *console) progress(text func() string) {

@@ -29,9 +29,9 @@ type coordinator struct {
 	id       string
 	started  time.Time
 
-	ledger  *ledger // nil after an error, until load succeeds
-	claimed uint64  // the revision of the state with which this coordinator last claimed the campaign
-	saved   time.Time
+	ledger        *ledger // nil after an error, until load succeeds
+	claimRevision uint64  // the revision of the state with which this coordinator last claimed the campaign
+	savedAt       time.Time
 
 	phase     phase
 	shrunkAt  time.Time       // when the search ended, or a finding was last shrunk
@@ -59,9 +59,9 @@ func (c *coordinator) load(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case l.revision < c.claimed:
+	case l.revision < c.claimRevision:
 		return errors.New("the state was read from a replica that lags behind")
-	case c.claimed > 0 && l.state.Coordinator != c.id:
+	case c.claimRevision > 0 && l.state.Coordinator != c.id:
 		return fatalError{errors.New("another coordinator has taken over the campaign")}
 	case l.state.Identity == c.identity:
 	case l.revision == 0 || c.options.Renew:
@@ -74,7 +74,7 @@ func (c *coordinator) load(ctx context.Context) error {
 	if err := l.save(ctx); err != nil {
 		return err
 	}
-	c.claimed, c.saved = l.revision, time.Now()
+	c.claimRevision, c.savedAt = l.revision, time.Now()
 	// Load the corpus only after the claim: it is slow, and meanwhile a running coordinator would save again, which
 	// would make the claim's compare-and-set fail.
 	if err := l.load(ctx); err != nil {
@@ -90,7 +90,7 @@ func (c *coordinator) load(ctx context.Context) error {
 	return nil
 }
 
-// announce writes the plan for the workers.
+// announce stores the plan for the workers.
 func (c *coordinator) announce(ctx context.Context) error {
 	return put(ctx, c.store, planKey, plan{c.identity, c.phase, c.options.Lease, c.options.Shrink})
 }
@@ -179,7 +179,7 @@ func (c *coordinator) complete() bool {
 	return o.Cases > 0 && s.Cases >= o.Cases || o.Findings > 0 && len(s.Causes) >= o.Findings
 }
 
-// unshrunk returns the findings that remain to be shrunk, starting at an index into state.Causes.
+// unshrunk returns the findings of state.Causes[from:] that remain to be shrunk.
 func (c *coordinator) unshrunk(from int) (all []finding) {
 	for _, cause := range c.ledger.state.Causes[from:] {
 		if f := c.ledger.findings[cause.Finding]; f.shrinkable() && c.options.Shrink > 0 {
@@ -189,7 +189,7 @@ func (c *coordinator) unshrunk(from int) (all []finding) {
 	return all
 }
 
-// issue queues new cases, once there is room for a batch of them or for the last ones.
+// issue queues new cases, once the limit on outstanding cases admits a minimum batch, or all that remain of -cases.
 func (c *coordinator) issue(ctx context.Context) error {
 	s := &c.ledger.state
 	outstanding := s.Outstanding.size()
@@ -213,7 +213,7 @@ func (c *coordinator) issue(ctx context.Context) error {
 	return c.store.enqueue(ctx, tasks)
 }
 
-// requeue queues again the tasks that have neither a message nor a result: those of a coordinator that failed between
+// requeue queues again the tasks that are neither queued nor recorded: those of a coordinator that failed between
 // saving and queueing, and those that a worker of an earlier build took. A task must be missing twice in a row, since
 // its result may be in flight.
 func (c *coordinator) requeue(ctx context.Context) error {
@@ -276,7 +276,7 @@ func (c *coordinator) record(ctx context.Context, messages []jetstream.Msg) erro
 	}
 	c.counted += uint64(len(workers))
 	for _, name := range workers {
-		c.workers[name] = workerStatus{name, c.workers[name].Cases + 1, c.saved}
+		c.workers[name] = workerStatus{name, c.workers[name].Cases + 1, c.savedAt}
 	}
 	var tasks []task
 	for _, f := range c.unshrunk(known) {
@@ -287,8 +287,8 @@ func (c *coordinator) record(ctx context.Context, messages []jetstream.Msg) erro
 
 func (c *coordinator) save(ctx context.Context) error {
 	now := time.Now()
-	c.ledger.state.Elapsed += now.Sub(c.saved)
-	c.saved = now
+	c.ledger.state.Elapsed += now.Sub(c.savedAt)
+	c.savedAt = now
 	return c.ledger.save(ctx)
 }
 
@@ -298,14 +298,14 @@ func (c *coordinator) status() status {
 	s.Workers = slices.SortedFunc(maps.Values(c.workers), func(a, b workerStatus) int {
 		return strings.Compare(a.Name, b.Name)
 	})
-	took := time.Since(c.started)
-	s.Rate = float64(c.counted) / took.Seconds()
+	elapsed := time.Since(c.started)
+	s.Rate = float64(c.counted) / elapsed.Seconds()
 	if c.options.For > 0 {
-		s.Left = max(c.options.For-took, 0)
+		s.Left = max(c.options.For-elapsed, 0)
 	}
 	if limit := c.options.Cases; limit > s.Cases && c.counted > 0 {
-		const forever = 1e9 // seconds; a Duration holds about 9e9
-		left := time.Duration(min(float64(limit-s.Cases)/s.Rate, forever) * float64(time.Second))
+		const maxSeconds = 1e9 // a Duration holds about 9e9 seconds
+		left := time.Duration(min(float64(limit-s.Cases)/s.Rate, maxSeconds) * float64(time.Second))
 		if c.options.For == 0 || left < s.Left {
 			s.Left = left
 		}

@@ -28,7 +28,7 @@ func must(t *testing.T, op func(context.Context) error) {
 	}
 }
 
-// loadedCoordinator returns a coordinator of a campaign with three cases, which has issued none.
+// loadedCoordinator returns the coordinator of a campaign of three cases. It has issued none yet.
 func loadedCoordinator(t *testing.T) *coordinator {
 	t.Helper()
 	o := campaignflags.Options{Name: "test", URL: startTestServer(t).ClientURL(), Cases: 3, Lease: time.Second}

@@ -16,7 +16,7 @@ type ledger struct {
 	state    state
 	revision uint64             // the state's revision in the bucket; 0 if it was never saved
 	findings map[string]finding // by id, for state.Causes
-	features map[string]bool    // all features in the corpus
+	features map[string]bool    // all features in the corpus; users see them as "states"
 	growth   []growthPoint      // one for each entry of the corpus
 }
 
@@ -66,7 +66,8 @@ func (l *ledger) renew(id identity) {
 	l.state = state{Identity: id, Last: l.state.Last, Outstanding: l.state.Outstanding}
 }
 
-// record adds a result, and reports whether it counted a case. It ignores duplicates.
+// record adds a result, and reports whether it counted a case. It ignores duplicates and the results of
+// another identity.
 func (l *ledger) record(ctx context.Context, r result) (counted bool, err error) {
 	switch {
 	case r.Identity != l.state.Identity:

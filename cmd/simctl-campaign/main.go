@@ -148,15 +148,15 @@ func defaultName(name string) string {
 
 // join runs a worker for a campaign that another process coordinates.
 func join(ctx context.Context, o campaignflags.Options, s *store, sub *subject, out *console) error {
-	limited := ctx
+	workCtx := ctx
 	if o.For > 0 {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, o.For)
+		workCtx, cancel = context.WithTimeout(ctx, o.For)
 		defer cancel()
 	}
 	w := &runner{store: s, subject: sub, out: out, parallel: o.Parallel}
-	err := w.run(limited)
-	if ctx.Err() == nil && limited.Err() != nil {
+	err := w.run(workCtx)
+	if ctx.Err() == nil && workCtx.Err() != nil {
 		err = nil
 	}
 	if n := w.cases.Load(); err == nil || n > 0 {
@@ -215,20 +215,20 @@ func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *sub
 		out.printf("  progress: %s", p.url)
 	}
 
-	working, stop := context.WithCancelCause(ctx)
+	workCtx, stop := context.WithCancelCause(ctx)
 	var local sync.WaitGroup
 	if o.Parallel > 0 {
 		// The worker needs its own store, since the coordinator replaces its store's handles after an error.
 		w := &runner{store: s.clone(), subject: sub, out: out, parallel: o.Parallel, local: true}
 		local.Go(func() {
-			if err := w.run(working); err != nil {
+			if err := w.run(workCtx); err != nil {
 				stop(err)
 			}
 		})
 	}
-	err = c.run(working, r.update)
-	if err != nil && ctx.Err() == nil && working.Err() != nil {
-		err = context.Cause(working)
+	err = c.run(workCtx, r.update)
+	if err != nil && ctx.Err() == nil && workCtx.Err() != nil {
+		err = context.Cause(workCtx)
 	}
 	stop(nil)
 	local.Wait()

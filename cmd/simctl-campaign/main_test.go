@@ -29,16 +29,17 @@ func TestMain(m *testing.M) {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
-	case os.Getenv(asCommand) != "":
+	case os.Getenv(asCommandEnv) != "":
 		main()
 	default:
 		m.Run()
 	}
 }
 
-const asCommand = "TEST_AS_COMMAND"
+// asCommandEnv is the environment variable that makes the test binary act as the command.
+const asCommandEnv = "TEST_AS_COMMAND"
 
-// fake is a subject whose cases are their numbers, so that a test knows what a campaign must count; see
+// fake is a subject in which a case is just its number, so that a test knows what a campaign must count; see
 // wantComplete. Its behaviour is controlled by files in a folder:
 //
 //	limit      cases with a higher number wait until the file changes; without the file no case waits
@@ -209,7 +210,7 @@ func (f fake) start(t testing.TB, build, options string) *process {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(self, append(strings.Fields(options), self, build, f.dir)...)
-	cmd.Dir, cmd.Env = f.dir, append(os.Environ(), asCommand+"=1")
+	cmd.Dir, cmd.Env = f.dir, append(os.Environ(), asCommandEnv+"=1")
 	return startProcess(t, cmd)
 }
 

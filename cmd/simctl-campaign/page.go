@@ -30,15 +30,15 @@ var pageTemplate = template.Must(template.New(pageFile).Funcs(template.FuncMap{
 }).Parse(pageText))
 
 // writePage writes a status as HTML. A live page updates itself.
-func writePage(to io.Writer, s status, live bool) error {
-	return pageTemplate.Execute(to, struct {
+func writePage(w io.Writer, s status, live bool) error {
+	return pageTemplate.Execute(w, struct {
 		status
 		Live  bool
 		Curve string
 	}{s, live, curve(s)})
 }
 
-// curve returns the SVG path of the states reached over the cases, in a square of 1000 units.
+// curve returns the SVG path that plots the states reached against the cases run, in a square of 1000 units.
 func curve(s status) string {
 	const size = 1000
 	var path strings.Builder

@@ -14,7 +14,7 @@ import (
 // identity identifies a search. Only results of equal identities can be combined.
 type identity struct{ Build, Input string }
 
-// difference describes a campaign's identity id in contrast to this process's identity other, for an error message.
+// difference describes, for an error message, how id (the campaign's) differs from other (this process's).
 func (id identity) difference(other identity) string {
 	if id.Build != other.Build {
 		return fmt.Sprintf("has build %.12s, and this is build %.12s", id.Build, other.Build)
@@ -48,8 +48,8 @@ type state struct {
 	Outstanding ranges // the numbers that were issued and not yet counted
 
 	Cases   uint64
-	Busy    time.Duration // the sum of the cases' real times
-	Elapsed time.Duration // the time for which a coordinator ran
+	Busy    time.Duration // the sum of the cases' wall-clock times
+	Elapsed time.Duration // the total time for which coordinators have run
 	Causes  []cause       // in the order of discovery
 }
 
@@ -88,8 +88,8 @@ type result struct {
 	Shrunk  *worker.Shrunk `json:",omitempty"`
 }
 
-// truncated returns an oversized result without its cases. Treating such a result as an error would stop every
-// worker to which the task is redelivered.
+// truncated returns r without its corpus entry and the texts of its cases, and with a cause of at most 1000 bytes.
+// Treating an oversized result as an error would stop every worker to which the task is redelivered.
 func (r result) truncated() result {
 	const note = "the case is too large for max_payload of NATS"
 	r.Entry = nil

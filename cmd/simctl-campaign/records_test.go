@@ -6,7 +6,7 @@ import (
 	"tribune/sim/worker"
 )
 
-func TestTruncatedChangesOnlyTheCase(t *testing.T) {
+func TestTruncatedReplacesCaseOfFailure(t *testing.T) {
 	want := worker.Failure{Cause: "runs differ", Case: "seed: 1", Command: "simctl run", Diverged: true}
 	got := *result{Result: worker.Result{Failure: &want}}.truncated().Failure
 	if got.Case == want.Case {

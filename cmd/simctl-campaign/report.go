@@ -11,7 +11,7 @@ import (
 	"tribune/cmd/internal/campaignflags"
 )
 
-// report turns the statuses of a campaign into lines and files. Only the method latest is safe for concurrent use.
+// report prints the status of a campaign and writes its files. Only the method latest is safe for concurrent use.
 type report struct {
 	dir, junit string
 	out        *console
@@ -50,7 +50,7 @@ func checkWritable(name string) error {
 
 func (r *report) latest() status { return *r.status.Load() }
 
-// update writes and prints the cases that are new in a status, and shows the progress.
+// update writes and prints the findings that are new or newly shrunk, and shows the progress.
 func (r *report) update(s status) error {
 	r.status.Store(&s)
 	for _, g := range s.Findings {

@@ -16,7 +16,7 @@ import (
 	"tribune/sim/worker"
 )
 
-// pollInterval is the interval at which a worker looks for a new plan, new entries of the corpus and findings to shrink.
+// pollInterval is the interval at which a worker looks for a new plan, new corpus entries and findings to shrink.
 const pollInterval = time.Second
 
 // errFinished ends a worker whose campaign has finished.
@@ -30,12 +30,12 @@ type runner struct {
 	parallel int
 	local    bool // the coordinator is in this process, and reports the progress
 
-	name     string
-	plan     atomic.Pointer[plan]
-	revision uint64      // the plan's revision in the bucket
-	corpus   uint64      // the sequence number of the last corpus entry that was sent to the subject
-	shrinks  atomic.Bool // set by each poll: the next free goroutine checks the queue for a finding to shrink
-	cases    atomic.Uint64
+	name        string
+	plan        atomic.Pointer[plan]
+	revision    uint64      // the plan's revision in the bucket
+	corpusSeq   uint64      // the sequence number of the last corpus entry that was sent to the subject
+	pollShrinks atomic.Bool // set by each poll: the next free goroutine checks the queue for a finding to shrink
+	cases       atomic.Uint64
 }
 
 // run waits for the campaign to begin, and works until it has finished.
@@ -137,15 +137,15 @@ func (w *runner) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w.shrinks.Store(true)
-	return w.store.readCorpus(ctx, &w.corpus, w.subject.add)
+	w.pollShrinks.Store(true)
+	return w.store.readCorpus(ctx, &w.corpusSeq, w.subject.add)
 }
 
 // work runs one task at a time until an error occurs.
 func (w *runner) work(ctx context.Context) error {
 	for ctx.Err() == nil {
 		consumer, wait, do := w.store.cases, batchTime, w.runCase
-		if w.shrinks.Swap(false) {
+		if w.pollShrinks.Swap(false) {
 			consumer, wait, do = w.store.shrinks, 0, w.shrink
 		} else if w.plan.Load().Phase != searching {
 			_ = sleep(ctx, pollInterval/4) // the loop ends with the context

@@ -62,10 +62,10 @@ func (e *embedded) awaitWorkers(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		campaigns := slices.DeleteFunc(all.Conns, func(c *server.ConnInfo) bool {
+		clients := slices.DeleteFunc(all.Conns, func(c *server.ConnInfo) bool {
 			return !strings.HasPrefix(c.Name, clientName)
 		})
-		if len(campaigns) <= 1 || sleep(ctx, 100*time.Millisecond) != nil {
+		if len(clients) <= 1 || sleep(ctx, 100*time.Millisecond) != nil {
 			return
 		}
 	}

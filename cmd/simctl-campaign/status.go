@@ -25,7 +25,7 @@ type status struct {
 	Err      error // why the campaign ended early
 	Unshrunk int
 	Rate     float64       // cases per second
-	Left     time.Duration // 0: unknown
+	Left     time.Duration // estimated time until the search ends; 0: unknown
 	Workers  []workerStatus
 }
 
@@ -105,7 +105,7 @@ func (g group) files() map[string]string {
 // plainWord matches a word that needs no quoting in a shell.
 var plainWord = regexp.MustCompile(`^[\w./:=+,@-]+$`)
 
-// Replay returns the command that runs the smallest case from a folder.
+// Replay returns the command that runs the smallest case, whose file is in dir.
 func (g group) Replay(dir string) string {
 	file := filepath.Join(dir, g.File())
 	if strings.HasPrefix(file, "-") {

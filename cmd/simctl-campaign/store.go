@@ -163,7 +163,7 @@ func put[R record](ctx context.Context, s *store, key string, r R) error {
 	return nil
 }
 
-// publish appends a record to the stream of a subject.
+// publish appends a record to the stream of the NATS subject s.subject(part).
 func publish[R record](ctx context.Context, s *store, part string, r R) error {
 	if _, err := s.js.Publish(ctx, s.subject(part), encode(r)); err != nil {
 		return fmt.Errorf("publish to %s: %w", s.subject(part), err)

@@ -24,14 +24,14 @@ type subject struct {
 	done chan struct{} // closed when the process has exited
 	err  error         // why it exited; valid once done is closed
 
-	sending sync.Mutex // serializes writes to requests
+	sendMu sync.Mutex // serializes writes to requests
 
 	mu      sync.Mutex // guards the fields below
 	lastID  uint64
-	waiting map[uint64]chan<- worker.Response
+	pending map[uint64]chan<- worker.Response
 }
 
-// startSubject starts a program and waits for its hello, which may follow a build of some minutes.
+// startSubject starts a program and waits for its worker.Hello, which may follow a build of some minutes.
 func startSubject(ctx context.Context, program []string, output io.Writer) (*subject, error) {
 	childRequests, requests, err := os.Pipe()
 	if err != nil {
@@ -54,7 +54,7 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 	if err != nil {
 		return nil, errors.Join(inputError{err}, requests.Close(), responses.Close())
 	}
-	s := &subject{cmd: cmd, requests: requests, done: make(chan struct{}), waiting: map[uint64]chan<- worker.Response{}}
+	s := &subject{cmd: cmd, requests: requests, done: make(chan struct{}), pending: map[uint64]chan<- worker.Response{}}
 	helloReceived := make(chan struct{})
 	go s.receive(responses, helloReceived)
 	select {
@@ -87,9 +87,9 @@ func (s *subject) receive(responses *os.File, helloReceived chan<- struct{}) {
 		var r worker.Response
 		if err = in.Decode(&r); err == nil {
 			s.mu.Lock()
-			if caller, ok := s.waiting[r.ID]; ok {
+			if caller, ok := s.pending[r.ID]; ok {
 				caller <- r
-				delete(s.waiting, r.ID)
+				delete(s.pending, r.ID)
 			}
 			s.mu.Unlock()
 		}
@@ -120,8 +120,8 @@ func (s *subject) identity() identity { return identity{s.hello.Build, s.hello.I
 func (s *subject) add(e worker.Entry) error { return s.send(worker.Request{Add: &e}) }
 
 func (s *subject) send(r worker.Request) error {
-	s.sending.Lock()
-	defer s.sending.Unlock()
+	s.sendMu.Lock()
+	defer s.sendMu.Unlock()
 	if err := json.NewEncoder(s.requests).Encode(r); err != nil {
 		return fatalError{fmt.Errorf("%s has ended: %w", s.cmd.Path, err)}
 	}
@@ -137,7 +137,7 @@ func (s *subject) call(ctx context.Context, r worker.Request) (response worker.R
 	s.mu.Lock()
 	s.lastID++
 	r.ID = s.lastID
-	s.waiting[r.ID] = received
+	s.pending[r.ID] = received
 	s.mu.Unlock()
 	if err := s.send(r); err != nil {
 		return response, err

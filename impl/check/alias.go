@@ -19,7 +19,7 @@ type Local interface {
 	ChecksOf(serviceID string) (checks []api.HealthCheck, found bool)
 }
 
-// Catalog is the servers' catalog of all agents.
+// Catalog is the servers' catalog of all nodes.
 type Catalog interface {
 	NodeChecks(context.Context, api.CatalogRequest) (api.List[api.HealthCheck], error)
 	NodeServices(context.Context, api.CatalogRequest) (api.NodeServicesResponse, error)
@@ -31,8 +31,8 @@ const (
 	// requestTimeout is the time after which a request to a server is abandoned.
 	requestTimeout = maxQueryTime + 30*time.Second
 
-	minRetry = time.Second
-	maxRetry = time.Minute
+	minRetryDelay = time.Second
+	maxRetryDelay = time.Minute
 )
 
 // typeAlias is the type of alias checks in the API.
@@ -50,13 +50,13 @@ func (c Config) newAlias(d api.CheckDefinition) *alias { return &alias{config: c
 
 func (a *alias) run(ctx context.Context) {
 	if a.d.AliasNode == "" {
-		a.followLocal(ctx)
+		a.watchLocal(ctx)
 	} else {
-		a.followNode(ctx)
+		a.watchNode(ctx)
 	}
 }
 
-func (a *alias) followLocal(ctx context.Context) {
+func (a *alias) watchLocal(ctx context.Context) {
 	for {
 		changed := a.config.Local.Changed() // before the read, so that no change is missed
 		service, found := a.config.Local.ChecksOf(a.d.AliasService)
@@ -70,12 +70,12 @@ func (a *alias) followLocal(ctx context.Context) {
 	}
 }
 
-// followNode reads the checks of a node whenever they change.
-func (a *alias) followNode(ctx context.Context) {
+// watchNode reads the checks of a node whenever they change.
+func (a *alias) watchNode(ctx context.Context) {
 	r := api.CatalogRequest{Node: a.d.AliasNode, QueryOptions: api.QueryOptions{
 		Token: a.d.Token, AllowStale: true, MaxStaleDuration: maxStaleness, MaxQueryTime: maxQueryTime,
 	}}
-	for retry := minRetry; ; {
+	for delay := minRetryDelay; ; {
 		index, res, err := a.fetch(ctx, r)
 		switch {
 		case ctx.Err() != nil:
@@ -83,22 +83,22 @@ func (a *alias) followNode(ctx context.Context) {
 		case err == nil:
 			a.report(res)
 			r.MinQueryIndex = max(index, 1) // 0 would not wait
-			retry = minRetry
+			delay = minRetryDelay
 			continue
-		case retry > minRetry: // a single failure may be an election
+		case delay > minRetryDelay: // a single failure may be an election
 			a.report(result{api.HealthCritical, fmt.Sprintf("Failure checking aliased node or service: %s", err)})
 		}
 		r.MinQueryIndex = 0 // do not block on the retry, so that recovery is reported at once
 		select {
-		case <-time.After(retry):
+		case <-time.After(delay):
 		case <-ctx.Done():
 			return
 		}
-		retry = min(2*retry, maxRetry)
+		delay = min(2*delay, maxRetryDelay)
 	}
 }
 
-// fetch reads the checks of the node, and the index for the next blocking query.
+// fetch reads the checks of the node. It returns the index for the next blocking query and the alias's result.
 func (a *alias) fetch(ctx context.Context, r api.CatalogRequest) (uint64, result, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -110,7 +110,7 @@ func (a *alias) fetch(ctx context.Context, r api.CatalogRequest) (uint64, result
 	return checks.Index, a.mirror(checks.Items, found || a.exists(ctx, r)), nil
 }
 
-// exists reports whether the node has the service; for a request without a service, whether the node exists.
+// exists reports whether the node has the service; for an alias without a service, whether the node exists.
 // It returns true if the catalog cannot be read.
 func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 	r.MinQueryIndex = 0
@@ -122,10 +122,11 @@ func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 		slices.ContainsFunc(node.Services, func(s api.NodeService) bool { return s.ID == a.d.AliasService }))
 }
 
-// mirror aggregates checks; some of them may belong to other services.
+// mirror aggregates checks into the alias's result, ignoring those of other services. found is whether the aliased
+// service or node exists.
 func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 	if !found {
-		return result{api.HealthCritical, a.missing()}
+		return result{api.HealthCritical, a.notFoundOutput()}
 	}
 	worst := result{api.HealthPassing, "No checks found."}
 	for _, h := range checks {
@@ -134,10 +135,10 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 		case h.Node == a.config.Node && h.CheckID == a.d.CheckID: // an alias that mirrors itself would never change
 		case h.ServiceID == "" && h.Type == typeAlias: // it may mirror this one, and both would keep their status
 		case h.Status == api.HealthCritical:
-			return result{h.Status, a.failing(h)}
+			return result{h.Status, a.failureOutput(h)}
 		case worst.status == api.HealthWarning:
 		case h.Status == api.HealthWarning:
-			worst = result{h.Status, a.failing(h)}
+			worst = result{h.Status, a.failureOutput(h)}
 		default:
 			worst.output = "All checks passing."
 		}
@@ -145,16 +146,16 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 	return worst
 }
 
-// failing describes a failing mirrored check. The output of an alias is left out: aliases in a cycle would
-// repeat each other's output forever.
-func (a *alias) failing(h api.HealthCheck) string {
+// failureOutput describes a failing mirrored check. It omits the output of an alias, since aliases in a cycle
+// would repeat each other's output forever, and that of a local check if PrivateOutput is set.
+func (a *alias) failureOutput(h api.HealthCheck) string {
 	if h.Type == typeAlias || a.config.PrivateOutput && a.d.AliasNode == "" {
 		return fmt.Sprintf("Aliased check %q failing", h.Name)
 	}
 	return fmt.Sprintf("Aliased check %q failing: %s", h.Name, truncate(h.Output, a.config.outputMaxSize(a.d)))
 }
 
-func (a *alias) missing() string {
+func (a *alias) notFoundOutput() string {
 	switch {
 	case a.d.AliasService == "":
 		return fmt.Sprintf("Node %s could not be found", a.d.AliasNode)

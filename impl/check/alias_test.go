@@ -83,7 +83,7 @@ func (r *registry) ChecksOf(service string) ([]api.HealthCheck, bool) {
 
 // NodeChecks implements check.Catalog: a blocking query.
 func (r *registry) NodeChecks(ctx context.Context, q api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	limit := time.After(q.MaxQueryTime)
+	timeout := time.After(q.MaxQueryTime)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.received = append(r.received, q)
@@ -93,7 +93,7 @@ func (r *registry) NodeChecks(ctx context.Context, q api.CatalogRequest) (api.Li
 		expired := false
 		select {
 		case <-changed:
-		case <-limit:
+		case <-timeout:
 			expired = true
 		case <-ctx.Done():
 		}
@@ -144,25 +144,25 @@ func TestAliasHasWorstMirroredStatus(t *testing.T) {
 				r := newRegistry("db", "web")
 				w.config.Local, w.config.Catalog = r, r
 				k := w.start(d)
-				w.want(<-w.reports, api.HealthPassing, "No checks found.")
+				w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
 				r.set(newCheck(node, "a", "db", api.HealthPassing))
-				w.want(<-w.reports, api.HealthPassing, "All checks passing.")
+				w.wantResult(<-w.reports, api.HealthPassing, "All checks passing.")
 				r.set(newCheck(node, "b", "db", api.HealthWarning))
-				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
+				w.wantResult(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
 				r.set(newCheck(node, "e", "db", api.HealthPassing))
 				r.set(newCheck(node, "z", "web", api.HealthCritical)) // another service's check
 				w.wantNoResult()
 				r.set(newCheck(node, "e", "db", api.HealthCritical))
-				w.want(<-w.reports, api.HealthCritical, `Aliased check "check e" failing: status: critical`)
+				w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check e" failing: status: critical`)
 				r.set(newCheck(node, "e", "db", api.HealthPassing))
-				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
+				w.wantResult(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
 				r.set(newCheck(node, "disk", "", api.HealthCritical)) // a node check
-				w.want(<-w.reports, api.HealthCritical, `Aliased check "check disk" failing: status: critical`)
+				w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check disk" failing: status: critical`)
 				r.change(func() {
 					r.services = []string{"web"}
 					r.checks = slices.DeleteFunc(r.checks, func(h api.HealthCheck) bool { return h.ServiceID == "db" })
 				})
-				w.want(<-w.reports, api.HealthCritical, "Service db could not be found on node "+node)
+				w.wantResult(<-w.reports, api.HealthCritical, "Service db could not be found on node "+node)
 				w.stopPromptly(k)
 			})
 		})
@@ -176,14 +176,14 @@ func TestAliasDoesNotMirrorItself(t *testing.T) {
 		r.set(newCheck("here", "a", "db", api.HealthCritical))
 		r.set(newCheck("here", "me", "", api.HealthCritical))
 		k := w.start(api.CheckDefinition{CheckID: "me", AliasService: "db"})
-		w.want(<-w.reports, api.HealthCritical, `Aliased check "check a" failing: status: critical`)
+		w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check a" failing: status: critical`)
 		r.set(newCheck("here", "a", "db", api.HealthPassing))
-		w.want(<-w.reports, api.HealthPassing, "All checks passing.")
+		w.wantResult(<-w.reports, api.HealthPassing, "All checks passing.")
 		w.stopPromptly(k)
 	})
 }
 
-func TestAliasIgnoresAliasesOfNode(t *testing.T) {
+func TestAliasIgnoresNodeLevelAliases(t *testing.T) {
 	for node, d := range map[string]api.CheckDefinition{
 		"here":  {AliasService: "db"},
 		"there": {AliasService: "db", AliasNode: "there"},
@@ -195,14 +195,14 @@ func TestAliasIgnoresAliasesOfNode(t *testing.T) {
 			other.Type = "alias"
 			r.set(other)
 			k := w.start(d)
-			w.want(<-w.reports, api.HealthPassing, "No checks found.")
+			w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
 			w.stopPromptly(k)
 		})
 	}
 }
 
 // Two aliases that mirror each other do not repeat each other's output forever, and long outputs
-// are cut.
+// are truncated.
 func TestAliasOutputIsBounded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
@@ -210,11 +210,12 @@ func TestAliasOutputIsBounded(t *testing.T) {
 		w.config.OutputMaxSize = 5
 		r.set(newCheck("here", "b", "db", api.HealthWarning))
 		k := w.start(api.CheckDefinition{AliasService: "db"})
-		w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: statu ... (captured 5 of 15 bytes)`)
+		w.wantResult(<-w.reports, api.HealthWarning,
+			`Aliased check "check b" failing: statu ... (captured 5 of 15 bytes)`)
 		other := newCheck("here", "a", "db", api.HealthCritical)
 		other.Type = "alias"
 		r.set(other)
-		w.want(<-w.reports, api.HealthCritical, `Aliased check "check a" failing`)
+		w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check a" failing`)
 		other.Output = "something else"
 		r.set(other)
 		w.wantNoResult()
@@ -227,14 +228,14 @@ func TestNodeAliasMirrorsOnlyNodeChecks(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "elsewhere"})
-		w.want(<-w.reports, api.HealthCritical, "Node elsewhere could not be found")
+		w.wantResult(<-w.reports, api.HealthCritical, "Node elsewhere could not be found")
 		k.Stop()
 		k = w.start(api.CheckDefinition{CheckID: "same", AliasNode: "there"})
-		w.want(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
 		r.set(newCheck("there", "a", "db", api.HealthCritical))
 		w.wantNoResult()
 		r.set(newCheck("there", "same", "", api.HealthWarning)) // another node's check with the same ID
-		w.want(<-w.reports, api.HealthWarning, `Aliased check "check same" failing: status: warning`)
+		w.wantResult(<-w.reports, api.HealthWarning, `Aliased check "check same" failing: status: warning`)
 		w.stopPromptly(k)
 	})
 }
@@ -246,7 +247,7 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db", Token: "secret"})
 		<-w.reports
 		time.Sleep(10*time.Minute + time.Second)
-		w.lab.Rest()
+		w.lab.Quiesce()
 		received := r.requests()
 		if len(received) != 12 {
 			t.Errorf("NodeChecks() was called %d times in ten minutes, want 12", len(received))
@@ -268,25 +269,25 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.want(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		w.wantNoResult() // a single failure may be an election
-		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
+		w.wantResult(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		before := len(r.requests())
 		time.Sleep(time.Hour)
-		if tries := len(r.requests()) - before; tries < 50 || tries > 80 {
-			t.Errorf("NodeChecks() was called %d times in an hour of errors, want 50 to 80", tries)
+		if calls := len(r.requests()) - before; calls < 50 || calls > 80 {
+			t.Errorf("NodeChecks() was called %d times in an hour of errors, want 50 to 80", calls)
 		}
 		w.wantNoResult()
 		r.change(func() { r.err = nil })
-		w.want(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
 		r.change(func() {
 			r.services = nil
 			r.servicesErr = errors.New("No cluster leader")
 		})
 		w.wantNoResult() // the failed read does not show that the service is gone
 		r.change(func() { r.servicesErr = nil })
-		w.want(<-w.reports, api.HealthCritical, "Service db could not be found on node there")
+		w.wantResult(<-w.reports, api.HealthCritical, "Service db could not be found on node there")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		time.Sleep(10 * time.Minute)
 		<-w.reports
@@ -299,12 +300,12 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.want(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
 		r.fail(errors.New("No cluster leader"))
-		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
+		w.wantResult(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		r.fail(nil)
 		start := time.Now()
-		w.want(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
 		if took := time.Since(start); took > 2*time.Second {
 			t.Errorf("the alias passed %v after the catalog recovered, want at most 2s", took)
 		}
@@ -312,11 +313,12 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 	})
 }
 
-func TestAliasAbandonsSilentServer(t *testing.T) {
+func TestAliasTimesOutOnUnresponsiveServer(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.config.Catalog = silentCatalog{}
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: context deadline exceeded")
+		w.wantResult(<-w.reports, api.HealthCritical,
+			"Failure checking aliased node or service: context deadline exceeded")
 		w.stopPromptly(k)
 	})
 }

@@ -29,7 +29,7 @@ import (
 // Sink receives the results of checks, which may be unchanged. Each check makes one call at a
 // time. The Sink must call neither Stop nor Touch of that check.
 type Sink interface {
-	// UpdateCheck takes a status (api.HealthPassing, Warning or Critical) and a human-readable output.
+	// UpdateCheck takes a status (api.HealthPassing, HealthWarning or HealthCritical) and a human-readable output.
 	UpdateCheck(id, status, output string)
 }
 
@@ -57,8 +57,8 @@ const (
 	// minInterval limits the load that checks cause.
 	minInterval = time.Second
 	// warnInterval is the time between warnings about a check that keeps failing.
-	warnInterval = time.Minute
-	loggedOutput = 200 // bytes of output in such a warning
+	warnInterval    = time.Minute
+	maxLoggedOutput = 200 // bytes of output in such a warning
 )
 
 // Check is a running check.
@@ -76,7 +76,7 @@ type result struct{ status, output string }
 // stopped, the result is discarded.
 type probe func(context.Context) result
 
-// Validate returns an error of kind fault.Invalid for an invalid definition. Most texts are
+// Validate returns an error of kind fault.Invalid for an invalid definition. Most messages are
 // Consul's.
 func (c Config) Validate(d api.CheckDefinition) error {
 	probes := isProbe(d)
@@ -160,8 +160,8 @@ func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition) {
 	}
 	run := c.probe(d)
 	counts := newThresholds(d)
-	var logged time.Time // when the status was last logged
-	last := ""
+	var loggedAt time.Time // when the status was last logged
+	lastStatus := ""
 	next := time.NewTimer(rand.N(interval))
 	defer next.Stop()
 	for {
@@ -175,11 +175,11 @@ func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition) {
 			return
 		}
 		if status := counts.add(res.status); status != "" {
-			if status != api.HealthPassing && (status != last || time.Since(logged) >= warnInterval) {
-				c.Logger.Warn("Check is now "+status, "output", truncate(res.output, loggedOutput))
-				logged = time.Now()
+			if status != api.HealthPassing && (status != lastStatus || time.Since(loggedAt) >= warnInterval) {
+				c.Logger.Warn("Check is now "+status, "output", truncate(res.output, maxLoggedOutput))
+				loggedAt = time.Now()
 			}
-			last = status
+			lastStatus = status
 			c.report(d.CheckID, result{status, res.output})
 		} else {
 			c.Logger.Debug("check result below its threshold", "status", res.status, "output", res.output)
@@ -238,7 +238,7 @@ func (c Config) outputMaxSize(d api.CheckDefinition) int {
 	return limit
 }
 
-// truncate truncates an output to a limit, and notes that in the text.
+// truncate returns output if it has at most limit bytes, and otherwise its first limit bytes followed by a note.
 func truncate(output string, limit int) string {
 	if len(output) <= limit {
 		return output

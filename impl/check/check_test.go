@@ -68,7 +68,7 @@ func TestInvalidDefinitions(t *testing.T) {
 func TestFirstRunIsWithinInterval(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const interval, count = time.Minute, 40
-		w.commands(exits(0, ""))
+		w.handleCommands(exitingCommand(0, ""))
 		for i := range count {
 			k := w.start(api.CheckDefinition{CheckID: strconv.Itoa(i), ScriptArgs: []string{"x"}, Interval: interval})
 			defer k.Stop()
@@ -77,11 +77,11 @@ func TestFirstRunIsWithinInterval(t *testing.T) {
 		thirds := [3]int{}
 		for len(first) < count {
 			r := <-w.reports
-			if r.at >= interval {
+			if r.elapsed >= interval {
 				w.Fatalf("%d checks ran in the first interval, want %d", len(first), count)
 			}
-			first[r.id] = r.at
-			thirds[r.at*3/interval]++
+			first[r.id] = r.elapsed
+			thirds[r.elapsed*3/interval]++
 		}
 		for i, n := range thirds {
 			if n == 0 {
@@ -94,7 +94,7 @@ func TestFirstRunIsWithinInterval(t *testing.T) {
 func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		running := 0
-		w.commands(func(context.Context, system.Command) (int, error) {
+		w.handleCommands(func(context.Context, system.Command) (int, error) {
 			if running++; running > 1 {
 				w.Error("a run started before the previous one ended, want one run at a time")
 			}
@@ -103,13 +103,13 @@ func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 			return 0, nil
 		})
 		k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: 2 * time.Second})
-		last := (<-w.reports).at
+		last := (<-w.reports).elapsed
 		for range 5 {
-			at := (<-w.reports).at
-			if at-last != 9*time.Second {
-				w.Errorf("time between results = %v, want 9s", at-last)
+			now := (<-w.reports).elapsed
+			if now-last != 9*time.Second {
+				w.Errorf("time between results = %v, want 9s", now-last)
 			}
-			last = at
+			last = now
 		}
 		w.stopPromptly(k)
 	})
@@ -117,15 +117,15 @@ func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 
 func TestMinimumInterval(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.commands(exits(0, ""))
+		w.handleCommands(exitingCommand(0, ""))
 		k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: time.Millisecond})
-		last := (<-w.reports).at
+		last := (<-w.reports).elapsed
 		for range 3 {
-			at := (<-w.reports).at
-			if at-last != time.Second {
-				w.Errorf("time between results = %v, want 1s", at-last)
+			now := (<-w.reports).elapsed
+			if now-last != time.Second {
+				w.Errorf("time between results = %v, want 1s", now-last)
 			}
-			last = at
+			last = now
 		}
 		w.stopPromptly(k)
 	})
@@ -133,11 +133,11 @@ func TestMinimumInterval(t *testing.T) {
 
 func TestThresholds(t *testing.T) {
 	inWorld(t, func(w *world) {
-		statuses := []int{0, 2, 2, 2, 0, 2, 0, 0, 0}
+		exitStatuses := []int{0, 2, 2, 2, 0, 2, 0, 0, 0}
 		want := []string{"passing", "", "warning", "critical", "", "", "", "passing", "passing"}
-		w.commands(func(context.Context, system.Command) (int, error) {
-			next := statuses[0]
-			statuses = statuses[1:]
+		w.handleCommands(func(context.Context, system.Command) (int, error) {
+			next := exitStatuses[0]
+			exitStatuses = exitStatuses[1:]
 			return next, nil
 		})
 		k := w.start(api.CheckDefinition{
@@ -177,10 +177,10 @@ func TestDefinitionWithSeveralProbes(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.serve(":80", func(http.ResponseWriter, *http.Request) {})
 		r := w.firstResult(api.CheckDefinition{HTTP: "http://10.0.0.2", TCP: "10.0.0.2:80", ScriptArgs: []string{"x"}})
-		w.want(r, "passing", "HTTP GET http://10.0.0.2: 200 OK Output: ")
+		w.wantResult(r, "passing", "HTTP GET http://10.0.0.2: 200 OK Output: ")
 		r = w.firstResult(api.CheckDefinition{TCP: "10.0.0.2:80", ScriptArgs: []string{"x"}})
-		w.want(r, "passing", "TCP connect 10.0.0.2:80: Success")
+		w.wantResult(r, "passing", "TCP connect 10.0.0.2:80: Success")
 		r = w.firstResult(api.CheckDefinition{UDP: "10.0.0.2:53", GRPC: "10.0.0.2:80", H2PING: "10.0.0.2:80"})
-		w.want(r, "critical", "read udp 10.0.0.2:53: read: connection refused")
+		w.wantResult(r, "critical", "read udp 10.0.0.2:53: read: connection refused")
 	})
 }

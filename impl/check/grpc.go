@@ -20,16 +20,16 @@ import (
 // back-off.
 func (c Config) grpc(d api.CheckDefinition) probe {
 	server, service, _ := strings.Cut(d.GRPC, "/")
-	secure := insecure.NewCredentials()
+	creds := insecure.NewCredentials()
 	if d.GRPCUseTLS {
-		secure = credentials.NewTLS(c.tlsFor(d, hostOf(server)))
+		creds = credentials.NewTLS(c.tlsFor(d, hostOf(server)))
 	}
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
 		return system.Dial(ctx, "tcp", address)
 	}
 	return func(ctx context.Context) result {
 		client, err := grpc.NewClient("passthrough:///"+server, grpc.WithContextDialer(dial),
-			grpc.WithTransportCredentials(secure))
+			grpc.WithTransportCredentials(creds))
 		if err != nil {
 			return result{api.HealthCritical, err.Error()}
 		}

@@ -35,28 +35,30 @@ func (w *world) serveGRPC(address string, options ...grpc.ServerOption) {
 
 func TestGRPCStatus(t *testing.T) {
 	inWorld(t, func(w *world) {
-		const at = "10.0.0.2:1000"
-		r := w.firstResult(api.CheckDefinition{GRPC: at})
+		const address = "10.0.0.2:1000"
+		r := w.firstResult(api.CheckDefinition{GRPC: address})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "rpc error: code = Unavailable") ||
 			!strings.Contains(r.output, "connection refused") {
 			t.Errorf("result without a server = %+v, want critical with connection refused", r)
 		}
 		w.serveGRPC(":1000")
-		w.want(w.firstResult(api.CheckDefinition{GRPC: at}), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
-		w.want(w.firstResult(api.CheckDefinition{GRPC: at + "/"}), api.HealthPassing, "gRPC check 10.0.0.2:1000/: success")
-		w.want(w.firstResult(api.CheckDefinition{GRPC: at + "/down"}), api.HealthCritical,
+		w.wantResult(w.firstResult(api.CheckDefinition{GRPC: address}), api.HealthPassing,
+			"gRPC check 10.0.0.2:1000: success")
+		w.wantResult(w.firstResult(api.CheckDefinition{GRPC: address + "/"}), api.HealthPassing,
+			"gRPC check 10.0.0.2:1000/: success")
+		w.wantResult(w.firstResult(api.CheckDefinition{GRPC: address + "/down"}), api.HealthCritical,
 			"gRPC 10.0.0.2:1000/down serving status: NOT_SERVING")
 		w.serve(":2000", nil)
 		r = w.firstResult(api.CheckDefinition{GRPC: "10.0.0.2:2000"})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "rpc error: ") {
 			t.Errorf("result for a server without gRPC = %+v, want critical with an rpc error", r)
 		}
-		w.want(w.firstResult(api.CheckDefinition{GRPC: at + "/other"}), api.HealthCritical,
+		w.wantResult(w.firstResult(api.CheckDefinition{GRPC: address + "/other"}), api.HealthCritical,
 			"rpc error: code = NotFound desc = unknown service")
 	})
 }
 
-func TestGRPCServerPassesRightAfterRestart(t *testing.T) {
+func TestGRPCPassesOnFirstRunAfterServerStarts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		k := w.start(api.CheckDefinition{GRPC: "10.0.0.2:1000", Interval: 10 * time.Second})
 		for range 10 { // long enough that a reused connection would be in a long backoff
@@ -65,17 +67,17 @@ func TestGRPCServerPassesRightAfterRestart(t *testing.T) {
 			}
 		}
 		w.serveGRPC(":1000")
-		w.want(<-w.reports, api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.wantResult(<-w.reports, api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 		w.stopPromptly(k)
 	})
 }
 
 func TestGRPCTimeout(t *testing.T) {
-	for what, prepare := range map[string]func(*world){
-		"silent server":      func(w *world) { w.accept(":1000") },
+	for name, prepare := range map[string]func(*world){
+		"silent server":      func(w *world) { w.serveSilently(":1000") },
 		"unreachable server": func(w *world) { w.target.Cut(); w.Cleanup(func() { w.target.Heal() }) },
 	} {
-		t.Run(what, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				prepare(w)
 				k := w.start(api.CheckDefinition{GRPC: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
@@ -83,8 +85,8 @@ func TestGRPCTimeout(t *testing.T) {
 				if last.status != api.HealthCritical || !strings.HasPrefix(last.output, "rpc error: ") {
 					t.Errorf("check result = %+v, want critical with an RPC error", last)
 				}
-				if next := <-w.reports; next.at-last.at > 6*time.Second {
-					t.Errorf("time between results = %v, want at most 6s", next.at-last.at)
+				if next := <-w.reports; next.elapsed-last.elapsed > 6*time.Second {
+					t.Errorf("time between results = %v, want at most 6s", next.elapsed-last.elapsed)
 				}
 				time.Sleep(2 * time.Second)
 				w.stopPromptly(k)
@@ -102,12 +104,12 @@ func TestGRPCOverTLS(t *testing.T) {
 			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
 		w.config.TLS = &tls.Config{RootCAs: pool}
-		w.want(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.wantResult(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 		d.TLSServerName = "other.test"
 		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		d.TLSSkipVerify = true
-		w.want(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.wantResult(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 	})
 }

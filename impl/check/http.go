@@ -17,7 +17,7 @@ import (
 // userAgent is the default User-Agent of HTTP checks.
 const userAgent = "Consul Health Check"
 
-// http requests a URL: status 2xx is passing, 429 (too many requests) a warning, every other one
+// http requests a URL: status 2xx is passing, 429 (too many requests) a warning, any other status
 // critical. Every run has its own connection.
 func (c Config) http(d api.CheckDefinition) probe {
 	transport := &http.Transport{

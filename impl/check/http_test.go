@@ -38,36 +38,36 @@ func TestHTTPStatus(t *testing.T) {
 				}
 				continue
 			}
-			w.want(r, c.status, "HTTP GET "+url+": "+c.line+" Output: I am /health")
+			w.wantResult(r, c.status, "HTTP GET "+url+": "+c.line+" Output: I am /health")
 		}
 	})
 }
 
 func TestHTTPRequest(t *testing.T) {
 	inWorld(t, func(w *world) {
-		var seen *http.Request
+		var got *http.Request
 		var body []byte
 		w.serve(":80", func(_ http.ResponseWriter, r *http.Request) {
-			seen = r
+			got = r
 			body, _ = io.ReadAll(r.Body)
 		})
 		w.firstResult(api.CheckDefinition{HTTP: url})
-		w.lab.Rest()
-		h := seen.Header
-		if seen.Method != "GET" || seen.Host != "10.0.0.2:80" || h.Get("User-Agent") != "Consul Health Check" ||
+		w.lab.Quiesce()
+		h := got.Header
+		if got.Method != "GET" || got.Host != "10.0.0.2:80" || h.Get("User-Agent") != "Consul Health Check" ||
 			h.Get("Accept") != "text/plain, text/*, */*" || h.Get("Connection") != "close" || len(body) > 0 {
-			t.Errorf("request = %s %s %v %q, want a GET with the default headers and no body", seen.Method, seen.Host,
+			t.Errorf("request = %s %s %v %q, want a GET with the default headers and no body", got.Method, got.Host,
 				h, body)
 		}
 		r := w.firstResult(api.CheckDefinition{HTTP: url, Method: "POST", Body: "ping", Header: map[string][]string{
 			"Host": {"web.test"}, "X-Of": {"a", "b"}, "user-agent": {"me"},
 		}})
-		w.want(r, api.HealthPassing, "HTTP POST "+url+": 200 OK Output: ")
-		h = seen.Header
-		if seen.Method != "POST" || seen.Host != "web.test" || strings.Join(h["X-Of"], " ") != "a b" ||
+		w.wantResult(r, api.HealthPassing, "HTTP POST "+url+": 200 OK Output: ")
+		h = got.Header
+		if got.Method != "POST" || got.Host != "web.test" || strings.Join(h["X-Of"], " ") != "a b" ||
 			len(h["User-Agent"]) != 1 || h.Get("User-Agent") != "me" || string(body) != "ping" {
 			t.Errorf("request = %s %s %v %q, want the method, host, headers and body of the definition",
-				seen.Method, seen.Host, h, body)
+				got.Method, got.Host, h, body)
 		}
 	})
 }
@@ -79,8 +79,9 @@ func TestHTTPRedirect(t *testing.T) {
 				http.Redirect(rw, r, "/well", http.StatusFound)
 			}
 		})
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing, "HTTP GET "+url+": 200 OK Output: ")
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url, DisableRedirects: true}), api.HealthCritical,
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing,
+			"HTTP GET "+url+": 200 OK Output: ")
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url, DisableRedirects: true}), api.HealthCritical,
 			"HTTP GET "+url+": 302 Found Output: <a href=\"/well\">Found</a>.\n\n")
 	})
 }
@@ -90,26 +91,26 @@ func TestHTTPKeepsEndOfLongResponse(t *testing.T) {
 		w.serve(":80", func(rw http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(rw, strings.Repeat("x", 100_000)+strings.Repeat("y", 4000))
 		})
-		const head = "HTTP GET " + url + ": 200 OK Output: "
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing,
-			head+strings.Repeat("x", 96)+strings.Repeat("y", 4000))
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing,
-			head+strings.Repeat("y", 10))
+		const prefix = "HTTP GET " + url + ": 200 OK Output: "
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing,
+			prefix+strings.Repeat("x", 96)+strings.Repeat("y", 4000))
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing,
+			prefix+strings.Repeat("y", 10))
 		w.config.OutputMaxSize = 5
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing,
-			head+strings.Repeat("y", 5))
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing,
+			prefix+strings.Repeat("y", 5))
 	})
 }
 
 func TestHTTPTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.serve(":80", func(rw http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-		const text = `Get "` + url + `": context deadline exceeded`
+		const wantOutput = `Get "` + url + `": context deadline exceeded`
 		for _, timeout := range []time.Duration{0, 3 * time.Second} {
 			k := w.start(api.CheckDefinition{HTTP: url, Interval: time.Second, Timeout: timeout})
-			w.want(<-w.reports, api.HealthCritical, text)
+			w.wantResult(<-w.reports, api.HealthCritical, wantOutput)
 			before := time.Now()
-			w.want(<-w.reports, api.HealthCritical, text)
+			w.wantResult(<-w.reports, api.HealthCritical, wantOutput)
 			want := time.Second + timeout
 			if timeout == 0 {
 				want = 11 * time.Second
@@ -135,18 +136,18 @@ func TestHTTPEndlessResponse(t *testing.T) {
 			}
 		})
 		r := w.firstResult(api.CheckDefinition{HTTP: url, Timeout: 20 * time.Second})
-		w.want(r, api.HealthPassing, "HTTP GET "+url+": 200 OK Output: "+strings.Repeat("z", 4096))
+		w.wantResult(r, api.HealthPassing, "HTTP GET "+url+": 200 OK Output: "+strings.Repeat("z", 4096))
 	})
 }
 
-func TestHTTPWithoutServer(t *testing.T) {
+func TestHTTPRequestErrors(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthCritical,
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthCritical,
 			`Get "`+url+`": dial tcp 10.0.0.2:80: connect: connection refused`)
-		w.want(w.firstResult(api.CheckDefinition{HTTP: "http://%"}), api.HealthCritical,
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: "http://%"}), api.HealthCritical,
 			`parse "http://%": invalid URL escape "%"`)
 		w.target.Cut()
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthCritical,
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthCritical,
 			`Get "`+url+`": context deadline exceeded`)
 		w.target.Heal()
 	})
@@ -158,15 +159,16 @@ func TestHTTPOverTLS(t *testing.T) {
 		protocol := ""
 		w.serve(":443", func(_ http.ResponseWriter, r *http.Request) { protocol = r.Proto }, certificate)
 		const url = "https://10.0.0.2:443/"
-		ok := "HTTP GET " + url + ": 200 OK Output: "
+		wantOutput := "HTTP GET " + url + ": 200 OK Output: "
 		if r := w.firstResult(api.CheckDefinition{HTTP: url}); r.status != api.HealthCritical ||
 			!strings.Contains(r.output, "certificate") {
 			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url, TLSSkipVerify: true}), api.HealthPassing, ok)
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url, TLSSkipVerify: true}), api.HealthPassing, wantOutput)
 		w.config.TLS = &tls.Config{RootCAs: pool}
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing, ok)
-		w.want(w.firstResult(api.CheckDefinition{HTTP: url, TLSServerName: "web.test"}), api.HealthPassing, ok)
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing, wantOutput)
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url, TLSServerName: "web.test"}), api.HealthPassing,
+			wantOutput)
 		if protocol != "HTTP/2.0" {
 			t.Errorf("protocol = %s, want HTTP/2.0", protocol)
 		}
@@ -183,7 +185,7 @@ func TestHTTPOverTLS(t *testing.T) {
 
 func TestStopHTTPCheckDuringRequest(t *testing.T) {
 	for _, c := range []struct {
-		what, url string
+		name, url string
 		prepare   func(*world)
 	}{
 		{"waiting for the response", url, func(w *world) {
@@ -195,13 +197,13 @@ func TestStopHTTPCheckDuringRequest(t *testing.T) {
 				<-r.Context().Done()
 			})
 		}},
-		{"TLS handshake", "https://10.0.0.2:80/", func(w *world) { w.accept(":80") }},
+		{"TLS handshake", "https://10.0.0.2:80/", func(w *world) { w.serveSilently(":80") }},
 		{"dialing", url, func(w *world) {
 			w.target.Cut()
 			w.Cleanup(func() { w.target.Heal() })
 		}},
 	} {
-		t.Run(c.what, func(t *testing.T) {
+		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				c.prepare(w)
 				k := w.start(api.CheckDefinition{HTTP: c.url, Interval: time.Second, Timeout: time.Hour})
@@ -214,8 +216,8 @@ func TestStopHTTPCheckDuringRequest(t *testing.T) {
 
 func TestHTTPHandshakeTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.accept(":443")
-		w.want(w.firstResult(api.CheckDefinition{HTTP: "https://10.0.0.2:443/"}), api.HealthCritical,
+		w.serveSilently(":443")
+		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: "https://10.0.0.2:443/"}), api.HealthCritical,
 			`Get "https://10.0.0.2:443/": context deadline exceeded`)
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/api"
 )
 
-// statusAfter is a simple reference for thresholds: it applies the documentation's rules to the
+// statusAfter is a simple reference for thresholds: it applies Consul's documented rules to the
 // list of all results. A streak that begins with the first result meets every threshold.
 func statusAfter(d api.CheckDefinition, results []string) string {
 	last := results[len(results)-1]
@@ -58,7 +58,7 @@ func TestTail(t *testing.T) {
 		out := tail{limit: limit}
 		for _, s := range rapid.SliceOf(rapid.StringMatching("[a-z]{0,30}")).Draw(t, "writes") {
 			if n, err := out.Write([]byte(s)); n != len(s) || err != nil {
-				t.Fatalf("Write(%q) = %d, %v; want its length", s, n, err)
+				t.Fatalf("Write(%q) = %d, %v; want %d, nil", s, n, err, len(s))
 			}
 			written += s
 			want := written

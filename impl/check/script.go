@@ -9,7 +9,7 @@ import (
 	"tribune/impl/system"
 )
 
-// script runs a command: exit status 0 is passing, 1 a warning, every other one critical.
+// script runs a command: exit status 0 is passing, 1 a warning, any other status critical.
 func (c Config) script(d api.CheckDefinition, timeout time.Duration) probe {
 	return func(ctx context.Context) result {
 		output := &tail{limit: c.outputMaxSize(d)}
@@ -44,7 +44,7 @@ func (t *tail) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// String returns the kept bytes, after a note about the omitted ones.
+// String returns the kept bytes, preceded by a note if any were dropped.
 func (t *tail) String() string {
 	if t.total > t.limit {
 		return fmt.Sprintf("Captured %d of %d bytes\n...\n%s", t.limit, t.total, t.kept)

@@ -21,12 +21,12 @@ func (c Config) connect(ctx context.Context, address string, t *tls.Config) (net
 	if err != nil || t == nil {
 		return conn, err
 	}
-	secure := tls.Client(conn, t)
-	if err := secure.HandshakeContext(ctx); err != nil {
+	tlsConn := tls.Client(conn, t)
+	if err := tlsConn.HandshakeContext(ctx); err != nil {
 		_ = conn.Close() // the handshake error is the one to report
 		return nil, err
 	}
-	return secure, nil
+	return tlsConn, nil
 }
 
 func hostOf(address string) string {
@@ -40,13 +40,13 @@ func hostOf(address string) string {
 // tcp is passing if a connection can be opened.
 func (c Config) tcp(d api.CheckDefinition) probe {
 	kind := "TCP"
-	secure := (*tls.Config)(nil)
+	tlsConfig := (*tls.Config)(nil)
 	if d.TCPUseTLS {
 		kind = "TCP+TLS"
-		secure = c.tlsFor(d, hostOf(d.TCP))
+		tlsConfig = c.tlsFor(d, hostOf(d.TCP))
 	}
 	return func(ctx context.Context) result {
-		conn, err := c.connect(ctx, d.TCP, secure)
+		conn, err := c.connect(ctx, d.TCP, tlsConfig)
 		if err != nil {
 			return result{api.HealthCritical, err.Error()}
 		}
@@ -89,13 +89,13 @@ func (c Config) probeUDP(ctx context.Context, address string) error {
 
 // h2ping is passing if the server responds to an HTTP/2 PING frame.
 func (c Config) h2ping(d api.CheckDefinition) probe {
-	var secure *tls.Config
+	var tlsConfig *tls.Config
 	if d.H2PingUseTLS == nil || *d.H2PingUseTLS {
-		secure = c.tlsFor(d, hostOf(d.H2PING))
-		secure.NextProtos = []string{http2.NextProtoTLS}
+		tlsConfig = c.tlsFor(d, hostOf(d.H2PING))
+		tlsConfig.NextProtos = []string{http2.NextProtoTLS}
 	}
 	return func(ctx context.Context) result {
-		conn, err := c.connect(ctx, d.H2PING, secure)
+		conn, err := c.connect(ctx, d.H2PING, tlsConfig)
 		if err != nil {
 			return result{api.HealthCritical, fmt.Sprintf("Failed to dial to %s: %s", d.H2PING, err)}
 		}
@@ -115,7 +115,7 @@ func ping(conn net.Conn) error {
 		return err
 	}
 	frames := http2.NewFramer(conn, conn)
-	frames.SetMaxReadFrameSize(maxFrame)
+	frames.SetMaxReadFrameSize(maxFrameSize)
 	if err := frames.WriteSettings(); err != nil {
 		return err
 	}
@@ -144,5 +144,5 @@ func ping(conn net.Conn) error {
 	}
 }
 
-// maxFrame is the default limit on the size of a peer's frames, in bytes.
-const maxFrame = 1 << 14
+// maxFrameSize is the default limit on the size of a peer's frames, in bytes.
+const maxFrameSize = 1 << 14

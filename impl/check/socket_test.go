@@ -16,11 +16,12 @@ import (
 
 func TestTCP(t *testing.T) {
 	inWorld(t, func(w *world) {
-		const at = "10.0.0.2:1000"
-		w.want(w.firstResult(api.CheckDefinition{TCP: at}), api.HealthCritical,
+		const address = "10.0.0.2:1000"
+		w.wantResult(w.firstResult(api.CheckDefinition{TCP: address}), api.HealthCritical,
 			"dial tcp 10.0.0.2:1000: connect: connection refused")
-		w.accept(":1000")
-		w.want(w.firstResult(api.CheckDefinition{TCP: at}), api.HealthPassing, "TCP connect 10.0.0.2:1000: Success")
+		w.serveSilently(":1000")
+		w.wantResult(w.firstResult(api.CheckDefinition{TCP: address}), api.HealthPassing,
+			"TCP connect 10.0.0.2:1000: Success")
 		if r := w.firstResult(api.CheckDefinition{TCP: "nonsense"}); r.status != api.HealthCritical || r.output == "" {
 			t.Errorf("result for an invalid address = %+v, want critical with an error", r)
 		}
@@ -29,14 +30,14 @@ func TestTCP(t *testing.T) {
 
 func TestTCPTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.accept(":1000")
+		w.serveSilently(":1000")
 		w.target.Cut()
 		defer w.target.Heal()
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
 		last := <-w.reports
-		w.want(last, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.reports; next.at-last.at != 6*time.Second {
-			t.Errorf("time between results = %v, want 6s", next.at-last.at)
+		w.wantResult(last, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")
+		if next := <-w.reports; next.elapsed-last.elapsed != 6*time.Second {
+			t.Errorf("time between results = %v, want 6s", next.elapsed-last.elapsed)
 		}
 		time.Sleep(2 * time.Second)
 		w.stopPromptly(k)
@@ -47,22 +48,22 @@ func TestTCPOverTLS(t *testing.T) {
 	inWorld(t, func(w *world) {
 		certificate, pool := w.certificate()
 		w.serve(":443", nil, certificate)
-		w.accept(":1000")
+		w.serveSilently(":1000")
 		d := api.CheckDefinition{TCP: "10.0.0.2:443", TCPUseTLS: true}
 		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
 			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
 		w.config.TLS = &tls.Config{RootCAs: pool}
-		w.want(w.firstResult(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
+		w.wantResult(w.firstResult(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
 		d.TLSServerName = "other.test"
 		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		d.TLSSkipVerify = true
-		w.want(w.firstResult(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
+		w.wantResult(w.firstResult(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", TCPUseTLS: true, Interval: time.Second,
 			Timeout: 3 * time.Second})
-		w.want(<-w.reports, api.HealthCritical, "context deadline exceeded") // the server is silent
+		w.wantResult(<-w.reports, api.HealthCritical, "context deadline exceeded") // the server is silent
 		time.Sleep(2 * time.Second)
 		w.stopPromptly(k)
 	})
@@ -70,14 +71,14 @@ func TestTCPOverTLS(t *testing.T) {
 
 func TestH2PING(t *testing.T) {
 	inWorld(t, func(w *world) {
-		const at = "10.0.0.2:1000"
-		plain := false
-		d := api.CheckDefinition{H2PING: at, H2PingUseTLS: &plain}
-		w.want(w.firstResult(d), api.HealthCritical,
+		const address = "10.0.0.2:1000"
+		useTLS := false
+		d := api.CheckDefinition{H2PING: address, H2PingUseTLS: &useTLS}
+		w.wantResult(w.firstResult(d), api.HealthCritical,
 			"Failed to dial to 10.0.0.2:1000: dial tcp 10.0.0.2:1000: connect: connection refused")
 		w.serve(":1000", nil)
-		w.want(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
-		if r := w.firstResult(api.CheckDefinition{H2PING: at}); r.status != api.HealthCritical ||
+		w.wantResult(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
+		if r := w.firstResult(api.CheckDefinition{H2PING: address}); r.status != api.HealthCritical ||
 			!strings.HasPrefix(r.output, "Failed to dial to 10.0.0.2:1000: tls: ") {
 			t.Errorf("result for a server without TLS = %+v, want a TLS error", r)
 		}
@@ -90,27 +91,27 @@ func TestH2PINGUsesTLSByDefault(t *testing.T) {
 		w.serve(":443", nil, certificate)
 		w.config.TLS = &tls.Config{RootCAs: pool}
 		d := api.CheckDefinition{H2PING: "10.0.0.2:443"}
-		w.want(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
+		w.wantResult(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
 		d.TLSServerName = "other.test"
 		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
-		yes := true
-		d.TLSSkipVerify, d.H2PingUseTLS = true, &yes
-		w.want(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
+		useTLS := true
+		d.TLSSkipVerify, d.H2PingUseTLS = true, &useTLS
+		w.wantResult(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
 	})
 }
 
 func TestH2PINGTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
-		plain := false
-		w.accept(":1000")
-		k := w.start(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain, Interval: time.Second,
+		useTLS := false
+		w.serveSilently(":1000")
+		k := w.start(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &useTLS, Interval: time.Second,
 			Timeout: 5 * time.Second})
 		last := <-w.reports
-		w.want(last, api.HealthCritical, "HTTP2 ping failed: read tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.reports; next.at-last.at != 6*time.Second {
-			t.Errorf("time between results = %v, want 6s", next.at-last.at)
+		w.wantResult(last, api.HealthCritical, "HTTP2 ping failed: read tcp 10.0.0.2:1000: i/o timeout")
+		if next := <-w.reports; next.elapsed-last.elapsed != 6*time.Second {
+			t.Errorf("time between results = %v, want 6s", next.elapsed-last.elapsed)
 		}
 		time.Sleep(2 * time.Second)
 		w.stopPromptly(k)
@@ -120,7 +121,7 @@ func TestH2PINGTimeout(t *testing.T) {
 // A server may send other frames first, and may never acknowledge the PING.
 func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 	inWorld(t, func(w *world) {
-		plain := false
+		useTLS := false
 		l := w.listen(":1000")
 		defer l.Close()
 		responders := make(chan func(*http2.Framer) error, 1)
@@ -139,8 +140,8 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 			}
 		}()
 		data := [8]byte([]byte("tribune?"))
-		d := api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain}
-		for what, c := range map[string]struct {
+		d := api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &useTLS}
+		for name, c := range map[string]struct {
 			respond      func(*http2.Framer) error
 			status, text string
 		}{
@@ -164,7 +165,7 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 		} {
 			responders <- c.respond
 			if r := w.firstResult(d); r.status != c.status || !strings.HasPrefix(r.output, c.text) {
-				t.Errorf("%s: check result = %+v, want %s with prefix %q", what, r, c.status, c.text)
+				t.Errorf("%s: check result = %+v, want %s with prefix %q", name, r, c.status, c.text)
 			}
 		}
 	})
@@ -173,7 +174,7 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 // An HTTP/1 server parses the HTTP/2 client preface as a request.
 func TestHTTP1ServerFailsH2PING(t *testing.T) {
 	inWorld(t, func(w *world) {
-		plain := false
+		useTLS := false
 		l := w.listen(":1000")
 		s := &http.Server{Handler: http.NotFoundHandler()}
 		done := make(chan struct{})
@@ -181,7 +182,7 @@ func TestHTTP1ServerFailsH2PING(t *testing.T) {
 			defer close(done)
 			_ = s.Serve(l)
 		}()
-		r := w.firstResult(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain})
+		r := w.firstResult(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &useTLS})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "HTTP2 ping failed: ") {
 			t.Errorf("check result = %+v, want critical with a failed ping", r)
 		}

@@ -7,8 +7,8 @@ import (
 )
 
 // thresholds derives the status of a check from the results of its probe. A passing or warning result takes
-// effect after toPass consecutive successes. Consecutive failures make the check a warning after toWarn, and
-// critical after toFail. The first result takes effect at once.
+// effect after toPass consecutive successes. The status becomes warning after toWarn consecutive failures,
+// and critical after toFail. The first result takes effect at once.
 type thresholds struct {
 	toPass, toWarn, toFail int
 	successes, failures    int // lengths of the current streaks

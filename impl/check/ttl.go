@@ -18,16 +18,16 @@ type ttl struct {
 	limit  int // maximum size of the output, in bytes
 	timer  *time.Timer
 
-	mu      sync.Mutex
-	due     time.Time // expiry of the status
-	last    string    // the last output
-	stopped bool
+	mu         sync.Mutex
+	expiry     time.Time // when the status expires
+	lastOutput string
+	stopped    bool
 }
 
 func (c Config) newTTL(d api.CheckDefinition) *ttl {
 	return &ttl{
 		config: c, id: d.CheckID, ttl: d.TTL, limit: c.outputMaxSize(d),
-		timer: time.NewTimer(d.TTL), due: time.Now().Add(d.TTL),
+		timer: time.NewTimer(d.TTL), expiry: time.Now().Add(d.TTL),
 	}
 }
 
@@ -49,13 +49,13 @@ func (t *ttl) run(ctx context.Context) {
 func (t *ttl) expire() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Now().Before(t.due) {
+	if time.Now().Before(t.expiry) {
 		return // touched after the timer had fired
 	}
 	t.config.Logger.Warn("Check missed TTL, is now critical")
 	output := "TTL expired"
-	if t.last != "" {
-		output = fmt.Sprintf("TTL expired (last output before timeout follows): %s", t.last)
+	if t.lastOutput != "" {
+		output = fmt.Sprintf("TTL expired (last output before timeout follows): %s", t.lastOutput)
 	}
 	t.config.report(t.id, result{api.HealthCritical, output})
 }
@@ -73,7 +73,7 @@ func (t *ttl) touch(status, output string) (kept string, err error) {
 		return "", fault.New(fault.NotFound, "the check has been stopped")
 	}
 	t.config.report(t.id, result{status, output})
-	t.last, t.due = output, time.Now().Add(t.ttl)
+	t.lastOutput, t.expiry = output, time.Now().Add(t.ttl)
 	t.timer.Reset(t.ttl)
 	return output, nil
 }

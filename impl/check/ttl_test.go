@@ -14,9 +14,9 @@ func TestTTLExpires(t *testing.T) {
 		const ttl = 10 * time.Second
 		k := w.start(api.CheckDefinition{TTL: ttl})
 		r := <-w.reports
-		w.want(r, api.HealthCritical, "TTL expired")
-		if r.at != ttl {
-			t.Errorf("the check expired after %v, want %v", r.at, ttl)
+		w.wantResult(r, api.HealthCritical, "TTL expired")
+		if r.elapsed != ttl {
+			t.Errorf("the check expired after %v, want %v", r.elapsed, ttl)
 		}
 		time.Sleep(time.Hour)
 		w.wantNoResult() // the expiry is reported only once
@@ -24,7 +24,7 @@ func TestTTLExpires(t *testing.T) {
 			if _, err := k.Touch(status, "I am "+status); err != nil {
 				t.Error(err)
 			}
-			w.want(<-w.reports, status, "I am "+status)
+			w.wantResult(<-w.reports, status, "I am "+status)
 			time.Sleep(ttl - time.Millisecond)
 			w.wantNoResult()
 		}
@@ -32,10 +32,10 @@ func TestTTLExpires(t *testing.T) {
 			t.Error(err)
 		}
 		reported := <-w.reports
-		if r = <-w.reports; r.at-reported.at != ttl {
-			t.Errorf("the check expired %v after the update, want %v", r.at-reported.at, ttl)
+		if r = <-w.reports; r.elapsed-reported.elapsed != ttl {
+			t.Errorf("the check expired %v after the update, want %v", r.elapsed-reported.elapsed, ttl)
 		}
-		w.want(r, api.HealthCritical, "TTL expired (last output before timeout follows): ok")
+		w.wantResult(r, api.HealthCritical, "TTL expired (last output before timeout follows): ok")
 		w.stopPromptly(k)
 		time.Sleep(time.Hour)
 		w.wantNoResult()
@@ -71,14 +71,14 @@ func TestTTLKeepsStartOfLongOutput(t *testing.T) {
 			if _, err := k.Touch(api.HealthPassing, output); err != nil {
 				t.Error(err)
 			}
-			w.want(<-w.reports, api.HealthPassing, want)
+			w.wantResult(<-w.reports, api.HealthPassing, want)
 		}
 		w.stopPromptly(k)
 		k = w.start(api.CheckDefinition{TTL: time.Minute})
 		if _, err := k.Touch(api.HealthPassing, strings.Repeat("x", 4097)); err != nil {
 			t.Error(err)
 		}
-		w.want(<-w.reports, api.HealthPassing, strings.Repeat("x", 4096)+" ... (captured 4096 of 4097 bytes)")
+		w.wantResult(<-w.reports, api.HealthPassing, strings.Repeat("x", 4096)+" ... (captured 4096 of 4097 bytes)")
 		w.stopPromptly(k)
 	})
 }
@@ -88,7 +88,7 @@ func TestTouchErrors(t *testing.T) {
 		k := w.start(api.CheckDefinition{TTL: time.Minute})
 		if _, err := k.Touch("fine", ""); err == nil || err.Error() != "Invalid check status: 'fine'" ||
 			fault.Of(err) != fault.Invalid {
-			t.Errorf("Touch() with an invalid status = %v, want Consul's error", err)
+			t.Errorf("Touch() with an invalid status = %v, want fault.Invalid with Consul's message", err)
 		}
 		k.Stop()
 		if _, err := k.Touch(api.HealthPassing, ""); fault.Of(err) != fault.NotFound {
@@ -97,7 +97,7 @@ func TestTouchErrors(t *testing.T) {
 		k = w.start(api.CheckDefinition{CheckID: "web", TCP: "10.0.0.2:80", Interval: time.Minute})
 		if _, err := k.Touch(api.HealthPassing, ""); err == nil ||
 			err.Error() != `CheckID "web" does not have associated TTL` {
-			t.Errorf("Touch() of a check without a TTL = %v, want Consul's error", err)
+			t.Errorf("Touch() of a check without a TTL = %v, want Consul's message that it has none", err)
 		}
 		w.stopPromptly(k)
 	})

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/api"
 )
 
-// udpOn runs a UDP probe on the real network, whose kernel reports a closed port.
-func udpOn(t *testing.T, ctx context.Context, address string) result {
+// runUDPProbe runs a UDP probe on the real network, whose kernel reports a closed port.
+func runUDPProbe(t *testing.T, ctx context.Context, address string) result {
 	t.Helper()
 	return Config{}.udp(api.CheckDefinition{UDP: address})(ctx)
 }
@@ -26,12 +26,12 @@ func TestUDP(t *testing.T) {
 
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if f := udpOn(t, short, address); f != success {
-		t.Errorf("result without a response = %+v, want passing", f)
+	if got := runUDPProbe(t, short, address); got != success {
+		t.Errorf("result without a response = %+v, want passing", got)
 	}
-	from := make(chan net.Addr, 2)
+	peers := make(chan net.Addr, 2)
 	go func() {
-		defer close(from)
+		defer close(peers)
 		for {
 			n, peer, err := p.ReadFrom(make([]byte, 10))
 			if err != nil {
@@ -40,29 +40,29 @@ func TestUDP(t *testing.T) {
 			if n != 0 {
 				t.Errorf("received %d bytes, want 0", n)
 			}
-			from <- peer
+			peers <- peer
 			_, _ = p.WriteTo([]byte("yes, and more than one byte"), peer)
 		}
 	}()
 	start := time.Now()
 	long, cancelLong := context.WithTimeout(t.Context(), time.Minute)
 	defer cancelLong()
-	if f := udpOn(t, long, address); f != success || time.Since(start) > 30*time.Second {
-		t.Errorf("result with a reply = %+v after %v, want success within 30s", f, time.Since(start))
+	if got := runUDPProbe(t, long, address); got != success || time.Since(start) > 30*time.Second {
+		t.Errorf("result with a response = %+v after %v, want passing within 30s", got, time.Since(start))
 	}
-	if <-from; <-from == nil {
+	if <-peers; <-peers == nil {
 		t.Error("the server received no datagram from the second probe, want one")
 	}
 	if err := p.Close(); err != nil {
 		t.Error(err)
 	}
-	<-from
+	<-peers
 	start = time.Now()
-	if f := udpOn(t, long, address); f.status != api.HealthCritical || time.Since(start) > 30*time.Second {
-		t.Errorf("result for a closed port = %+v after %v, want critical within 30s", f, time.Since(start))
+	if got := runUDPProbe(t, long, address); got.status != api.HealthCritical || time.Since(start) > 30*time.Second {
+		t.Errorf("result for a closed port = %+v after %v, want critical within 30s", got, time.Since(start))
 	}
-	if f := udpOn(t, long, "127.0.0.1:none"); f.status != api.HealthCritical {
-		t.Errorf("result for an invalid address = %+v, want critical", f)
+	if got := runUDPProbe(t, long, "127.0.0.1:none"); got.status != api.HealthCritical {
+		t.Errorf("result for an invalid address = %+v, want critical", got)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestStopUDPCheckWhileWaiting(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
 	done := make(chan result)
-	go func() { done <- udpOn(t, ctx, p.LocalAddr().String()) }()
+	go func() { done <- runUDPProbe(t, ctx, p.LocalAddr().String()) }()
 	if _, _, err := p.ReadFrom(make([]byte, 1)); err != nil {
 		t.Error(err)
 	}

@@ -35,7 +35,7 @@ var agentIP, targetIP = netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10
 // report is a result of a check.
 type report struct {
 	id, status, output string
-	at                 time.Duration // since the world began
+	elapsed            time.Duration // since the world began
 }
 
 // world is an agent that runs checks, and a target host.
@@ -59,7 +59,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 			Node: "here", Sink: w, Scripts: true, Logger: slog.New(slog.DiscardHandler),
 		}
 		f(w)
-		w.lab.Rest()
+		w.lab.Quiesce()
 		if open := agent.Stack().Streams(); open != 0 {
 			t.Errorf("Streams() after the test = %d, want 0", open)
 		}
@@ -94,7 +94,7 @@ func (w *world) firstResult(d api.CheckDefinition) report {
 	return <-w.reports
 }
 
-func (w *world) want(got report, status, output string) {
+func (w *world) wantResult(got report, status, output string) {
 	w.Helper()
 	got.output = regexp.MustCompile(`10\.0\.0\.1:\d+->`).ReplaceAllString(got.output, "") // ephemeral port
 	if got.status != status || got.output != output {
@@ -159,8 +159,8 @@ func (w *world) serve(address string, h http.HandlerFunc, certificates ...tls.Ce
 	})
 }
 
-// accept accepts connections on the target host, one at a time, and never responds.
-func (w *world) accept(address string) {
+// serveSilently accepts connections on the target host, one at a time, and never responds.
+func (w *world) serveSilently(address string) {
 	l := w.listen(address)
 	done := make(chan struct{})
 	go func() {
@@ -180,7 +180,7 @@ func (w *world) accept(address string) {
 	})
 }
 
-// certificate makes a certificate for web.test and the target host's address, and a
+// certificate creates a certificate for web.test and the target host's address, and a
 // pool that trusts it.
 func (w *world) certificate() (tls.Certificate, *x509.CertPool) {
 	w.Helper()
@@ -205,11 +205,13 @@ func (w *world) certificate() (tls.Certificate, *x509.CertPool) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}, pool
 }
 
-// commands sets the function that runs for each command.
-func (w *world) commands(f func(context.Context, system.Command) (int, error)) { w.lab.Commands = f }
+// handleCommands sets the function that runs in place of each external command.
+func (w *world) handleCommands(f func(context.Context, system.Command) (int, error)) {
+	w.lab.Commands = f
+}
 
-// exits returns a command that prints output and exits at once with status.
-func exits(status int, output string) func(context.Context, system.Command) (int, error) {
+// exitingCommand returns a command that prints output and exits at once with status.
+func exitingCommand(status int, output string) func(context.Context, system.Command) (int, error) {
 	return func(_ context.Context, c system.Command) (int, error) {
 		_, err := io.WriteString(c.Stdout, output)
 		return status, err

@@ -8,7 +8,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// responseBudget limits the memory of large KV responses that clients have not finished reading.
+// responseBudget limits the memory of large KV responses that API clients have not finished reading.
 type responseBudget struct {
 	mu    sync.Mutex
 	bytes int
@@ -16,8 +16,8 @@ type responseBudget struct {
 
 const (
 	maxBufferedBytes = 512 << 20
-	largeRows        = 1000
-	rowSize          = 200 // approximate size of an entry without its key and value
+	minLargeEntries  = 1000
+	entryOverhead    = 200 // approximate size of an entry without its key and value
 )
 
 // textBufferFull is the error for a refused response.
@@ -25,14 +25,14 @@ const textBufferFull = "this agent is buffering too many large responses for slo
 	"try again later, or read less at a time"
 
 // reserve charges the size of a response with at least largeRows entries to the budget until ctx ends.
-// It returns an error of kind fault.Busy if the agent holds too much already.
+// It returns an error of kind fault.Busy if other responses are charged and the total would exceed maxBufferedBytes.
 func (b *responseBudget) reserve(ctx context.Context, entries []*api.DirEntry) error {
-	if len(entries) < largeRows {
+	if len(entries) < minLargeEntries {
 		return nil
 	}
 	size := 0
 	for _, e := range entries {
-		size += rowSize + len(e.Key) + len(e.Value)
+		size += entryOverhead + len(e.Key) + len(e.Value)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -21,18 +21,18 @@ const readTimeout = holdTimeout + 8*time.Second
 
 // Consul's error messages.
 const (
-	textNoServers = "No known Consul servers"
-	textTooMany   = "RPC rate limit exceeded"
+	textNoServers   = "No known Consul servers"
+	textRateLimited = "RPC rate limit exceeded"
 )
 
-// Do sends a request to one server after another, as long as it may be retried. The time limit
-// begins with the first failure, since a blocking query may have waited long before.
+// Do sends a request to one server after another, as long as it may be retried, for up to holdTimeout. That time
+// is counted from the first failure, since a blocking query may have waited a long time before it failed.
 func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	if !k.rate.Allow() {
 		k.exceeded.Inc()
-		return fault.New(fault.Busy, textTooMany)
+		return fault.New(fault.Busy, textRateLimited)
 	}
-	var hold time.Time
+	var deadline time.Time
 	for {
 		err := k.send(ctx, c)
 		if resp, ok := c.Response.(*api.KVResponse); ok && err == nil {
@@ -41,11 +41,11 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 		if !c.Retryable(err) {
 			return err
 		}
-		if hold.IsZero() {
-			hold = time.Now().Add(holdTimeout)
+		if deadline.IsZero() {
+			deadline = time.Now().Add(holdTimeout)
 		}
 		pause := holdTimeout/32 + rand.N(holdTimeout/32)
-		if time.Until(hold) < pause {
+		if time.Until(deadline) < pause {
 			return err
 		}
 		select {
@@ -71,14 +71,14 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 	if address == "" {
 		return fault.New(fault.Unavailable, textNoServers)
 	}
-	limited := ctx
+	attemptCtx := ctx
 	if timeout > 0 {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, timeout)
+		attemptCtx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	k.requests.Inc()
-	err := k.rpc.Invoke(limited, address, c.Name, c.Request, c.Response)
+	err := k.rpc.Invoke(attemptCtx, address, c.Name, c.Request, c.Response)
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // a cancelled request is not the server's failure
 		k.failed.Inc()
 		switch fault.Of(err) {

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/rpc"
 )
 
-// TestCancelledRequestIsNotServerFailure sends requests to servers that do not run.
+// TestCancelledRequestIsNotServerFailure sends requests to addresses on which no server listens.
 func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 	registry := metrics.New()
 	k := &Client{rpc: rpc.NewClient(), requests: registry.Counter("requests", "", nil),
@@ -29,7 +29,7 @@ func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 		before := k.servers.pick()
 		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}))
 		if after := k.servers.pick(); err == nil || (after != before) != c.switches {
-			t.Errorf("%s: send() = %v, server %s, then %s; want an error, and another server: %t",
+			t.Errorf("%s: send() = %v, current server %s -> %s; want an error, server changed = %t",
 				c.description, err, before, after, c.switches)
 		}
 	}

@@ -1,9 +1,12 @@
 // Package client forwards the requests of a client agent to servers, which it finds
-// through the LAN gossip pool. It keeps no state of the cluster.
+// through the LAN gossip pool. It holds no replicated state.
 //
-//   - client.go starts and stops the parts.
+//   - client.go starts and stops the client, and exposes its gossip pool.
 //   - servers.go keeps the list of servers and chooses one.
 //   - call.go sends a request to a server, and to another one if that fails.
+//   - budget.go limits the memory of large KV responses.
+//   - enroll.go requests the agent's TLS certificate.
+//   - authority.go and operator.go forward the requests for the certificate authority and for operators.
 package client
 
 import (
@@ -75,11 +78,11 @@ type Client struct {
 	stop context.CancelFunc
 	wait sync.WaitGroup
 
-	close    sync.Once
-	closeErr error
+	closeOnce sync.Once
+	closeErr  error
 }
 
-// New starts a client. If a part cannot start, New stops the others and returns the error.
+// New starts a client. If that fails, New stops what it has started and returns the error.
 func New(ctx context.Context, c Config) (*Client, error) {
 	if c.Metrics == nil {
 		c.Metrics = metrics.New()
@@ -138,8 +141,8 @@ func (k *Client) watchMembers() {
 	}
 }
 
-// updateServers reads the current servers from gossip. It closes the connections to failed servers, so that
-// their requests end at once: a frozen server would keep them until its connection times out.
+// updateServers reads the current servers from gossip. It closes the connections to servers that are not alive,
+// so that their requests fail at once: those to a frozen server would hang until the connection times out.
 func (k *Client) updateServers() {
 	var usable []string
 	for _, s := range k.pool.Servers(k.config.Datacenter) {
@@ -155,7 +158,7 @@ func (k *Client) updateServers() {
 
 // Close stops the client without notifying other agents, and waits until it has stopped.
 func (k *Client) Close() error {
-	k.close.Do(func() {
+	k.closeOnce.Do(func() {
 		k.stop()
 		var errs []error
 		if k.pool != nil {
@@ -174,7 +177,7 @@ func (k *Client) Leave(context.Context) error { return k.pool.Leave() }
 // Members lists the members of the LAN pool, sorted by name.
 func (k *Client) Members() []api.Member { return k.pool.Members() }
 
-// Size returns the number of members of the LAN pool.
+// Size returns the number of members of the LAN pool, including those that left or failed.
 func (k *Client) Size() int { return k.pool.Size() }
 
 // Coordinate returns this agent's coordinate in the LAN pool.
@@ -194,7 +197,7 @@ func (k *Client) Fire(name string, payload []byte) error { return k.pool.Fire(na
 // Advertise returns the IP address at which other agents reach this one.
 func (k *Client) Advertise() string { return k.config.LANAdvertise.Addr().String() }
 
-// Failed returns nil: no error can stop a client.
+// Failed returns a nil channel: a client has no fatal errors.
 func (k *Client) Failed() <-chan error { return nil }
 
 // Stats returns statistics for display, in sections, like `consul info`.

@@ -15,12 +15,12 @@ func (o Operator) RaftConfiguration(ctx context.Context, r api.QueryOptions) (ap
 	return request.RaftConfiguration().Do(ctx, o.Client, r)
 }
 
-// RemovePeer removes a server from the raft group. A live one is added again.
+// RemovePeer removes a server from the raft group. The leader re-adds a server that is still alive.
 func (o Operator) RemovePeer(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
 	return request.RemovePeer().Do(ctx, o.Client, r)
 }
 
-// TransferLeadership hands leadership to the named server, or to the one with the longest log.
+// TransferLeadership hands leadership to the named server, or else to the most up-to-date other voter.
 func (o Operator) TransferLeadership(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
 	return request.TransferLeadership().Do(ctx, o.Client, r)
 }

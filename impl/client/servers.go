@@ -14,8 +14,8 @@ const rebalanceInterval = 2 * time.Minute
 // servers is the list of usable servers; the first is the current one.
 type servers struct {
 	mu    sync.Mutex
-	list  []string // addresses of server ports, in this client's own order
-	since time.Time
+	list  []string  // addresses of server ports; each client has its own order
+	since time.Time // time of the last shuffle, plus jitter
 }
 
 // set updates the list. The remaining servers keep their order, and new ones get random positions.

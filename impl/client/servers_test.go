@@ -46,7 +46,7 @@ func TestServersEqualModel(t *testing.T) {
 	})
 }
 
-func TestClientChangesServer(t *testing.T) {
+func TestServersAreRebalanced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s servers
 		s.set([]string{"a", "b", "c"})
