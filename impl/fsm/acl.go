@@ -22,7 +22,7 @@ type Guarded struct {
 	Command      []byte
 }
 
-// unguard returns the command in a Guarded with its token's rights, or the response if it is refused.
+// unguard returns the inner command of a Guarded and its token's rights, or the response that refuses it.
 func (f *FSM) unguard(tx *store.Txn, body []byte) (command []byte, _ *acl.Authorizer, refusal any) {
 	var g Guarded
 	if err := f.decode(body, &g); err != nil {
@@ -74,6 +74,7 @@ func (f *FSM) authorize(tx *store.Txn, a *acl.Authorizer, t Type, body []byte) a
 	return fmt.Errorf("no token may issue the command %q", t)
 }
 
+// check decodes a request from body and returns the result of allowed for it.
 func check[Request any](f *FSM, tx *store.Txn, a *acl.Authorizer, body []byte,
 	allowed func(*store.Txn, *acl.Authorizer, Request) error) error {
 	var r Request

@@ -12,7 +12,8 @@ import (
 	"tribune/impl/kv"
 )
 
-// TestLogOrderDecidesRevocation applies writes that a leader had authorized, around a revocation.
+// TestLogOrderDecidesRevocation applies the same guarded writes before and after a revocation of their token's
+// rights. Only the earlier ones may take effect.
 func TestLogOrderDecidesRevocation(t *testing.T) {
 	policy := api.ACLPolicy{ID: "p", Name: "p", Rules: `key "a" { policy = "write" }`}
 	token := api.ACLToken{AccessorID: "t", SecretID: "s", ACLGrants: api.ACLGrants{Policies: []api.ACLLink{{ID: "p"}}}}
@@ -42,11 +43,11 @@ func TestLogOrderDecidesRevocation(t *testing.T) {
 		}
 		responses := f.ApplyBatch(logs)
 		if err, _ := responses[4].(error); fault.Of(err) != fault.Denied {
-			t.Errorf("%s: the next write = %v, want a denial", name, responses[4])
+			t.Errorf("%s: Apply() of a write after the revocation = %v, want a denial", name, responses[4])
 		}
 		_, entry, err := kv.Get(f.Store().Read(), nil, "a")
 		if want := (api.RaftIndex{CreateIndex: 2, ModifyIndex: 3}); err != nil || entry == nil || entry.RaftIndex != want {
-			t.Errorf("%s: the key = %+v, %v; want indexes %+v", name, entry, err, want)
+			t.Errorf("%s: kv.Get(a) = %+v, %v; want indexes %+v", name, entry, err, want)
 		}
 	}
 }

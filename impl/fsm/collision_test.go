@@ -12,8 +12,8 @@ import (
 	"tribune/impl/fsm"
 )
 
-// genNameGroup generates a few names that one comparison takes for equal and another does not. A test case
-// draws all its names from one group, so that its commands often refer to the same rows.
+// genNameGroup generates a few names that are equal under one comparison but not under another. A test case
+// takes all its names from one group, so that its commands often refer to the same rows.
 func genNameGroup() *rapid.Generator[[]string] {
 	return rapid.SampledFrom([][]string{
 		{"s", "S", "ſ"},                        // ſ folds to s, but its lower case differs
@@ -153,7 +153,8 @@ func (g commandGen) command(index uint64) (fsm.Type, any) {
 	return kind, fsm.ReapRequest{UpTo: index}
 }
 
-// A command that panics stops every server, and stops it again when it replays its log.
+// TestCollidingNames checks that commands with colliding names do not panic, and that the resulting state survives a
+// snapshot. A panic would crash every server, and crash it again whenever it replays its log.
 func TestCollidingNames(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFSM(t)
@@ -175,12 +176,12 @@ func TestCollidingNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var to sink
-		if err := s.Persist(&to); err != nil {
+		var saved sink
+		if err := s.Persist(&saved); err != nil {
 			t.Fatal(err)
 		}
 		restored := newFSM(t)
-		if err := restored.Restore(io.NopCloser(&to)); err != nil {
+		if err := restored.Restore(io.NopCloser(&saved)); err != nil {
 			t.Fatal(err)
 		}
 		if got, want := digest(t, restored), digest(t, f); got != want {

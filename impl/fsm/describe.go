@@ -72,15 +72,15 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	case DeregisterType:
 		var r api.DeregisterRequest
 		err := d.Decode(&r)
-		return join(r.Node, named("service", r.ServiceID), named("check", r.CheckID)), err
+		return join(r.Node, labeled("service", r.ServiceID), labeled("check", r.CheckID)), err
 	case KVSType:
 		var r api.KVApplyRequest
 		err := d.Decode(&r)
-		return describeWrite(r), err
+		return describeKV(r), err
 	case SessionType:
 		var r api.SessionApplyRequest
 		err := d.Decode(&r)
-		return join(string(r.Op), r.Session.ID, named("of", r.Session.Node), named("ttl", r.Session.TTL)), err
+		return join(string(r.Op), r.Session.ID, labeled("of", r.Session.Node), labeled("ttl", r.Session.TTL)), err
 	case QueryType:
 		var r api.QueryApplyRequest
 		err := d.Decode(&r)
@@ -96,7 +96,7 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	case AuthorityType:
 		var r api.CAInstallRequest
 		err := d.Decode(&r)
-		return named("of cluster", r.Root.Domain), err
+		return labeled("of cluster", r.Root.Domain), err
 	case TxnType:
 		var r api.TxnRequest
 		err := d.Decode(&r)
@@ -108,7 +108,7 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	case GuardedType:
 		var g Guarded
 		err := d.Decode(&g)
-		return join(Describe(g.Command), named("by", g.Accessor)), err
+		return join(Describe(g.Command), labeled("by", g.Accessor)), err
 	case RestoreType:
 		var c restore.Command
 		err := d.Decode(&c)
@@ -120,31 +120,31 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 func describeRegistration(r api.RegisterRequest) string {
 	parts := []string{r.Node}
 	if r.Service != nil {
-		parts = append(parts, named("service", r.Service.ID))
+		parts = append(parts, labeled("service", r.Service.ID))
 	}
 	checks := r.Checks
 	if r.Check != nil {
 		checks = append(checks, *r.Check)
 	}
 	for _, c := range checks {
-		parts = append(parts, named("check", c.CheckID), c.Status)
+		parts = append(parts, labeled("check", c.CheckID), c.Status)
 	}
 	return join(parts...)
 }
 
-func describeWrite(r api.KVApplyRequest) string {
+func describeKV(r api.KVApplyRequest) string {
 	text := join(string(r.Op), r.Entry.Key)
 	if r.Op == api.KVCAS || r.Op == api.KVDeleteCAS {
 		text += fmt.Sprintf(" if at %d", r.Entry.ModifyIndex)
 	}
-	return join(text, named("session", r.Entry.Session))
+	return join(text, labeled("session", r.Entry.Session))
 }
 
-func named(what, name string) string {
+func labeled(label, name string) string {
 	if name == "" {
 		return ""
 	}
-	return what + " " + name
+	return label + " " + name
 }
 
 func join(parts ...string) string {

@@ -2,7 +2,7 @@
 // it to the store; the package also writes and reads snapshots. raft applies committed commands
 // through it, in the same order on every server, so all results depend on the commands alone.
 //
-// A command is a byte with its type, followed by its msgpack form. A command of an unknown type
+// A command is a byte with its type, followed by its request in msgpack. A command of an unknown type
 // stops the server, since its state would otherwise diverge from the other servers', unless the
 // type has the flag IgnoreUnknown. TxnType, RestoreType and GuardedType are not in the table of rules:
 // ApplyBatch handles them itself.
@@ -49,15 +49,15 @@ const (
 	ACLType          Type = 70 // api.ACLApplyRequest; returns api.ACLApplyResponse or error
 	ACLBootstrapType Type = 71 // aclstate.Bootstrap; returns api.ACLApplyResponse or error
 	ACLBatchType     Type = 72 // aclstate.Batch; returns nil or error
-	GuardedType      Type = 73 // Guarded; returns what the inner command returns
+	GuardedType      Type = 73 // Guarded; returns the inner command's response, or a refusal
 
 	RestoreType Type = 80 // restore.Command; returns nil or error
 )
 
-// IgnoreUnknown, added to a type, lets servers skip the command if they do not know the type.
+// IgnoreUnknown, set as a flag in a type, lets servers skip the command if they do not know the type.
 const IgnoreUnknown Type = 128
 
-// ReapRequest removes the tombstones of deletions, and the lost locks, at or below an index.
+// ReapRequest removes the tombstones of deletions, and the records of lost locks, at or below an index.
 type ReapRequest struct {
 	UpTo uint64
 }
@@ -74,7 +74,7 @@ type FSM struct {
 	log          *slog.Logger
 	setLockDelay func(key string, delay time.Duration)
 	delayChanges []delayChange // lock-delay changes of commands not yet committed to the store
-	stamp        time.Time     // when the leader appended those commands
+	appendedAt   time.Time     // when the leader appended those commands
 	offset       atomic.Uint64 // copy of restore.Record.Offset
 }
 
@@ -95,7 +95,8 @@ var _ raft.BatchingFSM = (*FSM)(nil)
 
 // New returns a state machine with an empty store. It calls setLockDelay for each key that loses its lock
 // at the end of a session, with the session's lock-delay, and with zero for each newly locked key.
-// Lock-delays are not part of the replicated state: each server measures them by its own clock.
+// A restore calls it for the lock-delays that it starts or restarts. Their expiry is not part of the
+// replicated state: each server measures them by its own clock.
 func New(log *slog.Logger, setLockDelay func(key string, delay time.Duration)) (*FSM, error) {
 	s, err := newStore()
 	if err != nil {
@@ -124,10 +125,10 @@ func newHandle() *codec.MsgpackHandle {
 	return h
 }
 
-// Store returns the state.
+// Store returns the store that holds the state.
 func (f *FSM) Store() *store.Store { return f.store }
 
-// Encode returns the command of a type with its request.
+// Encode encodes a request as a command of type t.
 func (f *FSM) Encode(t Type, request any) ([]byte, error) {
 	body, err := f.coders.Encode(request)
 	if err != nil {
@@ -172,11 +173,11 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	tx := f.store.Write()
 	for i, l := range logs {
-		if i > 0 && l.AppendedAt.Unix() != f.stamp.Unix() { // a replayed batch can span hours
+		if i > 0 && l.AppendedAt.Unix() != f.appendedAt.Unix() { // a replayed batch can span hours
 			f.commit(tx)
 			tx = f.store.Write()
 		}
-		f.stamp = l.AppendedAt
+		f.appendedAt = l.AppendedAt
 		var rights *acl.Authorizer
 		if l.Type == raft.LogCommand && len(l.Data) > 0 && Type(l.Data[0]) == GuardedType {
 			l = new(*l) // copy the entry, which belongs to raft, before changing it
@@ -208,11 +209,11 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 // commit passes delayChanges to setLockDelay and then makes the changes visible, so that a client that
 // sees a free lock is also subject to its lock-delay.
 func (f *FSM) commit(tx *store.Txn) {
-	for _, l := range f.delayChanges {
-		f.setLockDelay(l.key, l.delay)
+	for _, c := range f.delayChanges {
+		f.setLockDelay(c.key, c.delay)
 	}
 	f.delayChanges = nil
-	if err := since.Record(tx, f.stamp); err != nil {
+	if err := since.Record(tx, f.appendedAt); err != nil {
 		f.log.Error("could not record the times of changes", "error", err)
 	}
 	tx.Commit()

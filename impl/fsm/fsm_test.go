@@ -25,7 +25,7 @@ func newFSM(t interface{ Fatal(...any) }) *fsm.FSM {
 	return f
 }
 
-func command(t interface{ Fatal(...any) }, f *fsm.FSM, index uint64, r api.KVApplyRequest) *raft.Log {
+func kvLog(t interface{ Fatal(...any) }, f *fsm.FSM, index uint64, r api.KVApplyRequest) *raft.Log {
 	b, err := f.Encode(fsm.KVSType, r)
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func (s *sink) Cancel() error {
 func genLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
 	var logs []*raft.Log
 	for i := range rapid.IntRange(1, 40).Draw(t, "commands") {
-		if kind, request := genOther(t); request != nil {
+		if kind, request := genNonKV(t); request != nil {
 			b, err := f.Encode(kind, request)
 			if err != nil {
 				t.Fatal(err)
@@ -59,7 +59,7 @@ func genLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
 			logs = append(logs, &raft.Log{Index: uint64(i + 1), Type: raft.LogCommand, Data: b})
 			continue
 		}
-		logs = append(logs, command(t, f, uint64(i+1), api.KVApplyRequest{
+		logs = append(logs, kvLog(t, f, uint64(i+1), api.KVApplyRequest{
 			Op: rapid.SampledFrom([]api.KVOp{api.KVSet, api.KVSet, api.KVCAS, api.KVDelete, api.KVDeleteTree}).Draw(t, "op"),
 			Entry: api.DirEntry{
 				Key: rapid.StringN(1, 4, 8).Draw(t, "key"), Value: rapid.SliceOf(rapid.Byte()).Draw(t, "value"),
@@ -70,8 +70,8 @@ func genLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
 	return logs
 }
 
-// genOther generates a command of a type other than KVSType, or a nil request.
-func genOther(t *rapid.T) (fsm.Type, any) {
+// genNonKV generates a command of a type other than KVSType, or a nil request.
+func genNonKV(t *rapid.T) (fsm.Type, any) {
 	node := rapid.SampledFrom([]string{"n1", "n2"}).Draw(t, "node")
 	id := rapid.SampledFrom([]string{"s1", "s2"}).Draw(t, "session")
 	status := rapid.SampledFrom([]string{"passing", "critical"}).Draw(t, "status")
@@ -124,25 +124,24 @@ func digest(t interface{ Fatal(...any) }, f *fsm.FSM) string {
 
 func TestBatchSizeDoesNotMatter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		one, many := newFSM(t), newFSM(t)
-		logs := genLogs(t, one)
+		single, batched := newFSM(t), newFSM(t)
+		logs := genLogs(t, single)
 		for _, l := range logs {
-			one.Apply(l)
+			single.Apply(l)
 		}
 		for rest := logs; len(rest) > 0; {
 			n := rapid.IntRange(1, len(rest)).Draw(t, "batch")
-			if responses := many.ApplyBatch(rest[:n]); len(responses) != n {
+			if responses := batched.ApplyBatch(rest[:n]); len(responses) != n {
 				t.Fatalf("ApplyBatch() of %d commands returned %d responses, want one each", n, len(responses))
 			}
 			rest = rest[n:]
 		}
-		if got, want := digest(t, many), digest(t, one); got != want {
+		if got, want := digest(t, batched), digest(t, single); got != want {
 			t.Fatalf("Digest() after ApplyBatch() = %s, want %s as after Apply()", got, want)
 		}
 	})
 }
 
-// TestRefusedCommandChangesNothing applies commands one by one.
 func TestRefusedCommandChangesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFSM(t)
@@ -172,19 +171,19 @@ func TestSnapshotAndRestore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.Apply(command(t, f, 1000, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "later", Value: []byte("x")}}))
-		var to sink
-		if err := s.Persist(&to); err != nil {
+		f.Apply(kvLog(t, f, 1000, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "later", Value: []byte("x")}}))
+		var saved sink
+		if err := s.Persist(&saved); err != nil {
 			t.Fatal(err)
 		}
-		if !strings.HasPrefix(to.String(), "tribune state 1\n") {
-			t.Fatalf("the snapshot begins with %q, want \"tribune state 1\"", to.Bytes()[:16])
+		if !strings.HasPrefix(saved.String(), "tribune state 1\n") {
+			t.Fatalf("the snapshot begins with %q, want \"tribune state 1\"", saved.Bytes()[:16])
 		}
-		other := newFSM(t)
-		if err := other.Restore(io.NopCloser(&to)); err != nil {
+		restored := newFSM(t)
+		if err := restored.Restore(io.NopCloser(&saved)); err != nil {
 			t.Fatal(err)
 		}
-		if got := digest(t, other); got != want {
+		if got := digest(t, restored); got != want {
 			t.Fatalf("Digest() after Restore() = %s, want %s as at Snapshot()", got, want)
 		}
 	})
@@ -192,7 +191,7 @@ func TestSnapshotAndRestore(t *testing.T) {
 
 func TestDamagedSnapshot(t *testing.T) {
 	f := newFSM(t)
-	f.Apply(command(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a", Value: []byte("1")}}))
+	f.Apply(kvLog(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a", Value: []byte("1")}}))
 	want := digest(t, f)
 	for _, text := range []string{
 		"", "tribune", "tribune state 3\n\x80", "tribune state 1\n", "tribune state 1\n\xc1\xc1",
@@ -214,11 +213,11 @@ func TestRestoreWakesWatchers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var to sink
-	if err := s.Persist(&to); err != nil {
+	var saved sink
+	if err := s.Persist(&saved); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.Restore(io.NopCloser(&to)); err != nil {
+	if err := f.Restore(io.NopCloser(&saved)); err != nil {
 		t.Fatal(err)
 	}
 	select {
@@ -228,7 +227,8 @@ func TestRestoreWakesWatchers(t *testing.T) {
 	}
 }
 
-// TestCriticalTimeKeepsItsWireName: logs and snapshots of earlier releases have it as "Spell".
+// TestCriticalTimeKeepsItsWireName checks that CriticalTime is encoded as "Spell", its name in existing logs and
+// snapshots.
 func TestCriticalTimeKeepsItsWireName(t *testing.T) {
 	f := newFSM(t)
 	note := api.CriticalTimeNote{Node: "n", CriticalTime: api.CriticalTime{Since: 7}}
@@ -258,8 +258,8 @@ func TestUnknownCommandType(t *testing.T) {
 
 func TestReapTombstones(t *testing.T) {
 	f := newFSM(t)
-	f.Apply(command(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}}))
-	f.Apply(command(t, f, 2, api.KVApplyRequest{Op: api.KVDelete, Entry: api.DirEntry{Key: "a"}}))
+	f.Apply(kvLog(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}}))
+	f.Apply(kvLog(t, f, 2, api.KVApplyRequest{Op: api.KVDelete, Entry: api.DirEntry{Key: "a"}}))
 	b, err := f.Encode(fsm.TombstoneType, fsm.ReapRequest{UpTo: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -273,7 +273,7 @@ func TestReapTombstones(t *testing.T) {
 	}
 }
 
-// TestQueryEndsWithSession: the session ends when a check of its node turns critical.
+// TestQueryEndsWithSession checks that a prepared query is deleted when a critical check ends its session.
 func TestQueryEndsWithSession(t *testing.T) {
 	f := newFSM(t)
 	index := uint64(0)
@@ -291,7 +291,7 @@ func TestQueryEndsWithSession(t *testing.T) {
 	create := api.QueryApplyRequest{Op: api.QueryCreate, Query: api.PreparedQuery{ID: "q", Session: "s",
 		Service: api.ServiceQuery{Service: "web"}}}
 	if err, _ := do(fsm.QueryType, create).(error); err == nil || err.Error() != `raft apply failed: invalid session "s"` {
-		t.Errorf("creating a query with an unknown session = %v, want \"invalid session\"", err)
+		t.Errorf("Apply() of a query with an unknown session = %v, want \"invalid session\"", err)
 	}
 	for _, response := range []any{
 		do(fsm.RegisterType, check(api.HealthPassing)),
@@ -300,7 +300,7 @@ func TestQueryEndsWithSession(t *testing.T) {
 		do(fsm.QueryType, create),
 	} {
 		if response != nil {
-			t.Fatalf("applying a command: result = %v, want nil", response)
+			t.Fatalf("Apply() = %v, want nil", response)
 		}
 	}
 	if q, err := query.Resolve(f.Store().Read(), "q"); q == nil || err != nil {
@@ -314,7 +314,7 @@ func TestQueryEndsWithSession(t *testing.T) {
 
 func FuzzApply(f *testing.F) {
 	m := newFSM(f)
-	f.Add(command(f, m, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a", Value: []byte("1")}}).Data)
+	f.Add(kvLog(f, m, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a", Value: []byte("1")}}).Data)
 	f.Add([]byte{byte(fsm.TombstoneType), 0x81})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) > 0 && b[0]&^byte(fsm.IgnoreUnknown) != byte(fsm.KVSType) &&
@@ -362,10 +362,10 @@ func TestNewLockEndsLockDelay(t *testing.T) {
 	}
 }
 
-// The store does not refuse these writes in a read transaction, because they would change no row.
+// TestReadTxnRefusesWrites uses writes that change no row, which the store's read transaction would not refuse.
 func TestReadTxnRefusesWrites(t *testing.T) {
 	f := newFSM(t)
-	f.Apply(command(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}}))
+	f.Apply(kvLog(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}}))
 	get := api.TxnOp{KV: &api.TxnKVOp{Verb: api.TxnGet, Key: "a"}}
 	for name, write := range map[string]api.TxnOp{
 		"set of the same value":         {KV: &api.TxnKVOp{Verb: api.TxnSet, Key: "a"}},

@@ -29,7 +29,7 @@ func WriteUpload(w io.Writer, s *State) error {
 	return zw.Close()
 }
 
-// applyRestore applies a restore command. No transaction may be open, since OpCommit replaces the
+// applyRestore applies a restore command. No write transaction may be open, since OpCommit replaces the
 // store's tables.
 func (f *FSM) applyRestore(raftIndex uint64, body []byte) error {
 	var c restore.Command

@@ -17,7 +17,7 @@ import (
 	"tribune/impl/internal/restore"
 )
 
-// replica applies commands at consecutive indexes, and records the lock-delays that they start.
+// replica applies commands at consecutive indexes, and records the latest lock-delay that was set for each key.
 type replica struct {
 	*fsm.FSM
 	t      *testing.T
@@ -83,10 +83,10 @@ func (r *replica) restart() *replica {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	var to sink
+	var saved sink
 	next := newReplica(r.t)
 	next.index = r.index
-	if err := errors.Join(snap.Persist(&to), next.Restore(io.NopCloser(&to))); err != nil {
+	if err := errors.Join(snap.Persist(&saved), next.Restore(io.NopCloser(&saved))); err != nil {
 		r.t.Fatal(err)
 	}
 	return next
@@ -136,7 +136,7 @@ func TestInterruptedRestoreChangesNothing(t *testing.T) {
 		target.apply(fsm.RestoreType, interruption)
 		for _, c := range commands[1:] {
 			if got := target.try(fsm.RestoreType, c); got != restore.ErrInterrupted {
-				t.Errorf("%s after %+v = %v, want ErrInterrupted", c.Op, interruption, got)
+				t.Errorf("Apply(%s) after %+v = %v, want ErrInterrupted", c.Op, interruption, got)
 			}
 		}
 		if got := target.keys(); got["old"] != 1 {

@@ -13,7 +13,7 @@ import (
 	"tribune/impl/internal/since"
 )
 
-// TestChangeTimestamps applies ever longer prefixes of a log as one batch, as a server does when it
+// TestChangeTimestamps applies each prefix of a log as one batch, as a server does when it
 // starts. Entry n was appended at second n.
 func TestChangeTimestamps(t *testing.T) {
 	check := func(status, output string) api.RegisterRequest {
@@ -71,9 +71,9 @@ func TestChangeTimestamps(t *testing.T) {
 		if err != nil || !slices.Equal(got, step.want) {
 			t.Errorf("after %s and a snapshot: times = %v, %v; want %v", step.name, got, err, step.want)
 		}
-		with, _ := f.Digest()
-		if without, err := withoutTimestamps.Digest(); err != nil || with != without {
-			t.Errorf("after %s: digest without times = %s, %v; want %s", step.name, without, err, with)
+		want, _ := f.Digest()
+		if got, err := withoutTimestamps.Digest(); err != nil || want != got {
+			t.Errorf("after %s: Digest() without timestamps = %s, %v; want %s", step.name, got, err, want)
 		}
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"tribune/impl/store"
 )
 
-// applyTxn applies a transaction in its own store transaction, which is dropped if an operation
-// fails.
+// applyTxn applies a transaction in its own store transaction, which is aborted if an operation fails.
 func (f *FSM) applyTxn(index uint64, body []byte) any {
 	var r api.TxnRequest
 	if err := f.decode(body, &r); err != nil {

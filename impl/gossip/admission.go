@@ -23,7 +23,7 @@ type admission struct {
 	admit func(api.Member) error // may be nil
 	moves *moves
 
-	returned atomic.Bool // set if a peer's member list says that this agent has left
+	listedAsLeft atomic.Bool // set if a peer's member list says that this agent has left
 
 	mu       sync.Mutex
 	admitted map[string][]byte // encoded tags by member; nil in a small pool
@@ -39,7 +39,7 @@ func (a *admission) NotifyAlive(n *memberlist.Node) error {
 	if err := a.checkReclaim(n); err != nil {
 		return err
 	}
-	if a.known(n) {
+	if a.isCached(n) {
 		return nil
 	}
 	return a.check([]*memberlist.Node{n})
@@ -50,7 +50,7 @@ func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
 		a.detectMove(n)
 		if n.Name == a.self && n.State == memberlist.StateLeft {
-			a.returned.Store(true)
+			a.listedAsLeft.Store(true)
 		}
 	}
 	if len(nodes) <= largePool {
@@ -59,7 +59,7 @@ func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 	a.enableCache()
 	var unknown []*memberlist.Node
 	for _, n := range nodes {
-		if !a.known(n) {
+		if !a.isCached(n) {
 			unknown = append(unknown, n)
 		}
 	}
@@ -75,8 +75,8 @@ func (a *admission) enableCache() {
 	}
 }
 
-// known reports whether a member with the same tags was admitted.
-func (a *admission) known(n *memberlist.Node) bool {
+// isCached reports whether the cache holds this member with the same tags.
+func (a *admission) isCached(n *memberlist.Node) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	tags, ok := a.admitted[n.Name]
@@ -117,7 +117,7 @@ func (a *admission) check(nodes []*memberlist.Node) error {
 	return nil
 }
 
-// forget drops a removed member.
+// forget drops the cached tags of a removed member.
 func (a *admission) forget(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

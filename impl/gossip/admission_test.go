@@ -51,11 +51,11 @@ func TestAdmissionOfLargePool(t *testing.T) {
 		t.Errorf("Admit was called %d times, want %d", calls, n)
 	}
 	for name, bad := range map[string]*memberlist.Node{
-		"other tags":         node(t, "a1", map[string]string{"dc": "dc2"}),
+		"changed tags":       node(t, "a1", map[string]string{"dc": "dc2"}),
 		"another member":     node(t, "b", map[string]string{"dc": "dc2"}),
 		"no tags":            {Name: "b", Addr: net.IP{10, 0, 0, 1}},
 		"a role only":        {Name: "b", Addr: net.IP{10, 0, 0, 1}, Meta: []byte("node")},
-		"no msgpack":         {Name: "b", Addr: net.IP{10, 0, 0, 1}, Meta: []byte{255, 1}},
+		"invalid msgpack":    {Name: "b", Addr: net.IP{10, 0, 0, 1}, Meta: []byte{255, 1}},
 		"an invalid address": {Name: "b", Addr: net.IP{10}, Meta: all[0].Meta},
 	} {
 		if a.NotifyAlive(bad) == nil || a.NotifyMerge(append(all[:n:n], bad)) == nil {

@@ -20,7 +20,7 @@ func TestFire(t *testing.T) {
 		w.join(3, 1)
 		time.Sleep(5 * time.Second)
 		for i := range 50 {
-			if err := w.at(1).Fire(fmt.Sprint("event", i), []byte("payload")); err != nil {
+			if err := w.pool(1).Fire(fmt.Sprint("event", i), []byte("payload")); err != nil {
 				w.Error(err)
 			}
 		}
@@ -34,7 +34,7 @@ func TestFire(t *testing.T) {
 			}
 		}
 		<-got[2] // drain the overflowed channel, whose capacity is 1; later events must still arrive
-		if err := w.at(3).Fire("last", nil); err != nil {
+		if err := w.pool(3).Fire("last", nil); err != nil {
 			w.Error(err)
 		}
 		time.Sleep(5 * time.Second)
@@ -48,10 +48,10 @@ func TestFire(t *testing.T) {
 func TestTooLargeEvent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start(1)
-		if err := w.at(1).Fire("large", make([]byte, 512)); fault.Of(err) != fault.TooLarge {
+		if err := w.pool(1).Fire("large", make([]byte, 512)); fault.Of(err) != fault.TooLarge {
 			w.Errorf("Fire() of 512 bytes = %v, want fault.TooLarge", err)
 		}
-		if err := w.at(1).Fire("small", make([]byte, 400)); err != nil {
+		if err := w.pool(1).Fire("small", make([]byte, 400)); err != nil {
 			w.Error(err)
 		}
 	})

@@ -1,11 +1,11 @@
-// Package gossip is the membership of a cluster: a serf pool (SWIM failure detection with
+// Package gossip manages the membership of a cluster: a serf pool (SWIM failure detection with
 // Lifeguard, on hashicorp/memberlist).
 //
 // A Pool reports that its members changed, but not how: its user reads Members and acts on the
 // current state. So no event can be missed.
 //
-// The pool reconnects automatically after an outage of all agents, and after a start in separate
-// groups; see rejoin.go.
+// The pool reconnects automatically after an outage of all agents, and after agents have restarted in
+// separate groups; see rejoin.go.
 package gossip
 
 import (
@@ -117,20 +117,20 @@ type Pool struct {
 	large       atomic.Bool // set once maintain has seen more than largePool members; never cleared
 	position    *position.Client
 	coordinates coordinateCache
-	acked       atomic.Int64  // probes acknowledged since watchReach last checked
+	acked       atomic.Int64  // probes acknowledged since watchAckRatio last checked
 	reconnect   time.Duration // see Settings
-	self        string
+	self        string        // this agent's gossip address
 	log         *slog.Logger
 	peers       peers
 	events      chan serf.Event
-	fired       chan<- api.RawEvent
-	count       map[serf.EventType]metrics.Counter // events by type
+	userEvents  chan<- api.RawEvent
+	counters    map[serf.EventType]metrics.Counter // events by type
 	changed     chan struct{}                      // returned by Changed
 	servers     chan struct{}                      // returned by ServersChanged
 	wake        chan struct{}                      // wakes maintain when members change
 	stop        context.CancelFunc
 	maintainer  sync.WaitGroup
-	wait        sync.WaitGroup
+	wg          sync.WaitGroup
 	shutdownMu  sync.Mutex // serializes Leave and Close
 }
 
@@ -152,7 +152,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		codec:     pack.New(&codec.MsgpackHandle{}),
 		reconnect: cmp.Or(c.Reconnect, DefaultReconnect), self: c.Advertise.String(),
 		log: c.Logger, peers: peers{file: c.PeersFile},
-		events: make(chan serf.Event, eventBuffer), fired: c.Events, count: counters(c),
+		events: make(chan serf.Event, eventBuffer), userEvents: c.Events, counters: counters(c),
 		changed: make(chan struct{}, 1), servers: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
@@ -170,12 +170,12 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	if p.serf, err = serf.Create(settings); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), t.Shutdown())
 	}
-	p.wait.Go(p.watch)
-	p.wait.Go(p.serveKeys)
+	p.wg.Go(p.watch)
+	p.wg.Go(p.serveKeys)
 	ctx, p.stop = context.WithCancel(context.Background())
 	p.maintainer.Go(func() { p.maintain(ctx, lost) })
 	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
-	p.maintainer.Go(func() { p.watchReach(ctx, settings.MemberlistConfig.ProbeInterval) })
+	p.maintainer.Go(func() { p.watchAckRatio(ctx, settings.MemberlistConfig.ProbeInterval) })
 	return p, nil
 }
 
@@ -238,15 +238,15 @@ func counters(c Config) map[serf.EventType]metrics.Counter {
 	}
 }
 
-// watch reports changes of members, and forwards fired events, until serf has shut down. It never
-// calls serf, which holds its locks while it waits to deliver an event.
+// watch reports changes of members, and forwards fired events, until serf has shut down. It must not
+// take serf's locks, which serf holds while it waits to deliver an event.
 func (p *Pool) watch() {
 	alive := 0                    // approximate number of live members
 	var coalesce <-chan time.Time // fires when a delayed notification is due; nil: none is pending
 	for {
 		select {
 		case e := <-p.events:
-			if c := p.count[e.EventType()]; c != nil {
+			if c := p.counters[e.EventType()]; c != nil {
 				c.Inc()
 			}
 			switch e := e.(type) {
@@ -313,11 +313,11 @@ func (p *Pool) forget(e serf.MemberEvent) {
 
 // forwardEvent forwards a fired event, unless the channel is full.
 func (p *Pool) forwardEvent(e serf.UserEvent) {
-	if p.fired == nil {
+	if p.userEvents == nil {
 		return
 	}
 	select {
-	case p.fired <- api.RawEvent{Name: e.Name, Payload: e.Payload, LTime: uint64(e.LTime)}:
+	case p.userEvents <- api.RawEvent{Name: e.Name, Payload: e.Payload, LTime: uint64(e.LTime)}:
 	default:
 		p.log.Warn("dropped an event: too many at once", "event", e.Name)
 	}
@@ -466,7 +466,8 @@ func (p *Pool) Leave() error {
 
 // Remove moves a failed member to "left"; with prune it removes the member. A live member refutes
 // the leave and stays. It is never pruned, because memberlist reports a join only for a member that it
-// considered dead, so serf would not list it again. An unknown name is an error.
+// considered dead, so serf would not list it again. It is an error if the name is unknown, or if it
+// belongs to a live member and no third member is alive.
 func (p *Pool) Remove(name string, prune bool) error {
 	status, othersAlive := 0, 0
 	for _, m := range p.serf.Members() {
@@ -497,13 +498,13 @@ func (p *Pool) Coordinate() *api.Coordinate { return (*api.Coordinate)(p.positio
 // Stats returns serf's own statistics, for display.
 func (p *Pool) Stats() map[string]string { return withResets(p.serf.Stats(), p.position.Resets()) }
 
-// Close shuts the pool down without announcing a leave, so the other members see this agent fail.
+// Close shuts the pool down. Unless Leave was called first, the other members see this agent fail.
 func (p *Pool) Close() error {
 	p.shutdownMu.Lock()
 	defer p.shutdownMu.Unlock()
 	p.stop()
 	err := p.serf.Shutdown()
 	p.maintainer.Wait()
-	p.wait.Wait()
+	p.wg.Wait()
 	return err
 }

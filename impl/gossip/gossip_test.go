@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// world is a gossip pool on its own network.
+// world is a set of gossip agents, each on its own simulated machine.
 type world struct {
 	*testing.T
 	lab      *lab.Lab
@@ -62,8 +62,8 @@ func (w *world) machine(i int) *lab.Machine {
 	return w.machines[i]
 }
 
-// at returns the pool of a running agent. The test continues on that agent's machine.
-func (w *world) at(i int) *gossip.Pool {
+// pool returns the pool of a running agent. The test continues on that agent's machine.
+func (w *world) pool(i int) *gossip.Pool {
 	w.machine(i).Enter()
 	return w.pools[i]
 }
@@ -75,14 +75,14 @@ func (w *world) start(i int) *gossip.Pool {
 
 func (w *world) startWith(i int, s gossip.Settings) *gossip.Pool {
 	w.Helper()
-	at := netip.AddrPortFrom(addr(i), 8301)
+	addrPort := netip.AddrPortFrom(addr(i), 8301)
 	w.machine(i).Enter()
 	tags := w.tags
 	if tags == nil {
 		tags = map[string]string{"dc": "dc1", "id": fmt.Sprint(i)}
 	}
 	p, err := gossip.Start(w.Context(), gossip.Config{
-		Name: name(i), Bind: at.String(), Advertise: at, Tags: tags,
+		Name: name(i), Bind: addrPort.String(), Advertise: addrPort, Tags: tags,
 		PeersFile: peersFile, Logger: slog.New(slog.DiscardHandler),
 		Admit: w.admit, Events: w.events, Settings: s,
 	})
@@ -97,7 +97,7 @@ const peersFile = "/peers.json" // on each machine's disk
 
 func (w *world) close(i int) {
 	w.Helper()
-	if err := w.at(i).Close(); err != nil {
+	if err := w.pool(i).Close(); err != nil {
 		w.Error(err)
 	}
 	delete(w.pools, i)
@@ -105,7 +105,7 @@ func (w *world) close(i int) {
 
 func (w *world) join(i, to int) {
 	w.Helper()
-	if n, err := w.at(i).Join(w.Context(), []string{addr(to).String()}); n != 1 || err != nil {
+	if n, err := w.pool(i).Join(w.Context(), []string{addr(to).String()}); n != 1 || err != nil {
 		w.Fatalf("%s: Join() = %d, %v; want 1", name(i), n, err)
 	}
 }
@@ -125,7 +125,7 @@ func (w *world) startJoined(n int) {
 func (w *world) view(i int) string {
 	states := map[int]string{1: "alive", 2: "leaving", 3: "left", 4: "failed"}
 	var seen []string
-	for _, m := range w.at(i).Members() {
+	for _, m := range w.pool(i).Members() {
 		seen = append(seen, m.Name+":"+states[m.Status])
 	}
 	return strings.Join(seen, " ")
@@ -134,7 +134,7 @@ func (w *world) view(i int) string {
 func (w *world) wantView(i int, want string) {
 	w.Helper()
 	if got := w.view(i); got != want {
-		w.Errorf("%s sees %q, want %q", name(i), got, want)
+		w.Errorf("%s: Members() = %q, want %q", name(i), got, want)
 	}
 }
 
@@ -157,12 +157,12 @@ func TestJoin(t *testing.T) {
 		for i := 1; i <= 3; i++ {
 			w.wantView(i, alive(1, 2, 3))
 		}
-		m := w.at(1).Members()[2]
+		m := w.pool(1).Members()[2]
 		if m.Addr != "10.0.0.3" || m.Port != 8301 || m.Tags["id"] != "3" || m.Tags["dc"] != "dc1" {
 			w.Errorf("Members()[2] = %+v, want node03 with its address and tags", m)
 		}
 		select {
-		case <-w.at(1).Changed():
+		case <-w.pool(1).Changed():
 		default:
 			w.Error("Changed() is not ready after the joins, want a notification")
 		}
@@ -170,6 +170,7 @@ func TestJoin(t *testing.T) {
 }
 
 // TestJoinOfLargePoolContactsOneMember joins a pool through two members, the second of which cannot respond.
+// Join fails to reach that member in a small pool; in a large pool it counts it as joined without contacting it.
 func TestJoinOfLargePoolContactsOneMember(t *testing.T) {
 	for members, joined := range map[int]int{5: 1, 40: 2} {
 		inWorld(t, func(w *world) {
@@ -177,7 +178,7 @@ func TestJoinOfLargePoolContactsOneMember(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			w.start(members + 1)
 			w.machine(2).Cut()
-			n, err := w.at(members+1).Join(w.Context(), []string{addr(1).String(), addr(2).String()})
+			n, err := w.pool(members+1).Join(w.Context(), []string{addr(1).String(), addr(2).String()})
 			if n != joined || err != nil {
 				w.Errorf("Join() of a pool of %d agents = %d, %v; want %d", members, n, err, joined)
 			}
@@ -189,23 +190,23 @@ func TestFailedJoin(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start(1)
 		for _, addresses := range [][]string{{"10.0.0.9"}, {"no-such-host"}, {"10.0.0.9:1", "[fd00::1]:2"}} {
-			n, err := w.at(1).Join(w.Context(), addresses)
+			n, err := w.pool(1).Join(w.Context(), addresses)
 			if n != 0 || err == nil || !strings.Contains(err.Error(), addresses[0]) || strings.Contains(err.Error(), "\n") {
 				w.Errorf("Join(%q) = %d, %v; want 0 and an error of one line with the address", addresses, n, err)
 			}
 		}
-		if n, err := w.at(1).Join(w.Context(), nil); n != 0 || err != nil {
+		if n, err := w.pool(1).Join(w.Context(), nil); n != 0 || err != nil {
 			w.Errorf("Join(nil) = %d, %v; want 0 and no error", n, err)
 		}
 		w.start(2)
-		if n, err := w.at(1).Join(w.Context(), []string{"10.0.0.9", "10.0.0.2:8301"}); n != 1 || err != nil {
+		if n, err := w.pool(1).Join(w.Context(), []string{"10.0.0.9", "10.0.0.2:8301"}); n != 1 || err != nil {
 			w.Errorf("Join() with one of two members up = %d, %v; want 1", n, err)
 		}
 		w.wantView(1, alive(1, 2))
 	})
 }
 
-func TestSilentAgentFailsAndReturns(t *testing.T) {
+func TestPartitionedAgentFailsAndRejoins(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.startJoined(3)
 		time.Sleep(5 * time.Second)
@@ -225,7 +226,7 @@ func TestLeave(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.startJoined(3)
 		time.Sleep(5 * time.Second)
-		if err := w.at(3).Leave(); err != nil {
+		if err := w.pool(3).Leave(); err != nil {
 			w.Error(err)
 		}
 		w.close(3)
@@ -249,7 +250,7 @@ func TestRejoinAfterLeave(t *testing.T) {
 		w.start(2)
 		w.join(2, 1)
 		time.Sleep(5 * time.Second)
-		if err := w.at(2).Leave(); err != nil {
+		if err := w.pool(2).Leave(); err != nil {
 			w.Error(err)
 		}
 		w.close(2)
@@ -277,7 +278,7 @@ func TestReconnectTimeout(t *testing.T) {
 	}
 }
 
-func TestFailedAgentReturnsWithNewAddress(t *testing.T) {
+func TestFailedAgentRejoinsWithNewAddress(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start(1)
 		w.start(2)
@@ -286,9 +287,9 @@ func TestFailedAgentReturnsWithNewAddress(t *testing.T) {
 		w.close(2)
 		time.Sleep(20 * time.Second)
 		w.machine(7).Enter()
-		at := netip.AddrPortFrom(addr(7), 8301)
+		addrPort := netip.AddrPortFrom(addr(7), 8301)
 		p, err := gossip.Start(w.Context(), gossip.Config{
-			Name: name(2), Bind: at.String(), Advertise: at, Tags: map[string]string{"dc": "dc1"},
+			Name: name(2), Bind: addrPort.String(), Advertise: addrPort, Tags: map[string]string{"dc": "dc1"},
 			Logger: slog.New(slog.DiscardHandler),
 		})
 		if err != nil {
@@ -298,7 +299,7 @@ func TestFailedAgentReturnsWithNewAddress(t *testing.T) {
 		w.join(7, 1)
 		time.Sleep(2 * time.Minute)
 		w.wantView(1, alive(1, 2))
-		if m := w.at(1).Members()[1]; m.Addr != addr(7).String() {
+		if m := w.pool(1).Members()[1]; m.Addr != addr(7).String() {
 			w.Errorf("the member's address = %s, want %s", m.Addr, addr(7))
 		}
 	})
@@ -315,7 +316,7 @@ func TestForceLeave(t *testing.T) {
 			name  string
 			prune bool
 		}{{name(4), false}, {name(5), true}, {name(2), false}, {name(3), true}} {
-			if err := w.at(1).Remove(r.name, r.prune); err != nil {
+			if err := w.pool(1).Remove(r.name, r.prune); err != nil {
 				w.Errorf("Remove(%s, %t) = %v, want nil", r.name, r.prune, err)
 			}
 			time.Sleep(5 * time.Second) // let a live member refute its removal before the next one
@@ -337,7 +338,7 @@ func TestForceLeaveErrors(t *testing.T) {
 			"unknown": "agent: No node found with name 'unknown'",
 			name(2):   "agent: node 'node02' is alive as far as this agent knows; it can be removed when it has failed",
 		} {
-			if err := w.at(1).Remove(member, false); err == nil || err.Error() != want {
+			if err := w.pool(1).Remove(member, false); err == nil || err.Error() != want {
 				w.Errorf("Remove(%s) = %v, want %s", member, err, want)
 			}
 		}
@@ -358,7 +359,7 @@ func TestAdmit(t *testing.T) {
 		w.start(2)
 		w.start(3)
 		w.join(3, 1)
-		if _, err := w.at(1).Join(w.Context(), []string{addr(2).String()}); err == nil ||
+		if _, err := w.pool(1).Join(w.Context(), []string{addr(2).String()}); err == nil ||
 			!strings.Contains(err.Error(), "node 2 is not allowed") {
 			w.Errorf("Join() = %v, want the error of Admit", err)
 		}
@@ -398,8 +399,8 @@ func TestRestartOfManyAgents(t *testing.T) {
 	})
 }
 
-// A recorded leave must not apply to an agent that has returned (serf #662), in a small and in a large pool.
-func TestManyAgentsLeaveAndReturn(t *testing.T) {
+// A recorded leave must not apply to an agent that has rejoined (serf #662), in a small and in a large pool.
+func TestManyAgentsLeaveAndRejoin(t *testing.T) {
 	for _, c := range []struct {
 		n         int
 		emptyDisk bool // the agents restart without their peers file
@@ -418,7 +419,7 @@ func TestManyAgentsLeaveAndReturn(t *testing.T) {
 			var leaving sync.WaitGroup
 			for i := 1; i < n; i++ {
 				leaving.Go(func() {
-					if err := w.at(i).Leave(); err != nil {
+					if err := w.pool(i).Leave(); err != nil {
 						w.Error(err)
 					}
 				})
@@ -447,9 +448,9 @@ func TestManyAgentsLeaveAndReturn(t *testing.T) {
 func TestPortInUse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start(1)
-		at := netip.AddrPortFrom(addr(1), 8301)
+		addrPort := netip.AddrPortFrom(addr(1), 8301)
 		_, err := gossip.Start(w.Context(), gossip.Config{
-			Name: "other", Bind: at.String(), Advertise: at,
+			Name: "other", Bind: addrPort.String(), Advertise: addrPort,
 			Logger: slog.New(slog.DiscardHandler),
 		})
 		if err == nil || !strings.Contains(err.Error(), "the gossip port 10.0.0.1:8301") {
@@ -461,7 +462,7 @@ func TestPortInUse(t *testing.T) {
 func TestStats(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start(1)
-		s := w.at(1).Stats()
+		s := w.pool(1).Stats()
 		var missing []string
 		for _, k := range []string{"members", "failed", "left", "member_time", "event_time", "encrypted"} {
 			if s[k] == "" {

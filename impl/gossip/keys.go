@@ -42,7 +42,7 @@ type keys struct {
 	enforced bool             // plaintext is rejected, so every member shares a key with this one
 	queries  chan *serf.Query
 	joined   chan struct{} // a member has joined
-	sending  sync.Mutex    // serf confuses the responses to queries that start at the same time
+	queryMu  sync.Mutex    // serf confuses the responses to queries that start at the same time
 }
 
 func newKeys(c Config) (*keys, error) {
@@ -128,8 +128,9 @@ func (p *Pool) superseded(q *serf.Query) bool {
 	return err == nil && uint64(q.LTime)+1 < next
 }
 
-// Keyring performs an operation on the keyrings of all live members. If any member would refuse a change, no
-// member makes it. The caller fills in the fields of the response that name the pool.
+// Keyring performs an operation on the keyrings of all live members. A change is sent as a dry run first, and
+// is not made if any live member refuses that or does not respond.
+// The caller fills in the fields of the response that name the pool.
 func (p *Pool) Keyring(ctx context.Context, r keyring.Request) keyring.Response {
 	if p.keys.ring == nil {
 		return keyring.Response{Error: textNoKeyring}
@@ -163,9 +164,9 @@ func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8)
 	replies := map[string]keyReply{}
 	params := &serf.QueryParam{RelayFactor: relayFactor, Timeout: p.serf.DefaultQueryTimeout() / 2}
 	for round := 0; round < keyQueryRounds && len(pending) > 0 && ctx.Err() == nil; round++ {
-		p.keys.sending.Lock()
+		p.keys.queryMu.Lock()
 		q, err := p.serf.Query(keyQueryName, payload, params)
-		p.keys.sending.Unlock()
+		p.keys.queryMu.Unlock()
 		if err != nil {
 			return keyring.Response{Error: err.Error()}
 		}
@@ -190,7 +191,7 @@ func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8)
 // summarize combines the replies of members.
 func summarize(members []serf.Member, replies map[string]keyReply) keyring.Response {
 	r := keyring.Response{Messages: map[string]string{}, Keys: map[string]int{}, PrimaryKeys: map[string]int{}}
-	refused, silent := 0, 0
+	refused, unresponsive := 0, 0
 	for _, m := range members {
 		reply, responded := replies[m.Name]
 		switch {
@@ -199,7 +200,7 @@ func summarize(members []serf.Member, replies map[string]keyReply) keyring.Respo
 			r.Messages[m.Name] = reply.Error
 		case responded:
 		case m.Status == serf.StatusAlive:
-			silent++
+			unresponsive++
 			r.Messages[m.Name] = "No response"
 		case m.Status == serf.StatusFailed:
 			r.Messages[m.Name] = "Node has failed and does not receive keyring changes"
@@ -219,8 +220,8 @@ func summarize(members []serf.Member, replies map[string]keyReply) keyring.Respo
 	switch {
 	case refused > 0:
 		r.Error = fmt.Sprintf("%d/%d nodes reported failure", refused, r.NumNodes)
-	case silent > 0:
-		r.Error = fmt.Sprintf("%d/%d nodes reported success", r.NumNodes-silent, r.NumNodes)
+	case unresponsive > 0:
+		r.Error = fmt.Sprintf("%d/%d nodes reported success", r.NumNodes-unresponsive, r.NumNodes)
 	}
 	return r
 }

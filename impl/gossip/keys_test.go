@@ -28,7 +28,7 @@ func (w *world) startEncrypted(i int, key string) {
 }
 
 func (w *world) keyring(op keyring.Op, key string) keyring.Response {
-	return w.at(1).Keyring(w.Context(), keyring.Request{Op: op, Key: key})
+	return w.pool(1).Keyring(w.Context(), keyring.Request{Op: op, Key: key})
 }
 
 func (w *world) changeKey(op keyring.Op, key string) {
@@ -79,7 +79,7 @@ func TestWrongKeyCanBeCorrected(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.startEncrypted(1, keyA)
 		w.startEncrypted(2, keyB)
-		if _, err := w.at(2).Join(w.Context(), []string{addr(1).String()}); err == nil {
+		if _, err := w.pool(2).Join(w.Context(), []string{addr(1).String()}); err == nil {
 			w.Error("Join() with a different key succeeded, want an error")
 		}
 		w.wantView(1, alive(1))
@@ -129,14 +129,14 @@ func TestNewMemberIgnoresOldChanges(t *testing.T) {
 	})
 }
 
-func TestKeyringNamesAbsentMembers(t *testing.T) {
+func TestKeyringReportsUnreachableMembers(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.startEncrypted(1, keyA)
 		w.startEncrypted(2, keyA)
 		w.join(1, 2)
 		w.close(2)
 		if r := w.keyring(keyring.Install, keyB); r.Error != "1/2 nodes reported success" {
-			w.Errorf("Keyring(install) with a silent member = %+v, want 1/2 successes", r)
+			w.Errorf("Keyring(install) with an unresponsive member = %+v, want 1/2 successes", r)
 		}
 		time.Sleep(time.Minute)
 		if r := w.keyring(keyring.List, ""); r.Error != "" || !strings.HasPrefix(r.Messages[name(2)], "Node has failed") {
@@ -160,9 +160,9 @@ func TestFullKeyringCanBeListed(t *testing.T) {
 	})
 }
 
-// TestDamagedEncryptionVersion sends a datagram and a stream with encryption version 0. memberlist would
+// TestEncryptionVersionZeroIsRejected sends a datagram and a stream with encryption version 0. memberlist would
 // panic on either if the pool's sockets did not reject them.
-func TestDamagedEncryptionVersion(t *testing.T) {
+func TestEncryptionVersionZeroIsRejected(t *testing.T) {
 	block, err := aes.NewCipher(bytes.Repeat([]byte("a"), 16))
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"tribune/impl/logging"
 )
 
-// consul imitates the way a Consul agent refuses members: every member
+// consul imitates how a Consul agent refuses members: every member
 // must be in the agent's network segment, whose name is empty (agent/consul/merge.go).
 type consul struct {
 	pool   *serf.Serf
@@ -37,8 +37,8 @@ func (c *consul) NotifyMerge(members []*serf.Member) error {
 func (w *world) startConsul(i int) *consul {
 	w.Helper()
 	w.machine(i).Enter()
-	at := netip.AddrPortFrom(addr(i), 8301)
-	t, err := gossip.Listen(w.Context(), at.String(), at)
+	addrPort := netip.AddrPortFrom(addr(i), 8301)
+	t, err := gossip.Listen(w.Context(), addrPort.String(), addrPort)
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -62,8 +62,8 @@ func (w *world) startConsul(i int) *consul {
 	return c
 }
 
-// TestConsulAndTribuneRefuseEachOther joins an agent of each program to the other. Both sides
-// report the other's address and how to migrate, and neither lists the other.
+// TestConsulAndTribuneRefuseEachOther joins an agent of each program to the other. The joining side
+// reports the other's address and how to migrate, and neither lists the other.
 func TestConsulAndTribuneRefuseEachOther(t *testing.T) {
 	for _, tribuneJoins := range []bool{true, false} {
 		inWorld(t, func(w *world) {
@@ -73,7 +73,7 @@ func TestConsulAndTribuneRefuseEachOther(t *testing.T) {
 			c := w.startConsul(2)
 			var err error
 			if tribuneJoins {
-				_, err = w.at(1).Join(w.Context(), []string{addr(2).String()})
+				_, err = w.pool(1).Join(w.Context(), []string{addr(2).String()})
 			} else {
 				_, err = c.pool.Join([]string{addr(1).String()}, true)
 			}
@@ -98,8 +98,8 @@ func TestConsulAndTribuneRefuseEachOther(t *testing.T) {
 	}
 }
 
-// TestTagsFitIntoMessage starts a server with long tag values: memberlist allows 512 bytes.
-func TestTagsFitIntoMessage(t *testing.T) {
+// TestTagsFitInNodeMetadata starts a server with long tag values: memberlist allows 512 bytes.
+func TestTagsFitInNodeMetadata(t *testing.T) {
 	inWorld(t, func(w *world) {
 		id := "00000000-0000-0000-0000-000000000001"
 		longAddr := netip.MustParseAddrPort("[2001:db8:1234:5678:9abc:def0:1234:5678]:18301")

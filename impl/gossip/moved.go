@@ -35,7 +35,7 @@ type moves struct {
 
 type failure struct {
 	id, address string
-	at          time.Time
+	failedAt    time.Time
 }
 
 func newMoves(id, address string) *moves {
@@ -60,14 +60,14 @@ func (a *admission) checkReclaim(n *memberlist.Node) error {
 	a.moves.mu.Lock()
 	f, ok := a.moves.failed[n.Name]
 	a.moves.mu.Unlock()
-	if !ok || time.Since(f.at) > reclaimAfter || f.address == n.Address() || a.hasID(n, f.id) {
+	if !ok || time.Since(f.failedAt) > reclaimAfter || f.address == n.Address() || a.hasID(n, f.id) {
 		return nil
 	}
 	return fmt.Errorf("the name is reserved for node %s at %s, which failed less than %v ago", f.id, f.address,
 		reclaimAfter)
 }
 
-// detectMove notes whether n, an entry in another member's list, is this agent at an old address.
+// detectMove signals moves.outdated if n, an entry in another member's list, is this agent at an old address.
 func (a *admission) detectMove(n *memberlist.Node) {
 	if n.Name == a.self && n.Address() != a.moves.address && a.hasID(n, a.moves.id) {
 		signal(a.moves.outdated)
@@ -79,8 +79,8 @@ func (a *admission) hasID(n *memberlist.Node, id string) bool {
 	return err == nil && tags[tagID] == id
 }
 
-// announceMove joins members for as long as they list this agent at an old address. A server joins
-// all servers, since raft needs its address; gossip informs the rest.
+// announceMove joins a random member for as long as members list this agent at an old address, at most
+// moveAttempts times. A server also joins all live servers, since raft needs its address; gossip informs the rest.
 func (p *Pool) announceMove(ctx context.Context, isServer bool) {
 	for range moveAttempts {
 		select {

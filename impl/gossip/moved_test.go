@@ -27,9 +27,10 @@ func TestRestartWithNewAddress(t *testing.T) {
 				w.close(3)
 				time.Sleep(tt.down)
 				w.machine(9).Enter()
-				at := netip.AddrPortFrom(addr(9), 8301)
+				addrPort := netip.AddrPortFrom(addr(9), 8301)
 				p, err := gossip.Start(w.Context(), gossip.Config{
-					Name: name(3), Bind: at.String(), Advertise: at, Tags: gossip.Tags("dc1", tt.id, "", at, "8300"),
+					Name: name(3), Bind: addrPort.String(), Advertise: addrPort,
+					Tags:   gossip.Tags("dc1", tt.id, "", addrPort, "8300"),
 					Logger: slog.New(slog.DiscardHandler),
 				})
 				if err != nil {
@@ -39,9 +40,9 @@ func TestRestartWithNewAddress(t *testing.T) {
 				w.join(9, 1)
 				time.Sleep(tt.wait)
 				for i := 1; i <= 2; i++ {
-					m := w.at(i).Members()[2]
+					m := w.pool(i).Members()[2]
 					if m.Addr != tt.want.String() || (m.Status == gossip.StatusAlive) != (tt.want == addr(9)) {
-						w.Errorf("after %v, %s lists %s at %s with status %d, want it at %s",
+						w.Errorf("after %v, %s lists %s at %s with status %d, want %s (alive only if new)",
 							tt.wait, name(i), m.Name, m.Addr, m.Status, tt.want)
 					}
 				}

@@ -16,8 +16,8 @@ import (
 // to a file with leftSuffix, which is read only with Settings.Rejoin. It is not safe for concurrent use.
 type peers struct {
 	file string // "": no file
-	last []byte // the file's content; nil: it does not exist
-	left bool   // the agent left the pool before this start
+	last []byte // the file's content; nil if it does not exist or could not be read
+	left bool   // the file held an empty list at the start: this agent had left, or no peer remained
 }
 
 func (p *peers) save(addresses []string) error {

@@ -17,8 +17,8 @@ import (
 	"tribune/impl/gossip"
 )
 
-// stockMember starts a member with serf's own coordinates.
-func stockMember(t *testing.T, name string, transport memberlist.NodeAwareTransport) *serf.Serf {
+// startSerfMember starts an unmodified serf member, which computes its coordinate with serf's own client.
+func startSerfMember(t *testing.T, name string, transport memberlist.NodeAwareTransport) *serf.Serf {
 	t.Helper()
 	c := serf.DefaultConfig()
 	c.NodeName = name
@@ -34,26 +34,26 @@ func stockMember(t *testing.T, name string, transport memberlist.NodeAwareTransp
 }
 
 func TestCoordinatesWithSerfMembers(t *testing.T) {
-	const stock, ours = 3, 3
+	const numSerf, numTribune = 3, 3
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		machine := func(i int) { l.Machine(name(i), addr(i).String()).Enter() }
 		var members []*serf.Serf
-		for i := 1; i <= stock; i++ {
+		for i := 1; i <= numSerf; i++ {
 			machine(i)
-			at := netip.AddrPortFrom(addr(i), 8301)
-			transport, err := gossip.Listen(t.Context(), at.String(), at)
+			addrPort := netip.AddrPortFrom(addr(i), 8301)
+			transport, err := gossip.Listen(t.Context(), addrPort.String(), addrPort)
 			if err != nil {
 				t.Fatal(err)
 			}
-			s := stockMember(t, name(i), transport)
+			s := startSerfMember(t, name(i), transport)
 			members = append(members, s)
 		}
 		var pools []*gossip.Pool
-		for i := stock + 1; i <= stock+ours; i++ {
-			at := netip.AddrPortFrom(addr(i), 8301)
+		for i := numSerf + 1; i <= numSerf+numTribune; i++ {
+			addrPort := netip.AddrPortFrom(addr(i), 8301)
 			machine(i)
 			p, err := gossip.Start(t.Context(), gossip.Config{
-				Name: name(i), Bind: at.String(), Advertise: at,
+				Name: name(i), Bind: addrPort.String(), Advertise: addrPort,
 				Logger: slog.New(slog.DiscardHandler),
 			})
 			if err != nil {
@@ -71,7 +71,7 @@ func TestCoordinatesWithSerfMembers(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		for i, s := range members {
-			for k := 1; k <= stock+ours; k++ {
+			for k := 1; k <= numSerf+numTribune; k++ {
 				c, ok := s.GetCachedCoordinate(name(k))
 				if !ok {
 					t.Errorf("member %d: GetCachedCoordinate(%s) found nothing, want a coordinate", i+1, name(k))

@@ -19,7 +19,7 @@ const (
 	maxRejoinBackoff = 30 * time.Second // serf's own interval for failed members
 )
 
-// An agent repeats its announcement a few times, at growing intervals, in case it left and returned. serf
+// An agent repeats its announcement a few times, at growing intervals, in case it left and rejoined. serf
 // remembers for five minutes that an unknown member left, and may then show it as leaving forever,
 // though it is alive (hashicorp/serf#662). The reason is the Lamport time of the first
 // announcement: it was too low, since the agent had not yet received its own leave message.
@@ -47,8 +47,8 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 	start := time.Now()
 	wasMember := len(lost) > 0 // if so, an operator may have force-removed this agent while it was down
 	backoff := minRejoinBackoff
-	next := time.NewTimer(0)
-	defer next.Stop()
+	retry := time.NewTimer(0)
+	defer retry.Stop()
 	reannounce := time.NewTimer(firstReannounce)
 	defer reannounce.Stop()
 	var save <-chan time.Time // fires when a large pool's delayed write of the peers file is due; nil if none is
@@ -67,13 +67,13 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 			}
 		case <-save:
 			save = nil
-		case <-next.C:
+		case <-retry.C:
 			p.joinLost(ctx, lost)
-			next.Reset(backoff + rand.N(backoff/4))
+			retry.Reset(backoff + rand.N(backoff/4))
 			backoff = min(2*backoff, maxRejoinBackoff)
 		case <-reannounce.C:
 			small := p.serf.Memberlist().NumMembers() <= largePool
-			repeat := small || p.peers.left || p.admission.returned.Load()
+			repeat := small || p.peers.left || p.admission.listedAsLeft.Load()
 			if repeat || wasMember {
 				p.announce()
 			}
@@ -89,16 +89,16 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 			lost = without(lost, append(addresses(members), p.self))
 		}
 		if len(lost) == 0 {
-			next.Stop()
+			retry.Stop()
 		}
-		if err := p.peers.save(append(p.expected(members), lost...)); err != nil {
+		if err := p.peers.save(append(p.peerAddresses(members), lost...)); err != nil {
 			p.log.Warn("could not save the addresses of the members", "error", err)
 		}
 	}
 }
 
-// joinLost tries to join each of the lost members. It skips those that an earlier join has
-// already brought into the pool.
+// joinLost tries to join each of the members of the last run (lost). It skips those that an earlier
+// join has already brought into the pool.
 func (p *Pool) joinLost(ctx context.Context, lost []string) {
 	for _, a := range lost {
 		if ctx.Err() != nil {
@@ -113,7 +113,7 @@ func (p *Pool) joinLost(ctx context.Context, lost []string) {
 	}
 }
 
-// announce joins an existing member. Both exchange their Lamport times, and serf then announces
+// announce joins a random live member. Both exchange their Lamport times, and serf then announces
 // this agent to all members, with a later time than both.
 func (p *Pool) announce() {
 	live := addresses(slices.DeleteFunc(p.members(), func(m serf.Member) bool {
@@ -128,9 +128,9 @@ func (p *Pool) announce() {
 	}
 }
 
-// expected lists the addresses of the other members that are alive or may return: failed ones, but
+// peerAddresses lists the addresses of the other members that are alive or may return: failed ones, but
 // not members that left.
-func (p *Pool) expected(members []serf.Member) []string {
+func (p *Pool) peerAddresses(members []serf.Member) []string {
 	found := make([]string, 0, len(members))
 	for _, m := range members {
 		if m.Status != serf.StatusAlive && m.Status != serf.StatusFailed {

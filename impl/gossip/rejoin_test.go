@@ -118,18 +118,18 @@ func TestCloseDuringDial(t *testing.T) {
 	})
 }
 
-func TestCloseDuringJoinOfSilentMember(t *testing.T) {
+func TestCloseDuringJoinOfUnresponsiveMember(t *testing.T) {
 	inWorld(t, func(w *world) {
-		silent, err := w.machine(2).Stack().Listen(w.Context(), "tcp", "10.0.0.2:8301")
+		unresponsive, err := w.machine(2).Stack().Listen(w.Context(), "tcp", "10.0.0.2:8301")
 		if err != nil {
 			w.Fatal(err)
 		}
-		defer func() { _ = silent.Close() }()
+		defer func() { _ = unresponsive.Close() }()
 		if err := host.ReplaceFile(w.machine(1).Disk(), peersFile, []byte(`["10.0.0.2:8301"]`)); err != nil {
 			w.Fatal(err)
 		}
 		w.start(1)
-		if _, err := silent.Accept(); err != nil {
+		if _, err := unresponsive.Accept(); err != nil {
 			w.Fatal(err)
 		}
 		start := time.Now()
@@ -170,7 +170,7 @@ func TestRepeatedAnnouncementLosesNoEvent(t *testing.T) {
 		for range 5 {
 			for i := 1; i <= 3; i++ {
 				time.Sleep(20 * time.Second)
-				if err := w.at(i).Fire("event", []byte{byte(fired)}); err != nil {
+				if err := w.pool(i).Fire("event", []byte{byte(fired)}); err != nil {
 					w.Error(err)
 				}
 				fired++

@@ -18,8 +18,8 @@ import (
 	"tribune/impl/gossip"
 )
 
-// distance returns the round-trip time of two members: points in a square with sides of 100 ms, each with its own access
-// delay. One pair in five takes a detour.
+// distance returns the round-trip time between two members. Members are random points in a square with sides of
+// 100 ms, each with its own access delay. One pair in five has an indirect route, which takes up to twice as long.
 func distance(a, b int) time.Duration {
 	point := func(i int) (x, y, access float64) {
 		r := rand.New(rand.NewPCG(1, uint64(i)))
@@ -40,63 +40,63 @@ func distance(a, b int) time.Duration {
 type delayedConn struct {
 	net.PacketConn
 	from int
-	wait *sync.WaitGroup // counts the datagrams that have not been sent yet
+	wg   *sync.WaitGroup // counts the datagrams that have not been sent yet
 }
 
 // listenDelayed opens the port of a member, and delays its datagrams by half of the distance.
-func listenDelayed(t *testing.T, from int, at netip.AddrPort, wait *sync.WaitGroup) memberlist.NodeAwareTransport {
+func listenDelayed(t *testing.T, from int, addrPort netip.AddrPort, wg *sync.WaitGroup) memberlist.NodeAwareTransport {
 	t.Helper()
-	streams, err := net.Listen("tcp", at.String())
+	streams, err := net.Listen("tcp", addrPort.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	packets, err := net.ListenPacket("udp", at.String())
+	packets, err := net.ListenPacket("udp", addrPort.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return gossip.NewTransport(streams, delayedConn{packets, from, wait}, new(net.Dialer).DialContext, at)
+	return gossip.NewTransport(streams, delayedConn{packets, from, wg}, new(net.Dialer).DialContext, addrPort)
 }
 
 func (c delayedConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	ip := to.(*net.UDPAddr).IP
 	b = slices.Clone(b)
-	c.wait.Add(1)
+	c.wg.Add(1)
 	time.AfterFunc(distance(c.from, int(ip[len(ip)-1]))/2, func() {
-		defer c.wait.Done()
-		_, _ = c.PacketConn.WriteTo(b, to) // the member may have left
+		defer c.wg.Done()
+		_, _ = c.PacketConn.WriteTo(b, to) // the socket may have been closed
 	})
 	return len(b), nil
 }
 
-// coordinates starts members on addresses 127.0.SUBNET.x and returns a function for their current
+// startCluster starts members on addresses 127.0.SUBNET.x and returns a function for their current
 // coordinates.
-func coordinates(t *testing.T, subnet byte, members int, ours func(i int) bool) func() []*coordinate.Coordinate {
-	var wait sync.WaitGroup
-	t.Cleanup(wait.Wait)
-	at := func(i int) netip.AddrPort {
+func startCluster(t *testing.T, subnet byte, members int, isTribune func(i int) bool) func() []*coordinate.Coordinate {
+	var wg sync.WaitGroup
+	t.Cleanup(wg.Wait)
+	addrPort := func(i int) netip.AddrPort {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, subnet, byte(i)}), 8301)
 	}
 	var all []func() *coordinate.Coordinate
 	for i := 1; i <= members; i++ {
-		transport := listenDelayed(t, i, at(i), &wait)
-		if ours(i) {
+		transport := listenDelayed(t, i, addrPort(i), &wg)
+		if isTribune(i) {
 			p, err := gossip.Start(t.Context(), gossip.Config{
-				Name: name(i), Bind: at(i).String(), Advertise: at(i), Transport: transport,
+				Name: name(i), Bind: addrPort(i).String(), Advertise: addrPort(i), Transport: transport,
 				Logger: slog.New(slog.DiscardHandler),
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { _ = p.Close() })
-			if _, err := p.Join(t.Context(), []string{at(1).String()}); err != nil {
+			if _, err := p.Join(t.Context(), []string{addrPort(1).String()}); err != nil {
 				t.Fatal(err)
 			}
 			all = append(all, func() *coordinate.Coordinate { return (*coordinate.Coordinate)(p.Coordinate()) })
 			continue
 		}
-		s := stockMember(t, name(i), transport)
+		s := startSerfMember(t, name(i), transport)
 		t.Cleanup(func() { _ = s.Shutdown() })
-		if _, err := s.Join([]string{at(1).String()}, true); err != nil {
+		if _, err := s.Join([]string{addrPort(1).String()}, true); err != nil {
 			t.Fatal(err)
 		}
 		all = append(all, func() *coordinate.Coordinate {
@@ -107,40 +107,40 @@ func coordinates(t *testing.T, subnet byte, members int, ours func(i int) bool) 
 			return c
 		})
 	}
-	return func() (now []*coordinate.Coordinate) {
+	return func() (coords []*coordinate.Coordinate) {
 		for _, c := range all {
-			now = append(now, c())
+			coords = append(coords, c())
 		}
-		return now
+		return coords
 	}
 }
 
-// TestCoordinatesOverSockets compares a cluster of serf's members with one in which every second
-// member is ours, in real time. A second cluster of serf's members shows how much two equal clusters
-// differ.
+// TestCoordinatesOverSockets compares, in real time, the coordinate errors of a cluster of unmodified serf members
+// with those of one in which every second member is Tribune's. A second serf cluster measures the random variation
+// between identical clusters.
 func TestCoordinatesOverSockets(t *testing.T) {
 	if os.Getenv("TRIBUNE_SOCKETS") == "" {
 		t.Skip("takes eight minutes: set TRIBUNE_SOCKETS=1")
 	}
 	const members = 30
-	const warmUp, measured, pause = 5 * time.Minute, 3 * time.Minute, 5 * time.Second
-	ours := func(i int) bool { return i%2 == 0 }
+	const warmUp, duration, interval = 5 * time.Minute, 3 * time.Minute, 5 * time.Second
+	isTribune := func(i int) bool { return i%2 == 0 }
 	none := func(int) bool { return false }
 	t.Cleanup(func() { time.Sleep(10 * time.Second) }) // memberlist does not wait for pending probes
 	clusters := []func() []*coordinate.Coordinate{
-		coordinates(t, 1, members, none), coordinates(t, 2, members, none), coordinates(t, 3, members, ours),
+		startCluster(t, 1, members, none), startCluster(t, 2, members, none), startCluster(t, 3, members, isTribune),
 	}
 	time.Sleep(warmUp)
-	// errs[k][n] holds the relative errors in cluster k, for pairs of which n members are ours in the mixed cluster.
+	// errs[k][n] holds the relative errors in cluster k, for pairs of which n members run Tribune in the mixed cluster.
 	var errs [3][3][]float64
-	for range int(measured / pause) {
-		for k, now := range clusters {
-			all := now()
+	for range int(duration / interval) {
+		for k, coordinates := range clusters {
+			all := coordinates()
 			for i := range all {
 				for j := range i {
 					kind := 0
 					for _, m := range []int{i + 1, j + 1} {
-						if ours(m) {
+						if isTribune(m) {
 							kind++
 						}
 					}
@@ -149,7 +149,7 @@ func TestCoordinatesOverSockets(t *testing.T) {
 				}
 			}
 		}
-		time.Sleep(pause)
+		time.Sleep(interval)
 	}
 	for kind, pairs := range []string{"serf and serf", "serf and Tribune", "Tribune and Tribune"} {
 		var median [3]float64

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/api"
 )
 
-// The gossip tags of agents. All except raft_id have Consul's names.
+// The gossip tags of agents, and the values of the role tag. All except raft_id have Consul's names.
 const (
 	tagRole       = "role"
 	tagDatacenter = "dc"
@@ -29,11 +29,11 @@ const (
 	roleClient = "node"
 )
 
-// Tags returns the tags of an agent whose advertised gossip address is at. port is the RPC port of a
+// Tags returns the tags of an agent whose gossip address is advertise. port is the RPC port of a
 // server, or "" for a client agent.
-func Tags(datacenter, id, build string, at netip.AddrPort, port string) map[string]string {
+func Tags(datacenter, id, build string, advertise netip.AddrPort, port string) map[string]string {
 	tags := map[string]string{tagRole: roleClient, tagDatacenter: datacenter, tagID: id, "build": build,
-		"vsn": "2", "vsn_min": "2", "vsn_max": "3", tagSegment: segmentTag(at)}
+		"vsn": "2", "vsn_min": "2", "vsn_max": "3", tagSegment: segmentTag(advertise)}
 	if port != "" {
 		tags[tagRole] = roleServer
 		tags[tagPort] = port
@@ -77,8 +77,8 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 const segmentPrefix = "Tribune at "
 
 // segmentTag returns the value of an agent's segment tag, worded to be read in Consul's error message.
-func segmentTag(at netip.AddrPort) string {
-	return segmentPrefix + at.String() +
+func segmentTag(advertise netip.AddrPort) string {
+	return segmentPrefix + advertise.String() +
 		", which is not Consul: run it as a cluster of its own and move data with 'tribune migrate'"
 }
 

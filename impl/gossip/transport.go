@@ -25,7 +25,7 @@ type transport struct {
 	ctx       context.Context // canceled when the transport shuts down
 	stop      context.CancelFunc
 	once      sync.Once
-	wait      sync.WaitGroup
+	wg        sync.WaitGroup
 
 	mu   sync.Mutex
 	open map[net.Conn]bool // dialed connections; nil after the shutdown
@@ -71,8 +71,8 @@ func NewTransport(streams net.Listener, packets net.PacketConn,
 		packetCh: make(chan *memberlist.Packet), streamCh: make(chan net.Conn), open: map[net.Conn]bool{},
 	}
 	t.ctx, t.stop = context.WithCancel(context.Background())
-	t.wait.Go(t.receive)
-	t.wait.Go(t.accept)
+	t.wg.Go(t.receive)
+	t.wg.Go(t.accept)
 	return t
 }
 
@@ -106,7 +106,7 @@ func (t *transport) accept() {
 			return
 		}
 		if err != nil {
-			t.pause() // out of file descriptors: other connections must close first
+			t.pause() // for example out of file descriptors: other connections must close first
 			continue
 		}
 		select {
@@ -160,18 +160,18 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 		return nil, errors.Join(net.ErrClosed, conn.Close())
 	}
 	t.open[conn] = true
-	return dialed{conn, t}, nil
+	return dialedConn{conn, t}, nil
 }
 
-// dialed is a connection that Shutdown closes. Otherwise a call that waits for a silent
+// dialedConn is a connection that Shutdown closes. Otherwise a call that waits for an unresponsive
 // member, such as serf.Join, would continue until memberlist's TCPTimeout, and delay Close.
-type dialed struct {
+type dialedConn struct {
 	net.Conn
 	transport *transport
 }
 
 // Close implements net.Conn.
-func (d dialed) Close() error {
+func (d dialedConn) Close() error {
 	d.transport.mu.Lock()
 	delete(d.transport.open, d.Conn)
 	d.transport.mu.Unlock()
@@ -193,7 +193,7 @@ func (t *transport) Shutdown() error {
 		}
 		t.open = nil
 		t.mu.Unlock()
-		t.wait.Wait()
+		t.wg.Wait()
 	})
 	return err
 }

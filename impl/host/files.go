@@ -9,7 +9,8 @@ import (
 	"path"
 )
 
-// MakeDir creates a directory and its missing parents, durably.
+// MakeDir creates a directory and its missing parents, durably. It skips the sync of a parent that it has no
+// permission to open.
 func MakeDir(fsys FS, name string, perm fs.FileMode) error {
 	parent := path.Dir(name)
 	if _, err := fsys.Stat(parent); errors.Is(err, fs.ErrNotExist) {

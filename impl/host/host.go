@@ -1,4 +1,4 @@
-// Package host has interfaces to a machine: a network, a disk, and commands. A program that runs under package
+// Package host defines interfaces to a machine: a network, a disk, and commands. A program that runs under package
 // harness may receive its machine as a [Host], but new programs should just use packages net and os. Tests use the
 // Host of a simulated machine to reach its network and disk. [Real] is the machine of this process.
 //
@@ -34,7 +34,7 @@ type Host interface {
 	Network() Network
 	// FS returns the machine's file system.
 	FS() FS
-	// Exec returns the means to run commands on the machine.
+	// Exec returns the machine's command runner.
 	Exec() Exec
 }
 
@@ -55,10 +55,10 @@ type Command = system.Command
 // (ECONNREFUSED, ECONNRESET, EADDRINUSE, ...) or a deadline error for which net.Error.Timeout
 // returns true.
 type Network interface {
-	// Listen accepts streams on address, "HOST:PORT" with an IP or empty host;
+	// Listen accepts connections on address, "HOST:PORT" with an IP or empty host;
 	// port 0 picks a free one. The network is "tcp".
 	Listen(ctx context.Context, network, address string) (net.Listener, error)
-	// ListenUnix accepts streams on a Unix socket, a file at path. It replaces a socket left by
+	// ListenUnix accepts connections on a Unix socket, a file at path. It replaces a socket left by
 	// another process.
 	ListenUnix(path string, o Owner) (net.Listener, error)
 	// ListenPacket receives datagrams on address. The network is "udp".
@@ -96,11 +96,11 @@ type FS interface {
 	ReadDir(name string) ([]fs.DirEntry, error)
 	// Stat describes a file or a directory.
 	Stat(name string) (fs.FileInfo, error)
-	// Rename moves a file or directory, and replaces an existing file with the new name.
+	// Rename moves a file or directory. It replaces a file that already exists at newName.
 	Rename(oldName, newName string) error
 	// Remove deletes a file or an empty directory.
 	Remove(name string) error
-	// RemoveAll deletes a tree; a missing one is no error.
+	// RemoveAll deletes a tree; a missing one is not an error.
 	RemoveAll(name string) error
 	// SyncDir makes the names in a directory durable.
 	SyncDir(name string) error

@@ -22,21 +22,21 @@ import (
 	"tribune/impl/host"
 )
 
-// broken is a file system with one failing operation.
-type broken struct {
+// brokenFS is a file system with one failing operation.
+type brokenFS struct {
 	host.FS
 	op  string
 	err error
 }
 
-func (b broken) fails(op, name string) error {
+func (b brokenFS) injectedErr(op, name string) error {
 	if op != b.op {
 		return nil
 	}
 	return &fs.PathError{Op: op, Path: name, Err: b.err}
 }
 
-func (b broken) OpenFile(name string, flag int, perm fs.FileMode) (host.File, error) {
+func (b brokenFS) OpenFile(name string, flag int, perm fs.FileMode) (host.File, error) {
 	f, err := b.FS.OpenFile(name, flag, perm)
 	if err != nil {
 		return nil, err
@@ -44,39 +44,39 @@ func (b broken) OpenFile(name string, flag int, perm fs.FileMode) (host.File, er
 	return brokenFile{f, b}, nil
 }
 
-func (b broken) Rename(oldName, newName string) error {
-	return errOr(b.fails("rename", newName), func() error { return b.FS.Rename(oldName, newName) })
+func (b brokenFS) Rename(oldName, newName string) error {
+	return errOr(b.injectedErr("rename", newName), func() error { return b.FS.Rename(oldName, newName) })
 }
 
-func (b broken) SyncDir(name string) error {
-	return errOr(b.fails("syncdir", name), func() error { return b.FS.SyncDir(name) })
+func (b brokenFS) SyncDir(name string) error {
+	return errOr(b.injectedErr("syncdir", name), func() error { return b.FS.SyncDir(name) })
 }
 
 type brokenFile struct {
 	host.File
-	disk broken
+	disk brokenFS
 }
 
 func (f brokenFile) Write(b []byte) (int, error) {
-	if err := f.disk.fails("write", f.Name()); err != nil {
+	if err := f.disk.injectedErr("write", f.Name()); err != nil {
 		return 0, err
 	}
 	return f.File.Write(b)
 }
 
 func (f brokenFile) Read(b []byte) (int, error) {
-	if err := f.disk.fails("read", f.Name()); err != nil {
+	if err := f.disk.injectedErr("read", f.Name()); err != nil {
 		return 0, err
 	}
 	return f.File.Read(b)
 }
 
 func (f brokenFile) Sync() error {
-	return errOr(f.disk.fails("sync", f.Name()), f.File.Sync)
+	return errOr(f.disk.injectedErr("sync", f.Name()), f.File.Sync)
 }
 
 func (f brokenFile) Close() error {
-	return errors.Join(f.disk.fails("close", f.Name()), f.File.Close())
+	return errors.Join(f.disk.injectedErr("close", f.Name()), f.File.Close())
 }
 
 func errOr(err error, otherwise func() error) error {
@@ -138,8 +138,8 @@ func TestReplaceFileIsAtomicForReaders(t *testing.T) {
 	if err := host.ReplaceFile(fsys, name, contents[0]); err != nil {
 		t.Fatal(err)
 	}
-	var wait sync.WaitGroup
-	wait.Go(func() {
+	var wg sync.WaitGroup
+	wg.Go(func() {
 		for i := range 50 {
 			if err := host.ReplaceFile(fsys, name, contents[i%2]); err != nil {
 				t.Error(err)
@@ -152,7 +152,7 @@ func TestReplaceFileIsAtomicForReaders(t *testing.T) {
 			t.Fatalf("ReadFile() = %d bytes, %v; want one of the two contents", len(got), err)
 		}
 	}
-	wait.Wait()
+	wg.Wait()
 }
 
 func TestFailedReplaceFileKeepsOldFile(t *testing.T) {
@@ -162,7 +162,7 @@ func TestFailedReplaceFileKeepsOldFile(t *testing.T) {
 		if err := host.ReplaceFile(host.Real().FS(), name, []byte("old")); err != nil {
 			t.Fatal(err)
 		}
-		err := host.ReplaceFile(broken{host.Real().FS(), op, syscall.ENOSPC}, name, []byte("new"))
+		err := host.ReplaceFile(brokenFS{host.Real().FS(), op, syscall.ENOSPC}, name, []byte("new"))
 		if !errors.Is(err, syscall.ENOSPC) || !strings.HasPrefix(err.Error(), "writing "+name+": ") {
 			t.Errorf("ReplaceFile() with a failing %s = %v, want ENOSPC with the file name", op, err)
 		}
@@ -173,7 +173,8 @@ func TestFailedReplaceFileKeepsOldFile(t *testing.T) {
 	}
 	// After a failed sync of the directory the new name may not survive a crash, so ReplaceFile must fail.
 	name := path.Join(t.TempDir(), "f")
-	if err := host.ReplaceFile(broken{host.Real().FS(), "syncdir", syscall.EIO}, name, nil); !errors.Is(err, syscall.EIO) {
+	if err := host.ReplaceFile(brokenFS{host.Real().FS(), "syncdir", syscall.EIO},
+		name, nil); !errors.Is(err, syscall.EIO) {
 		t.Errorf("ReplaceFile() with a failing SyncDir = %v, want EIO", err)
 	}
 }
@@ -211,7 +212,7 @@ func TestReadFile(t *testing.T) {
 		!strings.HasPrefix(err.Error(), "reading "+dir+": ") {
 		t.Errorf("ReadFile() of a directory = %v, want EISDIR with its name", err)
 	}
-	if _, err := host.ReadFile(broken{fsys, "read", syscall.EIO}, name); !errors.Is(err, syscall.EIO) {
+	if _, err := host.ReadFile(brokenFS{fsys, "read", syscall.EIO}, name); !errors.Is(err, syscall.EIO) {
 		t.Errorf("ReadFile() with a failing Read = %v, want EIO", err)
 	}
 }
@@ -220,7 +221,7 @@ func TestMakeDir(t *testing.T) {
 	fsys := host.Real().FS()
 	dir := t.TempDir()
 	deep := path.Join(dir, "a", "b", "c")
-	for range 2 { // an existing directory is no error
+	for range 2 { // an existing directory is not an error
 		if err := host.MakeDir(fsys, deep, 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -237,7 +238,7 @@ func TestMakeDir(t *testing.T) {
 			t.Errorf("MakeDir(%s) at or below a file = %v, want ENOTDIR", name, err)
 		}
 	}
-	if err := host.MakeDir(broken{fsys, "syncdir", syscall.EIO}, path.Join(dir, "d"), 0o700); !errors.Is(err,
+	if err := host.MakeDir(brokenFS{fsys, "syncdir", syscall.EIO}, path.Join(dir, "d"), 0o700); !errors.Is(err,
 		syscall.EIO) {
 		t.Errorf("MakeDir() with a failing SyncDir = %v, want EIO", err)
 	}
@@ -254,7 +255,7 @@ func TestMakeDirInUnreadableParent(t *testing.T) {
 		t.Error(err)
 	}
 	// Permissions do not apply to root, so also test with an injected permission error.
-	if err := host.MakeDir(broken{fsys, "syncdir", fs.ErrPermission}, path.Join(parent, "more", "data"),
+	if err := host.MakeDir(brokenFS{fsys, "syncdir", fs.ErrPermission}, path.Join(parent, "more", "data"),
 		0o700); err != nil {
 		t.Error(err)
 	}
@@ -266,7 +267,7 @@ func TestMakeDirInUnreadableParent(t *testing.T) {
 	}
 }
 
-// holderEnv names, for a child process of this test, the lock to hold.
+// holderEnv is the environment variable with the path of the lock that the test's child process must hold.
 const holderEnv = "TRIBUNE_TEST_HOLD_LOCK"
 
 func TestLockEndsWithProcess(t *testing.T) {
@@ -387,8 +388,8 @@ func TestHostNamesAndAddresses(t *testing.T) {
 func TestExpandTemplate(t *testing.T) {
 	n := host.Real().Network()
 	if got, err := n.Expand(
-		`{{ GetAllInterfaces | include "name" "^lo$" | include "type" "IPv4" | limit 1 | attr "address" }}`); err !=
-		nil || got != "127.0.0.1" {
+		`{{ GetAllInterfaces | include "name" "^lo$" | include "type" "IPv4" | limit 1 | attr "address" }}`,
+	); err != nil || got != "127.0.0.1" {
 		t.Errorf("Expand(loopback) = %q, %v; want 127.0.0.1", got, err)
 	}
 	if got, err := n.Expand(`{{ GetInterfaceIP "no-such-interface" }}`); err != nil || got != "" {

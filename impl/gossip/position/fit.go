@@ -17,7 +17,7 @@ const (
 	maxPeers = 64  // the coordinate is fitted to at most this many members
 	warmUp   = 100 // probes before the fit's first step; Vivaldi's result is its starting point
 
-	step            = .2  // fraction of each Gauss-Newton step that is applied
+	stepSize        = .2  // fraction of each Gauss-Newton step that is applied
 	damping         = .01 // Levenberg damping factor, relative to the sum of weights
 	outlierResidual = .15 // relative residual above which a probe counts less
 
@@ -27,7 +27,7 @@ const (
 	coarseMinRTT = .05
 	coarseEvery  = 4
 
-	gravity   = 150   // serf's pull to the origin
+	gravity   = 150   // serf's GravityRho: the larger it is, the weaker the pull to the origin
 	heightMin = 10e-6 // as in serf
 
 	// After this many residuals in a row with the same sign and a large median, older probes are dropped,
@@ -39,35 +39,37 @@ const (
 // damped Gauss-Newton step on the relative residuals. The loss is Cauchy's, which limits the
 // influence of paths that violate the triangle inequality, and of members with false coordinates.
 type fit struct {
-	at     [dimensions]float64
-	offset float64 // serf's height and adjustment together
-	peers  []peer
-	probes int       // number of probes so far
-	recent []float64 // relative residuals, with their signs
-	err    float64   // mean relative residual over the peers
+	vec       [dimensions]float64
+	offset    float64 // serf's height and adjustment together
+	peers     []peer
+	probes    int       // number of probes so far
+	recent    []float64 // the last relative residuals, signed; at most shiftWindow
+	meanError float64   // mean absolute relative residual over the peers
 }
 
 // peer is a probed member.
 type peer struct {
-	name   string
-	at     [dimensions]float64
-	offset float64
-	rtts   [3]float64 // the last round trips, newest first
-	count  int        // number of valid entries in rtts
-	rtt    float64    // their median
-	last   int        // value of fit.probes when it was last probed
+	name      string
+	vec       [dimensions]float64
+	offset    float64
+	rtts      [3]float64 // the last round trips, newest first
+	count     int        // number of valid entries in rtts
+	rtt       float64    // their median
+	lastProbe int        // value of fit.probes when it was last probed
 }
 
 func (f *fit) start(c *coordinate.Coordinate) {
-	copy(f.at[:], c.Vec)
+	copy(f.vec[:], c.Vec)
 	f.offset = c.Height + c.Adjustment
 }
 
 // coordinate converts the fit to serf's format. It splits the offset into a height and an adjustment,
 // since a height cannot be negative.
-func (f *fit) coordinate(err float64) *coordinate.Coordinate {
+func (f *fit) coordinate(estimatedError float64) *coordinate.Coordinate {
 	height := max(f.offset, heightMin)
-	return &coordinate.Coordinate{Vec: slices.Clone(f.at[:]), Error: err, Height: height, Adjustment: f.offset - height}
+	return &coordinate.Coordinate{
+		Vec: slices.Clone(f.vec[:]), Error: estimatedError, Height: height, Adjustment: f.offset - height,
+	}
 }
 
 func (f *fit) distance(to *coordinate.Coordinate) float64 {
@@ -90,16 +92,16 @@ func (f *fit) addProbe(name string, c *coordinate.Coordinate, rtt float64) {
 	default:
 		i = 0
 		for k := range f.peers {
-			if f.peers[k].last < f.peers[i].last {
+			if f.peers[k].lastProbe < f.peers[i].lastProbe {
 				i = k
 			}
 		}
 		f.peers[i] = peer{name: name}
 	}
 	p := &f.peers[i]
-	copy(p.at[:], c.Vec)
+	copy(p.vec[:], c.Vec)
 	p.offset = c.Height + c.Adjustment
-	p.last = f.probes
+	p.lastProbe = f.probes
 	copy(p.rtts[1:], p.rtts[:])
 	p.rtts[0] = rtt
 	p.count = min(p.count+1, len(p.rtts))
@@ -122,11 +124,11 @@ func (f *fit) detectShift(residual float64) {
 	}
 	sorted := slices.Sorted(slices.Values(f.recent))
 	mixed := sorted[0] < 0 && sorted[shiftWindow-1] > 0
-	if mixed || math.Abs(sorted[shiftWindow/2]) < max(.05, 1.5*f.err) {
+	if mixed || math.Abs(sorted[shiftWindow/2]) < max(.05, 1.5*f.meanError) {
 		return
 	}
 	f.recent = f.recent[:0]
-	f.peers = slices.DeleteFunc(f.peers, func(p peer) bool { return p.last+shiftWindow <= f.probes })
+	f.peers = slices.DeleteFunc(f.peers, func(p peer) bool { return p.lastProbe+shiftWindow <= f.probes })
 	for i := range f.peers {
 		f.peers[i].count = 1
 		f.peers[i].rtt = f.peers[i].rtts[0]
@@ -147,20 +149,20 @@ func (f *fit) improve() {
 	var weights, errSum float64
 	for i := range f.peers {
 		p := &f.peers[i]
-		slope, length := f.slope(p)
+		gradient, length := f.gradient(p)
 		residual := p.rtt - f.offset - p.offset - length
 		scale := max(p.rtt, floor)
 		weight := 1 / (scale*scale*outlierResidual*outlierResidual + residual*residual)
 		weights += weight
 		errSum += min(math.Abs(residual)/p.rtt, errorMax)
 		for x := range unknowns {
-			b[x] += weight * slope[x] * residual
+			b[x] += weight * gradient[x] * residual
 			for y := x; y < unknowns; y++ {
-				a[x*unknowns+y] += weight * slope[x] * slope[y]
+				a[x*unknowns+y] += weight * gradient[x] * gradient[y]
 			}
 		}
 	}
-	f.err = errSum / float64(len(f.peers))
+	f.meanError = errSum / float64(len(f.peers))
 	for x := range unknowns {
 		a[x*unknowns+x] += damping * weights
 	}
@@ -168,31 +170,31 @@ func (f *fit) improve() {
 		return
 	}
 	square := 0.0
-	for x := range f.at {
-		f.at[x] += step * b[x]
-		square += f.at[x] * f.at[x]
+	for x := range f.vec {
+		f.vec[x] += stepSize * b[x]
+		square += f.vec[x] * f.vec[x]
 	}
 	pull := min(math.Sqrt(square)/(gravity*gravity), .1)
-	for x := range f.at {
-		f.at[x] *= 1 - pull
+	for x := range f.vec {
+		f.vec[x] *= 1 - pull
 	}
-	f.offset += step * b[dimensions]
+	f.offset += stepSize * b[dimensions]
 }
 
-// slope returns the derivative of the distance to a peer with respect to this member's coordinate; length is the part
-// of the distance without offsets.
-func (f *fit) slope(p *peer) (slope [unknowns]float64, length float64) {
-	slope[dimensions] = 1
-	for x := range f.at {
-		slope[x] = f.at[x] - p.at[x]
-		length += slope[x] * slope[x]
+// gradient returns the derivative of the distance to a peer with respect to this member's coordinate; length is
+// the part of the distance without offsets.
+func (f *fit) gradient(p *peer) (gradient [unknowns]float64, length float64) {
+	gradient[dimensions] = 1
+	for x := range f.vec {
+		gradient[x] = f.vec[x] - p.vec[x]
+		length += gradient[x] * gradient[x]
 	}
 	length = math.Sqrt(length)
-	for x := range f.at {
+	for x := range f.vec {
 		// At the same point there is no direction, so only the offset can change.
-		slope[x] /= max(length, shortestRTT)
+		gradient[x] /= max(length, shortestRTT)
 	}
-	return slope, length
+	return gradient, length
 }
 
 // solve replaces b by the solution of a x = b. a is symmetric, and only its upper triangle is read.

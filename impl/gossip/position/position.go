@@ -3,9 +3,9 @@
 //
 // A Client runs two estimators on the same probes. Vivaldi (F. Dabek et al., 2004), as
 // serf implements it, corrects the coordinate a little after each probe. The fit (fit.go)
-// solves for the coordinate that explains the last 64 members probed. The fit is more
-// accurate on the Internet, Vivaldi in clusters with a few sites of many members. The
-// member's own coordinate is the one that predicted its recent probes better.
+// solves for the coordinate that best matches the round trips to the last 64 members probed.
+// The fit is more accurate on the Internet, Vivaldi in clusters with a few sites of many members.
+// The member's own coordinate is the one that predicted its recent probes better.
 //
 // A member advertises Vivaldi's coordinate, and the fit's while that is in use (Advertisement). Vivaldi uses only
 // Vivaldi's coordinates, as in a cluster of unmodified serf members. Fitted coordinates would disturb serf's
@@ -27,8 +27,8 @@ import (
 const (
 	// maxDistance is the greatest plausible distance from the origin, in seconds.
 	maxDistance = 10
-	// maxProbeError bounds Vivaldi's overestimate of one probe, in seconds (or the round trip does, if longer).
-	// This limits the harm by a member with a false coordinate.
+	// maxProbeError caps the overestimate, in seconds, that Vivaldi corrects after one probe; if the round trip is
+	// longer, that is the cap. This limits the influence of a member with a false coordinate.
 	maxProbeError = 1
 	// shortestRTT is the lower bound on a round trip, in seconds, since a coarse clock may measure 0.
 	shortestRTT = 1e-6
@@ -54,11 +54,11 @@ type Advertisement struct {
 }
 
 // best returns the more accurate coordinate.
-func (t *Advertisement) best() *coordinate.Coordinate {
-	if t.Fitted != nil {
-		return t.Fitted
+func (a *Advertisement) best() *coordinate.Coordinate {
+	if a.Fitted != nil {
+		return a.Fitted
 	}
-	return &t.Coordinate
+	return &a.Coordinate
 }
 
 // Client estimates the coordinate of one member.
@@ -67,7 +67,7 @@ type Client struct {
 	vivaldi *coordinate.Client
 	fit     fit
 	fitted  bool // the fit's coordinate is in use
-	seen    int  // number of probes so far
+	probes  int  // number of accepted probes so far
 	// Relative errors of the last predictions, oldest first.
 	vivaldiErrors, fitErrors []float64
 }
@@ -97,11 +97,11 @@ func (c *Client) Advertisement() Advertisement {
 }
 
 func (c *Client) advertised() Advertisement {
-	t := Advertisement{Coordinate: *c.vivaldi.GetCoordinate()}
+	a := Advertisement{Coordinate: *c.vivaldi.GetCoordinate()}
 	if c.fitted {
-		t.Fitted = c.fit.coordinate(t.Error)
+		a.Fitted = c.fit.coordinate(a.Error)
 	}
-	return t
+	return a
 }
 
 // Fitted reports whether the coordinate is the fit's, not Vivaldi's.
@@ -131,29 +131,29 @@ func (c *Client) Update(name string, advertised Advertisement, rtt time.Duration
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t := max(rtt.Seconds(), shortestRTT)
+	seconds := max(rtt.Seconds(), shortestRTT)
 	local := c.vivaldi.GetCoordinate()
 	if !local.IsCompatibleWith(&advertised.Coordinate) || !local.IsCompatibleWith(other) {
 		return errors.New("dimensions aren't compatible")
 	}
 	expected := local.DistanceTo(&advertised.Coordinate).Seconds()
 	bounded := rtt
-	if limit := max(t, maxProbeError); expected-t > limit {
+	if limit := max(seconds, maxProbeError); expected-seconds > limit {
 		bounded = time.Duration((expected - limit) * float64(time.Second))
 	}
 	if _, err := c.vivaldi.Update(name, &advertised.Coordinate, bounded); err != nil {
 		return err
 	}
-	c.seen++
-	if c.seen > warmUp {
-		c.vivaldiErrors = appendWindow(c.vivaldiErrors, math.Abs(local.DistanceTo(other).Seconds()-t)/t)
-		c.fitErrors = appendWindow(c.fitErrors, math.Abs(c.fit.distance(other)-t)/t)
+	c.probes++
+	if c.probes > warmUp {
+		c.vivaldiErrors = appendWindow(c.vivaldiErrors, math.Abs(local.DistanceTo(other).Seconds()-seconds)/seconds)
+		c.fitErrors = appendWindow(c.fitErrors, math.Abs(c.fit.distance(other)-seconds)/seconds)
 	}
-	c.fit.addProbe(name, other, t)
+	c.fit.addProbe(name, other, seconds)
 	switch {
-	case c.seen == warmUp:
+	case c.probes == warmUp:
 		c.fit.start(c.vivaldi.GetCoordinate())
-	case c.seen > warmUp:
+	case c.probes > warmUp:
 		c.fit.improve()
 		c.choose()
 	}
@@ -162,7 +162,7 @@ func (c *Client) Update(name string, advertised Advertisement, rtt time.Duration
 
 // choose compares the estimators by their median errors.
 func (c *Client) choose() {
-	if len(c.fitErrors) < minCompared || c.seen%compareEvery != 0 {
+	if len(c.fitErrors) < minCompared || c.probes%compareEvery != 0 {
 		return
 	}
 	fit, vivaldi := median(c.fitErrors), median(c.vivaldiErrors)

@@ -15,23 +15,23 @@ import (
 	"tribune/impl/gossip/position"
 )
 
-// estimator is serf's client or ours.
+// estimator is serf's client or a position.Client.
 type estimator interface {
 	Coordinate() *coordinate.Coordinate
 	Advertisement() position.Advertisement
 	Update(name string, other position.Advertisement, rtt time.Duration) error
 }
 
-// stock adapts serf's unmodified client to estimator.
-type stock struct{ *coordinate.Client }
+// serfClient adapts serf's unmodified client to estimator.
+type serfClient struct{ *coordinate.Client }
 
-func (s stock) Coordinate() *coordinate.Coordinate { return s.GetCoordinate() }
+func (s serfClient) Coordinate() *coordinate.Coordinate { return s.GetCoordinate() }
 
-func (s stock) Advertisement() position.Advertisement {
+func (s serfClient) Advertisement() position.Advertisement {
 	return position.Advertisement{Coordinate: *s.GetCoordinate()}
 }
 
-func (s stock) Update(name string, other position.Advertisement, rtt time.Duration) error {
+func (s serfClient) Update(name string, other position.Advertisement, rtt time.Duration) error {
 	_, err := s.Client.Update(name, &other.Coordinate, rtt)
 	return err
 }
@@ -49,14 +49,14 @@ func newSerfClient(t *testing.T) estimator {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return stock{c}
+	return serfClient{c}
 }
 
 // network is a table of round-trip times in seconds.
 type network [][]float64
 
 // internet places members at random points on a sphere with a radius of 100 ms, each with an access delay.
-// A fifth of the pairs take a detour: their round trip is up to twice as long as their positions imply.
+// A fifth of the pairs have an indirect route: their round trip is up to twice as long as their positions imply.
 func internet(n int) network {
 	r := rand.New(rand.NewPCG(1, 2))
 	type point struct{ x, y, z, access float64 }
@@ -113,8 +113,8 @@ func (n network) probe(all []estimator, cycles int, advertised func(member int) 
 	}
 }
 
-// median returns the median relative error over the pairs of chosen members.
-func (n network) median(all []estimator, chosen func(i int) bool) float64 {
+// medianError returns the median relative error over the pairs of chosen members.
+func (n network) medianError(all []estimator, chosen func(i int) bool) float64 {
 	var errs []float64
 	for i := range all {
 		for j := range i {
@@ -133,44 +133,44 @@ func anyMember(int) bool { return true }
 func TestErrorAgainstSerf(t *testing.T) {
 	const n, cycles = 60, 600
 	for _, c := range []struct {
-		name   string
-		truth  network
-		share  int     // every share-th member is ours
-		better float64 // the error must stay below serf's times this factor, plus slack
-		slack  float64
+		name     string
+		truth    network
+		stride   int     // every stride-th member is a position.Client
+		maxRatio float64 // the error must stay below serf's times this factor, plus slack
+		slack    float64
 	}{
 		{"internet", internet(n), 1, .7, 0},
 		{"internet, mixed", internet(n), 2, 1, 0},
 		{"three sites", sites(n), 1, 1, .002},
 		{"three sites, mixed", sites(n), 2, 1, .002},
 	} {
-		var all, old []estimator
+		var all, serfOnly []estimator
 		for i := range n {
-			old = append(old, newSerfClient(t))
-			if i%c.share == 0 {
+			serfOnly = append(serfOnly, newSerfClient(t))
+			if i%c.stride == 0 {
 				all = append(all, newClient(t))
 			} else {
 				all = append(all, newSerfClient(t))
 			}
 		}
-		c.truth.probe(old, cycles, func(i int) position.Advertisement { return old[i].Advertisement() })
+		c.truth.probe(serfOnly, cycles, func(i int) position.Advertisement { return serfOnly[i].Advertisement() })
 		c.truth.probe(all, cycles, func(i int) position.Advertisement { return all[i].Advertisement() })
-		before := c.truth.median(old, anyMember)
-		now := c.truth.median(all, anyMember)
-		t.Logf("%s: serf %.4f, ours %.4f", c.name, before, now)
-		if c.share > 1 {
-			// Our members must not affect serf's members, apart from random noise.
-			isSerf := func(i int) bool { return i%c.share != 0 }
-			before, now := c.truth.median(old, isSerf), c.truth.median(all, isSerf)
-			t.Logf("%s, among serf's members: %.4f, then %.4f", c.name, before, now)
-			if now > before*1.2+c.slack {
+		baseline := c.truth.medianError(serfOnly, anyMember)
+		got := c.truth.medianError(all, anyMember)
+		t.Logf("%s: serf %.4f, ours %.4f", c.name, baseline, got)
+		if c.stride > 1 {
+			// Our members must not raise the error among serf's members by more than random noise: 20%, plus slack.
+			isSerf := func(i int) bool { return i%c.stride != 0 }
+			baseline, got := c.truth.medianError(serfOnly, isSerf), c.truth.medianError(all, isSerf)
+			t.Logf("%s, among serf's members: %.4f, then %.4f", c.name, baseline, got)
+			if got > baseline*1.2+c.slack {
 				t.Errorf("%s: median error among serf's members = %.4f, want at most %.4f (%.4f without our members)",
-					c.name, now, before*1.2+c.slack, before)
+					c.name, got, baseline*1.2+c.slack, baseline)
 			}
 		}
-		if now > before*c.better+c.slack {
+		if got > baseline*c.maxRatio+c.slack {
 			t.Errorf("%s: median error = %.4f, want at most %.4f (serf's is %.4f)",
-				c.name, now, before*c.better+c.slack, before)
+				c.name, got, baseline*c.maxRatio+c.slack, baseline)
 		}
 	}
 }
@@ -195,7 +195,7 @@ func TestFalseCoordinates(t *testing.T) {
 		}
 		return c
 	})
-	if e := truth.median(all, honest); e > .2 {
+	if e := truth.medianError(all, honest); e > .2 {
 		t.Errorf("median error among the honest members = %.3f, want at most 0.2", e)
 	}
 }
@@ -214,14 +214,14 @@ func TestUpdateRejectsInvalidInput(t *testing.T) {
 	}{
 		{"not a number", changed(func(c *coordinate.Coordinate) { c.Vec[0] = math.NaN() }), time.Millisecond},
 		{"infinite", changed(func(c *coordinate.Coordinate) { c.Height = math.Inf(1) }), time.Millisecond},
-		{"far", changed(func(c *coordinate.Coordinate) { c.Height = 100 }), time.Millisecond},
+		{"too far", changed(func(c *coordinate.Coordinate) { c.Height = 100 }), time.Millisecond},
 		{"two dimensions", changed(func(c *coordinate.Coordinate) { c.Vec = c.Vec[:2] }), time.Millisecond},
-		{"negative", good, -1},
-		{"long", good, 11 * time.Second},
+		{"negative RTT", good, -1},
+		{"RTT too long", good, 11 * time.Second},
 	} {
 		e := newClient(t)
 		if e.Update("x", position.Advertisement{Coordinate: *c.other}, c.rtt) == nil {
-			t.Errorf("Update() with %s = nil, want an error", c.name)
+			t.Errorf("%s: Update() = nil, want an error", c.name)
 		}
 		if got := e.Coordinate(); !slices.Equal(got.Vec, good.Vec) {
 			t.Errorf("%s: Coordinate() = %v, want it unchanged", c.name, got)
@@ -229,7 +229,7 @@ func TestUpdateRejectsInvalidInput(t *testing.T) {
 	}
 }
 
-// TestStepChange adds 50 ms to the paths of one member.
+// TestStepChange adds 50 ms to all round trips of one member, whose coordinate must then converge again.
 func TestStepChange(t *testing.T) {
 	const n = 40
 	truth := internet(n)
@@ -237,7 +237,7 @@ func TestStepChange(t *testing.T) {
 	for range n {
 		all = append(all, newClient(t))
 	}
-	at := func(i int) *coordinate.Coordinate { return all[i].Coordinate() }
+	coord := func(i int) *coordinate.Coordinate { return all[i].Coordinate() }
 	advertised := func(i int) position.Advertisement { return all[i].Advertisement() }
 	truth.probe(all, 400, advertised)
 	for i := 1; i < n; i++ {
@@ -245,16 +245,16 @@ func TestStepChange(t *testing.T) {
 		truth[i][0] += .05
 	}
 	truth.probe(all, 60, advertised)
-	sum := 0.0
+	mean := 0.0
 	for i := 1; i < n; i++ {
-		sum += math.Abs(at(0).DistanceTo(at(i)).Seconds()-truth[0][i]) / truth[0][i] / (n - 1)
+		mean += math.Abs(coord(0).DistanceTo(coord(i)).Seconds()-truth[0][i]) / truth[0][i] / (n - 1)
 	}
-	if sum > .2 {
-		t.Errorf("mean error 60 probes after the change = %.3f, want at most 0.2", sum)
+	if mean > .2 {
+		t.Errorf("mean error 60 cycles after the change = %.3f, want at most 0.2", mean)
 	}
 }
 
-// TestWireFormat exchanges coordinates with serf's format.
+// TestWireFormat checks that serf can decode an Advertisement, and that serf's coordinate decodes as one.
 func TestWireFormat(t *testing.T) {
 	c := newClient(t).Coordinate()
 	c.Vec[0], c.Error, c.Height, c.Adjustment = .1, .2, .3, .4
@@ -274,7 +274,7 @@ func TestWireFormat(t *testing.T) {
 		var serfCoord coordinate.Coordinate
 		roundTrip(advertised, &serfCoord)
 		if !reflect.DeepEqual(serfCoord, *c) {
-			t.Errorf("serf reads %+v, want %+v", serfCoord, *c)
+			t.Errorf("Advertisement decoded by serf = %+v, want %+v", serfCoord, *c)
 		}
 		var decoded position.Advertisement
 		roundTrip(advertised, &decoded)

@@ -11,33 +11,33 @@ import (
 // With a packet loss of 30 %, only half of the probes are acknowledged in time, and the failure detector
 // begins to have false positives (`simctl evaluate detection`).
 const (
-	reachPeriod = time.Minute
+	ackPeriod   = time.Minute
 	minAckRatio = .5
-	// reachPeriods is the number of bad periods in a row before the warning. One is not enough, since
-	// probes of crashed members also go unacknowledged until those are declared failed.
-	reachPeriods = 2
+	// lowAckPeriods is the number of consecutive periods below minAckRatio before the warning. One is not enough,
+	// since probes of crashed members also go unacknowledged until those are declared failed.
+	lowAckPeriods = 2
 )
 
-// watchReach warns if so few probes are acknowledged that healthy members may be declared failed.
+// watchAckRatio warns if so few probes are acknowledged that healthy members may be declared failed.
 // interval is the time between two probes.
-func (p *Pool) watchReach(ctx context.Context, interval time.Duration) {
-	ticker := time.NewTicker(reachPeriod)
+func (p *Pool) watchAckRatio(ctx context.Context, interval time.Duration) {
+	ticker := time.NewTicker(ackPeriod)
 	defer ticker.Stop()
-	bad := 0
+	lowPeriods := 0
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		}
-		share := float64(p.acked.Swap(0)) * float64(interval) / float64(reachPeriod)
-		if share >= minAckRatio || p.alone() {
-			bad = 0
+		ratio := float64(p.acked.Swap(0)) * float64(interval) / float64(ackPeriod)
+		if ratio >= minAckRatio || p.alone() {
+			lowPeriods = 0
 			continue
 		}
-		if bad++; bad == reachPeriods {
+		if lowPeriods++; lowPeriods == lowAckPeriods {
 			p.log.Warn("few gossip probes are acknowledged in time, so healthy members may be declared failed: "+
-				"look for packet loss, an overloaded machine or very high latency", "acknowledged", share)
+				"look for packet loss, an overloaded machine or very high latency", "acknowledged", ratio)
 		}
 	}
 }

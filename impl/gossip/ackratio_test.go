@@ -20,21 +20,21 @@ func TestWarnsOfUnacknowledgedProbes(t *testing.T) {
 		members int
 		loss    float64
 		warns   bool
-	}{{"alone", 1, 0, false}, {"good", 4, 0, false}, {"some loss", 4, .1, false}, {"much loss", 4, .5, true}} {
+	}{{"alone", 1, 0, false}, {"no loss", 4, 0, false}, {"low loss", 4, .1, false}, {"high loss", 4, .5, true}} {
 		t.Run(c.name, func(t *testing.T) {
 			lab.Test(t, func(t *testing.T, l *lab.Lab) {
 				var logged bytes.Buffer // the first member's log
 				var pools []*gossip.Pool
 				l.Net().Add(simnet.Lose("loss", simnet.Of(simnet.UDP, nil), netmodel.Bernoulli(c.loss)))
 				for i := 1; i <= c.members; i++ {
-					at := netip.AddrPortFrom(addr(i), 8301)
+					addrPort := netip.AddrPortFrom(addr(i), 8301)
 					l.Machine(name(i), addr(i).String()).Enter()
 					log := slog.New(slog.DiscardHandler)
 					if i == 1 {
 						log = slog.New(slog.NewTextHandler(&logged, nil))
 					}
 					p, err := gossip.Start(t.Context(), gossip.Config{
-						Name: name(i), Bind: at.String(), Advertise: at, Logger: log,
+						Name: name(i), Bind: addrPort.String(), Advertise: addrPort, Logger: log,
 					})
 					if err != nil {
 						t.Fatal(err)
@@ -54,7 +54,8 @@ func TestWarnsOfUnacknowledgedProbes(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 				if got := strings.Contains(logged.String(), "few gossip probes"); got != c.warns {
-					t.Errorf("log has the warning about unanswered probes = %t, want %t\n%s", got, c.warns, logged.String())
+					t.Errorf("warning about unacknowledged probes logged = %t, want %t\n%s",
+						got, c.warns, logged.String())
 				}
 			})
 		})
