@@ -206,6 +206,12 @@ func TestIsolatedLeaderRefusesRenewalsAndLocks(t *testing.T) {
 				w.Errorf("KVApply(lock) on the old leader = %t, want an error", resp.OK)
 			}
 		})
+		wg.Go(func() {
+			lock := &api.TxnKVOp{Verb: api.TxnLock, Key: "k", Session: second}
+			if resp, err := w.server(old).TxnApply(w.Context(), api.TxnRequest{Ops: []api.TxnOp{{KV: lock}}}); err == nil {
+				w.Errorf("TxnApply(lock) on the old leader = %+v, want an error", resp)
+			}
+		})
 		wg.Wait()
 	})
 }

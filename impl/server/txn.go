@@ -34,7 +34,9 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if r.AsOf, err = session.Index(s.fsm.Store().Read()); err != nil {
 		return api.TxnResponse{}, err
 	}
-	if refused := s.validateTxn(r.Ops); len(refused) > 0 {
+	if refused, delayed := s.validateTxn(r.Ops); delayed {
+		return api.TxnResponse{Errors: refused}, s.confirm(ctx, c.ended) // the delay may have ended on a newer leader
+	} else if len(refused) > 0 {
 		return api.TxnResponse{Errors: refused}, nil
 	}
 	_, response, err := s.commitAs(ctx, c, fsm.TxnType, &r)
@@ -51,9 +53,9 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	return resp, nil
 }
 
-// validateTxn returns the errors of operations that the leader can detect before it replicates them.
-func (s *Server) validateTxn(ops []api.TxnOp) []api.TxnError {
-	var refused []api.TxnError
+// validateTxn returns the errors of operations that the leader can detect before it replicates them, and
+// reports whether a lock-delay is among their causes.
+func (s *Server) validateTxn(ops []api.TxnOp) (refused []api.TxnError, delayed bool) {
 	isSet := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	for i, op := range ops {
 		reason := ""
@@ -61,7 +63,7 @@ func (s *Server) validateTxn(ops []api.TxnOp) []api.TxnError {
 		case op.KV != nil && op.KV.Key == "" && op.KV.Verb != api.TxnDeleteTree && op.KV.Verb != api.TxnGetTree:
 			reason = "Must provide key"
 		case op.KV != nil && op.KV.Verb == api.TxnLock && s.lockDelays.active(op.KV.Key):
-			reason = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key)
+			reason, delayed = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key), true
 		case op.Node != nil && op.Node.Node.Node == "" && !op.Reads():
 			reason = "Must provide node"
 		case op.Node != nil && !op.Reads() && checkNodeID(op.Node.Node.ID) != nil:
@@ -77,7 +79,7 @@ func (s *Server) validateTxn(ops []api.TxnOp) []api.TxnError {
 			refused = append(refused, api.TxnError{OpIndex: i, What: reason})
 		}
 	}
-	return refused
+	return refused, delayed
 }
 
 // txnRead serves a read-only transaction from a single state.

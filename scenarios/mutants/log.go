@@ -42,8 +42,8 @@ func uncheckedLog() Mutant {
 			Name: "unchecked-log-batch",
 			Why:  "a corrupted segment is opened",
 			File: "tribune/impl/consensus/segments.go",
-			Old:  "return found, crc32.Checksum(b[start:at], castagnoli()) == uint32(size)",
-			New:  "return found, crc32.Checksum(b[start:at], castagnoli()) == uint32(size) || size != 0",
+			Old:  "return found, crc32.Checksum(b[start:offset], castagnoli()) == uint32(size)",
+			New:  "return found, crc32.Checksum(b[start:offset], castagnoli()) == uint32(size) || size != 0",
 		}},
 	}
 }

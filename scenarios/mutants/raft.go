@@ -188,8 +188,8 @@ func overtakenSnapshot() Mutant {
 			Name: "overtaken-snapshot",
 			Why:  "the server assumes that its log ends with its own snapshot, and refuses the leader's entries",
 			File: "tribune/impl/consensus/state.go",
-			Old:  "	return &localSnapshot{FSMSnapshot: from}, nil\n",
-			New:  "	return from, nil\n",
+			Old:  "	return &localSnapshot{FSMSnapshot: snapshot}, nil\n",
+			New:  "	return snapshot, nil\n",
 		}},
 	}
 }

@@ -54,7 +54,7 @@ func wanMutants() []Mutant {
 		mutant("failover-waits", "wan-failover.yaml",
 			"a prepared query waits for a silent datacenter although a later one has answered", overlay.Patch{
 				File: "tribune/impl/internal/wan/failover.go",
-				Old:  "			skipSilent = true\n",
+				Old:  "			skipUnresponsive = true\n",
 				New:  "",
 			}),
 	}
