@@ -139,7 +139,7 @@ func (a *auditor) auditRegistrationRights() {
 	tokens := map[string]string{} // by the name of the only resource that each may write
 	for _, t := range []struct{ resource, name string }{{"service", "red"}, {"service", "blue"}, {"node", auditedAgent}} {
 		policy := a.newPolicy("write-"+t.name, fmt.Sprintf(`%s %q { policy = "write" }`, t.resource, t.name))
-		tokens[t.name] = decoded[api.ACLToken](a, a.put("s1", "/v1/acl/token", api.ACLToken{Policies: policy})).SecretID
+		tokens[t.name] = decode[api.ACLToken](a, a.put("s1", "/v1/acl/token", api.ACLToken{Policies: policy})).SecretID
 	}
 	service := func(id, name, checkID string) api.AgentServiceRegistration {
 		return api.AgentServiceRegistration{ID: id, Name: name, Check: &api.AgentServiceCheck{CheckID: checkID, TTL: endlessTTL}}
@@ -220,7 +220,7 @@ func (a *auditor) auditAnonymousToken() {
 	policy := a.newPolicy("public", `key "audit/public" { policy = "read" } agent_prefix "" { policy = "read" }`)
 	a.put("s1", "/v1/acl/token/"+anonymous, api.ACLToken{Policies: policy})
 	list := a.expect(http.StatusOK, auditedAgent, "GET /v1/kv/audit/?keys", nil)
-	a.equal("keys that the anonymous token sees", decoded[[]string](a, list), []string{"audit/public"})
+	a.equal("keys that the anonymous token sees", decode[[]string](a, list), []string{"audit/public"})
 	a.equal("header for filtered results", list.header.Get("X-Consul-Results-Filtered-By-ACLs"), "")
 	a.expect(http.StatusForbidden, auditedAgent, "PUT /v1/kv/audit/public", "3")
 	a.within(cluster.TokenTTL+2*time.Second, "the agent knows the anonymous token's policy", func() bool {

@@ -18,7 +18,7 @@ var eventFiltersAudit = Audit{
 func auditEventFilters(a *auditor) {
 	a.put(auditedAgent, "/v1/agent/service/register", api.AgentServiceRegistration{Name: "db", Tags: []string{"x", "main"}})
 	a.put(auditedAgent, "/v1/agent/service/register", api.AgentServiceRegistration{Name: "cache", Tags: []string{"spare"}})
-	members, only := a.Plan.MemberNames(), []string{auditedAgent}
+	members, auditedOnly := a.Plan.MemberNames(), []string{auditedAgent}
 	want := map[string][]string{} // payloads, by agent
 	for _, c := range []struct {
 		filter   string
@@ -29,11 +29,11 @@ func auditEventFilters(a *auditor) {
 		{"service=^db$&tag=spare", nil}, // the tag of another service
 		{"service=^db$&node=^s", nil},
 		{"node=^s", a.Plan.ServerNames()},
-		{"node=^a1$", only},
+		{"node=^a1$", auditedOnly},
 		{"service=^web", a.Plan.AgentNames()},
-		{"service=^d", only},
-		{"service=.&tag=^mai", only},
-		{"node=^a&service=cache&tag=spare", only},
+		{"service=^d", auditedOnly},
+		{"service=.&tag=^mai", auditedOnly},
+		{"node=^a&service=cache&tag=spare", auditedOnly},
 		{"node=", members},
 	} {
 		a.put(oneOf(a, members...), "/v1/event/fire/filtered?"+c.filter, c.filter)
@@ -74,7 +74,7 @@ func (a *auditor) auditEventList(agent string) {
 	fire("first")
 	a.sleep(pause)
 	list := a.expect(http.StatusOK, agent, "GET /v1/event/list?name=first", nil)
-	first := decoded[[]api.UserEvent](a, list)
+	first := decode[[]api.UserEvent](a, list)
 	if len(first) != 1 {
 		a.failf("%s lists %d events of a name that was fired once", agent, len(first))
 		return

@@ -42,7 +42,7 @@ func auditSessions(a *auditor) {
 }
 
 func (a *auditor) newSession(fields map[string]string) string {
-	return decoded[struct{ ID string }](a, a.put("s1", "/v1/session/create", fields)).ID
+	return decode[struct{ ID string }](a, a.put("s1", "/v1/session/create", fields)).ID
 }
 
 var tombstonesAudit = Audit{
@@ -53,9 +53,9 @@ var tombstonesAudit = Audit{
 
 func auditTombstones(a *auditor) {
 	const (
-		kept     = 15 * time.Minute
-		interval = 30 * time.Second // tombstone GC period; one pass records a deletion, a later one reaps it
-		prefix   = "audit/"
+		retention = 15 * time.Minute
+		interval  = 30 * time.Second // tombstone GC period; one pass records a deletion, a later one reaps it
+		prefix    = "audit/"
 	)
 	index := func() uint64 {
 		header := a.expect(http.StatusNotFound, "s1", "GET /v1/kv/"+prefix+"old?recurse", nil).header
@@ -74,12 +74,12 @@ func auditTombstones(a *auditor) {
 	a.sleep(3 * interval)
 	remove("recent")
 
-	a.sleep(start + kept - time.Second - a.World.Now())
+	a.sleep(start + retention - time.Second - a.World.Now())
 	a.expectTombstones(prefix, "old", "recent")
 	a.sleep(2*interval + 3*time.Second)
 	a.expectTombstones(prefix, "recent")
-	if now := index(); now < deleted {
-		a.failf("the index of a prefix went from %d to %d when its tombstone was removed", deleted, now)
+	if current := index(); current < deleted {
+		a.failf("the index of a prefix went from %d to %d when its tombstone was removed", deleted, current)
 	}
 }
 
@@ -101,13 +101,13 @@ func (a *auditor) expectTombstones(prefix string, want ...string) {
 		}
 		return keys
 	}
-	var deleted, freed []string
+	var deleted, lostLocks []string
 	for _, t := range state.KV.Tombstones {
 		deleted = appendIfUnderPrefix(deleted, t.Key)
 	}
 	for _, l := range state.KV.Freed {
-		freed = appendIfUnderPrefix(freed, l.Key)
+		lostLocks = appendIfUnderPrefix(lostLocks, l.Key)
 	}
 	a.equal("tombstones", deleted, want)
-	a.equal("lost locks", freed, want)
+	a.equal("lost locks", lostLocks, want)
 }

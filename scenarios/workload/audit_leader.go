@@ -45,13 +45,13 @@ func auditMembers(a *auditor) {
 
 	// Only s1 needs the next repair, so the leader must not register the other servers again.
 	a.put("s1", "/v1/catalog/deregister", api.CatalogDeregistration{Node: "s1", CheckID: "serfHealth"})
-	since := len(a.monitor.Entries())
+	logStart := len(a.monitor.Entries())
 	a.within(resyncLimit, "the leader repaired serfHealth", func() bool {
 		return a.catalogCheck("s1", "serfHealth").Status == api.HealthPassing
 	})
 	a.sleep(time.Second)
 	log := a.monitor.Entries() // an identical registration changes no index, so only the log shows it
-	for _, e := range log[min(since, len(log)):] {
+	for _, e := range log[min(logStart, len(log)):] {
 		if e.Command && fsm.Type(e.Data[0]) == fsm.RegisterType && slices.Contains(servers[1:], nodeOfCommand(e.Data)) {
 			a.failf("%s was registered again although nothing had changed", nodeOfCommand(e.Data))
 		}
@@ -124,7 +124,7 @@ func auditAbsentNodes(a *auditor) {
 	// A blocking query sees the first failure at once; await would poll too late.
 	for index := "0"; a.err == nil; {
 		r := a.expect(http.StatusOK, "s1", "GET /v1/health/node/"+prefix+"00?wait=5s&index="+index, nil)
-		if decoded[api.HealthChecks](a, r).AggregatedStatus() == api.HealthCritical {
+		if decode[api.HealthChecks](a, r).AggregatedStatus() == api.HealthCritical {
 			break
 		}
 		if a.World.Now()-start > resyncLimit+absence {
@@ -132,8 +132,8 @@ func auditAbsentNodes(a *auditor) {
 		}
 		index = r.header.Get("X-Consul-Index")
 	}
-	if after := a.World.Now() - start; after < absence {
-		a.failf("an absent node failed after %v, want at least %v", after, absence)
+	if elapsed := a.World.Now() - start; elapsed < absence {
+		a.failf("an absent node failed after %v, want at least %v", elapsed, absence)
 	}
 	a.put("s1", "/v1/txn", deletions)
 	a.sleep(5 * time.Second)

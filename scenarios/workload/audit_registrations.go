@@ -103,14 +103,14 @@ func (r *registry) addService() {
 		Port: oneOf(a, 1, 2), Tags: oneOf(a, nil, []string{"a"}), Meta: oneOf(a, nil, map[string]string{"k": "v"}),
 		Weights: oneOf(a, nil, &api.AgentWeights{Passing: 3, Warning: 2}),
 	}
-	named := map[string]bool{api.ServiceMaintPrefix + d.ID: true}
+	keep := map[string]bool{api.ServiceMaintPrefix + d.ID: true}
 	for i, n := 0, r.rng.IntN(3); i < n; i++ {
 		c := &api.AgentServiceCheck{TTL: endlessTTL, Status: oneOf(a, "", r.status()), Notes: oneOf(a, "", "note")}
 		id := "service:" + d.ID
 		if n > 1 {
 			id += fmt.Sprint(":", i+1)
 		}
-		d.Checks, named[id] = append(d.Checks, c), true
+		d.Checks, keep[id] = append(d.Checks, c), true
 		r.setCheck(id, ownedCheck{Name: "Service '" + d.Name + "' check", Notes: c.Notes, ServiceID: d.ID, Type: "ttl"},
 			c.Status)
 	}
@@ -118,7 +118,7 @@ func (r *registry) addService() {
 	r.change(true, fmt.Sprint("service/register?replace-existing-checks=", replace), d)
 	r.services[d.ID] = ownedService{d.Name, d.Address, d.Port, d.Tags, d.Meta,
 		*cmp.Or(d.Weights, &api.AgentWeights{Passing: 1, Warning: 1})}
-	r.dropChecks(func(id string, c ownedCheck) bool { return replace && c.ServiceID == d.ID && !named[id] })
+	r.dropChecks(func(id string, c ownedCheck) bool { return replace && c.ServiceID == d.ID && !keep[id] })
 }
 
 // setCheck defines a check. An existing check keeps its result.
@@ -208,19 +208,20 @@ func (r *registry) maintain(exists bool, path, id string, c ownedCheck) {
 	}
 }
 
-// reboot restarts the agent in one of three ways. Checks are then critical, unless they have had an update.
-func (r *registry) reboot(how int) {
+// reboot restarts the agent after an orderly stop (mode 0), a kill (1) or a power failure (2). Checks are then
+// critical, unless they have had an update.
+func (r *registry) reboot(mode int) {
 	const powerFailure = 2
 	r.restart(auditedAgent, []func(*sim.Node){
 		func(n *sim.Node) { r.equal("error of an orderly stop", n.Stop(stopTimeout), nil) },
 		(*sim.Node).Kill,
 		powerFailure: (*sim.Node).Crash,
-	}[how])
+	}[mode])
 	_, found := r.inAgent()
 	for _, id := range slices.Sorted(maps.Keys(r.checks)) {
 		c := r.checks[id]
 		c.checkResult = cmp.Or(r.updates[id], checkResult{Status: api.HealthCritical})
-		uncertain := how == powerFailure && c.Type == "ttl" // updates are not synced to disk
+		uncertain := mode == powerFailure && c.Type == "ttl" // updates are not synced to disk
 		if uncertain {
 			c.checkResult = found[id].checkResult
 		}
@@ -294,7 +295,7 @@ func (r *registry) compareHealth() {
 	want := checks.AggregatedStatus()
 	status := map[string]int{api.HealthPassing: http.StatusOK, api.HealthWarning: http.StatusTooManyRequests}[want]
 	response := r.expect(cmp.Or(status, http.StatusServiceUnavailable), auditedAgent, request, nil)
-	got := decoded[api.AgentServiceChecksInfo](r.auditor, response)
+	got := decode[api.AgentServiceChecksInfo](r.auditor, response)
 	r.equal("status of "+id, got.AggregatedStatus, want)
 	r.equal("number of checks of "+id, len(got.Checks), len(checks))
 }

@@ -22,9 +22,9 @@ var graceAudit = Audit{
 
 func auditGrace(a *auditor) {
 	const (
-		grace = 25 * time.Second
-		ends  = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
-		ttl   = 10 * time.Second       // TTL of the imported session
+		grace     = 25 * time.Second
+		latestEnd = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
+		ttl       = 10 * time.Second       // TTL of the imported session
 		// An absent node fails a minute after the leader's periodic check has found that it is not a member.
 		absence = time.Minute
 	)
@@ -36,8 +36,8 @@ func auditGrace(a *auditor) {
 		return func() bool { return a.try("s1", "GET /v1/kv/"+importedPrefix+key, nil).status == http.StatusNotFound }
 	}
 	a.await(start,
-		deadline{"an imported session expired", grace + ttl, ends + 2*ttl + 3*time.Second, deleted("ttl")},
-		deadline{"an imported node failed", grace + absence, ends + resyncLimit + absence, deleted("node")})
+		deadline{"an imported session expired", grace + ttl, latestEnd + 2*ttl + 3*time.Second, deleted("ttl")},
+		deadline{"an imported node failed", grace + absence, latestEnd + resyncLimit + absence, deleted("node")})
 	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+importedPrefix+"plain", nil)
 }
 
@@ -55,11 +55,11 @@ func auditRestoredLocks(a *auditor) {
 	// Sessions delete their keys, which resets LockIndex. ModifyIndex must grow nevertheless.
 	newSession := func(delay time.Duration) string {
 		request := map[string]string{"LockDelay": delay.String(), "Behavior": api.SessionBehaviorDelete}
-		return decoded[api.SessionEntry](a, a.put("s1", "/v1/session/create", request)).ID
+		return decode[api.SessionEntry](a, a.put("s1", "/v1/session/create", request)).ID
 	}
 	var fencingToken uint64
 	acquire := func(session string) bool {
-		if !decoded[bool](a, a.put("s1", path+"?acquire="+session, nil)) {
+		if !decode[bool](a, a.put("s1", path+"?acquire="+session, nil)) {
 			return false
 		}
 		for _, e := range fetch[api.KVPairs](a, "s1", path+"?consistent") {

@@ -171,7 +171,7 @@ var connectionsAudit = Audit{
 }
 
 func auditConnections(a *auditor) {
-	const limit, handshake = 100, 5 * time.Second
+	const limit, handshakeTimeout = 100, 5 * time.Second
 	a.node.Do(func() {
 		for range 2 { // closed connections must not count
 			var conns []net.Conn
@@ -186,7 +186,7 @@ func auditConnections(a *auditor) {
 			}
 			time.Sleep(time.Second)
 			a.equal("open connections beyond the limit", countOpen(conns[min(limit, len(conns)):]), 0)
-			time.Sleep(handshake - 2*time.Second)
+			time.Sleep(handshakeTimeout - 2*time.Second)
 			a.equal("open connections before the handshake timeout", countOpen(conns), limit)
 			time.Sleep(2 * time.Second)
 			a.equal("open connections after the handshake timeout", countOpen(conns), 0)

@@ -110,10 +110,10 @@ func (a *auditor) put(agent, path string, body any) auditResponse {
 
 // fetch returns the decoded result of a read that must succeed.
 func fetch[T any](a *auditor, agent, path string) T {
-	return decoded[T](a, a.expect(http.StatusOK, agent, "GET "+path, nil))
+	return decode[T](a, a.expect(http.StatusOK, agent, "GET "+path, nil))
 }
 
-func decoded[T any](a *auditor, r auditResponse) (v T) {
+func decode[T any](a *auditor, r auditResponse) (v T) {
 	if err := json.Unmarshal(r.body, &v); err != nil {
 		a.failf("decode the response %.200q: %v", r.body, err)
 	}
@@ -161,11 +161,11 @@ func (a *auditor) within(limit time.Duration, what string, happened func() bool)
 }
 
 // restart stops an agent by calling end, starts it again, and waits until it reaches the leader.
-func (a *auditor) restart(agent string, end func(*sim.Node)) {
+func (a *auditor) restart(agent string, stop func(*sim.Node)) {
 	if a.err != nil {
 		return
 	}
-	a.Down(agent, func() { end(a.World.Node(agent)) })
+	a.Down(agent, func() { stop(a.World.Node(agent)) })
 	time.Sleep(auditPoll)
 	a.resume(agent)
 }

@@ -26,7 +26,7 @@ const AuditStart = 10 * time.Second
 // require exact results and deadlines, which the other workloads cannot do during faults.
 type Audit struct {
 	Name   string
-	Checks string // what it requires of the agent
+	Checks string // the behaviour that it verifies, for descriptions
 	Needs  Requirement
 	Takes  time.Duration // upper bound on its duration
 	run    func(*auditor)
@@ -34,7 +34,7 @@ type Audit struct {
 
 // A Requirement is a condition on a scenario. Every scenario meets the zero value.
 type Requirement struct {
-	Text string
+	Text string // describes the condition, such as "client agents"
 	met  func(spec.Scenario) bool
 }
 

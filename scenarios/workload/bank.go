@@ -90,41 +90,41 @@ func bankAccounts(bank int, rng *rand.Rand) []string {
 }
 
 // iterate reads a bank and transfers money. One time in four it relies on an earlier read, which may be outdated.
-func (t *bankClient) iterate(ctx context.Context) {
-	keys := bankAccounts(t.rng.IntN(banks), t.rng)
-	_, seen := t.known[keys[0]]
-	if !seen || t.rng.IntN(4) > 0 {
-		if !t.audit(ctx, keys) {
+func (bc *bankClient) iterate(ctx context.Context) {
+	keys := bankAccounts(bc.rng.IntN(banks), bc.rng)
+	_, seen := bc.known[keys[0]]
+	if !seen || bc.rng.IntN(4) > 0 {
+		if !bc.readAccounts(ctx, keys) {
 			return
 		}
 	}
-	t.transact(ctx, t.transfer(keys))
+	bc.transact(ctx, bc.transfer(keys))
 }
 
-// audit reads all accounts of a bank in one transaction, checks their sum, and reports whether the read succeeded.
-func (t *bankClient) audit(ctx context.Context, keys []string) bool {
+// readAccounts reads a bank's accounts in one transaction, checks their sum, and reports whether the read succeeded.
+func (bc *bankClient) readAccounts(ctx context.Context, keys []string) bool {
 	var steps []linearizability.Step
 	for _, key := range keys {
 		steps = append(steps, linearizability.Step{Verb: linearizability.StepGetOrEmpty, Key: key})
 	}
-	o := t.transact(ctx, steps)
+	o := bc.transact(ctx, steps)
 	if o.Outcome != linearizability.OK || !o.Done {
 		return false
 	}
-	t.checkSum(o.Steps)
+	bc.checkSum(o.Steps)
 	return true
 }
 
 // checkSum records the accounts of a bank, and checks that their sum is 0.
-func (t *bankClient) checkSum(steps []linearizability.Step) {
+func (bc *bankClient) checkSum(steps []linearizability.Step) {
 	sum := 0
 	for _, s := range steps {
 		a := account{balance: balance(s.Seen), index: s.SeenAt}
-		t.known[s.Key] = a
+		bc.known[s.Key] = a
 		sum += a.balance
 	}
 	if sum != 0 {
-		t.World.Violate("sum of accounts", "%s read a sum of %d, want 0: %v", t.name, sum, steps)
+		bc.World.Violate("sum of accounts", "%s read a sum of %d, want 0: %v", bc.name, sum, steps)
 	}
 }
 
@@ -137,13 +137,13 @@ func balance(text string) int {
 
 // transfer returns the steps of a transfer from the first account to the second; the third is only
 // read. The preconditions vary at random, to exercise the different verbs.
-func (t *bankClient) transfer(keys []string) []linearizability.Step {
-	t.writes++
-	amount := 1 + t.rng.IntN(3)
-	from := t.put(keys[0], t.known[keys[0]].balance-amount)
-	to := t.put(keys[1], t.known[keys[1]].balance+amount)
+func (bc *bankClient) transfer(keys []string) []linearizability.Step {
+	bc.writes++
+	amount := 1 + bc.rng.IntN(3)
+	from := bc.put(keys[0], bc.known[keys[0]].balance-amount)
+	to := bc.put(keys[1], bc.known[keys[1]].balance+amount)
 	third := linearizability.Step{Verb: linearizability.StepGetOrEmpty, Key: keys[2]}
-	if a := t.known[keys[2]]; t.rng.IntN(3) == 0 {
+	if a := bc.known[keys[2]]; bc.rng.IntN(3) == 0 {
 		third.Verb = linearizability.StepCheckIndex
 		third.Index = a.index
 		if a.index == 0 {
@@ -154,17 +154,17 @@ func (t *bankClient) transfer(keys []string) []linearizability.Step {
 }
 
 // put returns the steps that replace the known balance of an account.
-func (t *bankClient) put(key string, balance int) []linearizability.Step {
-	old := t.known[key]
+func (bc *bankClient) put(key string, balance int) []linearizability.Step {
+	old := bc.known[key]
 	write := linearizability.Step{Verb: linearizability.StepSet, Key: key,
-		Value: fmt.Sprintf("%d %s-%d", balance, t.name, t.writes)}
+		Value: fmt.Sprintf("%d %s-%d", balance, bc.name, bc.writes)}
 	if balance == 0 {
 		write = linearizability.Step{Verb: linearizability.StepDelete, Key: key}
 	}
 	switch {
 	case old.index == 0:
 		return []linearizability.Step{{Verb: linearizability.StepCheckNotExists, Key: key}, write}
-	case t.rng.IntN(2) == 0:
+	case bc.rng.IntN(2) == 0:
 		return []linearizability.Step{{Verb: linearizability.StepCheckIndex, Key: key, Index: old.index}, write}
 	case balance == 0:
 		// A delete-cas of a missing entry succeeds, so the transaction also reads the entry.
@@ -179,40 +179,40 @@ func (t *bankClient) put(key string, balance int) []linearizability.Step {
 }
 
 // transact executes a transaction and adds it to the history.
-func (t *bankClient) transact(ctx context.Context, steps []linearizability.Step) linearizability.Txn {
-	server := t.agents[t.at]
-	o := linearizability.Txn{ID: t.newID(), Client: t.number, Steps: steps, Call: t.World.Now()}
-	t.World.Recordf(trace.Op, t.name, server, "txn %v", steps)
-	ctx, cancel := context.WithTimeout(ctx, t.Timeout())
-	err := t.send(ctx, &o)
+func (bc *bankClient) transact(ctx context.Context, steps []linearizability.Step) linearizability.Txn {
+	server := bc.agents[bc.current]
+	o := linearizability.Txn{ID: bc.newID(), Client: bc.number, Steps: steps, Call: bc.World.Now()}
+	bc.World.Recordf(trace.Op, bc.name, server, "txn %v", steps)
+	ctx, cancel := context.WithTimeout(ctx, bc.Timeout())
+	err := bc.send(ctx, &o)
 	cancel()
-	o.Return = t.World.Now()
+	o.Return = bc.World.Now()
 	o.Outcome = outcome(err)
 	if err != nil {
 		o.Error = err.Error()
-		t.at = t.rng.IntN(len(t.servers))
+		bc.current = bc.rng.IntN(len(bc.apis))
 	}
-	t.World.Recordf(trace.Op, t.name, server, "txn returns %s done=%t %v %s", o.Outcome, o.Done, o.Steps, o.Error)
-	t.transactions = append(t.transactions, o)
+	bc.World.Recordf(trace.Op, bc.name, server, "txn returns %s done=%t %v %s", o.Outcome, o.Done, o.Steps, o.Error)
+	bc.transactions = append(bc.transactions, o)
 	return o
 }
 
 // send sends a transaction and fills in the response.
-func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
+func (bc *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 	var ops api.TxnOps
 	for _, s := range o.Steps {
 		ops = append(ops, &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVOp(s.Verb), Key: s.Key, Value: []byte(s.Value),
 			Index: s.Index}})
 	}
 	// The consistency mode matters only for transactions without writes.
-	done, resp, _, err := t.servers[t.at].Txn().Txn(ops, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	done, resp, _, err := bc.apis[bc.current].Txn().Txn(ops, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	if err != nil {
 		return err
 	}
 	o.Done = done
 	if !done {
 		if len(resp.Errors) == 0 {
-			return t.invalidResponse("the transaction was refused, and no step failed")
+			return bc.invalidResponse("the transaction was refused, and no step failed")
 		}
 		return nil
 	}
@@ -225,7 +225,7 @@ func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 			continue // no result
 		}
 		if len(results) == 0 || results[0].KV == nil || results[0].KV.Key != s.Key {
-			return t.invalidResponse("the response has no result for step %d, %s %s", i, s.Verb, s.Key)
+			return bc.invalidResponse("the response has no result for step %d, %s %s", i, s.Verb, s.Key)
 		}
 		found := results[0].KV
 		results = results[1:]
@@ -239,9 +239,9 @@ func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 }
 
 // invalidResponse reports a response that does not match its transaction, and returns the error.
-func (t *bankClient) invalidResponse(format string, args ...any) error {
+func (bc *bankClient) invalidResponse(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
-	t.World.Violate("transaction responses", "%s: %v", t.name, err)
+	bc.World.Violate("transaction responses", "%s: %v", bc.name, err)
 	return err
 }
 
@@ -250,12 +250,12 @@ func (c *client) readBanks(ctx context.Context) error {
 	if c.Plan.Scenario.Workload.Groups[spec.BankClients] == 0 {
 		return nil
 	}
-	t := &bankClient{client: c, known: map[string]account{}}
+	bc := &bankClient{client: c, known: map[string]account{}}
 	for bank := range banks {
 		keys := bankAccounts(bank, c.rng)
 		read := false
 		for try := 0; try < readTries && !read; try++ {
-			if read = t.audit(ctx, keys); !read {
+			if read = bc.readAccounts(ctx, keys); !read {
 				time.Sleep(readPause)
 			}
 		}

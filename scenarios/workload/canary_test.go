@@ -52,12 +52,12 @@ func controls() map[string]func(*run) {
 		"stale reads through an agent that switches servers": func(r *run) {
 			r.Plan.Scenario.Workload.Via = "agents"
 			p := &prefixWatcher{client: r.client(), stale: true}
-			p.where = p.source()
+			p.lastSource = p.source()
 			p.observe(7, "a=1@7")
 			p.observe(6, "")
 		},
 		"long-free lock that was requested only recently": func(r *run) {
-			r.programs.lock = slots{name: "lock", limit: 1, freed: r.World.Now() - longAgo, calm: true}
+			r.programs.lock = slots{name: "lock", limit: 1, lastRelease: r.World.Now() - longAgo, recovered: true}
 			r.programs.take(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
 		},
 		"claiming the name of an agent that gossip saw as dead": func(r *run) {
@@ -78,7 +78,7 @@ func controls() map[string]func(*run) {
 		},
 		"agent that may have lost its name": func(r *run) {
 			c := r.client()
-			c.servers = []*capi.Client{nil}
+			c.apis = []*capi.Client{nil}
 			c.rng = r.World.Stream(c.name)
 			(&renamer{client: c}).handleClaim("a1", context.DeadlineExceeded)
 			r.services.lastListed["a1"] = 1
@@ -127,12 +127,12 @@ func clientCanaries() map[string]func(*run) {
 			r.renameFrom("a1")
 		},
 		"slots": func(r *run) {
-			r.programs.lock.calm = true
+			r.programs.lock.recovered = true
 			r.programs.take(&r.programs.lock, "u1", r.World.Now())
 			r.programs.take(&r.programs.lock, "u2", r.World.Now())
 		},
 		"wake-up of a lock": func(r *run) {
-			r.programs.semaphore = slots{name: "semaphore", limit: 2, freed: r.World.Now() - longAgo, calm: true}
+			r.programs.semaphore = slots{name: "semaphore", limit: 2, lastRelease: r.World.Now() - longAgo, recovered: true}
 			r.programs.take(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
 		"reserved node names": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
@@ -159,28 +159,28 @@ func clientCanaries() map[string]func(*run) {
 
 // renameFrom renames a node against a stub server that still lists the node's service under the old name.
 func (r *run) renameFrom(name string) {
-	k := &renamer{client: r.client(), nodeName: name}
-	k.rng = r.World.Stream(k.name)
-	k.agents = []string{"s1"}
-	k.servers = []*capi.Client{stubClient(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}
-	k.rename(context.Background())
+	rn := &renamer{client: r.client(), nodeName: name}
+	rn.rng = r.World.Stream(rn.name)
+	rn.agents = []string{"s1"}
+	rn.apis = []*capi.Client{stubClient(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}
+	rn.rename(context.Background())
 }
 
 func bankCanaries() map[string]func(*run) {
 	// transact makes a bank client read two accounts from a stub server that responds with status and text.
 	transact := func(status int, text string) func(*run) {
 		return func(r *run) {
-			t := &bankClient{r.client(), map[string]account{}}
-			t.rng = r.World.Stream("bank")
-			t.agents = []string{"s1"}
-			t.servers = []*capi.Client{stubClient(status, text)}
-			t.audit(context.Background(), []string{"a", "b"})
+			bc := &bankClient{r.client(), map[string]account{}}
+			bc.rng = r.World.Stream("bank")
+			bc.agents = []string{"s1"}
+			bc.apis = []*capi.Client{stubClient(status, text)}
+			bc.readAccounts(context.Background(), []string{"a", "b"})
 		}
 	}
 	return map[string]func(*run){
 		"sum of accounts": func(r *run) {
-			t := &bankClient{r.client(), map[string]account{}}
-			t.checkSum([]linearizability.Step{
+			bc := &bankClient{r.client(), map[string]account{}}
+			bc.checkSum([]linearizability.Step{
 				{Key: "a", Found: true, Seen: "3 c1-1", SeenAt: 5},
 				{Key: "b", Found: true, Seen: "-2 c1-1", SeenAt: 5},
 			})
@@ -206,9 +206,9 @@ type stubTransport struct {
 	text   string
 }
 
-func (a stubTransport) RoundTrip(*http.Request) (*http.Response, error) {
-	return &http.Response{StatusCode: a.status, Header: http.Header{},
-		Body: io.NopCloser(strings.NewReader(a.text))}, nil
+func (s stubTransport) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: s.status, Header: http.Header{},
+		Body: io.NopCloser(strings.NewReader(s.text))}, nil
 }
 
 func lockCanaries() map[string]func(*run) {
@@ -231,17 +231,17 @@ func lockCanaries() map[string]func(*run) {
 		"lock-delay, after the TTL expired": func(r *run) { r.handOverAfterTTL(lockTTL + 14*second) },
 		"session TTL":                       func(r *run) { r.contender(lockTTL / 2).checkEnded() },
 		"session TTL, noticed during an acquire": func(r *run) {
-			k := r.contender(0)
-			k.validFor = lockTTL
-			k.servers = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
-			if _, err := k.acquire(context.Background()); err == nil {
+			c := r.contender(0)
+			c.validFor = lockTTL
+			c.apis = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
+			if _, err := c.acquire(context.Background()); err == nil {
 				panic("the session exists")
 			}
 		},
 		"session health": func(r *run) {
-			k := r.contender(0)
-			k.machine = r.machines.ByAgent["a1"]
-			k.checkEnded()
+			c := r.contender(0)
+			c.machine = r.machines.ByAgent["a1"]
+			c.checkEnded()
 		},
 		"end of a session": func(r *run) {
 			m := r.machines.ByAgent["a1"]
@@ -255,7 +255,7 @@ func lockCanaries() map[string]func(*run) {
 			r.lock.checkSessionEnd(m, "s", r.World.Now())
 		},
 		"lock handover": func(r *run) {
-			r.lock.free = r.World.Now() - longAgo
+			r.lock.freeSince = r.World.Now() - longAgo
 			r.lock.checkHandover(false, r.World.Now())
 		},
 	}
@@ -266,23 +266,23 @@ func (r *run) contender(ago time.Duration) *contender {
 	return &contender{client: r.client(), lock: r.lock, session: "s", renewed: time.Now().Add(-ago)}
 }
 
-// handOver records two acquisitions by different sessions, with the given time and operations between them. The
+// handOver records two acquisitions by different sessions, gap apart and with the given operations between them. The
 // lock-delay is 15 s.
-func (r *run) handOver(after time.Duration, between ...linearizability.LockOp) {
+func (r *run) handOver(gap time.Duration, between ...linearizability.LockOp) {
 	r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
-	took := linearizability.LockOp{Kind: linearizability.LockAcquire, Session: "s", Done: true,
+	first := linearizability.LockOp{Kind: linearizability.LockAcquire, Session: "s", Done: true,
 		Outcome: linearizability.OK, Call: minute, Return: minute}
-	next := took
+	next := first
 	next.Session = "t"
-	next.Return = took.Return + after
-	r.lock.history = slices.Concat([]linearizability.LockOp{took}, between, []linearizability.LockOp{next})
+	next.Return = first.Return + gap
+	r.lock.history = slices.Concat([]linearizability.LockOp{first}, between, []linearizability.LockOp{next})
 	r.lock.checkLockDelay("h2")
 }
 
 // handOverAfterTTL is like handOver, for a first session whose TTL was last restarted at the time of its acquisition.
-func (r *run) handOverAfterTTL(after time.Duration) {
-	r.lock.started["s"] = minute
-	r.handOver(after)
+func (r *run) handOverAfterTTL(gap time.Duration) {
+	r.lock.ttlStart["s"] = minute
+	r.handOver(gap)
 }
 
 func lockControls() map[string]func(*run) {
@@ -324,15 +324,15 @@ func lockControls() map[string]func(*run) {
 			})
 		},
 		"session of a node that left": func(r *run) {
-			r.Close() // s1 is not started when it returns
-			k := r.contender(lockTTL / 2)
-			k.creator = "s1"
-			k.created = r.World.Now()
+			r.Close() // so that s1 is not started when the fault ends
+			c := r.contender(lockTTL / 2)
+			c.creator = "s1"
+			c.created = r.World.Now()
 			r.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: faults.Leave, Target: "s1"}, For: second,
 				Hits: []string{"s1"}})
-			k.checkEnded()
+			c.checkEnded()
 			time.Sleep(2 * second)
-			k.checkEnded()
+			c.checkEnded()
 		},
 	}
 }

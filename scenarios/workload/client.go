@@ -28,14 +28,14 @@ type client struct {
 	*shared
 	number  int
 	name    string
-	nth     int           // position among the clients that started together, from 1
+	ordinal int           // position among the clients that started together, from 1
 	agents  []string      // the agents that it talks to
-	servers []*api.Client // one for each agent
+	apis    []*api.Client // one API client for each of agents
 	rng     *rand.Rand
-	at      int               // the index of its current agent
+	current int               // index of its current agent in agents and apis
 	seen    map[string]uint64 // the last ModifyIndex by key
 	writes  int
-	indexes map[string]uint64 // the last X-Consul-Index, see checkMonotonic
+	indexes map[string]uint64 // the last X-Consul-Index by scope; see checkMonotonic
 
 	wait         time.Duration // wait time of its blocking queries, or 0 if it sends none
 	lastResponse time.Duration // when a blocking query last returned
@@ -54,7 +54,7 @@ func (s *shared) start(nodes []*sim.Node, first int, run func(context.Context, *
 			if err != nil {
 				return err
 			}
-			c.nth = i + 1
+			c.ordinal = i + 1
 			run(ctx, c)
 			return nil
 		})
@@ -85,9 +85,9 @@ func (s *shared) newClientOf(agents []string, number int, name string, n host.Ne
 		if err != nil {
 			return nil, fmt.Errorf("client for %s: %w", agent, err)
 		}
-		c.servers = append(c.servers, a)
+		c.apis = append(c.apis, a)
 	}
-	c.at = c.rng.IntN(len(c.servers))
+	c.current = c.rng.IntN(len(c.apis))
 	return c, nil
 }
 
@@ -113,17 +113,17 @@ type maxStaleTransport struct {
 }
 
 // RoundTrip implements http.RoundTripper.
-func (l maxStaleTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	if q := request.URL.Query(); l.maxStale > 0 && q.Has("stale") {
-		q.Set("max_stale", l.maxStale.String())
+func (t maxStaleTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	if q := request.URL.Query(); t.maxStale > 0 && q.Has("stale") {
+		q.Set("max_stale", t.maxStale.String())
 		request = request.Clone(request.Context())
 		request.URL.RawQuery = q.Encode()
 	}
-	return l.RoundTripper.RoundTrip(request)
+	return t.RoundTripper.RoundTrip(request)
 }
 
-// value returns a value that no client has written before.
-func (c *client) value() string {
+// newValue returns a value that no client has written before.
+func (c *client) newValue() string {
 	c.writes++
 	return fmt.Sprintf("%s-%d", c.name, c.writes)
 }
@@ -133,10 +133,10 @@ func (c *client) pause(ctx context.Context, mean time.Duration) {
 	sleep(ctx, mean/2+time.Duration(c.rng.Int64N(int64(mean))))
 }
 
-// repeat calls iterate, each time after a pause, until the client is stopped.
-func (c *client) repeat(ctx context.Context, every time.Duration, iterate func(context.Context)) {
+// repeat calls iterate, each time after a pause with the mean interval, until the client is stopped.
+func (c *client) repeat(ctx context.Context, interval time.Duration, iterate func(context.Context)) {
 	for {
-		c.pause(ctx, every)
+		c.pause(ctx, interval)
 		if ctx.Err() != nil {
 			return
 		}
@@ -146,7 +146,7 @@ func (c *client) repeat(ctx context.Context, every time.Duration, iterate func(c
 
 // operate executes an operation and adds it to the history.
 func (c *client) operate(ctx context.Context, o linearizability.Op) linearizability.Op {
-	server := c.agents[c.at]
+	server := c.agents[c.current]
 	o.ID = c.newID()
 	o.Client = c.number
 	o.ServedBy = server
@@ -161,7 +161,7 @@ func (c *client) operate(ctx context.Context, o linearizability.Op) linearizabil
 		o.Error = err.Error()
 		c.failed++
 		if !c.Plan.Scenario.Workload.Stick {
-			c.at = c.rng.IntN(len(c.servers))
+			c.current = c.rng.IntN(len(c.apis))
 		}
 	}
 	c.World.Recordf(trace.Op, c.name, server, "%s %s returns %s done=%t found=%t %s@%d %s", o.Kind, o.Key, o.Outcome,
@@ -171,7 +171,7 @@ func (c *client) operate(ctx context.Context, o linearizability.Op) linearizabil
 }
 
 func (c *client) perform(ctx context.Context, o *linearizability.Op) error {
-	kv := c.servers[c.at].KV()
+	kv := c.apis[c.current].KV()
 	write := (&api.WriteOptions{Datacenter: datacenterOfKey(o.Key)}).WithContext(ctx)
 	var err error
 	switch o.Kind {
@@ -193,7 +193,7 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 	q := (&api.QueryOptions{AllowStale: o.Mode == "stale", RequireConsistent: o.Mode == "consistent"}).WithContext(ctx)
 	q.Datacenter = datacenterOfKey(o.Key)
 	incarnation := c.World.Node(o.ServedBy).Starts()
-	pair, meta, err := c.servers[c.at].KV().Get(o.Key, q)
+	pair, meta, err := c.apis[c.current].KV().Get(o.Key, q)
 	if err != nil {
 		return err
 	}
@@ -230,15 +230,15 @@ func (c *client) forwarded(mode string) bool {
 // checkMonotonic checks that the index of a key does not decrease: in stale reads on one process of a server, and in
 // consistent reads on all servers.
 func (c *client) checkMonotonic(o linearizability.Op, index uint64) {
-	where := fmt.Sprintf("%s, process %d, key %s", o.ServedBy, o.Life, o.Key)
+	scope := fmt.Sprintf("%s, process %d, key %s", o.ServedBy, o.Life, o.Key)
 	if o.Mode == "consistent" {
-		where = "consistent, key " + o.Key
+		scope = "consistent, key " + o.Key
 	}
-	if index < c.indexes[where] {
-		c.World.Violate("monotonic index", "%s: X-Consul-Index went from %d to %d in a %s read", where,
-			c.indexes[where], index, o.Mode)
+	if index < c.indexes[scope] {
+		c.World.Violate("monotonic index", "%s: X-Consul-Index went from %d to %d in a %s read", scope,
+			c.indexes[scope], index, o.Mode)
 	}
-	c.indexes[where] = index
+	c.indexes[scope] = index
 }
 
 // outcome classifies an operation by its error, which may be nil.

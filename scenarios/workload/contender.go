@@ -42,16 +42,16 @@ type contender struct {
 // compete is the program of a node that competes for the lock repeatedly.
 func (l *lock) compete(i, number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		k, err := l.newContender(i, number, name, h.Network())
+		c, err := l.newContender(i, number, name, h.Network())
 		if err != nil {
 			return err
 		}
 		for ctx.Err() == nil {
-			if err := k.iterate(ctx); err != nil && ctx.Err() == nil {
+			if err := c.iterate(ctx); err != nil && ctx.Err() == nil {
 				l.World.Recordf(trace.Op, name, "", "lock: %v", err)
-				k.at = k.rng.IntN(len(k.servers))
+				c.current = c.rng.IntN(len(c.apis))
 			}
-			k.pause(ctx, retryEvery)
+			c.pause(ctx, retryEvery)
 		}
 		return nil
 	}
@@ -72,7 +72,7 @@ func (l *lock) operate(number int, name string) sim.Program {
 			case session := <-l.destroy:
 				err := operator.destroySession(ctx, session)
 				l.World.Recordf(trace.Op, name, "", "session %s is destroyed: %v", session, err)
-				c.at = c.rng.IntN(len(c.servers))
+				c.current = c.rng.IntN(len(c.apis))
 			}
 		}
 	}
@@ -81,126 +81,126 @@ func (l *lock) operate(number int, name string) sim.Program {
 // newContender returns the i-th contender. If sessions depend on health checks, the contender belongs to the
 // machine of one client agent, and sends all its requests to that agent.
 func (l *lock) newContender(i, number int, name string, n host.Network) (*contender, error) {
-	k := &contender{lock: l, validFor: lockTTL}
+	c := &contender{lock: l, validFor: lockTTL}
 	agents := l.Plan.ServerNames()
-	if all := l.Plan.AgentNames(); l.onHealth() {
+	if all := l.Plan.AgentNames(); l.usesHealthChecks() {
 		agents = all[i%len(all) : i%len(all)+1]
-		k.machine = l.machines.ByAgent[agents[0]]
-		k.validFor = healthValidity
+		c.machine = l.machines.ByAgent[agents[0]]
+		c.validFor = healthValidity
 	}
 	var err error
-	k.client, err = l.newClientOf(agents, number, name, n, l.Timeout())
-	return k, err
+	c.client, err = l.newClientOf(agents, number, name, n, l.Timeout())
+	return c, err
 }
 
-// iterate creates a session, waits for the lock, holds it for a while and releases it.
-func (k *contender) iterate(ctx context.Context) error {
-	if k.machine != nil && k.session != "" {
+// iterate creates a session, waits for the lock, holds it for a while, releases it and destroys the session.
+func (c *contender) iterate(ctx context.Context) error {
+	if c.machine != nil && c.session != "" {
 		// The session has no TTL: it would keep the lock for as long as its checks pass.
-		if err := k.end(ctx); err != nil {
+		if err := c.end(ctx); err != nil {
 			return err
 		}
 	}
 	requested := time.Now()
-	k.creator = k.agents[k.at]
-	k.created = k.World.Now()
-	id, err := k.create(ctx)
+	c.creator = c.agents[c.current]
+	c.created = c.World.Now()
+	id, err := c.create(ctx)
 	if err != nil {
 		return err
 	}
-	k.session = id
-	k.recordAlive(requested, k.created)
-	k.World.Recordf(trace.Op, k.name, "", "lock: session %s", id)
-	token, err := k.acquire(ctx)
+	c.session = id
+	c.recordAlive(requested, c.created)
+	c.World.Recordf(trace.Op, c.name, "", "lock: session %s", id)
+	token, err := c.acquire(ctx)
 	if err != nil || token == 0 {
 		return err
 	}
-	k.hold(ctx, token)
-	if k.lock.holder == k.name {
-		k.lock.holder = ""
+	c.hold(ctx, token)
+	if c.lock.holder == c.name {
+		c.lock.holder = ""
 	}
 	options := (&api.WriteOptions{}).WithContext(ctx)
-	err = k.lock.record(k.client, linearizability.LockRelease, id, func(o *linearizability.LockOp) (err error) {
-		o.Done, _, err = k.servers[k.at].KV().Release(&api.KVPair{Key: lockKey, Value: []byte("free"), Session: id},
+	err = c.lock.record(c.client, linearizability.LockRelease, id, func(o *linearizability.LockOp) (err error) {
+		o.Done, _, err = c.apis[c.current].KV().Release(&api.KVPair{Key: lockKey, Value: []byte("free"), Session: id},
 			options)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return k.end(ctx)
+	return c.end(ctx)
 }
 
 // end destroys the contender's session, and forgets it if that succeeded.
-func (k *contender) end(ctx context.Context) error {
-	err := k.destroySession(ctx, k.session)
+func (c *contender) end(ctx context.Context) error {
+	err := c.destroySession(ctx, c.session)
 	if err == nil {
-		k.session = ""
+		c.session = ""
 	}
 	return err
 }
 
 // create creates a session with a TTL or with health checks, and returns its ID.
-func (k *contender) create(ctx context.Context) (string, error) {
+func (c *contender) create(ctx context.Context) (string, error) {
 	options := (&api.WriteOptions{}).WithContext(ctx)
-	entry := &api.SessionEntry{LockDelay: k.Plan.Scenario.Workload.LockDelay.Duration}
+	entry := &api.SessionEntry{LockDelay: c.Plan.Scenario.Workload.LockDelay.Duration}
 	var id string
 	var err error
-	if k.machine == nil {
+	if c.machine == nil {
 		entry.TTL = lockTTL.String()
-		id, _, err = k.servers[k.at].Session().CreateNoChecks(entry, options)
+		id, _, err = c.apis[c.current].Session().CreateNoChecks(entry, options)
 	} else {
 		entry.NodeChecks = []string{serfCheck}
 		entry.ServiceChecks = []api.ServiceCheck{{ID: jobCheck}}
-		id, _, err = k.servers[k.at].Session().Create(entry, options)
+		id, _, err = c.apis[c.current].Session().Create(entry, options)
 	}
 	return id, err
 }
 
-func (k *contender) destroySession(ctx context.Context, session string) error {
-	return k.lock.record(k.client, linearizability.LockDestroy, session, func(o *linearizability.LockOp) (err error) {
+func (c *contender) destroySession(ctx context.Context, session string) error {
+	return c.lock.record(c.client, linearizability.LockDestroy, session, func(o *linearizability.LockOp) (err error) {
 		o.Done = true
-		_, err = k.servers[k.at].Session().Destroy(session, (&api.WriteOptions{}).WithContext(ctx))
+		_, err = c.apis[c.current].Session().Destroy(session, (&api.WriteOptions{}).WithContext(ctx))
 		return err
 	})
 }
 
 // acquire retries until it holds the lock, and returns the fencing token, or 0 if the session may have ended.
-func (k *contender) acquire(ctx context.Context) (uint64, error) {
-	kv := k.servers[k.at].KV()
-	for k.renew(ctx) {
-		started := k.World.Now()
+func (c *contender) acquire(ctx context.Context) (uint64, error) {
+	kv := c.apis[c.current].KV()
+	for c.renew(ctx) {
+		started := c.World.Now()
 		var op *linearizability.LockOp
-		err := k.lock.record(k.client, linearizability.LockAcquire, k.session, func(o *linearizability.LockOp) (err error) {
-			o.Done, _, err = kv.Acquire(&api.KVPair{Key: lockKey, Value: []byte(k.name), Session: k.session},
+		err := c.lock.record(c.client, linearizability.LockAcquire, c.session, func(o *linearizability.LockOp) (err error) {
+			o.Done, _, err = kv.Acquire(&api.KVPair{Key: lockKey, Value: []byte(c.name), Session: c.session},
 				(&api.WriteOptions{}).WithContext(ctx))
 			op = o
 			return err
 		})
 		if op.Gone {
-			k.checkEnded()
+			c.checkEnded()
 		}
 		if err != nil {
 			return 0, err
 		}
 		if !op.Done {
-			k.pause(ctx, retryEvery)
+			c.pause(ctx, retryEvery)
 			continue
 		}
-		holder, token, err := k.read(ctx)
-		if err != nil || holder != k.session {
+		holder, token, err := c.read(ctx)
+		if err != nil || holder != c.session {
 			return 0, err
 		}
-		k.lock.recordAcquisition(k.name, token, started)
+		c.lock.recordAcquisition(c.name, token, started)
 		return token, nil
 	}
 	return 0, nil
 }
 
 // read returns the session that holds the lock, and its token.
-func (k *contender) read(ctx context.Context) (holder string, token uint64, err error) {
-	err = k.lock.record(k.client, linearizability.LockRead, "", func(o *linearizability.LockOp) error {
-		pair, _, err := k.servers[k.at].KV().Get(lockKey, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+func (c *contender) read(ctx context.Context) (holder string, token uint64, err error) {
+	err = c.lock.record(c.client, linearizability.LockRead, "", func(o *linearizability.LockOp) error {
+		pair, _, err := c.apis[c.current].KV().Get(lockKey, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 		if err == nil && pair != nil {
 			o.Holder = pair.Session
 			o.Token = pair.LockIndex
@@ -214,18 +214,18 @@ func (k *contender) read(ctx context.Context) (holder string, token uint64, err 
 
 // renew renews the session once a third of validFor has passed, and reports whether the last renewal is less than
 // validFor ago by the contender's clock. A session that depends on health checks is read instead of renewed.
-func (k *contender) renew(ctx context.Context) bool {
-	if time.Since(k.renewed) > k.validFor/3 {
+func (c *contender) renew(ctx context.Context) bool {
+	if time.Since(c.renewed) > c.validFor/3 {
 		requested := time.Now()
-		at := k.World.Now()
+		virtualTime := c.World.Now()
 		alive := false
-		err := k.lock.record(k.client, linearizability.LockRenew, k.session, func(o *linearizability.LockOp) error {
+		err := c.lock.record(c.client, linearizability.LockRenew, c.session, func(o *linearizability.LockOp) error {
 			var s *api.SessionEntry
 			var err error
-			if k.machine == nil {
-				s, _, err = k.servers[k.at].Session().Renew(k.session, (&api.WriteOptions{}).WithContext(ctx))
+			if c.machine == nil {
+				s, _, err = c.apis[c.current].Session().Renew(c.session, (&api.WriteOptions{}).WithContext(ctx))
 			} else {
-				s, _, err = k.servers[k.at].Session().Info(k.session,
+				s, _, err = c.apis[c.current].Session().Info(c.session,
 					(&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 			}
 			o.Done = s != nil
@@ -234,62 +234,62 @@ func (k *contender) renew(ctx context.Context) bool {
 		})
 		switch {
 		case err != nil:
-			k.at = k.rng.IntN(len(k.servers))
+			c.current = c.rng.IntN(len(c.apis))
 		case !alive:
-			k.checkEnded()
+			c.checkEnded()
 			return false
 		default:
-			k.recordAlive(requested, at)
+			c.recordAlive(requested, virtualTime)
 		}
 	}
-	return ctx.Err() == nil && time.Since(k.renewed) < k.validFor
+	return ctx.Err() == nil && time.Since(c.renewed) < c.validFor
 }
 
 // recordAlive records that a request found the session alive and restarted its TTL. requested is the time of the
-// request by the contender's clock, and at is the same moment in virtual time.
-func (k *contender) recordAlive(requested time.Time, at time.Duration) {
-	k.renewed = requested
-	if k.machine == nil {
-		k.lock.started[k.session] = at
+// request by the contender's clock, and virtualTime is the same moment in virtual time.
+func (c *contender) recordAlive(requested time.Time, virtualTime time.Duration) {
+	c.renewed = requested
+	if c.machine == nil {
+		c.lock.ttlStart[c.session] = virtualTime
 	}
 }
 
 // checkEnded reports a session that ended too early: before its TTL was over by the fastest clock, or
 // while its health checks passed. The sessions of a node that leaves the cluster end with it.
-func (k *contender) checkEnded() {
-	if k.Injected(faults.Leave, k.created, k.creator) {
+func (c *contender) checkEnded() {
+	if c.Injected(faults.Leave, c.created, c.creator) {
 		return
 	}
-	if k.machine != nil {
-		k.checkEndedWhileHealthy()
+	if c.machine != nil {
+		c.checkEndedWhileHealthy()
 		return
 	}
-	age := time.Since(k.renewed)
-	if age < k.Plan.Scenario.Earliest(lockTTL) && !k.lock.destroyed[k.session] {
-		k.World.Violate("session TTL", "the session of %s has a TTL of %v, was renewed %v ago, but has ended: %s",
-			k.name, lockTTL, age, k.session)
+	age := time.Since(c.renewed)
+	if age < c.Plan.Scenario.Earliest(lockTTL) && !c.lock.destroyed[c.session] {
+		c.World.Violate("session TTL", "the session of %s has a TTL of %v, was renewed %v ago, but has ended: %s",
+			c.name, lockTTL, age, c.session)
 	}
 }
 
 // checkEndedWhileHealthy reports a session that ended although its agent and job were healthy since it was seen
 // last. It applies only with checks.bounds.
-func (k *contender) checkEndedWhileHealthy() {
-	m := k.machine
-	age := time.Since(k.renewed)
-	bounds := k.Plan.Scenario.Checks.Bounds != ""
-	if bounds && m.Healthy(k.World.Now(), age+machine.Detection) && !k.lock.destroyed[k.session] {
-		k.World.Violate("session health", "the session of %s, last seen %v ago, has ended, although %s and its "+
-			"job are healthy: %s", k.name, age, m.Agent, k.session)
+func (c *contender) checkEndedWhileHealthy() {
+	m := c.machine
+	age := time.Since(c.renewed)
+	bounds := c.Plan.Scenario.Checks.Bounds != ""
+	if bounds && m.Healthy(c.World.Now(), age+machine.Detection) && !c.lock.destroyed[c.session] {
+		c.World.Violate("session health", "the session of %s, last seen %v ago, has ended, although %s and its "+
+			"job are healthy: %s", c.name, age, m.Agent, c.session)
 	}
 }
 
 // hold writes to the resource for a random time, while the contender believes that it holds the lock. A write in
 // flight cannot be canceled.
-func (k *contender) hold(ctx context.Context, token uint64) {
-	until := time.Now().Add(time.Duration(k.rng.Int64N(int64(maxHold))))
-	for time.Now().Before(until) && k.renew(ctx) {
-		k.pause(ctx, maxWriteDelay/2)
-		k.lock.write(k.name, k.session, token)
-		k.pause(ctx, writeEvery)
+func (c *contender) hold(ctx context.Context, token uint64) {
+	until := time.Now().Add(time.Duration(c.rng.Int64N(int64(maxHold))))
+	for time.Now().Before(until) && c.renew(ctx) {
+		c.pause(ctx, maxWriteDelay/2)
+		c.lock.write(c.name, c.session, token)
+		c.pause(ctx, writeEvery)
 	}
 }

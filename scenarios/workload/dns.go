@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	dnsPort      = 8600
-	resolveEvery = 2 * time.Second
-	resolveLimit = 2 * time.Second // timeout of one query
+	dnsPort        = 8600
+	resolveEvery   = 2 * time.Second
+	resolveTimeout = 2 * time.Second // timeout of one query
 	// A round queries maxResolvedAgents agents, or 1/resolveShare of all agents if that is more.
 	maxResolvedAgents = 12
 	resolveShare      = 20
@@ -132,11 +132,11 @@ func (s *resolver) prepare(ctx context.Context, h host.Host) error {
 	for _, service := range s.machines.ServiceNames() {
 		q := &capi.PreparedQueryDefinition{Name: service, Service: capi.ServiceQuery{Service: service}}
 		for {
-			_, _, err := c.servers[c.at].PreparedQuery().Create(q, (&capi.WriteOptions{}).WithContext(ctx))
+			_, _, err := c.apis[c.current].PreparedQuery().Create(q, (&capi.WriteOptions{}).WithContext(ctx))
 			if err == nil || strings.Contains(err.Error(), "aliases an existing query") {
 				break
 			}
-			c.at = c.rng.IntN(len(c.servers))
+			c.current = c.rng.IntN(len(c.apis))
 			sleep(ctx, retryEvery)
 			if ctx.Err() != nil {
 				return nil
@@ -148,7 +148,7 @@ func (s *resolver) prepare(ctx context.Context, h host.Host) error {
 
 // lookup queries an agent for the addresses of a name.
 func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, resolveLimit)
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	c, err := n.Dial(ctx, "udp", net.JoinHostPort(agent, fmt.Sprint(dnsPort)))
 	if err != nil {
@@ -191,12 +191,12 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 	if s.Plan.Scenario.Checks.Bounds == "" {
 		return
 	}
-	dead := machine.SuspicionBound(len(s.Plan.MemberNames())) + dnsLag
+	detectionLimit := machine.SuspicionBound(len(s.Plan.MemberNames())) + dnsLag
 	for _, m := range s.machines.Groups[s.machines.ByAgent[agent].Group] {
 		listed := slices.Contains(r.found, m.Address)
 		changed := m.Changed[q.service]
 		switch {
-		case m.Stopped > 0 && listed && r.sent-m.Stopped > dead:
+		case m.Stopped > 0 && listed && r.sent-m.Stopped > detectionLimit:
 			s.World.Violate("DNS", "%s resolved %s to the instance on %s at %v, although that agent died at %v",
 				agent, q.name, m.Agent, r.sent, m.Stopped)
 		case m.Stopped == 0 && changed > 0 && r.sent-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
@@ -243,7 +243,7 @@ const commitDelay = 15 * time.Second
 
 // checkAge reports DNS answers that are older than max_stale, if the scenario sets it. An answer is too old if no
 // committed state between the oldest allowed time and the answer has its addresses.
-func (s *resolver) checkAge(entries []raftsafety.Entry, seen cluster.Commits) error {
+func (s *resolver) checkAge(entries []raftsafety.Entry, commits cluster.Commits) error {
 	limit := s.Plan.Scenario.Workload.MaxStale.Duration
 	if limit == 0 || len(s.answers) == 0 || entries == nil {
 		return nil
@@ -256,8 +256,8 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, seen cluster.Commits) er
 		if len(a.found) == 0 && strings.HasSuffix(a.name, ".query") {
 			continue // the server did not have the query yet
 		}
-		minIndex := seen.By(a.sent - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.PollInterval)
-		maxIndex := seen.By(a.received + commitDelay)
+		minIndex := commits.By(a.sent - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.PollInterval)
+		maxIndex := commits.By(a.received + commitDelay)
 		if !byService[machine.ServiceName(a.service, s.machines.ByAgent[a.agent].Group)].had(a.found, minIndex, maxIndex) {
 			s.World.Violate("age of DNS answers",
 				"%s resolved %s to %v at %v, which matches no committed state of the preceding %v", a.agent, a.name,

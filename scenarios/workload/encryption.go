@@ -52,7 +52,7 @@ const (
 	rolloutLimit = 45 * time.Second // longer than serf's reconnect interval
 	rolloutPause = 3 * time.Second  // between two restarts while faults interfere
 	stopTimeout  = 10 * time.Second
-	lightLoss    = 0.1
+	lightLoss    = 0.1 // the highest packet loss rate under which a roll-out must stay available
 )
 
 // encryption is the operator of an encrypted cluster. It works until the faults end, and so may leave
@@ -101,13 +101,13 @@ func (e *encryption) rollOut() bool {
 			if !e.working() {
 				return false
 			}
-			e.restartAt(e.Secrets.Names[i], stage)
+			e.restartForStage(e.Secrets.Names[i], stage)
 		}
 	}
 	return true
 }
 
-func (e *encryption) restartAt(name string, stage secrets.Stage) {
+func (e *encryption) restartForStage(name string, stage secrets.Stage) {
 	start := e.World.Now()
 	wasHealthy, _ := e.healthy()
 	e.World.Recordf(trace.Op, e.rotator.Name(), name, "restart for stage %d of the roll-out", stage)

@@ -24,11 +24,11 @@ import (
 )
 
 const (
-	reloadOdds    = 12 // each second, an agent is reloaded with probability 1/reloadOdds
-	shortValidity = 8 * time.Second
-	probeInterval = 2 * time.Second
-	probeTimeout  = 2 * time.Second
-	unwanted      = "from-a-failed-reload"
+	reloadOdds         = 12 // each second, an agent is reloaded with probability 1/reloadOdds
+	shortValidity      = 8 * time.Second
+	probeInterval      = 2 * time.Second
+	probeTimeout       = 2 * time.Second
+	failedReloadMarker = "from-a-failed-reload" // a service name and metadata key that must never take effect
 )
 
 // rotateCertificates reloads an agent with new certificates and with bad files. When the faults end,
@@ -92,16 +92,17 @@ func (e *encryption) reloadBadFile(name string, a *agent.Agent, rng *rand.Rand) 
 	}
 	c := e.Secrets.Agents[name].Config
 	original, before := *c, presentedCertificate()
-	c.Services = []api.ServiceDefinition{{Name: unwanted}}
-	c.NodeMeta = map[string]string{unwanted: "true"}
+	c.Services = []api.ServiceDefinition{{Name: failedReloadMarker}}
+	c.NodeMeta = map[string]string{failedReloadMarker: "true"}
 	err := a.Reload()
 	*c = original
 	e.World.Recordf(trace.Op, name, "", "reload with a damaged %s: %v", damage.file, err)
-	registered := slices.ContainsFunc(a.Local().Services(), func(s api.AgentService) bool { return s.ID == unwanted })
+	registered := slices.ContainsFunc(a.Local().Services(),
+		func(s api.AgentService) bool { return s.ID == failedReloadMarker })
 	switch after := presentedCertificate(); {
 	case err == nil:
 		e.badReload(name, "accepted a damaged "+damage.file)
-	case registered || a.Local().Node().Meta[unwanted] != "":
+	case registered || a.Local().Node().Meta[failedReloadMarker] != "":
 		e.badReload(name, "changed its services or metadata in a reload that failed")
 	case before != "" && after != "" && after != before:
 		e.badReload(name, "changed its certificate in a reload that failed")

@@ -34,28 +34,28 @@ func countKeys(pools []*api.KeyringResponse) keyCounts {
 // rotateKeys replaces the gossip key repeatedly. As docs/security.md prescribes, it takes the next step
 // only when the keyring list shows that the previous step has reached all agents.
 func (e *encryption) rotateKeys(ctx context.Context, c *client) {
-	all := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
+	keyrings := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
 	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)
-	everywhere := "" // the newest key that all agents have listed
+	distributedKey := "" // the newest key that all agents have listed
 	for generation := 1; e.working(); c.pause(ctx, time.Second/2) {
-		at := c.rng.IntN(len(c.servers))
-		operator := c.servers[at].Operator()
+		agentIndex := c.rng.IntN(len(c.apis))
+		operator := c.apis[agentIndex].Operator()
 		pools, err := operator.KeyringList((&api.QueryOptions{RelayFactor: 1}).WithContext(ctx))
 		if err != nil {
-			e.World.Recordf(trace.Op, c.name, c.agents[at], "list gossip keys: %v", err)
+			e.World.Recordf(trace.Op, c.name, c.agents[agentIndex], "list gossip keys: %v", err)
 			continue
 		}
 		counts := countKeys(pools)
-		e.checkKeys(counts, everywhere)
+		e.checkKeys(counts, distributedKey)
 		key := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "generation %05d", generation))
-		if counts.installed[key] == all {
-			everywhere = key
+		if counts.installed[key] == keyrings {
+			distributedKey = key
 		}
 		var step string
 		switch {
-		case everywhere != key:
+		case distributedKey != key:
 			step, err = "install", operator.KeyringInstall(key, write)
-		case counts.primary[key] < all:
+		case counts.primary[key] < keyrings:
 			step, err = "use", operator.KeyringUse(key, write)
 		case len(counts.installed) > 1:
 			delete(counts.installed, key)
@@ -64,13 +64,13 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 			generation++
 			continue
 		}
-		e.World.Recordf(trace.Op, c.name, c.agents[at], "gossip key %d: %s: %v", generation, step, err)
+		e.World.Recordf(trace.Op, c.name, c.agents[agentIndex], "gossip key %d: %s: %v", generation, step, err)
 	}
 }
 
-func (e *encryption) checkKeys(counts keyCounts, everywhere string) {
-	if n := counts.installed[everywhere]; everywhere != "" && n < counts.keyrings {
+func (e *encryption) checkKeys(counts keyCounts, distributedKey string) {
+	if n := counts.installed[distributedKey]; distributedKey != "" && n < counts.keyrings {
 		e.World.Violate("durable gossip keys", "all agents had the key %s, but now only %d of %d keyrings do",
-			everywhere, n, counts.keyrings)
+			distributedKey, n, counts.keyrings)
 	}
 }

@@ -96,12 +96,12 @@ func (e *events) send(number int, name string) sim.Program {
 			if ctx.Err() != nil {
 				return nil
 			}
-			at := c.rng.IntN(len(members))
+			agentIndex := c.rng.IntN(len(members))
 			payload := fmt.Sprintf("%s-%d", name, n)
 			settling := e.settling
-			_, _, err := c.servers[at].Event().Fire(&api.UserEvent{Name: eventName, Payload: []byte(payload)},
+			_, _, err := c.apis[agentIndex].Event().Fire(&api.UserEvent{Name: eventName, Payload: []byte(payload)},
 				(&api.WriteOptions{}).WithContext(ctx))
-			e.World.Recordf(trace.Op, name, members[at], "event %s: %v", payload, err)
+			e.World.Recordf(trace.Op, name, members[agentIndex], "event %s: %v", payload, err)
 			if settling && err == nil && len(e.last) < lastEvents {
 				e.last = append(e.last, payload)
 			}
@@ -117,9 +117,9 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 		return err
 	}
 	for {
-		for at, member := range members {
+		for agentIndex, member := range members {
 			incarnation := e.World.Node(member).Starts()
-			events, _, err := c.servers[at].Event().List("", (&api.QueryOptions{}).WithContext(ctx))
+			events, _, err := c.apis[agentIndex].Event().List("", (&api.QueryOptions{}).WithContext(ctx))
 			if err != nil || incarnation != e.World.Node(member).Starts() {
 				continue
 			}

@@ -89,8 +89,8 @@ func (w *fuzzers) log() ([]apimodel.Entry, error) {
 	log := make([]apimodel.Entry, len(entries))
 	for i, e := range entries {
 		index := uint64(i + 1)
-		at := sort.Search(int(w.World.Now()), func(t int) bool { return commits.By(time.Duration(t)) >= index })
-		if log[i] = (apimodel.Entry{Index: index, Term: e.Term, Committed: time.Duration(at)}); e.Command {
+		committed := sort.Search(int(w.World.Now()), func(t int) bool { return commits.By(time.Duration(t)) >= index })
+		if log[i] = (apimodel.Entry{Index: index, Term: e.Term, Committed: time.Duration(committed)}); e.Command {
 			log[i].Command = e.Data
 		}
 	}
@@ -153,7 +153,7 @@ func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 	if s.Agent.Encryption != "" {
 		return always, always // the encryption workload restarts or reloads agents
 	}
-	disturbed = []apimodel.Span{{To: faults.started()}}
+	disturbed = []apimodel.Span{{To: faults.startupTime()}}
 	if !hasWANBounds(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {
 		disturbed = always
 	}

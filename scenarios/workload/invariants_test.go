@@ -11,22 +11,22 @@ import (
 )
 
 func TestDocsListEachInvariant(t *testing.T) {
-	text := manual(t)
+	text := readChecksPage(t)
 	for _, i := range workload.Invariants() {
 		row := fmt.Sprintf("| `%s` | %s | %s |\n", strings.ReplaceAll(i.Names, ", ", "`, `"), i.Means, i.Source)
 		if row = strings.ReplaceAll(row, "|  |", "| |"); !strings.Contains(text, row) {
 			t.Errorf("docs/checks.md lacks this line under Invariants:\n%s", row)
 		}
 	}
-	if p := workload.Meaning("monotonic term"); p != "vote and term stay on a server's disk" {
-		t.Errorf("Meaning(\"monotonic term\") = %q, want the text of its row", p)
+	if got, want := workload.Meaning("monotonic term"), "vote and term stay on a server's disk"; got != want {
+		t.Errorf("Meaning(\"monotonic term\") = %q, want %q", got, want)
 	}
 }
 
 // TestEachCheckIsDescribed checks that docs/checks.md names every check. It finds the names in the source, as
 // arguments of Violate (for invariants) and of the functions that build verdicts.
 func TestEachCheckIsDescribed(t *testing.T) {
-	page := manual(t)
+	page := readChecksPage(t)
 	for _, functions := range [][]string{{"Violate"}, {"verdict", "problems", "object", "within"}} {
 		calls, err := canary.Calls([]string{"..", "../../linearizability"}, functions...)
 		if err != nil {
@@ -43,8 +43,8 @@ func TestEachCheckIsDescribed(t *testing.T) {
 	}
 }
 
-// manual returns docs/checks.md.
-func manual(t *testing.T) string {
+// readChecksPage returns docs/checks.md.
+func readChecksPage(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/checks.md")
 	if err != nil {

@@ -63,8 +63,8 @@ type keeper struct {
 // keep runs one iteration, and switches to a random agent after an error.
 func (k *keeper) keep(ctx context.Context) {
 	if err := k.iterate(ctx); err != nil {
-		k.World.Recordf(trace.Op, k.name, k.agents[k.at], "%s: %v", k.key, err)
-		k.at = k.rng.IntN(len(k.servers))
+		k.World.Recordf(trace.Op, k.name, k.agents[k.current], "%s: %v", k.key, err)
+		k.current = k.rng.IntN(len(k.apis))
 	}
 }
 
@@ -73,10 +73,11 @@ func (k *keeper) iterate(ctx context.Context) error {
 	write := (&api.WriteOptions{}).WithContext(ctx)
 	entry := &api.SessionEntry{TTL: keeperTTL.String(), Behavior: api.SessionBehaviorDelete}
 	var err error
-	if k.session, _, err = k.servers[k.at].Session().CreateNoChecks(entry, write); err != nil {
+	if k.session, _, err = k.apis[k.current].Session().CreateNoChecks(entry, write); err != nil {
 		return err
 	}
-	acquired, _, err := k.servers[k.at].KV().Acquire(&api.KVPair{Key: k.key, Value: []byte(k.name), Session: k.session}, write)
+	acquired, _, err := k.apis[k.current].KV().Acquire(&api.KVPair{Key: k.key, Value: []byte(k.name),
+		Session: k.session}, write)
 	if err != nil || !acquired {
 		return err
 	}
@@ -85,11 +86,11 @@ func (k *keeper) iterate(ctx context.Context) error {
 			return err
 		}
 		k.pause(ctx, retryEvery)
-		if _, _, err := k.servers[k.at].Session().Renew(k.session, write); err != nil {
+		if _, _, err := k.apis[k.current].Session().Renew(k.session, write); err != nil {
 			return err
 		}
 	}
-	if _, err := k.servers[k.at].Session().Destroy(k.session, write); err != nil {
+	if _, err := k.apis[k.current].Session().Destroy(k.session, write); err != nil {
 		return err
 	}
 	return k.verify(ctx)
@@ -102,7 +103,7 @@ func (k *keeper) verify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	pair, _, err := k.servers[k.at].KV().Get(k.key, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	pair, _, err := k.apis[k.current].KV().Get(k.key, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	if err != nil {
 		return err
 	}
@@ -115,7 +116,7 @@ func (k *keeper) verify(ctx context.Context) error {
 
 // alive reports whether the session exists.
 func (k *keeper) alive(ctx context.Context) (bool, error) {
-	s, _, err := k.servers[k.at].Session().Info(k.session, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	s, _, err := k.apis[k.current].Session().Info(k.session, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	return s != nil, err
 }
 

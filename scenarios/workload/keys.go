@@ -40,11 +40,11 @@ func describeKeys(s spec.Scenario) string {
 	}
 	fmt.Fprintf(&b, "Together the clients do %g operations per second on %s (%s), with %s reads, and talk to %s.\n",
 		w.Rate, text.Count(w.Keys, "key"), strings.Join(mix, ", "), w.Reads, w.Via)
-	after := "continues with any of them when one fails"
+	onFailure := "continues with any of them when one fails"
 	if w.Stick {
-		after = "stays with one of them"
+		onFailure = "stays with one of them"
 	}
-	fmt.Fprintf(&b, "Each abandons an operation after %v, and %s.", w.Timeout, after)
+	fmt.Fprintf(&b, "Each abandons an operation after %v, and %s.", w.Timeout, onFailure)
 	if w.MaxStale.Duration > 0 {
 		fmt.Fprintf(&b, "\nStale reads, and the DNS of client agents, allow data to be %v old.", w.MaxStale)
 	}
@@ -62,7 +62,8 @@ func (k *keys) Start() []*sim.Node {
 // Report implements Workload.
 func (k *keys) Report(r *verdict.Result) { r.History = k.history }
 
-// work executes one operation after the other, at the rate of the scenario.
+// work executes one operation after the other, at the rate of the scenario. It skips operations while a restore
+// could still undo them.
 func (k *keys) work(ctx context.Context, c *client) {
 	w := k.Plan.Scenario.Workload
 	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)
@@ -77,7 +78,7 @@ func (k *keys) work(ctx context.Context, c *client) {
 		}
 		o := c.operate(ctx, c.generate())
 		if o.Kind != linearizability.Get && w.Twice > 0 && c.rng.Float64() < w.Twice {
-			c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.value()})
+			c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.newValue()})
 		}
 	}
 }
@@ -111,7 +112,7 @@ func (c *client) generate() linearizability.Op {
 		}
 	}
 	if o.Kind == linearizability.Put || o.Kind == linearizability.CAS {
-		o.Value = c.value()
+		o.Value = c.newValue()
 	}
 	return o
 }

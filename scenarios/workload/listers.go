@@ -74,8 +74,9 @@ func (l *lister) iterate(ctx context.Context) {
 
 func (l *lister) write(ctx context.Context) {
 	l.last++
-	key, value := fmt.Sprint(l.prefix, l.last), l.value()
-	_, err := l.servers[l.at].KV().Put(&api.KVPair{Key: key, Value: []byte(value)}, (&api.WriteOptions{}).WithContext(ctx))
+	key, value := fmt.Sprint(l.prefix, l.last), l.newValue()
+	_, err := l.apis[l.current].KV().Put(&api.KVPair{Key: key, Value: []byte(value)},
+		(&api.WriteOptions{}).WithContext(ctx))
 	if l.record(err, "write "+key) {
 		l.keys = append(l.keys, key)
 		l.values[key] = value
@@ -86,13 +87,13 @@ func (l *lister) remove(ctx context.Context) {
 	key := l.keys[0]
 	l.keys = l.keys[1:]
 	delete(l.values, key)
-	_, err := l.servers[l.at].KV().Delete(key, (&api.WriteOptions{}).WithContext(ctx))
+	_, err := l.apis[l.current].KV().Delete(key, (&api.WriteOptions{}).WithContext(ctx))
 	l.deleted[key] = l.record(err, "delete "+key)
 }
 
 func (l *lister) list(ctx context.Context) {
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
-	pairs, _, err := l.servers[l.at].KV().List(l.prefix, q)
+	pairs, _, err := l.apis[l.current].KV().List(l.prefix, q)
 	if l.record(err, fmt.Sprintf("list %s: %d keys", l.prefix, len(pairs))) {
 		l.checkList(pairs)
 	}
@@ -101,9 +102,9 @@ func (l *lister) list(ctx context.Context) {
 // record records a request, and reports whether it succeeded. After an error the client switches to a random agent,
 // unless workload.stick is set.
 func (l *lister) record(err error, what string) bool {
-	l.World.Recordf(trace.Op, l.name, l.agents[l.at], "%s, %v", what, err)
+	l.World.Recordf(trace.Op, l.name, l.agents[l.current], "%s, %v", what, err)
 	if err != nil && !l.Plan.Scenario.Workload.Stick {
-		l.at = l.rng.IntN(len(l.servers))
+		l.current = l.rng.IntN(len(l.apis))
 	}
 	return err == nil
 }

@@ -79,7 +79,7 @@ func (l *locks) Start() []*sim.Node {
 	for i, n := range l.contenders {
 		n.Start(l.compete(i, first+i, n.Name()))
 	}
-	if l.onHealth() && l.Plan.Scenario.Checks.Bounds != "" {
+	if l.usesHealthChecks() && l.Plan.Scenario.Checks.Bounds != "" {
 		l.Every(cluster.CheckEvery, l.checkSessions)
 	}
 	return append([]*sim.Node{l.operator}, l.contenders...)
@@ -112,14 +112,14 @@ const (
 // lock is one lock that clients compete for. It guards a resource outside the cluster.
 type lock struct {
 	*shared
-	destroy  chan string   // sessions for the operator to destroy
-	holder   string        // the client that believes it holds the lock
-	acquired []acquisition // in the order of their return
-	free     time.Duration // when the lock became free in the leader's state, or 0 if it is held
-	resource resource
+	destroy   chan string   // sessions for the operator to destroy
+	holder    string        // the client that believes it holds the lock
+	acquired  []acquisition // in the order of their return
+	freeSince time.Duration // when the lock became free in the leader's state, or 0 if it is held
+	resource  resource
 
 	history   []linearizability.LockOp
-	started   map[string]time.Duration // by session: the last request that restarted its TTL
+	ttlStart  map[string]time.Duration // by session: call time of the last request that restarted its TTL
 	destroyed map[string]bool          // sessions with a request to destroy them
 	released  map[string]bool          // sessions with a release that was not refused
 }
@@ -128,7 +128,7 @@ func newLock(s *shared) *lock {
 	return &lock{
 		shared:    s,
 		destroy:   make(chan string, 1),
-		started:   map[string]time.Duration{},
+		ttlStart:  map[string]time.Duration{},
 		destroyed: map[string]bool{},
 		released:  map[string]bool{},
 	}
@@ -225,17 +225,17 @@ func (l *lock) checkLockDelay(client string) {
 
 // earliestEnd returns a lower bound on when a session ended: the start of the last request that found it alive, or
 // the expiry of its TTL if that is later and nothing else can have ended it.
-func (l *lock) earliestEnd(session string) (at time.Duration) {
+func (l *lock) earliestEnd(session string) (end time.Duration) {
 	for _, o := range l.history {
 		if o.Alive() == session {
-			at = max(at, o.Call)
+			end = max(end, o.Call)
 		}
 	}
 	left := l.Injected(faults.Leave, 0, l.Plan.MemberNames()...)
-	if started, known := l.started[session]; known && !l.destroyed[session] && !left {
-		at = max(at, started+l.Plan.Scenario.Earliest(lockTTL))
+	if started, known := l.ttlStart[session]; known && !l.destroyed[session] && !left {
+		end = max(end, started+l.Plan.Scenario.Earliest(lockTTL))
 	}
-	return at
+	return end
 }
 
 // resource is the resource that the lock guards. It sees each write with its fencing token, the

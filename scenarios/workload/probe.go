@@ -39,8 +39,8 @@ func (s *shared) write(wrote chan<- time.Duration) sim.Program {
 		if err != nil {
 			return err
 		}
-		for ; ctx.Err() == nil; c.at = (c.at + 1) % len(c.servers) {
-			o := c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: "probe", Value: c.value()})
+		for ; ctx.Err() == nil; c.current = (c.current + 1) % len(c.apis) {
+			o := c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: "probe", Value: c.newValue()})
 			if o.Outcome == linearizability.OK {
 				wrote <- s.World.Now()
 				return nil

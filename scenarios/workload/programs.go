@@ -45,8 +45,8 @@ const (
 	// programLimit is the time until all programs work in a healed cluster. After errors the client's watch
 	// plan pauses for up to 3 minutes.
 	programLimit = 4 * time.Minute
-	// programCheck is how long the invariants are checked after all programs have recovered.
-	programCheck = 30 * time.Second
+	// programCheckTime is how long the invariants are checked after all programs have recovered.
+	programCheckTime = 30 * time.Second
 )
 
 // programs is the workload of clients that use Consul's client as programs do. Each works with a client agent:
@@ -63,11 +63,11 @@ type programs struct {
 
 // slots is a lock, or a semaphore with several slots.
 type slots struct {
-	name  string
-	limit int
-	held  int
-	freed time.Duration // time of the last release, or 0 if all slots have been taken since
-	calm  bool          // the faults have ended, and every program has had a slot since
+	name        string
+	limit       int
+	held        int
+	lastRelease time.Duration // time of the last release, or 0 if all slots have been taken since
+	recovered   bool          // the faults have ended, and every program has had a slot since
 }
 
 func newPrograms(s *shared) Workload {
@@ -103,9 +103,9 @@ func (w *programs) Settle(r *verdict.Recovered) {
 	}
 	r.Programs = w.Until(programLimit, w.settled)
 	if r.Programs.OK {
-		w.lock.calm = true
-		w.semaphore.calm = true
-		time.Sleep(programCheck)
+		w.lock.recovered = true
+		w.semaphore.recovered = true
+		time.Sleep(programCheckTime)
 	}
 }
 
@@ -119,9 +119,9 @@ func (w *programs) settled() (bool, string) {
 	slices.Sort(names)
 	for _, p := range w.all {
 		switch {
-		case p.locked <= w.healed:
+		case p.lockAcquired <= w.healed:
 			return false, p.name + " has not acquired the lock"
-		case p.admitted <= w.healed:
+		case p.slotAcquired <= w.healed:
 			return false, p.name + " has not acquired a semaphore slot"
 		case !slices.Equal(p.found, names):
 			return false, fmt.Sprintf("%s finds the services of %v, but those of %v are alive", p.name, p.found, names)
@@ -130,39 +130,39 @@ func (w *programs) settled() (bool, string) {
 	return true, ""
 }
 
-// take records that a program has acquired a slot for which it began to wait at since. Once s.calm is set, it reports
-// a slot that was free for too long, and more holders than slots. Both are allowed during faults, when a holder may
-// learn late that its session has ended.
+// take records that a program has acquired a slot for which it began to wait at since. Once s.recovered is set, it
+// reports a slot that was free for too long, and more holders than slots. Both are allowed during faults, when a holder
+// may learn late that its session has ended.
 func (w *programs) take(s *slots, program string, since time.Duration) {
 	now := w.World.Now()
 	s.held++
 	w.World.Recordf(trace.Op, program, "", "%s: taken, %d held", s.name, s.held)
-	if s.calm && s.held > s.limit {
+	if s.recovered && s.held > s.limit {
 		w.World.Violate("slots", "%s acquired the %s, which now has %d holders, want at most %d",
 			program, s.name, s.held, s.limit)
 	}
-	if free := now - max(s.freed, since); s.calm && s.freed > 0 && free > wakeLimit {
+	if free := now - max(s.lastRelease, since); s.recovered && s.lastRelease > 0 && free > wakeLimit {
 		w.World.Violate("wake-up of a lock", "%s waited for the %s, which was free for %v", program, s.name, free)
 	}
 	if s.held >= s.limit {
-		s.freed = 0
+		s.lastRelease = 0
 	}
 }
 
 // recordRelease records the response to the release of a slot.
 func (w *programs) recordRelease(s *slots, program string, err error) {
-	s.freed = w.World.Now()
+	s.lastRelease = w.World.Now()
 	w.World.Recordf(trace.Op, program, "", "%s: released, %d held: %v", s.name, s.held, err)
 }
 
 // program is one client of the programs workload.
 type program struct {
 	*programs
-	name     string
-	client   *api.Client
-	locked   time.Duration // the last time at which it got the lock
-	admitted time.Duration // likewise for a slot of the semaphore
-	found    []string      // the programs whose service its watch plan reports as passing
+	name         string
+	client       *api.Client
+	lockAcquired time.Duration // the last time at which it got the lock
+	slotAcquired time.Duration // likewise for a slot of the semaphore
+	found        []string      // the programs whose service its watch plan reports as passing
 }
 
 func (p *program) run(ctx context.Context) error {
@@ -170,7 +170,7 @@ func (p *program) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	plan.Handler = p.find
+	plan.Handler = p.handleWatch
 	lock, err := p.client.LockOpts(&api.LockOptions{Key: "programs/lock", LockWaitTime: programWait})
 	if err != nil {
 		return err
@@ -182,16 +182,16 @@ func (p *program) run(ctx context.Context) error {
 	}
 	var holding sync.WaitGroup
 	go func() { _ = plan.RunWithClientAndHclog(p.client, hclog.NewNullLogger()) }() // it returns nil after Stop
-	go p.compete(ctx, &p.lock, &p.locked, &holding, lock.Lock, lock.Unlock)
-	go p.compete(ctx, &p.semaphore, &p.admitted, &holding, semaphore.Acquire, semaphore.Release)
+	go p.compete(ctx, &p.lock, &p.lockAcquired, &holding, lock.Lock, lock.Unlock)
+	go p.compete(ctx, &p.semaphore, &p.slotAcquired, &holding, semaphore.Acquire, semaphore.Release)
 	p.serve(ctx)
 	plan.Stop()
 	holding.Wait() // a blocking query in flight ends with the process
 	return nil
 }
 
-// find is the handler of the watch plan.
-func (p *program) find(_ uint64, result any) {
+// handleWatch is the handler of the watch plan.
+func (p *program) handleWatch(_ uint64, result any) {
 	p.found = nil
 	entries, _ := result.([]*api.ServiceEntry) // nil: no service
 	for _, e := range entries {
@@ -201,9 +201,9 @@ func (p *program) find(_ uint64, result any) {
 	p.World.Recordf(trace.Op, p.name, "", "watch plan: %v", p.found)
 }
 
-// compete takes a slot repeatedly, holds it for a while, and releases it. holding counts the held slots, so that run
-// can wait for their release.
-func (p *program) compete(ctx context.Context, s *slots, got *time.Duration, holding *sync.WaitGroup,
+// compete takes a slot repeatedly, holds it for a while, and releases it. It stores the time of each acquisition in
+// acquired. holding counts the held slots, so that run can wait for their release.
+func (p *program) compete(ctx context.Context, s *slots, acquired *time.Duration, holding *sync.WaitGroup,
 	acquire func(stop <-chan struct{}) (lost <-chan struct{}, err error), release func() error,
 ) {
 	rng := p.World.Stream(s.name + " of " + p.name)
@@ -217,7 +217,7 @@ func (p *program) compete(ctx context.Context, s *slots, got *time.Duration, hol
 			continue
 		}
 		holding.Add(1)
-		*got = p.World.Now()
+		*acquired = p.World.Now()
 		p.take(s, p.name, since)
 		select {
 		case <-lost:

@@ -20,9 +20,9 @@ func newRecord() *record {
 	return &record{registered: map[string]*registration{}, claims: map[string]bool{}}
 }
 
-// differs compares an agent's services (ports, by service ID) and checks with what the registrars have requested.
+// mismatch compares an agent's services (ports, by service ID) and checks with what the registrars have requested.
 // It describes the first mismatch, or returns "".
-func (r *record) differs(ports map[string]int, checks []api.HealthCheck) string {
+func (r *record) mismatch(ports map[string]int, checks []api.HealthCheck) string {
 	for _, id := range slices.Sorted(maps.Keys(r.registered)) {
 		known := r.registered[id]
 		if !known.allows(ports[id]) {

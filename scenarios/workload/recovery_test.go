@@ -17,18 +17,18 @@ import (
 	"tribune/sim"
 )
 
-// healed is a cluster of three servers and a client agent without faults. It has a stub key watcher, a stub prefix
+// healedRun is a cluster of three servers and a client agent without faults. It has a stub key watcher, a stub prefix
 // watcher, and three events that every agent has received.
-type healed struct{ *run }
+type healedRun struct{ *run }
 
 // recoveries plants one canary after another in a healed cluster. It returns the failure that the recovery check
 // reports for each, by canary name. The key "nothing" holds any failure reported while no canary is planted.
 func recoveries(w *sim.World) map[string]string {
-	h := newHealed(w)
-	found := map[string]string{"nothing": h.missing()}
+	h := newHealedRun(w)
+	found := map[string]string{"nothing": h.firstFailure()}
 	for name, plant := range h.canaries() {
 		found[name] = plant()
-		if reason := h.missing(); reason != "" {
+		if reason := h.firstFailure(); reason != "" {
 			found["nothing"] += name + " leaves an error behind: " + reason
 		}
 	}
@@ -36,7 +36,7 @@ func recoveries(w *sim.World) map[string]string {
 	return found
 }
 
-func newHealed(w *sim.World) *healed {
+func newHealedRun(w *sim.World) *healedRun {
 	s := spec.Defaults()
 	s.Topology = spec.Topology{Servers: 3, Agents: 1, Clients: 1}
 	c := cluster.New(w, spec.NewPlan(s, 1))
@@ -68,15 +68,16 @@ func newHealed(w *sim.World) *healed {
 		r.events.received[member] = map[string]bool{"e1": true, "e2": true, "e3": true}
 	}
 	r.lock.acquired = []acquisition{{1, time.Hour}}
-	r.programs.all = []*program{{programs: r.programs, name: "u1", locked: 1, admitted: 1, found: []string{"u1"}}}
-	return &healed{r}
+	r.programs.all = []*program{{programs: r.programs, name: "u1", lockAcquired: 1, slotAcquired: 1,
+		found: []string{"u1"}}}
+	return &healedRun{r}
 }
 
-// missing waits in turn for the recovery conditions, except Write, Datacenters and Tokens. It returns why the first
-// unmet one fails, or "".
-func (h *healed) missing() string {
+// firstFailure waits in turn for the recovery conditions, except Write, Datacenters and Tokens. It returns why the
+// first unmet one fails, or "".
+func (h *healedRun) firstFailure() string {
 	for _, reached := range []func() (bool, string){
-		h.leads, h.monitor.Equal, h.lock.reacquired, h.monitor.Members, h.services.settled, h.watches.settled,
+		h.hasLeader, h.monitor.Equal, h.lock.reacquired, h.monitor.Members, h.services.settled, h.watches.settled,
 		h.events.settled,
 		h.programs.settled,
 	} {
@@ -87,7 +88,7 @@ func (h *healed) missing() string {
 	return ""
 }
 
-func (h *healed) leads() (bool, string) { return h.Leader() != "", "no server leads" }
+func (h *healedRun) hasLeader() (bool, string) { return h.Leader() != "", "no server leads" }
 
 // failureReason evaluates a condition once, and returns why it fails, or "" if it holds.
 func failureReason(reached func() (bool, string)) string {
@@ -98,8 +99,8 @@ func failureReason(reached func() (bool, string)) string {
 	return text
 }
 
-// with returns a canary that evaluates a condition with one value replaced.
-func with[T any](value *T, other T, reached func() (bool, string)) func() string {
+// withValue returns a canary that evaluates a condition with one value replaced.
+func withValue[T any](value *T, other T, reached func() (bool, string)) func() string {
 	return func() string {
 		old := *value
 		*value = other
@@ -108,8 +109,8 @@ func with[T any](value *T, other T, reached func() (bool, string)) func() string
 	}
 }
 
-// without returns a canary that evaluates a condition with all agents hidden.
-func (h *healed) without(reached func() (bool, string)) func() string {
+// withoutAgents returns a canary that evaluates a condition with all agents hidden.
+func (h *healedRun) withoutAgents(reached func() (bool, string)) func() string {
 	return func() string {
 		agents := h.Agents()
 		old := maps.Clone(agents)
@@ -120,12 +121,12 @@ func (h *healed) without(reached func() (bool, string)) func() string {
 }
 
 // canaries returns the canaries by name. A name starts with the field of verdict.Recovered that must reject the canary.
-func (h *healed) canaries() map[string]func() string {
+func (h *healedRun) canaries() map[string]func() string {
 	larger := h.Plan.Scenario
 	larger.Topology.Agents++
 	registered := &h.records["a1"].registered
 	all := map[string]func() string{
-		"Leader": h.without(h.leads),
+		"Leader": h.withoutAgents(h.hasLeader),
 		"Tokens": func() string {
 			return failureReason((&tenants{all: []*tenant{{waitingFor: "a management token"}}}).settled)
 		},
@@ -139,81 +140,81 @@ func (h *healed) canaries() map[string]func() string {
 			})
 			return failureReason(h.monitor.Equal)
 		},
-		"Converge, a server that is down": h.without(h.monitor.Equal),
-		"Lock, not acquired again":        with(&h.lock.acquired[0].returned, 0, h.lock.reacquired),
-		"Lock, without a holder":          with(&h.lock.acquired, nil, h.lock.reacquired),
-		"Programs, without the lock":      with(&h.programs.all[0].locked, 0, h.programs.settled),
-		"Programs, without a slot":        with(&h.programs.all[0].admitted, 0, h.programs.settled),
-		"Programs, without the services":  with(&h.programs.all[0].found, nil, h.programs.settled),
-		"Members":                         with(&h.Plan, spec.NewPlan(larger, 1), h.monitor.Members),
-		"Watches, outdated key":           with(&h.watches.keys.all[0].value, "a", h.watches.settled),
-		"Watches, outdated prefix":        with(&h.watches.prefixes.all[0].list, "p/a=1@5 ", h.watches.settled),
-		"Watches, outdated checks": with(&h.watches.health.all,
+		"Converge, a server that is down": h.withoutAgents(h.monitor.Equal),
+		"Lock, not acquired again":        withValue(&h.lock.acquired[0].returned, 0, h.lock.reacquired),
+		"Lock, without a holder":          withValue(&h.lock.acquired, nil, h.lock.reacquired),
+		"Programs, without the lock":      withValue(&h.programs.all[0].lockAcquired, 0, h.programs.settled),
+		"Programs, without a slot":        withValue(&h.programs.all[0].slotAcquired, 0, h.programs.settled),
+		"Programs, without the services":  withValue(&h.programs.all[0].found, nil, h.programs.settled),
+		"Members":                         withValue(&h.Plan, spec.NewPlan(larger, 1), h.monitor.Members),
+		"Watches, outdated key":           withValue(&h.watches.keys.all[0].value, "a", h.watches.settled),
+		"Watches, outdated prefix":        withValue(&h.watches.prefixes.all[0].list, "p/a=1@5 ", h.watches.settled),
+		"Watches, outdated checks": withValue(&h.watches.health.all,
 			[]*healthWatcher{{client: h.client(), agent: "a1"}}, h.watches.settled),
-		"Events, missing on a server": with(&h.events.received,
+		"Events, missing on a server": withValue(&h.events.received,
 			map[string]map[string]bool{"s1": h.events.received["s1"]}, h.events.settled),
-		"Events, one is lost":        with(&h.events.last[2], "e4", h.events.settled),
-		"Events, too few sent":       with(&h.events.last, []string{"e1", "e2"}, h.events.settled),
-		"Services, without a leader": h.without(h.services.settled),
-		"Services, one is down":      with(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
-		"Services, never registered": with(registered, map[string]*registration{"d": {port: 7}},
+		"Events, one is lost":        withValue(&h.events.last[2], "e4", h.events.settled),
+		"Events, too few sent":       withValue(&h.events.last, []string{"e1", "e2"}, h.events.settled),
+		"Services, without a leader": h.withoutAgents(h.services.settled),
+		"Services, one is down":      withValue(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
+		"Services, never registered": withValue(registered, map[string]*registration{"d": {port: 7}},
 			h.services.settled),
-		"Services, in maintenance mode": with(registered, map[string]*registration{
+		"Services, in maintenance mode": withValue(registered, map[string]*registration{
 			machine.Web: {port: 80, maintenance: true},
 		}, h.services.settled),
-		"Services, DNS without an answer": with(&h.services.dns.last, nil, h.services.settled),
-		"Services, wrong DNS answer":      h.setLastResponse(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
-		"Services, outdated DNS answer":   h.setLastResponse(func(r *resolution) { r.sent -= dnsSilence + second }),
+		"Services, DNS without an answer": withValue(&h.services.dns.last, nil, h.services.settled),
+		"Services, wrong DNS answer":      h.withLastDNSAnswer(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
+		"Services, outdated DNS answer":   h.withLastDNSAnswer(func(r *resolution) { r.sent -= dnsSilence + second }),
 	}
 	maps.Copy(all, h.registrations())
 	return all
 }
 
 // registrations returns canaries that write wrong entries to the catalog.
-func (h *healed) registrations() map[string]func() string {
-	registered := func(c *capi.CatalogRegistration) string {
+func (h *healedRun) registrations() map[string]func() string {
+	register := func(c *capi.CatalogRegistration) string {
 		h.send(func(k *capi.Client) error {
 			_, err := k.Catalog().Register(c, nil)
 			return err
 		})
 		return failureReason(h.services.settled)
 	}
-	on := capi.CatalogRegistration{Node: "a1", SkipNodeUpdate: true}
+	base := capi.CatalogRegistration{Node: "a1", SkipNodeUpdate: true}
 	return map[string]func() string{
 		"Services, another node": func() string {
 			defer h.send(func(c *capi.Client) error {
 				_, err := c.Catalog().Deregister(&capi.CatalogDeregistration{Node: "stranger"}, nil)
 				return err
 			})
-			return registered(&capi.CatalogRegistration{Node: "stranger", Address: "10.0.14.1"})
+			return register(&capi.CatalogRegistration{Node: "stranger", Address: "10.0.14.1"})
 		},
 		"Services, another service": func() string {
-			r := on
+			r := base
 			r.Service = &capi.AgentService{ID: "d", Service: "d"}
-			return registered(&r)
+			return register(&r)
 		},
 		"Services, another check": func() string {
-			r := on
+			r := base
 			r.Check = &capi.AgentCheck{CheckID: "d", Name: "d"}
-			return registered(&r)
+			return register(&r)
 		},
 		"Services, critical serfHealth": func() string {
-			r := on
+			r := base
 			r.Check = &capi.AgentCheck{CheckID: api.SerfCheckID, Name: "d", Status: capi.HealthCritical}
-			return registered(&r)
+			return register(&r)
 		},
 	}
 }
 
 // send makes a client send a request to a server, and waits for the response.
-func (h *healed) send(request func(c *capi.Client) error) {
+func (h *healedRun) send(request func(c *capi.Client) error) {
 	n := h.addNode(fmt.Sprint("sender", len(h.World.Nodes())))
 	n.Start(func(_ context.Context, host host.Host, _ *slog.Logger) error {
 		c, err := h.newClient(0, n.Name(), host.Network(), h.Timeout())
 		if err != nil {
 			return err
 		}
-		return request(c.servers[0])
+		return request(c.apis[0])
 	})
 	n.Wait()
 	if err := n.Err(); err != nil {
@@ -221,8 +222,8 @@ func (h *healed) send(request func(c *capi.Client) error) {
 	}
 }
 
-// setLastResponse returns a canary that evaluates the services' condition with a changed last DNS answer of a1.
-func (h *healed) setLastResponse(change func(*resolution)) func() string {
+// withLastDNSAnswer returns a canary that evaluates the services' condition with a changed last DNS answer of a1.
+func (h *healedRun) withLastDNSAnswer(change func(*resolution)) func() string {
 	return func() string {
 		const question = "a1 " + machine.Web + ".service"
 		old := h.services.dns.last[question]

@@ -22,8 +22,8 @@ var registrarsGroup = Group{
 	Does: "register and deregister services with client agents, and use maintenance mode",
 }
 
-// dynamic is the service name that registrars use.
-const dynamic = "dyn"
+// dynamicService is the service name that registrars use.
+const dynamicService = "dyn"
 
 // registrar is a program that registers and deregisters services with agents.
 func (s *shared) registrar(name string) sim.Program {
@@ -56,7 +56,7 @@ func (s *shared) registrar(name string) sim.Program {
 // has its own services, so that it knows their state.
 func (s *shared) register(registrar string, round int, clients map[string]*api.Client, rng *rand.Rand) {
 	a := s.Plan.AgentNames()[rng.IntN(len(clients))]
-	id := fmt.Sprintf("%s-%s-%d", dynamic, registrar, rng.IntN(3))
+	id := fmt.Sprintf("%s-%s-%d", dynamicService, registrar, rng.IntN(3))
 	services := s.records[a].registered
 	agent := clients[a].Agent()
 	known := services[id]
@@ -71,7 +71,7 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 		text = fmt.Sprintf("port %d", round+1)
 		err = agent.ServiceRegister(&api.AgentServiceRegistration{
 			ID:      id,
-			Name:    dynamic,
+			Name:    dynamicService,
 			Port:    round + 1,
 			Weights: &api.AgentWeights{Passing: round + 1, Warning: round % 3},
 			Check:   &api.AgentServiceCheck{TTL: "24h", Status: api.HealthPassing},

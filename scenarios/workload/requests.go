@@ -16,7 +16,7 @@ func (s *shared) counted(node string, transport http.RoundTripper) http.RoundTri
 	if i < 0 {
 		return transport
 	}
-	return counting{transport, &s.requests[i]}
+	return countingTransport{transport, &s.requests[i]}
 }
 
 // countRequests prepares a counter for each group.
@@ -27,14 +27,14 @@ func (s *shared) countRequests(groups []Group) {
 	}
 }
 
-// counting is a transport that counts requests.
-type counting struct {
+// countingTransport is a transport that counts requests.
+type countingTransport struct {
 	http.RoundTripper
 	count *verdict.Requests
 }
 
 // RoundTrip implements http.RoundTripper.
-func (c counting) RoundTrip(request *http.Request) (*http.Response, error) {
+func (c countingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	c.count.Tried++
 	response, err := c.RoundTripper.RoundTrip(request)
 	switch {

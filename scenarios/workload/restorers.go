@@ -78,10 +78,10 @@ func newRestorers(s *shared) Workload {
 // Start implements Workload.
 func (w *restorers) Start() []*sim.Node {
 	w.start(w.restorers, 0, func(ctx context.Context, c *client) {
-		for _, server := range c.servers {
+		for _, server := range c.apis {
 			server.AddHeader(httpapi.RestoreGraceHeader, restoreGrace)
 		}
-		c.repeatAnywhere(ctx, restoreEvery, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
+		c.repeatOnAnyAgent(ctx, restoreEvery, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
 	})
 	return nil
 }
@@ -108,7 +108,7 @@ type savedSnapshot struct {
 type restorer struct {
 	*client
 	acknowledged map[uint64]int
-	saved        []savedSnapshot // the last few
+	saved        []savedSnapshot // the last three
 
 	watchedValue string
 	watchedIndex uint64
@@ -123,16 +123,16 @@ func (r *restorer) iterate(ctx context.Context) error {
 	if err := r.save(ctx); err != nil {
 		return err
 	}
-	if err := cmp.Or(r.put(ctx, r.name, []byte(r.value())), r.watch(ctx)); err != nil {
+	if err := cmp.Or(r.put(ctx, r.name, []byte(r.newValue())), r.watch(ctx)); err != nil {
 		return err
 	}
-	lock, requested := "lock/"+r.value(), r.World.Now()
+	lock, requested := "lock/"+r.newValue(), r.World.Now()
 	if held, err := r.acquire(ctx, lock); err != nil || !held {
 		return err
 	}
 	// The checks hold whether or not the restore succeeds.
 	if r.restore(ctx, r.saved[r.rng.IntN(len(r.saved))]) != nil {
-		r.at = r.rng.IntN(len(r.servers))
+		r.current = r.rng.IntN(len(r.apis))
 	}
 	for _, pause := range []time.Duration{0, restoreLockDelay} {
 		sleep(ctx, pause)
@@ -144,7 +144,7 @@ func (r *restorer) iterate(ctx context.Context) error {
 }
 
 func (r *restorer) put(ctx context.Context, key string, value []byte) error {
-	_, err := r.servers[r.at].KV().Put(&api.KVPair{Key: key, Value: value}, (&api.WriteOptions{}).WithContext(ctx))
+	_, err := r.apis[r.current].KV().Put(&api.KVPair{Key: key, Value: value}, (&api.WriteOptions{}).WithContext(ctx))
 	return err
 }
 
@@ -165,8 +165,8 @@ func (r *restorer) save(ctx context.Context) error {
 }
 
 func (r *restorer) restore(ctx context.Context, s savedSnapshot) error {
-	err := r.servers[r.at].Snapshot().Restore((&api.WriteOptions{}).WithContext(ctx), bytes.NewReader(s.content))
-	r.World.Recordf(trace.Op, r.name, r.agents[r.at], "restore of index %d: %v", s.index, err)
+	err := r.apis[r.current].Snapshot().Restore((&api.WriteOptions{}).WithContext(ctx), bytes.NewReader(s.content))
+	r.World.Recordf(trace.Op, r.name, r.agents[r.current], "restore of index %d: %v", s.index, err)
 	if err == nil {
 		r.acknowledged[s.index]++
 	}
@@ -176,11 +176,11 @@ func (r *restorer) restore(ctx context.Context, s savedSnapshot) error {
 // acquire tries to lock a key with a new session, which never releases it.
 func (r *restorer) acquire(ctx context.Context, key string) (bool, error) {
 	write := (&api.WriteOptions{}).WithContext(ctx)
-	id, _, err := r.servers[r.at].Session().CreateNoChecks(&api.SessionEntry{LockDelay: restoreLockDelay}, write)
+	id, _, err := r.apis[r.current].Session().CreateNoChecks(&api.SessionEntry{LockDelay: restoreLockDelay}, write)
 	if err != nil {
 		return false, err
 	}
-	held, _, err := r.servers[r.at].KV().Acquire(&api.KVPair{Key: key, Session: id}, write)
+	held, _, err := r.apis[r.current].KV().Acquire(&api.KVPair{Key: key, Session: id}, write)
 	return held, err
 }
 
@@ -194,7 +194,7 @@ func (r *restorer) checkLockDelay(key string, sinceFirstHolder time.Duration) {
 // watch continues a blocking query on the client's key.
 func (r *restorer) watch(ctx context.Context) error {
 	q := api.QueryOptions{RequireConsistent: true, WaitIndex: r.watchedIndex, WaitTime: time.Second}
-	pair, meta, err := r.servers[r.at].KV().Get(r.name, q.WithContext(ctx))
+	pair, meta, err := r.apis[r.current].KV().Get(r.name, q.WithContext(ctx))
 	if err == nil {
 		r.checkWatched(string(cmp.Or(pair, &api.KVPair{}).Value), meta.LastIndex)
 	}

@@ -37,7 +37,7 @@ func (w *restorers) Report(r *verdict.Result) {
 			return err
 		}
 		if state.Restore.Last.ID == lastRestore {
-			log.wrote(f.StateIndex(index), state)
+			log.checkWrite(f.StateIndex(index), state)
 			return nil
 		}
 		lastRestore = state.Restore.Last.ID
@@ -45,7 +45,7 @@ func (w *restorers) Report(r *verdict.Result) {
 		if err := codec.NewDecoderBytes(entries[index-1].Data[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
 			return err
 		}
-		log.restored(f.StateIndex(index), state, command.Index)
+		log.checkRestore(f.StateIndex(index), state, command.Index)
 		return nil
 	})
 	if err != nil {
@@ -57,10 +57,10 @@ func (w *restorers) Report(r *verdict.Result) {
 
 // restoreLog checks a sequence of states.
 type restoreLog struct {
-	world    *sim.World
-	versions []stateVersion    // sorted by index
-	restores map[uint64]int    // number of applied restores, by snapshot index
-	given    map[string]uint64 // the highest LockIndex of each key
+	world       *sim.World
+	versions    []stateVersion    // sorted by index
+	restores    map[uint64]int    // number of applied restores, by snapshot index
+	lockIndexes map[string]uint64 // the highest LockIndex of each key
 }
 
 type stateVersion struct {
@@ -72,16 +72,16 @@ func newRestoreLog(w *sim.World) *restoreLog {
 	return &restoreLog{w, []stateVersion{{0, &fsm.State{}}}, map[uint64]int{}, map[string]uint64{}}
 }
 
-// wrote checks the state after a command that does not complete a restore.
-func (l *restoreLog) wrote(index uint64, state *fsm.State) {
+// checkWrite checks the state after a command that does not complete a restore.
+func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
 	for _, e := range unmodeled(state.KV.Entries, func(e *api.DirEntry) string { return e.Key }) {
 		if e.ModifyIndex != index || e.Session == "" { // restorers write a lock only to acquire it
 			continue
 		}
-		if e.LockIndex <= l.given[e.Key] {
+		if e.LockIndex <= l.lockIndexes[e.Key] {
 			l.world.Violate("locks after a restore", "%s got the LockIndex %d again at index %d", e.Key, e.LockIndex, index)
 		}
-		l.given[e.Key] = e.LockIndex
+		l.lockIndexes[e.Key] = e.LockIndex
 	}
 	if countImported(state) < countImported(l.versions[len(l.versions)-1].state) {
 		l.world.Violate("imported keys", "the entry at index %d deleted an imported key", index)
@@ -89,8 +89,8 @@ func (l *restoreLog) wrote(index uint64, state *fsm.State) {
 	l.versions = append(l.versions, stateVersion{index, state})
 }
 
-// restored checks the state after a restore. saved is the index at which the snapshot was taken.
-func (l *restoreLog) restored(index uint64, state *fsm.State, saved uint64) {
+// checkRestore checks the state after a restore. saved is the index at which the snapshot was taken.
+func (l *restoreLog) checkRestore(index uint64, state *fsm.State, saved uint64) {
 	if highest := max(saved, l.versions[len(l.versions)-1].index); index <= highest {
 		l.world.Violate("indexes after a restore",
 			"the indexes continue at %d, but %d was already assigned", index, highest)

@@ -44,7 +44,7 @@ func newSavers(s *shared) Workload { return &savers{shared: s, nodes: s.addGroup
 // Start implements Workload.
 func (s *savers) Start() []*sim.Node {
 	return s.start(s.nodes, 0, func(ctx context.Context, c *client) {
-		c.repeatAnywhere(ctx, saveEvery, func(ctx context.Context) error {
+		c.repeatOnAnyAgent(ctx, saveEvery, func(ctx context.Context) error {
 			key, err := c.putNewKey(ctx)
 			if err != nil {
 				return err
@@ -72,24 +72,24 @@ func (c *client) checkSaved(key, records string, err error) {
 	}
 }
 
-// repeatAnywhere is like repeat, with a random agent for each iteration. It records the outcomes.
-func (c *client) repeatAnywhere(ctx context.Context, every time.Duration, iterate func(context.Context) error) {
-	c.repeat(ctx, every, func(ctx context.Context) {
-		c.at = c.rng.IntN(len(c.servers))
+// repeatOnAnyAgent is like repeat, with a random agent for each iteration. It records the outcomes.
+func (c *client) repeatOnAnyAgent(ctx context.Context, interval time.Duration, iterate func(context.Context) error) {
+	c.repeat(ctx, interval, func(ctx context.Context) {
+		c.current = c.rng.IntN(len(c.apis))
 		err := iterate(ctx)
-		c.World.Recordf(trace.Op, c.name, c.agents[c.at], "iteration ends: %v", err)
+		c.World.Recordf(trace.Op, c.name, c.agents[c.current], "iteration ends: %v", err)
 	})
 }
 
 // putNewKey writes a key that nobody else writes or deletes.
 func (c *client) putNewKey(ctx context.Context) (key string, err error) {
-	key = "backup/" + c.value()
-	_, err = c.servers[c.at].KV().Put(&api.KVPair{Key: key}, (&api.WriteOptions{}).WithContext(ctx))
+	key = "backup/" + c.newValue()
+	_, err = c.apis[c.current].KV().Put(&api.KVPair{Key: key}, (&api.WriteOptions{}).WithContext(ctx))
 	return key, err
 }
 
 func (c *client) saveSnapshot(ctx context.Context) (content []byte, index uint64, err error) {
-	body, meta, err := c.servers[c.at].Snapshot().Save((&api.QueryOptions{Token: c.management}).WithContext(ctx))
+	body, meta, err := c.apis[c.current].Snapshot().Save((&api.QueryOptions{Token: c.management}).WithContext(ctx))
 	if err != nil {
 		return nil, 0, err
 	}

@@ -58,9 +58,9 @@ type services struct {
 	dns        *resolver
 }
 
-func newServices(set *shared) Workload {
-	s := &services{shared: set, lastListed: map[string]uint64{},
-		dns: &resolver{shared: set, last: map[string]resolution{}}}
+func newServices(base *shared) Workload {
+	s := &services{shared: base, lastListed: map[string]uint64{},
+		dns: &resolver{shared: base, last: map[string]resolution{}}}
 	s.Notify = s.machines.Restarted
 	for i := range s.Plan.AgentNames() {
 		s.machines.Add(i)
@@ -124,7 +124,7 @@ func (s *services) checkGroup() {
 	s.polls++
 	web := machine.ServiceName(machine.Web, group)
 	job := machine.ServiceName(machine.Job, group)
-	for _, name := range []string{web, job, dynamic} {
+	for _, name := range []string{web, job, dynamicService} {
 		r := catalogRequest("")
 		r.Service = name
 		found, err := cluster.Query(s.Cluster, (*server.Server).HealthOfService, r)
@@ -193,12 +193,12 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	}
 	byName := func(n api.Node, name string) int { return strings.Compare(n.Node, name) }
 	for _, name := range s.Plan.AgentNames() {
-		at, known := s.lastListed[name]
+		lastIndex, known := s.lastListed[name]
 		switch _, found := slices.BinarySearchFunc(nodes, name, byName); {
 		case s.records[name].renamed, s.records[name].forcedOut:
 		case found:
-			s.lastListed[name] = max(at, index)
-		case known && index >= at: // the leader is not behind
+			s.lastListed[name] = max(lastIndex, index)
+		case known && index >= lastIndex: // the leader is not behind
 			delete(s.lastListed, name)
 			s.World.Violate("nodes stay in the catalog", "%s was deregistered, but did not leave", name)
 		}
@@ -294,7 +294,7 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 		if a == nil {
 			return false, m.Agent + " is not running"
 		}
-		if reason := s.differs(m, a); reason != "" {
+		if reason := s.mismatch(m, a); reason != "" {
 			return false, m.Agent + ": " + reason
 		}
 	}
@@ -367,11 +367,12 @@ func (s *services) checkNoWrites(since uint64) {
 	})
 }
 
-// checkCommands does the work of checkNoWrites for the log indexes in (since, end]. at returns the command at an index.
-func (s *services) checkCommands(since, end uint64, at func(uint64) ([]byte, error)) {
+// checkCommands does the work of checkNoWrites for the log indexes in (since, end]. commandAt returns the command at
+// an index.
+func (s *services) checkCommands(since, end uint64, commandAt func(uint64) ([]byte, error)) {
 	n, example := 0, ""
 	for i := since + 1; i <= end; i++ {
-		command, err := at(i)
+		command, err := commandAt(i)
 		if err != nil || len(command) == 0 ||
 			!slices.Contains([]fsm.Type{fsm.RegisterType, fsm.DeregisterType}, fsm.Type(command[0])) {
 			continue
@@ -396,8 +397,8 @@ func nodeOfCommand(command []byte) string {
 	return decoded.Node
 }
 
-// differs describes the first mismatch between an agent, the catalog and the true state, or returns "".
-func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
+// mismatch describes the first mismatch between an agent, the catalog and the true state, or returns "".
+func (s *services) mismatch(m *machine.Machine, a *agent.Agent) string {
 	if !a.Local().InSync() {
 		return "the agent is not in sync"
 	}
@@ -415,17 +416,17 @@ func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
 		local = append(local, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))
 		ports[n.ID] = n.Port
 	}
-	held := a.Local().Checks()
-	if reason := s.records[m.Agent].differs(ports, held); reason != "" {
+	localChecks := a.Local().Checks()
+	if reason := s.records[m.Agent].mismatch(ports, localChecks); reason != "" {
 		return reason
 	}
 	for _, n := range services.Services {
 		inCatalog = append(inCatalog, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))
 	}
-	for _, c := range held {
+	for _, c := range localChecks {
 		local = append(local, checkText(c))
-		known := c.ServiceID == machine.Web || c.ServiceID == machine.Job
-		if up := c.Status == api.HealthPassing; known && up != m.Up(c.ServiceID) {
+		simulated := c.ServiceID == machine.Web || c.ServiceID == machine.Job
+		if up := c.Status == api.HealthPassing; simulated && up != m.Up(c.ServiceID) {
 			return fmt.Sprintf("%s is %s, but its service has up=%t", c.CheckID, c.Status, !up)
 		}
 	}

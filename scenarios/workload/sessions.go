@@ -20,8 +20,10 @@ const (
 // It is less than the default lock-delay, since the contender is not notified when the session ends.
 const healthValidity = 4 * time.Second
 
-// onHealth reports whether sessions depend on health checks.
-func (l *lock) onHealth() bool { return l.Plan.Scenario.Workload.Sessions == spec.SessionsHealth }
+// usesHealthChecks reports whether sessions depend on health checks.
+func (l *lock) usesHealthChecks() bool {
+	return l.Plan.Scenario.Workload.Sessions == spec.SessionsHealth
+}
 
 // checkSessions checks the sessions and the lock in the leader's state.
 func (l *lock) checkSessions() {
@@ -42,16 +44,16 @@ func (l *lock) checkSessions() {
 // checkSessionEnd reports a session that still exists although its job has been down, or its agent dead,
 // for longer than the detection takes.
 func (l *lock) checkSessionEnd(m *machine.Machine, id string, now time.Duration) {
-	down := m.Changed[machine.Job]
-	dead := machine.SuspicionBound(len(l.Plan.MemberNames()))
+	downSince := m.Changed[machine.Job]
+	detectionLimit := machine.SuspicionBound(len(l.Plan.MemberNames()))
 	switch {
-	case m.Stopped > 0 && now-m.Stopped > dead:
+	case m.Stopped > 0 && now-m.Stopped > detectionLimit:
 		l.World.Violate("end of a session", "%s died at %v, and more than %v later it has the session %s", m.Agent,
-			m.Stopped, dead, id)
-	case m.Stopped == 0 && !m.JobUp && down > 0 && now-down > machine.Detection:
+			m.Stopped, detectionLimit, id)
+	case m.Stopped == 0 && !m.JobUp && downSince > 0 && now-downSince > machine.Detection:
 		l.World.Violate("end of a session",
 			"the job of %s has been down since %v, and more than %v later the session %s still exists",
-			m.Agent, down, machine.Detection, id)
+			m.Agent, downSince, machine.Detection, id)
 	}
 }
 
@@ -64,15 +66,15 @@ func (l *lock) checkHandover(held bool, now time.Duration) {
 	w := l.Plan.Scenario.Workload
 	switch {
 	case held:
-		l.free = 0
-	case l.free == 0:
-		l.free = now
-	case now-l.free > w.LockDelay.Duration+handoverLimit:
+		l.freeSince = 0
+	case l.freeSince == 0:
+		l.freeSince = now
+	case now-l.freeSince > w.LockDelay.Duration+handoverLimit:
 		for i, name := range l.Plan.AgentNames() {
 			if i < w.Groups[spec.Contenders] && l.machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
 				l.World.Violate("lock handover", "the lock has been free since %v, although %s could acquire it",
-					l.free, name)
-				l.free = now
+					l.freeSince, name)
+				l.freeSince = now
 			}
 		}
 	}

@@ -95,7 +95,7 @@ func (t *tenant) run(ctx context.Context) {
 	t.waitingFor = "the creation and deletion of a token"
 	for ctx.Err() == nil && (t.healed == 0 || len(t.issued) == 0) {
 		t.cycleToken(ctx, &users)
-		// No change awaits its response now, so the model has all indexes that it will learn.
+		// No token change awaits a response here, so the model already has every index that it will get.
 		t.checkUses()
 		if t.home == 0 && t.rng.IntN(4) == 0 {
 			_ = t.bootstrap(ctx) // bootstrap itself reports a second management token
@@ -114,12 +114,12 @@ func (t *tenant) visitAllAgents(ctx context.Context) {
 	visited := make([]bool, len(t.agents))
 	var visits sync.WaitGroup
 	t.waitingFor = "any agent to accept a valid token and refuse the deleted ones"
-	for at := range t.agents {
+	for agentIndex := range t.agents {
 		visits.Go(func() {
-			for ctx.Err() == nil && !t.upToDate(ctx, at) {
+			for ctx.Err() == nil && !t.upToDate(ctx, agentIndex) {
 				sleep(ctx, retryEvery)
 			}
-			visited[at] = true
+			visited[agentIndex] = true
 			if next := slices.Index(visited, false); next >= 0 {
 				t.waitingFor = t.agents[next] + " to accept a valid token and refuse the deleted ones"
 			}
@@ -128,19 +128,20 @@ func (t *tenant) visitAllAgents(ctx context.Context) {
 	visits.Wait()
 }
 
-func (t *tenant) upToDate(ctx context.Context, at int) bool {
+func (t *tenant) upToDate(ctx context.Context, agentIndex int) bool {
 	const limit = 20 // try only this many of the latest deleted tokens, to bound the time after a long run
-	for _, k := range t.issued[max(len(t.issued)-limit, 0):] {
-		wasValid := k.home == 0 || k.home == spec.DatacenterOf(t.agents[at])
-		if wasValid && !t.use(ctx, k, at, agentHealthRequest, t.watched()).NotFound {
+	for _, tok := range t.issued[max(len(t.issued)-limit, 0):] {
+		wasValid := tok.home == 0 || tok.home == spec.DatacenterOf(t.agents[agentIndex])
+		if wasValid && !t.use(ctx, tok, agentIndex, agentHealthRequest, t.watched()).NotFound {
 			return false
 		}
 	}
-	decisions := t.use(ctx, t.permanent, at, agentHealthRequest, t.watched()).Decisions
+	decisions := t.use(ctx, t.permanent, agentIndex, agentHealthRequest, t.watched()).Decisions
 	return len(decisions) == 1 && decisions[0].Allowed
 }
 
-// agentFor picks an agent that knows the tokens of a datacenter. The primary's tokens are global, so any agent does.
+// agentFor returns the index of a random agent that knows the tokens of the datacenter home. The primary's tokens are
+// global, so every agent knows them.
 func (t *tenant) agentFor(home int) int {
 	if home == 0 {
 		return t.rng.IntN(len(t.agents))
@@ -148,10 +149,11 @@ func (t *tenant) agentFor(home int) int {
 	return t.agentIn(home)
 }
 
+// agentIn returns the index of a random agent in a datacenter.
 func (t *tenant) agentIn(dc int) int {
 	for {
-		if at := t.rng.IntN(len(t.agents)); spec.DatacenterOf(t.agents[at]) == dc {
-			return at
+		if agentIndex := t.rng.IntN(len(t.agents)); spec.DatacenterOf(t.agents[agentIndex]) == dc {
+			return agentIndex
 		}
 	}
 }

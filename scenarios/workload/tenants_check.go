@@ -42,8 +42,8 @@ var tenantsInvariants = []verdict.Invariant{
 	},
 }
 
-// propagation is the time in which, without faults, a change reaches all servers of all datacenters.
-const propagation = 2 * time.Second
+// propagationTime is the time in which, without faults, a change reaches all servers of all datacenters.
+const propagationTime = 2 * time.Second
 
 // checkManagement checks that there is only one management token: the listed tokens, w.management and the tokens
 // of all acknowledged bootstraps must have the same secret.
@@ -61,11 +61,11 @@ func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 	}
 }
 
-func (t *tenant) checkFailedDeletion(faults faultLog, k *token, agent string, call time.Duration, err error) {
-	if spec.DatacenterOf(agent) == k.home && !faults.restartsAgents() && faults.calm(k.home, call) {
+func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, call time.Duration, err error) {
+	if spec.DatacenterOf(agent) == tok.home && !faults.restartsAgents() && faults.datacenterHealthy(tok.home, call) {
 		t.World.Violate("revocation available",
 			"%s could not delete token %s, although there was no fault in its datacenter: %v",
-			agent, k.accessor, err)
+			agent, tok.accessor, err)
 	}
 }
 
@@ -100,7 +100,7 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 		t.World.Violate("valid token works", "%v; the token was %v", u, possible)
 	}
 	last := u.token.Versions[len(u.token.Versions)-1]
-	if u.blocks && quiet && !last.Exists && last.Acknowledged != 0 && u.Return > last.Acknowledged+propagation {
+	if u.blocks && quiet && !last.Exists && last.Acknowledged != 0 && u.Return > last.Acknowledged+propagationTime {
 		t.World.Violate("revocation ends queries", "%v; the token was deleted by %v", u, last.Acknowledged)
 	}
 }
@@ -118,11 +118,11 @@ func (l faultLog) horizon(u tokenUse) time.Duration {
 	case current && !u.replicated(), u.NotFound && quiet:
 		return u.call + instant
 	case quiet && (u.mode == modeAgent || u.mode == modeCached):
-		return u.call - propagation - s.Latest(cluster.TokenTTL)
+		return u.call - propagationTime - s.Latest(cluster.TokenTTL)
 	case quiet && u.replicated():
-		return u.call - propagation
+		return u.call - propagationTime
 	case current: // a replica keeps what it had before the faults
-		return l.lastQuiet(u.call) - propagation
+		return l.lastQuiet(u.call) - propagationTime
 	case u.replicated() || !l.leasesHold():
 		return 0
 	}
@@ -156,13 +156,13 @@ func (l faultLog) leasesHold() bool {
 // quiet reports whether, between two times, all datacenters had started and recovered from all faults.
 func (l faultLog) quiet(from, to time.Duration) bool {
 	s := l.scenario
-	return hasWANBounds(s) && !l.restartsAgents() && from >= l.linked() && l.replicaReady() &&
+	return hasWANBounds(s) && !l.restartsAgents() && from >= l.federationTime() && l.replicaReady() &&
 		!slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 			return f.At <= to && lastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
 		})
 }
 
-// lastQuiet returns the start of the last fault, not later than before, that ended a quiet period, or 0.
+// lastQuiet returns the latest time, up to before, at which a fault ended a quiet period, or 0 if there is none.
 func (l faultLog) lastQuiet(before time.Duration) (end time.Duration) {
 	for _, f := range l.faults {
 		if f.At <= before && l.quiet(f.At-1, f.At-1) {
@@ -175,5 +175,6 @@ func (l faultLog) lastQuiet(before time.Duration) (end time.Duration) {
 // replicaReady reports whether secondary datacenters had their first copy of the tokens before any
 // fault. Until then they depend on the primary.
 func (l faultLog) replicaReady() bool {
-	return !l.scenario.HasACLs() || len(l.scenario.Datacenters) == 0 || len(l.faults) == 0 || l.faults[0].At >= l.linked()
+	return !l.scenario.HasACLs() || len(l.scenario.Datacenters) == 0 || len(l.faults) == 0 ||
+		l.faults[0].At >= l.federationTime()
 }

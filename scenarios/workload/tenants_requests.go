@@ -107,17 +107,17 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 // every outage.
 func (t *tenant) pollAgent(ctx context.Context) {
 	if agents := t.Plan.AgentNames(); len(agents) > 0 {
-		at := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])
-		t.use(ctx, t.permanent, at, agentHealthRequest, t.watched())
+		agentIndex := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])
+		t.use(ctx, t.permanent, agentIndex, agentHealthRequest, t.watched())
 	}
 }
 
-func (t *tenant) useToken(ctx context.Context, k *token) {
-	at := t.agentFor(k.home)
+func (t *tenant) useToken(ctx context.Context, tok *token) {
+	agentIndex := t.agentFor(tok.home)
 	for {
 		r := tokenRequests[t.rng.IntN(len(tokenRequests))]
-		if !r.needsData || spec.DatacenterOf(t.agents[at]) == 0 {
-			t.use(ctx, k, at, r, t.anyName())
+		if !r.needsData || spec.DatacenterOf(t.agents[agentIndex]) == 0 {
+			t.use(ctx, tok, agentIndex, r, t.anyName())
 			return
 		}
 	}
@@ -125,28 +125,28 @@ func (t *tenant) useToken(ctx context.Context, k *token) {
 
 // use sends a request about a name to an agent, and keeps the response for checkUses. If the request
 // fails for another reason than its token, the response is empty.
-func (t *tenant) use(ctx context.Context, k *token, at int, r tokenRequest, name string) aclmodel.Response {
+func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenRequest, name string) aclmodel.Response {
 	if r.mode == "" {
 		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.rng.IntN(3)]
 	}
 	u := tokenUse{
-		tokenRequest: r, token: k, agent: t.agents[at], call: t.World.Now(),
+		tokenRequest: r, token: tok, agent: t.agents[agentIndex], call: t.World.Now(),
 		right: aclmodel.Right{Resource: r.resource, Name: name, Level: r.level},
 	}
 	q := &api.QueryOptions{
-		Token: k.secret, RequireConsistent: r.mode == modeConsistent, AllowStale: r.mode == modeStale,
+		Token: tok.secret, RequireConsistent: r.mode == modeConsistent, AllowStale: r.mode == modeStale,
 		UseCache: r.mode == modeCached,
 	}
-	err := r.send(t, t.servers[at], q.WithContext(ctx), &u)
+	err := r.send(t, t.apis[agentIndex], q.WithContext(ctx), &u)
 	u.Return = t.World.Now()
 	switch {
-	case mentions(err, textNotFound):
+	case errorContains(err, textNotFound):
 		u.NotFound = true
-	case mentions(err, textDenied):
+	case errorContains(err, textDenied):
 		u.decide(name, false)
-		u.downPolicy = mentions(err, textDownPolicy)
+		u.downPolicy = errorContains(err, textDownPolicy)
 	case err != nil:
-		t.World.Recordf(trace.Op, t.name, u.agent, "%s with token %s: %v", r.name, k.accessor, err)
+		t.World.Recordf(trace.Op, t.name, u.agent, "%s with token %s: %v", r.name, tok.accessor, err)
 		return aclmodel.Response{}
 	case len(u.Decisions) == 0:
 		u.decide(name, true)
@@ -165,7 +165,8 @@ func writeOptions(q *api.QueryOptions) *api.WriteOptions {
 
 // setKey writes a key in a transaction, since only that returns the index of the write.
 func (t *tenant) setKey(agent *api.Client, key string, q *api.QueryOptions) (index uint64, err error) {
-	ok, resp, _, err := agent.Txn().Txn(api.TxnOps{{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte(t.value())}}}, q)
+	ok, resp, _, err := agent.Txn().Txn(
+		api.TxnOps{{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte(t.newValue())}}}, q)
 	switch {
 	case err != nil:
 		return 0, err
@@ -183,7 +184,7 @@ func (t *tenant) txn(agent *api.Client, q *api.QueryOptions, u *tokenUse) (err e
 }
 
 func (t *tenant) putKey(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
-	_, err := agent.KV().Put(&api.KVPair{Key: u.right.Name, Value: []byte(t.value())}, writeOptions(q))
+	_, err := agent.KV().Put(&api.KVPair{Key: u.right.Name, Value: []byte(t.newValue())}, writeOptions(q))
 	return err
 }
 

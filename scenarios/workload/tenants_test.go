@@ -14,12 +14,12 @@ import (
 // and the link to dc2 is cut from 20 s to 30 s.
 func tokenUsed(agent string, mode tokenMode, call time.Duration, respond func(*tokenUse)) func(*run) {
 	return func(r *run) {
-		k := new(token)
-		k.Versions = []aclmodel.Version{
+		tok := new(token)
+		tok.Versions = []aclmodel.Version{
 			{Exists: true, Rules: aclmodel.Rules{{Resource: "key", Name: "a"}}, Called: 10 * second, Acknowledged: 11 * second},
 			{Called: 24 * second, Acknowledged: 25 * second},
 		}
-		u := tokenUse{token: k, agent: agent, call: call, right: aclmodel.Right{Resource: "key"}}
+		u := tokenUse{token: tok, agent: agent, call: call, right: aclmodel.Right{Resource: "key"}}
 		u.mode, u.Return = mode, call
 		respond(&u)
 		(&tenant{client: r.client()}).checkUse(cutLink(30*second), u)

@@ -56,9 +56,9 @@ func newViewers(s *shared) Workload {
 func (w *viewers) Start() []*sim.Node {
 	return w.start(w.nodes, 0, func(ctx context.Context, c *client) {
 		c.repeat(ctx, viewEvery, func(ctx context.Context) {
-			c.at = c.rng.IntN(len(c.servers))
+			c.current = c.rng.IntN(len(c.apis))
 			err := viewer{c}.iterate(ctx)
-			c.World.Recordf(trace.Op, c.name, c.agents[c.at], "watch a change on the first page: %v", err)
+			c.World.Recordf(trace.Op, c.name, c.agents[c.current], "watch a change on the first page: %v", err)
 			if err == nil {
 				w.updated[c.name] = true
 			}
@@ -95,12 +95,12 @@ func (v viewer) iterate(ctx context.Context) error {
 	}
 	defer resp.Body.Close()
 
-	version := "(" + v.value() + ")"
+	version := "(" + v.newValue() + ")"
 	if err := v.register(ctx, version); err != nil {
 		return err
 	}
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
-	found, _, err := v.servers[v.at].Health().Service(v.service(), "", false, q)
+	found, _, err := v.apis[v.current].Health().Service(v.service(), "", false, q)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (v viewer) iterate(ctx context.Context) error {
 // openPage returns when the agent has rendered the page, so that later changes arrive as updates.
 func (v viewer) openPage(ctx context.Context) (*http.Response, error) {
 	filter := url.QueryEscape(fmt.Sprintf("Node == %q", v.node()))
-	target := fmt.Sprintf("http://%s:%d/ui/dc1/?filter=%s", v.agents[v.at], httpPort, filter)
+	target := fmt.Sprintf("http://%s:%d/ui/dc1/?filter=%s", v.agents[v.current], httpPort, filter)
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
 	if err != nil {
 		return nil, err
@@ -150,7 +150,7 @@ func (v viewer) register(ctx context.Context, version string) error {
 		c.Status, c.Output = statuses[v.rng.IntN(len(statuses))], version
 	}
 	checks[v.rng.IntN(len(checks))].Status = statuses[v.rng.IntN(2)]
-	_, err := v.servers[v.at].Catalog().Register(&api.CatalogRegistration{
+	_, err := v.apis[v.current].Catalog().Register(&api.CatalogRegistration{
 		Node: v.node(), Address: "10.1.0.2", Service: &api.AgentService{Service: v.service()}, Checks: checks,
 	}, (&api.WriteOptions{}).WithContext(ctx))
 	return err

@@ -61,16 +61,16 @@ func (r route) String() string {
 type wan struct {
 	*shared
 	noResults
-	routes   []route
-	lastOK   map[route]time.Duration // start time of the last successful operation
-	audited  map[int]time.Duration   // start time of the last check of a datacenter's write-once keys
-	prepared map[int]time.Duration   // when a datacenter got its services and queries
+	routes       []route
+	lastOK       map[route]time.Duration // start time of the last successful operation
+	lastVerified map[int]time.Duration   // start time of the last successful check of the write-once keys, by datacenter
+	prepared     map[int]time.Duration   // when a datacenter got its services and queries
 }
 
 func newWAN(s *shared) Workload {
 	w := &wan{
 		shared: s,
-		lastOK: map[route]time.Duration{}, audited: map[int]time.Duration{}, prepared: map[int]time.Duration{},
+		lastOK: map[route]time.Duration{}, lastVerified: map[int]time.Duration{}, prepared: map[int]time.Duration{},
 	}
 	for from := range s.Plan.Scenario.Datacenters {
 		for to := range s.Plan.Scenario.Datacenters {
@@ -136,22 +136,22 @@ func datacenterOfKey(key string) string {
 
 // step executes one operation on a route, through a random agent.
 func (w *wan) step(ctx context.Context, c *client, r route) {
-	c.at = c.rng.IntN(len(c.servers))
+	c.current = c.rng.IntN(len(c.apis))
 	dc := spec.DatacenterName(r.to)
 	o := linearizability.Op{Kind: linearizability.Get, Key: dc + "/k0", Mode: "consistent"}
 	switch n := c.rng.IntN(8); {
 	case n == 0 && r.from == r.to:
-		w.audit(ctx, c, r.to)
+		w.verifyWriteOnceKeys(ctx, c, r.to)
 		return
 	case n < 3 && r.from != r.to:
-		// The outcome does not matter: audit detects whether the write was applied twice.
+		// The outcome does not matter: verifyWriteOnceKeys detects whether the write was applied twice.
 		options := (&api.QueryOptions{Datacenter: dc}).WithContext(ctx)
-		_, _, _, _ = c.servers[c.at].Txn().Txn(writeOnce(oncePrefix+c.value()), options)
+		_, _, _, _ = c.apis[c.current].Txn().Txn(writeOnce(oncePrefix+c.newValue()), options)
 		return
 	case n < 4:
-		o.Kind, o.Value = linearizability.Put, c.value()
+		o.Kind, o.Value = linearizability.Put, c.newValue()
 	case n < 5:
-		o.Kind, o.Value, o.Index = linearizability.CAS, c.value(), c.seen[o.Key]
+		o.Kind, o.Value, o.Index = linearizability.CAS, c.newValue(), c.seen[o.Key]
 	}
 	o = c.operate(ctx, o)
 	if o.Outcome == linearizability.OK {
@@ -171,13 +171,13 @@ func writeOnce(key string) api.TxnOps {
 	}
 }
 
-// audit reads the write-once keys of the client's own datacenter.
-func (w *wan) audit(ctx context.Context, c *client, dc int) {
+// verifyWriteOnceKeys checks that no write-once key of the client's own datacenter was written twice.
+func (w *wan) verifyWriteOnceKeys(ctx context.Context, c *client, dc int) {
 	called := w.World.Now()
-	pairs, _, err := c.servers[c.at].KV().List(oncePrefix, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	pairs, _, err := c.apis[c.current].KV().List(oncePrefix, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	if err == nil {
 		w.checkWrittenOnce(pairs)
-		w.audited[dc] = called
+		w.lastVerified[dc] = called
 	}
 }
 
@@ -195,7 +195,7 @@ func (w *wan) checkResponse(faults faultLog, r route, o linearizability.Op) {
 	took := o.Return - o.Call
 	failed := o.Outcome != linearizability.OK
 	switch {
-	case !faults.calm(r.from, o.Call):
+	case !faults.datacenterHealthy(r.from, o.Call):
 	case r.from == r.to && (failed || took > localLimit):
 		w.World.Violate("local operations undisturbed", "%s of %s at %s took %v with the outcome %s, and no fault "+
 			"was inside that datacenter", o.Kind, o.Key, o.ServedBy, took, o.Outcome)
@@ -216,7 +216,7 @@ func (w *wan) Settle(r *verdict.Recovered) {
 // settled reports whether every route has worked, and all write-once keys were checked, since the faults ended.
 func (w *wan) settled() (bool, string) {
 	for _, r := range w.routes {
-		if w.lastOK[r] <= w.healed || w.audited[r.to] <= w.healed {
+		if w.lastOK[r] <= w.healed || w.lastVerified[r.to] <= w.healed {
 			return false, fmt.Sprintf("no request from %v has succeeded", r)
 		}
 	}

@@ -55,7 +55,7 @@ func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 	home := spec.DatacenterOf(c.name)
 	queries := failoverQueries(w.Plan.Scenario)
 	for _, q := range queries {
-		for ctx.Err() == nil && q.setUp(ctx, c.servers[c.rng.IntN(len(c.servers))], home) != nil {
+		for ctx.Err() == nil && q.setUp(ctx, c.apis[c.rng.IntN(len(c.apis))], home) != nil {
 			sleep(ctx, retryEvery)
 		}
 	}

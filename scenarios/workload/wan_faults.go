@@ -8,8 +8,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// linkSettles is the time that agents have to notice that a link has died or healed.
-const linkSettles = 10 * time.Second
+// linkSettleTime is the time that agents have to notice that a link has died or healed.
+const linkSettleTime = 10 * time.Second
 
 // hasWANBounds reports whether a datacenter without faults is fast enough for timing guarantees.
 func hasWANBounds(s spec.Scenario) bool {
@@ -32,23 +32,23 @@ func (s *shared) faultLog() faultLog {
 
 func lastedUntil(f nemesis.FaultRecord, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
 
-// started returns the time by which a datacenter without faults works.
-func (l faultLog) started() time.Duration {
-	return linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
+// startupTime returns the time by which a datacenter without faults works.
+func (l faultLog) startupTime() time.Duration {
+	return linkSettleTime * time.Duration(l.scenario.Agent.RaftMultiplier)
 }
 
-// linked returns the time by which requests between datacenters work. A fault or a lost message can delay the
+// federationTime returns the time by which requests between datacenters work. A fault or a lost message can delay the
 // datacenters' first contact, and the only bound on that delay is the scenario's recovery.members.
-func (l faultLog) linked() time.Duration {
+func (l faultLog) federationTime() time.Duration {
 	const firstProbe = 3 * time.Second
-	return max(l.started(), min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration))
+	return max(l.startupTime(), min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration))
 }
 
-// calm reports whether a datacenter has started, and has had time to recover from the faults inside it.
-func (l faultLog) calm(dc int, call time.Duration) bool {
-	started := call >= l.started()
+// datacenterHealthy reports whether a datacenter has started, and has had time to recover from the faults inside it.
+func (l faultLog) datacenterHealthy(dc int, call time.Duration) bool {
+	started := call >= l.startupTime()
 	if dc > 0 && l.scenario.HasACLs() {
-		started = call >= l.linked() && l.replicaReady()
+		started = call >= l.federationTime() && l.replicaReady()
 	}
 	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
@@ -66,10 +66,11 @@ func (r route) crosses(f nemesis.FaultRecord) bool {
 
 // healthy reports whether a request on a route must succeed.
 func (l faultLog) healthy(r route, call time.Duration) bool {
-	linked := r.from == r.to || call >= l.linked()
-	return linked && l.calm(r.from, call) && l.calm(r.to, call) && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
-		return r.crosses(f) && lastedUntil(f, call-linkSettles)
-	})
+	linked := r.from == r.to || call >= l.federationTime()
+	return linked && l.datacenterHealthy(r.from, call) && l.datacenterHealthy(r.to, call) &&
+		!slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
+			return r.crosses(f) && lastedUntil(f, call-linkSettleTime)
+		})
 }
 
 // dead reports whether a request on a route must fail quickly.
@@ -77,6 +78,6 @@ func (l faultLog) dead(r route, call time.Duration) bool {
 	return slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		cut := r.crosses(f) && f.Kind == "partition" && f.Protocol != "udp"
 		down := slices.Equal(f.Sites, []string{spec.DatacenterName(r.to)}) && (f.Kind == "kill" || f.Kind == "power")
-		return (cut || down) && f.At <= call-linkSettles && f.Until == 0
+		return (cut || down) && f.At <= call-linkSettleTime && f.Until == 0
 	})
 }

@@ -19,8 +19,10 @@ func cutLink(until time.Duration) faultLog {
 	return faultLog{scenario: s, faults: []nemesis.FaultRecord{cut}}
 }
 
-// lateMeeting returns the log of a run without faults, in which the datacenters first met at 15 s.
-func lateMeeting() faultLog { return faultLog{scenario: cutLink(0).scenario, separated: 15 * second} }
+// lateFederation returns the log of a run without faults, in which the datacenters first reached each other at 15 s.
+func lateFederation() faultLog {
+	return faultLog{scenario: cutLink(0).scenario, separated: 15 * second}
+}
 
 func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
 	return func(r *run) {
@@ -42,14 +44,14 @@ func wanCanaries() map[string]func(*run) {
 		"remote write at most once": func(r *run) {
 			(&wan{shared: r.shared}).checkWrittenOnce(api.KVPairs{{Key: "once/1", CreateIndex: 7, ModifyIndex: 8}})
 		},
-		"local operations undisturbed":                             failedRequest(cutLink(0), 0, 21*second, 0),
-		"dead link fails fast":                                     failedRequest(cutLink(0), 1, 30*second, 5*second),
-		"healed link works":                                        failedRequest(cutLink(30*second), 1, 41*second, 0),
-		"healed link works, another link":                          failedRequest(cutLink(0), 2, 21*second, 0),
-		"healed link works, first use":                             failedRequest(lateMeeting(), 1, 19*second, 0),
-		"local operations undisturbed, before the datacenters met": failedRequest(lateMeeting(), 0, 14*second, time.Millisecond),
-		"nearest failover, too far":                                failoverTo(cutLink(30*second), failoverAddress(2)),
-		"nearest failover, timeout":                                failoverTo(cutLink(0), "i/o timeout"),
+		"local operations undisturbed":                    failedRequest(cutLink(0), 0, 21*second, 0),
+		"dead link fails fast":                            failedRequest(cutLink(0), 1, 30*second, 5*second),
+		"healed link works":                               failedRequest(cutLink(30*second), 1, 41*second, 0),
+		"healed link works, another link":                 failedRequest(cutLink(0), 2, 21*second, 0),
+		"healed link works, first use":                    failedRequest(lateFederation(), 1, 19*second, 0),
+		"local operations undisturbed, before federation": failedRequest(lateFederation(), 0, 14*second, time.Millisecond),
+		"nearest failover, too far":                       failoverTo(cutLink(30*second), failoverAddress(2)),
+		"nearest failover, timeout":                       failoverTo(cutLink(0), "i/o timeout"),
 	}
 }
 
@@ -58,7 +60,7 @@ func wanControls() map[string]func(*run) {
 		"hang on a link that just died":      failedRequest(cutLink(0), 1, 29*second, 5*second),
 		"quick failure on a dead link":       failedRequest(cutLink(0), 1, 30*second, second),
 		"failure on a link that just healed": failedRequest(cutLink(30*second), 1, 39*second, 0),
-		"failure before the datacenters met": failedRequest(lateMeeting(), 1, 14*second, 0),
+		"failure before federation":          failedRequest(lateFederation(), 1, 14*second, 0),
 		"failover around a dead link":        failoverTo(cutLink(0), failoverAddress(2)),
 	}
 }

@@ -62,9 +62,9 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 	q := &api.QueryOptions{WaitIndex: h.index, WaitTime: h.wait,
 		Filter: fmt.Sprintf(`Status == "critical" and Node == %q`, h.agent)}
 	job := machine.ServiceName(machine.Job, h.machines.ByAgent[h.agent].Group)
-	checks, meta, err := h.servers[h.at].Health().Checks(job, q.WithContext(ctx))
+	checks, meta, err := h.apis[h.current].Health().Checks(job, q.WithContext(ctx))
 	if err != nil {
-		h.at = h.rng.IntN(len(h.servers))
+		h.current = h.rng.IntN(len(h.apis))
 		return err
 	}
 	h.critical = len(checks) > 0
@@ -76,14 +76,14 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 }
 
 // mismatch describes how the watcher's view is wrong, or returns "". It is wrong if there was no response, or if it
-// differs from a state that the job has had for longer than since, on a running agent.
-func (h *healthWatcher) mismatch(now, since time.Duration) string {
+// differs from a state that the job has had for longer than maxLag, on a running agent.
+func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 	if !h.known {
 		return fmt.Sprintf("%s has watched the job of %s since %v without a response", h.name, h.agent, h.started)
 	}
 	m := h.machines.ByAgent[h.agent]
 	changed := m.Changed[machine.Job]
-	if m.Stopped > 0 || changed == 0 || now-changed <= since || h.critical != m.JobUp {
+	if m.Stopped > 0 || changed == 0 || now-changed <= maxLag || h.critical != m.JobUp {
 		return ""
 	}
 	return fmt.Sprintf("%s sees the job of %s with critical=%t, but since %v up=%t", h.name, h.agent,

@@ -56,9 +56,9 @@ func (w *keyWatchers) clients() (all []*client) {
 func (k *keyWatcher) iterate(ctx context.Context) error {
 	start := k.World.Now()
 	q := &capi.QueryOptions{WaitIndex: k.index, WaitTime: k.wait}
-	pair, meta, err := k.servers[k.at].KV().Get(k.key, q.WithContext(ctx))
+	pair, meta, err := k.apis[k.current].KV().Get(k.key, q.WithContext(ctx))
 	if err != nil {
-		k.at = k.rng.IntN(len(k.servers))
+		k.current = k.rng.IntN(len(k.apis))
 		return err
 	}
 	k.lastResponse = k.World.Now()

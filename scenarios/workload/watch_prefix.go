@@ -27,10 +27,10 @@ const watchedPrefix = "k1"
 // even a server that installs a snapshot. The others use consistent reads from any agent.
 type prefixWatcher struct {
 	*client
-	stale bool
-	where string // the last response's source; only responses from the same source are comparable
-	index uint64 // index of the last response
-	list  string // the last response
+	stale      bool
+	lastSource string // the last response's source; only responses from the same source are comparable
+	index      uint64 // index of the last response
+	list       string // the last response
 }
 
 // prefixWatchers are the watchers of the prefix.
@@ -45,7 +45,7 @@ func (w *prefixWatchers) start() {
 		n.Start(w.watch(n.Name(), watchWait, func(c *client) func(context.Context) error {
 			p := &prefixWatcher{client: c, stale: i%2 == 0}
 			if p.stale {
-				p.at = i / 2 % len(p.servers)
+				p.current = i / 2 % len(p.apis)
 			}
 			w.all = append(w.all, p)
 			return p.iterate
@@ -70,31 +70,31 @@ func (p *prefixWatcher) source() string {
 	case p.forwarded("stale"):
 		return ""
 	}
-	server := p.agents[p.at]
+	server := p.agents[p.current]
 	return fmt.Sprintf("%s, process %d", server, p.World.Node(server).Starts())
 }
 
 // iterate waits for the keys to change.
 func (p *prefixWatcher) iterate(ctx context.Context) error {
-	where := p.source()
+	source := p.source()
 	start := p.World.Now()
-	if where != p.where {
-		p.where = where
+	if source != p.lastSource {
+		p.lastSource = source
 		p.index = 0
 		p.list = ""
 	}
 	q := &capi.QueryOptions{WaitIndex: p.index, WaitTime: p.wait, AllowStale: p.stale, RequireConsistent: !p.stale}
-	pairs, meta, err := p.servers[p.at].KV().List(watchedPrefix, q.WithContext(ctx))
+	pairs, meta, err := p.apis[p.current].KV().List(watchedPrefix, q.WithContext(ctx))
 	if err != nil {
 		if !p.stale {
-			p.at = p.rng.IntN(len(p.servers))
+			p.current = p.rng.IntN(len(p.apis))
 		}
-		p.where = "" // the server may have restarted
+		p.lastSource = "" // the server may have restarted
 		return err
 	}
 	p.lastResponse = p.World.Now()
-	if p.source() != where || meta.LastContact >= neverContacted { // perhaps from another process, or from the leader
-		p.where = ""
+	if p.source() != source || meta.LastContact >= neverContacted { // perhaps from another process, or from the leader
+		p.lastSource = ""
 		return nil
 	}
 	if !p.stale && meta.LastIndex == p.index {
@@ -116,12 +116,12 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 func (p *prefixWatcher) observe(index uint64, list string) {
 	p.World.Recordf(trace.Op, p.name, "", "watch %s*: at %d %s", watchedPrefix, index, list)
 	switch {
-	case p.where == "":
+	case p.lastSource == "":
 	case index < p.index:
-		p.World.Violate("monotonic index", "%s (%s): X-Consul-Index of %s* went from %d to %d", p.name, p.where,
+		p.World.Violate("monotonic index", "%s (%s): X-Consul-Index of %s* went from %d to %d", p.name, p.lastSource,
 			watchedPrefix, p.index, index)
 	case index == p.index && list != p.list:
-		p.World.Violate("one result per index", "%s (%s): at %d %s* was %s and is %s", p.name, p.where, index,
+		p.World.Violate("one result per index", "%s (%s): at %d %s* was %s and is %s", p.name, p.lastSource, index,
 			watchedPrefix, p.list, list)
 	}
 	p.index = index

@@ -19,26 +19,26 @@ import (
 
 func watchCanaries() map[string]func(*run) {
 	return map[string]func(*run){
-		"wake-up": func(r *run) { r.watchKey("", idleServer{wrote: put("x")}) },
+		"wake-up": func(r *run) { r.watchKey("", idleServer{write: put("x")}) },
 		"wake-up, of a CAS": func(r *run) {
 			r.watchKey("old",
-				idleServer{wrote: written("x", linearizability.CAS, true)})
+				idleServer{write: writeOp("x", linearizability.CAS, true)})
 		},
 		"wake-up, of a delete": func(r *run) {
 			r.watchKey("old",
-				idleServer{wrote: written("x", linearizability.Delete, false)})
+				idleServer{write: writeOp("x", linearizability.Delete, false)})
 		},
 		"wake-up, of a delete-cas": func(r *run) {
 			r.watchKey("old",
-				idleServer{wrote: written("x", linearizability.DeleteCAS, true)})
+				idleServer{write: writeOp("x", linearizability.DeleteCAS, true)})
 		},
-		"wake-up, of a prefix": func(r *run) { r.watchPrefix(false, idleServer{wrote: put("k12")}) },
+		"wake-up, of a prefix": func(r *run) { r.watchPrefix(false, idleServer{write: put("k12")}) },
 		"wake-up, of a delete in a prefix": func(r *run) {
 			r.watchPrefix(false,
-				idleServer{wrote: written("k1", linearizability.Delete, false)})
+				idleServer{write: writeOp("k1", linearizability.Delete, false)})
 		},
 		"one result per index": func(r *run) {
-			p := &prefixWatcher{client: r.client(), where: "consistent"}
+			p := &prefixWatcher{client: r.client(), lastSource: "consistent"}
 			p.observe(7, "a=1@7")
 			p.observe(7, "a=1@7 b=1@7")
 		},
@@ -48,12 +48,12 @@ func watchCanaries() map[string]func(*run) {
 			k.observe(7, "new")
 		},
 		"monotonic index, of a prefix": func(r *run) {
-			p := &prefixWatcher{client: r.client(), where: "consistent"}
+			p := &prefixWatcher{client: r.client(), lastSource: "consistent"}
 			p.observe(7, "a=1@7")
 			p.observe(6, "a=1@7")
 		},
 		"blocking queries end": func(r *run) {
-			r.watches.prefixes.all = []*prefixWatcher{{client: r.waiting()}}
+			r.watches.prefixes.all = []*prefixWatcher{{client: r.blockingClient()}}
 			r.watches.checkQueriesEnd()
 		},
 		"watch of checks": func(r *run) {
@@ -77,33 +77,33 @@ func watchControls() map[string]func(*run) {
 	return map[string]func(*run){
 		"delete that found nothing": func(r *run) {
 			r.watchKey("",
-				idleServer{wrote: written("x", linearizability.Delete, false)})
+				idleServer{write: writeOp("x", linearizability.Delete, false)})
 		},
 		"delete-cas that was refused": func(r *run) {
 			r.watchKey("old",
-				idleServer{wrote: written("x", linearizability.DeleteCAS, false)})
+				idleServer{write: writeOp("x", linearizability.DeleteCAS, false)})
 		},
-		"write of another key":          func(r *run) { r.watchKey("old", idleServer{wrote: put("y")}) },
-		"write of a key outside a list": func(r *run) { r.watchPrefix(false, idleServer{wrote: put("k2")}) },
+		"write of another key":          func(r *run) { r.watchKey("old", idleServer{write: put("y")}) },
+		"write of a key outside a list": func(r *run) { r.watchPrefix(false, idleServer{write: put("k2")}) },
 		"delete of a key outside a list": func(r *run) {
 			r.watchPrefix(false,
-				idleServer{wrote: written("k12", linearizability.Delete, false)})
+				idleServer{write: writeOp("k12", linearizability.Delete, false)})
 		},
-		"list of a server that is behind": func(r *run) { r.watchPrefix(true, idleServer{wrote: put("k12")}) },
+		"list of a server that is behind": func(r *run) { r.watchPrefix(true, idleServer{write: put("k12")}) },
 		"query of a server that was paused": func(r *run) {
 			n := r.World.Node("s2")
 			n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error { <-ctx.Done(); return nil })
-			r.watchKey("", idleServer{wrote: put("x"), meanwhile: func() {
+			r.watchKey("", idleServer{write: put("x"), onQuery: func() {
 				r.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: "pause"}, For: second, Hits: []string{"s2"}})
 			}})
 			n.Kill()
 		},
 		"delayed response of a server with a fast clock": func(r *run) {
 			r.Plan.Scenario.Clocks.Rates = []float64{1, 2}
-			r.watchKey("", idleServer{wrote: put("x"), later: second})
+			r.watchKey("", idleServer{write: put("x"), writeDelay: second})
 		},
 		"query that ends when its time is up": func(r *run) {
-			c := r.waiting()
+			c := r.blockingClient()
 			r.watches.keys.all = []*keyWatcher{{client: c}}
 			go func() {
 				time.Sleep(r.clientTimeout(c.wait) + c.wait) // the first query times out, and the second returns
@@ -114,24 +114,24 @@ func watchControls() map[string]func(*run) {
 	}
 }
 
-// waiting returns a client that sends blocking queries.
-func (r *run) waiting() *client {
+// blockingClient returns a client that sends blocking queries.
+func (r *run) blockingClient() *client {
 	c := r.client()
 	c.wait = watchWait
 	c.lastResponse = r.World.Now()
 	return c
 }
 
-func put(key string) linearizability.Op { return written(key, linearizability.Put, false) }
+func put(key string) linearizability.Op { return writeOp(key, linearizability.Put, false) }
 
-func written(key string, kind linearizability.Kind, done bool) linearizability.Op {
+func writeOp(key string, kind linearizability.Kind, done bool) linearizability.Op {
 	return linearizability.Op{Key: key, Kind: kind, Outcome: linearizability.OK, Done: done}
 }
 
 // watchKey sends one blocking query to server, from a watcher that last saw value for the key "x".
 func (r *run) watchKey(value string, server idleServer) {
-	k := &keyWatcher{client: r.waiting(), key: "x", index: 7, value: value}
-	k.servers = []*capi.Client{server.client(r, k.key, value)}
+	k := &keyWatcher{client: r.blockingClient(), key: "x", index: 7, value: value}
+	k.apis = []*capi.Client{server.client(r, k.key, value)}
 	if err := k.iterate(context.Background()); err != nil {
 		panic(err)
 	}
@@ -142,14 +142,14 @@ func (r *run) watchKey(value string, server idleServer) {
 
 // watchPrefix sends one blocking query to server, from a prefix watcher that last saw only the key "k1".
 func (r *run) watchPrefix(stale bool, server idleServer) {
-	p := &prefixWatcher{client: r.waiting(), stale: stale, index: 7, list: "k1=old@7 "}
+	p := &prefixWatcher{client: r.blockingClient(), stale: stale, index: 7, list: "k1=old@7 "}
 	p.agents = []string{"s3"}
-	p.servers = []*capi.Client{server.client(r, "k1", "old")}
-	p.where = p.source()
+	p.apis = []*capi.Client{server.client(r, "k1", "old")}
+	p.lastSource = p.source()
 	if err := p.iterate(context.Background()); err != nil {
 		panic(err)
 	}
-	if p.lastResponse != r.World.Now() || p.where == "" {
+	if p.lastResponse != r.World.Now() || p.lastSource == "" {
 		panic(fmt.Sprintf("the response was not recorded: %+v", p))
 	}
 }
@@ -158,9 +158,9 @@ func (r *run) watchPrefix(stale bool, server idleServer) {
 type idleServer struct {
 	run        *run
 	key, value string
-	wrote      linearizability.Op // happens while the query waits
-	later      time.Duration      // delay from the start of the query to the write
-	meanwhile  func()             // if not nil, is called when the query arrives
+	write      linearizability.Op // happens while the query waits
+	writeDelay time.Duration      // delay from the start of the query to the write
+	onQuery    func()             // if not nil, is called when the query arrives
 }
 
 // client returns a client of the server, in which key has the given value, or does not exist if value is "".
@@ -176,11 +176,11 @@ func (s idleServer) client(r *run, key, value string) *capi.Client {
 }
 
 func (s idleServer) RoundTrip(*http.Request) (*http.Response, error) {
-	if s.meanwhile != nil {
-		s.meanwhile()
+	if s.onQuery != nil {
+		s.onQuery()
 	}
-	o := s.wrote
-	o.Call = s.run.World.Now() + s.later + 1
+	o := s.write
+	o.Call = s.run.World.Now() + s.writeDelay + 1
 	o.Return = o.Call + 1
 	s.run.history = append(s.run.history, o)
 	time.Sleep(watchWait)

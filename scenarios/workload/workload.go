@@ -92,8 +92,8 @@ type Group struct {
 
 // Groups lists the groups of clients.
 func Groups() (all []Group) {
-	for _, k := range table() {
-		all = append(all, k.groups...)
+	for _, entry := range table() {
+		all = append(all, entry.groups...)
 	}
 	return all
 }
@@ -101,8 +101,8 @@ func Groups() (all []Group) {
 // Invariants lists all invariants, as in docs/checks.md.
 func Invariants() []verdict.Invariant {
 	all := verdict.Invariants()
-	for _, k := range table() {
-		all = append(all, k.invariants...)
+	for _, entry := range table() {
+		all = append(all, entry.invariants...)
 	}
 	return all
 }
@@ -125,11 +125,11 @@ func (g Group) String() string { return strings.ReplaceAll(spec.FileKey(g.Key), 
 // Describe describes the clients of a scenario in sentences.
 func Describe(s spec.Scenario) string {
 	var b strings.Builder
-	for _, k := range table() {
-		if k.describe == nil {
+	for _, entry := range table() {
+		if entry.describe == nil {
 			continue
 		}
-		if text := k.describe(s); text != "" {
+		if text := entry.describe(s); text != "" {
 			fmt.Fprintf(&b, "%s\n\n", text)
 		}
 	}
@@ -153,8 +153,8 @@ type Set struct {
 func New(c *cluster.Cluster, m *cluster.Monitor) *Set {
 	s := &Set{shared: newShared(c, m)}
 	s.countRequests(Groups())
-	for _, k := range table() {
-		s.workloads = append(s.workloads, k.new(s.shared))
+	for _, entry := range table() {
+		s.workloads = append(s.workloads, entry.new(s.shared))
 	}
 	return s
 }
@@ -188,8 +188,8 @@ func (s *Set) StopWriters(r *verdict.Recovered) {
 func (s *Set) Settle(r *verdict.Recovered) { s.settle(r, false) }
 
 func (s *Set) settle(r *verdict.Recovered, needsWriters bool) {
-	for i, k := range table() {
-		if k.needsWriters == needsWriters {
+	for i, entry := range table() {
+		if entry.needsWriters == needsWriters {
 			s.workloads[i].Settle(r)
 		}
 	}
