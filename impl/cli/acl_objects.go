@@ -87,7 +87,7 @@ func aclRefFlags(f *flag.FlagSet, kind aclKind) *aclRef {
 	return r
 }
 
-// resolve returns the full ID of an object.
+// resolve returns the full ID of an object. A full UUID is returned without checking that the object exists.
 func (c *call) resolve(r aclRef) (string, error) {
 	switch {
 	case r.kind == tokenKind && r.id == "":
@@ -103,10 +103,10 @@ func (c *call) resolve(r aclRef) (string, error) {
 	case isUUID(r.id):
 		return r.id, nil
 	}
-	failed := fmt.Sprintf("Error determining %s ID", r.kind)
+	errPrefix := fmt.Sprintf("Error determining %s ID", r.kind)
 	var all []struct{ ID, AccessorID, Name string }
 	if err := c.get("/v1/acl/"+r.kind.plural(), c.query(), &all); err != nil {
-		return "", c.failf("%s: %v", failed, err)
+		return "", c.failf("%s: %v", errPrefix, err)
 	}
 	var matches []string
 	for _, o := range all {
@@ -119,11 +119,11 @@ func (c *call) resolve(r aclRef) (string, error) {
 	case len(matches) == 1:
 		return matches[0], nil
 	case len(matches) > 1:
-		return "", c.failf("%s: Partial %s ID is not unique: %d start with %s", failed, r.kind, len(matches), r.id)
+		return "", c.failf("%s: Partial %s ID is not unique: %d start with %s", errPrefix, r.kind, len(matches), r.id)
 	case r.id == "":
-		return "", c.failf("%s: No such %s with name: %s", failed, r.kind, r.name)
+		return "", c.failf("%s: No such %s with name: %s", errPrefix, r.kind, r.name)
 	}
-	return "", c.failf("%s: No such %s ID with prefix: %s", failed, r.kind, r.id)
+	return "", c.failf("%s: No such %s ID with prefix: %s", errPrefix, r.kind, r.id)
 }
 
 func readACL[T any](c *call, r aclRef, q *capi.QueryOptions) (*T, error) {
@@ -138,9 +138,9 @@ func readACL[T any](c *call, r aclRef, q *capi.QueryOptions) (*T, error) {
 	return object, nil
 }
 
-// readOriginal reads a global object in the primary datacenter, for an update: a replica may be
+// readFromPrimary reads a global object in the primary datacenter, for an update: a replica may be
 // outdated, and has a different ModifyIndex.
-func readOriginal[T any](c *call, r aclRef) (*T, error) {
+func readFromPrimary[T any](c *call, r aclRef) (*T, error) {
 	var replication capi.ACLReplicationStatus
 	if err := c.get("/v1/acl/replication", nil, &replication); err != nil {
 		return nil, c.failf("Error determining the primary datacenter: %v", err)
@@ -157,8 +157,8 @@ func createACL[T any](out *aclOutput, kind aclKind, object *T, format func(aclTe
 	return printACL(out, stored, format)
 }
 
-// updateACL replaces an object and prints it. It fails if the object was modified after index, so
-// that it cannot restore a right that someone else has just removed.
+// updateACL replaces an object and prints it. Unless index is 0, it fails if the object was modified
+// after index, so that it cannot restore a right that someone else has just removed.
 func updateACL[T any](out *aclOutput, kind aclKind, id string, index uint64, object *T, format func(aclText, *T)) error {
 	stored := new(T)
 	if err := out.put(kind.path(id), index, object, stored); err != nil {

@@ -64,7 +64,7 @@ func policyUpdateCommand() command {
 			out, ref, apply := aclOutputFlags(f, c), aclRefFlags(f, policyKind), definePolicyFlags(f, c)
 			noMerge := f.Bool("no-merge", false, noMergeUsage)
 			return withoutArguments(func() error {
-				policy, err := readOriginal[capi.ACLPolicy](c, *ref)
+				policy, err := readFromPrimary[capi.ACLPolicy](c, *ref)
 				if err != nil {
 					return err
 				}

@@ -14,7 +14,7 @@ func roleCreateCommand() command {
 		about:    "Creates a role with the given policies and identities.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)
-			given := defineGrantFlags(f, roleKind, "", defineTemplateFlags(f, "", variableFlag(f)))
+			grantOptions := defineGrantFlags(f, roleKind, "", defineTemplateFlags(f, "", variableFlag(f)))
 			var role capi.ACLRole
 			f.StringVar(&role.Name, "name", "", "`NAME` of the role")
 			f.StringVar(&role.Description, "description", "", descriptionUsage)
@@ -22,10 +22,10 @@ func roleCreateCommand() command {
 				if role.Name == "" {
 					return c.failf("Missing required '-name' flag")
 				}
-				if err := given.load(c); err != nil {
+				if err := grantOptions.load(c); err != nil {
 					return err
 				}
-				given.addToRole(&role)
+				grantOptions.addToRole(&role)
 				return createACL(out, roleKind, &role, aclText.role)
 			})
 		},
@@ -52,7 +52,7 @@ func roleUpdateCommand() command {
 				if err := add.load(c); err != nil {
 					return err
 				}
-				role, err := readOriginal[capi.ACLRole](c, *ref)
+				role, err := readFromPrimary[capi.ACLRole](c, *ref)
 				if err != nil {
 					return err
 				}

@@ -88,11 +88,11 @@ func parseTemplates(src []byte) (all []*capi.ACLTemplatedPolicy, err error) {
 	}
 	for _, block := range blocks {
 		for _, template := range slices.Sorted(maps.Keys(block)) {
-			uses, ok := block[template].([]map[string]any)
+			instances, ok := block[template].([]map[string]any)
 			if !ok {
 				return nil, malformed
 			}
-			for _, variables := range uses {
+			for _, variables := range instances {
 				argument := ""
 				for key, value := range variables {
 					if argument, ok = value.(string); !ok || !strings.EqualFold(key, "name") || len(variables) > 1 {
@@ -153,11 +153,11 @@ func templatePreviewCommand() command {
 		about:    "Fills in a templated policy, for example:\n\n  -name builtin/service -var name:web",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)
-			given := templateFlags{variables: variableFlag(f)}
-			f.StringVar(&given.name, "name", "", templateNameUsage)
-			f.StringVar(&given.file, "file", "", templateFileUsage)
+			selection := templateFlags{variables: variableFlag(f)}
+			f.StringVar(&selection.name, "name", "", templateNameUsage)
+			f.StringVar(&selection.file, "file", "", templateFileUsage)
 			return withoutArguments(func() error {
-				templates, err := given.load(c)
+				templates, err := selection.load(c)
 				if err != nil {
 					return err
 				}

@@ -17,25 +17,25 @@ const (
 // withACLs runs a test with an agent whose ACLs are bootstrapped.
 func withACLs(t *testing.T, f func(*localAgent)) {
 	t.Setenv("CONSUL_HTTP_TOKEN", managementSecret)
-	withLocalAgent(t, func(h *localAgent) {
-		h.mustRun("acl bootstrap " + managementSecret)
-		f(h)
+	withLocalAgent(t, func(a *localAgent) {
+		a.mustRun("acl bootstrap " + managementSecret)
+		f(a)
 	}, func(c *config.Config) { c.ACL.Enabled, c.ACL.DefaultPolicy = true, "deny" })
 }
 
-func (h *localAgent) mustRun(line string) string {
-	h.Helper()
-	status, stdout, stderr := h.run(line, 0)
+func (a *localAgent) mustRun(line string) string {
+	a.Helper()
+	status, stdout, stderr := a.run(line, 0)
 	if status != 0 {
-		h.Errorf("tribune %s: status %d, want 0\n%s", line, status, stderr)
+		a.Errorf("tribune %s: status %d, want 0\n%s", line, status, stderr)
 	}
 	return stdout
 }
 
-func (h *localAgent) writeFile(name, content string) {
-	h.Helper()
+func (a *localAgent) writeFile(name, content string) {
+	a.Helper()
 	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
-		h.Fatal(err)
+		a.Fatal(err)
 	}
 }
 
@@ -46,16 +46,16 @@ func TestACLCommandsMatchConsul(t *testing.T) {
 		t.Fatal(err)
 	}
 	varying := regexp.MustCompile(`[0-9a-f][0-9a-f-]{31,}|\d{4}-\d\d-\d\d[T ][\d:.]+|ndex"?: \d+|"Hash": .*`)
-	withACLs(t, func(h *localAgent) {
-		h.writeFile("/data/rules.hcl", `key_prefix "x/" { policy = "read" }`)
+	withACLs(t, func(a *localAgent) {
+		a.writeFile("/data/rules.hcl", `key_prefix "x/" { policy = "read" }`)
 		for _, m := range regexp.MustCompile(`(?s)\$ consul (.*?)\n(.*?)exit (\d)`).FindAllStringSubmatch(string(recording), -1) {
 			line, want, wantStatus := m[1], m[2], int(m[3][0]-'0')
-			status, got, stderr := h.run(line, 0)
+			status, got, stderr := a.run(line, 0)
 			if status != 0 {
 				got = strings.SplitAfter(stderr, "\n")[0] // only the first line must match: Tribune may add a hint
 			}
 			if status != wantStatus || varying.ReplaceAllString(got, "X") != varying.ReplaceAllString(want, "X") {
-				h.Errorf("tribune %s: status %d and\n%s\nwant %d and\n%s", line, status, got, wantStatus, want)
+				a.Errorf("tribune %s: status %d and\n%s\nwant %d and\n%s", line, status, got, wantStatus, want)
 			}
 		}
 	})
@@ -63,9 +63,10 @@ func TestACLCommandsMatchConsul(t *testing.T) {
 
 func TestACLUpdates(t *testing.T) {
 	const update = "acl token update -accessor-id 99619 "
-	withACLs(t, func(h *localAgent) {
-		h.writeFile("/data/t.hcl", "\ufeffTemplatedPolicy \"builtin/node\" { Name = \"n1\" }\r\nTemplatedPolicy \"builtin/dns\" {}\r\n")
-		h.writeFile("/data/t.json", `{"TemplatedPolicy": {"builtin/service": [{"Name": "s1"}, {"Name": "s2"}]}}`)
+	withACLs(t, func(a *localAgent) {
+		a.writeFile("/data/t.hcl",
+			"\ufeffTemplatedPolicy \"builtin/node\" { Name = \"n1\" }\r\nTemplatedPolicy \"builtin/dns\" {}\r\n")
+		a.writeFile("/data/t.json", `{"TemplatedPolicy": {"builtin/service": [{"Name": "s1"}, {"Name": "s2"}]}}`)
 		for _, step := range []struct{ line, present, absent string }{
 			{`acl policy create -name one -description kept -valid-datacenter east -rules operator="read"`, "kept east", ""},
 			{`acl policy update -name one -rules keyring="read"`, "kept east keyring", "operator"},
@@ -99,11 +100,11 @@ func TestACLUpdates(t *testing.T) {
 			{"acl templated-policy read -name builtin/service -meta", "name:VALUE Schema: sidecar-proxy", ""},
 			{"acl templated-policy preview -name builtin/dns", "query_prefix", ""},
 		} {
-			out := h.mustRun(step.line)
+			out := a.mustRun(step.line)
 			for words, want := range map[string]int{step.present: 1, step.absent: 0} {
 				for word := range strings.FieldsSeq(words) {
 					if n := strings.Count(out, word); n != want {
-						h.Errorf("tribune %s printed %q %d times, want %d:\n%s", step.line, word, n, want, out)
+						a.Errorf("tribune %s printed %q %d times, want %d:\n%s", step.line, word, n, want, out)
 					}
 				}
 			}

@@ -17,7 +17,7 @@ func tokenCreateCommand() command {
 			"  -description 'web servers' -service-identity web -policy-name web-config",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)
-			given := defineGrantFlags(f, tokenKind, "", defineTemplateFlags(f, "", variableFlag(f)))
+			grantOptions := defineGrantFlags(f, tokenKind, "", defineTemplateFlags(f, "", variableFlag(f)))
 			var token capi.ACLToken
 			f.StringVar(&token.AccessorID, "accessor", "", "`UUID` to use as the accessor; default: a random one")
 			f.StringVar(&token.SecretID, "secret", "", "`UUID` to use as the secret; default: a random one")
@@ -25,14 +25,14 @@ func tokenCreateCommand() command {
 			f.BoolVar(&token.Local, "local", false, "make the token valid only in the agent's datacenter")
 			f.DurationVar(&token.ExpirationTTL, "expires-ttl", 0, "`DURATION` after which the token expires, at least 1m")
 			return withoutArguments(func() error {
-				if err := given.load(c); err != nil {
+				if err := grantOptions.load(c); err != nil {
 					return err
 				}
-				if given.empty() {
+				if grantOptions.empty() {
 					return c.failf("Cannot create a token without specifying -policy-name, -policy-id, -role-name, " +
 						"-role-id, -service-identity, -node-identity, -templated-policy, or -templated-policy-file at least once")
 				}
-				given.addToToken(&token)
+				grantOptions.addToToken(&token)
 				return createACL(out, tokenKind, &token, aclText.token)
 			})
 		},
@@ -169,7 +169,7 @@ func tokenUpdateCommand() command {
 			return withoutArguments(func() error {
 				token, err := readACL[capi.ACLToken](c, *ref, nil)
 				if err == nil && !token.Local {
-					token, err = readOriginal[capi.ACLToken](c, aclRef{kind: tokenKind, id: token.AccessorID})
+					token, err = readFromPrimary[capi.ACLToken](c, aclRef{kind: tokenKind, id: token.AccessorID})
 				}
 				if err != nil {
 					return err

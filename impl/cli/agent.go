@@ -59,7 +59,7 @@ func (c agentCall) run(args []string) (err error) {
 	for _, name := range []*string{&settings.DataDir, &settings.LogFile.Name, &settings.PIDFile} {
 		*name = filepath.ToSlash(*name) // for Windows
 	}
-	out := &gatedWriter{to: c.Stdout}
+	out := &gatedWriter{out: c.Stdout}
 	defer out.open()
 	log, closeLog, err := c.openLog(settings, out)
 	if err != nil {
@@ -107,6 +107,7 @@ func (c agentCall) run(args []string) (err error) {
 }
 
 // openLog opens the agent's log, which goes to out and, if configured, to a file and to syslog.
+// If syslog is not available, it adds a warning to s. With log_json, it discards all other writes to c.Stdout.
 func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, closeLog func(), err error) {
 	closeLog = func() {}
 	if s.LogFile.Name != "" {
@@ -118,11 +119,11 @@ func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, c
 		closeLog = func() { _ = file.Close() } // there is nowhere to report the error
 	}
 	if s.Syslog.Enabled {
-		system, err := openSyslog(syslogSockets(), s.Syslog.FacilityNumber(), c.name(), out)
+		syslog, err := openSyslog(syslogSockets(), s.Syslog.FacilityNumber(), c.name(), out)
 		if err != nil {
 			s.Warnings = append(s.Warnings, fmt.Sprintf("enable_syslog: syslog is not available: %v", err))
 		} else {
-			out = system
+			out = syslog
 		}
 	}
 	if s.LogJSON {
@@ -166,7 +167,7 @@ func (c agentCall) reportMetrics(ctx context.Context, a *agent.Agent) {
 
 // printBanner prints the agent's settings, in Consul's format.
 func (c agentCall) printBanner(a *agent.Agent, s config.Config) {
-	first, other := c.versionLines()
+	first, second := c.versionLines()
 	_, number, _ := strings.Cut(first, " v")
 	https := ""
 	if s.ServesHTTPS() {
@@ -177,7 +178,7 @@ func (c agentCall) printBanner(a *agent.Agent, s config.Config) {
 		segment = "<all>"
 	}
 	for _, line := range []struct{ name, text string }{
-		{"Version", fmt.Sprintf("'%s' (%s)", number, other)},
+		{"Version", fmt.Sprintf("'%s' (%s)", number, second)},
 		{"Node ID", fmt.Sprintf("'%s'", s.NodeID)},
 		{"Node name", fmt.Sprintf("'%s'", s.NodeName)},
 		{"Datacenter", fmt.Sprintf("'%s' (Segment: '%s')", s.Datacenter, segment)},
@@ -202,13 +203,13 @@ func writePID(name string) error {
 	return errors.Join(err, f.Close())
 }
 
-// gatedWriter holds back all writes until it is opened, so that the startup log appears after the
+// gatedWriter buffers all writes until it is opened, so that the startup log appears after the
 // banner with the agent's settings.
 type gatedWriter struct {
-	mu     sync.Mutex
-	to     io.Writer
-	isOpen bool
-	held   bytes.Buffer
+	mu       sync.Mutex
+	out      io.Writer
+	isOpen   bool
+	buffered bytes.Buffer
 }
 
 // Write implements io.Writer.
@@ -216,17 +217,17 @@ func (g *gatedWriter) Write(b []byte) (int, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.isOpen {
-		return g.to.Write(b)
+		return g.out.Write(b)
 	}
-	return g.held.Write(b)
+	return g.buffered.Write(b)
 }
 
-// open writes the held text, and lets further writes through.
+// open writes the buffered text, and lets further writes through.
 func (g *gatedWriter) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.isOpen = true
-	_, _ = g.held.WriteTo(g.to) // there is nowhere to report the error
+	_, _ = g.buffered.WriteTo(g.out) // there is nowhere to report the error
 }
 
 // supervise runs the agent until a signal arrives or the agent stops on its own. After a signal, the agent first leaves
@@ -234,13 +235,13 @@ func (g *gatedWriter) open() {
 func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifier, signal func() Signal,
 	hangups <-chan struct{}) error {
 	runCtx, cancel := context.WithCancel(ctx)
-	var wait sync.WaitGroup
-	wait.Go(func() { systemd.notifyStart(runCtx, a) })
-	wait.Go(func() { c.reportMetrics(runCtx, a) })
-	wait.Go(func() { c.reloadOn(runCtx, hangups, a, systemd) })
+	var wg sync.WaitGroup
+	wg.Go(func() { systemd.notifyStart(runCtx, a) })
+	wg.Go(func() { c.reportMetrics(runCtx, a) })
+	wg.Go(func() { c.reloadOn(runCtx, hangups, a, systemd) })
 	err := a.Wait(ctx)
 	cancel()
-	wait.Wait() // so that no other message to systemd follows STOPPING=1
+	wg.Wait() // so that no other message to systemd follows STOPPING=1
 	systemd.stopping()
 	received := signal()
 	leave := a.Config().Leave
@@ -259,8 +260,8 @@ func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifi
 	return nil
 }
 
-// reloadOn reloads the agent's configuration each time hangups receives. An invalid configuration changes
-// nothing.
+// reloadOn reloads the agent's configuration for each request on hangups. An invalid configuration
+// changes nothing.
 func (c agentCall) reloadOn(ctx context.Context, hangups <-chan struct{}, a *agent.Agent, systemd notifier) {
 	for {
 		select {

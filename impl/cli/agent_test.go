@@ -129,8 +129,8 @@ func TestAddressesAndPIDFile(t *testing.T) {
 		if status != 1 || stderr != "" {
 			t.Errorf("tribune agent: status %d, stderr %q; want 1 and no errors", status, stderr)
 		}
-		if left, err := disk.ReadDir("/run"); err != nil || len(left) > 0 {
-			t.Errorf("files after the agent stopped = %v, %v; want none", left, err)
+		if files, err := disk.ReadDir("/run"); err != nil || len(files) > 0 {
+			t.Errorf("files after the agent stopped = %v, %v; want none", files, err)
 		}
 		// Simulate a read-only /run in which only agent.pid itself is writable.
 		m.Disk().Fail(simdisk.FailRule{Op: "remove", Glob: "/run/*", Err: syscall.EACCES})
@@ -293,9 +293,9 @@ func TestDevAgent(t *testing.T) {
 			!strings.Contains(out, "agent: Consul agent running!\n") {
 			t.Errorf("log =\n%s\nwant \"New leader elected\" and \"Consul agent running!\"", out)
 		}
-		left, err := disk.ReadDir(os.TempDir())
-		if err != nil || len(left) > 0 {
-			t.Errorf("files after the agent stopped = %v, %v; want none", left, err)
+		files, err := disk.ReadDir(os.TempDir())
+		if err != nil || len(files) > 0 {
+			t.Errorf("files after the agent stopped = %v, %v; want none", files, err)
 		}
 	})
 }

@@ -57,11 +57,11 @@ type Env struct {
 // Signal is a signal that stops an agent.
 type Signal int
 
-// The signals.
+// The termination signals.
 const (
-	None Signal = iota
-	Interrupt
-	Terminate
+	None      Signal = iota // no signal has arrived
+	Interrupt               // SIGINT
+	Terminate               // SIGTERM
 )
 
 // Run runs a command line and returns the exit status of the process.
@@ -100,9 +100,9 @@ func (e Env) unknownCommand(group, name string) {
 		}
 	}
 	slices.Sort(known)
-	called := strings.TrimSpace(e.name() + " " + group)
-	fmt.Fprintf(e.Stderr, "%s: there is no command %q%s\n\nRun '%s -h' for the list of commands.\n", called, name,
-		text.DidYouMean(name, known), called)
+	invocation := strings.TrimSpace(e.name() + " " + group)
+	fmt.Fprintf(e.Stderr, "%s: there is no command %q%s\n\nRun '%s -h' for the list of commands.\n", invocation, name,
+		text.DidYouMean(name, known), invocation)
 }
 
 // command describes one command: its help texts and its implementation.
@@ -168,8 +168,8 @@ type call struct {
 	stale  bool
 }
 
-// dialTimeout limits the time to connect to the agent, as in Consul's own client; the kernel's
-// limit is two minutes.
+// dialTimeout limits the time to connect to the agent, as in Consul's own client; Linux's
+// own limit is about two minutes.
 const dialTimeout = 30 * time.Second
 
 // client returns Consul's client for the agent named by the flags and the environment.
@@ -181,7 +181,7 @@ func (c *call) signalContext() context.Context {
 	return ctx
 }
 
-// shell returns the arguments to run a line in the user's shell.
+// shell returns the arguments to run a command line in $SHELL or, if that is unset, in the system's shell.
 func shell(line string) []string {
 	if sh := os.Getenv("SHELL"); sh != "" {
 		return []string{sh, "-c", line}
@@ -220,26 +220,26 @@ func (c *adapter) Help() string {
 func (c *adapter) prepare() (*flag.FlagSet, *call, func([]string) error) {
 	f := flag.NewFlagSet(c.name, flag.ContinueOnError)
 	f.SetOutput(io.Discard)
-	k := &call{Env: c.env}
+	invocation := &call{Env: c.env}
 	if !c.cmd.local {
-		f.BoolVar(&k.stale, "stale", false, "let any server respond, possibly with stale data")
-		given := clientFlags(f)
-		k.config = func() *capi.Config {
+		f.BoolVar(&invocation.stale, "stale", false, "let any server respond, possibly with stale data")
+		values := clientFlags(f)
+		invocation.config = func() *capi.Config {
 			config := capi.DefaultConfig() // from the environment
 			config.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 				ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 				defer cancel()
 				return system.Dial(ctx, network, address)
 			}
-			for name, to := range clientFlagTargets(config) {
-				if text := *given[name]; text != "" {
-					*to = text
+			for name, target := range clientFlagTargets(config) {
+				if text := *values[name]; text != "" {
+					*target = text
 				}
 			}
 			return config
 		}
 	}
-	return f, k, c.cmd.flags(f, k)
+	return f, invocation, c.cmd.flags(f, invocation)
 }
 
 // clientFlags defines the flags for the connection to an agent, and returns their values.
@@ -293,6 +293,7 @@ func (c *adapter) Run(args []string) int {
 	return c.finish(run(f.Args()))
 }
 
+// finish returns the exit status for a command's error, and prints the error unless it is a status.
 func (c *adapter) finish(err error) int {
 	if err == nil {
 		return 0

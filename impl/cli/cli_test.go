@@ -35,7 +35,7 @@ var rewrite = flag.Bool("rewrite", false, "write the output of the commands to t
 // fakeAgent is an agent's HTTP API that records its requests and returns the responses of a test.
 type fakeAgent struct {
 	responses []string // each "STATUS BODY"; after the last, responses are empty with status 200
-	requests  []string
+	requests  []string // each "METHOD URI[ as TOKEN][ BODY]"
 }
 
 func (f *fakeAgent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -63,7 +63,7 @@ func (f *fakeAgent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // cliCase is a command line with its expected results.
 type cliCase struct {
-	line      string // split at spaces; '' is an empty argument
+	line      string // split at spaces; '' is an empty argument, SERVER the URL of the fake agent
 	stdin     string
 	responses []string
 	requests  []string // expected requests to the agent
@@ -102,7 +102,7 @@ func (c cliCase) check(t *testing.T) {
 	}
 }
 
-// wantStdout returns the expected output.
+// wantStdout returns the expected output. With -rewrite, it first writes got to the golden file, if there is one.
 func (c cliCase) wantStdout(t *testing.T, got string) string {
 	t.Helper()
 	name, golden := strings.CutPrefix(c.stdout, "@")
@@ -140,17 +140,17 @@ func checkAll(t *testing.T, cases []cliCase) {
 
 func TestClientFlags(t *testing.T) {
 	t.Setenv("CONSUL_HTTP_TOKEN", "from-the-environment")
-	one := []string{`200 [{"Key":"a","Value":"MQ=="}]`}
+	responses := []string{`200 [{"Key":"a","Value":"MQ=="}]`}
 	checkAll(t, []cliCase{
-		{line: "kv get a", responses: one, requests: []string{"GET /v1/kv/a as from-the-environment"}, stdout: "1\n"},
-		{line: "kv get -token=mine -datacenter dc2 -stale a", responses: one,
+		{line: "kv get a", responses: responses, requests: []string{"GET /v1/kv/a as from-the-environment"}, stdout: "1\n"},
+		{line: "kv get -token=mine -datacenter dc2 -stale a", responses: responses,
 			requests: []string{"GET /v1/kv/a?dc=dc2&stale= as mine"}, stdout: "1\n"},
 		{line: "members -token mine", requests: []string{"GET /v1/agent/members?segment=_all as mine"},
 			responses: []string{"200 []"}, status: 2},
 		{line: "kv get -http-addr 127.0.0.1:1 a", status: 1, stderr: "Error! Querying agent: "},
-		{line: "kv get -http-addr SERVER a", responses: one, requests: []string{"GET /v1/kv/a as from-the-environment"},
+		{line: "kv get -http-addr SERVER a", responses: responses, requests: []string{"GET /v1/kv/a as from-the-environment"},
 			stdout: "1\n"},
-		{line: "kv get -token-file testdata/token -token mine a", responses: one,
+		{line: "kv get -token-file testdata/token -token mine a", responses: responses,
 			requests: []string{"GET /v1/kv/a as from-a-file"}, stdout: "1\n"},
 		{line: "kv get -token-file testdata/none a", status: 1, stderr: "Error loading token file testdata/none"},
 		{line: "kv get -nonsense a", status: 1,
@@ -158,7 +158,7 @@ func TestClientFlags(t *testing.T) {
 	})
 }
 
-func TestHelp(t *testing.T) {
+func TestHelpAndUsageErrors(t *testing.T) {
 	for _, c := range []struct {
 		line   string
 		status int
@@ -224,14 +224,14 @@ func TestTLS(t *testing.T) {
 		status           int
 	}{
 		{"all as flags", "-ca-file CERT -client-cert CERT -client-key KEY -tls-server-name example.com", "", 0},
-		{"a directory", "-ca-path DIR -client-cert CERT -client-key KEY", "", 0},
+		{"CA directory", "-ca-path DIR -client-cert CERT -client-key KEY", "", 0},
 		{"all in the environment", "",
 			"CONSUL_CACERT=CERT CONSUL_CLIENT_CERT=CERT CONSUL_CLIENT_KEY=KEY CONSUL_TLS_SERVER_NAME=example.com", 0},
 		{"flags override the environment", "-ca-file CERT -client-cert CERT -client-key KEY", "CONSUL_CACERT=/none", 0},
-		{"another name", "-ca-file CERT -client-cert CERT -client-key KEY -tls-server-name other.org", "", 1},
-		{"an unknown authority", "-client-cert CERT -client-key KEY", "", 1},
-		{"no certificate", "-ca-file CERT", "", 1},
-		{"no file", "-ca-file /none", "", 1},
+		{"wrong server name", "-ca-file CERT -client-cert CERT -client-key KEY -tls-server-name other.org", "", 1},
+		{"unknown CA", "-client-cert CERT -client-key KEY", "", 1},
+		{"no client certificate", "-ca-file CERT", "", 1},
+		{"missing CA file", "-ca-file /none", "", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			fill := strings.NewReplacer("CERT", cert, "KEY", key, "DIR", filepath.Dir(cert)).Replace

@@ -2,7 +2,7 @@ package cli_test
 
 import "testing"
 
-// pool is a gossip pool in an order that differs from the output's.
+// pool is a response that lists the members of a gossip pool, in a different order than the command prints them.
 const pool = `200 [
 {"Name":"web-1","Addr":"10.0.0.9","Port":8301,"Status":1,"Tags":{"role":"node","dc":"dc1",
 "build":"1.22.0:0123abcd","vsn":"2"}},
@@ -14,33 +14,33 @@ const pool = `200 [
 "vsn":"2","id":"c"}}]`
 
 func TestMembersAreListedServersFirst(t *testing.T) {
-	all := []string{pool}
+	responses := []string{pool}
 	requests := []string{"GET /v1/agent/members?segment=_all"}
 	checkAll(t, []cliCase{
-		{line: "members", responses: all, requests: requests, stdout: "@members.txt"},
-		{line: "members -detailed", responses: all, requests: requests, stdout: "@members-detailed.txt"},
-		{line: "members -status=alive|left", responses: all, requests: requests, stdout: "@members-status.txt"},
-		{line: "members -status=fail", responses: all, requests: requests,
+		{line: "members", responses: responses, requests: requests, stdout: "@members.txt"},
+		{line: "members -detailed", responses: responses, requests: requests, stdout: "@members-detailed.txt"},
+		{line: "members -status=alive|left", responses: responses, requests: requests, stdout: "@members-status.txt"},
+		{line: "members -status=fail", responses: responses, requests: requests,
 			stdout: "@members-failed.txt"}, // the pattern is not anchored
-		{line: "members -status=leaving", responses: all, requests: requests, status: 2},
+		{line: "members -status=leaving", responses: responses, requests: requests, status: 2},
 		{line: "members -status=(", status: 1, stderr: "Error! Compiling the status expression: "},
-		{line: "members -wan", responses: all, requests: []string{"GET /v1/agent/members?segment=_all&wan=1"},
+		{line: "members -wan", responses: responses, requests: []string{"GET /v1/agent/members?segment=_all&wan=1"},
 			stdout: "@members.txt"},
-		{line: "members -filter Name==s1", responses: all,
+		{line: "members -filter Name==s1", responses: responses,
 			requests: []string{"GET /v1/agent/members?filter=Name%3D%3Ds1&segment=_all"}, stdout: "@members.txt"},
 		{line: "members", responses: []string{"500 broken"}, requests: requests, status: 1,
 			stderr: "Error! Retrieving members: "},
 	})
 }
 
-func TestJoinCountsResponses(t *testing.T) {
-	both := []string{"PUT /v1/agent/join/10.0.0.1", "PUT /v1/agent/join/10.0.0.2:8301"}
+func TestJoinCountsSuccessfulJoins(t *testing.T) {
+	requests := []string{"PUT /v1/agent/join/10.0.0.1", "PUT /v1/agent/join/10.0.0.2:8301"}
 	checkAll(t, []cliCase{
-		{line: "join 10.0.0.1 10.0.0.2:8301", requests: both,
+		{line: "join 10.0.0.1 10.0.0.2:8301", requests: requests,
 			stdout: "Successfully joined cluster by contacting 2 nodes.\n"},
-		{line: "join 10.0.0.1 10.0.0.2:8301", responses: []string{"500 refused"}, requests: both,
+		{line: "join 10.0.0.1 10.0.0.2:8301", responses: []string{"500 refused"}, requests: requests,
 			stdout: "Successfully joined cluster by contacting 1 nodes.\n", stderr: "Error joining address '10.0.0.1': "},
-		{line: "join 10.0.0.1 10.0.0.2:8301", responses: []string{"500 refused", "500 refused"}, requests: both,
+		{line: "join 10.0.0.1 10.0.0.2:8301", responses: []string{"500 refused", "500 refused"}, requests: requests,
 			status: 1, stderr: "Error! Failed to join any nodes\n"},
 		{line: "join -wan 10.0.0.1", requests: []string{"PUT /v1/agent/join/10.0.0.1?wan=1"},
 			stdout: "Successfully joined cluster by contacting 1 nodes.\n"},

@@ -56,9 +56,9 @@ func (c *call) event(ev *capi.UserEvent) error {
 
 // checkFilters returns an error for invalid filters of an event.
 func checkFilters(node, service, tag string) error {
-	for _, f := range []struct{ what, expression string }{{"node", node}, {"service", service}, {"tag", tag}} {
+	for _, f := range []struct{ name, expression string }{{"node", node}, {"service", service}, {"tag", tag}} {
 		if _, err := regexp.Compile(f.expression); err != nil {
-			return fmt.Errorf("failed to compile %s filter expression: %w", f.what, err)
+			return fmt.Errorf("failed to compile %s filter expression: %w", f.name, err)
 		}
 	}
 	if tag != "" && service == "" {

@@ -21,10 +21,10 @@ import (
 
 // execOptions are the flags of "tribune exec".
 type execOptions struct {
-	node, service, tag string
-	prefix             string
-	verbose            bool
-	wait, replication  time.Duration
+	node, service, tag    string
+	prefix                string
+	verbose               bool
+	wait, replicationWait time.Duration
 }
 
 func execCommand() command {
@@ -42,7 +42,7 @@ func execCommand() command {
 			f.StringVar(&o.prefix, "prefix", "_rexec", "`PREFIX` of the keys that hold the job and its results")
 			f.BoolVar(&o.verbose, "verbose", false, "print each step")
 			f.DurationVar(&o.wait, "wait", 2*time.Second, "`TIME` to wait for a further response before giving up")
-			f.DurationVar(&o.replication, "wait-repl", 200*time.Millisecond,
+			f.DurationVar(&o.replicationWait, "wait-repl", 200*time.Millisecond,
 				"`TIME` for the job to reach all servers before agents are notified")
 			inShell := f.Bool("shell", true, "run COMMAND in a shell")
 			return func(args []string) error {
@@ -61,7 +61,7 @@ func execCommand() command {
 					return fmt.Errorf("failed to read the script: %w", err)
 				case job.Command == "" && len(job.Script) == 0 && len(job.Args) == 0:
 					return errors.New("must specify a command to execute")
-				case o.prefix == "" || o.wait <= 0 || o.replication < 0:
+				case o.prefix == "" || o.wait <= 0 || o.replicationWait < 0:
 					return errors.New("-prefix cannot be empty, -wait must be positive and -wait-repl cannot be negative")
 				}
 				if err := checkFilters(o.node, o.service, o.tag); err != nil {
@@ -79,12 +79,12 @@ func (c *call) exec(job rexec.Job, o execOptions) error {
 		return err
 	}
 	ctx := c.signalContext()
-	session, end, err := c.keepSession(client, &capi.SessionEntry{Name: "Remote Exec",
+	session, destroySession, err := c.keepSession(client, &capi.SessionEntry{Name: "Remote Exec",
 		TTL: capi.DefaultLockSessionTTL, Behavior: capi.SessionBehaviorDelete})
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer destroySession()
 	dir := path.Join(o.prefix, session) + "/"
 	defer func() {
 		if _, err := client.KV().DeleteTree(dir, nil); err != nil {
@@ -119,7 +119,7 @@ func (c *call) startJob(ctx context.Context, client *capi.Client, job rexec.Job,
 	}
 	c.verbosef(o.verbose, "Uploaded remote execution spec")
 	select {
-	case <-time.After(o.replication):
+	case <-time.After(o.replicationWait):
 	case <-ctx.Done():
 		return status(1)
 	}
@@ -146,20 +146,20 @@ type results struct {
 
 // follow prints responses until none has arrived for the duration of -wait, or twice that while
 // an agent has acknowledged the job and not finished. It returns exit status 2 if a command failed
-// or did not finish, and otherwise 1 if the session ended early.
+// or did not finish, and otherwise 1 if the session ended early. If ctx ends, it returns 1 at once.
 func (r *results) follow(ctx context.Context) error {
 	var index uint64
-	lost := false
-	for last := time.Now(); ; {
+	sessionLost := false
+	for lastResponse := time.Now(); ; {
 		wait := r.options.wait
 		if r.acks > r.exits {
 			wait *= 2
 		}
-		left := wait - time.Since(last)
-		if left <= 0 {
+		remaining := wait - time.Since(lastResponse)
+		if remaining <= 0 {
 			break
 		}
-		q := (&capi.QueryOptions{WaitIndex: index, WaitTime: max(left, time.Millisecond)}).WithContext(ctx)
+		q := (&capi.QueryOptions{WaitIndex: index, WaitTime: max(remaining, time.Millisecond)}).WithContext(ctx)
 		keys, meta, err := r.kv.Keys(r.dir, "", q)
 		if ctx.Err() != nil {
 			return status(1)
@@ -167,7 +167,7 @@ func (r *results) follow(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("failed to read results: %w", err)
 		}
-		if lost = !slices.Contains(keys, r.dir+rexec.JobKey); lost { // the job is deleted with its session
+		if sessionLost = !slices.Contains(keys, r.dir+rexec.JobKey); sessionLost { // the job is deleted with its session
 			fmt.Fprintln(r.call.Stderr, "The job's session ended early; results may be missing")
 			break
 		}
@@ -178,7 +178,7 @@ func (r *results) follow(ctx context.Context) error {
 				continue
 			}
 			r.seen[key] = true
-			last = time.Now()
+			lastResponse = time.Now()
 			if err := r.printKey(key); err != nil {
 				return err
 			}
@@ -188,7 +188,7 @@ func (r *results) follow(ctx context.Context) error {
 	if r.failed || r.exits < r.acks {
 		return status(2)
 	}
-	if lost {
+	if sessionLost {
 		return status(1)
 	}
 	return nil
@@ -204,11 +204,11 @@ func exitLast(key string) int {
 
 // printKey prints the content of a key: NODE/ack, NODE/exit or NODE/out/NUMBER.
 func (r *results) printKey(key string) error {
-	node, what, ok := strings.Cut(strings.TrimPrefix(key, r.dir), "/")
+	node, subkey, ok := strings.Cut(strings.TrimPrefix(key, r.dir), "/")
 	if !ok {
 		return nil // the key of the job itself
 	}
-	if what == rexec.AckKey {
+	if subkey == rexec.AckKey {
 		r.acks++
 		r.call.verbosef(r.options.verbose, "==> %s: acknowledged", node)
 		return nil
@@ -221,7 +221,7 @@ func (r *results) printKey(key string) error {
 		return nil // deleted with the session
 	}
 	switch {
-	case what == rexec.ExitKey:
+	case subkey == rexec.ExitKey:
 		code, err := strconv.Atoi(string(pair.Value))
 		if err != nil {
 			return fmt.Errorf("failed to parse exit code of %s: %w", node, err)

@@ -19,10 +19,10 @@ import (
 func remoteExec(c *config.Config) { c.DisableRemoteExec = false }
 
 func TestExec(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+	withLocalAgent(t, func(a *localAgent) {
 		script := ""
-		h.commands = func(_ context.Context, c system.Command) (int, error) {
-			if b, err := host.ReadFile(h.FS(), c.Args[len(c.Args)-1]); err == nil {
+		a.commands = func(_ context.Context, c system.Command) (int, error) {
+			if b, err := host.ReadFile(a.FS(), c.Args[len(c.Args)-1]); err == nil {
 				script = string(b)
 			}
 			if _, err := fmt.Fprint(c.Stdout, c.Args[:len(c.Args)-1]); err != nil {
@@ -40,24 +40,24 @@ func TestExec(t *testing.T) {
 			"exec -node ^m -prefix other run": "    m1: [/bin/sh -c]\n" + finished,
 			"exec -":                          "    m1: [/bin/sh]\n" + finished,
 		} {
-			if status, out, stderr := h.run(line, 0); status != 2 || out != want || stderr != "" {
-				h.Errorf("tribune %s: status %d, stdout %q, stderr %q; want 2 and %q", line, status, out, stderr, want)
+			if status, out, stderr := a.run(line, 0); status != 2 || out != want || stderr != "" {
+				a.Errorf("tribune %s: status %d, stdout %q, stderr %q; want 2 and %q", line, status, out, stderr, want)
 			}
-			if keys := h.keys(""); len(keys) > 0 || h.sessions() > 0 {
-				h.Errorf("%s left the keys %q and %d sessions, want none", line, keys, h.sessions())
+			if keys := a.keys(""); len(keys) > 0 || a.sessions() > 0 {
+				a.Errorf("%s left the keys %q and %d sessions, want none", line, keys, a.sessions())
 			}
 		}
-		if left, err := h.FS().ReadDir("/data"); err != nil || script != "the input" ||
-			strings.Contains(fmt.Sprint(left), "rexec") {
-			h.Errorf("tribune exec - ran the script %q and left the files %v, %v; want \"the input\" and no rexec file",
-				script, left, err)
+		if files, err := a.FS().ReadDir("/data"); err != nil || script != "the input" ||
+			strings.Contains(fmt.Sprint(files), "rexec") {
+			a.Errorf("tribune exec - ran the script %q and left the files %v, %v; want \"the input\" and no rexec file",
+				script, files, err)
 		}
 	}, remoteExec)
 }
 
 func TestExecStatus(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
-		h.commands = func(ctx context.Context, c system.Command) (int, error) {
+	withLocalAgent(t, func(a *localAgent) {
+		a.commands = func(ctx context.Context, c system.Command) (int, error) {
 			if c.Args[2] == "hang" {
 				<-ctx.Done()
 				return 0, ctx.Err()
@@ -68,51 +68,51 @@ func TestExecStatus(t *testing.T) {
 			"exec true":             "0 ==> m1: finished with exit code 0\n1 / 1 node(s) completed / acknowledged\n",
 			"exec -node other true": "0 0 / 0 node(s) completed / acknowledged\n",
 		} {
-			status, out, stderr := h.run(line, 0)
+			status, out, stderr := a.run(line, 0)
 			if got := fmt.Sprint(status, " ", out); got != want || stderr != "" {
-				h.Errorf("%s: status and stdout = %q, stderr = %q; want %q", line, got, stderr, want)
+				a.Errorf("%s: status and stdout = %q, stderr = %q; want %q", line, got, stderr, want)
 			}
 		}
-		status, out, _ := h.run("exec -verbose hang", time.Minute)
+		status, out, _ := a.run("exec -verbose hang", time.Minute)
 		if status != 1 || !strings.HasPrefix(out,
 			"Uploaded remote execution spec\nFired remote execution event: ") ||
 			!strings.Contains(out, "==> m1: acknowledged\n    m1: heartbeat received\n") {
-			h.Errorf("interrupted exec = status %d, %q; want 1, an acknowledgement and a heartbeat", status, out)
+			a.Errorf("interrupted exec = status %d, %q; want 1, an acknowledgement and a heartbeat", status, out)
 		}
-		if keys := h.keys(""); len(keys) > 0 || h.sessions() > 0 {
-			h.Errorf("interrupted exec left the keys %q and %d sessions, want none", keys, h.sessions())
+		if keys := a.keys(""); len(keys) > 0 || a.sessions() > 0 {
+			a.Errorf("interrupted exec left the keys %q and %d sessions, want none", keys, a.sessions())
 		}
 		time.Sleep(time.Minute) // the agent notices the end of the session
-		if status, out, _ := h.run("exec -shell=false /none/true", 0); status != 2 ||
+		if status, out, _ := a.run("exec -shell=false /none/true", 0); status != 2 ||
 			!strings.Contains(out, "no such file") || !strings.Contains(out, "finished with exit code 255\n") {
-			h.Errorf("exec of a missing program = status %d, %q; want 2 and exit code 255", status, out)
+			a.Errorf("exec of a missing program = status %d, %q; want 2 and exit code 255", status, out)
 		}
-		if events, _, err := h.client().Event().List("", &capi.QueryOptions{}); err != nil || len(events) > 0 {
-			h.Errorf("List() = %+v, %v; want no events, since those of exec are internal", events, err)
+		if events, _, err := a.client().Event().List("", &capi.QueryOptions{}); err != nil || len(events) > 0 {
+			a.Errorf("List() = %+v, %v; want no events, since those of exec are internal", events, err)
 		}
 	}, remoteExec)
 }
 
 func TestExecIsDisabledByDefault(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
-		h.commands = func(context.Context, system.Command) (int, error) {
-			h.Error("the agent ran the command of tribune exec, want it ignored by default")
+	withLocalAgent(t, func(a *localAgent) {
+		a.commands = func(context.Context, system.Command) (int, error) {
+			a.Error("the agent ran the command of tribune exec, want it ignored by default")
 			return 0, nil
 		}
-		if status, out, stderr := h.run("exec true", 0); status != 0 ||
+		if status, out, stderr := a.run("exec true", 0); status != 0 ||
 			out != "0 / 0 node(s) completed / acknowledged\n" || stderr != "" {
-			h.Errorf("tribune exec true: status %d, stdout %q, stderr %q; want 0, and no node that acknowledged",
+			a.Errorf("tribune exec true: status %d, stdout %q, stderr %q; want 0, and no node that acknowledged",
 				status, out, stderr)
 		}
 	})
 }
 
 func TestExecReportsLostSession(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
-		time.AfterFunc(5*time.Second, h.endSession)
-		if status, _, stderr := h.run("exec -wait 10s true", 0); status != 1 ||
+	withLocalAgent(t, func(a *localAgent) {
+		time.AfterFunc(5*time.Second, a.endSession)
+		if status, _, stderr := a.run("exec -wait 10s true", 0); status != 1 ||
 			!strings.Contains(stderr, "session ended early") {
-			h.Errorf("exec whose session ends: status %d, stderr %q; want 1 and a message", status, stderr)
+			a.Errorf("exec whose session ends: status %d, stderr %q; want 1 and a message", status, stderr)
 		}
 	})
 }

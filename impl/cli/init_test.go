@@ -58,7 +58,7 @@ func readTree(t *testing.T, root string) string {
 
 func TestInitWritesValidConfigurations(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for _, u := range []cliCase{
+	for _, c := range []cliCase{
 		{line: "init", stderr: "give one directory"},
 		{line: "init -server host d", stderr: "not an IP address"},
 		{line: "init -client 10.0.0.1 d", stderr: "at least one -server"},
@@ -67,15 +67,15 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 		{line: "init -server 10.0.0.1 -client 10.0.0.1 d", stderr: "belongs to another agent"},
 		{line: "init -kubernetes -server 10.0.0.1 d", stderr: "-kubernetes excludes"},
 	} {
-		u.status = 1
-		u.check(t)
+		c.status = 1
+		c.check(t)
 	}
 	mustRunLine(t, "init -server 10.0.0.1 -server fd00::2 -server 10.0.0.3 -client web=10.0.0.4 d")
 	cliCase{line: "init d", status: 1, stderr: "is not empty"}.check(t)
 	mustRunLine(t, "init -kubernetes k")
 	for _, dir := range []string{"d/server-1", "d/server-2", "d/web", "k/tribune-server", "k/tribune-agent"} {
 		if got := mustRunLine(t, "validate "+dir); got != "Configuration is valid!\n" {
-			t.Errorf("tribune validate %s printed %q, want no warning", dir, got)
+			t.Errorf("tribune validate %s printed %q, want only \"Configuration is valid!\"", dir, got)
 		}
 	}
 	if strings.Contains(readTree(t, "d/web"), strings.TrimSpace(readTree(t, "d/admin/token"))) {
@@ -86,7 +86,7 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 // TestInitClusterLeaksNoSecret passes secrets to an agent through its configuration and in requests that
 // succeed and fail, and looks for them in the outputs that operators share: logs, debug archives and errors.
 func TestInitClusterLeaksNoSecret(t *testing.T) {
-	const planted = "5ec2e700-0000-4000-8000-00000000000" // a last digit completes the UUID
+	const planted = "5ec2e700-0000-4000-8000-00000000000" // one more digit makes it a UUID
 	onMachine(t, func(t *testing.T, _ *lab.Machine) {
 		outputs := map[string]string{"init": mustRunLine(t, "init -config-dir /c/server-1 -data-dir /data /c")}
 		token, key := strings.TrimSpace(readTree(t, "/c/admin/token")), keyring.NewKey()

@@ -19,14 +19,14 @@ const tree = `200 [
 "CreateIndex":11,"ModifyIndex":1234}]`
 
 func TestKVGet(t *testing.T) {
-	name := []string{`200 [{"Key":"app/name","Flags":42,"Value":"d2Vi","CreateIndex":11,"ModifyIndex":1234}]`}
+	responses := []string{`200 [{"Key":"app/name","Flags":42,"Value":"d2Vi","CreateIndex":11,"ModifyIndex":1234}]`}
 	requests := []string{"GET /v1/kv/app/name"}
 	checkAll(t, []cliCase{
-		{line: "kv get app/name", responses: name, requests: requests, stdout: "web\n"},
-		{line: "kv get /app/name", responses: name, requests: requests, stdout: "web\n"},
-		{line: "kv get -base64 app/name", responses: name, requests: requests, stdout: "d2Vi\n"},
-		{line: "kv get -detailed app/name", responses: name, requests: requests, stdout: "@get-detailed.txt"},
-		{line: "kv get -consistent app/name", responses: name, requests: []string{"GET /v1/kv/app/name?consistent="},
+		{line: "kv get app/name", responses: responses, requests: requests, stdout: "web\n"},
+		{line: "kv get /app/name", responses: responses, requests: requests, stdout: "web\n"},
+		{line: "kv get -base64 app/name", responses: responses, requests: requests, stdout: "d2Vi\n"},
+		{line: "kv get -detailed app/name", responses: responses, requests: requests, stdout: "@get-detailed.txt"},
+		{line: "kv get -consistent app/name", responses: responses, requests: []string{"GET /v1/kv/app/name?consistent="},
 			stdout: "web\n"},
 		{line: "kv get app/empty", responses: []string{`200 [{"Key":"app/empty","Value":null}]`},
 			requests: []string{"GET /v1/kv/app/empty"}, stdout: "\n"},
@@ -71,39 +71,39 @@ func TestKVPut(t *testing.T) {
 	if err := os.WriteFile(file, []byte("from a file\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	done := []string{"200 true"}
+	success := []string{"200 true"}
 	written := "Success! Data written to: a\n"
 	checkAll(t, []cliCase{
-		{line: "kv put a 5", responses: done, requests: []string{"PUT /v1/kv/a 5"}, stdout: written},
+		{line: "kv put a 5", responses: success, requests: []string{"PUT /v1/kv/a 5"}, stdout: written},
 		{line: "kv put /a 5", status: 1,
 			stderr: "Error! Failed writing data: Invalid key. Key must not begin with a '/': /a\n"},
-		{line: "kv put a " + file, responses: done, requests: []string{"PUT /v1/kv/a " + file}, stdout: written,
+		{line: "kv put a " + file, responses: success, requests: []string{"PUT /v1/kv/a " + file}, stdout: written,
 			stderr: "for the content of that file write @" + file},
-		{line: "kv put a -", stdin: "\uFEFF5", responses: done, requests: []string{"PUT /v1/kv/a \uFEFF5"},
+		{line: "kv put a -", stdin: "\uFEFF5", responses: success, requests: []string{"PUT /v1/kv/a \uFEFF5"},
 			stdout: written, stderr: "begins with a byte order mark"},
-		{line: "kv put -base64 a -", stdin: "\uFEFFd2Vi\r\n", responses: done, requests: []string{"PUT /v1/kv/a web"},
+		{line: "kv put -base64 a -", stdin: "\uFEFFd2Vi\r\n", responses: success, requests: []string{"PUT /v1/kv/a web"},
 			stdout: written},
-		{line: "kv put a", responses: done, requests: []string{"PUT /v1/kv/a"}, stdout: written},
-		{line: "kv put a ''", responses: done, requests: []string{"PUT /v1/kv/a"}, stdout: written},
-		{line: "kv put a -", stdin: "from stdin\n", responses: done, requests: []string{"PUT /v1/kv/a from stdin\n"},
+		{line: "kv put a", responses: success, requests: []string{"PUT /v1/kv/a"}, stdout: written},
+		{line: "kv put a ''", responses: success, requests: []string{"PUT /v1/kv/a"}, stdout: written},
+		{line: "kv put a -", stdin: "from stdin\n", responses: success, requests: []string{"PUT /v1/kv/a from stdin\n"},
 			stdout: written},
-		{line: "kv put a -5", responses: done, requests: []string{"PUT /v1/kv/a -5"}, stdout: written},
-		{line: "kv put a @" + file, responses: done, requests: []string{"PUT /v1/kv/a from a file\n"}, stdout: written},
+		{line: "kv put a -5", responses: success, requests: []string{"PUT /v1/kv/a -5"}, stdout: written},
+		{line: "kv put a @" + file, responses: success, requests: []string{"PUT /v1/kv/a from a file\n"}, stdout: written},
 		{line: "kv put a @" + file + ".none", status: 1, stderr: "Error! Failed to read file: "},
-		{line: "kv put -base64 a d2Vi", responses: done, requests: []string{"PUT /v1/kv/a web"}, stdout: written},
-		{line: "kv put -base64 a -", stdin: "d2Vi\n", responses: done, requests: []string{"PUT /v1/kv/a web"},
+		{line: "kv put -base64 a d2Vi", responses: success, requests: []string{"PUT /v1/kv/a web"}, stdout: written},
+		{line: "kv put -base64 a -", stdin: "d2Vi\n", responses: success, requests: []string{"PUT /v1/kv/a web"},
 			stdout: written},
 		{line: "kv put -base64 a d2V", status: 1, stderr: "Error! Cannot base 64 decode data: "},
-		{line: "kv put -acquire -session=s a 5", responses: done, requests: []string{"PUT /v1/kv/a?acquire=s 5"},
+		{line: "kv put -acquire -session=s a 5", responses: success, requests: []string{"PUT /v1/kv/a?acquire=s 5"},
 			stdout: "Success! Lock acquired on: a\n"},
 		{line: "kv put -acquire -session=s a 5", responses: []string{"200 false"},
 			requests: []string{"PUT /v1/kv/a?acquire=s 5"}, status: 1, stderr: "Error! Did not acquire lock\n"},
-		{line: "kv put -release -session=s a", responses: done, requests: []string{"PUT /v1/kv/a?release=s"},
+		{line: "kv put -release -session=s a", responses: success, requests: []string{"PUT /v1/kv/a?release=s"},
 			stdout: "Success! Lock released on: a\n"},
 		{line: "kv put -release -session=s a", responses: []string{"200 false"},
 			requests: []string{"PUT /v1/kv/a?release=s"}, status: 1, stderr: "Error! Did not release lock\n"},
 		{line: "kv put -acquire a 5", status: 1, stderr: "Error! Missing -session (required with -acquire and -release)\n"},
-		{line: "kv put -flags=42 a 5", responses: done, requests: []string{"PUT /v1/kv/a?flags=42 5"}, stdout: written},
+		{line: "kv put -flags=42 a 5", responses: success, requests: []string{"PUT /v1/kv/a?flags=42 5"}, stdout: written},
 		{line: "kv put -flags=-1 a 5", status: 1, stderr: `invalid value "-1" for flag -flags`},
 		{line: "kv put", status: 1, stderr: "Error! Missing KEY argument\n"},
 		{line: "kv put a b c", status: 1, stderr: "Error! Too many arguments (expected 1 or 2, got 3)\n"},
@@ -113,20 +113,20 @@ func TestKVPut(t *testing.T) {
 }
 
 func TestKVCheckAndSet(t *testing.T) {
-	done := []string{"200 true"}
+	success := []string{"200 true"}
 	refused := []string{"200 false"}
 	checkAll(t, []cliCase{
-		{line: "kv put -cas -modify-index=844 -flags=1 a 5", responses: done,
+		{line: "kv put -cas -modify-index=844 -flags=1 a 5", responses: success,
 			requests: []string{"PUT /v1/kv/a?cas=844&flags=1 5"}, stdout: "Success! Data written to: a\n"},
 		{line: "kv put -cas -modify-index=844 a 5", responses: refused, requests: []string{"PUT /v1/kv/a?cas=844 5"},
 			status: 1, stderr: "Error! Did not write to a: CAS failed\n"},
-		{line: "kv put -cas a 5", responses: done, requests: []string{"PUT /v1/kv/a?cas=0 5"},
+		{line: "kv put -cas a 5", responses: success, requests: []string{"PUT /v1/kv/a?cas=0 5"},
 			stdout: "Success! Data written to: a\n"},
 		{line: "kv put -cas a 5", responses: refused, requests: []string{"PUT /v1/kv/a?cas=0 5"}, status: 1,
 			stderr: "Error! Did not write to a: CAS performed with index=0 and key already exists"},
 		{line: "kv put -cas -modify-index=1 a 5", responses: []string{"500 no leader"},
 			requests: []string{"PUT /v1/kv/a?cas=1 5"}, status: 1, stderr: "Error! Did not write to a: "},
-		{line: "kv delete -cas -modify-index=844 a", responses: done, requests: []string{"DELETE /v1/kv/a?cas=844"},
+		{line: "kv delete -cas -modify-index=844 a", responses: success, requests: []string{"DELETE /v1/kv/a?cas=844"},
 			stdout: "Success! Deleted key: a\n"},
 		{line: "kv delete -cas -modify-index=844 a", responses: refused, requests: []string{"DELETE /v1/kv/a?cas=844"},
 			status: 1, stderr: "Error! Did not delete key a: CAS failed\n"},
@@ -138,13 +138,14 @@ func TestKVCheckAndSet(t *testing.T) {
 }
 
 func TestKVDelete(t *testing.T) {
-	done := []string{"200 true"}
+	success := []string{"200 true"}
 	checkAll(t, []cliCase{
-		{line: "kv delete a", responses: done, requests: []string{"DELETE /v1/kv/a"}, stdout: "Success! Deleted key: a\n"},
-		{line: "kv delete /a", responses: done, requests: []string{"DELETE /v1/kv/a"}, stdout: "Success! Deleted key: a\n"},
-		{line: "kv delete -recurse app/", responses: done, requests: []string{"DELETE /v1/kv/app/?recurse="},
+		{line: "kv delete a", responses: success, requests: []string{"DELETE /v1/kv/a"}, stdout: "Success! Deleted key: a\n"},
+		{line: "kv delete /a", responses: success, requests: []string{"DELETE /v1/kv/a"},
+			stdout: "Success! Deleted key: a\n"},
+		{line: "kv delete -recurse app/", responses: success, requests: []string{"DELETE /v1/kv/app/?recurse="},
 			stdout: "Success! Deleted keys with prefix: app/\n"},
-		{line: "kv delete -recurse /", responses: done, requests: []string{"DELETE /v1/kv/?recurse="},
+		{line: "kv delete -recurse /", responses: success, requests: []string{"DELETE /v1/kv/?recurse="},
 			stdout: "Success! Deleted keys with prefix: \n"},
 		{line: "kv delete", status: 1, stderr: "Error! Missing KEY argument\n"},
 		{line: "kv delete /", status: 1, stderr: "Error! Missing KEY argument\n"},
@@ -169,13 +170,13 @@ func TestKVImportReadsKVExport(t *testing.T) {
 		body, _ := json.Marshal(list)
 		return "PUT /v1/txn " + string(body) + "\n"
 	}
-	puts := []string{
+	requests := []string{
 		txn(capi.KVTxnOp{Verb: "cas", Key: "app/bin", Value: []byte{0, 1, 255}, Index: math.MaxInt64}),
 		txn(capi.KVTxnOp{Verb: "set", Key: "app/bin", Value: []byte{0, 1, 255}},
 			capi.KVTxnOp{Verb: "set", Key: "app/empty", Value: []byte{}},
 			capi.KVTxnOp{Verb: "set", Key: "app/name", Value: []byte("web"), Flags: 42}),
 	}
-	done := []string{"409 {}", "200 {}"}
+	responses := []string{"409 {}", "200 {}"}
 	imported := "Imported: app/bin\nImported: app/empty\nImported: app/name\n"
 	checkAll(t, []cliCase{
 		{line: "kv export app/", responses: []string{tree}, requests: []string{"GET /v1/kv/app/?recurse="},
@@ -185,17 +186,17 @@ func TestKVImportReadsKVExport(t *testing.T) {
 		{line: "kv export none", responses: []string{"404 "}, requests: []string{"GET /v1/kv/none?recurse="},
 			stdout: "[]\n"},
 		{line: "kv export a b", status: 1, stderr: "Error! Too many arguments (expected 1, got 2)\n"},
-		{line: "kv import @" + exported, responses: done, requests: puts, stdout: imported},
-		{line: "kv import -", stdin: string(b), responses: done, requests: puts, stdout: imported},
-		{line: "kv import -", stdin: "\uFEFF" + strings.ReplaceAll(string(b), "\n", "\r\n"), responses: done,
-			requests: puts, stdout: imported},
+		{line: "kv import @" + exported, responses: responses, requests: requests, stdout: imported},
+		{line: "kv import -", stdin: string(b), responses: responses, requests: requests, stdout: imported},
+		{line: "kv import -", stdin: "\uFEFF" + strings.ReplaceAll(string(b), "\n", "\r\n"), responses: responses,
+			requests: requests, stdout: imported},
 		{line: "kv import no-JSON", status: 1, stderr: "Error! Cannot unmarshal data: "},
 		{line: "kv import [{\"key\":\"a\",\"value\":\"?\"}]", status: 1,
 			stderr: "Error! Cannot unmarshal data: illegal base64"},
 		{line: "kv import", status: 1, stderr: "Error! Expected DATA, got 0 arguments\n"},
-		{line: "kv import -", stdin: string(b), responses: []string{"409 {}", "500 no leader"}, requests: puts, status: 1,
+		{line: "kv import -", stdin: string(b), responses: []string{"409 {}", "500 no leader"}, requests: requests, status: 1,
 			stderr: `Error! Failed writing data, starting at entry 1, key "app/bin": `},
 		{line: "kv import -", stdin: string(b), responses: []string{"409 {}", `409 {"Errors":[{"OpIndex":2,"What":"no"}]}`},
-			requests: puts, status: 1, stderr: `entry 3, key "app/name": no`},
+			requests: requests, status: 1, stderr: `entry 3, key "app/name": no`},
 	})
 }

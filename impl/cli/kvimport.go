@@ -127,14 +127,15 @@ type importer struct {
 // checkSizes returns an error if the agent would refuse an entry for its size. The API does not
 // expose the limits, so it probes with the largest entries, using a check-and-set that can never succeed.
 func (im importer) checkSizes(entries []importEntry) error {
-	const never = math.MaxInt64
+	const impossibleIndex = math.MaxInt64
 	bySize := slices.SortedFunc(slices.Values(entries), func(a, b importEntry) int { return len(b.Value) - len(a.Value) })
 	for _, e := range bySize {
-		op := &capi.KVTxnOp{Verb: capi.KVCAS, Key: e.Key, Value: e.Value, Index: never}
+		op := &capi.KVTxnOp{Verb: capi.KVCAS, Key: e.Key, Value: e.Value, Index: impossibleIndex}
 		if _, _, _, err := im.client.Txn().Txn(capi.TxnOps{{KV: op}}, nil); !isTooLarge(err) {
 			return err
 		}
-		if _, _, err := im.client.KV().CAS(&capi.KVPair{Key: e.Key, Value: e.Value, ModifyIndex: never}, nil); err != nil {
+		if _, _, err := im.client.KV().CAS(&capi.KVPair{Key: e.Key, Value: e.Value,
+			ModifyIndex: impossibleIndex}, nil); err != nil {
 			return fmt.Errorf("%v: %w", e, err)
 		}
 	}

@@ -10,10 +10,10 @@ import (
 )
 
 // wantOutput checks that a command succeeds and prints want.
-func (h *localAgent) wantOutput(line, want string) {
-	h.Helper()
-	if status, stdout, stderr := h.run(line, 0); status != 0 || stdout != want {
-		h.Errorf("tribune %.80s: status %d, stdout %q, stderr %q; want 0 and %q", line, status, stdout, stderr, want)
+func (a *localAgent) wantOutput(line, want string) {
+	a.Helper()
+	if status, stdout, stderr := a.run(line, 0); status != 0 || stdout != want {
+		a.Errorf("tribune %.80s: status %d, stdout %q, stderr %q; want 0 and %q", line, status, stdout, stderr, want)
 	}
 }
 
@@ -24,7 +24,7 @@ func exportEntry(key string, size int) string {
 func smallLimits(c *config.Config) { c.KVMaxValueSize, c.HTTP.MaxTxnLen = 5000, 5000 }
 
 func TestKVImportChecksAllFirst(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+	withLocalAgent(t, func(a *localAgent) {
 		for entry, want := range map[string]string{
 			`null`:                    "Entry 201 has no key",
 			`{"key":"/b"}`:            `Entry 201, key "/b": a key must not begin`,
@@ -32,37 +32,37 @@ func TestKVImportChecksAllFirst(t *testing.T) {
 			`{"key":"b","flags":-1}`:  `(entry 201, key "b")`,
 			exportEntry("b", 5001):    `Nothing was imported: entry 201, key "b"`,
 		} {
-			status, _, stderr := h.run("kv import ["+strings.Repeat(`{"key":"a"},`, 200)+entry+"]", 0)
+			status, _, stderr := a.run("kv import ["+strings.Repeat(`{"key":"a"},`, 200)+entry+"]", 0)
 			if status != 1 || !strings.Contains(stderr, want) {
-				h.Errorf("kv import with the entry %.40s: status %d, stderr %q; want 1 and %q",
+				a.Errorf("kv import with the entry %.40s: status %d, stderr %q; want 1 and %q",
 					entry, status, stderr, want)
 			}
-			h.wantOutput("kv get -keys", "")
+			a.wantOutput("kv get -keys", "")
 		}
 	}, smallLimits)
 }
 
 func TestKVImportAdaptsToLimits(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+	withLocalAgent(t, func(a *localAgent) {
 		entries := []string{exportEntry("big", 5000)}
 		keys := "big\n"
 		for i := range 200 {
 			entries = append(entries, exportEntry(fmt.Sprintf("k%03d", i), 10))
 			keys += fmt.Sprintf("k%03d\n", i)
 		}
-		h.wantOutput("kv import ["+strings.Join(entries, ",")+"]", "Imported: "+strings.ReplaceAll(keys, "k", "Imported: k"))
-		h.wantOutput("kv get -keys", keys)
+		a.wantOutput("kv import ["+strings.Join(entries, ",")+"]", "Imported: "+strings.ReplaceAll(keys, "k", "Imported: k"))
+		a.wantOutput("kv get -keys", keys)
 	}, smallLimits)
 }
 
 func TestKVWithUnusualKeys(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
-		h.wantOutput(`kv import -prefix /a//b/ [{"key":"/c","value":"MQ=="},{"key":"d/","value":null}]`,
+	withLocalAgent(t, func(a *localAgent) {
+		a.wantOutput(`kv import -prefix /a//b/ [{"key":"/c","value":"MQ=="},{"key":"d/","value":null}]`,
 			"Imported: a/b/c\nImported: a/b/d/\n")
-		h.wantOutput("kv get a//b//c", "1\n")
-		h.wantOutput("kv get -keys a//", "a/b/\n")
-		h.wantOutput("kv get -recurse a//b/c", "a/b/c:1\n")
-		h.wantOutput(`kv import [{"key":"a//b//c","value":"Mg=="},{"key":"m\u0020"}]`, "Imported: a//b//c\nImported: m \n")
-		h.wantOutput("kv get a//b//c", "2\n")
+		a.wantOutput("kv get a//b//c", "1\n")
+		a.wantOutput("kv get -keys a//", "a/b/\n")
+		a.wantOutput("kv get -recurse a//b/c", "a/b/c:1\n")
+		a.wantOutput(`kv import [{"key":"a//b//c","value":"Mg=="},{"key":"m\u0020"}]`, "Imported: a//b//c\nImported: m \n")
+		a.wantOutput("kv get a//b//c", "2\n")
 	})
 }

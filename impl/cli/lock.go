@@ -27,7 +27,7 @@ type lockOptions struct {
 	verbose   bool
 }
 
-// Time limits for the steps of a lock, as in Consul.
+// Timing of "tribune lock", as in Consul.
 const (
 	lockGrace      = 5 * time.Second // how long the child has to exit after SIGTERM
 	lockRetryPause = time.Second     // pause before a retry, after an error while monitoring the lock
@@ -81,10 +81,10 @@ func lockCommand() command {
 
 // locker is a lock or a slot of a semaphore.
 type locker struct {
-	acquire func(stop <-chan struct{}) (lost <-chan struct{}, err error)
-	release func() error
-	remove  func() error // deletes its key, unless it is in use
-	inUse   error        // what remove returns if the key is in use
+	acquire  func(stop <-chan struct{}) (lost <-chan struct{}, err error)
+	release  func() error
+	remove   func() error // deletes its key, unless it is in use
+	errInUse error        // what remove returns if the key is in use
 }
 
 // newLocker returns a locker for a session.
@@ -116,21 +116,21 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	if err != nil {
 		return err
 	}
-	waiting, abort := context.WithCancel(context.Background())
+	queryCtx, abort := context.WithCancel(context.Background())
 	defer abort()
-	config.HttpClient.Transport = abortableQueries{waiting, config.HttpClient.Transport}
+	config.HttpClient.Transport = abortableQueries{queryCtx, config.HttpClient.Transport}
 	stopped, forceCtx, release := c.Stops(context.Background())
 	defer release()
 	stopWatching := context.AfterFunc(stopped, func() {
 		release() // no child is running yet, so let a second signal kill the process
 		abort()
 	})
-	session, end, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
+	session, destroySession, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
 		Behavior: sessionBehavior(o.limit)})
 	if err != nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
-	defer end()
+	defer destroySession()
 	l, err := newLocker(client, prefix, session, o)
 	if err != nil {
 		return fmt.Errorf("lock setup failed: %w", err)
@@ -155,7 +155,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	switch err := l.remove(); {
 	case err == nil:
 		c.verbosef(o.verbose, "Cleanup succeeded")
-	case errors.Is(err, l.inUse):
+	case errors.Is(err, l.errInUse):
 		c.verbosef(o.verbose, "Cleanup aborted, lock in use")
 	default:
 		return fmt.Errorf("lock cleanup failed: %w", err)
@@ -198,8 +198,8 @@ func sessionBehavior(limit int) string {
 // does not count as failed.
 func (c *call) runChild(stopped, forceCtx context.Context, lost <-chan struct{}, child []string,
 	o lockOptions) (failed bool) {
-	held, release := context.WithCancel(context.Background())
-	defer release()
+	childCtx, stopChild := context.WithCancel(context.Background())
+	defer stopChild()
 	cmd := system.Command{
 		Args: child, Env: []string{"CONSUL_LOCK_HELD=true"}, Stdout: c.Stdout, Stderr: c.Stderr,
 		Grace: lockGrace, Hurry: forceCtx.Done(), Terminal: true,
@@ -211,12 +211,12 @@ func (c *call) runChild(stopped, forceCtx context.Context, lost <-chan struct{},
 	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
-		status, err := system.Run(held, cmd)
+		status, err := system.Run(childCtx, cmd)
 		if err == nil && status != 0 {
 			err = fmt.Errorf("exit status %d", status)
 		}
 		failed = err != nil
-		if failed && held.Err() == nil {
+		if failed && childCtx.Err() == nil {
 			fmt.Fprintf(c.Stderr, "Error running handler: %v\n", err)
 		}
 	}()
@@ -228,11 +228,11 @@ func (c *call) runChild(stopped, forceCtx context.Context, lost <-chan struct{},
 		fmt.Fprintln(c.Stderr, "Lock lost, stopping child")
 	case <-stopped.Done():
 		c.verbosef(o.verbose, "Shutdown triggered, stopping child")
-		release()
+		stopChild()
 		<-exited
 		return false
 	}
-	release()
+	stopChild()
 	<-exited
 	return failed
 }
@@ -244,8 +244,8 @@ func (c *call) verbosef(verbose bool, format string, args ...any) {
 	}
 }
 
-// keepSession creates a session and renews it until the returned function destroys it.
-func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string, end func(), err error) {
+// keepSession creates a session and renews it until destroy is called.
+func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string, destroy func(), err error) {
 	id, err = c.createSession(client, s)
 	if err != nil {
 		return "", nil, fmt.Errorf("failed to create session: %w", err)

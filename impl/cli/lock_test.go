@@ -33,118 +33,118 @@ type localAgent struct {
 const localAddress = "127.0.0.1"
 
 // withLocalAgent runs a test on a simulated machine with a single server.
-func withLocalAgent(t *testing.T, f func(h *localAgent), change ...func(*config.Config)) {
+func withLocalAgent(t *testing.T, f func(a *localAgent), configure ...func(*config.Config)) {
 	t.Helper()
 	t.Setenv("CONSUL_HTTP_ADDR", localAddress+":8500")
 	t.Setenv("SHELL", "/bin/sh")
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		m := l.Machine("m1", "10.0.0.1")
 		m.Enter()
-		h := &localAgent{T: t, Host: m.Host()}
-		l.Commands = func(ctx context.Context, c system.Command) (int, error) { return h.commands(ctx, c) }
+		a := &localAgent{T: t, Host: m.Host()}
+		l.Commands = func(ctx context.Context, c system.Command) (int, error) { return a.commands(ctx, c) }
 		c := config.Default()
 		c.DataDir = "/data"
 		c.Server = true
 		c.BootstrapExpect = 1
 		c.Raft.Multiplier = 1
-		for _, f := range change {
+		for _, f := range configure {
 			f(c)
 		}
 		var err error
-		if h.agent, err = agent.New(t.Context(), c, slog.New(slog.DiscardHandler)); err != nil {
+		if a.agent, err = agent.New(t.Context(), c, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Second) // until it is the leader and has registered itself
-		f(h)
-		if err := h.agent.Close(); err != nil {
+		f(a)
+		if err := a.agent.Close(); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(3 * time.Minute) // until idle connections and the goroutines of memberlist and raft end
 	})
 }
 
-func (h *localAgent) client() *capi.Client {
-	h.Helper()
+func (a *localAgent) client() *capi.Client {
+	a.Helper()
 	c := capi.DefaultConfig()
-	c.HttpClient = &http.Client{Transport: &http.Transport{DialContext: h.Network().Dial, DisableKeepAlives: true}}
+	c.HttpClient = &http.Client{Transport: &http.Transport{DialContext: a.Network().Dial, DisableKeepAlives: true}}
 	client, err := capi.NewClient(c)
 	if err != nil {
-		h.Fatal(err)
+		a.Fatal(err)
 	}
 	return client
 }
 
-// run runs a command. If signal is not 0, the command receives a signal after that time, and another one
-// a second later.
-func (h *localAgent) run(line string, signal time.Duration) (status int, stdout, stderr string) {
+// run runs a command with "the input" on its standard input. If signalAfter is not 0, the command receives a
+// termination signal after that time and, if it uses Env.Stops, another one a second later.
+func (a *localAgent) run(line string, signalAfter time.Duration) (status int, stdout, stderr string) {
 	var out, errOut lab.Output
-	until := func(ctx context.Context) context.Context {
-		if signal > 0 {
+	cancelOnSignal := func(ctx context.Context) context.Context {
+		if signalAfter > 0 {
 			stopped, stop := context.WithCancel(ctx)
-			time.AfterFunc(signal, stop)
+			time.AfterFunc(signalAfter, stop)
 			ctx = stopped
 		}
 		return ctx
 	}
 	env := cli.Env{Stdin: strings.NewReader("the input"), Stdout: &out, Stderr: &errOut}
 	env.Signals = func(ctx context.Context) (context.Context, func() cli.Signal) {
-		return until(ctx), func() cli.Signal { return cli.Interrupt }
+		return cancelOnSignal(ctx), func() cli.Signal { return cli.Interrupt }
 	}
 	env.Stops = func(ctx context.Context) (stopped, forceCtx context.Context, release func()) {
 		forceCtx, force := context.WithCancel(ctx)
-		if signal > 0 {
-			time.AfterFunc(signal+time.Second, force)
+		if signalAfter > 0 {
+			time.AfterFunc(signalAfter+time.Second, force)
 		}
-		return until(ctx), forceCtx, force
+		return cancelOnSignal(ctx), forceCtx, force
 	}
 	status = cli.Run(env, strings.Fields(line))
 	return status, out.String(), errOut.String()
 }
 
 // sessions returns the number of sessions.
-func (h *localAgent) sessions() int {
-	h.Helper()
-	l, _, err := h.client().Session().List(nil)
+func (a *localAgent) sessions() int {
+	a.Helper()
+	l, _, err := a.client().Session().List(nil)
 	if err != nil {
-		h.Fatal(err)
+		a.Fatal(err)
 	}
 	return len(l)
 }
 
-// endSession ends the only session.
-func (h *localAgent) endSession() {
-	l, _, err := h.client().Session().List(nil)
+// endSession destroys the only session.
+func (a *localAgent) endSession() {
+	l, _, err := a.client().Session().List(nil)
 	if err != nil || len(l) != 1 {
-		h.Errorf("List() = %+v, %v; want one session", l, err)
+		a.Errorf("List() = %+v, %v; want one session", l, err)
 		return
 	}
-	if _, err := h.client().Session().Destroy(l[0].ID, nil); err != nil {
-		h.Error(err)
+	if _, err := a.client().Session().Destroy(l[0].ID, nil); err != nil {
+		a.Error(err)
 	}
 }
 
-func (h *localAgent) keys(prefix string) []string {
-	h.Helper()
-	keys, _, err := h.client().KV().Keys(prefix, "", nil)
+func (a *localAgent) keys(prefix string) []string {
+	a.Helper()
+	keys, _, err := a.client().KV().Keys(prefix, "", nil)
 	if err != nil {
-		h.Fatal(err)
+		a.Fatal(err)
 	}
 	return keys
 }
 
 func TestSecondSignalEndsGracePeriod(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+	withLocalAgent(t, func(a *localAgent) {
 		for _, line := range []string{"lock app child", "watch -type nodes handler"} {
 			var grace time.Duration
-			h.commands = func(ctx context.Context, c system.Command) (int, error) {
+			a.commands = func(ctx context.Context, c system.Command) (int, error) {
 				<-ctx.Done()
 				signaled := time.Now()
 				<-c.Hurry
 				grace = time.Since(signaled)
 				return 0, ctx.Err()
 			}
-			if h.run(line, time.Minute); grace != time.Second {
-				h.Errorf("%s: the child's grace period was %v, want 1s", line, grace)
+			if a.run(line, time.Minute); grace != time.Second {
+				a.Errorf("%s: the child's grace period was %v, want 1s", line, grace)
 			}
 		}
 	})
@@ -157,48 +157,48 @@ func readStdin(input io.Reader) string {
 }
 
 func TestLock(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
-		for _, n := range []string{"", "-n 2 "} {
-			h.commands = func(_ context.Context, c system.Command) (int, error) {
+	withLocalAgent(t, func(a *localAgent) {
+		for _, limitFlag := range []string{"", "-n 2 "} {
+			a.commands = func(_ context.Context, c system.Command) (int, error) {
 				_, err := fmt.Fprintln(c.Stdout, strings.Join(c.Args, " "), c.Env[len(c.Env)-1], readStdin(c.Stdin) != "",
-					len(h.keys("app/")), h.sessions())
+					len(a.keys("app/")), a.sessions())
 				return 3, err
 			}
-			keys := map[string]int{"": 1, "-n 2 ": 2}[n]
+			keys := map[string]int{"": 1, "-n 2 ": 2}[limitFlag]
 			for _, c := range []struct {
 				line   string
 				status int
 				want   string
 			}{
-				{"lock " + n + "app run me", 0, fmt.Sprintf("/bin/sh -c run me CONSUL_LOCK_HELD=true false %d 1\n", keys)},
-				{"lock -shell=false -pass-stdin -child-exit-code " + n + "/app run me", 2,
+				{"lock " + limitFlag + "app run me", 0, fmt.Sprintf("/bin/sh -c run me CONSUL_LOCK_HELD=true false %d 1\n", keys)},
+				{"lock -shell=false -pass-stdin -child-exit-code " + limitFlag + "/app run me", 2,
 					fmt.Sprintf("run me CONSUL_LOCK_HELD=true true %d 1\n", keys)},
 			} {
-				if status, out, stderr := h.run(c.line, 0); status != c.status || out != c.want ||
+				if status, out, stderr := a.run(c.line, 0); status != c.status || out != c.want ||
 					stderr != "Error running handler: exit status 3\n" {
-					h.Errorf("tribune %s: status %d, stdout %q, stderr %q; want %d, %q",
+					a.Errorf("tribune %s: status %d, stdout %q, stderr %q; want %d, %q and the child's status on stderr",
 						c.line, status, out, stderr, c.status, c.want)
 				}
 			}
-			if keys := h.keys("app/"); len(keys) > 0 || h.sessions() > 0 {
-				h.Errorf("lock %sleft the keys %q and %d sessions, want none", n, keys, h.sessions())
+			if keys := a.keys("app/"); len(keys) > 0 || a.sessions() > 0 {
+				a.Errorf("lock %sleft the keys %q and %d sessions, want none", limitFlag, keys, a.sessions())
 			}
 		}
 	})
 }
 
-func TestLockVerbose(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
-		h.commands = func(context.Context, system.Command) (int, error) { return 0, nil }
+func TestLockVerboseAndMissingProgram(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		a.commands = func(context.Context, system.Command) (int, error) { return 0, nil }
 		want := "Attempting lock acquisition\nStarting handler '/bin/sh -c true'\nChild terminated, releasing lock\n" +
 			"Cleanup succeeded\n"
-		if status, out, stderr := h.run("lock -verbose app true", 0); status != 0 || out != want || stderr != "" {
-			h.Errorf("lock -verbose: status %d, stdout %q, stderr %q; want 0, %q and no errors",
+		if status, out, stderr := a.run("lock -verbose app true", 0); status != 0 || out != want || stderr != "" {
+			a.Errorf("lock -verbose: status %d, stdout %q, stderr %q; want 0, %q and no errors",
 				status, out, stderr, want)
 		}
-		if status, out, stderr := h.run("lock -shell=false -child-exit-code app /none/true", 0); status != 2 || out != "" ||
+		if status, out, stderr := a.run("lock -shell=false -child-exit-code app /none/true", 0); status != 2 || out != "" ||
 			!strings.HasPrefix(stderr, "Error running handler: ") {
-			h.Errorf("lock with a missing program: status %d, stdout %q, stderr %q; want 2 and only an error",
+			a.Errorf("lock with a missing program: status %d, stdout %q, stderr %q; want 2 and only an error",
 				status, out, stderr)
 		}
 	})
@@ -210,7 +210,7 @@ func TestLockLimit(t *testing.T) {
 		peak    int
 	}{{"", 1}, {"-n 3", 3}} {
 		t.Run(c.options, func(t *testing.T) {
-			withLocalAgent(t, func(h *localAgent) {
+			withLocalAgent(t, func(a *localAgent) {
 				var mu sync.Mutex
 				running, peak, ran := 0, 0, 0
 				count := func(n int) {
@@ -218,7 +218,7 @@ func TestLockLimit(t *testing.T) {
 					defer mu.Unlock()
 					running, ran, peak = running+n, ran+max(n, 0), max(peak, running+n)
 				}
-				h.commands = func(context.Context, system.Command) (int, error) {
+				a.commands = func(context.Context, system.Command) (int, error) {
 					count(1)
 					time.Sleep(10 * time.Second)
 					count(-1)
@@ -227,17 +227,17 @@ func TestLockLimit(t *testing.T) {
 				done := make(chan string)
 				for range 6 {
 					go func() {
-						status, _, stderr := h.run("lock "+c.options+" app x", 0)
+						status, _, stderr := a.run("lock "+c.options+" app x", 0)
 						done <- fmt.Sprint(status, stderr)
 					}()
 				}
 				for range 6 {
 					if got := <-done; got != "0" {
-						h.Errorf("lock %s: status and stderr = %q, want \"0\"", c.options, got)
+						a.Errorf("lock %s: status and stderr = %q, want \"0\"", c.options, got)
 					}
 				}
 				if peak != c.peak || ran != 6 {
-					h.Errorf("lock %s: %d children ran concurrently and %d in total, want %d and 6",
+					a.Errorf("lock %s: %d children ran concurrently and %d in total, want %d and 6",
 						c.options, peak, ran, c.peak)
 				}
 			})
@@ -246,36 +246,36 @@ func TestLockLimit(t *testing.T) {
 }
 
 func TestChildIsStopped(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+	withLocalAgent(t, func(a *localAgent) {
 		var grace time.Duration
-		h.commands = func(ctx context.Context, c system.Command) (int, error) {
+		a.commands = func(ctx context.Context, c system.Command) (int, error) {
 			<-ctx.Done()
 			signaled := time.Now()
 			<-c.Hurry
 			grace = time.Since(signaled)
 			return 0, ctx.Err()
 		}
-		for _, n := range []string{"", "-n 2 "} {
-			time.AfterFunc(30*time.Second, h.endSession)
+		for _, limitFlag := range []string{"", "-n 2 "} {
+			time.AfterFunc(30*time.Second, a.endSession)
 			start := time.Now()
-			status, _, stderr := h.run("lock -child-exit-code "+n+"app x", 0)
+			status, _, stderr := a.run("lock -child-exit-code "+limitFlag+"app x", 0)
 			if took := time.Since(start); status != 2 || stderr != "Lock lost, stopping child\n" ||
 				took > time.Minute || grace != 5*time.Second {
-				h.Errorf("lock %sapp = status %d, %q after %v, grace period %v; want 2, a lost lock within 1m, and 5s",
-					n, status, stderr, took, grace)
+				a.Errorf("lock %sapp = status %d, %q after %v, grace period %v; want 2, a lost lock within 1m, and 5s",
+					limitFlag, status, stderr, took, grace)
 			}
 		}
-		status, out, stderr := h.run("lock -verbose other x", time.Minute)
+		status, out, stderr := a.run("lock -verbose other x", time.Minute)
 		if status != 0 || stderr != "" || !strings.Contains(out, "Shutdown triggered, stopping child\n") ||
-			h.sessions() > 0 {
-			h.Errorf("lock with a signal: status %d, stdout %q, stderr %q, %d sessions; want 0, a stopped child and no session",
-				status, out, stderr, h.sessions())
+			a.sessions() > 0 {
+			a.Errorf("lock with a signal: status %d, stdout %q, stderr %q, %d sessions; want 0, a stopped child and no session",
+				status, out, stderr, a.sessions())
 		}
 	})
 }
 
 func TestStatusOfStoppedChild(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+	withLocalAgent(t, func(a *localAgent) {
 		for _, c := range []struct {
 			code    int
 			stopErr error // error of Run for a stopped child
@@ -289,40 +289,41 @@ func TestStatusOfStoppedChild(t *testing.T) {
 			{3, nil, true, 2},
 			{0, context.Canceled, true, 2},
 		} {
-			h.commands = func(ctx context.Context, _ system.Command) (int, error) {
+			a.commands = func(ctx context.Context, _ system.Command) (int, error) {
 				<-ctx.Done()
 				return c.code, c.stopErr
 			}
-			signal := time.Minute
+			signalAfter := time.Minute
 			if c.lost {
-				signal = 0
-				time.AfterFunc(30*time.Second, h.endSession)
+				signalAfter = 0
+				time.AfterFunc(30*time.Second, a.endSession)
 			}
-			status, _, stderr := h.run("lock -child-exit-code app x", signal)
+			status, _, stderr := a.run("lock -child-exit-code app x", signalAfter)
 			if lost := stderr == "Lock lost, stopping child\n"; status != c.want || lost != c.lost {
-				h.Errorf("lock with %+v = status %d, stderr %q; want status %d", c, status, stderr, c.want)
+				a.Errorf("lock with %+v = status %d, stderr %q; want status %d, and a lost lock: %t",
+					c, status, stderr, c.want, c.lost)
 			}
 		}
 	})
 }
 
-func TestLockTimeout(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+func TestLockAcquisitionFailsWhileHeld(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
 		stop := make(chan struct{})
-		h.commands = func(context.Context, system.Command) (int, error) {
+		a.commands = func(context.Context, system.Command) (int, error) {
 			<-stop
 			return 0, nil
 		}
-		held := make(chan int)
+		holderStatus := make(chan int)
 		go func() {
-			status, _, _ := h.run("lock app x", 0)
-			held <- status
+			status, _, _ := a.run("lock app x", 0)
+			holderStatus <- status
 		}()
 		time.Sleep(5 * time.Second)
 		for _, c := range []struct {
-			line   string
-			signal time.Duration
-			want   string
+			line        string
+			signalAfter time.Duration
+			want        string
 		}{
 			{"lock -timeout 20s app y", 0, "Error! Shutdown triggered or timeout during lock acquisition\n"},
 			{"lock -try 20s app y", 0, "Error! Shutdown triggered or timeout during lock acquisition\n"},
@@ -330,17 +331,17 @@ func TestLockTimeout(t *testing.T) {
 			{"lock -n 2 app y", 0, "Error! Lock acquisition failed: Existing key does not match semaphore use\n"},
 		} {
 			start := time.Now()
-			status, _, stderr := h.run(c.line, c.signal)
+			status, _, stderr := a.run(c.line, c.signalAfter)
 			if took := time.Since(start); status != 1 || stderr != c.want || took > 40*time.Second {
-				h.Errorf("%s = status %d, %q after %v; want 1, %q within 40s", c.line, status, stderr, took, c.want)
+				a.Errorf("%s = status %d, %q after %v; want 1, %q within 40s", c.line, status, stderr, took, c.want)
 			}
 		}
 		close(stop)
-		if status := <-held; status != 0 {
-			h.Errorf("the holder of the lock exited with status %d, want 0", status)
+		if status := <-holderStatus; status != 0 {
+			a.Errorf("the holder of the lock exited with status %d, want 0", status)
 		}
-		if keys := h.keys("app/"); !slices.Equal(keys, nil) || h.sessions() > 0 {
-			h.Errorf("lock left the keys %q and %d sessions, want none", keys, h.sessions())
+		if keys := a.keys("app/"); !slices.Equal(keys, nil) || a.sessions() > 0 {
+			a.Errorf("lock left the keys %q and %d sessions, want none", keys, a.sessions())
 		}
 	})
 }
@@ -348,9 +349,9 @@ func TestLockTimeout(t *testing.T) {
 func TestDialTimeout(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		l.Machine("away", "10.0.0.9").Cut()
-		h := &localAgent{T: t}
+		a := &localAgent{T: t}
 		start := time.Now()
-		status, _, stderr := h.run("kv get -http-addr 10.0.0.9:8500 a", 0)
+		status, _, stderr := a.run("kv get -http-addr 10.0.0.9:8500 a", 0)
 		if took := time.Since(start); status != 1 || !strings.HasPrefix(stderr, "Error! Querying agent: ") ||
 			took != 30*time.Second {
 			t.Errorf("kv get = status %d, %q after %v; want 1 and an error after 30s", status, stderr, took)
@@ -374,8 +375,8 @@ func TestLockErrors(t *testing.T) {
 
 func TestLockStopsWaitingAtSignal(t *testing.T) {
 	for _, holders := range []int{1, 2} {
-		withLocalAgent(t, func(h *localAgent) {
-			h.commands = func(context.Context, system.Command) (int, error) {
+		withLocalAgent(t, func(a *localAgent) {
+			a.commands = func(context.Context, system.Command) (int, error) {
 				time.Sleep(time.Minute)
 				return 3, nil
 			}
@@ -383,15 +384,16 @@ func TestLockStopsWaitingAtSignal(t *testing.T) {
 			var holding sync.WaitGroup
 			for range holders {
 				holding.Go(func() {
-					if status, _, stderr := h.run(line, 0); status != 0 || stderr != "Error running handler: exit status 3\n" {
-						h.Errorf("%s with a failing child: status %d, errors %q, want 0 and the child's status", line, status, stderr)
+					if status, _, stderr := a.run(line, 0); status != 0 || stderr != "Error running handler: exit status 3\n" {
+						a.Errorf("%s with a failing child: status %d, stderr %q; want 0, and the child's status on stderr",
+							line, status, stderr)
 					}
 				})
 				time.Sleep(time.Second)
 			}
 			start := time.Now()
-			if status, _, _ := h.run(line, time.Second); status != 1 || time.Since(start) > 2*time.Second {
-				h.Errorf("%s with a signal after 1s: status %d after %v, want 1 at once", line, status, time.Since(start))
+			if status, _, _ := a.run(line, time.Second); status != 1 || time.Since(start) > 2*time.Second {
+				a.Errorf("%s with a signal after 1s: status %d after %v, want 1 within 2s", line, status, time.Since(start))
 			}
 			holding.Wait()
 		})

@@ -34,11 +34,11 @@ type logFile struct {
 	started time.Time
 }
 
-// openLogFile opens a log file for appending. If s.Name ends with a slash, fallback is appended to it.
-func openLogFile(s config.LogFile, fallback string, console io.Writer) (*logFile, error) {
+// openLogFile opens a log file for appending. If s.Name ends with a slash, defaultName is appended to it.
+func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logFile, error) {
 	name := s.Name
 	if strings.HasSuffix(name, "/") {
-		name += fallback
+		name += defaultName
 	}
 	ext := path.Ext(name)
 	l := &logFile{settings: s, name: name, stem: strings.TrimSuffix(name, ext),

@@ -16,7 +16,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// logContents lists the contents of the files in a directory, oldest first, the current one last.
+// logContents returns the contents of the files in a directory, sorted by name and separated by "|".
 func logContents(t *testing.T, disk host.FS, dir string) string {
 	t.Helper()
 	entries, err := disk.ReadDir(dir)

@@ -89,11 +89,11 @@ func (c *call) printMaintenance() error {
 		return fmt.Errorf("querying agent: %w", err)
 	}
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
-		k := checks[id]
+		check := checks[id]
 		if id == nodeMaintenance {
-			fmt.Fprintf(c.Stdout, "Node:\n  Name:   %s\n  Reason: %s\n\n", k.Node, k.Notes)
+			fmt.Fprintf(c.Stdout, "Node:\n  Name:   %s\n  Reason: %s\n\n", check.Node, check.Notes)
 		} else if strings.HasPrefix(id, serviceMaintenance) {
-			fmt.Fprintf(c.Stdout, "Service:\n  ID:     %s\n  Reason: %s\n\n", k.ServiceID, k.Notes)
+			fmt.Fprintf(c.Stdout, "Service:\n  ID:     %s\n  Reason: %s\n\n", check.ServiceID, check.Notes)
 		}
 	}
 	return nil

@@ -40,8 +40,8 @@ func operatorCommands() map[string]command {
 }
 
 // newTable returns a writer that aligns columns, separated by the given number of spaces.
-func newTable(out io.Writer, space int) *tabwriter.Writer {
-	return tabwriter.NewWriter(out, 0, 8, space, ' ', 0)
+func newTable(out io.Writer, padding int) *tabwriter.Writer {
+	return tabwriter.NewWriter(out, 0, 8, padding, ' ', 0)
 }
 
 func listPeersCommand() command {
@@ -66,10 +66,10 @@ func listPeersCommand() command {
 }
 
 func printPeers(out io.Writer, servers []*capi.RaftServer) error {
-	var last uint64
+	var leaderIndex uint64
 	for _, s := range servers {
 		if s.Leader {
-			last = s.LastIndex
+			leaderIndex = s.LastIndex
 		}
 	}
 	slices.SortFunc(servers, func(a, b *capi.RaftServer) int { return cmp.Compare(a.Node, b.Node) })
@@ -81,10 +81,10 @@ func printPeers(out io.Writer, servers []*capi.RaftServer) error {
 		switch {
 		case s.Leader:
 			state = "leader"
-		case last == s.LastIndex+1:
+		case leaderIndex == s.LastIndex+1:
 			behind = "1 commit"
-		case last >= s.LastIndex:
-			behind = fmt.Sprintf("%d commits", last-s.LastIndex)
+		case leaderIndex >= s.LastIndex:
+			behind = fmt.Sprintf("%d commits", leaderIndex-s.LastIndex)
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%t\t%s\t%d\t%s\n", s.Node, s.ID, s.Address, state, s.Voter,
 			s.ProtocolVersion, s.LastIndex, behind)
@@ -199,8 +199,8 @@ func autopilotSetConfigCommand() command {
 				return err
 			})
 			for name, d := range map[string]struct {
-				doc string
-				to  func(*capi.AutopilotConfiguration) **capi.ReadableDuration
+				doc   string
+				field func(*capi.AutopilotConfiguration) **capi.ReadableDuration
 			}{
 				"last-contact-threshold": {"`TIME` since the leader's last message after which a server counts " +
 					"as unhealthy", func(s *capi.AutopilotConfiguration) **capi.ReadableDuration { return &s.LastContactThreshold }},
@@ -209,7 +209,7 @@ func autopilotSetConfigCommand() command {
 			} {
 				f.Func(name, d.doc, func(text string) error {
 					v, err := time.ParseDuration(text)
-					add(func(s *capi.AutopilotConfiguration) { *d.to(s) = capi.NewReadableDuration(v) })
+					add(func(s *capi.AutopilotConfiguration) { *d.field(s) = capi.NewReadableDuration(v) })
 					return err
 				})
 			}
@@ -232,11 +232,11 @@ func setConfig(operator *capi.Operator, out io.Writer, changes []func(*capi.Auto
 	for _, change := range changes {
 		change(settings)
 	}
-	done, err := operator.AutopilotCASConfiguration(settings, nil)
+	updated, err := operator.AutopilotCASConfiguration(settings, nil)
 	if err != nil {
 		return fmt.Errorf("setting autopilot configuration: %w", err)
 	}
-	if !done {
+	if !updated {
 		return errors.New("configuration could not be updated: it was modified concurrently; try again")
 	}
 	fmt.Fprintln(out, "Configuration updated!")
@@ -326,8 +326,8 @@ func usageInstancesCommand() command {
 					return fmt.Errorf("fetching usage information: %w", err)
 				}
 				shown := func(part string) bool { // with neither flag or both, both parts are shown
-					only := f.Lookup("billable").Value.String() != f.Lookup("connect").Value.String()
-					return !only || f.Lookup(part).Value.String() == "true"
+					filtered := f.Lookup("billable").Value.String() != f.Lookup("connect").Value.String()
+					return !filtered || f.Lookup(part).Value.String() == "true"
 				}
 				return printUsage(c.Stdout, usage.Usage, shown("billable"), shown("connect"))
 			}
@@ -337,15 +337,15 @@ func usageInstancesCommand() command {
 
 func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mesh bool) error {
 	w := newTable(out, 6)
-	all := 0
+	instances := 0
 	nodes := 0
 	for _, u := range usage {
-		all += u.BillableServiceInstances
+		instances += u.BillableServiceInstances
 		nodes += u.Nodes
 	}
 	names := slices.Sorted(maps.Keys(usage))
 	if billable {
-		fmt.Fprintf(w, "Billable Service Instances Total: %d\n", all)
+		fmt.Fprintf(w, "Billable Service Instances Total: %d\n", instances)
 		for _, dc := range names {
 			fmt.Fprintf(w, "%s Billable Service Instances: %d\n", dc, usage[dc].BillableServiceInstances)
 		}

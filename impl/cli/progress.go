@@ -19,9 +19,9 @@ type progress struct {
 	printer sync.WaitGroup
 }
 
-// startProgress prints a line every few seconds until stop is called. The total is the expected number
+// startProgress prints a line every progressInterval until stop is called. total is the expected number
 // of bytes, or 0 if it is unknown.
-func (c *call) startProgress(what string, total int64) *progress {
+func (c *call) startProgress(label string, total int64) *progress {
 	p := &progress{done: make(chan struct{})}
 	p.printer.Go(func() {
 		for start := time.Now(); ; {
@@ -30,7 +30,7 @@ func (c *call) startProgress(what string, total int64) *progress {
 				return
 			case <-time.After(progressInterval):
 			}
-			line := fmt.Sprintf("%s: %v", what, time.Since(start).Round(time.Second))
+			line := fmt.Sprintf("%s: %v", label, time.Since(start).Round(time.Second))
 			if n := p.bytes.Load(); n > 0 || total > 0 {
 				line += ", " + byteSize(n)
 			}

@@ -100,26 +100,26 @@ func localNodeName(client *capi.Client, wan bool) (string, error) {
 // Only coordinates of the same segment or area can be compared.
 type coordinates map[string]map[string]*coordinate.Coordinate
 
-func (p coordinates) add(node, area string, coord *coordinate.Coordinate) {
+func (c coordinates) add(node, area string, coord *coordinate.Coordinate) {
 	if coord == nil {
 		return
 	}
 	node = strings.ToLower(node)
-	if p[node] == nil {
-		p[node] = map[string]*coordinate.Coordinate{}
+	if c[node] == nil {
+		c[node] = map[string]*coordinate.Coordinate{}
 	}
-	p[node][area] = coord
+	c[node][area] = coord
 }
 
 // addSelf adds the agent's own coordinate if the servers do not have it yet, as happens shortly
 // after the agent has started.
-func (p coordinates) addSelf(client *capi.Client) error {
+func (c coordinates) addSelf(client *capi.Client) error {
 	self, err := client.Agent().Self()
 	if err != nil {
 		return err
 	}
 	name := strings.ToLower(fmt.Sprint(self["Config"]["NodeName"]))
-	if p[name] != nil || self["Coord"] == nil {
+	if c[name] != nil || self["Coord"] == nil {
 		return nil
 	}
 	b, err := json.Marshal(self["Coord"])
@@ -130,7 +130,7 @@ func (p coordinates) addSelf(client *capi.Client) error {
 	if err := json.Unmarshal(b, &coord); err != nil {
 		return err
 	}
-	p.add(name, "", &coord)
+	c.add(name, "", &coord)
 	return nil
 }
 

@@ -63,12 +63,12 @@ func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
 		return err
 	}
 	differences := want.Compare(got)
-	lost := 0
+	mismatches := 0
 	w := newTable(c.Stdout, 2)
 	fmt.Fprintln(w, "Kind\tIn source\tMissing\tDifferent\tVolatile\tAdded")
 	for _, d := range differences {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\n", d.Kind, d.Total, len(d.Missing), len(d.Different), len(d.Volatile), len(d.Added))
-		lost += len(d.Missing) + len(d.Different)
+		mismatches += len(d.Missing) + len(d.Different)
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -81,8 +81,8 @@ func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
 		printNames(c.Stdout, "Added "+d.Kind, d.Added, all)
 	}
 	printOmissions(c.Stdout, source)
-	if lost > 0 {
-		fmt.Fprintf(c.Stdout, "Missing or different in the cluster: %s.\n", text.Count(lost, "item"))
+	if mismatches > 0 {
+		fmt.Fprintf(c.Stdout, "Missing or different in the cluster: %s.\n", text.Count(mismatches, "item"))
 		return status(2)
 	}
 	held := "everything"

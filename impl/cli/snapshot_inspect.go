@@ -80,12 +80,13 @@ func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 	if err != nil {
 		return err
 	}
-	in := inspection{
+	report := inspection{
 		Stats: stats.ByType, TotalSize: totalSize(stats.ByType),
 		StatsKV: stats.ByPrefix, TotalSizeKV: totalSize(stats.ByPrefix),
 	}
 	m := stats.Meta
-	in.Meta.ID, in.Meta.Size, in.Meta.Index, in.Meta.Term, in.Meta.Version = m.ID, m.Size, m.Index, m.Term, int(m.Version)
+	report.Meta.ID, report.Meta.Size, report.Meta.Index, report.Meta.Term, report.Meta.Version =
+		m.ID, m.Size, m.Index, m.Term, int(m.Version)
 	var verified bytes.Buffer
 	if o.verify {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
@@ -99,21 +100,21 @@ func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 		if err != nil {
 			return err
 		}
-		in.Items, in.Omitted, in.Digest = maps.Collect(items.Counts()), s.Omitted, items.Digest()
-		fmt.Fprintf(&verified, "\nLoaded and verified, with digest %s:\n", in.Digest)
+		report.Items, report.Omitted, report.Digest = maps.Collect(items.Counts()), s.Omitted, items.Digest()
+		fmt.Fprintf(&verified, "\nLoaded and verified, with digest %s:\n", report.Digest)
 		printCounts(&verified, items)
 		printOmissions(&verified, s)
 	}
 	if o.format == "json" {
 		encoder := json.NewEncoder(c.Stdout)
 		encoder.SetIndent("", "   ")
-		return encoder.Encode(in)
+		return encoder.Encode(report)
 	}
 	w := newTable(c.Stdout, 6)
 	fmt.Fprintf(w, " ID\t%s\n Size\t%d\n Index\t%d\n Term\t%d\n Version\t%d\n", printable(m.ID), m.Size, m.Index, m.Term, m.Version)
-	printSizes(w, "Type", in.Stats)
+	printSizes(w, "Type", report.Stats)
 	if o.depth > 0 {
-		printSizes(w, "Key Name", in.StatsKV)
+		printSizes(w, "Key Name", report.StatsKV)
 	}
 	fmt.Fprint(w, &verified)
 	return w.Flush()
@@ -166,7 +167,7 @@ func snapshotDecodeCommand() command {
 	}
 }
 
-func decodeSnapshot(to io.Writer, file *os.File) error {
+func decodeSnapshot(w io.Writer, file *os.File) error {
 	// The first pass verifies the archive's integrity before anything is printed.
 	meta, err := archive.File(file)(func(io.Reader) error { return nil })
 	if err != nil {
@@ -175,7 +176,7 @@ func decodeSnapshot(to io.Writer, file *os.File) error {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	out := bufio.NewWriter(to)
+	out := bufio.NewWriter(w)
 	encoder := json.NewEncoder(out)
 	if err := encoder.Encode(map[string]any{"Type": "SnapshotHeader", "Data": meta}); err != nil {
 		return err

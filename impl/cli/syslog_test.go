@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-func TestLinesReachSystemLog(t *testing.T) {
+func TestLinesReachSyslog(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "log")
-	system, err := net.ListenPacket("unixgram", socket)
+	daemon, err := net.ListenPacket("unixgram", socket)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = system.Close() }()
+	defer func() { _ = daemon.Close() }()
 	var console bytes.Buffer
 	l, err := openSyslog([]string{"/none", socket}, 16, "consul", &console)
 	if err != nil {
@@ -37,10 +37,10 @@ func TestLinesReachSystemLog(t *testing.T) {
 			t.Errorf("Write() = %d, %v with console output %q; want all of %q", n, err, console.String(), c.line)
 		}
 		b := make([]byte, 1000)
-		if err := system.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+		if err := daemon.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
-		n, _, err := system.ReadFrom(b)
+		n, _, err := daemon.ReadFrom(b)
 		if err != nil || !regexp.MustCompile(c.want).Match(b[:n]) {
 			t.Errorf("syslog received %q, %v; want a match for %s", b[:n], err, c.want)
 		}

@@ -11,7 +11,7 @@ func TestTLSCommands(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const using = "==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n"
 	saved := func(stem string) string { return "==> Saved " + stem + ".pem\n==> Saved " + stem + "-key.pem\n" }
-	for _, u := range []cliCase{
+	for _, c := range []cliCase{
 		{line: "tls cert create -client", status: 1, stderr: "tls ca create' first"},
 		{line: "tls ca create -days 0", status: 1, stderr: "not between 1 and"},
 		{line: "tls ca create -name-constraint -additional-name-constraint example.org", stdout: saved("consul-agent-ca")},
@@ -26,7 +26,7 @@ func TestTLSCommands(t *testing.T) {
 			stdout: using + saved("dc1-client-consul-1")},
 		{line: "tls cert create -cli -ca dc1-client-consul-0.pem -key dc1-client-consul-0-key.pem", status: 1, stderr: "not a CA"},
 	} {
-		u.check(t)
+		c.check(t)
 	}
 	ca, err := tls.LoadX509KeyPair("consul-agent-ca.pem", "consul-agent-ca-key.pem")
 	if err != nil {
@@ -57,7 +57,7 @@ func TestKeyringCommand(t *testing.T) {
 	pools := []string{`200 [{"WAN":true,"Keys":{"b":1,"a":1},"PrimaryKeys":{"a":1},"NumNodes":1},
 		{"Datacenter":"dc1","Messages":{"n":"Failed"},"Keys":{"a":2},"PrimaryKeys":{"a":2},"NumNodes":2}]`}
 	const lan = "\ndc1 (LAN):\n  ===> n: Failed\n  a [2/2]\n"
-	for _, u := range []cliCase{
+	for _, c := range []cliCase{
 		{line: "keyring -list -relay-factor 2", responses: pools, requests: []string{"GET" + path + "?relay-factor=2"},
 			stdout: "==> Gathering installed encryption keys...\n\nWAN:\n  a [1/1]\n  b [1/1]\n" + lan},
 		{line: "keyring -list-primary", responses: pools, requests: []string{"GET" + path},
@@ -73,6 +73,6 @@ func TestKeyringCommand(t *testing.T) {
 		{line: "keyring -use k -local-only", status: 1, stderr: "only be set for list"},
 		{line: "keyring -list -relay-factor 9", status: 1, stderr: "must be in range: [0, 5]"},
 	} {
-		u.check(t)
+		c.check(t)
 	}
 }

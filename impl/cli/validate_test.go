@@ -43,7 +43,7 @@ func TestValidate(t *testing.T) {
 		status := cli.Run(cli.Env{Stdout: &out, Stderr: &out}, append([]string{"validate"},
 			strings.Fields(c.args)...))
 		if status != c.status || !strings.Contains(out.String(), c.out) || c.out == "" && out.Len() > 0 {
-			t.Errorf("tribune validate %s: status %d, output %q; want %d %q",
+			t.Errorf("tribune validate %s: status %d, output %q; want %d and output with %q",
 				c.args, status, out.String(), c.status, c.out)
 		}
 	}

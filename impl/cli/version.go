@@ -12,7 +12,7 @@ import (
 	"tribune/impl/api"
 )
 
-// consulName is the program name used by scripts and tools for Consul. Under that name the program
+// consulName is the name by which scripts and tools invoke Consul. Under that name the program
 // reports Consul's version before its own.
 const consulName = "consul"
 
@@ -27,13 +27,13 @@ func (e Env) name() string {
 
 // versionLines returns "Tribune vX" and "Consul vY", in reverse order if the program was invoked as
 // consul.
-func (e Env) versionLines() (first, other string) {
+func (e Env) versionLines() (first, second string) {
 	first = "Tribune v" + agent.Version
-	other = "Consul v" + api.ConsulVersion
+	second = "Consul v" + api.ConsulVersion
 	if e.name() == consulName {
-		first, other = other, first
+		first, second = second, first
 	}
-	return first, other
+	return first, second
 }
 
 // isVersionFlag reports whether the first argument requests the version, as in Consul.
@@ -56,13 +56,13 @@ func versionCommand() command {
 }
 
 func (c *call) version(format string) error {
-	first, other := c.versionLines()
+	first, second := c.versionLines()
 	switch format {
 	case "pretty":
 		_, err := fmt.Fprintf(c.Stdout,
 			"%s\n%s\nProtocol 2 spoken by default, understands 2 to 3 (agent will automatically use protocol >2 when "+
 				"speaking to compatible agents)\nGo %s\n",
-			first, other, runtime.Version())
+			first, second, runtime.Version())
 		return err
 	case "json":
 		_, number, _ := strings.Cut(first, " v")

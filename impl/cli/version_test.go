@@ -30,7 +30,8 @@ func TestVersionFollowsProgramName(t *testing.T) {
 			var out, stderr lab.Output
 			status := cli.Run(cli.Env{Program: c.program, Stdout: &out, Stderr: &stderr}, strings.Fields(line))
 			if status != 0 || out.String() != c.want || stderr.String() != "" {
-				t.Errorf("%s %s: status %d\n%s%s\nwant\n%s", c.program, line, status, out.String(), stderr.String(), c.want)
+				t.Errorf("%s %s: status %d\n%s%s\nwant 0 and\n%s",
+					c.program, line, status, out.String(), stderr.String(), c.want)
 			}
 		}
 	}
@@ -46,7 +47,7 @@ func TestVersionAsJSON(t *testing.T) {
 		}
 		if err := json.Unmarshal([]byte(out.String()), &got); err != nil || status != 0 || got.Version != want ||
 			got.RPC.Max != 3 {
-			t.Errorf("%s version = status %d, %v\n%s\nwant JSON with the version %s",
+			t.Errorf("%s version -format=json = status %d, %v\n%s\nwant 0, and JSON with the version %s and RPC.Max 3",
 				program, status, err, out.String(), want)
 		}
 	}

@@ -51,7 +51,7 @@ func (r *bodyRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// createSession creates a session with a TTL. A session must belong to a node in the datacenter that
+// createSession creates the session s and returns its ID. A session must belong to a node in the datacenter that
 // stores it, so with a remote -datacenter the session is bound to a server there, without health checks.
 func (c *call) createSession(client *capi.Client, s *capi.SessionEntry) (string, error) {
 	create := client.Session().Create

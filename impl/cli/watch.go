@@ -19,11 +19,11 @@ import (
 // stringList is a repeatable flag.
 type stringList []string
 
-func (t *stringList) String() string { return strings.Join(*t, ",") }
+func (l *stringList) String() string { return strings.Join(*l, ",") }
 
 // Set implements flag.Value.
-func (t *stringList) Set(text string) error {
-	*t = append(*t, text)
+func (l *stringList) Set(text string) error {
+	*l = append(*l, text)
 	return nil
 }
 
@@ -58,11 +58,11 @@ func watchCommand() command {
 					}
 				}
 				if *params["passingonly"] != "" {
-					only, err := strconv.ParseBool(*params["passingonly"])
+					passingOnly, err := strconv.ParseBool(*params["passingonly"])
 					if err != nil {
 						return fmt.Errorf("-passingonly: %q is neither true nor false", *params["passingonly"])
 					}
-					settings["passingonly"] = only
+					settings["passingonly"] = passingOnly
 				}
 				if len(tags) > 0 {
 					settings["tag"] = []string(tags)
@@ -115,16 +115,16 @@ func (c *call) watch(settings map[string]any, handler []string) error {
 			}
 			return nil
 		})
-	if errors.Is(err, errShown) {
+	if errors.Is(err, errPrinted) {
 		return nil
 	}
 	return err
 }
 
-// errShown ends a watch after its first result.
-var errShown = errors.New("shown")
+// errPrinted ends a watch after its first result.
+var errPrinted = errors.New("shown")
 
-// printChange prints a change as indented JSON and returns errShown, which ends the watch.
+// printChange prints a change as indented JSON and returns errPrinted, which ends the watch.
 func (c *call) printChange(change watch.Change) error {
 	var b bytes.Buffer
 	if err := json.Indent(&b, change.Data, "", "    "); err != nil {
@@ -133,5 +133,5 @@ func (c *call) printChange(change watch.Change) error {
 	if _, err := b.WriteTo(c.Stdout); err != nil {
 		return err
 	}
-	return errShown
+	return errPrinted
 }

@@ -9,7 +9,8 @@ func TestWatch(t *testing.T) {
 	selfRequest := "GET /v1/agent/self"
 	printed := "{\n    \"Key\": \"a\",\n    \"CreateIndex\": 0,\n    \"ModifyIndex\": 5,\n    \"LockIndex\": 0,\n" +
 		"    \"Flags\": 0,\n    \"Value\": \"MQ==\",\n    \"Session\": \"\"\n}\n"
-	given := `{"Key":"a","CreateIndex":0,"ModifyIndex":5,"LockIndex":0,"Flags":0,"Value":"MQ==","Session":""}` + "\n"
+	handlerInput := `{"Key":"a","CreateIndex":0,"ModifyIndex":5,"LockIndex":0,"Flags":0,"Value":"MQ==","Session":""}` +
+		"\n"
 	checkAll(t, []cliCase{
 		{line: "watch -type=key -key=a", responses: []string{self, pair}, requests: []string{selfRequest, "GET /v1/kv/a"},
 			stdout: printed},
@@ -33,7 +34,7 @@ func TestWatch(t *testing.T) {
 
 		{line: "watch -type key -key a cat; echo $CONSUL_INDEX after $CONSUL_PREVIOUS_INDEX; exit 3",
 			responses: []string{self, pair}, requests: []string{selfRequest, "GET /v1/kv/a"},
-			stdout: given + "7 after 0\n", status: 1, stderr: "Error! Executing handler: exit status 3\n"},
+			stdout: handlerInput + "7 after 0\n", status: 1, stderr: "Error! Executing handler: exit status 3\n"},
 		{line: "watch -type key -key a -shell=false sh -ec false", responses: []string{self, pair},
 			requests: []string{selfRequest, "GET /v1/kv/a"}, status: 1,
 			stderr: "Error! Executing handler: exit status 1\n"},

@@ -11,11 +11,11 @@ import (
 )
 
 func TestEvent(t *testing.T) {
-	done := []string{`200 {"ID":"an-id"}`}
+	success := []string{`200 {"ID":"an-id"}`}
 	checkAll(t, []cliCase{
-		{line: "event -name deploy", responses: done, requests: []string{"PUT /v1/event/fire/deploy"},
+		{line: "event -name deploy", responses: success, requests: []string{"PUT /v1/event/fire/deploy"},
 			stdout: "Event ID: an-id\n"},
-		{line: "event -name=deploy -node=^web -service=web -tag=v1 -datacenter=dc2 -token=t payload", responses: done,
+		{line: "event -name=deploy -node=^web -service=web -tag=v1 -datacenter=dc2 -token=t payload", responses: success,
 			requests: []string{"PUT /v1/event/fire/deploy?dc=dc2&node=%5Eweb&service=web&tag=v1 as t payload"},
 			stdout:   "Event ID: an-id\n"},
 		{line: "event -name a b c", status: 1, stderr: "Error! Too many arguments (expected 1, got 2)\n"},
@@ -180,7 +180,7 @@ func TestServices(t *testing.T) {
 }
 
 func TestServicesFromDirectory(t *testing.T) {
-	withLocalAgent(t, func(h *localAgent) {
+	withLocalAgent(t, func(a *localAgent) {
 		err := os.Mkdir("/defs", 0o700)
 		for name, text := range map[string]string{
 			"a.json":   `{"service": [{"name": "a", "weights": [{"passing": 2}]}]}`,
@@ -191,12 +191,12 @@ func TestServicesFromDirectory(t *testing.T) {
 			err = errors.Join(err, os.WriteFile("/defs/"+name, []byte(text), 0o600))
 		}
 		if err != nil {
-			h.Fatal(err)
+			a.Fatal(err)
 		}
-		h.wantOutput("services register /defs", "Registered service: a\nRegistered service: b\n")
-		if checks := h.agent.Local().Checks(); len(checks) != 2 || checks[0].Name != "listed" {
-			h.Errorf("Checks() after services register = %+v, want the checks \"listed\" and \"single\"", checks)
+		a.wantOutput("services register /defs", "Registered service: a\nRegistered service: b\n")
+		if checks := a.agent.Local().Checks(); len(checks) != 2 || checks[0].Name != "listed" {
+			a.Errorf("Checks() after services register = %+v, want the checks \"listed\" and \"single\"", checks)
 		}
-		h.wantOutput("services deregister /defs", "Deregistered service: a\nDeregistered service: b\n")
+		a.wantOutput("services deregister /defs", "Deregistered service: a\nDeregistered service: b\n")
 	})
 }
