@@ -35,8 +35,8 @@ type batch struct {
 	jobs    []job
 	started time.Time
 
-	printing sync.Mutex // held while repeating a failed run or showing the progress; acquired before mu
-	line     *progress.Line
+	printMu sync.Mutex // held while repeating a failed run or showing the progress; acquired before mu
+	line    *progress.Line
 
 	mu        sync.Mutex        // guards the fields below
 	summaries []*report.Summary // indexed like jobs; nil if the job has not run
@@ -61,11 +61,11 @@ func (b *batch) run(ctx context.Context, jobs []job) ([]report.Summary, error) {
 		})
 	}
 	err := cmp.Or(group.Wait(), ctx.Err())
-	b.summary()
+	b.printSummary()
 	var all []report.Summary
-	for _, j := range b.summaries {
-		if j != nil {
-			all = append(all, *j)
+	for _, s := range b.summaries {
+		if s != nil {
+			all = append(all, *s)
 		}
 	}
 	return all, err
@@ -81,8 +81,8 @@ func (b *batch) runJob(ctx context.Context, i int) {
 		return
 	}
 	summary := report.Summarize(report.Run{
-		Made: report.Made{Order: order, Mutant: b.options.mutant}, Plan: draw.Plan(j.scenario,
-			j.seed), File: j.file, Result: r, Took: time.Since(begin), Flags: b.options.flags(),
+		Made: report.Made{Order: order, Mutant: b.options.mutant}, Plan: draw.Plan(j.scenario, j.seed),
+		File: j.file, Result: r, Took: time.Since(begin), Flags: b.options.flags(),
 	}, "", err)
 	failed := err != nil || !summary.OK
 	if failed {
@@ -96,16 +96,16 @@ func (b *batch) runJob(ctx context.Context, i int) {
 	}
 	b.summaries[i] = &summary
 	b.mu.Unlock()
-	if b.printing.TryLock() { // skip the update while a report is being printed
-		defer b.printing.Unlock()
+	if b.printMu.TryLock() { // skip the update while a report is being printed
+		defer b.printMu.Unlock()
 		b.line.Show(b.progress)
 	}
 }
 
 // rerun repeats a failed run for its report, while other runs continue.
 func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report.Summary {
-	b.printing.Lock()
-	defer b.printing.Unlock()
+	b.printMu.Lock()
+	defer b.printMu.Unlock()
 	b.line.Clear()
 	rerun, err := b.options.runJob(ctx, j)
 	summary, output := reconcileRerun(summary, rerun, cmp.Or(ctx.Err(), err))
@@ -116,7 +116,7 @@ func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report
 // reconcileRerun chooses between the summaries of a failed run and of its repetition, which has already printed its
 // output, and returns further lines to print. err is the repetition's error.
 func reconcileRerun(first, rerun report.Summary, err error) (keep report.Summary, output string) {
-	if died := (*runner.Death)(nil); err != nil && !errors.As(err, &died) && rerun.Unreported == "" {
+	if crash := (*runner.Death)(nil); err != nil && !errors.As(err, &crash) && rerun.Unreported == "" {
 		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)
 	}
 	rerun.OK = false
@@ -153,8 +153,8 @@ func (b *batch) progress() string {
 		progress.Left(took, b.done, len(b.jobs)))
 }
 
-// summary prints the numbers of runs and failures, and a confidence interval of the failure rate.
-func (b *batch) summary() {
+// printSummary prints the number of runs and of those that passed, and a confidence interval of the failure rate.
+func (b *batch) printSummary() {
 	b.line.Clear()
 	if b.done == 0 {
 		return
@@ -171,8 +171,8 @@ func (b *batch) summary() {
 
 // printWarnings prints the number of runs with warnings, and the first warning.
 func (b *batch) printWarnings() {
-	warned := slices.DeleteFunc(slices.Clone(b.summaries), func(j *report.Summary) bool {
-		return j == nil || len(j.Warnings) == 0
+	warned := slices.DeleteFunc(slices.Clone(b.summaries), func(s *report.Summary) bool {
+		return s == nil || len(s.Warnings) == 0
 	})
 	if len(warned) > 0 {
 		first := warned[0]

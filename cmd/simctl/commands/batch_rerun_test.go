@@ -11,12 +11,12 @@ import (
 	"tribune/scenarios/runner"
 )
 
-// A failed run is repeated only to write its report.
-func TestRepeatedFailure(t *testing.T) {
+// A failed run is repeated only to write its report, so it stays a failure whatever the outcome of the rerun.
+func TestReconcileRerun(t *testing.T) {
 	verdicts := []page.Verdict{{Check: "votes", OK: true}, {Check: "linearizable", Text: "x is lost"}}
 	passed := []page.Verdict{{Check: "votes", OK: true}, {Check: "linearizable", OK: true}}
 	first := report.Summary{File: "tiny.yaml", Seed: 7, Fingerprint: "aa", Verdicts: verdicts}
-	reported := func(change func(*report.Summary)) report.Summary {
+	rerunWith := func(change func(*report.Summary)) report.Summary {
 		rerun := first
 		rerun.Report = "runs/tiny-7"
 		change(&rerun)
@@ -29,20 +29,20 @@ func TestRepeatedFailure(t *testing.T) {
 		wantOutput  string // "": no further output
 		check, text string // expected in the last verdict, which must be a failure
 	}{
-		{"identical rerun", reported(func(*report.Summary) {}), nil, "", "linearizable", "x is lost"},
+		{"identical rerun", rerunWith(func(*report.Summary) {}), nil, "", "linearizable", "x is lost"},
 		{"interrupted", report.Summary{Error: "signal: killed"}, context.Canceled,
 			"FAILED linearizable: x is lost\n  it could not be rerun for its report: context canceled", "linearizable",
 			"x is lost"},
 		{"rerun could not start", report.Summary{Error: "no space"}, errors.New("no space"),
 			"no space", "linearizable", "x is lost"},
-		{"a full disk", reported(func(j *report.Summary) { j.Report, j.Unreported = "", "no space" }),
+		{"a full disk", rerunWith(func(s *report.Summary) { s.Report, s.Unreported = "", "no space" }),
 			errors.New("the report: no space"), "FAILED the report: no space", "linearizable", "x is lost"},
-		{"a divergent run, which passed", reported(func(j *report.Summary) {
-			j.OK, j.Fingerprint, j.Verdicts = true, "bb", passed
+		{"a divergent run, which passed", rerunWith(func(s *report.Summary) {
+			s.OK, s.Fingerprint, s.Verdicts = true, "bb", passed
 		}), nil, "aa, which failed with linearizable: x is lost, became bb", "repeated",
 			"simctl prove -seeds 7..7 tiny.yaml"},
-		{"a divergent run, which crashed", reported(func(j *report.Summary) {
-			j.Fingerprint, j.Verdicts, j.Error = "", nil, "panic"
+		{"a divergent run, which crashed", rerunWith(func(s *report.Summary) {
+			s.Fingerprint, s.Verdicts, s.Error = "", nil, "panic"
 		}), &runner.Death{}, "FAILED repeated", "repeated", "prove"},
 	} {
 		keep, output := reconcileRerun(first, c.rerun, c.err)

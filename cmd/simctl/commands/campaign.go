@@ -24,8 +24,9 @@ import (
 // campaignProgram runs campaigns. It is a separate module, in cmd/simctl-campaign.
 const campaignProgram = "simctl-campaign"
 
-// runCampaign checks the input, and replaces this process by campaignProgram. campaignProgram in turn starts the
-// subject, which runs the cases: either a test binary, or simctl campaign again, as a worker.
+// runCampaign checks the input, and replaces this process with campaignProgram. That program in turn starts the
+// subject, which runs the cases: either a test binary, or simctl campaign as a worker. In a worker, runCampaign serves
+// cases instead of replacing the process.
 func (c *Console) runCampaign(ctx context.Context, args []string) error {
 	f := flags("campaign", "[options] FILE|TEST",
 		`Explores a scenario in a search that can be stopped and continued, and that other

@@ -47,8 +47,10 @@ func parseCampaignCase(text []byte) (spec.Scenario, error) {
 	return *s, nil
 }
 
-// shrinkCampaignCase executes one run at a time, since it has only one of a worker's processors.
-func shrinkCampaignCase(ctx context.Context, s spec.Scenario, _ string, limit time.Duration) (spec.Scenario, string, error) {
+// shrinkCampaignCase shrinks a failing case for at most limit. It executes one run at a time, since it has only one of
+// a worker's processors.
+func shrinkCampaignCase(ctx context.Context, s spec.Scenario, _ string,
+	limit time.Duration) (spec.Scenario, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	smallest, r, err := search.Shrinking{Parallel: 1}.Shrink(ctx, s)

@@ -23,7 +23,7 @@ import (
 
 // Exit statuses.
 const (
-	exitOK      = 0   // all as expected
+	exitOK      = 0   // all checks gave the expected verdicts
 	exitFailed  = 1   // a check or a run failed
 	exitInput   = 2   // bad input
 	exitStopped = 130 // interrupted, as in shells
@@ -79,7 +79,7 @@ func commands() []command {
 }
 
 // withoutConsole adapts a command that writes directly to standard output.
-func withoutConsole(run func(ctx context.Context, args []string) error) func(*Console, context.Context, []string) error {
+func withoutConsole(run func(context.Context, []string) error) func(*Console, context.Context, []string) error {
 	return func(_ *Console, ctx context.Context, args []string) error { return run(ctx, args) }
 }
 
@@ -91,7 +91,8 @@ func Children() map[string]launch.Main {
 }
 
 // Run runs the command named by the arguments until it ends or a signal interrupts it, and returns the exit
-// status. A command may replace this process, by simctl-campaign or by a build with the deterministic runtime.
+// status. A command may replace this process with simctl-campaign, or with a build that has the
+// deterministic runtime.
 func Run(c Console, args []string) (status int) {
 	if len(args) == 2 && args[0] == "help" {
 		args = []string{args[1], "-h"}
@@ -104,11 +105,11 @@ func Run(c Console, args []string) (status int) {
 		args = append([]string{"triggers"}, args[1:]...)
 	}
 	all := commands()
-	i := slices.IndexFunc(all, func(k command) bool { return k.name == args[0] })
+	i := slices.IndexFunc(all, func(cmd command) bool { return cmd.name == args[0] })
 	if i < 0 {
 		var known []string
-		for _, k := range all {
-			known = append(known, k.name)
+		for _, cmd := range all {
+			known = append(known, cmd.name)
 		}
 		c.printError("simctl: there is no command %q%s; simctl -h lists them", args[0], text.DidYouMean(args[0], known))
 		return exitInput
@@ -160,7 +161,7 @@ func interruptible() (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(context.Background(), signals...)
 }
 
-// unjoin returns the errors joined by errors.Join.
+// unjoin flattens the errors joined by errors.Join. Any other error is returned as the only element.
 func unjoin(err error) []error {
 	wraps, ok := err.(interface{ Unwrap() []error })
 	if !ok || err.Error() != errors.Join(wraps.Unwrap()...).Error() { // from fmt.Errorf, which adds context
@@ -180,8 +181,8 @@ crashes), injects faults, and checks their clients' histories.
 Usage: simctl COMMAND [options] [arguments]
 
 `)
-	for _, k := range commands() {
-		c.printf("  %-8s %-21s %s\n", k.name, k.usage, k.description)
+	for _, cmd := range commands() {
+		c.printf("  %-8s %-21s %s\n", cmd.name, cmd.usage, cmd.description)
 	}
 	c.print(`
 simctl help COMMAND explains a command. Exit status: 0 all as expected, 1 a check
@@ -207,7 +208,8 @@ func flags(name, usage, text string) *flag.FlagSet {
 	return f
 }
 
-// parse parses a command's options, which may come before, between and after its arguments.
+// parse parses a command's options, which may come before, between and after its arguments, and returns the arguments.
+// For -h it returns an error of type help.
 func parse(f *flag.FlagSet, args []string) ([]string, error) {
 	var rest []string
 	for {
@@ -229,6 +231,6 @@ func parse(f *flag.FlagSet, args []string) ([]string, error) {
 	}
 }
 
-// ensureRuntime replaces this process by one with the deterministic runtime, unless it already has that runtime.
-// It is called after the input was checked.
+// ensureRuntime replaces this process with one with the deterministic runtime, unless it already has that runtime.
+// That may need a build, so commands validate their input first.
 func ensureRuntime() { launch.Ensure("tribune/cmd/simctl", false) }

@@ -20,25 +20,45 @@ import (
 
 func TestBadInputStatus(t *testing.T) {
 	for _, args := range [][]string{
-		{"frob"}, {"help", "frob"}, {"run"}, {"run", "none.yaml"}, {"run", "-frob", "x"}, {"run", "-seeds", "5..1",
-			"../../../scenarios/storm.yaml"},
-		{"explain", "none.yaml"}, {"trace"}, {"trace", "-kind", "frob",
-			"x"}, {"replay", "none"}, {"list", t.TempDir()}, {"mutants", "frob"}, {"mutants", "-parallel",
-			"0"}, {"mutants", "-rates", "x"}, {"mutants", "-rate", "5", "-update"}, {"build", "x"}, {"triggers", "x"}, {"kinds", "x"},
-		{"trace", "-where", "kind=frob", "x"}, {"debug"}, {"debug", "none.yaml"}, {"debug", t.TempDir()}, {"debug",
-			"-until", "at>soon", "../../../scenarios/storm.yaml"},
-		{"run", "-seeds", "0..3", "../../../scenarios/storm.yaml"}, {"run", "-seed", "5", "-seeds", "1..3",
-			"../../../scenarios/storm.yaml"}, {"run", t.TempDir()},
-		{"run", "-json", t.TempDir(), "../../../scenarios/storm.yaml"}, {"run", "-report", "commands.go",
-			"../../../scenarios/storm.yaml"}, {"run", "-report", "commands.go/x", "../../../scenarios/storm.yaml"},
-		{"run", "-duration", "-5s", "../../../scenarios/storm.yaml"}, {"run", "-parallel", "0",
-			"../../../scenarios/storm.yaml"}, {"explore", "-parallel", "0",
-			"../../../scenarios/storm.yaml"}, {"explore", "-for", "-1s", "../../../scenarios/storm.yaml"},
-		{"explore", "-report", "commands.go/x",
-			"../../../scenarios/storm.yaml"}, {"shrink", "-parallel", "-3",
-			"../../../scenarios/storm.yaml"}, {"shrink", "-o", "none/x.yaml", "../../../scenarios/storm.yaml"},
-		{"run", "-json", "../../../scenarios/storm.yaml"}, {"run", "-json", "none.yml",
-			"../../../scenarios/storm.yaml"}, {"run", "-junit", "none/v.xml", "../../../scenarios/storm.yaml"},
+		{"frob"},
+		{"help", "frob"},
+		{"run"},
+		{"run", "none.yaml"},
+		{"run", "-frob", "x"},
+		{"run", "-seeds", "5..1", "../../../scenarios/storm.yaml"},
+		{"explain", "none.yaml"},
+		{"trace"},
+		{"trace", "-kind", "frob", "x"},
+		{"replay", "none"},
+		{"list", t.TempDir()},
+		{"mutants", "frob"},
+		{"mutants", "-parallel", "0"},
+		{"mutants", "-rates", "x"},
+		{"mutants", "-rate", "5", "-update"},
+		{"build", "x"},
+		{"triggers", "x"},
+		{"kinds", "x"},
+		{"trace", "-where", "kind=frob", "x"},
+		{"debug"},
+		{"debug", "none.yaml"},
+		{"debug", t.TempDir()},
+		{"debug", "-until", "at>soon", "../../../scenarios/storm.yaml"},
+		{"run", "-seeds", "0..3", "../../../scenarios/storm.yaml"},
+		{"run", "-seed", "5", "-seeds", "1..3", "../../../scenarios/storm.yaml"},
+		{"run", t.TempDir()},
+		{"run", "-json", t.TempDir(), "../../../scenarios/storm.yaml"},
+		{"run", "-report", "commands.go", "../../../scenarios/storm.yaml"},
+		{"run", "-report", "commands.go/x", "../../../scenarios/storm.yaml"},
+		{"run", "-duration", "-5s", "../../../scenarios/storm.yaml"},
+		{"run", "-parallel", "0", "../../../scenarios/storm.yaml"},
+		{"explore", "-parallel", "0", "../../../scenarios/storm.yaml"},
+		{"explore", "-for", "-1s", "../../../scenarios/storm.yaml"},
+		{"explore", "-report", "commands.go/x", "../../../scenarios/storm.yaml"},
+		{"shrink", "-parallel", "-3", "../../../scenarios/storm.yaml"},
+		{"shrink", "-o", "none/x.yaml", "../../../scenarios/storm.yaml"},
+		{"run", "-json", "../../../scenarios/storm.yaml"},
+		{"run", "-json", "none.yml", "../../../scenarios/storm.yaml"},
+		{"run", "-junit", "none/v.xml", "../../../scenarios/storm.yaml"},
 	} {
 		if _, _, got := simctl(args...); got != exitInput {
 			t.Errorf("simctl %v: status %d, want %d", args, got, exitInput)
@@ -46,7 +66,7 @@ func TestBadInputStatus(t *testing.T) {
 	}
 }
 
-func TestHelpStatus(t *testing.T) {
+func TestInformationalCommandsSucceed(t *testing.T) {
 	for _, args := range [][]string{{}, {"-h"}, {"run", "-h"}, {"prove", "--help"}, {"help", "debug"},
 		{"list", "../../../scenarios"}, {"explain", "../../../scenarios/storm.yaml"}, {"triggers"}} {
 		if _, _, got := simctl(args...); got != exitOK {
@@ -64,7 +84,7 @@ func TestHelpSpellings(t *testing.T) {
 	}
 }
 
-// writeTestTrace returns the file of a trace of three events.
+// writeTestTrace writes a trace of three events, and returns the name of its file.
 func writeTestTrace(t *testing.T) (name string) {
 	t.Helper()
 	name = filepath.Join(t.TempDir(), "trace.bin")
@@ -95,7 +115,7 @@ func TestTraceFormats(t *testing.T) {
 			name},
 	} {
 		if got := mustRun(t, args); got != want {
-			t.Errorf("%v printed\n%s\nwant\n%s", args, got, want)
+			t.Errorf("simctl %v printed\n%s\nwant\n%s", args, got, want)
 		}
 	}
 }
@@ -114,12 +134,13 @@ func TestInterruptedTracePrintsNothing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	var out strings.Builder
-	if err := (&Console{Out: &out}).trace(ctx, []string{name}); !errors.Is(err, context.Canceled) || out.String() != "" {
+	if err := (&Console{Out: &out}).trace(ctx, []string{name}); !errors.Is(err, context.Canceled) ||
+		out.String() != "" {
 		t.Errorf("trace() = %v with output %q, want context.Canceled and no output", err, out.String())
 	}
 }
 
-// simctl runs a command and returns its output.
+// simctl runs a command in this process, and returns its standard output, standard error and exit status.
 func simctl(args ...string) (out, stderr string, status int) {
 	var o, e strings.Builder
 	status = Run(Console{In: strings.NewReader(""), Out: &o, Err: &e}, args)
@@ -156,8 +177,9 @@ func TestErrorMessages(t *testing.T) {
 			`invalid value "1..5" for flag -seed: give a non-negative integer; -seeds takes a range`},
 		{[]string{"run", "-sed", "5", "scenarios/storm.yaml"},
 			"flag provided but not defined: -sed (did you mean -seed?)"},
-		{[]string{"run", "partitio"}, noPartition}, {[]string{"run", "partition.yml"},
-			noPartition}, {[]string{"explain", "scenario/partitoin.yml"}, noPartition},
+		{[]string{"run", "partitio"}, noPartition},
+		{[]string{"run", "partition.yml"}, noPartition},
+		{[]string{"explain", "scenario/partitoin.yml"}, noPartition},
 		{[]string{"run", "none.yaml"}, "there is no file none.yaml, and no scenario of that name"},
 		{[]string{"run", "-seeds", "1..2000000", "scenarios/storm.yaml"},
 			`-seeds "1..2000000": give a range of at most a million seeds`},
@@ -169,9 +191,10 @@ func TestErrorMessages(t *testing.T) {
 			"scenarios/partition.yaml: within 5s none of its faults fires: partition at 8s; give a longer -duration"},
 	} {
 		_, text, status := simctl(c.args...)
-		if status != exitInput || !strings.HasPrefix(text,
-			"simctl "+c.args[0]+": ") || !strings.HasSuffix(text, c.want+"\n") || strings.Count(text, "\n") != 1 {
-			t.Errorf("simctl %v: status %d and\n%s\nwant a line that ends with\n%s", c.args, status, text, c.want)
+		if status != exitInput || !strings.HasPrefix(text, "simctl "+c.args[0]+": ") ||
+			!strings.HasSuffix(text, c.want+"\n") || strings.Count(text, "\n") != 1 {
+			t.Errorf("simctl %v: status %d and\n%s\nwant status %d and one line that ends with\n%s",
+				c.args, status, text, exitInput, c.want)
 		}
 	}
 }
@@ -193,8 +216,8 @@ func TestMutantsListShowsMeasurements(t *testing.T) {
 
 func TestSeedRangeUpToMaxUint64(t *testing.T) {
 	const largest = math.MaxUint64
-	if got, err := seedRange("18446744073709551614..18446744073709551615"); err != nil || !slices.Equal(got,
-		[]uint64{largest - 1, largest}) {
+	if got, err := seedRange("18446744073709551614..18446744073709551615"); err != nil ||
+		!slices.Equal(got, []uint64{largest - 1, largest}) {
 		t.Errorf("seedRange() = %d, %v; want the two largest seeds", got, err)
 	}
 }
@@ -214,7 +237,7 @@ func TestShrunkScenarioIsPrintedIfItCannotBeWritten(t *testing.T) {
 		t.Errorf("writeShrunk(/dev/full) = %v, want ENOSPC", err)
 	}
 	if !strings.Contains(out.String(), "name: small\n") {
-		t.Errorf("output = %q, want the scenario", out.String())
+		t.Errorf("writeShrunk(/dev/full) printed %q, want the scenario", out.String())
 	}
 }
 
@@ -271,7 +294,7 @@ func TestExplainEachScenario(t *testing.T) {
 	}
 }
 
-func TestWarningOfLateFaults(t *testing.T) {
+func TestLateFaultsWarnOrFail(t *testing.T) {
 	const text = "faults:\n  - {kind: kill, target: leader, at: 10s}\n  - {kind: pause, target: s1, at: 20s}\n" +
 		"  - {kind: kill, target: here, on: elected, at: 8s, after: 4s}\n"
 	file := filepath.Join(t.TempDir(), "x.yaml")
@@ -302,14 +325,14 @@ func TestWarningOfLateFaults(t *testing.T) {
 		var out strings.Builder
 		(&Console{Err: &out}).warnLateFaults([]string{file}, all)
 		warning := out.String()
-		if (warning == "") != (c.wantWarning == "") || !strings.Contains(warning,
-			c.wantWarning) || c.wantWarning != "" && !strings.Contains(warning, file) {
+		if (warning == "") != (c.wantWarning == "") || !strings.Contains(warning, c.wantWarning) ||
+			c.wantWarning != "" && !strings.Contains(warning, file) {
 			t.Errorf("warnLateFaults() with duration %s printed %q, want %q", c.duration, warning, c.wantWarning)
 		}
 	}
 }
 
-func TestReportNamedByOneOfItsFiles(t *testing.T) {
+func TestReportFileIsTreatedAsItsFolder(t *testing.T) {
 	dir := t.TempDir()
 	for _, command := range []string{"replay", "debug", "trace"} {
 		_, want, _ := simctl(command, dir)

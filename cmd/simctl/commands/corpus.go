@@ -19,13 +19,13 @@ type corpus struct{ file *os.File }
 
 // corpusEntry is a line of a corpus.
 type corpusEntry struct {
-	Case    string // in the format of a scenario file
-	Reached []string
-	Of      string `json:",omitempty"` // the scenario that was explored, if the case has another name
+	Case    string   // in the format of a scenario file
+	Reached []string // the states that the case reached
+	Of      string   `json:",omitempty"` // the scenario that was explored, if the case has another name
 }
 
-// openCorpus opens a corpus, and creates it if necessary. It removes an incomplete last line, left by a full disk or
-// a crash, and reports whether there was one. Otherwise neither that line nor the next one appended could be read.
+// openCorpus opens a corpus, and creates it if necessary. It removes an incomplete last entry, left by a full disk
+// or a crash, and reports whether it did; the entry would be unreadable, and would corrupt the next one appended.
 func openCorpus(name string) (c *corpus, removed bool, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {

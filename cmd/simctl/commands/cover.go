@@ -24,7 +24,7 @@ func (o runOptions) checkCover() error {
 	if o.cover != "" && o.mutant != "" {
 		return fmt.Errorf("%w: give -cover or -mutant, not both: a mutant's lines differ from the sources", errInput)
 	}
-	return writable("-cover", o.cover)
+	return checkOutputFile("-cover", o.cover)
 }
 
 // buildAgent returns the program that executes the runs, or "" for this program.
@@ -49,12 +49,12 @@ func (o runOptions) withCoverage(run runFunc) runFunc {
 		if err != nil {
 			return nil, err
 		}
-		summary, err := run(collector.Context(ctx), jobs)
+		summaries, err := run(collector.Context(ctx), jobs)
 		// Write the coverage of the completed runs even after an interruption.
 		if werr := o.writeCover(context.WithoutCancel(ctx), collector); werr != nil {
 			err = errors.Join(err, fmt.Errorf("-cover %s: %w", o.cover, werr))
 		}
-		return summary, errors.Join(err, collector.Close())
+		return summaries, errors.Join(err, collector.Close())
 	}
 }
 
@@ -75,7 +75,8 @@ func (o runOptions) writeCover(ctx context.Context, collector *coverage.Collecto
 	return nil
 }
 
-// coverSummary returns the total, and a table of all packages or of those with the most statements that never ran.
+// coverSummary returns the total coverage and a table of packages, those with the most uncovered statements first.
+// Unless all is set, the table is truncated.
 func coverSummary(packages []coverage.Package, all bool) string {
 	const maxRows = 8
 	missed := func(p coverage.Package) int { return p.Statements - p.Covered }

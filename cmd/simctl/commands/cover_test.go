@@ -12,7 +12,8 @@ import (
 func TestCoverSummary(t *testing.T) {
 	var packages []coverage.Package
 	for i := range 10 {
-		packages = append(packages, coverage.Package{Path: fmt.Sprint("tribune/impl/p", i), Statements: 10, Covered: 9 - i})
+		packages = append(packages,
+			coverage.Package{Path: fmt.Sprint("tribune/impl/p", i), Statements: 10, Covered: 9 - i})
 	}
 	short := strings.Join(strings.Fields(coverSummary(packages, false)), " ")
 	for _, want := range []string{"45 of the agent's 100 statements ran (45.0 %)", "covered impl/p9 10 0.0 %",

@@ -98,9 +98,9 @@ func (c *Console) record(ctx context.Context, o debugOptions, name string) (debu
 		return none, err
 	}
 	order := runner.Order{Scenario: *all[0], Seed: seedOf(*all[0], o.seed), Verbose: o.verbose}
-	show := c.newDisplay(draw.Plan(order.Scenario, order.Seed), "")
-	r, err := debug.Record(ctx, binary, order, runner.Listener{Progress: show.progress})
-	show.line.Clear()
+	disp := c.newDisplay(draw.Plan(order.Scenario, order.Seed), "")
+	r, err := debug.Record(ctx, binary, order, runner.Listener{Progress: disp.progress})
+	disp.line.Clear()
 	if err != nil {
 		return none, err
 	}

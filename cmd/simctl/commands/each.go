@@ -63,17 +63,17 @@ func (e *execution) execute(ctx context.Context, binary string) {
 }
 
 // wait shows the run's progress and logs until it ends.
-func (e *execution) wait(show *display) {
-	defer show.line.Clear()
+func (e *execution) wait(disp *display) {
+	defer disp.line.Clear()
 	for {
 		select {
 		case p := <-e.progress:
-			show.progress(p)
+			disp.progress(p)
 		case line, ok := <-e.logs:
 			if !ok {
 				return
 			}
-			show.print(line)
+			disp.print(line)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func (e *execution) wait(show *display) {
 func (e *execution) close() {
 	for range e.logs {
 	}
-	_ = e.trace.Close() // the report has a copy
+	_ = e.trace.Close() // already unlinked; a report, if one was written, has its own copy
 }
 
 // start executes jobs in parallel until ctx is done, and yields them in order. The caller must close each.
@@ -112,8 +112,8 @@ func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
 	return started
 }
 
-// each runs the jobs and prints their results in order, and then a summary.
-func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Summary, error) {
+// runEach runs the jobs, and prints their results in order and then, unless ctx is done, a summary.
+func (o runOptions) runEach(ctx context.Context, jobs []job) ([]report.Summary, error) {
 	var all []report.Summary
 	started := time.Now()
 	for e := range o.start(ctx, jobs) {
@@ -123,7 +123,8 @@ func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Summary, err
 		}
 		position := ""
 		if done := len(all); len(jobs) > 1 {
-			position = fmt.Sprintf("  run %d of %d %s ", done+1, len(jobs), progress.Left(time.Since(started), done, len(jobs)))
+			position = fmt.Sprintf("  run %d of %d %s ", done+1, len(jobs),
+				progress.Left(time.Since(started), done, len(jobs)))
 		}
 		summary, err := o.finish(ctx, e, position)
 		if ctx.Err() != nil {

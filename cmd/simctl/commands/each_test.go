@@ -50,14 +50,15 @@ func TestRunOutput(t *testing.T) {
 		want   string
 	}{
 		{"partition", exitOK, `\n  ok     leaks        holds\n` +
-			`  ok     exercised    holds: \d+ cas, \d+ delete, \d+ get, \d+ put; faults: 1 partition\n.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
+			`  ok     exercised    holds: \d+ cas, \d+ delete, \d+ get, \d+ put; faults: 1 partition\n` +
+			`.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
 			`For a report: simctl run -report runs -seed 1 -duration 15s partition.yaml\n$`},
-		{"-seeds 1..1 partition", exitOK, `faults\n  ok     linearizable, sequential, [^\n]*\n  ok     exercised [^\n]*\n` +
-			`  fingerprint  \w+\n\nPASS`},
+		{"-seeds 1..1 partition", exitOK, `faults\n  ok     linearizable, sequential, [^\n]*\n` +
+			`  ok     exercised [^\n]*\n  fingerprint  \w+\n\nPASS`},
 		{"../leader.yaml", exitFailed, `\n  FAILED exercised    violated: .* failure: fault 1 \(kill\) was never ` +
 			`injected: there is no leader at 0s`},
-		{"../trigger.yaml", exitOK, `warning: fault 2 \(kill\) was never injected: its trigger snapshot-sent never fired\n` +
-			`.*\nPASS: [^\n]*, with 1 warning`},
+		{"../trigger.yaml", exitOK, `warning: fault 2 \(kill\) was never injected: ` +
+			`its trigger snapshot-sent never fired\n.*\nPASS: [^\n]*, with 1 warning`},
 		{"canary", exitFailed, `\n  FAILED linearizable .*\n  likelihood   -likelihood 12 shows .*` +
 			`\nFAIL: 1 run failed\n[^\n]* runs/canary-1/report.html\n$`},
 	} {

@@ -62,14 +62,14 @@ repeats it.`)
 	switch {
 	case len(files) == 0:
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/storm.yaml", errInput)
-	case o.unguided && o.guide.given():
-		return fmt.Errorf("%w: -branch, -coverage and -shipped guide a search, so they cannot be combined with -unguided",
-			errInput)
+	case o.unguided && o.guide.anySet():
+		return fmt.Errorf("%w: -branch, -coverage and -shipped guide a search, so they cannot be combined with "+
+			"-unguided", errInput)
 	case len(files) > 1 && o.seeds == "" && o.limit == 0:
 		return fmt.Errorf("%w: the first of %d files would be explored forever; give -for or -seeds", errInput,
 			len(files))
 	}
-	for _, err := range []error{writable("-corpus", o.corpus), checkWritableDir("-report", o.dir)} {
+	for _, err := range []error{checkOutputFile("-corpus", o.corpus), checkWritableDir("-report", o.dir)} {
 		if err != nil {
 			return err
 		}
@@ -78,7 +78,7 @@ repeats it.`)
 	if err != nil {
 		return err
 	}
-	first, last, err := o.cases()
+	first, last, err := o.caseRange()
 	if err != nil {
 		return err
 	}
@@ -108,8 +108,8 @@ repeats it.`)
 	return ctx.Err()
 }
 
-// cases returns the numbers of the first and the last case; last is 0 if there is no end.
-func (o exploreOptions) cases() (first, last uint64, err error) {
+// caseRange returns the numbers of the first and the last case; last is 0 if there is no end.
+func (o exploreOptions) caseRange() (first, last uint64, err error) {
 	if o.seeds == "" {
 		return 1, 0, nil
 	}
@@ -134,22 +134,22 @@ type exploration struct {
 
 	cases int // the maximum number to run; 0: no limit
 	exploreStats
-	groups  map[string][]string // files of the failed cases, by cause
-	differs *spec.Scenario      // the case that gave two different runs
-	line    *progress.Line
-	corpus  *corpus // nil: new cases are not kept
-	stop    context.CancelFunc
-	err     error // from writing a file; it stops the exploration
+	groups    map[string][]string // files of the failed cases, by cause
+	divergent *spec.Scenario      // the case that gave two different runs
+	line      *progress.Line
+	corpus    *corpus // nil: new cases are not kept
+	stop      context.CancelFunc
+	err       error // from writing a file; it stops the exploration
 }
 
-// exploreStats holds the numbers that an exploration shows.
+// exploreStats holds the counters in the status line of an exploration.
 type exploreStats struct {
-	runs     int
-	kept     int // cases that reached new states
-	reached  int // distinct states reached
-	blocks   int // distinct blocks of code reached
-	failures int
-	novel    int // interleavings that were new in the last run
+	runs             int
+	kept             int // cases that reached new states
+	reached          int // distinct states reached
+	blocks           int // distinct blocks of code reached
+	failures         int
+	newInterleavings int // interleavings first seen in the last run
 }
 
 func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
@@ -168,8 +168,8 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 		x.virtual += r.Virtual
 	}
 	x.explorer = explore.New(x.subject, explore.Options{
-		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery, KeepGoing: o.keepGoing,
-		Branch: o.guide.branch,
+		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery,
+		KeepGoing: o.keepGoing, Branch: o.guide.branch,
 	}, x.record)
 	if o.corpus != "" {
 		if err := x.loadCorpus(); err != nil {
@@ -182,12 +182,13 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	}
 	x.printf("%s: exploring with %s in parallel\n", x.scenario.Name, text.Count(o.parallel, "run"))
 	if !x.scenario.Storm && draw.Sensitive(x.scenario) {
-		x.println("  its expected verdicts depend on its faults, so only the seed and the settings under \"explore\" are varied")
+		x.println("  its expected verdicts depend on its faults, so only the seed and the settings " +
+			"under \"explore\" are varied")
 	}
 	if err := x.explorer.Explore(limited); err != nil {
 		return err
 	}
-	if x.differs != nil {
+	if x.divergent != nil {
 		x.err = errors.Join(x.err, x.locateDivergence(ctx))
 	}
 	x.summary()
@@ -229,7 +230,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.runs++
 	x.reached += len(r.New)
 	x.blocks += r.NewBlocks
-	x.novel = r.Novel
+	x.newInterleavings = r.Novel
 	if r.Kept {
 		x.kept++
 		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip a seeded case that reached only new blocks
@@ -238,21 +239,20 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	}
 	switch {
 	case r.Differs:
-		x.differs = &r.Case
+		x.divergent = &r.Case
 		x.fail(r, "a bug in the simulator: one case gave two different runs",
 			fmt.Sprintf("prove -seeds %d..%d", r.Case.Seed, r.Case.Seed))
 	case r.Outcome.Failure != "":
 		file := x.fail(r, r.Outcome.Failure, "run")
 		x.groups[r.Outcome.Failure] = append(x.groups[r.Outcome.Failure], file)
 	}
-	x.line.Show(func() string { return "  " + x.status() + x.left() })
+	x.line.Show(func() string { return "  " + x.status() + x.timeLeft() })
 	if x.err != nil {
 		x.stop()
 	}
 }
 
-// fail writes the failed scenario to a file, and prints a line with the command that runs it
-// again.
+// fail counts a failed case, writes it to a file, and prints a line with the command that reproduces it.
 func (x *exploration) fail(r explore.Run[spec.Scenario], cause, command string) (file string) {
 	name := x.scenario.Name
 	if x.options.mutant != "" {
@@ -289,8 +289,7 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 	}
 }
 
-// locateDivergence repeats a case that gave two different runs. It executes two runs with traces, to find the
-// first event that differs.
+// locateDivergence runs the nondeterministic case two more times, with traces, to find the first event that differs.
 func (x *exploration) locateDivergence(ctx context.Context) error {
 	binary, err := buildMutant(x.options.mutant) // a build without coverage counters
 	if err != nil {
@@ -298,7 +297,7 @@ func (x *exploration) locateDivergence(ctx context.Context) error {
 	}
 	p := proof{Console: x.Console, binary: binary, perturbations: []perturbation{{name: "once"}, {name: "once more"}},
 		line: x.line, started: time.Now(), runs: 2}
-	equal, _, err := p.seed(ctx, *x.differs, x.differs.Seed)
+	equal, _, err := p.checkSeed(ctx, *x.divergent, x.divergent.Seed)
 	if equal && err == nil {
 		x.println("  two more runs were identical; simctl prove adds perturbations")
 	}
@@ -315,11 +314,12 @@ func (x *exploration) status() string {
 	}
 	return fmt.Sprintf("%d runs, %.1f per second, %.0f times real time; %s, %d cases kept, %d "+
 		"interleavings (%d new in the last run); %d failures",
-		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, reached, x.kept, x.explorer.Seen(), x.novel, x.failures)
+		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, reached, x.kept, x.explorer.Seen(),
+		x.newInterleavings, x.failures)
 }
 
-// left describes the remaining time, if the exploration has a limit.
-func (x *exploration) left() string {
+// timeLeft describes the remaining time, if the exploration has a limit.
+func (x *exploration) timeLeft() string {
 	took := time.Since(x.begin)
 	switch limit := x.options.limit; {
 	case limit > 0:

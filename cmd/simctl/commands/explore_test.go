@@ -18,7 +18,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// newTestExploration returns an exploration of a scenario that has run nothing yet.
+// newTestExploration returns an exploration, not yet started, of the scenario in text.
 func newTestExploration(t *testing.T, text string) *exploration {
 	t.Helper()
 	s, err := format.Parse("tiny.yaml", []byte(text))
@@ -53,9 +53,10 @@ func TestFailureLine(t *testing.T) {
 		text := x.Out.(*strings.Builder).String()
 		file := filepath.Join(x.options.dir, "tiny-blind-cas-4.yaml")
 		if text != c.want+file+"\n" || x.err != nil {
-			t.Errorf("%s: record() set err = %v and printed\n%s\nwant no error and\n%s%s", c.name, x.err, text, c.want, file)
+			t.Errorf("%s: record() set err = %v and printed\n%s\nwant no error and\n%s%s",
+				c.name, x.err, text, c.want, file)
 		}
-		// Check that the printed command parses: the appended -frob is reported only if all options before it are valid.
+		// The printed command must parse: the appended -frob is reported only if all options before it are valid.
 		_, line, _ := strings.Cut(text, "simctl ")
 		_, stderr, _ := simctl(append(strings.Fields(line), "-frob")...)
 		if !strings.Contains(stderr, "-frob") {
@@ -78,8 +79,10 @@ func TestExplorationWithoutARunIsAnError(t *testing.T) {
 func TestWriteUniqueDoesNotOverwrite(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ text, file string }{
-		{"name: one\n", "storm-3.yaml"}, {"name: two\n",
-			"storm-3-2.yaml"}, {"name: one\n", "storm-3.yaml"}, {"name: three\n", "storm-3-3.yaml"},
+		{"name: one\n", "storm-3.yaml"},
+		{"name: two\n", "storm-3-2.yaml"},
+		{"name: one\n", "storm-3.yaml"},
+		{"name: three\n", "storm-3-3.yaml"},
 	} {
 		file, err := writeUnique(dir, "storm-3", []byte(c.text))
 		if err != nil || file != filepath.Join(dir, c.file) {
@@ -117,8 +120,8 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 		t.Fatalf("closing the corpus: %v; writing it: %v; want no errors", err, x.err)
 	}
 	after, err := os.ReadFile(x.options.corpus)
-	added, same := strings.CutPrefix(string(after), string(before))
-	if err != nil || !same || !strings.Contains(added, fmt.Sprintf("name: %s", x.scenario.Name)) {
+	added, hasPrefix := strings.CutPrefix(string(after), string(before))
+	if err != nil || !hasPrefix || !strings.Contains(added, fmt.Sprintf("name: %s", x.scenario.Name)) {
 		t.Errorf("corpus = %q, %v; want %q followed by the new case", after, err, before)
 	}
 }

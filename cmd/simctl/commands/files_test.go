@@ -25,8 +25,8 @@ func TestReadScenario(t *testing.T) {
 		{"", ""},
 	} {
 		file, text, err := readScenario(c.name)
-		if file != c.file || (err == nil) != (c.file != "") || c.file != "" && !strings.Contains(string(text),
-			"kind: partition") {
+		if file != c.file || (err == nil) != (c.file != "") ||
+			c.file != "" && !strings.Contains(string(text), "kind: partition") {
 			t.Errorf("readScenario(%q) = %q, %v; want %q", c.name, file, err, c.file)
 		}
 	}

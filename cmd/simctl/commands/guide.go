@@ -20,17 +20,19 @@ type guideOptions struct {
 }
 
 func (o *guideOptions) define(f *flag.FlagSet) {
-	f.BoolVar(&o.branch, "branch", false, "go back to where rare states were reached, and try short branches from there")
+	f.BoolVar(&o.branch, "branch", false, "return to the moments at which runs reached rare states, and try "+
+		"short branches from there")
 	f.BoolVar(&o.coverage, "coverage", false, "count the agent's covered code blocks as states; needs a separate build")
 	f.BoolVar(&o.shipped, "shipped", false, "also start from the scenarios that come with simctl")
 }
 
-// given reports whether any of the options is set.
-func (o guideOptions) given() bool { return o != guideOptions{} }
+// anySet reports whether any of the options is set.
+func (o guideOptions) anySet() bool { return o != guideOptions{} }
 
-// subject returns the search subject for a scenario, and builds the program that executes its runs. The writer gets
-// the progress of a build for -coverage. mutant may be "". seed is used for the scenarios that -shipped adds.
-func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, to io.Writer) (search.Subject, error) {
+// subject returns the search subject for a scenario, and builds the program that executes its runs. The progress of a
+// build for -coverage goes to w. mutant may be "". seed shuffles the scenarios that -shipped adds, and is their default
+// seed.
+func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, w io.Writer) (search.Subject, error) {
 	s := search.Subject{From: from, Counters: o.coverage}
 	var err error
 	if o.shipped {
@@ -42,7 +44,7 @@ func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, to
 		s.Binary, err = buildMutant(mutant)
 		return s, err
 	}
-	build := launch.Options{Package: simctlPackage, Cover: []string{agentPackages}, Progress: progress.New(to)}
+	build := launch.Options{Package: simctlPackage, Cover: []string{agentPackages}, Progress: progress.New(w)}
 	if build.Patches, err = mutantPatches(mutant); err != nil {
 		return s, err
 	}

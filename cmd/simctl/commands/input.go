@@ -50,8 +50,8 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 	return all, nil
 }
 
-// lateFaults lists the faults that cannot fire, because they are due after the fault phase. A storm generates
-// its faults to fit, and drops listed ones that do not.
+// lateFaults lists the faults that cannot fire, because they are due at or after the end of the fault phase. A storm
+// generates its faults to fit, and drops listed ones that do not.
 func lateFaults(s spec.Scenario) []spec.Fault {
 	if s.Storm {
 		return nil
@@ -61,11 +61,12 @@ func lateFaults(s spec.Scenario) []spec.Fault {
 	})
 }
 
-// warnLateFaults warns about each scenario's faults that are due after the fault phase.
+// warnLateFaults warns about the lateFaults of each scenario.
 func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	for i, s := range all {
 		if late := lateFaults(*s); len(late) > 0 {
-			fmt.Fprintf(c.Err, "WARNING %s: within %v these of its %d faults never fire: %s; a longer -duration includes them\n",
+			fmt.Fprintf(c.Err,
+				"WARNING %s: within %v these of its %d faults never fire: %s; a longer -duration includes them\n",
 				files[i], s.Duration, len(s.Faults), describeFaults(late))
 		}
 	}
@@ -80,7 +81,7 @@ func describeFaults(faults []spec.Fault) string {
 	return strings.Join(all, ", ")
 }
 
-// timeVar defines a duration flag. Its error message points out that a unit is required.
+// timeVar defines a flag for a non-negative duration. Its error message points out that a unit is required.
 func timeVar(f *flag.FlagSet, t *time.Duration, name, usage string) {
 	f.Var((*timeValue)(t), name, usage)
 }
@@ -120,11 +121,11 @@ func parallelVar(f *flag.FlagSet, n *int) {
 }
 
 // seedOf returns the seed from the command line, from the file, or 1, in this order.
-func seedOf(s spec.Scenario, given uint64) uint64 {
-	return cmp.Or(given, s.Seed, 1)
+func seedOf(s spec.Scenario, flagSeed uint64) uint64 {
+	return cmp.Or(flagSeed, s.Seed, 1)
 }
 
-// seedRange parses a range of seeds.
+// seedRange parses an inclusive range "A..B" of at most a million positive seeds, and returns the seeds.
 func seedRange(text string) ([]uint64, error) {
 	first, last, ok := strings.Cut(text, "..")
 	a, err := strconv.ParseUint(first, 10, 64)
@@ -143,9 +144,9 @@ func seedRange(text string) ([]uint64, error) {
 	return seeds, nil
 }
 
-// writable checks an output file up front, so that a long run does not fail at its end. It rejects YAML files, which
-// are probably scenarios that the option consumed by mistake.
-func writable(option, name string) error {
+// checkOutputFile checks an output file up front, so that a long run does not fail at its end. It rejects YAML
+// files, which are probably scenarios that the option consumed by mistake.
+func checkOutputFile(option, name string) error {
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
 		return fmt.Errorf("%w: %s needs the name of a file to write, and %s is a scenario", errInput, option, name)
 	}

@@ -21,8 +21,8 @@ func (c *Console) kinds(_ context.Context, args []string) error {
 	for _, k := range spec.Kinds() {
 		var keys []string
 		for _, key := range k.Takes {
-			name, needed := strings.CutSuffix(key, "!")
-			if !needed {
+			name, required := strings.CutSuffix(key, "!")
+			if !required {
 				name = "[" + name + "]"
 			}
 			keys = append(keys, name)

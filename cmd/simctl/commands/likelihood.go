@@ -29,7 +29,8 @@ func (o runOptions) checkLikelihood() error {
 // likelihood estimates and prints how likely the failure of a run was over time. After an interruption or an error
 // it returns the points so far, for the report.
 func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.Curve {
-	o.printRow("  likelihood   ", fmt.Sprintf("%d futures from each of up to %d moments", o.futures, likelihood.MaxMoments))
+	o.printRow("  likelihood   ",
+		fmt.Sprintf("%d futures from each of up to %d moments", o.futures, likelihood.MaxMoments))
 	line, begin, done := progress.New(o.Err), time.Now(), 0
 	curve, err := search.Likelihood(ctx, o.binary, run.Scenario, run.Seed, likelihood.Options{
 		Futures: o.futures, Parallel: o.parallel,
@@ -53,7 +54,7 @@ func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.C
 	return curve
 }
 
-// suggestLikelihood points to the option that finds the moment at which a failed run went wrong.
+// suggestLikelihood prints a hint about -likelihood, which finds the moment at which a failed run went wrong.
 func (o runOptions) suggestLikelihood() {
 	const futures = likelihood.DefaultFutures
 	o.printf("  likelihood   -likelihood %d shows when the run went wrong, using up to %d more runs\n", futures,

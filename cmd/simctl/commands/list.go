@@ -73,8 +73,8 @@ func (c *Console) triggers(_ context.Context, args []string) error {
 
 func firstSentence(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
-	if at := strings.Index(text, ". "); at >= 0 {
-		return text[:at+1]
+	if i := strings.Index(text, ". "); i >= 0 {
+		return text[:i+1]
 	}
 	return text
 }

@@ -48,21 +48,21 @@ detection are only listed.
 With -generate, the bugs are a random sample of mechanical changes to the agent, and
 all scenarios and storms are tried against them.`)
 	f.StringVar(&o.dir, "scenarios", scenarioDir, "`DIR` of the scenario files")
-	f.BoolVar(&o.list, "list", false, "print them all, or each NAME, as Markdown, with the measurements of this "+
-		"release or of -rates, and run nothing")
+	f.BoolVar(&o.list, "list", false, "print all mutants, or each NAME, as Markdown, with the measurements of "+
+		"this release or of -rates, and run nothing")
 	f.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "`N` parallel runs")
-	f.IntVar(&o.rate, "rate", 0, "run `N` seeds of each, and report how many of them catch it")
+	f.IntVar(&o.rate, "rate", 0, "run `N` seeds for each mutant, and report how many of them catch it")
 	f.StringVar(&o.rates, "rates", "",
 		"`FILE`: earlier detection rates; a rate that falls significantly, to half or less, fails")
-	f.BoolVar(&o.update, "update", false, "save the measurements to the file instead: first catches, and with "+
-		"-rate the rates; with -generate, the score")
+	f.BoolVar(&o.update, "update", false, "write the measurements to the file of -rates instead of comparing them: "+
+		"each mutant's first catch, with -rate also its rate; with -generate, the score")
 	f.BoolVar(&o.plain, "plain", false, "also try randomly generated storms")
 	f.BoolVar(&o.guided, "guided", false, "also try a guided exploration of storms")
 	f.IntVar(&o.bound, "bound", 40, "`N` storms at most for -plain, and as many for -guided; with -generate, runs "+
 		"at most for each mutant")
 	o.define(f)
-	f.IntVar(&o.starts, "starts", 0, "only measure the processor time that -plain and -guided need to find each, "+
-		"from `N` starts")
+	f.IntVar(&o.starts, "starts", 0, "only measure the processor time that -plain and -guided need to find each "+
+		"mutant, in `N` independent searches")
 	f.StringVar(&o.storm, "from", "", "`FILE`: the scenario that -starts searches (default: "+stormFile+")")
 	o.guide.define(f)
 	names, err := parse(f, args)
@@ -131,7 +131,7 @@ func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 }
 
 // loadBaseline returns the earlier measurements. Without -rates, it returns the rates of this release for -list,
-// and empty rates otherwise.
+// and empty rates otherwise. With -update, a missing file counts as empty.
 func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 	switch {
 	case o.rates == "" && o.list:
@@ -142,7 +142,7 @@ func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 	baseline, err := mutants.ReadRates(o.rates)
 	switch {
 	case o.update && errors.Is(err, fs.ErrNotExist):
-		return mutants.Rates{}, writable("-rates", o.rates)
+		return mutants.Rates{}, checkOutputFile("-rates", o.rates)
 	case err != nil:
 		return baseline, fmt.Errorf("%w: -rates: %w", errInput, err)
 	}
@@ -152,7 +152,7 @@ func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 // stormFile is the scenario that -plain and -guided run.
 const stormFile = "storm.yaml"
 
-// files returns the scenarios that the wanted mutants need.
+// files returns the sorted names of the scenario files that the wanted mutants, -plain and -guided need.
 func (o mutantsOptions) files(wanted []mutants.Mutant) []string {
 	var names []string
 	for _, m := range wanted {
@@ -165,7 +165,7 @@ func (o mutantsOptions) files(wanted []mutants.Mutant) []string {
 	return slices.Compact(names)
 }
 
-// command returns the command line of this measurement, for the file with the rates.
+// command returns the command line of this measurement, which is recorded in the rates file.
 func (o mutantsOptions) command() string {
 	line := fmt.Sprintf("simctl mutants -rate %d", o.rate)
 	if o.plain {
@@ -237,7 +237,7 @@ func mutantVar(f *flag.FlagSet, name *string) {
 	})
 }
 
-// mutantOption returns the option for a mutant in a command line.
+// mutantOption returns " -mutant NAME" for a suggested command line, or "" if name is empty.
 func mutantOption(name string) string {
 	if name == "" {
 		return ""

@@ -70,7 +70,8 @@ func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err erro
 		if _, generated := mutate.PackageOf(name); generated != o.generate && err == nil {
 			err = fmt.Errorf("%w: %s is a generated mutant; add -generate", errInput, name)
 			if !generated {
-				err = fmt.Errorf("%w: there is no generated mutant %q; simctl mutants -generate -list lists some", errInput, name)
+				err = fmt.Errorf("%w: there is no generated mutant %q; simctl mutants -generate -list lists some",
+					errInput, name)
 			}
 		}
 	}
@@ -87,8 +88,8 @@ func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err erro
 	return nil
 }
 
-// generatedRuns returns the runs that generated mutants are tested with: one for each scenario, with its default
-// seed, and -storms runs for each storm scenario.
+// generatedRuns returns the runs that generated mutants are tested with: -storms runs for each storm, and one run
+// with the default seed for each other scenario. The canary is omitted unless -only names it.
 func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
 	files := namedScenarios()
 	if o.dir != scenarioDir {
@@ -113,7 +114,8 @@ func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
 		}
 		for name := range strings.SplitSeq(o.only, ",") {
 			if name = strings.TrimSuffix(name, scenarioExt); !slices.Contains(known, name) {
-				return nil, fmt.Errorf("%w: -only: there is no scenario %q%s", errInput, name, casefile.DidYouMean(name, known))
+				return nil, fmt.Errorf("%w: -only: there is no scenario %q%s", errInput, name,
+					casefile.DidYouMean(name, known))
 			}
 			wanted = append(wanted, name)
 		}
@@ -180,7 +182,8 @@ func (c *Console) runGenerated(ctx context.Context, o mutantsOptions, names []st
 		return fmt.Errorf("-results: %w", err)
 	}
 	build := sync.OnceValues(func() (string, error) {
-		return launch.Build(launch.Options{Package: simctlPackage, Patches: mutate.Schemata(all), Progress: progress.New(c.Err)})
+		return launch.Build(launch.Options{Package: simctlPackage, Patches: mutate.Schemata(all),
+			Progress: progress.New(c.Err)})
 	})
 	m := &scoring.Measurement{All: all, Journal: journal, Bound: o.bound, Parallel: o.parallel,
 		Executor: scoring.Processes{Binary: build, Mutants: len(all)}}
@@ -191,7 +194,8 @@ func (c *Console) runGenerated(ctx context.Context, o mutantsOptions, names []st
 	return errors.Join(err, journal.Close())
 }
 
-// score runs the measurement, prints it and, with -update, records it. Only a sample has a score.
+// score runs the measurement, prints it and, with -update, records it. The score is printed only if sample is set,
+// which means that wanted is a random sample rather than a list of named mutants.
 func (c *Console) score(ctx context.Context, o mutantsOptions, m *scoring.Measurement, runs []scoring.Run,
 	wanted []mutate.Mutant, sample bool) error {
 	out := newScorePrinter(c, m, len(runs), wanted)
@@ -218,7 +222,7 @@ func (c *Console) score(ctx context.Context, o mutantsOptions, m *scoring.Measur
 		out.summary(score, results)
 	}
 	if o.update {
-		rates, err := o.loadBaseline() // again, since it may have changed in the meantime
+		rates, err := o.loadBaseline() // reload: the file may have changed during the measurement
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ import (
 type scorePrinter struct {
 	*Console
 	line       *progress.Line
-	equivalent map[string]string
+	equivalent map[string]string // by mutant name, the reason why it is equivalent to the original code
 	wanted     []mutate.Mutant
 	bound      int
 	width      int // length of the longest mutant name
@@ -32,8 +32,8 @@ type scorePrinter struct {
 	mu          sync.Mutex // guards the fields below, which describe the current phase
 	unit        string
 	done, total int
-	saved       int // items that came from the journal before the first real run; excluded from the estimate
-	runs        int
+	resumed     int // items that came from the journal before the first real run; excluded from the estimate
+	runs        int // runs executed, excluding those loaded from the journal
 	started     time.Time
 }
 
@@ -44,7 +44,7 @@ func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []muta
 	for _, m := range wanted {
 		p.width = max(p.width, len(m.Name))
 	}
-	m.Ran = p.ran
+	m.Ran = p.countRun
 	c.printf("%d of %d generated mutants against %s, saved in %s\n", len(wanted), len(m.All), text.Count(runs, "run"),
 		m.Journal.Name())
 	for _, name := range slices.Sorted(maps.Keys(p.equivalent)) {
@@ -55,11 +55,11 @@ func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []muta
 	return p
 }
 
-func (p *scorePrinter) ran() {
+func (p *scorePrinter) countRun() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.runs++; p.runs == 1 {
-		p.saved, p.started = p.done, time.Now()
+		p.resumed, p.started = p.done, time.Now()
 	}
 	p.show()
 }
@@ -77,7 +77,7 @@ func (p *scorePrinter) show() {
 	}
 	p.line.Show(func() string {
 		// The first item began before p.started, so the estimate leaves it out.
-		left := progress.Left(time.Since(p.started), p.done-p.saved-1, p.total-p.saved-1)
+		left := progress.Left(time.Since(p.started), p.done-p.resumed-1, p.total-p.resumed-1)
 		return fmt.Sprintf("  %d of %d %s done, %s executed; %s", p.done, p.total, p.unit, text.Count(p.runs, "run"),
 			cmp.Or(left, "no estimate yet"))
 	})
@@ -132,7 +132,8 @@ func describeResult(r scoring.Result) string {
 }
 
 func replayCommand(r scoring.Run, mutant string) string {
-	return fmt.Sprintf("%s run%s -seed %d %s", invocation(os.Args[0]), mutantOption(mutant), r.Order.Seed, text.ShellQuote(r.File))
+	return fmt.Sprintf("%s run%s -seed %d %s", invocation(os.Args[0]), mutantOption(mutant), r.Order.Seed,
+		text.ShellQuote(r.File))
 }
 
 // diffOf returns the unified diff of a generated mutant, for git apply.

@@ -20,10 +20,10 @@ import (
 // i*startSpacing+1. It is therefore also the maximum of -bound.
 const startSpacing = 1_000_000
 
-// checkStarts checks the options of a comparison of searches.
+// checkStarts checks -starts and the options that depend on it.
 func (o mutantsOptions) checkStarts() error {
 	switch {
-	case o.starts == 0 && (o.guide.given() || o.storm != ""):
+	case o.starts == 0 && (o.guide.anySet() || o.storm != ""):
 		return fmt.Errorf("%w: -branch, -coverage, -shipped and -from require -starts", errInput)
 	case o.starts == 0:
 		return nil
@@ -31,7 +31,7 @@ func (o mutantsOptions) checkStarts() error {
 		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", errInput, startSpacing)
 	case !o.plain && !o.guided:
 		return fmt.Errorf("%w: -starts measures searches; give -plain, -guided or both", errInput)
-	case o.guide.given() && !o.guided:
+	case o.guide.anySet() && !o.guided:
 		return fmt.Errorf("%w: -branch, -coverage and -shipped require -guided", errInput)
 	case o.rate > 0 || o.update || o.list:
 		return fmt.Errorf("%w: -starts cannot be combined with -rate, -update or -list", errInput)
@@ -56,23 +56,23 @@ func (c *Console) compareSearches(ctx context.Context, o mutantsOptions, wanted 
 	x := comparison{c, o, *all[0], progress.New(c.Err)}
 	for _, m := range wanted {
 		c.printf("%s: processor time until found, in at most %d cases of %s\n", m.Name, o.bound, x.from.Name)
-		if err := x.mutant(ctx, m); err != nil {
+		if err := x.measureMutant(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 	}
 	return nil
 }
 
-// mutant prints the cost of each search, and then their summaries.
-func (x comparison) mutant(ctx context.Context, m mutants.Mutant) error {
+// measureMutant runs the searches for one mutant, and prints the cost of each and then their summaries.
+func (x comparison) measureMutant(ctx context.Context, m mutants.Mutant) error {
 	var plain, guided explore.Costs
 	for start := range uint64(x.options.starts) {
 		for _, kind := range []struct {
-			name   string
-			wanted bool
-			costs  *explore.Costs
+			name    string
+			enabled bool
+			costs   *explore.Costs
 		}{{"plain", x.options.plain, &plain}, {"guided", x.options.guided, &guided}} {
-			if !kind.wanted {
+			if !kind.enabled {
 				continue
 			}
 			label := fmt.Sprintf("  start %d, %-7s", start+1, kind.name+":")
@@ -126,7 +126,8 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 			cases++
 			found = r.Outcome.Failure != ""
 			x.line.Show(func() string {
-				return fmt.Sprintf("%s %d cases, at most %s", label, cases, progress.Left(time.Since(begin), cases, bound))
+				return fmt.Sprintf("%s %d cases, at most %s", label, cases,
+					progress.Left(time.Since(begin), cases, bound))
 			})
 		})
 		for i, s := range inner.Related {

@@ -20,18 +20,18 @@ type storms struct {
 	from     spec.Scenario
 	bound    uint64 // maximum number of runs
 	parallel int
-	ran      func(virtual time.Duration)
+	onRun    func(virtual time.Duration) // called after each run
 
 	once     sync.Once // guards the fields below
 	baseline []explore.Run[stormCase]
-	failed   error
+	err      error
 }
 
-// corpus explores storms without a mutant, with as many runs as each mutant gets, and returns the runs that
-// reached new states. It explores only once, for all mutants.
+// corpus explores storms without a mutant, with as many runs as each mutant gets, and returns the passing runs
+// that reached new states. It explores only once, for all mutants.
 func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
-	s.once.Do(func() { s.failed = s.explore(ctx, s.subject("")) })
-	return s.baseline, s.failed
+	s.once.Do(func() { s.err = s.explore(ctx, s.subject("")) })
+	return s.baseline, s.err
 }
 
 // explore stores in s.baseline the passing runs that reached new states. A nondeterministic run is an error, since it
@@ -51,7 +51,8 @@ func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]
 	return errors.Join(err, exploreErr, ctx.Err())
 }
 
-// search runs storms with a mutant until one catches it. Without a corpus, each storm is generated from scratch.
+// search runs storms with a mutant until one catches it or s.bound have run. If corpus is nil, each storm is generated
+// from scratch.
 func (s *storms) search(ctx context.Context, binary string, corpus []explore.Run[stormCase]) (*mutants.Found, error) {
 	found := &mutants.Found{Runs: int(s.bound)}
 	var virtual time.Duration
@@ -77,7 +78,7 @@ func (s *storms) search(ctx context.Context, binary string, corpus []explore.Run
 }
 
 func (s *storms) subject(binary string) *stormSubject {
-	return newStormSubject(search.Subject{From: s.from, Binary: binary}, s.ran)
+	return newStormSubject(search.Subject{From: s.from, Binary: binary}, s.onRun)
 }
 
 // stormCase is a storm with its number in the search.
@@ -90,10 +91,10 @@ type stormCase struct {
 // only if it passes without the mutant.
 type stormSubject struct {
 	inner search.Subject
-	ran   func(virtual time.Duration)
+	onRun func(virtual time.Duration)
 
 	mu     sync.Mutex
-	failed []uint64 // numbers of the cases that caught the mutant
+	caught []uint64 // numbers of the cases that caught the mutant
 	trials map[uint64]mutants.Trial
 }
 
@@ -102,8 +103,8 @@ var (
 	_ explore.Brancher[stormCase] = (*stormSubject)(nil)
 )
 
-func newStormSubject(inner search.Subject, ran func(virtual time.Duration)) *stormSubject {
-	return &stormSubject{inner: inner, ran: ran, trials: map[uint64]mutants.Trial{}}
+func newStormSubject(inner search.Subject, onRun func(virtual time.Duration)) *stormSubject {
+	return &stormSubject{inner: inner, onRun: onRun, trials: map[uint64]mutants.Trial{}}
 }
 
 // Fresh implements explore.Subject.
@@ -124,9 +125,9 @@ func (s *stormSubject) Branch(number uint64, parent stormCase, at time.Duration)
 // Run implements explore.Subject. With a mutant, it skips the cases after a failed one, which are no longer needed.
 func (s *stormSubject) Run(ctx context.Context, c stormCase) (explore.Outcome, error) {
 	s.mu.Lock()
-	late := slices.ContainsFunc(s.failed, func(number uint64) bool { return number < c.number })
+	skip := slices.ContainsFunc(s.caught, func(number uint64) bool { return number < c.number })
 	s.mu.Unlock()
-	if late {
+	if skip {
 		return explore.Outcome{}, nil
 	}
 	outcome, t, err := s.run(ctx, s.inner, c)
@@ -147,7 +148,7 @@ func (s *stormSubject) Run(ctx context.Context, c stormCase) (explore.Outcome, e
 	defer s.mu.Unlock()
 	s.trials[c.number] = t
 	if outcome.Failure != "" && s.inner.Binary != "" {
-		s.failed = append(s.failed, c.number)
+		s.caught = append(s.caught, c.number)
 	}
 	return outcome, nil
 }
@@ -164,6 +165,6 @@ func (s *stormSubject) run(ctx context.Context, subject search.Subject,
 	var t mutants.Trial
 	subject.Judged = func(_ spec.Scenario, r verdict.Result) { t = trialOf(r) }
 	outcome, err := subject.Run(ctx, c.Scenario)
-	s.ran(t.Virtual)
+	s.onRun(t.Virtual)
 	return outcome, t, err
 }

@@ -22,7 +22,7 @@ type mutantSuite struct {
 	baseline mutants.Rates // the earlier measurements
 	wanted   []mutants.Mutant
 	files    map[string]spec.Scenario
-	width    int // number of parallel runs of one mutant
+	parallel int // number of parallel runs of one mutant
 	storms   *storms
 	table    *suiteTable
 
@@ -48,23 +48,23 @@ type mutantResult struct {
 	err         error
 }
 
-// ok reports whether the result is the expected one.
-func (c mutantResult) ok() bool {
-	return c.err == nil && len(c.falseAlarms) == 0 && !c.halved && (c.rate.Caught > 0 || c.mutant.Escapes != "")
+// ok reports whether the mutant was caught or is known to escape, with no error, false alarm or halved rate.
+func (r mutantResult) ok() bool {
+	return r.err == nil && len(r.falseAlarms) == 0 && !r.halved && (r.rate.Caught > 0 || r.mutant.Escapes != "")
 }
 
 func newMutantSuite(c *Console, o mutantsOptions, baseline mutants.Rates, wanted []mutants.Mutant,
 	files map[string]spec.Scenario) *mutantSuite {
 	s := &mutantSuite{options: o, baseline: baseline, measured: baseline, wanted: wanted, files: files,
 		controls: map[trialKey]func() (mutants.Trial, error){}}
-	s.width = max(1, o.parallel/len(wanted))
+	s.parallel = max(1, o.parallel/len(wanted))
 	s.table = newSuiteTable(c, o, baseline, len(wanted))
-	s.storms = &storms{from: files[stormFile], bound: uint64(o.bound), parallel: s.width, ran: s.table.ran}
+	s.storms = &storms{from: files[stormFile], bound: uint64(o.bound), parallel: s.parallel, onRun: s.table.countRun}
 	return s
 }
 
 func (s *mutantSuite) run(ctx context.Context) error {
-	s.table.head()
+	s.table.printHeader()
 	results := make([]chan mutantResult, len(s.wanted))
 	for i := range results {
 		results[i] = make(chan mutantResult, 1)
@@ -79,16 +79,16 @@ func (s *mutantSuite) run(ctx context.Context) error {
 		})
 	}
 	var all []mutantResult
-	var failed error
+	var saveErr error
 	for _, result := range results {
-		c := <-result
-		if all = append(all, c); ctx.Err() == nil {
-			s.table.row(c)
-			failed = errors.Join(failed, s.save(c))
+		r := <-result
+		if all = append(all, r); ctx.Err() == nil {
+			s.table.row(r)
+			saveErr = errors.Join(saveErr, s.save(r))
 		}
 	}
 	wg.Wait()
-	if err := errors.Join(ctx.Err(), failed); err != nil {
+	if err := errors.Join(ctx.Err(), saveErr); err != nil {
 		return err
 	}
 	if !s.table.summary(all) {
@@ -97,68 +97,68 @@ func (s *mutantSuite) run(ctx context.Context) error {
 	return nil
 }
 
-// save writes the measurements of a mutant to the file of -update. It does so after each mutant, since the suite
-// takes long and may be interrupted.
-func (s *mutantSuite) save(c mutantResult) error {
-	if !s.options.update || c.err != nil || len(c.falseAlarms) > 0 {
+// save writes the measurements of a mutant to the file of -rates, if -update is given and the mutant had neither an
+// error nor a false alarm. It is called after each mutant, since the suite takes long and may be interrupted.
+func (s *mutantSuite) save(r mutantResult) error {
+	if !s.options.update || r.err != nil || len(r.falseAlarms) > 0 {
 		return nil
 	}
 	if s.options.rate > 0 {
-		s.measured = s.measured.With(c.rate)
+		s.measured = s.measured.With(r.rate)
 		s.measured.Command = s.options.command()
 		s.measured.Machine = machine()
 	}
-	s.measured = s.measured.WithFirst(c.mutant, c.trials)
+	s.measured = s.measured.WithFirst(r.mutant, r.trials)
 	return s.measured.WriteFile(s.options.rates)
 }
 
 // testMutant builds a mutant, and runs its scenario and the storms that the options ask for.
 func (s *mutantSuite) testMutant(ctx context.Context, m mutants.Mutant) mutantResult {
-	c := mutantResult{mutant: m, err: ctx.Err()}
-	if c.err != nil {
-		return c
+	r := mutantResult{mutant: m, err: ctx.Err()}
+	if r.err != nil {
+		return r
 	}
 	s.table.begin(m.Name)
 	defer s.table.end(m.Name)
 	binary, err := buildMutant(m.Name)
 	if err != nil {
-		c.err = err
-		return c
+		r.err = err
+		return r
 	}
 	last := cmp.Or(s.options.rate, m.MaxSeeds)
-	c.err = s.seeds(ctx, &c, binary, last)
-	c.rate = mutants.NewRate(m, c.trials)
-	if s.options.plain && c.err == nil {
-		c.rate.Plain, c.err = s.storms.search(ctx, binary, nil)
+	r.err = s.runSeeds(ctx, &r, binary, last)
+	r.rate = mutants.NewRate(m, r.trials)
+	if s.options.plain && r.err == nil {
+		r.rate.Plain, r.err = s.storms.search(ctx, binary, nil)
 	}
-	if s.options.guided && c.err == nil {
+	if s.options.guided && r.err == nil {
 		var corpus []explore.Run[stormCase]
-		if corpus, c.err = s.storms.corpus(ctx); c.err == nil {
-			c.rate.Guided, c.err = s.storms.search(ctx, binary, corpus)
+		if corpus, r.err = s.storms.corpus(ctx); r.err == nil {
+			r.rate.Guided, r.err = s.storms.search(ctx, binary, corpus)
 		}
 	}
 	if baseline, known := s.baseline.Of(m.Name); known && !s.options.update && s.options.rate > 0 {
-		c.halved = mutants.Halved(baseline, c.rate)
+		r.halved = mutants.Halved(baseline, r.rate)
 	}
-	return c
+	return r
 }
 
-// seeds runs a mutant's scenario with seeds 1 to last; without -rate, it stops at the first catch. Parallel
+// runSeeds runs a mutant's scenario with seeds 1 to last; without -rate, it stops at the first catch. Parallel
 // runs are evaluated in the order of their seeds, so parallelism does not change the result.
-func (s *mutantSuite) seeds(ctx context.Context, c *mutantResult, binary string, last int) error {
-	for first := 1; first <= last; first += s.width {
-		batch := make([]mutants.Trial, min(s.width, last-first+1))
+func (s *mutantSuite) runSeeds(ctx context.Context, r *mutantResult, binary string, last int) error {
+	for first := 1; first <= last; first += s.parallel {
+		batch := make([]mutants.Trial, min(s.parallel, last-first+1))
 		falseAlarms := make([]bool, len(batch))
 		errs := make([]error, len(batch))
 		var wg sync.WaitGroup
 		for i := range batch {
 			wg.Go(func() {
 				seed := uint64(first + i)
-				if batch[i], errs[i] = s.trial(ctx, binary, c.mutant.Scenario, seed); errs[i] != nil {
+				if batch[i], errs[i] = s.trial(ctx, binary, r.mutant.Scenario, seed); errs[i] != nil {
 					return
 				}
 				var control mutants.Trial
-				control, errs[i] = s.control(ctx, c.mutant.Scenario, seed)
+				control, errs[i] = s.control(ctx, r.mutant.Scenario, seed)
 				falseAlarms[i] = len(control.Checks) > 0
 			})
 		}
@@ -168,10 +168,10 @@ func (s *mutantSuite) seeds(ctx context.Context, c *mutantResult, binary string,
 				return fmt.Errorf("seed %d: %w", first+i, errs[i])
 			}
 			if falseAlarms[i] {
-				c.falseAlarms = append(c.falseAlarms, uint64(first+i))
+				r.falseAlarms = append(r.falseAlarms, uint64(first+i))
 				t.Checks = nil
 			}
-			c.trials = append(c.trials, t)
+			r.trials = append(r.trials, t)
 			if len(t.Checks) > 0 && s.options.rate == 0 {
 				return nil
 			}
@@ -184,9 +184,9 @@ func (s *mutantSuite) seeds(ctx context.Context, c *mutantResult, binary string,
 func (s *mutantSuite) trial(ctx context.Context, binary, file string, seed uint64) (mutants.Trial, error) {
 	r, err := runner.Run(ctx, binary, runner.Order{Scenario: s.files[file], Seed: seed}, launch.Perturb{},
 		runner.Listener{})
-	s.table.ran(r.Virtual)
+	s.table.countRun(r.Virtual)
 	t := trialOf(r)
-	if died := (*runner.Death)(nil); errors.As(err, &died) && ctx.Err() == nil {
+	if crash := (*runner.Death)(nil); errors.As(err, &crash) && ctx.Err() == nil {
 		t.Checks = append(t.Checks, verdict.Run)
 		err = nil
 	}

@@ -13,7 +13,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// suiteTable prints a row for each mutant, in their order, and below it the progress.
+// suiteTable prints a table with one row for each mutant, and a progress line below it.
 type suiteTable struct {
 	*Console
 	options  mutantsOptions
@@ -30,11 +30,12 @@ type suiteTable struct {
 }
 
 func newSuiteTable(c *Console, o mutantsOptions, baseline mutants.Rates, count int) *suiteTable {
-	return &suiteTable{Console: c, options: o, baseline: baseline, count: count, started: time.Now(), line: progress.New(c.Err)}
+	return &suiteTable{Console: c, options: o, baseline: baseline, count: count, started: time.Now(),
+		line: progress.New(c.Err)}
 }
 
-// cells returns a row, with cells as wide as their widest expected content.
-func (t *suiteTable) cells(mutant, area string, rest ...string) string {
+// formatRow formats a row, padding each cell to the width of its column.
+func (t *suiteTable) formatRow(mutant, area string, rest ...string) string {
 	row := fmt.Sprintf("%-28s  %-16s", mutant, area)
 	widths := []int{13, 6, 13} // caught by, seeds, virtual time
 	if t.options.rate > 0 {
@@ -50,7 +51,7 @@ func (t *suiteTable) cells(mutant, area string, rest ...string) string {
 	return strings.TrimRight(row, " ")
 }
 
-func (t *suiteTable) head() {
+func (t *suiteTable) printHeader() {
 	names := []string{"caught by", "seeds", "virtual time"}
 	if t.options.rate > 0 {
 		names = []string{"caught by", "caught", "rate", "95 %", "virtual time", "before"}
@@ -61,25 +62,25 @@ func (t *suiteTable) head() {
 	if t.options.guided {
 		names = append(names, "guided")
 	}
-	t.println(t.cells("mutant", "area", names...))
+	t.println(t.formatRow("mutant", "area", names...))
 }
 
 // row prints the result of a mutant.
-func (t *suiteTable) row(c mutantResult) {
+func (t *suiteTable) row(result mutantResult) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.line.Clear()
-	r := c.rate
-	by := r.Check
+	r := result.rate
+	caughtBy := r.Check
 	if r.Caught == 0 {
-		by = "NOT CAUGHT"
+		caughtBy = "NOT CAUGHT"
 	}
-	rest := []string{by, fmt.Sprint(r.Seeds), r.ToCatch}
+	rest := []string{caughtBy, fmt.Sprint(r.Seeds), r.ToCatch}
 	if t.options.rate == 0 {
-		rest[2] = total(c.trials).Round(time.Second).String()
+		rest[2] = totalVirtual(result.trials).Round(time.Second).String()
 	} else {
-		rest = []string{by, fmt.Sprintf("%d of %d", r.Caught, r.Seeds), fmt.Sprintf("%.2f", r.Rate),
-			fmt.Sprintf("%.2f to %.2f", r.Interval[0], r.Interval[1]), r.ToCatch, t.before(c)}
+		rest = []string{caughtBy, fmt.Sprintf("%d of %d", r.Caught, r.Seeds), fmt.Sprintf("%.2f", r.Rate),
+			fmt.Sprintf("%.2f to %.2f", r.Interval[0], r.Interval[1]), r.ToCatch, t.baselineCell(result)}
 	}
 	if t.options.plain {
 		rest = append(rest, r.Plain.String())
@@ -87,38 +88,38 @@ func (t *suiteTable) row(c mutantResult) {
 	if t.options.guided {
 		rest = append(rest, r.Guided.String())
 	}
-	t.println(t.cells(c.mutant.Name, c.mutant.Area, rest...))
-	for _, seed := range c.falseAlarms {
+	t.println(t.formatRow(result.mutant.Name, result.mutant.Area, rest...))
+	for _, seed := range result.falseAlarms {
 		t.printf("  FALSE ALARM  the agent without the bug fails too: simctl run -seed %d %s/%s\n", seed,
-			t.options.dir, c.mutant.Scenario)
+			t.options.dir, result.mutant.Scenario)
 	}
-	if c.err != nil {
-		first, _, _ := strings.Cut(c.err.Error(), "\n\n") // omits the goroutine dump of a crash
+	if result.err != nil {
+		first, _, _ := strings.Cut(result.err.Error(), "\n\n") // omits the goroutine dump of a crash
 		t.printf("  FAILED  %s\n", first)
 	}
 }
 
-// before returns the cell of the column "before": the mutant's rate in the baseline.
-func (t *suiteTable) before(c mutantResult) string {
-	baseline, known := t.baseline.Of(c.mutant.Name)
+// baselineCell returns the cell of the column "before": the mutant's rate in the baseline.
+func (t *suiteTable) baselineCell(result mutantResult) string {
+	baseline, known := t.baseline.Of(result.mutant.Name)
 	switch {
 	case !known:
 		return "new"
-	case c.halved:
+	case result.halved:
 		return fmt.Sprintf("%.2f HALVED", baseline.Rate)
 	}
 	return fmt.Sprintf("%.2f", baseline.Rate)
 }
 
-// total returns the sum of the trials' virtual times.
-func total(trials []mutants.Trial) (sum time.Duration) {
+// totalVirtual returns the sum of the trials' virtual times.
+func totalVirtual(trials []mutants.Trial) (sum time.Duration) {
 	for _, t := range trials {
 		sum += t.Virtual
 	}
 	return sum
 }
 
-// begin, end and ran update the progress.
+// begin adds a mutant to those in the progress line.
 func (t *suiteTable) begin(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -126,6 +127,7 @@ func (t *suiteTable) begin(mutant string) {
 	t.progress()
 }
 
+// end counts a mutant as done.
 func (t *suiteTable) end(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -134,7 +136,8 @@ func (t *suiteTable) end(mutant string) {
 	t.progress()
 }
 
-func (t *suiteTable) ran(virtual time.Duration) {
+// countRun counts a completed run.
+func (t *suiteTable) countRun(virtual time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.runs++
@@ -151,26 +154,27 @@ func (t *suiteTable) progress() {
 	})
 }
 
-// summary prints the totals, and returns false if a result is not the expected one.
+// summary prints the totals and the mutants that were not caught, and reports whether all results are ok.
 func (t *suiteTable) summary(all []mutantResult) bool {
 	t.line.Clear()
 	caught, ok := 0, true
 	var timesToCatch []time.Duration
 	var missed []mutants.Mutant
-	for _, c := range all {
-		ok = ok && c.ok()
-		if c.rate.Caught == 0 {
-			missed = append(missed, c.mutant)
+	for _, result := range all {
+		ok = ok && result.ok()
+		if result.rate.Caught == 0 {
+			missed = append(missed, result.mutant)
 			continue
 		}
 		caught++
-		first := total(c.trials)
+		timeToCatch := totalVirtual(result.trials)
 		if t.options.rate > 0 {
-			first, _ = mutants.TimeToCatch(c.trials)
+			timeToCatch, _ = mutants.TimeToCatch(result.trials)
 		}
-		timesToCatch = append(timesToCatch, first)
-		if c.mutant.Escapes != "" {
-			t.printf("%s was caught, although it is listed as escaping: %s\n", c.mutant.Name, c.mutant.Escapes)
+		timesToCatch = append(timesToCatch, timeToCatch)
+		if result.mutant.Escapes != "" {
+			t.printf("%s was caught, although it is listed as escaping: %s\n", result.mutant.Name,
+				result.mutant.Escapes)
 		}
 	}
 	t.printf("%d of %d caught", caught, len(all))

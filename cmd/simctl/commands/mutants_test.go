@@ -19,7 +19,7 @@ import (
 func TestMutantResultOK(t *testing.T) {
 	caught := mutants.Rate{Seeds: 3, Caught: 1}
 	for _, c := range []struct {
-		what string
+		name string
 		mutantResult
 		ok bool
 	}{
@@ -32,7 +32,7 @@ func TestMutantResultOK(t *testing.T) {
 		{"a run that failed to start", mutantResult{rate: caught, err: errors.New("no memory")}, false},
 	} {
 		if got := c.mutantResult.ok(); got != c.ok {
-			t.Errorf("%s: ok() = %v, want %v", c.what, got, c.ok)
+			t.Errorf("%s: ok() = %v, want %v", c.name, got, c.ok)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestCrashCatchesAMutant(t *testing.T) {
 	}
 }
 
-func TestNamedMutants(t *testing.T) {
+func TestCheckSelectsMutantsByName(t *testing.T) {
 	o := mutantsOptions{parallel: 1, bound: 1}
 	if all, err := o.check(nil); err != nil || len(all) != len(mutants.All()) {
 		t.Errorf("check(nil) = %d mutants, %v; want %d", len(all), err, len(mutants.All()))
@@ -88,7 +88,7 @@ func TestListOfNamedMutants(t *testing.T) {
 func TestMissingRatesFile(t *testing.T) {
 	const none = "none.json"
 	for _, c := range []struct {
-		what string
+		name string
 		mutantsOptions
 		ok bool
 	}{
@@ -100,7 +100,7 @@ func TestMissingRatesFile(t *testing.T) {
 	} {
 		baseline, err := c.mutantsOptions.loadBaseline()
 		if c.ok != (err == nil) || !c.ok && !errors.Is(err, errInput) || len(baseline.Rates) > 0 {
-			t.Errorf("%s: loadBaseline() = %+v, %v; want no rates, success %t", c.what, baseline.Rates, err, c.ok)
+			t.Errorf("%s: loadBaseline() = %+v, %v; want no rates, success %t", c.name, baseline.Rates, err, c.ok)
 		}
 	}
 	if _, _, got := simctl("mutants", "-list", "-rates", none); got != exitInput {
@@ -108,7 +108,7 @@ func TestMissingRatesFile(t *testing.T) {
 	}
 }
 
-// nondeterministic never gives the same run twice.
+// nondeterministic is a fake explore.Subject that returns a different fingerprint for every run.
 type nondeterministic struct{ runs atomic.Int64 }
 
 func (*nondeterministic) Fresh(number uint64) stormCase {

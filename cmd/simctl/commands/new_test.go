@@ -24,10 +24,10 @@ func TestNewWritesOneTest(t *testing.T) {
 	for _, args := range [][]string{{"new", dir}, {"new", "-o", "other_test.go", dir}} {
 		_, stderr, status := simctl(args...)
 		if want := test + " already tests the command"; status != exitInput || !strings.Contains(stderr, want) {
-			t.Errorf("simctl %v: status %d, %s; want %s", args, status, stderr, want)
+			t.Errorf("simctl %v: status %d, %q; want %d, %q", args, status, stderr, exitInput, want)
 		}
 	}
-	// The test for a command with a TestMain of its own is in another folder.
+	// The test of a command that has its own TestMain lives in a subfolder; simctl new must detect it there too.
 	world := filepath.Join(dir, "world")
 	if err := os.Mkdir(world, 0o700); err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// perturbation is a difference between the processes of two runs that must not change the runs.
+// perturbation is a change to the environment of a run's process that must not affect the run.
 type perturbation struct {
 	name    string
 	perturb launch.Perturb
@@ -24,9 +24,9 @@ type perturbation struct {
 func perturbations() []perturbation {
 	return []perturbation{
 		{name: "plain"},
-		{name: "beside four CPU hogs", hogs: 4},
+		{name: "CPU load from four goroutines", hogs: 4},
 		{name: "64 KB more environment", perturb: launch.Perturb{EnvBytes: 64 << 10}},
-		{name: "a ticker outside the bubble", perturb: launch.Perturb{Ticker: time.Millisecond}},
+		{name: "a ticker outside the bubble", perturb: launch.Perturb{Ticker: time.Millisecond}}, // synctest bubble
 		{name: "heap ballast", perturb: launch.Perturb{Ballast: 8 << 20}},
 		{name: "twice as many GC cycles", perturb: launch.Perturb{ExtraGC: 1}},
 		{name: "a CPU without AES", perturb: launch.Perturb{Hash: true}},
@@ -65,11 +65,12 @@ event that differs is named.`)
 	}
 	diverged := 0
 	seen := map[string]bool{}
-	p := proof{Console: c, binary: o.binary, perturbations: perturbations(), line: progress.New(c.Err), started: time.Now()}
+	p := proof{Console: c, binary: o.binary, perturbations: perturbations(), line: progress.New(c.Err),
+		started: time.Now()}
 	p.runs = len(all) * len(seeds) * len(p.perturbations)
 	for _, s := range all {
 		for _, seed := range seeds {
-			equal, fingerprint, err := p.seed(ctx, *s, seed)
+			equal, fingerprint, err := p.checkSeed(ctx, *s, seed)
 			if err != nil {
 				return err
 			}
@@ -107,18 +108,19 @@ func (p *proof) progress() {
 	})
 }
 
-// seed runs a seed under each perturbation. It reports whether all runs are equal, and returns the first fingerprint.
-func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, string, error) {
+// checkSeed runs a seed under each perturbation. It reports whether all runs are equal, and returns the first
+// fingerprint.
+func (p *proof) checkSeed(ctx context.Context, s spec.Scenario, seed uint64) (bool, string, error) {
 	var first *os.File
 	var want string
 	equal := true
-	for i, d := range p.perturbations {
+	for i, pert := range p.perturbations {
 		file, err := unlinkedTempFile()
 		if err != nil {
 			return false, "", err
 		}
 		defer func() { _ = file.Close() }() // already unlinked
-		got, err := p.runPerturbed(ctx, s, seed, d, file)
+		got, err := p.runPerturbed(ctx, s, seed, pert, file)
 		if err != nil {
 			return false, "", err
 		}
@@ -131,7 +133,7 @@ func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, s
 		if got != want {
 			equal = false
 			p.line.Clear()
-			p.printf("%s, seed %d, %s: the run diverged\n", s.Name, seed, d.name)
+			p.printf("%s, seed %d, %s: the run diverged\n", s.Name, seed, pert.name)
 			if err := p.printDifference(first, file); err != nil {
 				return false, "", err
 			}
@@ -144,11 +146,11 @@ func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, s
 	return equal, want, nil
 }
 
-func (p *proof) runPerturbed(ctx context.Context, s spec.Scenario, seed uint64, d perturbation,
+func (p *proof) runPerturbed(ctx context.Context, s spec.Scenario, seed uint64, pert perturbation,
 	file *os.File) (string, error) {
 	stop := make(chan struct{})
 	var hogs sync.WaitGroup
-	for range d.hogs {
+	for range pert.hogs {
 		hogs.Go(func() {
 			for n := 0; ; n++ {
 				select {
@@ -161,9 +163,7 @@ func (p *proof) runPerturbed(ctx context.Context, s spec.Scenario, seed uint64, 
 	}
 	defer hogs.Wait()
 	defer close(stop)
-	r, err := runner.Run(ctx, p.binary, runner.Order{Scenario: s, Seed: seed, Trace: true,
-		Unchecked: true}, d.perturb, runner.Listener{
-		Trace: file, Progress: func(runner.Progress) { p.progress() },
-	})
+	r, err := runner.Run(ctx, p.binary, runner.Order{Scenario: s, Seed: seed, Trace: true, Unchecked: true},
+		pert.perturb, runner.Listener{Trace: file, Progress: func(runner.Progress) { p.progress() }})
 	return r.Fingerprint, cmp.Or(ctx.Err(), err)
 }

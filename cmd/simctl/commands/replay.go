@@ -34,16 +34,16 @@ must crash again, in the same way.`)
 		return fmt.Errorf("%w: give the folder of a report", errInput)
 	}
 	dir := report.Folder(rest[0])
-	made, recorded, err := report.Read(dir)
+	runInfo, recorded, err := report.Read(dir)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errInput, err)
 	}
-	if *verbose && !made.Verbose {
-		return fmt.Errorf("%w: the run was recorded without -v, which changes the fingerprint; simctl trace -kind log %s "+
-			"prints what was logged", errInput, dir)
+	if *verbose && !runInfo.Verbose {
+		return fmt.Errorf("%w: the run was recorded without -v, which changes the fingerprint; "+
+			"simctl trace -kind log %s prints what was logged", errInput, dir)
 	}
 	ensureRuntime()
-	binary, err := c.rebuild(made, mutant)
+	binary, err := c.rebuild(runInfo, mutant)
 	if err != nil {
 		return err
 	}
@@ -52,13 +52,13 @@ must crash again, in the same way.`)
 		return err
 	}
 	defer func() { _ = newTrace.Close() }() // already unlinked
-	show := c.newDisplay(draw.Plan(made.Scenario, made.Seed), "")
-	listener := runner.Listener{Progress: show.progress, Trace: newTrace}
+	disp := c.newDisplay(draw.Plan(runInfo.Scenario, runInfo.Seed), "")
+	listener := runner.Listener{Progress: disp.progress, Trace: newTrace}
 	if *verbose {
-		listener.Line = show.print
+		listener.Line = disp.print
 	}
-	r, err := runner.Run(ctx, binary, made.Order, launch.Perturb{}, listener)
-	show.line.Clear()
+	r, err := runner.Run(ctx, binary, runInfo.Order, launch.Perturb{}, listener)
+	disp.line.Clear()
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -86,12 +86,12 @@ must crash again, in the same way.`)
 
 // rebuild returns the program for repeating a reported run, with the mutant from the command line or else
 // from the report. It prints a warning if the report was made by a different build.
-func (c *Console) rebuild(made report.Made, mutant string) (binary string, err error) {
-	if binary, err = buildMutant(cmp.Or(mutant, made.Mutant)); err != nil {
+func (c *Console) rebuild(runInfo report.Made, mutant string) (binary string, err error) {
+	if binary, err = buildMutant(cmp.Or(mutant, runInfo.Mutant)); err != nil {
 		return "", err
 	}
 	program, err := launch.Identity(binary)
-	if err == nil && program != made.Program {
+	if err == nil && program != runInfo.Program {
 		fmt.Fprintln(c.Err, "NOTE the report was made by another build of this program, so the replay may diverge")
 	}
 	return binary, err
@@ -106,7 +106,7 @@ func unlinkedTempFile() (*os.File, error) {
 	return f, os.Remove(f.Name())
 }
 
-// compareCrashes compares the crash in a report with the outcome of its replay.
+// compareCrashes compares the crash in the report in dir with err, the error of its replay.
 func (c *Console) compareCrashes(dir string, err error) error {
 	text, rerr := os.ReadFile(filepath.Join(dir, report.DeathFile))
 	if rerr != nil {
@@ -128,7 +128,7 @@ func (c *Console) compareCrashes(dir string, err error) error {
 	return nil
 }
 
-// printDifference names the first event in which two traces differ.
+// printDifference prints the first event at which two traces differ.
 func (c *Console) printDifference(recorded, replayed *os.File) error {
 	if _, err := replayed.Seek(0, io.SeekStart); err != nil {
 		return err

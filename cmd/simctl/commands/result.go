@@ -20,7 +20,7 @@ import (
 // columns is the width of the printed results.
 const columns = 100
 
-// printResult prints the checks of a run.
+// printResult prints the verdicts and statistics of a run.
 func (o runOptions) printResult(run report.Run) {
 	r := run.Result
 	for _, v := range r.Verdicts {
@@ -38,7 +38,7 @@ func (o runOptions) printResult(run report.Run) {
 		} else if v.Expected == "violated" {
 			outcome += ", as expected"
 		}
-		// A check that holds gets one line.
+		// Without -details, the text of a check that holds as expected is omitted unless it fits on the line.
 		if full := outcome + ": " + v.Text; v.Text != "" &&
 			(o.details || !v.OK || v.Got != "holds" || len(label+full) <= columns) {
 			outcome = full
@@ -47,7 +47,8 @@ func (o runOptions) printResult(run report.Run) {
 		o.printFindings(report.Findings(r, v))
 	}
 	o.printf("  operations   %d done, %d refused, %d with unknown outcome; %s, %s\n",
-		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown, text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
+		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown,
+		text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
 	took, turns := run.Took.Seconds(), r.Figures.Turns
 	if o.details {
 		o.printf("  outage       %s\n", r.Figures.Outage())
@@ -56,7 +57,8 @@ func (o runOptions) printResult(run report.Run) {
 			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
 	}
 	o.printf("  speed        %v virtual in %v: %.0f times real time, %.0f events per second\n",
-		r.Virtual.Round(time.Second), run.Took.Round(time.Millisecond), r.Virtual.Seconds()/took, float64(r.Events)/took)
+		r.Virtual.Round(time.Second), run.Took.Round(time.Millisecond),
+		r.Virtual.Seconds()/took, float64(r.Events)/took)
 	o.printf("  fingerprint  %s\n", r.Fingerprint)
 }
 
@@ -95,7 +97,7 @@ func (o runOptions) printPass(r verdict.Result) {
 // findingIndent begins the lines below a check.
 const findingIndent = "           "
 
-// printFindings prints the first findings; the report has all.
+// printFindings prints the first few findings; the report lists them all.
 func (o runOptions) printFindings(all []page.Finding) {
 	const maxFindings = 3
 	for _, f := range all[:min(len(all), maxFindings)] {
@@ -142,7 +144,7 @@ func (c *Console) printCrash(d *runner.Death) {
 // printSummary prints PASS or FAIL for all runs, and how to get the report of the first failed run or, if all passed,
 // of the first run.
 func (o runOptions) printSummary(all []report.Summary) {
-	failed := slices.DeleteFunc(slices.Clone(all), func(j report.Summary) bool { return j.OK })
+	failed := slices.DeleteFunc(slices.Clone(all), func(s report.Summary) bool { return s.OK })
 	o.println()
 	if len(all) > 1 {
 		o.printf("%d of %d runs as expected\n", len(all)-len(failed), len(all))
@@ -150,7 +152,7 @@ func (o runOptions) printSummary(all []report.Summary) {
 	run := all[0]
 	if len(failed) == 0 {
 		line := "PASS: every check came out as expected"
-		if warnings := warningsOf(all); warnings > 0 {
+		if warnings := countWarnings(all); warnings > 0 {
 			line += ", with " + text.Count(warnings, "warning") + " (see above)"
 		}
 		o.println(line)
@@ -169,15 +171,15 @@ func (o runOptions) printSummary(all []report.Summary) {
 	o.printf("For a report: %s %s %s\n", invocation(os.Args[0]), strings.Join(args, " "), text.ShellQuote(run.File))
 }
 
-// warningsOf counts the warnings of runs.
-func warningsOf(all []report.Summary) (n int) {
-	for _, j := range all {
-		n += len(j.Warnings)
+// countWarnings counts the warnings of runs.
+func countWarnings(all []report.Summary) (n int) {
+	for _, s := range all {
+		n += len(s.Warnings)
 	}
 	return n
 }
 
-// invocation returns the command that starts this program again. If go run built the binary, which is then
+// invocation returns the shell command that starts this program. If go run built the binary, which is then
 // temporary, it returns the go run command.
 func invocation(arg0 string) string {
 	if !goRunBinary.MatchString(arg0) {

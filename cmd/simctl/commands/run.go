@@ -41,7 +41,8 @@ type runOptions struct {
 
 func (c *Console) run(ctx context.Context, args []string) error {
 	o := runOptions{Console: c}
-	f := flags("run", "[options] FILE...", `Runs each scenario file in a simulated world, prints a verdict for each check,
+	f := flags("run", "[options] FILE...",
+		`Runs each scenario file in a simulated world, prints a verdict for each check,
 and writes a report when a check fails or when -report is given without -brief.`)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the random seed; the same seed gives the same run "+
 		"(default: the file's, or 1)")
@@ -59,7 +60,8 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")
-	f.BoolVar(&o.details, "details", false, "print the measurements of every check, outages and scheduling, without wrapping")
+	f.BoolVar(&o.details, "details", false,
+		"print the measurements of every check, outages and scheduling, without wrapping")
 	parallelVar(f, &o.parallel)
 	files, err := parse(f, args)
 	if err != nil {
@@ -68,18 +70,18 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if len(files) == 0 {
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", errInput)
 	}
-	for _, err := range []error{writable("-junit", o.junit), writable("-json", o.json), o.checkCover(),
+	for _, err := range []error{checkOutputFile("-junit", o.junit), checkOutputFile("-json", o.json), o.checkCover(),
 		o.checkLikelihood(), checkWritableDir("-report", cmp.Or(o.report, reportDir))} {
 		if err != nil {
 			return err
 		}
 	}
-	var given []uint64
+	var seeds []uint64
 	switch {
 	case o.seeds != "" && o.seed != 0:
 		return fmt.Errorf("%w: give -seed or -seeds, not both", errInput)
 	case o.seeds != "":
-		if given, err = seedRange(o.seeds); err != nil {
+		if seeds, err = seedRange(o.seeds); err != nil {
 			return err
 		}
 	}
@@ -92,21 +94,21 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if o.binary, err = o.buildAgent(); err != nil {
 		return err
 	}
-	run := o.each
+	run := o.runEach
 	if o.brief {
 		run = (&batch{options: o}).run
 	}
-	summary, err := o.withCoverage(run)(ctx, o.jobs(all, files, given))
-	if err := errors.Join(err, o.write(summary)); err != nil {
+	summaries, err := o.withCoverage(run)(ctx, o.jobs(all, files, seeds))
+	if err := errors.Join(err, o.write(summaries)); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(summary, func(j report.Summary) bool { return !j.OK }) {
+	if slices.ContainsFunc(summaries, func(s report.Summary) bool { return !s.OK }) {
 		return errFailed
 	}
 	return nil
 }
 
-// jobs returns the requested runs: each scenario with all seeds, or with one.
+// jobs returns the requested runs: each scenario with each of seeds or, if seeds is empty, with the seed of seedOf.
 func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (jobs []job) {
 	for i, s := range all {
 		scenarioSeeds := seeds
@@ -185,11 +187,11 @@ func (o runOptions) flags() []string {
 // reportDir is the default folder for reports.
 const reportDir = "runs"
 
-// write writes the machine-readable results.
-func (o runOptions) write(summary []report.Summary) error {
+// write writes the files of -junit and -json, if they are requested.
+func (o runOptions) write(summaries []report.Summary) error {
 	return errors.Join(
-		writeFile(o.junit, func(w io.Writer) error { return report.WriteJUnit(w, summary) }),
-		writeFile(o.json, func(w io.Writer) error { return report.WriteJSON(w, summary) }),
+		writeFile(o.junit, func(w io.Writer) error { return report.WriteJUnit(w, summaries) }),
+		writeFile(o.json, func(w io.Writer) error { return report.WriteJSON(w, summaries) }),
 	)
 }
 

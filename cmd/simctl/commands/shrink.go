@@ -41,7 +41,7 @@ file that describes the failure.`)
 	}
 	s := *all[0]
 	s.Seed = seedOf(s, *seed)
-	if err := shrunkFileName(out, files[0]); err != nil {
+	if err := resolveShrunkFile(out, files[0]); err != nil {
 		return err
 	}
 	ensureRuntime()
@@ -52,10 +52,10 @@ file that describes the failure.`)
 	c.printf("%s, seed %d: shrinking for up to %v\n", s.Name, s.Seed, limit)
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	tries := attempts{Console: c, limit: limit, started: time.Now(), line: progress.New(c.Err)}
-	o := search.Shrinking{Binary: binary, Parallel: parallel, Tried: tries.add}
+	tracker := attemptTracker{Console: c, limit: limit, started: time.Now(), line: progress.New(c.Err)}
+	o := search.Shrinking{Binary: binary, Parallel: parallel, Tried: tracker.add}
 	smallest, r, err := o.Shrink(limited, s)
-	tries.line.Clear()
+	tracker.line.Clear()
 	if errors.Is(err, search.ErrPasses) {
 		return fmt.Errorf("%w: %s, seed %d: %w", errInput, files[0], s.Seed, err)
 	}
@@ -72,7 +72,7 @@ file that describes the failure.`)
 	}
 	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.AllFaults()), "fault"),
 		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
-		smallest.End(), text.Count(tries.done, "run"), summary, mutantOption(mutant), *out)
+		smallest.End(), text.Count(tracker.done, "run"), summary, mutantOption(mutant), *out)
 	if stopped {
 		reason := "Shrinking ended early"
 		switch {
@@ -86,8 +86,8 @@ file that describes the failure.`)
 	return ctx.Err()
 }
 
-// attempts counts the runs of a search for a smaller scenario, and shows the progress.
-type attempts struct {
+// attemptTracker counts the candidates that shrinking has tried, and shows the progress.
+type attemptTracker struct {
 	*Console
 	limit   time.Duration
 	started time.Time
@@ -95,13 +95,13 @@ type attempts struct {
 	done    int
 }
 
-// add counts a run, and prints it if it still fails.
-func (a *attempts) add(what string, fails bool) {
+// add counts a candidate, and prints its description if it still fails.
+func (a *attemptTracker) add(description string, fails bool) {
 	a.done++
 	took := time.Since(a.started)
 	if fails {
 		a.line.Clear()
-		a.printf("  %4d runs, %4.0f s: still fails with %s\n", a.done, took.Seconds(), what)
+		a.printf("  %4d runs, %4.0f s: still fails with %s\n", a.done, took.Seconds(), description)
 	}
 	a.line.Show(func() string {
 		return fmt.Sprintf("  %d runs, at most %s", a.done,
@@ -120,9 +120,9 @@ func (c *Console) writeShrunk(file string, text []byte) error {
 	return nil
 }
 
-// shrunkFileName checks that *out is writable. An empty *out is first set to the input file's name with "-small",
+// resolveShrunkFile checks that *out is writable. An empty *out is first set to the input file's name with "-small",
 // which must not exist.
-func shrunkFileName(out *string, file string) error {
+func resolveShrunkFile(out *string, file string) error {
 	if *out == "" {
 		ext := filepath.Ext(file)
 		*out = strings.TrimSuffix(file, ext) + "-small" + ext

@@ -96,7 +96,7 @@ func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
 		if branch, ok := parent.(*ast.IfStmt); ok && f.onlyTelemetry(branch) {
 			return false
 		}
-		f.add(e, Mutant{Operator: Negate, open: "Not", span: f.span(e), literal: edit{f.span(e), f.negated(e)}})
+		f.add(e, Mutant{Operator: Negate, wrapper: "Not", span: f.span(e), literal: edit{f.span(e), f.negated(e)}})
 	}
 	switch e := e.(type) {
 	case *ast.BinaryExpr:
@@ -171,16 +171,16 @@ func (f *finder) compare(e *ast.BinaryExpr, condition bool) {
 	if _, ok := f.info.TypeOf(e).(*types.Basic); !ok { // mutantswitch's comparisons return bool, not a named type
 		return
 	}
-	at := f.fset.Position(e.OpPos).Offset
-	operator := span{at, at + len(e.Op.String())}
+	offset := f.fset.Position(e.OpPos).Offset
+	operator := span{offset, offset + len(e.Op.String())}
 	m := Mutant{Operator: Compare, span: f.span(e)}
 	switch boundary, ordering := boundaries[e.Op]; {
 	case ordering && !f.shiftsConstant(e):
-		m.open, m.comma, m.literal = boundary.call, operator, edit{operator, boundary.to.String()}
+		m.wrapper, m.comma, m.literal = boundary.call, operator, edit{operator, boundary.to.String()}
 	case e.Op == token.EQL && !condition:
-		m.open, m.literal = "Not", edit{operator, "!="}
+		m.wrapper, m.literal = "Not", edit{operator, "!="}
 	case e.Op == token.NEQ && !condition:
-		m.open, m.literal = "Not", edit{operator, "=="}
+		m.wrapper, m.literal = "Not", edit{operator, "=="}
 	default:
 		return
 	}
@@ -210,7 +210,8 @@ func (f *finder) clock(call *ast.CallExpr, parent ast.Node) {
 	switch fn.FullName() {
 	case "time.Now":
 		// These methods use only the wall clock anyway.
-		wall := []string{"UTC", "In", "Local", "Round", "Truncate", "Format", "Unix", "UnixMilli", "UnixMicro", "UnixNano"}
+		wall := []string{"UTC", "In", "Local", "Round", "Truncate", "Format",
+			"Unix", "UnixMilli", "UnixMicro", "UnixNano"}
 		if method, ok := parent.(*ast.SelectorExpr); ok && slices.Contains(wall, method.Sel.Name) {
 			return
 		}
@@ -224,7 +225,7 @@ func (f *finder) clock(call *ast.CallExpr, parent ast.Node) {
 	if _, ok := reading.(*ast.StarExpr); ok {
 		text = "(" + text + ")"
 	}
-	f.add(call, Mutant{Operator: Clock, open: "Wall", span: f.span(reading),
+	f.add(call, Mutant{Operator: Clock, wrapper: "Wall", span: f.span(reading),
 		literal: edit{f.span(reading), text + ".Round(0)"}})
 }
 
@@ -297,19 +298,19 @@ func (f *finder) add(n ast.Node, m Mutant) {
 	f.codes = append(f.codes, tokens(f.text(n)))
 }
 
-// named returns the mutants with complete names. Identical code in one function, such as "err != nil", is numbered.
-// The hash includes the number of duplicates, so that a new one renames all of them: a name must never pass from one
-// mutant to another, which would inherit its classification.
-func (f *finder) named() []Mutant {
+// namedMutants returns the mutants with complete names. Identical code in one function, such as "err != nil", is
+// numbered. The hash includes the number of duplicates, so that a new one renames all of them: a name must never pass
+// from one mutant to another, which would inherit its classification.
+func (f *finder) namedMutants() []Mutant {
 	type duplicate struct{ name, code string }
 	total, seen := map[duplicate]int{}, map[duplicate]int{}
 	for i, m := range f.found {
 		total[duplicate{m.Name, f.codes[i]}]++
 	}
 	for i, m := range f.found {
-		t := duplicate{m.Name, f.codes[i]}
-		seen[t]++
-		sum := sha256.Sum256(fmt.Appendf(nil, "%d of %d: %s", seen[t], total[t], t.code))
+		key := duplicate{m.Name, f.codes[i]}
+		seen[key]++
+		sum := sha256.Sum256(fmt.Appendf(nil, "%d of %d: %s", seen[key], total[key], key.code))
 		f.found[i].Name = fmt.Sprintf("%s-%x", m.Name, sum[:3])
 	}
 	return f.found

@@ -105,5 +105,5 @@ func mutantsOf(fset *token.FileSet, imports types.Importer, p listedPackage) ([]
 			f.walk(file, p.ImportPath+"/"+p.GoFiles[i], texts[i])
 		}
 	}
-	return f.named(), nil
+	return f.namedMutants(), nil
 }

@@ -1,4 +1,4 @@
-// Package mutate makes mechanical mutants of Go packages.
+// Package mutate generates mechanical mutants of Go packages.
 //
 // [Load] finds all mutants of some packages, and [Sample] selects some at random. Building each mutant would
 // take far longer than running it, so [Schemata] compiles any number of them into one binary, each behind a switch
@@ -28,6 +28,7 @@ const (
 	// Compare exchanges < and <=, > and >=, and also == and != where that is not the same as Negate.
 	Compare Operator = "compare"
 	// Clock removes the monotonic reading from the result of time.Now or the argument of time.Since or time.Until.
+	// It skips calls such as time.Now().Unix(), which use only the wall clock.
 	Clock Operator = "clock"
 )
 
@@ -47,15 +48,15 @@ type Mutant struct {
 
 	source  *source
 	literal edit   // the change as a person would write it
-	open    string // the mutantswitch function that wraps the code, such as "Less"; "" for a statement
+	wrapper string // the mutantswitch function that wraps the code, such as "Less"; "" for a statement
 	span    span   // the code that is wrapped
 	comma   span   // a comparison's operator, which becomes the comma between the function's arguments
 }
 
 // source is a Go file.
 type source struct {
-	text    string
-	imports int // the offset after the package clause
+	text         string
+	importOffset int // the offset after the package clause, where an import can be inserted
 }
 
 // span is a range of offsets in a source.

@@ -77,7 +77,8 @@ type importerFunc func(string) (*types.Package, error)
 
 func (f importerFunc) Import(path string) (*types.Package, error) { return f(path) }
 
-// checker returns a function that type-checks packages with patches.
+// checker returns a function that type-checks the packages with patches applied. It also rejects a patch that changes
+// the number of lines of a file.
 func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 	fset := token.NewFileSet()
 	all, imports, err := list(t.Context(), fset, ".", packages)
@@ -92,7 +93,7 @@ func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 			}
 			patched[p.File] = p.New
 		}
-		var switcher *types.Package
+		var switchPkg *types.Package
 		check := func(p listedPackage) (*types.Package, error) {
 			var files []*ast.File
 			for _, name := range p.GoFiles {
@@ -108,13 +109,14 @@ func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 			}
 			config := types.Config{Importer: importerFunc(func(path string) (*types.Package, error) {
 				if path == switchPackage {
-					return switcher, nil
+					return switchPkg, nil
 				}
 				return imports.Import(path)
 			})}
 			return config.Check(p.ImportPath, fset, files, nil)
 		}
-		if switcher, err = check(listedPackage{ImportPath: switchPackage, GoFiles: []string{"switch.go"}}); err != nil {
+		if switchPkg, err = check(listedPackage{ImportPath: switchPackage,
+			GoFiles: []string{"switch.go"}}); err != nil {
 			return err
 		}
 		for _, p := range all {
@@ -126,7 +128,7 @@ func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 	}
 }
 
-func TestEachVariantTypeChecks(t *testing.T) {
+func TestEachMutantTypeChecks(t *testing.T) {
 	all, check := load(t, ".", sample), checker(t, sample)
 	for _, m := range all {
 		if err := check(m.Patches()); err != nil {
@@ -193,7 +195,8 @@ func TestSample(t *testing.T) {
 	}
 	rest := slices.Delete(slices.Clone(all), subset[0].Line, subset[0].Line+1)
 	if got := Sample(rest, 99, 1); !slices.Equal(got, subset[1:]) {
-		t.Errorf("Sample(99) after removing the first sampled mutant = %v, want the rest of the sample %v", got, subset[1:])
+		t.Errorf("Sample(99) after removing the first sampled mutant = %v, want the rest of the sample %v",
+			got, subset[1:])
 	}
 	common := slices.DeleteFunc(Sample(all, 100, 2), func(m Mutant) bool { return !slices.Contains(subset, m) })
 	if len(common) > 25 {
@@ -229,7 +232,8 @@ func TestLongSwitchSelectsAndCounts(t *testing.T) {
 			t.Fatal(err)
 		}
 		binary := filepath.Join(dir, "program")
-		cmd := exec.CommandContext(t.Context(), "go", "build", "-overlay", written.Overlay, "-o", binary, "./testdata/program")
+		cmd := exec.CommandContext(t.Context(), "go", "build", "-overlay", written.Overlay, "-o", binary,
+			"./testdata/program")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v\n%s", cmd, err, out)
 		}
@@ -245,7 +249,8 @@ func TestLongSwitchSelectsAndCounts(t *testing.T) {
 	}
 	all := load(t, ".", sample)
 	run := build(Schemata(all))
-	for n, want := range []string{"9 9 21 true", "2 9 9 true", "2 10 21 true", "1 9 9 true", "2 10 9 false", "2 10 9 false"} {
+	for n, want := range []string{"9 9 21 true", "2 9 9 true", "2 10 21 true", "1 9 9 true",
+		"2 10 9 false", "2 10 9 false"} {
 		if got := run(Select(n)); got != want {
 			t.Errorf("with %s, the program printed %q, want %q", describe(all[n]), got, want)
 		}

@@ -41,7 +41,7 @@ func patches(mutants []Mutant, selected int) []overlay.Patch {
 	opening, closing := map[string][]edit{}, map[string][]edit{}
 	for n, m := range mutants {
 		sources[m.File] = m.source
-		open, end := fmt.Sprintf("%s.%s(%d, ", switchName, m.open, n), ")"
+		open, end := fmt.Sprintf("%s.%s(%d, ", switchName, m.wrapper, n), ")"
 		if m.Operator == Drop {
 			open, end = fmt.Sprintf("if %s.Keep(%d) { ", switchName, n), " }"
 		}
@@ -55,7 +55,7 @@ func patches(mutants []Mutant, selected int) []overlay.Patch {
 		s := sources[file]
 		// Outer mutants come first, so at one offset they must close last.
 		slices.Reverse(closing[file])
-		imports := insertion(s.imports, fmt.Sprintf("; import %s %q", switchName, switchPackage))
+		imports := insertion(s.importOffset, fmt.Sprintf("; import %s %q", switchName, switchPackage))
 		all = append(all, overlay.Patch{
 			Name: "mutants of " + file, Why: "generated mutants", File: file,
 			Old: s.text, New: apply(s.text, slices.Concat([]edit{imports}, closing[file], opening[file])),
@@ -64,18 +64,18 @@ func patches(mutants []Mutant, selected int) []overlay.Patch {
 	return all
 }
 
-func insertion(at int, text string) edit { return edit{span{at, at}, text} }
+func insertion(offset int, text string) edit { return edit{span{offset, offset}, text} }
 
 // apply applies edits that do not overlap. Those at one offset keep their order.
 func apply(text string, edits []edit) string {
 	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
 	var b strings.Builder
-	done := 0
+	offset := 0
 	for _, e := range edits {
-		b.WriteString(text[done:e.from] + e.text)
-		done = e.to
+		b.WriteString(text[offset:e.from] + e.text)
+		offset = e.to
 	}
-	return b.String() + text[done:]
+	return b.String() + text[offset:]
 }
 
 // Select returns the environment variable that selects a mutant of [Schemata] by its number.
