@@ -22,7 +22,7 @@ type estimator interface {
 	Update(name string, other position.Advertisement, rtt time.Duration) error
 }
 
-// serfEstimator is serf's client.
+// serfEstimator adapts serf's coordinate.Client to estimator.
 type serfEstimator struct{ *coordinate.Client }
 
 func (s serfEstimator) Coordinate() *coordinate.Coordinate { return s.GetCoordinate() }
@@ -36,7 +36,7 @@ func (s serfEstimator) Update(name string, other position.Advertisement, rtt tim
 	return err
 }
 
-// trial is a run of coordinates over a matrix of round-trip times.
+// trial feeds coordinate estimators with probes from a matrix of round-trip times, without a simulated network.
 type trial struct {
 	truth [][]float64 // true round-trip times in seconds; 0: not measured
 	// In each cycle, each member probes a random member. memberlist has one cycle per second.
@@ -57,14 +57,14 @@ func allMembers(int) bool   { return true }
 func everyOther(i int) bool { return i%2 == 0 }
 func everyTenth(i int) bool { return i%10 == 0 }
 
-func plainTrial(truth [][]float64, cycles int, tribune func(int) bool) trial {
+func newTrial(truth [][]float64, cycles int, tribune func(int) bool) trial {
 	t := trial{
 		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), tribune: tribune, malicious: noMembers,
 		change: func(int, trial) {}, scored: func(i, j int) bool { return true },
 	}
-	for _, at := range []int{10, 25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1000} {
-		if at <= cycles {
-			t.checkpoints = append(t.checkpoints, float64(at))
+	for _, cycle := range []int{10, 25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1000} {
+		if cycle <= cycles {
+			t.checkpoints = append(t.checkpoints, float64(cycle))
 		}
 	}
 	return t
@@ -143,9 +143,9 @@ func sampleNoise(r *rand.Rand) float64 {
 
 // errors returns |estimate - actual| / actual over all scored pairs.
 func (t trial) errors(all []estimator) (errs []float64) {
-	at := make([]*coordinate.Coordinate, len(all))
+	coords := make([]*coordinate.Coordinate, len(all))
 	for i := range all {
-		at[i] = all[i].Coordinate()
+		coords[i] = all[i].Coordinate()
 	}
 	for i := range all {
 		for j := range i {
@@ -153,7 +153,7 @@ func (t trial) errors(all []estimator) (errs []float64) {
 				continue
 			}
 			actual := t.truth[i][j] + t.jitter*math.Ln2 // the median of the measurements
-			errs = append(errs, math.Abs(at[i].DistanceTo(at[j]).Seconds()-actual)/actual)
+			errs = append(errs, math.Abs(coords[i].DistanceTo(coords[j]).Seconds()-actual)/actual)
 		}
 	}
 	return errs
@@ -164,8 +164,8 @@ func last(name string) func(Series) float64 {
 	return func(s Series) float64 { return s[name][len(s[name])-1] }
 }
 
-// measured returns the round trips of an embedded network.
-func measured(name string) [][]float64 {
+// measuredRTTs returns the round-trip times of an embedded network, in seconds.
+func measuredRTTs(name string) [][]float64 {
 	m, err := netmodel.Measured(name)
 	if err != nil {
 		panic(err) // the data is embedded
@@ -175,7 +175,7 @@ func measured(name string) [][]float64 {
 
 // regionMatrix returns the round-trip times of a cluster with the given number of members in each of some AWS regions.
 func regionMatrix(regions []int, members int) [][]float64 {
-	aws := measured("aws")
+	aws := measuredRTTs("aws")
 	truth := make([][]float64, len(regions)*members)
 	for i := range truth {
 		truth[i] = make([]float64, len(truth))
@@ -212,7 +212,7 @@ func roundTripsOf(network string) (truth [][]float64, jitter float64) {
 	case "lan":
 		return regionMatrix([]int{0}, 60), clusterJitter
 	}
-	return measured(network), 0
+	return measuredRTTs(network), 0
 }
 
 func coordinateCases(quick bool) (cases []Case) {
@@ -235,7 +235,7 @@ func coordinateCases(quick bool) (cases []Case) {
 			name    string
 			tribune func(int) bool
 		}{{"serf", noMembers}, {"tribune", allMembers}, {"mixed", everyOther}} {
-			t := plainTrial(truth, cycles, kind.tribune)
+			t := newTrial(truth, cycles, kind.tribune)
 			t.jitter = jitter
 			add(network+" "+kind.name, seeds, t)
 		}
@@ -248,11 +248,11 @@ func coordinateCases(quick bool) (cases []Case) {
 		name    string
 		tribune func(int) bool
 	}{{"serf", noMembers}, {"tribune", allMembers}} {
-		lossy := plainTrial(measured("gcp"), 1000, kind.tribune)
+		lossy := newTrial(measuredRTTs("gcp"), 1000, kind.tribune)
 		lossy.loss = .25
 		add("loss "+kind.name, seeds, lossy)
 
-		attacked := plainTrial(measured("seattle"), 400, kind.tribune)
+		attacked := newTrial(measuredRTTs("seattle"), 400, kind.tribune)
 		attacked.malicious = func(i int) bool { return i%20 == 0 }
 		add("lies "+kind.name, seeds, attacked)
 
@@ -263,12 +263,12 @@ func coordinateCases(quick bool) (cases []Case) {
 		name    string
 		tribune func(int) bool
 	}{{"serf", noMembers}, {"mixed", everyOther}} {
-		noisy := plainTrial(measured("seattle"), 1000, kind.tribune)
+		noisy := newTrial(measuredRTTs("seattle"), 1000, kind.tribune)
 		noisy.noisy = true
 		noisy.scored = func(i, j int) bool { return !everyOther(i) && !everyOther(j) }
 		add("unsteady "+kind.name, seeds, noisy)
 	}
-	dabek := plainTrial(measured("planetlab"), 400, noMembers)
+	dabek := newTrial(measuredRTTs("planetlab"), 400, noMembers)
 	dabek.serf.Dimensionality, dabek.serf.AdjustmentWindowSize, dabek.serf.LatencyFilterSize = 2, 0, 1
 	add("dabek", seeds, dabek)
 	agents := live("gcp", liveDuration*time.Second)
@@ -283,8 +283,8 @@ func coordinateCases(quick bool) (cases []Case) {
 // stepTrial makes the paths between every tenth member and the others 50 ms longer after 400 cycles, and scores
 // these paths.
 func stepTrial(tribune func(int) bool) trial {
-	const at, longer = 400, .05
-	t := plainTrial(measured("seattle"), 600, tribune)
+	const stepCycle, increase = 400, .05
+	t := newTrial(measuredRTTs("seattle"), 600, tribune)
 	truth := make([][]float64, len(t.truth))
 	for i, row := range t.truth {
 		truth[i] = slices.Clone(row)
@@ -293,13 +293,13 @@ func stepTrial(tribune func(int) bool) trial {
 	t.scored = func(i, j int) bool { return everyTenth(i) != everyTenth(j) }
 	t.checkpoints = []float64{400, 410, 425, 450, 475, 500, 550, 600}
 	t.change = func(cycle int, t trial) {
-		if cycle != at+1 {
+		if cycle != stepCycle+1 {
 			return
 		}
 		for i := range t.truth {
 			for j := range t.truth {
 				if t.scored(i, j) && t.truth[i][j] > 0 {
-					t.truth[i][j] += longer
+					t.truth[i][j] += increase
 				}
 			}
 		}
@@ -348,4 +348,5 @@ func ratio(numerators, denominators []float64) []float64 {
 	return values
 }
 
-func fixed(x float64) string { return fmt.Sprintf("%.4f", x) }
+// format4 formats x with four decimal places.
+func format4(x float64) string { return fmt.Sprintf("%.4f", x) }

@@ -54,7 +54,7 @@ func reportCoordinates(r *Results) paper.Section {
 	return s
 }
 
-// serfClaims compare serf's client with its own tests, an earlier baseline and the paper.
+// serfClaims compares serf's client with its own tests, an earlier baseline and the paper.
 func serfClaims(r *Results) (claims []paper.Claim) {
 	claims = append(claims, paper.Claim{
 		Text:   "Vivaldi with 2 dimensions and a height has a median error of 11 %",
@@ -82,7 +82,7 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		}
 		claims = append(claims, paper.Claim{
 			Text: "serf's median error", Of: describe(c.network), Source: "our baseline of serf 0.11.0's coordinate " +
-				"package, 1,000 cycles", Published: fixed(c.median), Kind: paper.Prediction,
+				"package, 1,000 cycles", Published: format4(c.median), Kind: paper.Prediction,
 			Values: r.Each(c.network+" serf", last("median")), Low: .75 * c.median, High: high,
 			Tolerance: "a quarter: seeds differ by up to a fifth on the small networks",
 		})
@@ -90,7 +90,7 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 	return claims
 }
 
-// tribuneClaims compare Tribune's client with serf's.
+// tribuneClaims compares Tribune's client with serf's.
 func tribuneClaims(r *Results) (claims []paper.Claim) {
 	for _, network := range networks() {
 		high, reason, published := 1.0, "no worse than serf", "at most 1"
@@ -127,7 +127,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 	}, paper.Claim{
 		Text: "median error after 300 s relative to serf's, over a simulated network, " + describe("gcp"),
 		Kind: paper.Goal, Published: "at most 0.70",
-		Values: ratio(r.Each("live gcp", last("median")), r.Each("gcp serf", at("median", liveDuration))), High: .7,
+		Values: ratio(r.Each("live gcp", last("median")), r.Each("gcp serf", atCycle("median", liveDuration))), High: .7,
 		Tolerance: "the same estimator, with the agents' gossip and memberlist's probes",
 	}, paper.Claim{
 		Text: "error with 25 % of the probes lost, relative to none lost, Tribune", Kind: paper.Goal,
@@ -142,7 +142,8 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 	}, paper.Claim{
 		Text: "error 100 cycles after paths became 50 ms longer, relative to serf's", Kind: paper.Goal,
 		Published: "at most 1",
-		Values:    ratio(r.Each("step tribune", at("median", 500)), r.Each("step serf", at("median", 500))), High: 1,
+		Values:    ratio(r.Each("step tribune", atCycle("median", 500)), r.Each("step serf", atCycle("median", 500))),
+		High:      1,
 		Tolerance: "no worse than serf",
 	})
 }
@@ -155,8 +156,8 @@ func difference(a, b []float64) []float64 {
 	return values
 }
 
-// at returns a function that selects the value of the named series at a cycle.
-func at(name string, cycle float64) func(Series) float64 {
+// atCycle returns a function that selects the value of the named series at a cycle.
+func atCycle(name string, cycle float64) func(Series) float64 {
 	return func(s Series) float64 {
 		for i, c := range s["cycle"] {
 			if c == cycle {
@@ -218,18 +219,18 @@ func convergenceTable(r *Results) paper.Table {
 		Head:  []string{"network", "error", "serf", "Tribune", "half and half"},
 	}
 	for _, network := range networks() {
-		goal := 1.25 * stat.Mean(r.Each(network+" serf", last("median")), nil)
-		row := []string{describe(network), fmt.Sprintf("%.2g", goal)}
+		threshold := 1.25 * stat.Mean(r.Each(network+" serf", last("median")), nil)
+		row := []string{describe(network), fmt.Sprintf("%.2g", threshold)}
 		for _, kind := range []string{" serf", " tribune", " mixed"} {
-			row = append(row, settles(band(r, network+kind, "cycle", "median"), goal))
+			row = append(row, settlingTime(band(r, network+kind, "cycle", "median"), threshold))
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	return t
 }
 
-// settles describes the interval in which a line falls below a value and stays there.
-func settles(l paper.Line, value float64) string {
+// settlingTime describes the interval in which a line falls below a value and stays there.
+func settlingTime(l paper.Line, value float64) string {
 	i := len(l.Y)
 	for i > 0 && l.Y[i-1] < value {
 		i--

@@ -39,9 +39,9 @@ const (
 	beta  = 6 // longest suspicion timeout, relative to the one with all confirmations
 )
 
-// configure sets memberlist's settings. The Buddy System has no setting, so to disable it the member's transport
-// removes the suspicion from the probe.
-func (d detector) configure(c *memberlist.Config, w *faultyTransport) {
+// configure applies d to memberlist's configuration. The Buddy System has no setting, so to disable it the
+// member's transport removes the suspicion from the probe.
+func (d detector) configure(c *memberlist.Config, t *faultyTransport) {
 	c.SuspicionMult = d.alpha
 	c.SuspicionMaxTimeoutMult = 1
 	c.AwarenessMaxMultiplier = 1
@@ -51,9 +51,9 @@ func (d detector) configure(c *memberlist.Config, w *faultyTransport) {
 	if d.probe {
 		c.AwarenessMaxMultiplier = 8
 	}
-	w.mu.Lock()
-	w.noBuddy = !d.buddy
-	w.mu.Unlock()
+	t.mu.Lock()
+	t.noBuddy = !d.buddy
+	t.mu.Unlock()
 }
 
 // failure is one member's report that another has failed.
@@ -75,74 +75,74 @@ func (f *failures) add(x failure) {
 
 // listener is a member's memberlist.EventDelegate.
 type listener struct {
-	world  *sim.World
-	name   string
-	report *failures
+	world   *sim.World
+	name    string
+	reports *failures
 }
 
 func (l listener) NotifyJoin(*memberlist.Node)   {}
 func (l listener) NotifyUpdate(*memberlist.Node) {}
 func (l listener) NotifyLeave(n *memberlist.Node) {
-	l.report.add(failure{l.name, n.Name, l.world.Now()})
+	l.reports.add(failure{l.name, n.Name, l.world.Now()})
 }
 
 func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
-	found := &failures{}
+	reports := &failures{}
 	p, err := newPool(w, members, func(m *member, name string) (err error) {
-		c := m.settings(name)
+		c := m.lanConfig(name)
 		d.configure(c, m.transport)
-		c.Events = listener{w, name, found}
+		c.Events = listener{w, name, reports}
 		m.list, err = memberlist.Create(c)
 		return err
 	})
-	return p, found, err
+	return p, reports, err
 }
 
 // anomalies is the Interval experiment of the Lifeguard paper: some members send and receive
 // no packets for repeated periods.
 type anomalies struct {
-	members, slow int           // size of the pool, and number of members that are blocked
-	blocked, open time.Duration // length of each block, and of the pause between blocks
-	duration      time.Duration
-	cut           bool // packets are lost instead of held
+	members, slow  int           // size of the pool, and number of members that are blocked
+	blocked, pause time.Duration // length of each block, and of the pause between blocks
+	duration       time.Duration
+	drop           bool // packets are dropped instead of delayed
 }
 
 func (a anomalies) run(w *sim.World, d detector) (Series, error) {
-	p, found, err := d.pool(w, a.members)
+	p, reports, err := d.pool(w, a.members)
 	if err != nil {
 		return nil, err
 	}
 	r := w.Stream("detection")
 	slow := map[string]bool{}
-	started, before := w.Now(), packets(p)
-	bytes := bytesSent(p)
-	var ended sync.WaitGroup
+	started, packetsBefore := w.Now(), packets(p)
+	bytesBefore := bytesSent(p)
+	var wg sync.WaitGroup
 	for _, i := range r.Perm(a.members)[:a.slow] {
 		slow[p[i].node.Name()] = true
-		ended.Go(func() {
+		wg.Go(func() {
 			for w.Now()-started < a.duration {
-				release := p[i].transport.block(a.cut)
+				release := p[i].transport.block(a.drop)
 				time.Sleep(a.blocked)
 				release()
-				time.Sleep(a.open)
+				time.Sleep(a.pause)
 			}
 		})
 	}
-	ended.Wait()
-	found.mu.Lock()
-	defer found.mu.Unlock()
-	all, healthy := 0.0, 0.0
-	for _, f := range found.all {
+	wg.Wait()
+	reports.mu.Lock()
+	defer reports.mu.Unlock()
+	positives, byHealthy := 0.0, 0.0
+	for _, f := range reports.all {
 		if slow[f.failed] {
 			continue
 		}
-		all++
+		positives++
 		if !slow[f.reporter] {
-			healthy++
+			byHealthy++
 		}
 	}
-	return Series{"false": {all}, "healthy": {healthy}, "packets": {float64(packets(p) - before)},
-		"bytes": {float64(bytesSent(p) - bytes)}}, nil
+	return Series{"false": {positives}, "healthy": {byHealthy}, "packets": {float64(packets(p) - packetsBefore)},
+		"bytes": {float64(bytesSent(p) - bytesBefore)}}, nil
 }
 
 // bytesSent counts the bytes that all members have sent.
@@ -155,9 +155,9 @@ func bytesSent(p pool) (n int) {
 	return n
 }
 
-// settings returns the anomalies over which false positives are summed: the paper's numbers of blocked members,
-// unblocked for a quarter of a second in between. A quick study has a single one.
-func settings(quick bool) (all []anomalies) {
+// anomalySettings returns the anomalies over which false positives are summed: the paper's numbers of blocked
+// members, unblocked for a quarter of a second in between. A quick study has a single one.
+func anomalySettings(quick bool) (all []anomalies) {
 	if quick {
 		return []anomalies{{64, 16, 16 * time.Second, 250 * time.Millisecond, 2 * time.Minute, false}}
 	}
@@ -172,7 +172,7 @@ func settings(quick bool) (all []anomalies) {
 // blockedCounts returns the numbers of blocked members in the paper's second figure.
 func blockedCounts() []int { return []int{1, 4, 8, 12, 16, 20, 24, 28, 32} }
 
-// shortInterval returns a setting with little time between the blocks.
+// shortInterval returns a setting with a 16 ms pause between the blocks.
 func shortInterval(quick bool) anomalies {
 	a := anomalies{128, 32, 16384 * time.Millisecond, 16 * time.Millisecond, 2 * time.Minute, false}
 	if quick {
@@ -189,10 +189,10 @@ func withLoss() anomalies {
 
 func (a anomalies) name() string {
 	what := "blocked"
-	if a.cut {
+	if a.drop {
 		what = "cut off"
 	}
-	return fmt.Sprintf("%d of %d %s %v, open %v", a.slow, a.members, what, a.blocked, a.open)
+	return fmt.Sprintf("%d of %d %s %v, open %v", a.slow, a.members, what, a.blocked, a.pause)
 }
 
 // timedDetectors returns the detectors whose detection time is measured, by the name of their case.
@@ -202,12 +202,12 @@ func timedDetectors() map[string]detector {
 }
 
 func detectionCases(quick bool) (cases []Case) {
-	seeds, killed := 5, 10
+	seeds, kills := 5, 10
 	if quick {
-		seeds, killed = 2, 4
+		seeds, kills = 2, 4
 	}
 	for _, d := range detectors() {
-		for _, a := range append(settings(quick), withLoss(), shortInterval(quick)) {
+		for _, a := range append(anomalySettings(quick), withLoss(), shortInterval(quick)) {
 			cases = append(cases, Case{
 				Name: a.name() + " " + d.name, Seeds: seeds, Usual: 2 * timePerMember * time.Duration(a.members),
 				Run: func(w *sim.World) (Series, error) { return a.run(w, d) },
@@ -221,7 +221,7 @@ func detectionCases(quick bool) (cases []Case) {
 	}
 	for name, d := range timedDetectors() {
 		cases = append(cases, Case{Name: name, Seeds: seeds,
-			Run: func(w *sim.World) (Series, error) { return measureDetection(w, d, 64, killed) }})
+			Run: func(w *sim.World) (Series, error) { return measureDetection(w, d, 64, kills) }})
 	}
 	return cases
 }
@@ -229,32 +229,32 @@ func detectionCases(quick bool) (cases []Case) {
 // measureDetection kills members one by one. For each, it measures the time until the first survivor has declared
 // the member dead, and the time until all survivors have.
 func measureDetection(w *sim.World, d detector, members, count int) (Series, error) {
-	p, found, err := d.pool(w, members)
+	p, reports, err := d.pool(w, members)
 	if err != nil {
 		return nil, err
 	}
 	s := Series{}
 	r := w.Stream("detection")
-	left := members
+	survivors := members
 	for _, i := range r.Perm(members)[:count] {
 		victim := p[i].node
-		killed := w.Now()
+		killedAt := w.Now()
 		victim.Kill()
-		left--
+		survivors--
 		var times []float64
-		for len(times) < left {
-			if w.Now()-killed > 2*time.Minute {
-				return nil, fmt.Errorf("%d of %d members detected the failure of %s", len(times), left, victim.Name())
+		for len(times) < survivors {
+			if w.Now()-killedAt > 2*time.Minute {
+				return nil, fmt.Errorf("%d of %d members detected the failure of %s", len(times), survivors, victim.Name())
 			}
 			time.Sleep(time.Second)
 			times = nil
-			found.mu.Lock()
-			for _, f := range found.all {
-				if f.failed == victim.Name() && f.at > killed {
-					times = append(times, (f.at - killed).Seconds())
+			reports.mu.Lock()
+			for _, f := range reports.all {
+				if f.failed == victim.Name() && f.at > killedAt {
+					times = append(times, (f.at - killedAt).Seconds())
 				}
 			}
-			found.mu.Unlock()
+			reports.mu.Unlock()
 		}
 		s["first"] = append(s["first"], slices.Min(times))
 		s["all"] = append(s["all"], slices.Max(times))

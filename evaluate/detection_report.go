@@ -42,7 +42,7 @@ func (anomalies) all() bool { return true }
 // sum adds up a metric of a detector over some settings, seed by seed.
 func sum(r *Results, d detector, metric string, include func(anomalies) bool) []float64 {
 	var total []float64
-	for _, a := range settings(r.Quick) {
+	for _, a := range anomalySettings(r.Quick) {
 		if !include(a) {
 			continue
 		}
@@ -94,7 +94,7 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 	relative := func(d detector, metric string) []float64 {
 		return ratio(sum(r, d, metric, anomalies.all), sum(r, swim, metric, anomalies.all))
 	}
-	within := func(a anomalies, d detector) float64 { // the ratio of false positives in one setting
+	ratioIn := func(a anomalies, d detector) float64 { // the ratio of false positives in one setting
 		return stat.Mean(ratio(r.Each(a.name()+" "+d.name, last("false")), r.Each(a.name()+" "+swim.name, last("false"))), nil)
 	}
 	for i, c := range []struct{ low, high float64 }{{.7, 1.2}, {.5, .9}, {0, .05}, {0, .03}} {
@@ -106,15 +106,16 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 				"than in the paper",
 		}
 		if d.suspicion {
-			found := within(shortInterval(r.Quick), d)
+			shortRatio := ratioIn(shortInterval(r.Quick), d)
 			claim.Explanation = fmt.Sprintf("The paper also has blocks with shorter pauses in between. With 16 ms instead of a quarter "+
-				"of a second, and blocks of 16 s, the ratio is %.3f", found)
-			claim.Shown = found <= c.high
+				"of a second, and blocks of 16 s, the ratio is %.3f", shortRatio)
+			claim.Shown = shortRatio <= c.high
 		} else {
-			cut := within(withLoss(), d)
+			lossRatio := ratioIn(withLoss(), d)
 			claim.Explanation = fmt.Sprintf("A blocked member's only probe is stuck while it is sent, so there are no probes to "+
-				"postpone. Where packets are lost instead, the ratio is %.2f, and the published one lies between the two", cut)
-			claim.Shown = cut < lifeguardTable()[d.name].positives
+				"postpone. Where packets are lost instead, the ratio is %.2f, and the published one lies between the two",
+				lossRatio)
+			claim.Shown = lossRatio < lifeguardTable()[d.name].positives
 		}
 		claims = append(claims, claim)
 	}
@@ -156,7 +157,7 @@ func detectionTable(r *Results) paper.Table {
 	swim := detectors()[0]
 	for _, d := range detectors() {
 		row := []string{d.name}
-		paper, known := lifeguardTable()[d.name]
+		want, known := lifeguardTable()[d.name]
 		for i, metric := range []string{"false", "healthy", "packets", "bytes"} {
 			mean, base := stat.Mean(sum(r, d, metric, anomalies.all), nil), stat.Mean(sum(r, swim, metric, anomalies.all), nil)
 			text := fmt.Sprintf("%.3f", mean/max(base, 1))
@@ -164,14 +165,16 @@ func detectionTable(r *Results) paper.Table {
 				text = fmt.Sprintf("%.0f", mean)
 			}
 			if known {
-				text += fmt.Sprintf(" (%.3f)", []float64{paper.positives, paper.healthy, paper.packets, paper.bytes}[i])
+				text += fmt.Sprintf(" (%.3f)", []float64{want.positives, want.healthy, want.packets, want.bytes}[i])
 			}
 			row = append(row, text)
 		}
-		cut := func(d detector) float64 { return stat.Mean(r.Each(withLoss().name()+" "+d.name, last("false")), nil) }
-		text := fmt.Sprintf("%.3f", cut(d)/cut(swim))
+		lossPositives := func(d detector) float64 {
+			return stat.Mean(r.Each(withLoss().name()+" "+d.name, last("false")), nil)
+		}
+		text := fmt.Sprintf("%.3f", lossPositives(d)/lossPositives(swim))
 		if d == swim {
-			text = fmt.Sprintf("%.0f", cut(d))
+			text = fmt.Sprintf("%.0f", lossPositives(d))
 		}
 		t.Rows = append(t.Rows, append(row, text))
 	}
@@ -189,10 +192,11 @@ func detectionFigure(r *Results) paper.Figure {
 		published := paper.Line{Name: d.name + ", published", Colour: i, Model: true}
 		for k, slow := range blockedCounts() {
 			include := func(a anomalies) bool { return a.slow == slow }
-			found, swim := stat.Mean(sum(r, d, "false", include), nil), stat.Mean(sum(r, detectors()[0], "false", include), nil)
-			if found > 0 && swim > 0 { // the axis is logarithmic
+			positives, swim := stat.Mean(sum(r, d, "false", include), nil),
+				stat.Mean(sum(r, detectors()[0], "false", include), nil)
+			if positives > 0 && swim > 0 { // the axis is logarithmic
 				measuredLine.X = append(measuredLine.X, float64(slow))
-				measuredLine.Y = append(measuredLine.Y, found/swim)
+				measuredLine.Y = append(measuredLine.Y, positives/swim)
 			}
 			published.X = append(published.X, float64(slow))
 			published.Y = append(published.Y, publishedCurves()[d.name][k]/publishedCurves()["SWIM"][k])

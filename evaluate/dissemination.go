@@ -16,12 +16,12 @@ import (
 
 // dissemination is an experiment that measures how serf's user events spread through a pool.
 type dissemination struct {
-	members   int
-	loss      float64 // share of packets that are lost
-	failed    float64 // share of members that are killed just before the events
-	relayed   bool    // events are relayed by memberlist, without serf
-	probeless bool    // without a failure detector, and so without suspect messages; only if relayed
-	doubled   bool    // members send each message twice as many times; not if relayed
+	members    int
+	loss       float64 // share of packets that are lost
+	failed     float64 // share of members that are killed just before the events
+	relayed    bool    // events are relayed by memberlist, without serf
+	noProbes   bool    // without a failure detector, and so without suspect messages; only if relayed
+	doubleMult bool    // RetransmitMult is doubled; ignored if relayed
 }
 
 func (d dissemination) name() string {
@@ -35,18 +35,18 @@ func (d dissemination) name() string {
 	if d.relayed {
 		name += ", without serf"
 	}
-	if d.probeless {
+	if d.noProbes {
 		name += " and probes"
 	}
-	if d.doubled {
+	if d.doubleMult {
 		name += fmt.Sprintf(", retransmit mult %d", d.multiplier())
 	}
 	return name
 }
 
-// multiplier is memberlist's RetransmitMult.
+// multiplier returns memberlist's RetransmitMult.
 func (d dissemination) multiplier() int {
-	if d.doubled {
+	if d.doubleMult {
 		return 2 * retransmitMult
 	}
 	return retransmitMult
@@ -64,8 +64,8 @@ func addLoss(w *sim.World, share float64) {
 
 const (
 	eventCount = 10
-	eventPause = time.Second            // between two events; gossip to dead members continues for 30 s
-	eventWait  = 3 * time.Second        // after the last event
+	eventPause = time.Second            // minimum between two events; gossip to dead members continues for 30 s
+	eventWait  = 3 * time.Second        // additional wait after the last event
 	gridStep   = 100 * time.Millisecond // sampling interval of the curve of members reached over time
 	gridSteps  = 30
 )
@@ -93,7 +93,7 @@ func (d dissemination) pool(w *sim.World, received *arrivals) (pool, error) {
 	return newPool(w, d.members, func(m *member, name string) (err error) {
 		c := serf.DefaultConfig()
 		c.NodeName = name
-		c.MemberlistConfig = m.settings(name)
+		c.MemberlistConfig = m.lanConfig(name)
 		c.MemberlistConfig.UDPBufferSize = 60_000 // speeds up joining; events never fill a packet
 		c.MemberlistConfig.RetransmitMult = d.multiplier()
 		c.Logger = c.MemberlistConfig.Logger
@@ -124,12 +124,12 @@ func (d dissemination) run(w *sim.World) (Series, error) {
 		p[i].node.Kill()
 	}
 	alive := slices.DeleteFunc(slices.Clone(p), func(m *member) bool { return !m.node.Running() })
-	fired := map[string]time.Duration{}
+	firedAt := map[string]time.Duration{}
 	before := packets(p)
 	started := w.Now()
 	for k := range eventCount {
 		name, from := fmt.Sprintf("e%d", k), alive[r.IntN(len(alive))]
-		fired[name] = w.Now()
+		firedAt[name] = w.Now()
 		result := make(chan error, 1)
 		from.node.Go(func() { result <- from.fire(name) })
 		if err := <-result; err != nil {
@@ -137,14 +137,14 @@ func (d dissemination) run(w *sim.World) (Series, error) {
 		}
 		time.Sleep(eventPause + time.Duration(r.Int64N(int64(gridStep*2)))) // avoids synchronizing with gossip
 	}
-	sent := float64(packets(p)-before) / float64(len(alive)) / (w.Now() - started).Seconds()
+	packetRate := float64(packets(p)-before) / float64(len(alive)) / (w.Now() - started).Seconds()
 	time.Sleep(eventWait)
-	s := received.series(fired, len(alive))
-	s["packets"] = []float64{sent}
+	s := received.series(firedAt, len(alive))
+	s["packets"] = []float64{packetRate}
 	return s, nil
 }
 
-// packets counts the packets of all members.
+// packets counts the packets that all members have sent.
 func packets(p pool) (n int) {
 	for _, m := range p {
 		m.transport.mu.Lock()
@@ -160,15 +160,15 @@ func shares() map[string]float64 {
 }
 
 // series summarizes the events that were fired.
-func (a *arrivals) series(fired map[string]time.Duration, alive int) Series {
+func (a *arrivals) series(firedAt map[string]time.Duration, alive int) Series {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var events [][]float64
-	for k := range len(fired) {
+	for k := range len(firedAt) {
 		event := fmt.Sprintf("e%d", k)
 		var delays []float64
 		for _, at := range a.times[event] {
-			delays = append(delays, (at - fired[event]).Seconds())
+			delays = append(delays, (at - firedAt[event]).Seconds())
 		}
 		slices.Sort(delays)
 		events = append(events, delays)
@@ -183,7 +183,7 @@ func summarize(events [][]float64, alive int) Series {
 	for i := range gridSteps + 1 {
 		s["time"] = append(s["time"], (time.Duration(i) * gridStep).Seconds())
 	}
-	reached, all := 0, float64(alive*len(events))
+	reached, total := 0, float64(alive*len(events))
 	for _, delays := range events {
 		reached += len(delays)
 		for name, share := range shares() {
@@ -192,11 +192,11 @@ func summarize(events [][]float64, alive int) Series {
 			}
 		}
 		for i, t := range s["time"] {
-			known, _ := slices.BinarySearch(delays, t+1e-9)
-			s["curve"][i] += float64(known) / all
+			informed, _ := slices.BinarySearch(delays, t+1e-9)
+			s["curve"][i] += float64(informed) / total
 		}
 	}
-	s["reached"] = []float64{float64(reached) / all}
+	s["reached"] = []float64{float64(reached) / total}
 	return s
 }
 
@@ -226,17 +226,17 @@ func disseminations(quick bool) (all []dissemination) {
 		}
 		all = append(all, dissemination{members: n, failed: .25})
 	}
-	return append(all, dissemination{members: 30, loss: .25, doubled: true},
-		dissemination{members: 30, failed: .25, doubled: true},
+	return append(all, dissemination{members: 30, loss: .25, doubleMult: true},
+		dissemination{members: 30, failed: .25, doubleMult: true},
 		dissemination{members: 300}, dissemination{members: 1000},
 		dissemination{members: 1000, relayed: true}, dissemination{members: 1000, loss: .10, relayed: true},
 		dissemination{members: 1000, loss: .25, relayed: true},
-		dissemination{members: 1000, loss: .25, relayed: true, probeless: true},
+		dissemination{members: 1000, loss: .25, relayed: true, noProbes: true},
 		dissemination{members: 1000, failed: .25, relayed: true},
-		dissemination{members: 1000, failed: .25, relayed: true, probeless: true},
+		dissemination{members: 1000, failed: .25, relayed: true, noProbes: true},
 		dissemination{members: 5000, relayed: true},
-		dissemination{members: 5000, loss: .25, relayed: true, probeless: true},
-		dissemination{members: 5000, failed: .25, relayed: true, probeless: true})
+		dissemination{members: 5000, loss: .25, relayed: true, noProbes: true},
+		dissemination{members: 5000, failed: .25, relayed: true, noProbes: true})
 }
 
 func disseminationCases(quick bool) (cases []Case) {

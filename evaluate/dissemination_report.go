@@ -65,7 +65,7 @@ func reportDissemination(r *Results) paper.Section {
 	return s
 }
 
-// findings describes the smallest and the largest pool, and those in which other messages crowd out events.
+// findings describes the smallest and the largest pool, and those in which other messages delay or displace events.
 func findings(all []comparison) []string {
 	first, largest := all[0], all[0]
 	for _, c := range all {
@@ -73,17 +73,17 @@ func findings(all []comparison) []string {
 			largest = c
 		}
 	}
-	time := func(c comparison) float64 { return stat.Mean(c.measured("99"), nil) }
+	time99 := func(c comparison) float64 { return stat.Mean(c.measured("99"), nil) }
 	texts := []string{fmt.Sprintf("An event reaches 99 %% of %d members in %.2f s, and of %d members in %.2f s.",
-		first.members, time(first), largest.members, time(largest))}
+		first.members, time99(first), largest.members, time99(largest))}
 	for _, c := range all {
 		if c.reached(c.dissemination) < .9 {
 			events := eventCount * len(c.measured("reached"))
 			texts = append(texts, fmt.Sprintf("Once %d members lose %.0f %% of their packets, suspect messages soon "+
-				"leave no room for events: %d of %d events do not reach half of the members.",
+				"leave no space in packets for events: %d of %d events do not reach half of the members.",
 				c.members, c.loss*100, events-len(c.measured("50")), events))
 		}
-		if took := time(c); c.failed > 0 && took > c.formula(.99) {
+		if took := time99(c); c.failed > 0 && took > c.formula(.99) {
 			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, it takes %.1f s to reach 99 %% of the "+
 				"others: messages about dead members have priority.", c.failed*100, c.members, took))
 		}
@@ -104,7 +104,7 @@ func (d dissemination) predict() Series {
 		Members: d.members, Fanout: gossipNodes, Limit: epidemic.Limit(d.multiplier(), d.members),
 		Loss: d.loss, Failed: d.dead(), Probes: gossipInterval / probeInterval, Helpers: indirectChecks,
 	}
-	if d.probeless {
+	if d.noProbes {
 		g.Probes = 0
 	}
 	r := rand.New(rand.NewPCG(uint64(d.members), 1))
@@ -128,7 +128,7 @@ func (c comparison) measured(series string) []float64 { return c.results.Pooled(
 
 func (c comparison) claims() (claims []paper.Claim) {
 	expected := stat.Mean(c.model["99"], nil)
-	cause, shown := c.crowdedOut()
+	cause, shown := c.explainBySuspects()
 	claims = append(claims, paper.Claim{
 		Text: "time for an event to reach 99 %", Of: c.name(), Source: "exact model of memberlist's gossip",
 		Published: fmt.Sprintf("%.2f s", expected), Kind: paper.Prediction,
@@ -139,13 +139,13 @@ func (c comparison) claims() (claims []paper.Claim) {
 	if c.loss > 0 || c.failed > 0 {
 		cause, shown := cause, shown
 		if cause == "" {
-			cause, shown = c.diedOut()
+			cause, shown = c.explainByLimit()
 		}
 		claims = append(claims, paper.Claim{
 			Text: "share of members that an event reaches", Of: c.name(), Source: "SWIM (A. Das et al., DSN 2002): all, " +
 				"with high probability", Published: "1",
-			Values: c.results.Each(c.name(), last("reached")), Format: "%.4f", Low: reachesAll, High: 1,
-			Tolerance:   "the model with its limited number of messages reaches " + fixed(c.model["reached"][0]),
+			Values: c.results.Each(c.name(), last("reached")), Format: "%.4f", Low: fullCoverage, High: 1,
+			Tolerance:   "the model with its limited number of messages reaches " + format4(c.model["reached"][0]),
 			Explanation: cause, Shown: shown,
 		})
 	}
@@ -172,57 +172,58 @@ func (c comparison) hasControl(d dissemination) bool {
 	return d != c.dissemination && slices.Contains(disseminations(c.results.Quick), d)
 }
 
-// crowdedOut explains late or missing events by the failure detector's messages, and reports whether the control
-// experiment shows this. The text is empty if there is no control experiment.
-func (c comparison) crowdedOut() (text string, shown bool) {
+// explainBySuspects explains late or missing events by the failure detector's messages, and reports whether the
+// control experiment confirms this. The text is empty if there is no control experiment.
+func (c comparison) explainBySuspects() (text string, shown bool) {
 	control := c.dissemination
-	control.probeless = true
+	control.noProbes = true
 	if !c.hasControl(control) {
 		return "", false
 	}
 	share := c.reached(control)
-	time := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
+	time99 := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
 	return "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
-		"before events. In the same pool without probes, an event reaches a share of " + fixed(share) +
-		fmt.Sprintf(", and 99 %% within %.2f s", time), share >= reachesAll && time < c.formula(.99)
+		"before events. In the same pool without probes, an event reaches a share of " + format4(share) +
+		fmt.Sprintf(", and 99 %% within %.2f s", time99), share >= fullCoverage && time99 < c.formula(.99)
 }
 
-// diedOut is like crowdedOut, but explains missing events by the limited number of messages. The model with this limit
-// must also predict the measured share.
-func (c comparison) diedOut() (text string, shown bool) {
+// explainByLimit is like explainBySuspects, but explains missing events by the retransmit limit. The model with this
+// limit must also predict the measured share.
+func (c comparison) explainByLimit() (text string, shown bool) {
 	control := c.dissemination
-	control.doubled = true
+	control.doubleMult = true
 	if !c.hasControl(control) {
 		return "", false
 	}
 	share := c.reached(control)
 	predicted := math.Abs(c.reached(c.dissemination)-c.model["reached"][0]) < .001
 	return fmt.Sprintf("memberlist sends a message at most %d times. In the same pool with twice this limit, an event "+
-		"reaches a share of %s", epidemic.Limit(retransmitMult, c.members), fixed(share)), predicted && share >= reachesAll
+			"reaches a share of %s", epidemic.Limit(retransmitMult, c.members), format4(share)),
+		predicted && share >= fullCoverage
 }
 
-// reachesAll is the share of members above which an event counts as having reached all.
-const reachesAll = .998
+// fullCoverage is the share of members at or above which an event counts as having reached all.
+const fullCoverage = .998
 
-// relayClaim compares a pool of memberlist alone with one of serf.
+// relayClaim compares a pool that runs only memberlist with one of the same size that runs serf.
 func relayClaim(all []comparison) paper.Claim {
-	var without, with comparison
+	var relayed, withSerf comparison
 	for _, c := range all {
 		if c.hasSerfCounterpart() {
-			without = c
+			relayed = c
 		}
 	}
 	for _, c := range all {
-		if c.dissemination == (dissemination{members: without.members}) {
-			with = c
+		if c.dissemination == (dissemination{members: relayed.members}) {
+			withSerf = c
 		}
 	}
 	var ratios []float64
-	for _, time := range without.measured("99") {
-		ratios = append(ratios, time/stat.Mean(with.measured("99"), nil))
+	for _, time := range relayed.measured("99") {
+		ratios = append(ratios, time/stat.Mean(withSerf.measured("99"), nil))
 	}
 	return paper.Claim{
-		Text:   fmt.Sprintf("time for an event to reach 99 %% without serf, relative to serf: %d members", without.members),
+		Text:   fmt.Sprintf("time for an event to reach 99 %% without serf, relative to serf: %d members", relayed.members),
 		Source: "larger pools run memberlist without serf", Published: "1", Kind: paper.Prediction,
 		Values: ratios, Low: .85, High: 1.15, Tolerance: "both forward events through the same queue",
 	}
@@ -253,7 +254,7 @@ func curveFigure(all []comparison) paper.Figure {
 	}
 	members := 0
 	for _, c := range all {
-		if c.loss == .25 && !c.probeless {
+		if c.loss == .25 && !c.noProbes {
 			members = max(members, c.members)
 		}
 	}
@@ -266,7 +267,7 @@ func curveFigure(all []comparison) paper.Figure {
 		loss := fmt.Sprintf("%.0f %% loss", c.loss*100)
 		l := band(c.results, c.name(), "time", "curve")
 		l.Name, l.Colour = "measured, "+loss, colour
-		if c.probeless { // the models are plotted only once, with the case that has probes
+		if c.noProbes { // the models are plotted only once, with the case that has probes
 			l.Name += ", no probes"
 			f.Lines = append(f.Lines, l)
 			colour++
@@ -290,23 +291,23 @@ func sizeFigure(all []comparison) paper.Figure {
 		Caption: "Without loss. Bands are 95 % confidence intervals. The time grows with the logarithm of the pool's size.",
 	}
 	for i, name := range []string{"50", "99", "99.99"} {
-		found := paper.Line{Name: "measured, " + name + " %", Colour: i, Points: true}
+		measured := paper.Line{Name: "measured, " + name + " %", Colour: i, Points: true}
 		model := paper.Line{Name: "exact model, " + name + " %", Colour: i, Model: true}
 		for _, c := range all {
 			if c.loss > 0 || c.failed > 0 || c.hasSerfCounterpart() {
 				continue
 			}
 			low, high := paper.Interval(c.measured(name))
-			found.Add(float64(c.members), stat.Mean(c.measured(name), nil), low, high)
+			measured.Add(float64(c.members), stat.Mean(c.measured(name), nil), low, high)
 			model.X = append(model.X, float64(c.members))
 			model.Y = append(model.Y, stat.Mean(c.model[name], nil))
 		}
-		f.Lines = append(f.Lines, found, model)
+		f.Lines = append(f.Lines, measured, model)
 	}
 	return f
 }
 
-// epidemicClaims compare the abstract models of package epidemic with their published analyses.
+// epidemicClaims compares the abstract models of package epidemic with their published analyses.
 func epidemicClaims() (claims []paper.Claim) {
 	const n, runs = 1000, 100
 	for _, c := range []struct {
@@ -368,10 +369,10 @@ func epidemicFigure() paper.Figure {
 	}
 	for i, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
 		l := paper.Line{Name: d.String(), Colour: i, Points: true}
-		for round, known := range epidemic.Spread(rand.New(rand.NewPCG(n, 1)), n, 1, d, 0) {
-			if known < n {
+		for round, informed := range epidemic.Spread(rand.New(rand.NewPCG(n, 1)), n, 1, d, 0) {
+			if informed < n {
 				l.X = append(l.X, float64(round))
-				l.Y = append(l.Y, 1-float64(known)/n)
+				l.Y = append(l.Y, 1-float64(informed)/n)
 			}
 		}
 		f.Lines = append(f.Lines, l)

@@ -53,9 +53,9 @@ func (nopFSM) Apply(*raft.Log) any                 { return nil }
 func (nopFSM) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("there is no state") }
 func (nopFSM) Restore(io.ReadCloser) error         { return nil }
 
-// start starts a server with an empty log. The first start bootstraps the group, and a restarted server gets the
+// start starts a server with an empty log. Without bootstrap, as after a restart, the server gets the
 // configuration from the leader.
-func (g *group) start(i int, first bool) {
+func (g *group) start(i int, bootstrap bool) {
 	n := g.servers[i]
 	address := netip.AddrPortFrom(serverAddress(i), raftPort).String()
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
@@ -71,14 +71,14 @@ func (g *group) start(i int, first bool) {
 		c.LocalID = raft.ServerID(n.Name())
 		c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = g.timeout, g.timeout, g.timeout/2
 		c.Logger = logger
-		leading := make(chan bool, 16)
-		c.NotifyCh = leading
+		leaderCh := make(chan bool, 16)
+		c.NotifyCh = leaderCh
 		store := raft.NewInmemStore()
 		r, err := raft.NewRaft(c, nopFSM{}, store, store, raft.NewDiscardSnapshotStore(), transport)
 		if err != nil {
 			return err
 		}
-		if first {
+		if bootstrap {
 			var all raft.Configuration
 			for k, s := range g.servers {
 				all.Servers = append(all.Servers, raft.Server{
@@ -91,7 +91,7 @@ func (g *group) start(i int, first bool) {
 		}
 		for {
 			select {
-			case won := <-leading:
+			case won := <-leaderCh:
 				if won {
 					g.elected <- n.Name()
 				}
@@ -121,10 +121,10 @@ func elections(w *sim.World, servers, count int) (Series, error) {
 		for len(g.elected) > 0 {
 			leader = <-g.elected
 		}
-		killed := w.Now()
+		killedAt := w.Now()
 		w.Node(leader).Kill()
 		next := <-g.elected
-		s["times"] = append(s["times"], (w.Now()-killed).Seconds()/g.timeout.Seconds())
+		s["times"] = append(s["times"], (w.Now()-killedAt).Seconds()/g.timeout.Seconds())
 		for i, n := range g.servers {
 			if n.Name() == leader {
 				g.start(i, false)

@@ -16,8 +16,8 @@ func electionStudy() Study {
 	return Study{Name: "election", Title: "Elections", Cases: electionCases, Report: reportElections}
 }
 
-// model returns a sorted sample of the time without a leader, from the model of hashicorp/raft's timers.
-func model(servers int) []float64 {
+// modelSample returns a sorted sample of the time without a leader, from the model of hashicorp/raft's timers.
+func modelSample(servers int) []float64 {
 	r := rand.New(rand.NewPCG(uint64(servers), 1))
 	times := make([]float64, 20_000)
 	for i := range times {
@@ -51,37 +51,37 @@ func reportElections(r *Results) paper.Section {
 	f := paper.Figure{
 		Name: "election-distribution", Title: "Time without a leader", X: "time since the leader's death (T)",
 		Y:       "share of elections completed",
-		Caption: "Measured (solid) and drawn from the model of hashicorp/raft (dashed).",
+		Caption: "Measured (solid) and sampled from the model of hashicorp/raft (dashed).",
 	}
 	for i, servers := range []int{3, 5} {
-		name, want := fmt.Sprintf("%d servers", servers), model(servers)
+		name, want := fmt.Sprintf("%d servers", servers), modelSample(servers)
 		got := slices.Sorted(slices.Values(r.Pooled(name, "times")))
-		each := func(s Series) float64 { return stat.Mean(s["times"], nil) }
+		meanTime := func(s Series) float64 { return stat.Mean(s["times"], nil) }
 		expected := stat.Mean(want, nil)
 		ongaro := 1 + 1/float64(servers)
-		slack := max(.15, 3*stat.StdErr(stat.StdDev(want, nil), float64(len(got)))) // wider for a small sample
+		margin := max(.15, 3*stat.StdErr(stat.StdDev(want, nil), float64(len(got)))) // wider for a small sample
 		s.Claims = append(s.Claims, paper.Claim{
 			Text: "mean time without a leader as implemented", Of: name, Source: "model of hashicorp/raft's timers",
 			Published: fmt.Sprintf("%.2f T", expected), Kind: paper.Prediction,
-			Values: r.Each(name, each), Format: "%.2f T", Low: expected - slack, High: expected + slack,
+			Values: r.Each(name, meanTime), Format: "%.2f T", Low: expected - margin, High: expected + margin,
 			Tolerance: "three standard errors, but at least 0.15 T",
 		}, paper.Claim{
 			Text:      "mean time without a leader by the Raft paper's timers",
 			Of:        name,
 			Source:    "D. Ongaro's dissertation, chapter 9: 1 + 1/(s+1)",
-			Published: fmt.Sprintf("%.2f T", ongaro), Values: r.Each(name, each), Format: "%.2f T", Low: ongaro - slack,
-			High:      ongaro + slack,
+			Published: fmt.Sprintf("%.2f T", ongaro), Values: r.Each(name, meanTime), Format: "%.2f T", Low: ongaro - margin,
+			High:      ongaro + margin,
 			Tolerance: "three standard errors, but at least 0.15 T",
 			Explanation: "hashicorp/raft's timers are not restarted by heartbeats, and a majority must have timed " +
 				"out; the model with both agrees with the measurement",
-			Shown: math.Abs(stat.Mean(got, nil)-expected) <= slack,
+			Shown: math.Abs(stat.Mean(got, nil)-expected) <= margin,
 		})
 		row := []string{name, fmt.Sprintf("%.2f (%.2f)", stat.Mean(got, nil), expected)}
 		for _, p := range []float64{.5, .9, .99} {
 			row = append(row, fmt.Sprintf("%.2f (%.2f)", quantile(p, got), quantile(p, want)))
 		}
-		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.3f", distance(got, want))))
-		f.Lines = append(f.Lines, cumulative("measured, "+name, i, got, false), cumulative("model, "+name, i, want, true))
+		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.3f", ksDistance(got, want))))
+		f.Lines = append(f.Lines, cdfLine("measured, "+name, i, got, false), cdfLine("model, "+name, i, want, true))
 	}
 	// AvailSim's network: messages take 30 to 40 ms, timeouts 300 to 600 ms.
 	const timeout, latency = 300.0, 35.0
@@ -96,11 +96,11 @@ func reportElections(r *Results) paper.Section {
 	return s
 }
 
-// distance returns the largest difference of two sorted samples' distributions (Kolmogorov-Smirnov).
-func distance(a, b []float64) float64 { return stat.KolmogorovSmirnov(a, nil, b, nil) }
+// ksDistance returns the Kolmogorov-Smirnov distance between two sorted samples.
+func ksDistance(a, b []float64) float64 { return stat.KolmogorovSmirnov(a, nil, b, nil) }
 
-// cumulative returns the distribution of a sorted sample.
-func cumulative(name string, colour int, sorted []float64, model bool) paper.Line {
+// cdfLine returns the empirical distribution function of a sorted sample, from 0.8 T to 3.2 T.
+func cdfLine(name string, colour int, sorted []float64, model bool) paper.Line {
 	l := paper.Line{Name: name, Colour: colour, Model: model}
 	for i := range 101 {
 		x := .8 + float64(i)*.024

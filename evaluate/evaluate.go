@@ -6,10 +6,11 @@
 // the real libraries. The same seeds give the same numbers.
 //
 //   - evaluate.go: studies and their results; run.go: running them in child processes;
-//     queue.go: several at a time, and the remaining time; journal.go: continuing an interrupted evaluation.
+//     queue.go: parallel execution and the estimate of the remaining time; journal.go: resuming an evaluation.
 //   - paper: the report, a package of its own.
 //   - member.go, filter.go, introduce.go, relay.go: gossip members in a world.
-//   - coordinates.go, live.go, dissemination.go, detection.go, loss.go, elections.go, wan.go: the studies.
+//   - coordinates.go, live.go, dissemination.go, detection.go, loss.go, elections.go, wan.go: the studies;
+//     *_report.go: their sections of the report.
 package evaluate
 
 import (
@@ -29,7 +30,7 @@ import (
 type Study struct {
 	Name  string // on the command line and in file names
 	Title string
-	// Cases lists the runs. A quick study has fewer or smaller ones.
+	// Cases returns the study's cases. A quick study has fewer or smaller ones.
 	Cases func(quick bool) []Case
 	// Report turns the results of all cases into a section. Run gives the section the study's name and title.
 	Report func(r *Results) paper.Section
@@ -42,9 +43,9 @@ type Case struct {
 	Model netmodel.Model // the network model; nil: netmodel.LAN
 	Run   func(w *sim.World) (Series, error)
 	// Usual is the expected processor time of a run; 0 means a second. The remaining time is estimated from
-	// it, and long runs begin first.
+	// it, and long runs start first.
 	Usual time.Duration
-	// Memory is the limit in bytes for a run that needs more than the usual 3 GiB. Such runs are executed one
+	// Memory is the limit in bytes for a run that needs more than the default 3 GiB. Such runs are executed one
 	// at a time.
 	Memory uint64
 }

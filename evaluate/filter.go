@@ -34,130 +34,130 @@ type faultyTransport struct {
 	keep    func(message []byte) bool // selects the messages to send; nil: all
 	noBuddy bool                      // a probe of a suspect does not carry the suspicion
 	blocked chan struct{}             // closed when the member is unblocked; nil: it is not blocked
-	cut     bool                      // packets are lost while it is blocked; otherwise they wait
+	drop    bool                      // packets are dropped while it is blocked; otherwise they are delayed
 	sent    int                       // number of packets sent
 	bytes   int                       // their size, including any CRC that filter removed
 }
 
-func newFaultyTransport(t memberlist.NodeAwareTransport) *faultyTransport {
-	w := &faultyTransport{NodeAwareTransport: t, packets: make(chan *memberlist.Packet), done: make(chan struct{})}
-	go w.receive()
-	return w
+func newFaultyTransport(inner memberlist.NodeAwareTransport) *faultyTransport {
+	t := &faultyTransport{NodeAwareTransport: inner, packets: make(chan *memberlist.Packet), done: make(chan struct{})}
+	go t.receive()
+	return t
 }
 
-func (w *faultyTransport) receive() {
+func (t *faultyTransport) receive() {
 	for {
 		select {
-		case p := <-w.NodeAwareTransport.PacketCh():
-			if w.wait() {
+		case p := <-t.NodeAwareTransport.PacketCh():
+			if t.wait() {
 				continue
 			}
 			select {
-			case w.packets <- p:
-			case <-w.done:
+			case t.packets <- p:
+			case <-t.done:
 				return
 			}
-		case <-w.done:
+		case <-t.done:
 			return
 		}
 	}
 }
 
 // block delays the member's packets in both directions, and its outgoing connections, until the returned function is
-// called. With cut, packets are dropped and outgoing connections time out instead.
-func (w *faultyTransport) block(cut bool) (release func()) {
+// called. With drop, packets are dropped and outgoing connections time out instead.
+func (t *faultyTransport) block(drop bool) (release func()) {
 	c := make(chan struct{})
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.blocked, w.cut = c, cut
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.blocked, t.drop = c, drop
 	return func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.blocked = nil
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.blocked = nil
 		close(c)
 	}
 }
 
-// wait blocks until the member is unblocked. If the member is cut off instead, wait returns true at once, and the
-// caller drops the packet.
-func (w *faultyTransport) wait() (lost bool) {
-	w.mu.Lock()
-	blocked, cut := w.blocked, w.cut
-	w.mu.Unlock()
-	if blocked == nil || cut {
+// wait blocks until the member is unblocked. If its packets are being dropped instead, wait returns true at once.
+func (t *faultyTransport) wait() (lost bool) {
+	t.mu.Lock()
+	blocked, drop := t.blocked, t.drop
+	t.mu.Unlock()
+	if blocked == nil || drop {
 		return blocked != nil
 	}
 	select {
 	case <-blocked:
-	case <-w.done:
+	case <-t.done:
 	}
 	return false
 }
 
 // PacketCh implements memberlist.Transport.
-func (w *faultyTransport) PacketCh() <-chan *memberlist.Packet { return w.packets }
+func (t *faultyTransport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 
 // WriteToAddress implements memberlist.NodeAwareTransport.
-func (w *faultyTransport) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
-	if w.wait() {
+func (t *faultyTransport) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
+	if t.wait() {
 		return time.Now(), nil
 	}
-	w.mu.Lock()
+	t.mu.Lock()
 	hadCRC := b[0] == hasCRCMsg
-	b = w.filter(b)
+	b = t.filter(b)
 	if len(b) > 0 {
-		w.sent++
-		w.bytes += len(b)
-		if hadCRC && b[0] != hasCRCMsg { // or members that filter would seem to send less than others
-			w.bytes += crcHeader
+		t.sent++
+		t.bytes += len(b)
+		if hadCRC && b[0] != hasCRCMsg { // otherwise members that filter would seem to send less
+			t.bytes += crcHeader
 		}
 	}
-	w.mu.Unlock()
+	t.mu.Unlock()
 	if len(b) == 0 {
 		return time.Now(), nil
 	}
-	return w.NodeAwareTransport.WriteToAddress(b, to)
+	return t.NodeAwareTransport.WriteToAddress(b, to)
 }
 
 // DialAddressTimeout implements memberlist.NodeAwareTransport.
-func (w *faultyTransport) DialAddressTimeout(to memberlist.Address, timeout time.Duration) (net.Conn, error) {
-	if w.wait() {
+func (t *faultyTransport) DialAddressTimeout(to memberlist.Address, timeout time.Duration) (net.Conn, error) {
+	if t.wait() {
 		time.Sleep(timeout)
 		return nil, os.ErrDeadlineExceeded
 	}
-	return w.NodeAwareTransport.DialAddressTimeout(to, timeout)
+	return t.NodeAwareTransport.DialAddressTimeout(to, timeout)
 }
 
 // Shutdown implements memberlist.Transport.
-func (w *faultyTransport) Shutdown() error {
-	w.once.Do(func() { close(w.done) })
-	return w.NodeAwareTransport.Shutdown()
+func (t *faultyTransport) Shutdown() error {
+	t.once.Do(func() { close(t.done) })
+	return t.NodeAwareTransport.Shutdown()
 }
 
 // filter removes messages from a packet, and with keep or noBuddy also its CRC; the result may be empty.
-func (w *faultyTransport) filter(b []byte) []byte {
-	if w.keep == nil && !w.noBuddy {
+func (t *faultyTransport) filter(b []byte) []byte {
+	if t.keep == nil && !t.noBuddy {
 		return b
 	}
 	if b[0] == hasCRCMsg {
 		b = b[crcHeader:]
 	}
 	if b[0] != compoundMsg {
-		if w.keep != nil && !w.keep(b) {
+		if t.keep != nil && !t.keep(b) {
 			return nil
 		}
 		return b
 	}
-	all := split(b)
-	if w.noBuddy && len(all) == 2 && all[0][0] == pingMsg && all[1][0] == suspectMsg && subject(all[0]) == subject(all[1]) {
-		return all[0]
+	msgs := split(b)
+	if t.noBuddy && len(msgs) == 2 && msgs[0][0] == pingMsg && msgs[1][0] == suspectMsg &&
+		subject(msgs[0]) == subject(msgs[1]) {
+		return msgs[0]
 	}
-	if w.keep == nil {
+	if t.keep == nil {
 		return b
 	}
 	var kept [][]byte
-	for _, m := range all {
-		if w.keep(m) {
+	for _, m := range msgs {
+		if t.keep(m) {
 			kept = append(kept, m)
 		}
 	}
@@ -165,30 +165,31 @@ func (w *faultyTransport) filter(b []byte) []byte {
 }
 
 // split decodes a compound packet: its type, the number of messages, their lengths in
-// two bytes each, the messages.
-func split(b []byte) (all [][]byte) {
+// two bytes each, and the messages.
+func split(b []byte) (msgs [][]byte) {
 	count := int(b[1])
 	lengths, rest := b[2:2+2*count], b[2+2*count:]
 	for i := range count {
 		n := int(binary.BigEndian.Uint16(lengths[2*i:]))
-		all = append(all, rest[:n])
+		msgs = append(msgs, rest[:n])
 		rest = rest[n:]
 	}
-	return all
+	return msgs
 }
 
-func join(all [][]byte) []byte {
-	switch len(all) {
+// join is the inverse of split, except that it returns a single message as it is, and nil for none.
+func join(msgs [][]byte) []byte {
+	switch len(msgs) {
 	case 0:
 		return nil
 	case 1:
-		return all[0]
+		return msgs[0]
 	}
-	b := []byte{compoundMsg, byte(len(all))}
-	for _, m := range all {
+	b := []byte{compoundMsg, byte(len(msgs))}
+	for _, m := range msgs {
 		b = binary.BigEndian.AppendUint16(b, uint16(len(m)))
 	}
-	for _, m := range all {
+	for _, m := range msgs {
 		b = append(b, m...)
 	}
 	return b

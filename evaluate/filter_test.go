@@ -31,10 +31,10 @@ func TestSplitUndoesJoin(t *testing.T) {
 	})
 }
 
-func TestProbesWithoutSuspicion(t *testing.T) {
+func TestFilterRemovesSuspicions(t *testing.T) {
 	ping, same, other := message(pingMsg, "a"), message(suspectMsg, "a"), message(suspectMsg, "b")
 	withCRC := append([]byte{hasCRCMsg, 1, 2, 3, 4}, join([][]byte{ping, same})...)
-	w := &faultyTransport{noBuddy: true}
+	transport := &faultyTransport{noBuddy: true}
 	for _, c := range []struct {
 		name         string
 		packet, want []byte
@@ -45,12 +45,12 @@ func TestProbesWithoutSuspicion(t *testing.T) {
 		{"a probe", ping, ping},
 		{"a suspicion", same, same},
 	} {
-		if got := w.filter(c.packet); !bytes.Equal(got, c.want) {
+		if got := transport.filter(c.packet); !bytes.Equal(got, c.want) {
 			t.Errorf("%s: filter() = %x, want %x", c.name, got, c.want)
 		}
 	}
-	w = &faultyTransport{keep: func(m []byte) bool { return m[0] != suspectMsg }}
-	if got := w.filter(same); len(got) != 0 {
+	transport = &faultyTransport{keep: func(m []byte) bool { return m[0] != suspectMsg }}
+	if got := transport.filter(same); len(got) != 0 {
 		t.Errorf("filter(rejected message) = %x, want an empty packet", got)
 	}
 }
@@ -66,10 +66,10 @@ func TestFilterDoesNotChangeByteCount(t *testing.T) {
 	ping := message(pingMsg, "a")
 	for _, packet := range [][]byte{ping, append([]byte{hasCRCMsg, 1, 2, 3, 4}, ping...)} {
 		for _, noBuddy := range []bool{false, true} {
-			w := &faultyTransport{NodeAwareTransport: discardTransport{}, noBuddy: noBuddy}
-			if _, err := w.WriteToAddress(packet, memberlist.Address{}); err != nil || w.bytes != len(packet) {
+			transport := &faultyTransport{NodeAwareTransport: discardTransport{}, noBuddy: noBuddy}
+			if _, err := transport.WriteToAddress(packet, memberlist.Address{}); err != nil || transport.bytes != len(packet) {
 				t.Errorf("WriteToAddress(%x) with noBuddy %t: counted %d bytes, error %v; want %d bytes",
-					packet, noBuddy, w.bytes, err, len(packet))
+					packet, noBuddy, transport.bytes, err, len(packet))
 			}
 		}
 	}

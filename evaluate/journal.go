@@ -13,12 +13,12 @@ import (
 	"tribune/sim/launch"
 )
 
-// Journal keeps the measurements of finished runs in a file, so that an interrupted evaluation can be continued and a
-// report written again. The first line of the file is a journalHeader, and each other line an entry.
+// Journal keeps the measurements of finished runs in a file, so that an interrupted evaluation can be resumed and a
+// report regenerated. The first line of the file is a journalHeader, and each other line an entry.
 type Journal struct {
 	file       *os.File
-	otherBuild string // the build that made the runs, if it is not this one
-	found      map[runRequest]Series
+	otherBuild string // the build that recorded the runs, if it is not this one
+	finished   map[runRequest]Series
 
 	mu sync.Mutex // serializes writes
 }
@@ -38,11 +38,11 @@ type entry struct {
 }
 
 const (
-	journalName = "runs.jsonl"
-	oldName     = "runs.old.jsonl"
+	journalName    = "runs.jsonl"
+	oldJournalName = "runs.old.jsonl"
 )
 
-// OpenJournal opens the journal in a folder of a report. With resume it loads the runs that were finished earlier.
+// OpenJournal opens the journal in a report's directory. With resume it loads the runs that were finished earlier.
 // Without it, a new journal begins, and an earlier one is renamed to runs.old.jsonl.
 func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 	build, err := launch.Identity("")
@@ -55,7 +55,7 @@ func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 	name := filepath.Join(dir, journalName)
 	header := journalHeader{build, quick}
 	if !resume {
-		if err := os.Rename(name, filepath.Join(dir, oldName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := os.Rename(name, filepath.Join(dir, oldJournalName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
@@ -64,7 +64,7 @@ func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 		return nil, err
 	}
 	text = text[:bytes.LastIndexByte(text, '\n')+1] // an interrupted write leaves a partial line
-	j := &Journal{found: map[runRequest]Series{}}
+	j := &Journal{finished: map[runRequest]Series{}}
 	if len(text) > 0 {
 		if err := j.read(text, header); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
@@ -91,22 +91,22 @@ func (j *Journal) read(text []byte, want journalHeader) error {
 	var header journalHeader
 	for i, line := range bytes.Split(bytes.TrimSuffix(text, []byte("\n")), []byte("\n")) {
 		var e entry
-		var to any = &e
+		var dst any = &e
 		if i == 0 {
-			to = &header
+			dst = &header
 		}
-		if err := json.Unmarshal(line, to); err != nil {
+		if err := json.Unmarshal(line, dst); err != nil {
 			return fmt.Errorf("line %d: %w; measure again without -continue", i+1, err)
 		}
 		if i > 0 {
-			j.found[runRequest{e.Study, e.Case, header.Quick, e.Seed}] = e.Found
+			j.finished[runRequest{e.Study, e.Case, header.Quick, e.Seed}] = e.Found
 		}
 	}
 	switch {
 	case header.Quick && !want.Quick:
-		return errors.New("these runs were made with -quick; add -quick, or choose another folder")
+		return errors.New("these runs were recorded with -quick; add -quick, or choose another folder")
 	case want.Quick && !header.Quick:
-		return errors.New("these runs were made without -quick; leave it out, or choose another folder")
+		return errors.New("these runs were recorded without -quick; leave it out, or choose another folder")
 	case header.Build != want.Build:
 		j.otherBuild = header.Build
 	}
@@ -114,7 +114,7 @@ func (j *Journal) read(text []byte, want journalHeader) error {
 }
 
 // Len returns the number of finished runs that the journal had when it was opened.
-func (j *Journal) Len() int { return len(j.found) }
+func (j *Journal) Len() int { return len(j.finished) }
 
 // add appends a finished run.
 func (j *Journal) add(e entry) error {

@@ -11,16 +11,17 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// TestContinue interrupts an evaluation in the middle of a line and continues it.
-func TestContinue(t *testing.T) {
+// TestResumeFromJournal resumes from a truncated journal and from that of another build. It also checks that a corrupt
+// journal or one with another -quick setting is rejected, and that a new journal renames the old one.
+func TestResumeFromJournal(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "runs.jsonl")
 	study := evaluate.Studies()[0]
 	cases := study.Cases
 	study.Cases = func(quick bool) []evaluate.Case { return cases(quick)[len(cases(quick))-2:] }
-	var found evaluate.Results
+	var got evaluate.Results
 	study.Report = func(r *evaluate.Results) paper.Section {
-		found = *r
+		got = *r
 		return paper.Section{}
 	}
 	measure := func(resume bool, seeds ...uint64) (finished int, err error) {
@@ -37,13 +38,13 @@ func TestContinue(t *testing.T) {
 	if n, err := measure(false, 1, 2); n != 0 || err != nil {
 		t.Fatalf("Run() in an empty folder: Journal.Len() = %d, error %v; want 0 and no error", n, err)
 	}
-	want, all := found, linesOf(t, file)
+	want, all := got, linesOf(t, file)
 	if len(all) != 1+4+1 {
 		t.Fatalf("lines of the journal = %q, want a header, four runs and an empty line", all)
 	}
 	replaceLines(t, file, append(all[:3:3], all[3][:20]))
-	if n, err := measure(true, 1, 2); n != 2 || err != nil || !reflect.DeepEqual(found, want) {
-		t.Errorf("Run() after resuming: Journal.Len() = %d, error %v, results %v; want 2, nil and %v", n, err, found, want)
+	if n, err := measure(true, 1, 2); n != 2 || err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("Run() after resuming: Journal.Len() = %d, error %v, results %v; want 2, nil and %v", n, err, got, want)
 	}
 	if n, err := measure(true, 1, 2, 3); n != 4 || err != nil || len(linesOf(t, file)) != 1+6+1 {
 		t.Errorf("Run() with one more seed: Journal.Len() = %d, error %v, journal %q; want 4, nil and 6 runs",
@@ -53,8 +54,8 @@ func TestContinue(t *testing.T) {
 	changed := linesOf(t, file)
 	changed[0] = `{"build":"earlier","quick":true}` + "\n"
 	replaceLines(t, file, changed)
-	if _, err := measure(true, 1, 2); err != nil || !reflect.DeepEqual(found, want) {
-		t.Errorf("Run() with another build's runs: error %v, results %v; want %v", err, found, want)
+	if _, err := measure(true, 1, 2); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("Run() with another build's runs: error %v, results %v; want %v", err, got, want)
 	}
 	if _, err := measure(true, 1, 4); err == nil || !strings.Contains(err.Error(), "another build") ||
 		!strings.Contains(err.Error(), "2 are missing") {

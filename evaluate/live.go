@@ -16,9 +16,8 @@ import (
 	"tribune/sim"
 )
 
-// live runs the agents' own gossip pools on a measured network, one member per host, and measures the error
-// of their coordinates. It adds the parts that the studies without a network leave out: the probes of
-// memberlist and the wire format.
+// live returns a case that runs the agent's gossip package on a measured network, one member per host, and measures
+// the error of the coordinates. It covers what a trial leaves out: memberlist's probes and the wire format.
 func live(network string, duration time.Duration) Case {
 	truth, err := netmodel.Measured(network)
 	if err != nil {

@@ -24,20 +24,20 @@ func (l lossy) name() string {
 	return fmt.Sprintf("%d members, %.0f %% loss, suspicion mult %d", l.members, l.loss*100, l.alpha)
 }
 
-// run counts the live members that are declared dead.
+// run measures how often live members are declared dead, in incidents per member per hour.
 func (l lossy) run(w *sim.World) (Series, error) {
 	const duration = 3 * time.Minute
-	p, found, err := lifeguard(l.alpha).pool(w, l.members)
+	p, reports, err := lifeguard(l.alpha).pool(w, l.members)
 	if err != nil {
 		return nil, err
 	}
 	addLoss(w, l.loss)
 	time.Sleep(duration)
-	found.mu.Lock()
-	defer found.mu.Unlock()
+	reports.mu.Lock()
+	defer reports.mu.Unlock()
 	// Every member reports each false death, so count a victim at most once per minute.
 	incidents := map[string]bool{}
-	for _, f := range found.all {
+	for _, f := range reports.all {
 		incidents[fmt.Sprint(f.failed, f.at/time.Minute)] = true
 	}
 	return Series{"incidents": {float64(len(incidents)) / float64(len(p)) / duration.Hours()}}, nil
@@ -76,10 +76,10 @@ func lossFigure(r *Results) paper.Figure {
 	for i, kind := range []lossy{{members: 32, alpha: defaultAlpha}, {members: 100, alpha: defaultAlpha},
 		{members: 32, alpha: 2 * defaultAlpha}} {
 		l := paper.Line{Name: fmt.Sprintf("%d members, suspicion mult %d", kind.members, kind.alpha), Colour: i, Points: true}
-		for _, at := range losses(r.Quick) {
-			if at.members == kind.members && at.alpha == kind.alpha {
-				l.X = append(l.X, at.loss*100)
-				l.Y = append(l.Y, stat.Mean(r.Each(at.name(), last("incidents")), nil))
+		for _, c := range losses(r.Quick) {
+			if c.members == kind.members && c.alpha == kind.alpha {
+				l.X = append(l.X, c.loss*100)
+				l.Y = append(l.Y, stat.Mean(r.Each(c.name(), last("incidents")), nil))
 			}
 		}
 		if len(l.X) > 0 {

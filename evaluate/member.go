@@ -17,8 +17,7 @@ import (
 	"tribune/sim"
 )
 
-// member is a member of a gossip pool: a process of a node that runs serf, or memberlist
-// alone.
+// member is a member of a gossip pool: a node whose process runs serf, or only memberlist.
 type member struct {
 	node      *sim.Node
 	addr      netip.AddrPort
@@ -30,7 +29,7 @@ type member struct {
 
 const gossipPort = 7946
 
-// startupPeriod is the time over which the members of a pool start.
+// startupPeriod is the mean time over which the members of a pool start.
 const startupPeriod = 2 * time.Second
 
 // pool is a group of members that know each other.
@@ -89,7 +88,7 @@ func (m *member) listen(ctx context.Context, n host.Network) error {
 	return err
 }
 
-// settle waits until the messages about new members have ended.
+// settle sleeps long enough for the broadcasts about new members to end.
 func (p pool) settle() { time.Sleep(10*time.Second + time.Duration(len(p))*20*time.Millisecond) }
 
 // introduceAll introduces all members to each other. Gossip is filtered out meanwhile, since otherwise each of the
@@ -108,21 +107,21 @@ func (p pool) introduceAll(w *sim.World) error {
 	}
 	// The world schedules garbage collections by its event count, which misses the memory that joins allocate. So count
 	// the member records transferred since the last collection, and collect explicitly.
-	notified := 0
+	records := 0
 	for range 2 { // in the first round a member discovers only earlier members
 		for _, m := range p[1:] {
 			if err := m.join(p[0]); err != nil {
 				return err
 			}
-			if notified += len(p); notified > 20_000 {
+			if records += len(p); records > 20_000 {
 				w.Live()
-				notified = 0
+				records = 0
 			}
 		}
 	}
 	p.settle()
 	for _, m := range p {
-		if n := m.members().NumMembers(); n != len(p) {
+		if n := m.view().NumMembers(); n != len(p) {
 			return fmt.Errorf("%s knows %d of %d members", m.node.Name(), n, len(p))
 		}
 		m.transport.mu.Lock()
@@ -132,8 +131,8 @@ func (p pool) introduceAll(w *sim.World) error {
 	return nil
 }
 
-// members returns the member's view of the pool, from serf or from memberlist.
-func (m *member) members() interface{ NumMembers() int } {
+// view returns the member's view of the pool, from serf or from memberlist.
+func (m *member) view() interface{ NumMembers() int } {
 	if m.serf != nil {
 		return serfMembers{m.serf}
 	}
@@ -169,8 +168,8 @@ func (m *member) fire(event string) error {
 	return m.serf.UserEvent(event, make([]byte, 64), false)
 }
 
-// settings returns memberlist's LAN configuration with the member's transport.
-func (m *member) settings(name string) *memberlist.Config {
+// lanConfig returns memberlist's LAN configuration with the member's transport.
+func (m *member) lanConfig(name string) *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = name
 	c.Transport = m.transport

@@ -10,19 +10,19 @@ import (
 
 // Progress is the state of an evaluation.
 type Progress struct {
-	Done, All int
-	Left      time.Duration // an estimate; 0: not known yet
+	Done, All int           // finished and total runs, without those found in the journal
+	Left      time.Duration // estimated remaining time; 0: not known yet
 }
 
 // job is a pending run, and where to store its measurements.
 type job struct {
 	runRequest
-	large    bool          // it needs much memory
+	large    bool          // Case.Memory is set
 	expected time.Duration // see Case.Usual
 	result   *Series
 
-	started time.Time     // zero: not yet
-	took    time.Duration // 0: it has not ended
+	started time.Time     // zero: not started
+	took    time.Duration // 0: not finished
 }
 
 // queue executes runs in parallel, the longest first.
@@ -36,12 +36,12 @@ type queue struct {
 	firstErr error
 }
 
-// run executes all runs and shows the progress every second. It cancels all runs at the first error, and returns that
-// error.
-func (q *queue) run(ctx context.Context, show func(Progress)) error {
+// run executes all runs and calls report, unless it is nil, every second. It cancels all runs at the first error, and
+// returns that error.
+func (q *queue) run(ctx context.Context, report func(Progress)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if show != nil {
+	if report != nil {
 		var reporter sync.WaitGroup
 		defer reporter.Wait()
 		done := make(chan struct{})
@@ -52,7 +52,7 @@ func (q *queue) run(ctx context.Context, show func(Progress)) error {
 			for {
 				select {
 				case <-tick.C:
-					show(q.progress(time.Now()))
+					report(q.progress(time.Now()))
 				case <-done:
 					return
 				}
@@ -95,10 +95,10 @@ func (q *queue) do(ctx context.Context, cancel func(), j *job) {
 	q.mu.Lock()
 	j.started = time.Now()
 	q.mu.Unlock()
-	found, err := q.execute(ctx, j.runRequest)
+	out, err := q.execute(ctx, j.runRequest)
 	took := time.Since(j.started)
 	if err == nil && q.journal != nil {
-		err = q.journal.add(entry{j.Study, j.Case, j.Seed, found})
+		err = q.journal.add(entry{j.Study, j.Case, j.Seed, out})
 	}
 	if err != nil {
 		if ctx.Err() != nil { // canceled by an interrupt or another run's failure
@@ -108,7 +108,7 @@ func (q *queue) do(ctx context.Context, cancel func(), j *job) {
 		cancel()
 		return
 	}
-	*j.result = found.Found
+	*j.result = out.Found
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	j.took = took
@@ -143,12 +143,12 @@ func (q *queue) progress(now time.Time) Progress {
 		if j.took > 0 {
 			continue
 		}
-		left := time.Duration(factor * float64(j.expected))
+		remaining := time.Duration(factor * float64(j.expected))
 		if !j.started.IsZero() {
-			left = max(left-now.Sub(j.started), 0)
+			remaining = max(remaining-now.Sub(j.started), 0)
 		}
-		sum += left
-		longest = max(longest, left)
+		sum += remaining
+		longest = max(longest, remaining)
 	}
 	p.Left = max(sum/time.Duration(q.parallel), longest)
 	return p

@@ -13,12 +13,12 @@ import (
 
 func TestFailedRunCancelsOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		broken := errors.New("no member responds")
+		errRun := errors.New("no member responds")
 		var canceled atomic.Int32
-		q := &queue{parallel: 3, execute: func(ctx context.Context, o runRequest) (outcome, error) {
-			if o.Seed == 2 {
+		q := &queue{parallel: 3, execute: func(ctx context.Context, req runRequest) (outcome, error) {
+			if req.Seed == 2 {
 				time.Sleep(time.Minute)
-				return outcome{}, broken
+				return outcome{}, errRun
 			}
 			<-ctx.Done()
 			canceled.Add(1)
@@ -27,8 +27,8 @@ func TestFailedRunCancelsOthers(t *testing.T) {
 		for seed := range uint64(9) {
 			q.jobs = append(q.jobs, &job{runRequest: runRequest{Seed: seed + 1}, large: seed == 0, result: new(Series)})
 		}
-		if err := q.run(t.Context(), nil); !errors.Is(err, broken) || errors.Is(err, context.Canceled) {
-			t.Errorf("run() = %v, want %v", err, broken)
+		if err := q.run(t.Context(), nil); !errors.Is(err, errRun) || errors.Is(err, context.Canceled) {
+			t.Errorf("run() = %v, want %v", err, errRun)
 		}
 		if n := canceled.Load(); n != 2 {
 			t.Errorf("run() canceled %d other runs, want 2", n)
@@ -39,7 +39,7 @@ func TestFailedRunCancelsOthers(t *testing.T) {
 func TestInterruptCancelsRuns(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	interrupted := errors.New("interrupted")
-	q := &queue{parallel: 2, execute: func(ctx context.Context, o runRequest) (outcome, error) {
+	q := &queue{parallel: 2, execute: func(ctx context.Context, req runRequest) (outcome, error) {
 		cancel(interrupted)
 		<-ctx.Done()
 		return outcome{}, errors.New("run evaluate: signal: killed")
@@ -60,23 +60,23 @@ func TestLargeRunsAreSerialized(t *testing.T) {
 		var mu sync.Mutex // guards started
 		var started []time.Duration
 		q := &queue{parallel: 2}
-		q.execute = func(_ context.Context, o runRequest) (outcome, error) {
-			if o.Case == "large" {
+		q.execute = func(_ context.Context, req runRequest) (outcome, error) {
+			if req.Case == "large" {
 				if large.Add(1) > 1 {
 					t.Error("run() executed two large runs concurrently, want one at a time")
 				}
 				defer large.Add(-1)
 			}
 			mu.Lock()
-			started = append(started, time.Duration(o.Seed)*time.Second)
+			started = append(started, time.Duration(req.Seed)*time.Second)
 			mu.Unlock()
-			time.Sleep(2 * time.Duration(o.Seed) * time.Second) // each run takes twice its expected time
-			return outcome{Found: Series{"seed": {float64(o.Seed)}}}, nil
+			time.Sleep(2 * time.Duration(req.Seed) * time.Second) // each run takes twice its expected time
+			return outcome{Found: Series{"seed": {float64(req.Seed)}}}, nil
 		}
-		found := make([]Series, 6)
+		results := make([]Series, 6)
 		for i, seconds := range []uint64{5, 10, 20, 30, 30, 45} {
 			j := &job{runRequest: runRequest{Case: "small", Seed: seconds},
-				expected: time.Duration(seconds) * time.Second, result: &found[i]}
+				expected: time.Duration(seconds) * time.Second, result: &results[i]}
 			if i == 3 || i == 4 {
 				j.large, j.Case = true, "large"
 			}
@@ -100,9 +100,9 @@ func TestLargeRunsAreSerialized(t *testing.T) {
 				t.Errorf("estimated total time = %v, want within 20 %% of %v", e, total)
 			}
 		}
-		if len(estimates) == 0 || found[2]["seed"][0] != 20 {
+		if len(estimates) == 0 || results[2]["seed"][0] != 20 {
 			t.Errorf("got %d estimates and the results %v, want some estimates and seed 20 as the third result",
-				len(estimates), found)
+				len(estimates), results)
 		}
 	})
 }

@@ -26,9 +26,9 @@ var _ memberlist.Delegate = (*relay)(nil)
 // eventSize is the size of an event's message in bytes. The event's name is at its start.
 const eventSize = 80
 
-func newRelay(pool int, c *memberlist.Config, onEvent func(event string)) *relay {
+func newRelay(members int, c *memberlist.Config, onEvent func(event string)) *relay {
 	r := &relay{seen: map[string]bool{}, onEvent: onEvent}
-	r.queue.NumNodes = func() int { return pool }
+	r.queue.NumNodes = func() int { return members }
 	r.queue.RetransmitMult = c.RetransmitMult
 	return r
 }
@@ -82,8 +82,8 @@ func (b broadcast) Finished() {}
 // relayPool starts members without serf.
 func (d dissemination) relayPool(w *sim.World, received *arrivals) (pool, error) {
 	p, err := startPool(w, d.members, func(m *member, name string) (err error) {
-		c := m.settings(name)
-		if d.probeless {
+		c := m.lanConfig(name)
+		if d.noProbes {
 			c.ProbeInterval = time.Hour
 		}
 		m.relay = newRelay(d.members, c, func(event string) { received.add(event, name, w.Now()) })

@@ -6,24 +6,24 @@ import (
 	"tribune/evaluate/paper"
 )
 
-func TestSettles(t *testing.T) {
+func TestSettlingTime(t *testing.T) {
 	for want, errs := range map[string][]float64{
 		"at most 10":   {1, 1, 1},
 		"10 to 25":     {3, 1, 1},
 		"25 to 50":     {1, 3, 1},
 		"more than 50": {1, 1, 3},
 	} {
-		if got := settles(paper.Line{X: []float64{10, 25, 50}, Y: errs}, 2); got != want {
-			t.Errorf("settles(%v) = %q, want %q", errs, got, want)
+		if got := settlingTime(paper.Line{X: []float64{10, 25, 50}, Y: errs}, 2); got != want {
+			t.Errorf("settlingTime(%v) = %q, want %q", errs, got, want)
 		}
 	}
 }
 
-// TestLimitExplainsOnlyMissedMembers checks that the retransmit limit can explain members that an event misses, but
-// never slow events, which all cases here have.
+// TestLimitExplainsOnlyMissedMembers checks that the retransmit limit can explain why an event misses members, but
+// never why it is slow. Events are too slow in all test cases.
 func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
-	pool := dissemination{members: 30, failed: .25}
-	control := dissemination{members: 30, failed: .25, doubled: true}
+	experiment := dissemination{members: 30, failed: .25}
+	control := dissemination{members: 30, failed: .25, doubleMult: true}
 	model := Series{"reached": {.998}, "99": {.5}}
 	for _, c := range []struct {
 		name             string
@@ -36,10 +36,10 @@ func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
 		{"fewer members than in the model", .996, 1, paper.Differs},
 	} {
 		results := &Results{cases: map[string][]Series{
-			pool.name():    {{"reached": {c.reached}, "99": {5}}},
-			control.name(): {{"reached": {c.control}}},
+			experiment.name(): {{"reached": {c.reached}, "99": {5}}},
+			control.name():    {{"reached": {c.control}}},
 		}}
-		claims := comparison{pool, results, model}.claims()
+		claims := comparison{experiment, results, model}.claims()
 		if time, share := claims[0].Verdict(), claims[1].Verdict(); time != paper.Differs || share != c.want {
 			t.Errorf("%s: claims() has the verdicts %v for the time and %v for the share, want %v and %v",
 				c.name, time, share, paper.Differs, c.want)

@@ -25,7 +25,7 @@ import (
 type Options struct {
 	Quick    bool
 	Seeds    []uint64 // empty: the case's own number of seeds, from 1
-	Parallel int      // processes at a time; 0: one
+	Parallel int      // concurrent processes; 0: one
 	// Journal, if set, receives the measurements of each finished run. Runs that it already contains are not repeated.
 	Journal *Journal
 	// Progress, if set, is called every second.
@@ -41,7 +41,7 @@ type runRequest struct {
 
 // outcome is the result of a run.
 type outcome struct {
-	Found   Series  `json:"found"`
+	Found   Series  `json:"found"`   // the measurements
 	Seconds float64 `json:"seconds"` // processor time
 	Memory  int64   `json:"memory"`  // peak, in MiB
 }
@@ -60,11 +60,11 @@ func Children() map[string]launch.Main {
 
 // child executes one run, in a process of its own.
 func child(in []byte, out io.Writer) error {
-	var o runRequest
-	if err := json.Unmarshal(in, &o); err != nil {
+	var req runRequest
+	if err := json.Unmarshal(in, &req); err != nil {
 		return err
 	}
-	c, err := find(o)
+	c, err := findCase(req)
 	if err != nil {
 		return err
 	}
@@ -76,46 +76,46 @@ func child(in []byte, out io.Writer) error {
 			return err
 		}
 	}
-	var found Series
+	var series Series
 	var runErr error
-	options := sim.Options{Seed: o.Seed, Model: c.Model, LogLevel: slog.LevelError + 1}
-	if err := sim.Run(options, func(w *sim.World) { found, runErr = c.Run(w) }); err != nil {
+	options := sim.Options{Seed: req.Seed, Model: c.Model, LogLevel: slog.LevelError + 1}
+	if err := sim.Run(options, func(w *sim.World) { series, runErr = c.Run(w) }); err != nil {
 		return err
 	}
 	if runErr != nil {
 		return runErr
 	}
-	var used unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &used); err != nil {
+	var usage unix.Rusage
+	if err := unix.Getrusage(unix.RUSAGE_SELF, &usage); err != nil {
 		return err
 	}
 	return json.NewEncoder(out).Encode(outcome{
-		Found: found, Memory: used.Maxrss >> 10,
-		Seconds: time.Duration(used.Utime.Nano() + used.Stime.Nano()).Seconds(),
+		Found: series, Memory: usage.Maxrss >> 10,
+		Seconds: time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds(),
 	})
 }
 
-func find(o runRequest) (Case, error) {
+func findCase(req runRequest) (Case, error) {
 	for _, s := range Studies() {
-		if s.Name != o.Study {
+		if s.Name != req.Study {
 			continue
 		}
-		for _, c := range s.Cases(o.Quick) {
-			if c.Name == o.Case {
+		for _, c := range s.Cases(req.Quick) {
+			if c.Name == req.Case {
 				return c, nil
 			}
 		}
 	}
-	return Case{}, fmt.Errorf("no case %q of study %q", o.Case, o.Study)
+	return Case{}, fmt.Errorf("no case %q of study %q", req.Case, req.Study)
 }
 
 // watchdogTimeout is the longest real time for which virtual time may stand still. On a busy machine, collecting
-// the garbage of a large pool takes more than the usual minute.
+// the garbage of a large pool takes more than the default of a minute.
 const watchdogTimeout = 10 * time.Minute
 
 // spawn executes one run in a child process.
-func spawn(ctx context.Context, o runRequest) (found outcome, err error) {
-	in, err := json.Marshal(o)
+func spawn(ctx context.Context, req runRequest) (result outcome, err error) {
+	in, err := json.Marshal(req)
 	if err != nil {
 		return outcome{}, err
 	}
@@ -123,19 +123,20 @@ func spawn(ctx context.Context, o runRequest) (found outcome, err error) {
 	out, err := launch.Output(ctx, launch.Spec{Main: childName, Input: in, Stderr: &stderr, Watch: watchdogTimeout})
 	if err != nil {
 		text := strings.TrimSpace(stderr.String())
-		return outcome{}, fmt.Errorf("%s, %s, seed %d: %w\n%s", o.Study, o.Case, o.Seed, err, text[:min(len(text), 4000)])
+		return outcome{}, fmt.Errorf("%s, %s, seed %d: %w\n%s", req.Study, req.Case, req.Seed, err,
+			text[:min(len(text), 4000)])
 	}
-	return found, json.Unmarshal(out, &found)
+	return result, json.Unmarshal(out, &result)
 }
 
 // checkMemory returns an error if the machine has too little memory for a case.
 func checkMemory(s Study, c Case) error {
-	var machine unix.Sysinfo_t
-	if err := unix.Sysinfo(&machine); err != nil {
+	var info unix.Sysinfo_t
+	if err := unix.Sysinfo(&info); err != nil {
 		return fmt.Errorf("evaluate: reading the machine's memory: %w", err)
 	}
-	if total := machine.Totalram * uint64(machine.Unit); total < c.Memory {
-		return fmt.Errorf("study %s, %s: needs %d GB of memory, and this machine has %d; choose -quick or other studies",
+	if total := info.Totalram * uint64(info.Unit); total < c.Memory {
+		return fmt.Errorf("study %s, %s: needs %d GiB of memory, and this machine has %d; choose -quick or other studies",
 			s.Name, c.Name, c.Memory>>30, total>>30)
 	}
 	return nil
@@ -161,8 +162,8 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 		}
 	}
 	if missing := len(q.jobs); missing > 0 && o.Journal != nil && o.Journal.otherBuild != "" {
-		return nil, fmt.Errorf("%s: another build of this program made these runs, and %d are missing: continue with that "+
-			"build, or measure again without -continue", o.Journal.file.Name(), missing)
+		return nil, fmt.Errorf("%s: another build of this program recorded these runs, and %d are missing: continue with "+
+			"that build, or measure again without -continue", o.Journal.file.Name(), missing)
 	}
 	if err := q.run(ctx, o.Progress); err != nil {
 		return nil, err
@@ -187,8 +188,8 @@ func plan(s Study, c Case, o Options) (all []Series, jobs []*job) {
 	all = make([]Series, len(seeds))
 	for k, seed := range seeds {
 		run := runRequest{s.Name, c.Name, o.Quick, seed}
-		if o.Journal != nil && o.Journal.found[run] != nil {
-			all[k] = o.Journal.found[run]
+		if o.Journal != nil && o.Journal.finished[run] != nil {
+			all[k] = o.Journal.finished[run]
 			continue
 		}
 		jobs = append(jobs, &job{runRequest: run, large: c.Memory > 0, expected: cmp.Or(c.Usual, time.Second), result: &all[k]})
@@ -196,7 +197,7 @@ func plan(s Study, c Case, o Options) (all []Series, jobs []*job) {
 	return all, jobs
 }
 
-// Named returns the studies of these names, in any letter case; "all", or no name, selects all.
+// Named returns the studies with the given names, in any letter case; "all", or no name, selects all.
 func Named(names []string) ([]Study, error) {
 	wanted := map[string]bool{}
 	for _, name := range names {

@@ -26,10 +26,10 @@ import (
 const (
 	datacenters          = 6
 	serversPerDatacenter = 3
-	wanProbe             = 5 * time.Second // memberlist's probe interval in a WAN pool
+	wanProbeInterval     = 5 * time.Second // memberlist's probe interval in a WAN pool
 )
 
-// wanMinutes returns the times at which the nearest datacenter is chosen by coordinates.
+// wanMinutes returns the times in minutes at which the nearest datacenter is chosen by coordinates.
 func wanMinutes() []float64 { return []float64{1, 2, 5, 10, 15, 30, 60} }
 
 // placement puts datacenters into random regions of a cloud. Server i is in datacenter i/serversPerDatacenter.
@@ -38,13 +38,13 @@ type placement struct {
 	regions []int       // the region of each datacenter
 }
 
-func place(w *sim.World, rtt [][]float64) placement {
+func randomPlacement(w *sim.World, rtt [][]float64) placement {
 	return placement{rtt, w.Stream("regions").Perm(len(rtt))[:datacenters]}
 }
 
-func (p placement) between(a, b int) float64 { return p.rtt[p.regions[a]][p.regions[b]] }
+func (p placement) roundTrip(a, b int) float64 { return p.rtt[p.regions[a]][p.regions[b]] }
 
-// nearest returns the datacenter, other than home, with the least distance.
+// nearest returns the datacenter, other than home, with the smallest distance.
 func nearest(home int, distance func(dc int) float64) int {
 	best := (home + 1) % datacenters
 	for dc := range datacenters {
@@ -60,7 +60,7 @@ func (p placement) score(pick func(server int) int) float64 {
 	correct := 0.0
 	for i := range datacenters * serversPerDatacenter {
 		home := i / serversPerDatacenter
-		if pick(i) == nearest(home, func(dc int) float64 { return p.between(home, dc) }) {
+		if pick(i) == nearest(home, func(dc int) float64 { return p.roundTrip(home, dc) }) {
 			correct++
 		}
 	}
@@ -70,18 +70,18 @@ func (p placement) score(pick func(server int) int) float64 {
 // pickByCoordinates feeds both estimators the same probes, and scores their picks over time. As in
 // Consul, the distance of a datacenter is the median over its servers.
 func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
-	p := place(w, measured(cloud))
+	p := randomPlacement(w, measuredRTTs(cloud))
 	t := trial{malicious: noMembers, jitter: clusterJitter}
 	var serfs, tribune []estimator
 	for i := range datacenters * serversPerDatacenter {
 		row := make([]float64, datacenters*serversPerDatacenter)
 		for j := range row {
-			row[j] = p.between(i/serversPerDatacenter, j/serversPerDatacenter)
+			row[j] = p.roundTrip(i/serversPerDatacenter, j/serversPerDatacenter)
 		}
 		t.truth = append(t.truth, row)
 		a, errSerf := coordinate.NewClient(coordinate.DefaultConfig())
-		b, errOurs := position.NewClient()
-		if err := errors.Join(errSerf, errOurs); err != nil {
+		b, errTribune := position.NewClient()
+		if err := errors.Join(errSerf, errTribune); err != nil {
 			return nil, err
 		}
 		serfs, tribune = append(serfs, serfEstimator{a}), append(tribune, b)
@@ -90,7 +90,7 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 	scores := func(all []estimator) (shares []float64) {
 		r, elapsed := sim.Stream(seed, "probes"), time.Duration(0)
 		for _, minute := range wanMinutes() {
-			for ; elapsed.Minutes() < minute; elapsed += wanProbe {
+			for ; elapsed.Minutes() < minute; elapsed += wanProbeInterval {
 				t.probe(r, all)
 			}
 			shares = append(shares, p.score(func(i int) int {
@@ -139,7 +139,7 @@ func (f *federation) start(i, region int) error {
 	return <-ready
 }
 
-// await returns the seconds until each of the servers sees as many live members as there are servers.
+// await waits until each of the servers sees len(servers) live WAN members, and returns the seconds that this took.
 func (f *federation) await(servers []*server.Server) (float64, error) {
 	const limit = 10 * time.Minute
 	start := f.world.Now()
@@ -159,7 +159,7 @@ func (f *federation) await(servers []*server.Server) (float64, error) {
 // convergence joins datacenters, partitions one and heals the partition, and measures how long the WAN pool takes to
 // agree.
 func convergence(w *sim.World, rtt [][]float64) (Series, error) {
-	p, f := place(w, rtt), &federation{world: w}
+	p, f := randomPlacement(w, rtt), &federation{world: w}
 	for i := range datacenters * serversPerDatacenter {
 		if err := f.start(i, p.regions[i/serversPerDatacenter]); err != nil {
 			return nil, err
@@ -181,8 +181,8 @@ func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 	detected, errCut := f.await(f.servers[serversPerDatacenter:])
 	heal()
 	healed, errHeal := f.await(f.servers)
-	found := Series{"join": {joined}, "cut": {detected}, "heal": {healed}, "picked": {picked}}
-	return found, errors.Join(errCut, errHeal)
+	series := Series{"join": {joined}, "cut": {detected}, "heal": {healed}, "picked": {picked}}
+	return series, errors.Join(errCut, errHeal)
 }
 
 func wanCases(quick bool) (cases []Case) {
@@ -202,6 +202,6 @@ func wanCases(quick bool) (cases []Case) {
 	}
 	return append(cases, Case{
 		Name: "agents", Seeds: runs, Model: model, Usual: 3 * time.Second,
-		Run: func(w *sim.World) (Series, error) { return convergence(w, measured("aws")) },
+		Run: func(w *sim.World) (Series, error) { return convergence(w, measuredRTTs("aws")) },
 	})
 }

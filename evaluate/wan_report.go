@@ -56,7 +56,7 @@ func reportWAN(r *Results) paper.Section {
 		Method: []string{
 			fmt.Sprintf("Each seed places %d datacenters of %d servers in random regions. Every %v each server probes a "+
 				"random other one, and both estimators get the same probes. The distance of a datacenter is the median "+
-				"over its servers.", datacenters, serversPerDatacenter, wanProbe),
+				"over its servers.", datacenters, serversPerDatacenter, wanProbeInterval),
 			"The order by probes and the times come from complete agents with default settings, in regions of AWS.",
 		},
 		Claims: []paper.Claim{{

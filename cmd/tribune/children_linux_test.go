@@ -20,12 +20,12 @@ import (
 // output collects the output of a command and its child.
 type output struct{ lab.Output }
 
-// await waits until the output contains line.
-func (o *output) await(t *testing.T, line string) {
+// await waits until the output contains text.
+func (o *output) await(t *testing.T, text string) {
 	t.Helper()
-	eventually(t, line, func() error {
-		if got := o.String(); !strings.Contains(got, line) {
-			return fmt.Errorf("output = %q, want %q in it", got, line)
+	eventually(t, text, func() error {
+		if got := o.String(); !strings.Contains(got, text) {
+			return fmt.Errorf("output = %q, want %q in it", got, text)
 		}
 		return nil
 	})
@@ -114,11 +114,11 @@ func TestChildKeepsTerminal(t *testing.T) {
 	}
 	server := startServer(t)
 	for _, c := range []struct {
-		name       string
-		args       []string
-		typed      string
-		terminated bool // the tribune command gets a SIGTERM
-		want       string
+		name     string
+		args     []string
+		input    string
+		sendTerm bool // the tribune command gets a SIGTERM
+		want     string
 	}{
 		{"the child reads its standard input", []string{"lock", "-pass-stdin", "jobs",
 			`echo up; read x; echo "got $x"`}, "hello\n", false, "got hello"},
@@ -144,24 +144,24 @@ func TestChildKeepsTerminal(t *testing.T) {
 			}
 			_ = slave.Close()
 			var out output
-			read := make(chan struct{})
+			copyDone := make(chan struct{})
 			go func() {
-				defer close(read)
-				_, _ = io.Copy(&out, master) // returns an error once no process has the terminal
+				defer close(copyDone)
+				_, _ = io.Copy(&out, master) // returns an error once no process has the terminal open
 			}()
-			stuck := time.AfterFunc(hangTimeout, func() { _ = cmd.Process.Kill() })
-			defer stuck.Stop()
+			killTimer := time.AfterFunc(hangTimeout, func() { _ = cmd.Process.Kill() })
+			defer killTimer.Stop()
 			out.await(t, "up\r\n")
-			if _, err := io.WriteString(master, c.typed); err != nil {
+			if _, err := io.WriteString(master, c.input); err != nil {
 				t.Error(err)
 			}
-			if c.terminated {
+			if c.sendTerm {
 				if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 					t.Error(err)
 				}
 			}
 			err := cmd.Wait()
-			<-read
+			<-copyDone
 			_ = master.Close()
 			if got := strings.ReplaceAll(out.String(), "\r\n", "\n"); !strings.Contains(got, c.want) {
 				t.Errorf("tribune %q: output = %q, error = %v; want %q in the output", c.args, got, err, c.want)

@@ -104,7 +104,7 @@ func startCluster(t *testing.T) []*process {
 func eventually(t *testing.T, what string, try func() error) {
 	t.Helper()
 	var err error
-	for end := time.Now().Add(hangTimeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(hangTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		if err = try(); err == nil {
 			return
 		}
@@ -152,8 +152,8 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 		writers.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
 				key := fmt.Sprintf("k/%d/%d", i, n)
-				limited, cancel := context.WithTimeout(ctx, 2*time.Second)
-				_, err := client.KV().Put(&api.KVPair{Key: key, Value: []byte(key)}, (&api.WriteOptions{}).WithContext(limited))
+				putCtx, cancel := context.WithTimeout(ctx, 2*time.Second)
+				_, err := client.KV().Put(&api.KVPair{Key: key, Value: []byte(key)}, (&api.WriteOptions{}).WithContext(putCtx))
 				cancel()
 				if err == nil {
 					mu.Lock()
@@ -165,7 +165,7 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 			}
 		})
 	}
-	count := func(n int) func() error {
+	acked := func(n int) func() error {
 		return func() error {
 			mu.Lock()
 			defer mu.Unlock()
@@ -175,13 +175,13 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 			return nil
 		}
 	}
-	eventually(t, "writes before the leader is killed", count(200))
+	eventually(t, "writes before the leader is killed", acked(200))
 	killed := leader(t, all)
 	killed.kill()
 	mu.Lock()
 	before := len(acknowledged)
 	mu.Unlock()
-	eventually(t, "writes after the leader was killed", count(before+200))
+	eventually(t, "writes after the leader was killed", acked(before+200))
 	killed.start(t)
 	stop()
 	writers.Wait()
@@ -208,12 +208,12 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 func TestInvalidInputPrintsOneLineAndExitsWith1(t *testing.T) {
 	binary := build(t)
 	dir := t.TempDir()
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	occupied, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = taken.Close() }()
-	port := fmt.Sprint(taken.Addr().(*net.TCPAddr).Port)
+	defer func() { _ = occupied.Close() }()
+	port := fmt.Sprint(occupied.Addr().(*net.TCPAddr).Port)
 	file := filepath.Join(dir, "file")
 	bad := filepath.Join(dir, "bad.json")
 	corrupt := filepath.Join(dir, "corrupt")
@@ -227,7 +227,7 @@ func TestInvalidInputPrintsOneLineAndExitsWith1(t *testing.T) {
 		}
 	}
 	ports := freePorts(t, 3)
-	good := []string{"-server", "-bind", "127.0.0.1", "-bootstrap-expect", "1",
+	valid := []string{"-server", "-bind", "127.0.0.1", "-bootstrap-expect", "1",
 		"-http-port", fmt.Sprint(ports[0]), "-server-port", fmt.Sprint(ports[1]), "-serf-lan-port",
 		fmt.Sprint(ports[2]), "-dns-port=-1"}
 	for _, c := range []struct {
@@ -238,11 +238,11 @@ func TestInvalidInputPrintsOneLineAndExitsWith1(t *testing.T) {
 		{"an unknown flag", []string{"-servr"}, "-servr"},
 		{"a bad value", []string{"-server", "-data-dir", dir, "-bootstrap-expect", "three"}, `"three" is not a whole number`},
 		{"no data directory", []string{"-server"}, "data_dir cannot be empty"},
-		{"a data directory that is a file", append(good, "-data-dir", file), "data_dir"},
+		{"a data directory that is a file", append(valid, "-data-dir", file), "data_dir"},
 		{"an unknown key in a file", []string{"-data-dir", filepath.Join(dir, "unused"), "-config-file", bad},
 			`unknown key "serverr"`},
-		{"a port in use", append(good, "-data-dir", filepath.Join(dir, "d"), "-http-port", port), "address already in use"},
-		{"a corrupt log", append(good, "-data-dir", corrupt), "meta.json is corrupt: checksum mismatch"},
+		{"a port in use", append(valid, "-data-dir", filepath.Join(dir, "d"), "-http-port", port), "address already in use"},
+		{"a corrupt log", append(valid, "-data-dir", corrupt), "meta.json is corrupt: checksum mismatch"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)

@@ -71,7 +71,7 @@ func TestCommandsBehaveLikeConsul(t *testing.T) {
 	for _, c := range []struct {
 		line, stdin string
 		status      int
-		want        string // expected in the output; a leading "=" requires the whole output
+		want        string // expected in the output; after a leading "=", the whole output
 	}{
 		{"kv put app/name web", "", 0, "=Success! Data written to: app/name"},
 		{"kv get app/name", "", 0, "=web"},
@@ -111,7 +111,7 @@ func TestCommandsBehaveLikeConsul(t *testing.T) {
 		out, status := server.run(c.stdin, strings.Fields(c.line)...)
 		exact, isExact := strings.CutPrefix(c.want, "=")
 		if status != c.status || isExact && out != exact || !isExact && !strings.Contains(out, c.want) {
-			t.Errorf("tribune %s: status %d\n%s\nwant status %d and %s", c.line, status, out, c.status, c.want)
+			t.Errorf("tribune %s: status %d, output\n%s\nwant status %d and %q", c.line, status, out, c.status, c.want)
 		}
 	}
 }

@@ -48,8 +48,8 @@ func signals(parent context.Context) (context.Context, func() cli.Signal) {
 
 // stops returns two contexts: one is canceled by the first termination signal and the other by the
 // second. SIGHUP and SIGINT stay ignored if they were when the process started (nohup).
-func stops(parent context.Context) (stopped, forceCtx context.Context, release func()) {
-	stopped, stop := context.WithCancel(parent)
+func stops(parent context.Context) (stopCtx, forceCtx context.Context, release func()) {
+	stopCtx, stop := context.WithCancel(parent)
 	forceCtx, force := context.WithCancel(parent)
 	caught := make(chan os.Signal, 2)
 	stopSignals := []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT}
@@ -60,7 +60,7 @@ func stops(parent context.Context) (stopped, forceCtx context.Context, release f
 		<-caught
 		force()
 	}()
-	return stopped, forceCtx, func() { signal.Stop(caught) }
+	return stopCtx, forceCtx, func() { signal.Stop(caught) }
 }
 
 // hangups returns a channel that receives at each SIGHUP.

@@ -14,7 +14,7 @@ import (
 	"tribune/harness/lab"
 )
 
-// hangTimeout bounds each wait for a real process. Only a test that fails waits this long.
+// hangTimeout is how long a test waits for a real process before it fails.
 const hangTimeout = 2 * time.Minute
 
 // binDir is the temporary directory of the program, once a test has built it.

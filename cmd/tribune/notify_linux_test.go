@@ -66,7 +66,7 @@ func TestSystemdNotificationsAndExitStatus(t *testing.T) {
 			t.Error(err)
 		}
 		if got := nextMessage(t, systemd); !regexp.MustCompile(`^RELOADING=1\nMONOTONIC_USEC=[1-9]\d+$`).MatchString(got) {
-			t.Errorf("message at a reload = %q, want RELOADING=1 and MONOTONIC_USEC", got)
+			t.Errorf("message after SIGHUP = %q, want RELOADING=1 and MONOTONIC_USEC", got)
 		}
 		if got := nextMessage(t, systemd); got != "READY=1" {
 			t.Errorf("message after the reload = %q, want READY=1", got)

@@ -11,17 +11,17 @@ import (
 type request int
 
 const (
-	requestNothing request = iota
+	requestNone request = iota
 	requestStop
 	requestReload
 )
 
 // serve runs a command line as a service, and returns the exit status: 0 after a request to stop.
-// The manager's requests come from a channel and are converted by translate. serve calls stopping at
+// The manager's requests come from a channel and are converted by translate. serve calls onStop at
 // the first request to stop. A stop makes the agent leave its cluster if SIGINT would
 // (skip_leave_on_interrupt), as in Consul.
 func serve[R any](env cli.Env, args []string, requests <-chan R, translate func(R) request,
-	stopping func()) int {
+	onStop func()) int {
 	stopped, stop := context.WithCancel(context.Background())
 	defer stop()
 	reloads := make(chan struct{}, 1)
@@ -37,11 +37,11 @@ func serve[R any](env cli.Env, args []string, requests <-chan R, translate func(
 	env.Stops = func(ctx context.Context) (context.Context, context.Context, func()) {
 		return stopped, ctx, func() {} // the manager sends no second request to stop
 	}
-	ended := make(chan int, 1)
-	go func() { ended <- cli.Run(env, args) }()
+	done := make(chan int, 1)
+	go func() { done <- cli.Run(env, args) }()
 	for {
 		select {
-		case status := <-ended:
+		case status := <-done:
 			if stopped.Err() != nil {
 				return 0
 			}
@@ -50,7 +50,7 @@ func serve[R any](env cli.Env, args []string, requests <-chan R, translate func(
 			switch translate(r) {
 			case requestStop:
 				if stopped.Err() == nil {
-					stopping()
+					onStop()
 					stop()
 				}
 			case requestReload:

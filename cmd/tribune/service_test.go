@@ -18,7 +18,7 @@ func TestServiceStopsReloadsAndLeavesOnRequest(t *testing.T) {
 		want     []string // expected output, in this order
 		unwanted string
 	}{
-		{"a server stays a member", "-server -bootstrap -data-dir /data", []request{requestNothing, requestStop}, 0,
+		{"a server stays a member", "-server -bootstrap -data-dir /data", []request{requestNone, requestStop}, 0,
 			[]string{"Consul agent running!", "stopping", "==> Stopped."}, "==> Gracefully leaving"},
 		{"a server configured to leave", "-server -bootstrap -data-dir /data -hcl skip_leave_on_interrupt=false",
 			[]request{requestStop}, 0,

@@ -39,7 +39,7 @@ type service struct {
 // Execute implements svc.Handler. It need not handle pause requests: the service manager sends only
 // the kinds listed in Accepts.
 func (s service) Execute(_ []string, requests <-chan svc.ChangeRequest,
-	changes chan<- svc.Status) (specific bool, status uint32) {
+	changes chan<- svc.Status) (serviceSpecific bool, status uint32) {
 	changes <- svc.Status{State: svc.Running, Accepts: svc.AcceptStop | svc.AcceptShutdown | svc.AcceptParamChange}
 	code := serve(s.env, s.args, requests, func(r svc.ChangeRequest) request {
 		switch r.Cmd {
@@ -50,7 +50,7 @@ func (s service) Execute(_ []string, requests <-chan svc.ChangeRequest,
 		case svc.ParamChange:
 			return requestReload
 		}
-		return requestNothing
+		return requestNone
 	}, func() { changes <- svc.Status{State: svc.StopPending, WaitHint: stopHint} })
 	return code != 0, uint32(code)
 }

@@ -21,7 +21,7 @@ func TestAgentSurvivesClosedStdout(t *testing.T) {
 	}
 	dir := t.TempDir()
 	ports := freePorts(t, 3)
-	read, write, err := os.Pipe()
+	pr, pw, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,14 +30,14 @@ func TestAgentSurvivesClosedStdout(t *testing.T) {
 		"-http-port", fmt.Sprint(ports[0]), "-server-port", fmt.Sprint(ports[1]), "-serf-lan-port",
 		fmt.Sprint(ports[2]), "-dns-port=-1",
 		"-log-file", filepath.Join(dir, "agent.log"))
-	agent.Stdout, agent.Stderr = write, write
+	agent.Stdout, agent.Stderr = pw, pw
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}
-	_ = write.Close()
-	for lines := bufio.NewScanner(read); lines.Scan() && !strings.Contains(lines.Text(), "Log data"); {
+	_ = pw.Close()
+	for lines := bufio.NewScanner(pr); lines.Scan() && !strings.Contains(lines.Text(), "Log data"); {
 	}
-	_ = read.Close()
+	_ = pr.Close()
 	c := api.DefaultNonPooledConfig()
 	c.Address = fmt.Sprintf("127.0.0.1:%d", ports[0])
 	client, err := api.NewClient(c)
@@ -69,16 +69,16 @@ func TestAgentSurvivesClosedStdout(t *testing.T) {
 }
 
 func TestOtherCommandsExitOnSIGPIPE(t *testing.T) {
-	read, write, err := os.Pipe()
+	pr, pw, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = read.Close()
+	_ = pr.Close()
 	version := exec.Command(build(t), "version")
-	version.Stdout = write
+	version.Stdout = pw
 	err = version.Run()
 	if status, _ := version.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGPIPE {
 		t.Errorf("tribune version ended with %v, want SIGPIPE", err)
 	}
-	_ = write.Close()
+	_ = pw.Close()
 }

@@ -10,7 +10,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// drawPlot draws a plot with the Y axis' label beside the middle of the axis. gonum/plot reserves room above a
+// drawPlot draws a plot with the Y axis' label beside the middle of the axis. gonum/plot reserves space above a
 // logarithmic axis for the label, since it confuses the middle of the value range with the middle of the axis.
 func drawPlot(p *plot.Plot, c draw.Canvas) {
 	style, label := p.Y.Label.TextStyle, p.Y.Label.Text
@@ -23,7 +23,7 @@ func drawPlot(p *plot.Plot, c draw.Canvas) {
 	c.FillText(style, vg.Point{X: c.Min.X + height - style.FontExtents().Descent, Y: data.Center().Y}, label)
 }
 
-// steps returns the multiples of a power of ten at which ticks may be placed.
+// steps returns the factors of a power of ten that give round values for ticks.
 func steps() []float64 { return []float64{1, 2, 5, 10} }
 
 // maxIntervals is the largest number of intervals between the ticks of a linear axis.
@@ -36,8 +36,8 @@ func roundAxis(a *plot.Axis) {
 	}
 	power := math.Pow(10, math.Floor(math.Log10((a.Max-a.Min)/maxIntervals)))
 	step := power * steps()[slices.IndexFunc(steps(), func(s float64) bool { return (a.Max-a.Min)/(s*power) <= maxIntervals })]
-	const slack = 1e-6 // fraction of a step that is tolerated as rounding error
-	first, last := math.Floor(a.Min/step+slack), math.Ceil(a.Max/step-slack)
+	const epsilon = 1e-6 // fraction of a step that is tolerated as rounding error
+	first, last := math.Floor(a.Min/step+epsilon), math.Ceil(a.Max/step-epsilon)
 	a.Min, a.Max = first*step, last*step
 	digits := decimals(step)
 	var ticks plot.ConstantTicks
@@ -57,18 +57,18 @@ const labelledDecades = 2.5
 // roundLogAxis is like roundAxis for a logarithmic axis: ticks are at 1, 2 and 5 times the powers of ten.
 func roundLogAxis(a *plot.Axis) {
 	a.Scale = plot.LogScale{}
-	const slack = 1e-6
+	const epsilon = 1e-6
 	var ticks plot.ConstantTicks
-	for power := math.Pow(10, math.Floor(math.Log10(a.Min)+slack)); ; power *= 10 {
+	for power := math.Pow(10, math.Floor(math.Log10(a.Min)+epsilon)); ; power *= 10 {
 		for i, s := range steps()[:3] {
 			tick := plot.Tick{Value: s * power}
 			if i == 0 || math.Log10(a.Max/a.Min) < labelledDecades {
 				tick.Label = strconv.FormatFloat(tick.Value, 'f', decimals(tick.Value), 64)
 			}
-			if tick.Value <= a.Min*(1+slack) {
+			if tick.Value <= a.Min*(1+epsilon) {
 				ticks = ticks[:0] // start the axis at the last tick that is not above the minimum
 			}
-			if ticks = append(ticks, tick); tick.Value >= a.Max*(1-slack) && len(ticks) > 1 {
+			if ticks = append(ticks, tick); tick.Value >= a.Max*(1-epsilon) && len(ticks) > 1 {
 				a.Min, a.Max = ticks[0].Value, tick.Value
 				a.Tick.Marker = ticks
 				return

@@ -81,7 +81,8 @@ func (c Claim) Verdict() Verdict {
 // Deprecated: Use [Claim.Measured].
 func (c Claim) Here() string { return c.Measured() }
 
-// Measured formats the measured value: the mean and its confidence interval.
+// Measured formats the measured value: the mean and, for two or more values, its confidence interval. It returns
+// "never" if there are no values.
 func (c Claim) Measured() string {
 	if len(c.Values) == 0 {
 		return "never"

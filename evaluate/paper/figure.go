@@ -67,13 +67,13 @@ func (f Figure) SVG() ([]byte, error) {
 	grid := plotter.NewGrid()
 	grid.Vertical.Color, grid.Horizontal.Color = color.Gray{225}, color.Gray{225}
 	p.Add(grid)
-	names := newLegend(p.Legend)
+	leg := newLegend(p.Legend)
 	for _, l := range f.Lines {
 		add := addLine
 		if len(f.Rows) > 0 && !l.Model {
 			add = addPoints
 		}
-		if err := add(p, names, l); err != nil {
+		if err := add(p, leg, l); err != nil {
 			return nil, err
 		}
 	}
@@ -93,10 +93,10 @@ func (f Figure) SVG() ([]byte, error) {
 		height = vg.Length(len(f.Rows)+2) * rowHeight
 	}
 	const width, margin = 17 * vg.Centimeter, 5 * vg.Millimeter
-	canvas := vgsvg.New(width, height+names.height())
-	all := draw.Crop(draw.New(canvas), 0, -margin, 0, -margin/2)
-	drawPlot(p, draw.Crop(all, 0, 0, names.height(), 0))
-	names.draw(draw.Crop(all, 2*margin, 0, 0, -height))
+	canvas := vgsvg.New(width, height+leg.height())
+	area := draw.Crop(draw.New(canvas), 0, -margin, 0, -margin/2)
+	drawPlot(p, draw.Crop(area, 0, 0, leg.height(), 0))
+	leg.draw(draw.Crop(area, 2*margin, 0, 0, -height))
 	var b bytes.Buffer
 	if _, err := canvas.WriteTo(&b); err != nil {
 		return nil, err
@@ -107,17 +107,17 @@ func (f Figure) SVG() ([]byte, error) {
 }
 
 // addLine adds a line to a plot and to its legend.
-func addLine(p *plot.Plot, names *legend, l Line) error {
+func addLine(p *plot.Plot, leg *legend, l Line) error {
 	colour := palette(l.Colour)
 	if len(l.Low) > 0 {
-		var edge plotter.XYs
+		var outline plotter.XYs
 		for i, x := range l.X {
-			edge = append(edge, plotter.XY{X: x, Y: l.Low[i]})
+			outline = append(outline, plotter.XY{X: x, Y: l.Low[i]})
 		}
 		for i := len(l.X) - 1; i >= 0; i-- {
-			edge = append(edge, plotter.XY{X: l.X[i], Y: l.High[i]})
+			outline = append(outline, plotter.XY{X: l.X[i], Y: l.High[i]})
 		}
-		band, err := plotter.NewPolygon(edge)
+		band, err := plotter.NewPolygon(outline)
 		if err != nil {
 			return err
 		}
@@ -139,7 +139,7 @@ func addLine(p *plot.Plot, names *legend, l Line) error {
 	}
 	p.Add(line)
 	if !l.Points {
-		names.add(l.Name, line)
+		leg.add(l.Name, line)
 		return nil
 	}
 	marks, err := plotter.NewScatter(points)
@@ -148,6 +148,6 @@ func addLine(p *plot.Plot, names *legend, l Line) error {
 	}
 	marks.GlyphStyle = draw.GlyphStyle{Color: colour, Radius: vg.Points(2.4), Shape: draw.CircleGlyph{}}
 	p.Add(marks)
-	names.add(l.Name, line, marks)
+	leg.add(l.Name, line, marks)
 	return nil
 }

@@ -1,5 +1,5 @@
 // Package paper writes measurements as a page that reads like the evaluation section of a paper:
-// figures, method, claims with verdicts, tables and limits. It is complete in one HTML file; each
+// figures, method, claims with verdicts, tables and limits. The page is one self-contained HTML file; each
 // figure is also an SVG file and each table a CSV file.
 //
 //   - paper.go, page.html: the page; figure.go, axes.go, legend.go, ratios.go: its plots.
@@ -54,7 +54,7 @@ type renderedSection struct {
 }
 
 // Write writes the report into a folder: index.html, an SVG file for each figure and a CSV file for
-// each table.
+// each table and for the claims of each section.
 func (r Report) Write(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -64,7 +64,7 @@ func (r Report) Write(dir string) error {
 	}
 	var sections []renderedSection
 	for _, s := range r.Sections {
-		d := renderedSection{Section: s, Sets: byKind(s.Claims)}
+		rendered := renderedSection{Section: s, Sets: byKind(s.Claims)}
 		for _, f := range s.Figures {
 			image, err := f.SVG()
 			if err != nil {
@@ -73,7 +73,7 @@ func (r Report) Write(dir string) error {
 			if err := save(f.Name+".svg", image); err != nil {
 				return err
 			}
-			d.Images = append(d.Images, inline(image))
+			rendered.Images = append(rendered.Images, inline(image))
 		}
 		tables := s.Tables
 		if len(s.Claims) > 0 {
@@ -88,7 +88,7 @@ func (r Report) Write(dir string) error {
 				return err
 			}
 		}
-		sections = append(sections, d)
+		sections = append(sections, rendered)
 	}
 	t, err := template.New("page").Parse(page)
 	if err != nil {

@@ -28,7 +28,7 @@ type intervals struct {
 }
 
 // addPoints adds a line of a figure with named rows: points with horizontal error bars.
-func addPoints(p *plot.Plot, names *legend, l Line) error {
+func addPoints(p *plot.Plot, leg *legend, l Line) error {
 	var points intervals
 	for i, x := range l.X {
 		points.XYs = append(points.XYs, plotter.XY{X: x, Y: l.Y[i]})
@@ -45,6 +45,6 @@ func addPoints(p *plot.Plot, names *legend, l Line) error {
 	}
 	marks.GlyphStyle = draw.GlyphStyle{Color: palette(l.Colour), Radius: vg.Points(3.2), Shape: draw.CircleGlyph{}}
 	p.Add(bars, marks)
-	names.add(l.Name, marks)
+	leg.add(l.Name, marks)
 	return nil
 }

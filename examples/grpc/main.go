@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-var behind = flag.String("behind", "", "address of the store; makes this service a proxy")
+var storeAddr = flag.String("behind", "", "address of the store; makes this service a proxy")
 
 // Text is a value.
 type Text = wrapperspb.StringValue
@@ -28,8 +28,8 @@ type Store interface {
 func main() {
 	flag.Parse()
 	var s Store = &memory{}
-	if *behind != "" {
-		conn, err := grpc.NewClient(*behind, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if *storeAddr != "" {
+		conn, err := grpc.NewClient(*storeAddr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {
 			log.Fatal(err)
 		}

@@ -58,4 +58,4 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	return err
 }
 
-func TestGRPC(t *testing.T) { client.Holds(t, systems(), "grpc", 10) }
+func TestStoreAndProxyAreLinearizable(t *testing.T) { client.Holds(t, systems(), "grpc", 10) }

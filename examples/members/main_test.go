@@ -28,11 +28,12 @@ func systems() harness.Systems {
 	return harness.Systems{"members": s}
 }
 
-// checkMembers finds nodes with an incomplete member list a minute after the end of all faults.
+// checkMembers reports the reads in the last two seconds of the history that returned an incomplete member list. By
+// then, the faults have been over for about a minute (Settle).
 func checkMembers(history []linearizability.Op) (anomalies []linearizability.Anomaly) {
-	last := history[len(history)-1].Call - 2*time.Second
+	cutoff := history[len(history)-1].Call - 2*time.Second
 	for i, o := range history {
-		if o.Call > last && o.Outcome == linearizability.OK && o.Seen != strings.Join(nodes, ",") {
+		if o.Call > cutoff && o.Outcome == linearizability.OK && o.Seen != strings.Join(nodes, ",") {
 			anomalies = append(anomalies, linearizability.Anomaly{Kind: "members are missing",
 				Text: fmt.Sprintf("%s sees %s", o.ServedBy, o.Seen), Ops: []int{i}})
 		}
@@ -40,4 +41,4 @@ func checkMembers(history []linearizability.Op) (anomalies []linearizability.Ano
 	return anomalies
 }
 
-func TestMembers(t *testing.T) { client.Holds(t, systems(), "members", 5) }
+func TestMemberListsConvergeAfterFaults(t *testing.T) { client.Holds(t, systems(), "members", 5) }

@@ -41,8 +41,8 @@ func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 
 // A rank orders the runs for a mutant. Earlier fields take precedence.
 type rank struct {
-	clockJump bool    // a clock mutant shows only if a wall clock jumps
-	otherKind bool    // storms alternate with other scenarios
+	clockJump bool    // the mutant is a clock mutant, and a wall clock jumps in the run, which can expose it
+	otherKind bool    // only one of this run and the last chosen one is a storm: the two kinds alternate
 	relevance float64 // grows with the rare code reached, and slowly with the number of differences
 	density   float64 // differences per simulated event
 }
@@ -63,13 +63,13 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// A rarity is the weight of the code of a mutant: zero if all runs reach it, and higher the fewer do.
+// A rarity is the weight of the code of a mutant: zero if all runs reach it, and higher if fewer runs do.
 type rarity struct {
 	mutant int
 	weight float64
 }
 
-// rarities returns the rarities of the mutants in a file that some run reaches.
+// rarities returns the rarity of each mutant in file whose code some passing run reaches.
 func (m *Measurement) rarities(file string) []rarity {
 	var all []rarity
 	for n, mutant := range m.All {
@@ -83,7 +83,7 @@ func (m *Measurement) rarities(file string) []rarity {
 	return all
 }
 
-// reaching returns the number of runs that reach the code of mutant n.
+// reaching returns the number of passing runs that reach the code of mutant n.
 func (m *Measurement) reaching(n int) int {
 	runs := 0
 	for _, b := range m.passed {

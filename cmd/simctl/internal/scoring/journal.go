@@ -63,7 +63,7 @@ func OpenJournal(dir string, sources fs.FS, packages []string) (*Journal, error)
 	return j, nil
 }
 
-// read reads all lines. It skips a line that a crash has truncated, so that run is repeated.
+// read reads all lines. It skips a line that a crash has truncated; the run of that line is then repeated.
 func (j *Journal) read() error {
 	text, err := io.ReadAll(j.file)
 	if err != nil {

@@ -18,11 +18,11 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Processes is the Executor that executes each run in a process of a binary with mutate.Schemata.
+// Processes is the Executor that executes each run in its own process, from a binary built with mutate.Schemata.
 type Processes struct {
 	// Binary returns the binary. It is called for each run, so nothing is built if the journal has all trials.
 	Binary func() (string, error)
-	// Mutants is the number of mutants in it.
+	// Mutants is the number of mutants in the binary.
 	Mutants int
 }
 
@@ -81,7 +81,7 @@ func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (T
 	switch {
 	case err == nil:
 		t.Passed = result.OK()
-		// Whether a trigger fires is a matter of luck, which even a harmless mutant changes.
+		// Whether a trigger fires depends on the schedule, which even a harmless mutant changes.
 		missedTrigger := len(result.Faults) == 0 && len(result.Missed) > 0
 		for _, v := range result.Verdicts {
 			if !v.OK && v.Got == spec.Violated && !(missedTrigger && v.Check == verdict.Exercised) {
@@ -90,11 +90,11 @@ func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (T
 		}
 	case !errors.As(err, &death):
 		return t, err
-		// Linux enforces the CPU limit with sampled times, so the reported time of a process that hit it may be lower.
+	// Linux enforces the CPU limit with sampled times, so the reported time of a process that hit it may be lower.
 	case end.killed && limit > 0 && end.cpu > limit/2,
 		strings.Contains(death.Output, "virtual time stands still"):
 		t.Hung = true
-	case end.killed && death.Output == "": // killed from outside, probably by the OOM killer: not the mutant's fault
+	case end.killed && death.Output == "": // killed from outside, probably by the OOM killer
 		return t, fmt.Errorf("%w; if the machine is short of memory, repeat the command with a smaller -parallel", err)
 	default:
 		t.Violated = []string{verdict.Run}

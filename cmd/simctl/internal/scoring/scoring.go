@@ -27,12 +27,12 @@ type Run struct {
 
 // A Trial is the result of a run, with or without a mutant.
 type Trial struct {
-	// Passed reports whether every check came out as expected.
+	// Passed reports whether every check had the expected verdict.
 	Passed bool
 	// Violated are the checks that found a violation which the scenario does not expect. A run can also fail because a
-	// check gave up, an expected violation is missing, or no trigger fired; none of these shows a bug.
+	// check is undecided, an expected violation is missing, or no trigger fired; none of these shows a bug.
 	Violated []string `json:",omitempty"`
-	// Hung reports whether the run was killed for taking too long.
+	// Hung reports whether the run exceeded its CPU limit, or its virtual time stopped advancing.
 	Hung bool `json:",omitempty"`
 	// CPU is the processor time of the run's process.
 	CPU time.Duration
@@ -50,7 +50,7 @@ type Trial struct {
 type Executor interface {
 	// Baseline executes a run without a mutant.
 	Baseline(ctx context.Context, r Run) (Trial, error)
-	// Mutant executes a run with the mutant of that number, within a limit of processor time.
+	// Mutant executes a run with mutant n, within a limit of processor time.
 	Mutant(ctx context.Context, r Run, n int, limit time.Duration) (Trial, error)
 }
 
@@ -63,14 +63,14 @@ type Measurement struct {
 	Executor Executor
 	Journal  *Journal // runs found in the journal are not repeated
 	Bound    int      // maximum number of runs for a mutant
-	Parallel int
-	// Ran is called after each run that was executed, concurrently.
+	Parallel int      // maximum number of concurrent runs
+	// Ran is called after each run that was not found in the journal. Calls may be concurrent.
 	Ran func()
 
 	passed []baseline
 }
 
-// baseline is a run with its trial without a mutant.
+// baseline is a run and its result without a mutant.
 type baseline struct {
 	Run
 	Trial

@@ -35,7 +35,7 @@ func sources() fstest.MapFS {
 // fake is an executor with fixed trials.
 type fake struct {
 	baselines map[string]Trial
-	trials    map[string]Trial // by "mutant file"; others pass
+	trials    map[string]Trial // by "mutant file"; others violate no check
 	failAfter int              // return errInterrupted after this many runs; 0: never
 
 	mu       sync.Mutex
@@ -133,10 +133,10 @@ func TestOutcomesAndOrderOfRuns(t *testing.T) {
 	}
 }
 
-func TestInterruptedMeasurementContinues(t *testing.T) {
-	whole := newFake()
-	want, _ := measure(t, whole, t.TempDir(), 1)
-	for n := 1; n < len(whole.executed); n++ {
+func TestInterruptedMeasurementResumes(t *testing.T) {
+	uninterrupted := newFake()
+	want, _ := measure(t, uninterrupted, t.TempDir(), 1)
+	for n := 1; n < len(uninterrupted.executed); n++ {
 		dir, first, second, third := t.TempDir(), newFake(), newFake(), newFake()
 		first.failAfter = n
 		if _, err := measure(t, first, dir, 1); !errors.Is(err, errInterrupted) {
@@ -147,13 +147,13 @@ func TestInterruptedMeasurementContinues(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := j.file.WriteString(`{"Run":"cut sh`); errors.Join(err, j.Close()) != nil {
-			t.Fatal(err)
+			t.Fatalf("appending a truncated line to the journal or closing it failed; write error: %v", err)
 		}
 		got, err := measure(t, second, dir, 1)
 		if executed := slices.Concat(first.executed, second.executed); err != nil || !slices.Equal(got, want) ||
-			!slices.Equal(executed, whole.executed) {
+			!slices.Equal(executed, uninterrupted.executed) {
 			t.Errorf("measure() resumed after %d runs = %q, %v, executing %q; want %q, executing %q",
-				n, got, err, executed, want, whole.executed)
+				n, got, err, executed, want, uninterrupted.executed)
 		}
 		if _, err := measure(t, third, dir, 1); err != nil || len(third.executed) > 0 {
 			t.Errorf("measure() with a complete journal executed the runs %q, error %v; want none", third.executed, err)
@@ -166,14 +166,14 @@ func TestVersionOfSources(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, matters := range map[string]bool{
+	for name, wantNew := range map[string]bool{
 		"impl/a.go": true, "scenarios/workload/new.go": true, "sim/detrt/runtime.go.txt": true, "go.mod": true,
 		"impl/a_test.go": false, "scenarios/locks.yaml": false, "scenarios/mutants/equivalent.txt": false, "docs/a.md": false,
 	} {
 		files := sources()
 		files[name] = &fstest.MapFile{Data: []byte("changed")}
-		if got, err := versionOf(files, nil); err != nil || (got != base) != matters {
-			t.Errorf("versionOf() with %s changed = %s, %v; want different from %s: %t", name, got, err, base, matters)
+		if got, err := versionOf(files, nil); err != nil || (got != base) != wantNew {
+			t.Errorf("versionOf() with %s changed = %s, %v; want different from %s: %t", name, got, err, base, wantNew)
 		}
 	}
 }
@@ -191,33 +191,33 @@ func TestTrialOf(t *testing.T) {
 		return verdict.Result{Verdicts: []verdict.Verdict{{Check: "locks", Expected: expected, Got: got, OK: expected == got}}}
 	}
 	death := func(output string) error { return &runner.Death{Err: errors.New("exit"), Output: output} }
-	empty := []verdict.Verdict{{Check: verdict.Exercised, Expected: spec.Holds, Got: spec.Violated}}
+	notExercised := []verdict.Verdict{{Check: verdict.Exercised, Expected: spec.Holds, Got: spec.Violated}}
 	const limit = 20 * time.Second
 	for _, c := range []struct {
-		what   string
-		result verdict.Result
-		err    error
-		end    exit
-		want   Trial
-		fails  bool
+		name    string
+		result  verdict.Result
+		err     error
+		end     exit
+		want    Trial
+		wantErr bool
 	}{
-		{what: "a pass", result: check(spec.Holds, spec.Holds), want: Trial{Passed: true}},
-		{what: "an expected violation", result: check(spec.Violated, spec.Violated), want: Trial{Passed: true}},
-		{what: "a violation", result: check(spec.Holds, spec.Violated), want: Trial{Violated: []string{"locks"}}},
-		{what: "a missing violation", result: check(spec.Violated, spec.Holds)},
-		{what: "a check that gave up", result: check(spec.Holds, "unknown")},
-		{what: "operations that never succeed", result: verdict.Result{Verdicts: empty},
+		{name: "a pass", result: check(spec.Holds, spec.Holds), want: Trial{Passed: true}},
+		{name: "an expected violation", result: check(spec.Violated, spec.Violated), want: Trial{Passed: true}},
+		{name: "a violation", result: check(spec.Holds, spec.Violated), want: Trial{Violated: []string{"locks"}}},
+		{name: "a missing violation", result: check(spec.Violated, spec.Holds)},
+		{name: "an undecided check", result: check(spec.Holds, "unknown")},
+		{name: "operations that never succeed", result: verdict.Result{Verdicts: notExercised},
 			want: Trial{Violated: []string{verdict.Exercised}}},
-		{what: "no trigger that fired", result: verdict.Result{Verdicts: empty, Missed: make([]nemesis.Miss, 1)}},
-		{what: "a panic", err: death("panic: no"), want: Trial{Violated: []string{verdict.Run}}},
-		{what: "the watchdog", err: death("tribune: virtual time stands still at 1"), want: Trial{Hung: true}},
-		{what: "killed at the CPU limit", err: death(""), end: exit{limit, true}, want: Trial{Hung: true, CPU: limit}},
-		{what: "killed from outside", err: death(""), end: exit{killed: true}, fails: true},
-		{what: "a missing binary", err: os.ErrNotExist, fails: true},
+		{name: "a trigger that never fired", result: verdict.Result{Verdicts: notExercised, Missed: make([]nemesis.Miss, 1)}},
+		{name: "a panic", err: death("panic: no"), want: Trial{Violated: []string{verdict.Run}}},
+		{name: "the watchdog", err: death("tribune: virtual time stands still at 1"), want: Trial{Hung: true}},
+		{name: "killed at the CPU limit", err: death(""), end: exit{limit, true}, want: Trial{Hung: true, CPU: limit}},
+		{name: "killed from outside", err: death(""), end: exit{killed: true}, wantErr: true},
+		{name: "a missing binary", err: os.ErrNotExist, wantErr: true},
 	} {
 		got, err := trialOf(c.result, c.err, c.end, limit)
-		if !cmp.Equal(got, c.want) || (err != nil) != c.fails {
-			t.Errorf("trialOf(%s) = %+v, %v; want %+v, an error: %t", c.what, got, err, c.want, c.fails)
+		if !cmp.Equal(got, c.want) || (err != nil) != c.wantErr {
+			t.Errorf("trialOf(%s) = %+v, %v; want %+v, error: %t", c.name, got, err, c.want, c.wantErr)
 		}
 	}
 }
