@@ -19,13 +19,13 @@ type responses [][]linearizability.Op
 
 // comparisonState is the state of the comparison after the last fault.
 type comparisonState struct {
-	at     time.Duration // when it begins
+	start  time.Duration // when it begins
 	active bool
 	done   chan struct{} // nil if the run has no such comparison
 	writes int           // operations in progress that may write
 }
 
-// lastFaultEnd returns the time after which no fault is active any more, at the latest the end of the fault phase.
+// lastFaultEnd returns the time at which the last fault ends, or the end of the fault phase if that is earlier.
 // Branches after that time do not count, since they must not change the run before them.
 func (c Case) lastFaultEnd(injections []nemesis.Injection) time.Duration {
 	at := lastEnd(injections, 0, c.Duration.Duration)
@@ -40,13 +40,13 @@ func (c Case) lastFaultEnd(injections []nemesis.Injection) time.Duration {
 // lastEnd returns the time at which the last injection known at from ends, clamped to [from, end].
 func lastEnd(injections []nemesis.Injection, from, end time.Duration) time.Duration {
 	at := from
-	for _, s := range injections {
+	for _, in := range injections {
 		switch {
-		case s.From > from: // added by a later branch
-		case s.On != "": // started by a trigger, so its time is not known in advance
+		case in.From > from: // added by a later branch
+		case in.On != "": // started by a trigger, so its time is not known in advance
 			return end
 		default:
-			at = max(at, s.Begin+s.For)
+			at = max(at, in.Begin+in.For)
 		}
 	}
 	return min(at, end)
@@ -60,7 +60,7 @@ func (r *run) scheduleComparison() {
 	c := &r.comparison
 	c.done = make(chan struct{})
 	go func() {
-		time.Sleep(c.at)
+		time.Sleep(c.start)
 		c.active = true
 		for waited := time.Duration(0); c.writes > 0 && waited <= r.system.Timeout; waited += pollInterval {
 			time.Sleep(pollInterval)
@@ -73,7 +73,7 @@ func (r *run) scheduleComparison() {
 				break
 			}
 		}
-		if slices.ContainsFunc(r.nemesis.Log(), func(f nemesis.FaultRecord) bool { return f.At > c.at }) {
+		if slices.ContainsFunc(r.nemesis.Log(), func(f nemesis.FaultRecord) bool { return f.At > c.start }) {
 			r.result.AfterFaults = nil // a later branch has added a fault, during which the nodes may differ
 		}
 		c.active = false
@@ -101,41 +101,46 @@ func (r *run) compareAtEnd() {
 func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (all responses) {
 	client := r.startClient(r.c.Clients+1, func(ctx context.Context, c *Client) {
 		for _, request := range r.system.Agree {
-			var last []linearizability.Op
+			var byNode []linearizability.Op
 			for _, node := range r.system.Nodes {
 				var o linearizability.Op
-				for tries := 0; o.Outcome != linearizability.OK && tries < lastOperations; tries++ {
+				for tries := 0; o.Outcome != linearizability.OK && tries < finalOperations; tries++ {
 					time.Sleep(r.system.Every)
 					c.At = node
 					c.Operations++
 					o = record(r.operate(ctx, c, request))
 				}
-				last = append(last, o)
+				byNode = append(byNode, o)
 			}
-			all = append(all, last)
+			all = append(all, byNode)
 		}
 	})
 	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes))*r.clientTimeLimit(), client)
 	return all
 }
 
-// anomalies compares the responses of all nodes to each request. The suffix when is appended to the kind of
-// each anomaly.
-func (all responses) anomalies(when string) (list []linearizability.Anomaly) {
-	for _, ops := range all {
+// anomalies compares the responses of all nodes to each request. It appends suffix to the kind of each anomaly.
+func (rs responses) anomalies(suffix string) (list []linearizability.Anomaly) {
+	for _, ops := range rs {
 		var first *linearizability.Op // the first successful response
 		for _, o := range ops {
 			switch {
 			case o.Outcome != linearizability.OK:
-				list = append(list, linearizability.Anomaly{Kind: linearizability.AnomalyKind("a node does not respond " + when),
-					At: o.Call, Ops: []int{o.ID}, Text: fmt.Sprintf("%s on %s: %s", request(o), o.ServedBy, o.Error)})
+				list = append(list, linearizability.Anomaly{
+					Kind: linearizability.AnomalyKind("a node does not respond " + suffix),
+					At:   o.Call, Ops: []int{o.ID},
+					Text: fmt.Sprintf("%s on %s: %s", describeRequest(o), o.ServedBy, o.Error),
+				})
 			case first == nil:
 				first = &o
 			case o.Found != first.Found || o.Seen != first.Seen:
-				one, other := excerpts(describeResponse(*first), describeResponse(o))
-				list = append(list, linearizability.Anomaly{Kind: linearizability.AnomalyKind("the nodes disagree " + when),
-					At: o.Call, Ops: []int{o.ID, first.ID},
-					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s", request(o), one, first.ServedBy, other, o.ServedBy)})
+				a, b := excerpts(describeResponse(*first), describeResponse(o))
+				list = append(list, linearizability.Anomaly{
+					Kind: linearizability.AnomalyKind("the nodes disagree " + suffix),
+					At:   o.Call, Ops: []int{o.ID, first.ID},
+					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s",
+						describeRequest(o), a, first.ServedBy, b, o.ServedBy),
+				})
 			}
 		}
 	}
@@ -143,13 +148,13 @@ func (all responses) anomalies(when string) (list []linearizability.Anomaly) {
 }
 
 // withoutFailures leaves out the failed responses of the nodes for which skip is true.
-func (all responses) withoutFailures(skip func(node string) bool) (rest responses) {
-	for _, ops := range all {
-		rest = append(rest, slices.DeleteFunc(slices.Clone(ops), func(o linearizability.Op) bool {
+func (rs responses) withoutFailures(skip func(node string) bool) (filtered responses) {
+	for _, ops := range rs {
+		filtered = append(filtered, slices.DeleteFunc(slices.Clone(ops), func(o linearizability.Op) bool {
 			return o.Outcome != linearizability.OK && skip(o.ServedBy)
 		}))
 	}
-	return rest
+	return filtered
 }
 
 // disagreements returns the anomalies of the final comparison, or else those of the comparison after the
@@ -160,21 +165,21 @@ func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 	if all := atEnd.anomalies("in the end"); len(all) > 0 {
 		return all
 	}
-	early := r.afterFaults.withoutFailures(func(string) bool { return true })
-	if len(early.anomalies("")) == 0 {
+	afterFaults := r.afterFaults.withoutFailures(func(string) bool { return true })
+	if len(afterFaults.anomalies("")) == 0 {
 		return nil
 	}
-	for _, ops := range early {
+	for _, ops := range afterFaults {
 		for i := range ops {
 			ops[i].ID = len(r.History)
 			r.History = append(r.History, ops[i])
 		}
 	}
-	return early.anomalies("after the faults")
+	return afterFaults.anomalies("after the faults")
 }
 
-// silentAfterFaults returns a node that did not respond in the comparison after the faults; "" for none.
-func (r *Result) silentAfterFaults() string {
+// unresponsiveAfterFaults returns a node that did not respond in the comparison after the faults, or "".
+func (r *Result) unresponsiveAfterFaults() string {
 	for _, o := range slices.Concat(r.afterFaults...) {
 		if o.Outcome != linearizability.OK {
 			return o.ServedBy
@@ -183,8 +188,8 @@ func (r *Result) silentAfterFaults() string {
 	return ""
 }
 
-// request describes an operation without its response.
-func request(o linearizability.Op) string {
+// describeRequest describes an operation without its response.
+func describeRequest(o linearizability.Op) string {
 	text := string(o.Kind) + " " + o.Key
 	if o.Value != "" {
 		text += " " + o.Value
@@ -196,15 +201,15 @@ func request(o linearizability.Op) string {
 func excerpts(a, b string) (string, string) {
 	const before, limit = 20, 100 // characters
 	x, y := []rune(a), []rune(b)
-	same := 0
-	for same < min(len(x), len(y)) && x[same] == y[same] {
-		same++
+	common := 0
+	for common < min(len(x), len(y)) && x[common] == y[common] {
+		common++
 	}
 	cut := func(text []rune) string {
 		if len(text) <= limit {
 			return string(text)
 		}
-		from := max(0, same-before)
+		from := max(0, common-before)
 		to := min(len(text), from+limit)
 		short := string(text[from:to])
 		if from > 0 {

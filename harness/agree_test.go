@@ -53,13 +53,13 @@ var agreeCases = map[string]struct {
 // agreeSystems returns the systems of the tests of System.Agree.
 func agreeSystems() harness.Systems {
 	all := harness.Systems{
-		"replica-stays-behind": replicating(0),
-		"replica-catches-up":   replicating(3700 * time.Millisecond),
+		"replica-stays-behind": primaryBackup(0),
+		"replica-catches-up":   primaryBackup(3700 * time.Millisecond),
 	}
 	for name, c := range agreeCases {
 		all[name] = harness.System{
 			Nodes: []string{"a", "b"}, Clients: 1, Duration: time.Second, Settle: time.Second,
-			Program:  running(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
+			Program:  program(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
 			Generate: func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "get", Key: "one"} },
 			Do: func(_ context.Context, client *harness.Client, o *linearizability.Op) error {
 				if o.Key == "one" {
@@ -87,15 +87,16 @@ func TestNodesMustAgreeInTheEnd(t *testing.T) {
 	}
 }
 
-// replicating is a primary a and a backup b, which misses the writes between 1 s and 2 s. If repair is not 0, it gets
-// the primary's value at that time. Runs do not share the map of values, because each run is a separate process.
-func replicating(repair time.Duration) harness.System {
+// primaryBackup returns a system with a primary, a, and a backup, b, which misses the writes between 1 s and 2 s. If
+// repairAt is not 0, b gets the primary's value at that time. Runs do not share the map of values, because each run is
+// a separate process.
+func primaryBackup(repairAt time.Duration) harness.System {
 	values := map[string]string{}
 	return harness.System{
 		Nodes: []string{"a", "b"}, Clients: 1, Duration: 4 * time.Second, Settle: time.Second,
-		Program: running(func(ctx context.Context, _ host.Host) error {
-			if repair > 0 {
-				time.Sleep(repair)
+		Program: program(func(ctx context.Context, _ host.Host) error {
+			if repairAt > 0 {
+				time.Sleep(repairAt)
 				values["b"] = values["a"]
 			}
 			<-ctx.Done()
@@ -114,7 +115,7 @@ func replicating(repair time.Duration) harness.System {
 		},
 		Check: func(history []linearizability.Op) string {
 			if i := slices.IndexFunc(history, func(o linearizability.Op) bool { return o.Client == 2 }); i != len(history)-2 {
-				return "the history has other reads of the extra client than the final ones"
+				return "the history has reads of the extra client besides its two final ones"
 			}
 			return ""
 		},
@@ -123,13 +124,13 @@ func replicating(repair time.Duration) harness.System {
 }
 
 func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
-	cut := nemesis.Fault{Kind: "partition", Shape: "halves"}
-	cut.At.Duration, cut.For.Duration = time.Second, time.Second
+	partition := nemesis.Fault{Kind: "partition", Shape: "halves"}
+	partition.At.Duration, partition.For.Duration = time.Second, time.Second
 	for system, want := range map[string]string{
 		"replica-stays-behind": "the nodes disagree after the faults: get cell returns client1-",
 		"replica-catches-up":   "", // after more than one Settle
 	} {
-		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1, Faults: []nemesis.Fault{cut}})
+		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1, Faults: []nemesis.Fault{partition}})
 		if err != nil || !strings.HasPrefix(r.Problem, want) || want == "" && r.Problem != "" {
 			t.Errorf("Run(%s): problem = %q, %v; want %q", system, r.Problem, err, want)
 		}

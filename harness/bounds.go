@@ -41,30 +41,31 @@ type Environment struct {
 // maxFaults is the upper limit of Bounds.Faults.
 const maxFaults = 100
 
-func (b Bounds) valid() error {
-	all := []error{validRange("Clients", b.Clients, 1, maxMachines), validRange("Faults", b.Faults, 0, maxFaults)}
+func (b Bounds) validate() error {
+	errs := []error{validateRange("Clients", b.Clients, 1, maxMachines),
+		validateRange("Faults", b.Faults, 0, maxFaults)}
 	for _, d := range []struct {
 		field string
 		pair  [2]time.Duration
 	}{{"Duration", b.Duration}, {"Every", b.Every}, {"Sync", b.Sync}, {"Skew", b.Skew}} {
-		all = append(all, validRange(d.field, d.pair, 1, 24*time.Hour))
+		errs = append(errs, validateRange(d.field, d.pair, 1, 24*time.Hour))
 	}
 	for _, name := range b.Network {
 		_, err := netmodel.Named(name)
-		all = append(all, err)
+		errs = append(errs, err)
 	}
 	for _, text := range b.Schedule {
 		_, err := sim.ParseSchedule(text)
-		all = append(all, err)
+		errs = append(errs, err)
 	}
-	return errors.Join(all...)
+	return errors.Join(errs...)
 }
 
-// validRange validates a minimum and a maximum. Two zeros mean that there are no bounds.
-func validRange[T cmp.Ordered](field string, between [2]T, lo, hi T) error {
+// validateRange validates a minimum and a maximum. Two zeros mean that there are no bounds.
+func validateRange[T cmp.Ordered](field string, pair [2]T, lo, hi T) error {
 	var none [2]T
-	if between != none && (between[0] < lo || between[0] > between[1] || between[1] > hi) {
-		return fmt.Errorf("field Bounds.%s is %v: give a minimum and a maximum, between %v and %v", field, between,
+	if pair != none && (pair[0] < lo || pair[0] > pair[1] || pair[1] > hi) {
+		return fmt.Errorf("field Bounds.%s is %v: give a minimum and a maximum, between %v and %v", field, pair,
 			lo, hi)
 	}
 	return nil
@@ -73,26 +74,26 @@ func validRange[T cmp.Ordered](field string, between [2]T, lo, hi T) error {
 // generate generates the case with the given number, without faults. Each value has its own random stream, so
 // that removing a bound leaves all other values unchanged.
 func (b Bounds) generate(c *Case, number uint64) {
-	stream := func(value string) *rand.Rand { return sim.Stream(number, "draw "+value) }
-	span := func(value string, between [2]time.Duration, into *time.Duration) {
-		if between[1] > 0 {
-			*into = nemesis.LogUniform(stream(value), between[0], between[1]).Round(time.Microsecond)
+	stream := func(name string) *rand.Rand { return sim.Stream(number, "draw "+name) }
+	setDuration := func(name string, limits [2]time.Duration, dst *time.Duration) {
+		if limits[1] > 0 {
+			*dst = nemesis.LogUniform(stream(name), limits[0], limits[1]).Round(time.Microsecond)
 		}
 	}
 	if b.Clients[1] > 0 {
 		c.Clients = nemesis.Uniform(stream("clients"), b.Clients[0], b.Clients[1])
 	}
-	span("duration", b.Duration, &c.Duration.Duration)
-	span("every", b.Every, &c.Every.Duration)
-	span("sync", b.Sync, &c.Sync.Duration)
+	setDuration("duration", b.Duration, &c.Duration.Duration)
+	setDuration("every", b.Every, &c.Every.Duration)
+	setDuration("sync", b.Sync, &c.Sync.Duration)
 	if stream("whether clocks agree").IntN(2) == 0 {
-		span("skew", b.Skew, &c.Skew.Duration)
+		setDuration("skew", b.Skew, &c.Skew.Duration)
 	}
 	if len(b.Network) > 0 {
 		c.Network = b.Network[stream("network").IntN(len(b.Network))]
 	}
 	if len(b.Schedule) > 0 {
-		c.Schedule, _ = sim.ParseSchedule(b.Schedule[stream("schedule").IntN(len(b.Schedule))]) // checked by valid
+		c.Schedule, _ = sim.ParseSchedule(b.Schedule[stream("schedule").IntN(len(b.Schedule))]) // checked by validate
 	}
 }
 
@@ -133,20 +134,20 @@ func (s System) withEnvironment(env Environment) System {
 	return s
 }
 
-// valid returns an error for an invalid environment.
-func (e Environment) valid() error {
+// validate returns an error for an invalid environment.
+func (e Environment) validate() error {
 	var err error
 	if e.Network != "" {
 		_, err = netmodel.Named(e.Network)
 	}
-	return errors.Join(at("network", err), at("schedule", e.Schedule.Check()),
-		at("every", notNegative("every", e.Every.Duration)),
-		at("sync", notNegative("sync", e.Sync.Duration)),
-		at("skew", notNegative("skew", e.Skew.Duration)))
+	return errors.Join(withPath("network", err), withPath("schedule", e.Schedule.Check()),
+		withPath("every", notNegative("every", e.Every.Duration)),
+		withPath("sync", notNegative("sync", e.Sync.Duration)),
+		withPath("skew", notNegative("skew", e.Skew.Duration)))
 }
 
 // clock returns the initial clock of a node.
 func (c Case) clock(node string) sim.Clock {
-	off, _ := nemesis.Clock(c.Seed, node, c.Skew.Duration, nil)
-	return sim.Clock{Skew: off}
+	offset, _ := nemesis.Clock(c.Seed, node, c.Skew.Duration, nil)
+	return sim.Clock{Skew: offset}
 }

@@ -18,7 +18,7 @@ func TestSearchGeneratesWithinBounds(t *testing.T) {
 		Skew:     [2]time.Duration{time.Second, time.Minute},
 		Schedule: []string{"walk", "pct:2"},
 	}
-	if err := b.valid(); err != nil {
+	if err := b.validate(); err != nil {
 		t.Fatal(err)
 	}
 	system, err := systemWith(func(*System) {}).get("s")
@@ -26,8 +26,8 @@ func TestSearchGeneratesWithinBounds(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := subject{system: system, name: "s", bounds: b}
-	within := func(d nemesis.Duration, between [2]time.Duration) bool {
-		return d.Duration >= between[0] && d.Duration <= between[1]
+	within := func(d nemesis.Duration, limits [2]time.Duration) bool {
+		return d.Duration >= limits[0] && d.Duration <= limits[1]
 	}
 	skewed := 0
 	parent := s.Fresh(1)
@@ -46,8 +46,8 @@ func TestSearchGeneratesWithinBounds(t *testing.T) {
 			c.Network != "wan" && c.Network != "geo:aws" || c.Schedule.Kind != "walk" && c.Schedule.Depth != 2 {
 			t.Errorf("generated case %d = %s, want values within %+v", number, oneLine(c), b)
 		}
-		if err := system.validCase(c); err != nil {
-			t.Errorf("validCase(%s) = %v, want nil", oneLine(c), err)
+		if err := system.validateCase(c); err != nil {
+			t.Errorf("validateCase(%s) = %v, want nil", oneLine(c), err)
 		}
 	}
 	if skewed < 60 || skewed > 140 {

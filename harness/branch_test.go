@@ -31,7 +31,7 @@ func loadCase(t *testing.T, text string) harness.Case {
 
 const lossyCase = "system: right\nseed: 3\nfaults: [{kind: loss, at: 1s, every: 2s, for: 1s, rate: 0.1}]\n"
 
-func TestBranchOfACase(t *testing.T) {
+func TestBranchDivergesAtItsStartTime(t *testing.T) {
 	run := func(text string) (harness.Result, *trace.Reader) {
 		var events bytes.Buffer
 		r, err := systems().Replay(t.Context(), loadCase(t, text), harness.ReplayOptions{Every: &events})
@@ -40,9 +40,11 @@ func TestBranchOfACase(t *testing.T) {
 		}
 		return r, trace.NewReader(&events)
 	}
-	parent, before := run(lossyCase)
-	branch, after := run(lossyCase + "branches: [{at: 5.5s, for: 2s, faults: [{kind: kill, target: n, at: 1s}]}]\n")
-	if _, _, first, err := trace.Diff(before, after); err != nil || first == nil || first.At != 5500*time.Millisecond {
+	parent, parentTrace := run(lossyCase)
+	branch, branchTrace := run(lossyCase +
+		"branches: [{at: 5.5s, for: 2s, faults: [{kind: kill, target: n, at: 1s}]}]\n")
+	if _, _, first, err := trace.Diff(parentTrace, branchTrace); err != nil || first == nil ||
+		first.At != 5500*time.Millisecond {
 		t.Errorf("Diff(parent, branch) = %+v, %v; want an event at 5.5s", first, err)
 	}
 	if want := 7500 * time.Millisecond; branch.Healed != want {
@@ -75,7 +77,7 @@ const decisionTime = 700500 * time.Microsecond
 func randomPanic(s *harness.System) {
 	s.Duration, s.Every, s.Clients = 3*time.Second, 500*time.Millisecond, 1
 	s.Faults.Kinds = []string{}
-	s.Program = running(func(ctx context.Context, h host.Host) error {
+	s.Program = program(func(ctx context.Context, h host.Host) error {
 		time.AfterFunc(decisionTime, func() {
 			if rand.IntN(16) == 0 {
 				time.Sleep(2 * time.Second)

@@ -55,8 +55,8 @@ type Result struct {
 	Anomalies   []linearizability.Anomaly // descriptions of the problem, with the operations involved
 	Fingerprint string                    // equal for identical runs
 	Reached     []string                  // the states that guide a search
-	Virtual     time.Duration
-	Healed      time.Duration // when the fault phase ended and all faults were healed
+	Virtual     time.Duration             // length of the run, in virtual time
+	Healed      time.Duration             // when the fault phase ended and all faults were healed
 	History     []linearizability.Op
 	Faults      []nemesis.FaultRecord
 	// Exercised counts the operations that succeeded and the faults that were injected, by kind, and has warnings
@@ -76,7 +76,7 @@ type Result struct {
 	mayPanic           bool   // System.MayPanic
 	loopback           string // why clients may not reach a node
 	hits               []nemesis.Hit
-	blocks             []explore.Moment
+	blocks             []explore.Moment // when blocks of code ran, if Search.Cover is set
 	verdict            linearizability.Result
 	took               time.Duration // real time
 }
@@ -104,7 +104,7 @@ type childResult struct {
 	Broken  string // why there is no result
 
 	AfterFaults, AtEnd responses
-	Health             []health // by node
+	Health             []health // in the order of System.Nodes
 	Loopback           string   // why clients may not reach a node
 }
 
@@ -126,18 +126,18 @@ const watchdogTimeout = 30 * time.Second
 func (all Systems) spec(c *Case, o runs.Options) (System, runs.Spec, error) {
 	s, err := all.get(c.System)
 	if _, known := all[c.System]; !known {
-		err = at("system", err)
+		err = withPath("system", err)
 	}
 	if err == nil {
 		c.Clients = cmp.Or(c.Clients, s.Clients)
 		c.Duration.Duration = cmp.Or(c.Duration.Duration, s.Duration)
-		err = s.validCase(*c)
+		err = s.validateCase(*c)
 	}
 	if err != nil {
 		return s, runs.Spec{}, c.wrap(err)
 	}
-	return s, runs.Spec{Name: c.System, Seed: c.Seed, Binary: c.binary, Child: child, Input: c, Watch: watchdogTimeout,
-		Options: o}, nil
+	return s, runs.Spec{Name: c.System, Seed: c.Seed, Binary: c.binary, Child: childName, Input: c,
+		Watch: watchdogTimeout, Options: o}, nil
 }
 
 // run runs and checks a case. It returns the trace of the run if o.Trace is set.
@@ -170,11 +170,12 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 	return r, trace.Bytes(), err
 }
 
-const child = "harness"
+// childName selects the harness's entry point in a child process.
+const childName = "harness"
 
 // children returns the table for launch.ChildMain.
 func (all Systems) children() map[string]launch.Main {
-	return map[string]launch.Main{child: runs.Child(all.plan)}
+	return map[string]launch.Main{childName: runs.Child(all.plan)}
 }
 
 // plan decodes a case from JSON and returns the plan of its run. It is called in the child process.

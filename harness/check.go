@@ -21,7 +21,7 @@ func (r *Result) check(s System) (err error) {
 	case r.firstPanic() >= 0 && !s.MayPanic:
 		e := r.Ends[r.firstPanic()]
 		r.Problem = fmt.Sprintf(panicProblem+": %s at %.3f s: %s", e.Node, e.At.Seconds(), strings.TrimPrefix(e.Text, panicPrefix))
-	case r.idle():
+	case r.stalled():
 		r.Problem = "nothing works: " + r.diagnose()
 	case s.Check != nil:
 		r.Problem, err = callChecker("Check", s.Check, r.History)
@@ -81,8 +81,8 @@ func (r *Result) firstPanic() int {
 	return slices.IndexFunc(r.Ends, func(e End) bool { return strings.HasPrefix(e.Text, panicPrefix) })
 }
 
-// idle reports whether no operation succeeded after the end of all faults.
-func (r *Result) idle() bool {
+// stalled reports whether no operation succeeded after the end of all faults.
+func (r *Result) stalled() bool {
 	succeeded := func(o linearizability.Op) bool { return o.Outcome == linearizability.OK }
 	return !slices.ContainsFunc(r.opsAfterFaults(), succeeded)
 }
@@ -97,10 +97,10 @@ func (r *Result) generatedOps() []linearizability.Op {
 	return slices.DeleteFunc(slices.Clone(r.History), func(o linearizability.Op) bool { return o.Client > r.Case.Clients })
 }
 
-// diagnose explains why no operation succeeded, as far as is known.
+// diagnose explains why no operation succeeded after the faults, as far as is known.
 func (r *Result) diagnose() string {
-	last := r.opsAfterFaults()
-	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(last))
+	ops := r.opsAfterFaults()
+	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(ops))
 	if n := len(r.Ends); n > 0 {
 		text += fmt.Sprintf("; processes exited on their own %d times, most recently on %s with: %s", n, r.Ends[n-1].Node,
 			r.Ends[n-1].Text)
@@ -108,8 +108,8 @@ func (r *Result) diagnose() string {
 	if r.loopback != "" {
 		text += "; " + r.loopback
 	}
-	if n := len(last); n > 0 {
-		text += fmt.Sprintf("; the last operation failed with: %s", last[n-1].Error)
+	if n := len(ops); n > 0 {
+		text += fmt.Sprintf("; the last operation failed with: %s", ops[n-1].Error)
 	}
 	return text
 }

@@ -15,8 +15,8 @@ import (
 func processStart() time.Time {
 	const variable = "TRIBUNE_TEST_BEGAN"
 	pid := strconv.Itoa(os.Getpid())
-	process, at, _ := strings.Cut(os.Getenv(variable), " ")
-	if t, err := time.Parse(time.RFC3339Nano, at); err == nil && process == pid {
+	storedPID, timestamp, _ := strings.Cut(os.Getenv(variable), " ")
+	if t, err := time.Parse(time.RFC3339Nano, timestamp); err == nil && storedPID == pid {
 		return t
 	}
 	now := time.Now()
@@ -35,8 +35,8 @@ func withTestDeadline(ctx context.Context) (context.Context, context.CancelFunc)
 	if err != nil || limit == 0 {
 		return context.WithCancel(ctx)
 	}
-	reserve := min(limit/10, 30*time.Second)
+	margin := min(limit/10, 30*time.Second)
 	cause := fmt.Errorf("the search is about to exceed the -timeout of go test (%v): %w", limit,
 		context.DeadlineExceeded)
-	return context.WithDeadlineCause(ctx, processStart().Add(limit-reserve), cause)
+	return context.WithDeadlineCause(ctx, processStart().Add(limit-margin), cause)
 }

@@ -34,7 +34,7 @@ func (all Systems) inspect(ctx context.Context, c Case, commands string, out io.
 }
 
 func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Reader, out io.Writer) error {
-	s, rerun, err := all.spec(&c, runs.Options{})
+	s, spec, err := all.spec(&c, runs.Options{})
 	if err != nil {
 		return err
 	}
@@ -48,10 +48,10 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 	}
 	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.hits}
 	run.Look = func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
-		return runs.LookAt(ctx, rerun, at, runs.Listener[any]{})
+		return runs.LookAt(ctx, spec, at, runs.Listener[any]{})
 	}
-	for _, h := range r.Roles {
-		run.Terms = append(run.Terms, debugger.Term{At: h.At, Role: h.Role, Node: h.Node, Number: h.Term})
+	for _, iv := range r.Roles {
+		run.Terms = append(run.Terms, debugger.Term{At: iv.At, Role: iv.Role, Node: iv.Node, Number: iv.Term})
 	}
 	r.explain()
 	if err != nil { // a run without a result can be inspected too

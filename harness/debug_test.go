@@ -17,9 +17,9 @@ import (
 	"tribune/sim/trace"
 )
 
-// elections gives a system two nodes that lead in turn, for three seconds each. A node that is not the leader
-// responds too.
-func elections(s *harness.System) {
+// alternateLeaders gives a system two nodes that lead in turn, for three seconds each. Both nodes serve
+// requests.
+func alternateLeaders(s *harness.System) {
 	s.Nodes = []string{"m", "n"}
 	leads := func(node string) (term uint64, leads bool) {
 		term = 1 + uint64(time.Now().Second()/3)
@@ -42,9 +42,9 @@ func elections(s *harness.System) {
 		return func(ctx context.Context, h host.Host, log *slog.Logger) error {
 			go func() {
 				for term, wasLeader := leads(node); ctx.Err() == nil; time.Sleep(time.Second / 100) {
-					if now, leader := leads(node); now != term || leader != wasLeader {
+					if current, leader := leads(node); current != term || leader != wasLeader {
 						log.Info("new term", "leads", leader)
-						term, wasLeader = now, leader
+						term, wasLeader = current, leader
 					}
 				}
 			}()
@@ -65,15 +65,15 @@ func TestStateIsRecorded(t *testing.T) {
 	if len(r.Faults) != 1 || !slices.Equal(r.Faults[0].Nodes, []string{"m"}) {
 		t.Errorf("Replay().Faults = %+v, want one on the leader, m", r.Faults)
 	}
-	var terms []string
-	for _, h := range r.Roles {
-		terms = append(terms, h.Node)
-		if h.Role != "leader" || h.Until <= h.At {
-			t.Errorf("Replay().Roles has %+v, want leader for a positive duration", h)
+	var leaders []string
+	for _, iv := range r.Roles {
+		leaders = append(leaders, iv.Node)
+		if iv.Role != "leader" || iv.Until <= iv.At {
+			t.Errorf("Replay().Roles has %+v, want leader for a positive duration", iv)
 		}
 	}
 	// m is killed in its term, and leads again after its restart.
-	if got := strings.Join(terms, " "); !strings.HasPrefix(got, "n m m n m") {
+	if got := strings.Join(leaders, " "); !strings.HasPrefix(got, "n m m n m") {
 		t.Errorf("Replay(): leaders = %s, want the prefix n m m n m", got)
 	}
 	for _, want := range []string{`"term":2,"role":"leader"`,
@@ -96,7 +96,7 @@ func TestFaultAtCustomTrigger(t *testing.T) {
 	}
 }
 
-func TestEnvironmentOfACase(t *testing.T) {
+func TestCaseEnvironmentSetsRateAndClockSkew(t *testing.T) {
 	c := harness.Case{System: "elected", Seed: 1}
 	c.Network = "wan"
 	c.Skew.Duration = time.Hour

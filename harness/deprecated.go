@@ -16,8 +16,8 @@ type Told = ReplayOptions
 type Held = RoleInterval
 
 // Deprecated: Use [Systems.Replay].
-func (all Systems) Story(ctx context.Context, c Case, to ReplayOptions) (Result, error) {
-	return all.Replay(ctx, c, to)
+func (all Systems) Story(ctx context.Context, c Case, o ReplayOptions) (Result, error) {
+	return all.Replay(ctx, c, o)
 }
 
 // Deprecated: Use [Result.Describe].

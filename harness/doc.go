@@ -10,7 +10,7 @@
 //
 //	func TestMain(m *testing.M) { systems().Main(m) }
 //
-// A run is given by a [Case] and has a process of its own: the same case is the same run.
+// Each run executes in a separate process, and is determined by its [Case]: equal cases give identical runs.
 // [Systems.Find] generates cases until one fails, and shrinks it. [Systems.Run] runs one case,
 // such as one that was loaded from a file.
 //

@@ -23,8 +23,8 @@ type caseError struct {
 // Unwrap returns the error without its path.
 func (e *caseError) Unwrap() error { return e.error }
 
-// at adds a path to an error, which may be nil.
-func at(path string, err error) error {
+// withPath adds a path to an error, which may be nil.
+func withPath(path string, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// readEvents returns the events of a recording that a replay prints: all except those of packets and of
-// successful disk operations.
+// readEvents returns the events of a recording that a replay prints: starts and ends of processes, faults, log
+// lines, operations, violations and disk errors.
 func readEvents(recording []byte) ([]trace.Event, error) {
 	if len(recording) == 0 {
 		return nil, nil
@@ -34,7 +34,7 @@ func readEvents(recording []byte) ([]trace.Event, error) {
 }
 
 // writeEvents writes the events of a recording, one per line: all of them, or only the relevant ones.
-func (r Result) writeEvents(recording []byte, brief bool, to io.Writer) error {
+func (r Result) writeEvents(recording []byte, brief bool, w io.Writer) error {
 	events, err := readEvents(recording) // the events before an error are printed, too
 	total := len(events)
 	if brief {
@@ -47,7 +47,7 @@ func (r Result) writeEvents(recording []byte, brief bool, to io.Writer) error {
 	if len(events) < total {
 		fmt.Fprintf(&b, "(%d of %d events; -%s prints all operations and log lines)\n", len(events), total, allFlag)
 	}
-	_, werr := io.WriteString(to, b.String())
+	_, werr := io.WriteString(w, b.String())
 	return errors.Join(err, werr)
 }
 
@@ -57,8 +57,8 @@ const (
 	maxContext = 10 // log lines before the problem, and operations if the problem names none
 )
 
-// relevant selects the events that explain a run: faults, violations, the starts and ends of the nodes' processes, the
-// operations that the problem names, and the last log lines before it.
+// relevant selects the events that explain a run: faults, violations, the starts and ends of the nodes' processes,
+// disk errors, the operations that the problem names, and the last log lines before it.
 func (r Result) relevant(events []trace.Event) []trace.Event {
 	type opEvent struct {
 		client string
@@ -87,14 +87,14 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 		}
 	}
 	if r.Problem != "" || r.broken {
-		left := map[trace.Kind]int{trace.Log: maxContext}
+		remaining := map[trace.Kind]int{trace.Log: maxContext}
 		if len(named) == 0 {
-			left[trace.Op] = maxContext
+			remaining[trace.Op] = maxContext
 		}
 		at, known := r.problemTime()
 		for i, e := range slices.Backward(events) {
-			if left[e.Kind] > 0 && (!known || e.At <= at) {
-				left[e.Kind]--
+			if remaining[e.Kind] > 0 && (!known || e.At <= at) {
+				remaining[e.Kind]--
 				keep[i] = true
 			}
 		}
@@ -108,7 +108,7 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 	return kept
 }
 
-// problemTime returns the time at which the problem appeared, unless it appeared only at the end of the run.
+// problemTime returns the time at which the problem appeared. known is false if the problem identifies no time.
 func (r Result) problemTime() (at time.Duration, known bool) {
 	switch {
 	case len(r.Violations) > 0:

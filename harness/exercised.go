@@ -25,7 +25,7 @@ func (r *Result) checkExercised(s System) {
 		e.Add(exercise.Warning, allow.Weakened, "the check was weakened: the search for a linearization of %s reached its "+
 			"limit, and was repeated without refused operations", strings.Join(keys, ", "))
 	}
-	if node := r.silentAfterFaults(); node != "" {
+	if node := r.unresponsiveAfterFaults(); node != "" {
 		e.Add(exercise.Warning, allow.Weakened || slices.Contains(allow.Down, node),
 			"the check was weakened: %s did not respond when the nodes were compared after the faults", node)
 	}

@@ -17,8 +17,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// partlyBroken returns systems of two nodes whose checks pass although a part of them does not work.
-func partlyBroken(with func(func(*harness.System)) harness.System) harness.Systems {
+// exerciseSystems returns two-node systems whose Check accepts every history. In some of them a node does not
+// recover, a kind of operation never succeeds, or no fault is injected.
+func exerciseSystems(with func(func(*harness.System)) harness.System) harness.Systems {
 	pair := func(change func(*harness.System)) harness.System {
 		return with(func(s *harness.System) {
 			s.Nodes, s.Duration, s.Settle = []string{"a", "b"}, 3*time.Second, 5*time.Second
@@ -29,7 +30,7 @@ func partlyBroken(with func(func(*harness.System)) harness.System) harness.Syste
 	// locking makes each node create a lock file that it never removes, and call locked if the file exists at startup.
 	locking := func(locked func(context.Context, host.Host) error) func(*harness.System) {
 		return func(s *harness.System) {
-			s.Program = running(func(ctx context.Context, h host.Host) error {
+			s.Program = program(func(ctx context.Context, h host.Host) error {
 				if _, err := h.FS().OpenFile("/lock", os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600); err != nil {
 					if err := locked(ctx, h); err != nil {
 						return err
@@ -65,7 +66,8 @@ func partlyBroken(with func(func(*harness.System)) harness.System) harness.Syste
 		"pair-strict": pair(func(s *harness.System) { s.Strict = true }),
 		"pair-untriggered": pair(func(s *harness.System) {
 			s.Faults = nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Triggered: 100,
-				Triggers: slices.DeleteFunc(nemesis.Triggers(), func(p nemesis.Trigger) bool { return p.Name != "disk-failure" })}
+				Triggers: slices.DeleteFunc(nemesis.Triggers(),
+					func(t nemesis.Trigger) bool { return t.Name != "disk-failure" })}
 		}),
 		"pair-dates": pair(func(s *harness.System) {
 			s.Do = func(_ context.Context, _ *harness.Client, o *linearizability.Op) error {
@@ -78,8 +80,8 @@ func partlyBroken(with func(func(*harness.System)) harness.System) harness.Syste
 
 func TestExerciseGapsAreReported(t *testing.T) {
 	kill := nemesis.Fault{Kind: "kill", Target: "a", At: nemesis.Duration{Duration: time.Second}}
-	never := nemesis.Fault{Kind: "pause", Target: "b", Aim: nemesis.TriggerCondition{On: "disk-failure"}}
-	optional := never
+	untriggered := nemesis.Fault{Kind: "pause", Target: "b", Aim: nemesis.TriggerCondition{On: "disk-failure"}}
+	optional := untriggered
 	optional.Optional = true
 	faults := func(all ...nemesis.Fault) []nemesis.Fault { return all }
 	const down, missed = "a node does not recover: a ", " (pause) was never injected: its trigger disk-failure never fired"
@@ -97,9 +99,9 @@ func TestExerciseGapsAreReported(t *testing.T) {
 		{harness.Case{System: "pair-waits", Faults: faults(kill)}, exercise.Warning, down + "has no listening socket"},
 		{harness.Case{System: "pair-no-puts"}, exercise.Failure, "no put succeeded: "},
 		{harness.Case{System: "pair-no-puts", Allow: harness.Allow{Failing: []string{"put"}}}, exercise.Note, "no put"},
-		{harness.Case{System: "pair", Faults: faults(never)}, exercise.Failure, "fault 1" + missed},
-		{harness.Case{System: "pair", Faults: faults(kill, never)}, exercise.Warning, "fault 2" + missed},
-		{harness.Case{System: "pair-strict", Faults: faults(kill, never)}, exercise.Failure, "fault 2" + missed},
+		{harness.Case{System: "pair", Faults: faults(untriggered)}, exercise.Failure, "fault 1" + missed},
+		{harness.Case{System: "pair", Faults: faults(kill, untriggered)}, exercise.Warning, "fault 2" + missed},
+		{harness.Case{System: "pair-strict", Faults: faults(kill, untriggered)}, exercise.Failure, "fault 2" + missed},
 		{harness.Case{System: "pair-strict", Faults: faults(optional)}, exercise.Note, "optional faults"},
 	} {
 		r, err := systems().Run(t.Context(), c.Case)
@@ -111,7 +113,7 @@ func TestExerciseGapsAreReported(t *testing.T) {
 			got = r.Exercised.Gaps[0]
 		}
 		if len(r.Exercised.Gaps) > 1 || got.Severity != c.severity || !strings.HasPrefix(got.Text, c.text) {
-			t.Errorf("%d: Run(%s): gaps = %q, want a %q that begins with %q", i, c.System,
+			t.Errorf("%d: Run(%s): gaps = %q, want one of severity %q that begins with %q", i, c.System,
 				r.Exercised.Gaps, c.severity, c.text)
 		}
 		if fails := c.severity == exercise.Failure; fails && r.Problem != got.Text || !fails && r.Problem != "" {
@@ -135,7 +137,7 @@ func TestSearchNamesFaultsThatAreNeverInjected(t *testing.T) {
 	}
 }
 
-func TestStart(t *testing.T) {
+func TestCaseStartSetsTheDate(t *testing.T) {
 	for start, want := range map[string]string{
 		"": "2026-01-01", "2000-01-01": "2000-01-01", "2038-01-19T23:00:00-02:00": "2038-01-20",
 	} {

@@ -26,8 +26,8 @@ import (
 // Search limits the search for a case that fails. The zero value tries 100 cases, and
 // shrinks for up to five minutes.
 type Search struct {
-	First, Last uint64        // numbers of the cases, which are the seeds
-	Shrink      time.Duration // limit of real time; negative: do not shrink
+	First, Last uint64        // range of case numbers; a case generated from scratch has its number as its seed
+	Shrink      time.Duration // real-time limit for shrinking; negative: do not shrink
 	Parallel    int           // number of parallel runs; 0: one for each processor
 	// Folder is the directory in which the failing case is saved, at once and again after each reduction.
 	// A file of an earlier search is replaced only if its case still fails in the same way. If Folder is
@@ -49,8 +49,8 @@ type Search struct {
 
 // Finding is a case that fails, before and after shrinking.
 type Finding struct {
-	Found    Case
-	Smallest Result
+	Found    Case   // the case before shrinking
+	Smallest Result // the result of the smallest case that fails
 	Cases    int    // number of cases tried, including this one
 	Tries    int    // number of runs for shrinking
 	Stopped  bool   // shrinking ran out of time
@@ -74,7 +74,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if err != nil {
 		return nil, err
 	}
-	if err := o.valid(); err != nil {
+	if err := o.validate(); err != nil {
 		return nil, err
 	}
 	o.First = cmp.Or(o.First, 1)
@@ -87,7 +87,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if worker.Requested() {
 		all.serveCampaign(system, s, o)
 	}
-	coverBinary, err := all.withCounters(o.Cover)
+	coverBinary, err := all.buildWithCoverage(o.Cover)
 	if err != nil {
 		return nil, err
 	}
@@ -114,14 +114,14 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	case err != nil || failed == nil:
 		return nil, errors.Join(err, context.Cause(ctx))
 	case failed.Differs:
-		return nil, all.diverged(context.WithoutCancel(ctx), failed.Case)
+		return nil, all.divergenceError(context.WithoutCancel(ctx), failed.Case)
 	}
 	o.Logf("%s: case %d fails: %s", system, failed.Number, failed.Outcome.Failure)
 	return f, all.shrinkAndSave(ctx, s, failed, o, f)
 }
 
-// diverged describes the difference between two runs of a case.
-func (all Systems) diverged(ctx context.Context, c Case) error {
+// divergenceError describes the difference between two runs of a case.
+func (all Systems) divergenceError(ctx context.Context, c Case) error {
 	err := all.checkDeterminism(ctx, c)
 	if !errors.Is(err, ErrDiverged) { // the repeated runs were identical, or failed
 		err = errors.Join(fmt.Errorf("%w: %s", ErrDiverged, oneLine(c)), err)
@@ -207,25 +207,25 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	defer cancel()
 	shrinking, stop := nemesis.WithoutAnchoring(limited)
 	defer stop()
-	// attempts avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
+	// shrinker avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
 	// linker would use its uninstrumented instances of generic code throughout the program.
-	t := &attempts{all: all, search: o, finding: f, failure: f.Smallest.Problem, failing: map[string]Result{}}
+	sh := &shrinker{all: all, search: o, finding: f, failure: f.Smallest.Problem, failing: map[string]Result{}}
 	smallest, err := shrink.Smallest(shrinking, f.Found, shrink.Options[Case]{
-		Candidates: func(c Case) []shrink.Candidate[Case] { return smaller(s, c) },
-		Fails:      t.fails,
+		Candidates: func(c Case) []shrink.Candidate[Case] { return smallerCases(s, c) },
+		Fails:      sh.fails,
 		Key:        oneLine,
 		Parallel:   o.Parallel,
-		Tried:      func(c shrink.Candidate[Case], fails bool) { t.tried(c.Case, c.What, fails) },
+		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.tried(c.Case, c.What, fails) },
 	})
 	if err == nil {
-		err = t.anchor(limited, smallest)
+		err = sh.anchor(limited, smallest)
 	}
 	f.Stopped = shrinking.Err() != nil || limited.Err() != nil
 	return err
 }
 
-// smaller lists the next smaller cases to try.
-func smaller(s System, c Case) []shrink.Candidate[Case] {
+// smallerCases lists the reductions of c to try next.
+func smallerCases(s System, c Case) []shrink.Candidate[Case] {
 	const minimum = 2 * time.Second // shortest fault phase to try
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
 	if len(c.Branches) > 0 {
@@ -236,7 +236,7 @@ func smaller(s System, c Case) []shrink.Candidate[Case] {
 			reduced.Branches = nil
 		})
 		l.Seeds = 1
-		l.Valid = func(c *Case) bool { return s.validCase(*c) == nil }
+		l.Valid = func(c *Case) bool { return s.validateCase(*c) == nil }
 	}
 	for _, b := range nemesis.SmallerBranches(c.Branches, c.Duration.Duration) {
 		l.Add(b.What, func(c *Case) { c.Branches = b.Case })
@@ -317,15 +317,15 @@ func (s subject) saveBroken(c Case) error {
 	return fmt.Errorf("to run the case again: %s", replayCommand(name))
 }
 
-// signature identifies the kind of a problem: it returns the words before the first colon, without
-// numbers. It is empty only for an empty problem.
+// signature identifies the kind of a problem: it returns the text before the first colon, without
+// digits, or "a problem" if that is blank. It is empty only for an empty problem.
 func signature(problem string) string {
-	words, _, _ := strings.Cut(problem, ":")
-	words = regexp.MustCompile(`[0-9]+`).ReplaceAllString(words, "")
-	if problem != "" && strings.TrimSpace(words) == "" {
+	kind, _, _ := strings.Cut(problem, ":")
+	kind = regexp.MustCompile(`[0-9]+`).ReplaceAllString(kind, "")
+	if problem != "" && strings.TrimSpace(kind) == "" {
 		return "a problem"
 	}
-	return words
+	return kind
 }
 
 // oneLine formats a case on one line. Equal cases give equal lines.
@@ -337,8 +337,8 @@ func oneLine(c Case) string {
 func (f *Finding) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", f.Smallest.Describe())
-	for _, s := range f.Smallest.Faults {
-		fmt.Fprintf(&b, "%9.3fs to %9.3fs  %s\n", s.At.Seconds(), s.Until.Seconds(), s.Description())
+	for _, fault := range f.Smallest.Faults {
+		fmt.Fprintf(&b, "%9.3fs to %9.3fs  %s\n", fault.At.Seconds(), fault.Until.Seconds(), fault.Description())
 	}
 	if len(f.Smallest.Faults) == 0 {
 		fmt.Fprintln(&b, "no fault is needed")

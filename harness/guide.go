@@ -27,15 +27,15 @@ func (s subject) Branch(number uint64, parent Case, at time.Duration) Case {
 	b := nemesis.Future(sim.Stream(number, "branch"), at, c.Duration.Duration, s.system.Faults, limit)
 	b.Faults = s.system.applicableFaults(b.Faults)
 	c.Branches = append(c.Branches, b)
-	if s.system.validCase(c) != nil {
+	if s.system.validateCase(c) != nil {
 		return s.Fresh(number)
 	}
 	return c
 }
 
-// withCounters builds the test program again, with coverage counters in the packages that match the patterns.
+// buildWithCoverage rebuilds the test binary with coverage counters in the packages that match the patterns.
 // Without patterns it returns "".
-func (all Systems) withCounters(patterns []string) (binary string, err error) {
+func (all Systems) buildWithCoverage(patterns []string) (binary string, err error) {
 	if len(patterns) == 0 {
 		return "", nil
 	}

@@ -49,9 +49,9 @@ func BenchmarkSearch(b *testing.B) {
 		b.Fatal(err)
 	}
 	for _, system := range []string{"window", "repair", "ladder", "standby", "tower"} {
-		bound := uint64(600) // maximum number of cases per search
+		maxCases := uint64(600) // maximum number of cases per search
 		if system == "tower" {
-			bound = 1500
+			maxCases = 1500
 		}
 		for _, kind := range []struct {
 			name   string
@@ -66,12 +66,12 @@ func BenchmarkSearch(b *testing.B) {
 				var costs explore.Costs
 				for b.Loop() {
 					o := kind.search
-					o.First = uint64(len(costs))*bound + 1
-					o.Last, o.Shrink, o.Parallel = o.First+bound-1, -1, 1
+					o.First = uint64(len(costs))*maxCases + 1
+					o.Last, o.Shrink, o.Parallel = o.First+maxCases-1, -1, 1
 					cost, err := explore.Measure(func() (int, bool, error) {
 						f, err := systems().Find(b.Context(), system, o)
 						if f == nil {
-							return int(bound), false, err
+							return int(maxCases), false, err
 						}
 						return f.Cases, true, err
 					})
@@ -86,16 +86,16 @@ func BenchmarkSearch(b *testing.B) {
 	}
 }
 
-// The finding must fail in the program without counters, also after shrinking.
+// The shrunk case must also fail in the binary without coverage counters.
 func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
 	}
 	// Whether a branch or another case finds the bug first is a matter of chance, and can change with the runtime.
-	const starts, bound = 30, 200
-	for i := range uint64(starts) {
+	const searches, maxCases = 30, 200
+	for i := range uint64(searches) {
 		f, err := systems().Find(t.Context(), "stairs", harness.Search{
-			First: i*bound + 1, Last: (i + 1) * bound, Parallel: 1, Branch: true, Cover: []string{plantedPackage},
+			First: i*maxCases + 1, Last: (i + 1) * maxCases, Parallel: 1, Branch: true, Cover: []string{plantedPackage},
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -110,5 +110,5 @@ func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
 		}
 		return
 	}
-	t.Errorf("Find(stairs) returned no finding with branches in %d searches, want at least one", starts)
+	t.Errorf("Find(stairs) returned no finding with branches in %d searches, want at least one", searches)
 }

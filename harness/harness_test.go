@@ -101,8 +101,8 @@ func failingCheck(history []linearizability.Op) string {
 	return "wrong: as always"
 }
 
-// running returns a System.Program that calls run on every node.
-func running(run func(ctx context.Context, h host.Host) error) func(string) sim.Program {
+// program returns a System.Program that calls run on every node.
+func program(run func(ctx context.Context, h host.Host) error) func(string) sim.Program {
 	return func(string) sim.Program {
 		return func(ctx context.Context, h host.Host, log *slog.Logger) error {
 			log.Info("the cell opens")
@@ -111,8 +111,8 @@ func running(run func(ctx context.Context, h host.Host) error) func(string) sim.
 	}
 }
 
-// hangs is a cell that hangs after forty responses.
-func hangs(ctx context.Context, h host.Host) error {
+// hangingCell is a cell that hangs after forty responses.
+func hangingCell(ctx context.Context, h host.Host) error {
 	requests := 0
 	return cell(h, func() {
 		if requests++; requests > 40 {
@@ -126,14 +126,14 @@ func unknownOpCheck(history []linearizability.Op) []linearizability.Anomaly {
 	return []linearizability.Anomaly{{Kind: "wrong", Ops: []int{len(history)}}}
 }
 
-// panicking is a check with a bug.
-func panicking([]linearizability.Op) string { panic("cannot count") }
+// panickingCheck is a Check that always panics.
+func panickingCheck([]linearizability.Op) string { panic("cannot count") }
 
 // systems returns all systems of this package's tests. Most are variations of "right", which keeps a value in memory.
 func systems() harness.Systems {
 	right := harness.System{
 		Nodes: []string{"n"}, Generate: generate, Do: doCell, Duration: 10 * time.Second, Settle: time.Second,
-		Program: running(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
+		Program: program(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
 		Faults:  nemesis.Mix{Kinds: []string{"loss", "slow-link"}},
 	}
 	with := func(change func(*harness.System)) harness.System {
@@ -142,7 +142,7 @@ func systems() harness.Systems {
 		return s
 	}
 	requests := 0
-	panics := running(func(ctx context.Context, h host.Host) error {
+	panics := program(func(ctx context.Context, h host.Host) error {
 		return cell(h, func() {
 			if requests++; requests == 40 {
 				go func() { panic("forty are too many") }()
@@ -153,19 +153,19 @@ func systems() harness.Systems {
 		"right":   right,
 		"forgets": with(func(s *harness.System) { s.Faults.Kinds, s.Faults.Percent = []string{"kill"}, 100 }),
 		"panics":  with(func(s *harness.System) { s.Program = panics }),
-		"hangs":   with(func(s *harness.System) { s.Program = running(hangs) }),
+		"hangs":   with(func(s *harness.System) { s.Program = program(hangingCell) }),
 		"may-panic": with(func(s *harness.System) {
 			s.Program, s.MayPanic, s.Check = panics, true, func([]linearizability.Op) string { return "" }
 		}),
 		"ends": with(func(s *harness.System) {
-			s.Program = running(func(context.Context, host.Host) error { return errors.New("no settings") })
+			s.Program = program(func(context.Context, host.Host) error { return errors.New("no settings") })
 		}),
 		"unknown-op-id": with(func(s *harness.System) { s.Anomalies = unknownOpCheck }),
 		"exits": with(func(s *harness.System) {
-			s.Program = running(func(context.Context, host.Host) error { os.Exit(3); return nil })
+			s.Program = program(func(context.Context, host.Host) error { os.Exit(3); return nil })
 		}),
 		"execs": with(func(s *harness.System) {
-			s.Program = running(func(context.Context, host.Host) error { return syscall.Exec("/bin/ls", nil, nil) })
+			s.Program = program(func(context.Context, host.Host) error { return syscall.Exec("/bin/ls", nil, nil) })
 		}),
 		"invalid-utf8": with(func(s *harness.System) {
 			s.Generate = func(c *harness.Client) linearizability.Op {
@@ -178,13 +178,13 @@ func systems() harness.Systems {
 		"do-hangs": with(func(s *harness.System) {
 			s.Do = func(context.Context, *harness.Client, *linearizability.Op) error { select {} }
 		}),
-		"check-panics": with(func(s *harness.System) { s.Check = panicking }),
+		"check-panics": with(func(s *harness.System) { s.Check = panickingCheck }),
 		"brittle":      with(func(s *harness.System) { s.Check = failingCheck }),
 		"real":         with(func(s *harness.System) { s.Do = doAfterRealDelay }),
 		"random-panic": with(randomPanic),
-		"elected":      with(elections),
+		"elected":      with(alternateLeaders),
 		"on-loopback": with(func(s *harness.System) {
-			s.Program = running(func(ctx context.Context, h host.Host) error {
+			s.Program = program(func(ctx context.Context, h host.Host) error {
 				if _, err := h.Network().Listen(ctx, "tcp", "127.0.0.1:1"); err != nil {
 					return err
 				}
@@ -194,14 +194,14 @@ func systems() harness.Systems {
 		}),
 	}
 	maps.Copy(all, agreeSystems())
-	maps.Copy(all, partlyBroken(with))
+	maps.Copy(all, exerciseSystems(with))
 	maps.Copy(all, plantedSystems())
-	maps.Copy(all, invalid(with))
+	maps.Copy(all, invalidSystems(with))
 	return all
 }
 
-// invalid returns systems that are configured incorrectly.
-func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
+// invalidSystems returns systems that are configured incorrectly.
+func invalidSystems(with func(func(*harness.System)) harness.System) harness.Systems {
 	return harness.Systems{
 		"empty":          {},
 		"duplicate-node": with(func(s *harness.System) { s.Nodes = []string{"n", "n"} }),
@@ -264,6 +264,9 @@ func TestInvalidCasesAreRefused(t *testing.T) {
 			t.Errorf("Run(%+v) = %v, want an error containing %q", c, err, want)
 		}
 	}
+}
+
+func TestRunAppliesDefaults(t *testing.T) {
 	r, err := systems().Run(t.Context(), harness.Case{System: "right", Seed: 1})
 	if err != nil || r.Problem != "" || len(r.History) < 100 || r.Case.Clients != 3 {
 		t.Errorf("Run() with defaults: %d operations of %d clients, problem %q, %v; want at least 100 of 3, no problem",
@@ -286,7 +289,7 @@ func TestUnexpectedExitIsAProblem(t *testing.T) {
 		description := r.Describe()
 		if system == "panics" && (!strings.Contains(description, "forty are too many") ||
 			strings.Count(description, "panics: ") > 2 || !strings.Contains(description, "harness_test.go")) {
-			t.Errorf("Describe() = %q, want the panic once, with its stack", description)
+			t.Errorf("Describe() = %q, want the panic and its stack, with 'panics: ' at most twice", description)
 		}
 	}
 }
@@ -447,8 +450,9 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 	if err != nil || filepath.Dir(f.Name) != dir {
 		t.Fatalf("Load(%s) = %v, want a valid case in %s", f.Name, err, dir)
 	}
-	var events, every, page strings.Builder
-	r, err := systems().Replay(t.Context(), c, harness.ReplayOptions{Lines: &events, Every: &every, Page: &page, File: f.Name})
+	var events, fullTrace, page strings.Builder
+	r, err := systems().Replay(t.Context(), c,
+		harness.ReplayOptions{Lines: &events, Every: &fullTrace, Page: &page, File: f.Name})
 	if err != nil || r.Problem != f.Smallest.Problem || r.Fingerprint != f.Smallest.Fingerprint {
 		t.Errorf("Replay(): problem %q, fingerprint %s, %v; want %q and %s as in the original run",
 			r.Problem, r.Fingerprint, err, f.Smallest.Problem, f.Smallest.Fingerprint)
@@ -461,9 +465,9 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 	if strings.Contains(events.String(), "deliver") {
 		t.Error("Replay() printed packet deliveries to Lines, want none")
 	}
-	all := trace.NewReader(strings.NewReader(every.String()))
+	reader := trace.NewReader(strings.NewReader(fullTrace.String()))
 	var kinds []trace.Kind
-	for e, err := all.Next(); err == nil; e, err = all.Next() {
+	for e, err := reader.Next(); err == nil; e, err = reader.Next() {
 		kinds = append(kinds, e.Kind)
 	}
 	if !slices.Contains(kinds, trace.NetDeliver) {

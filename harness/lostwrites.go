@@ -44,7 +44,7 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	var lost []linearizability.Anomaly
 	conflicts := conflicts{history: history}
 	for _, c := range all {
-		if r, w := c.read, c.write; shown[r.Key] && !c.shows() && !conflicts.explain(c) {
+		if r, w := c.read, c.write; shown[r.Key] && !c.shows() && !conflicts.explains(c) {
 			got, _ := excerpts(cmp.Or(r.Seen, "nothing"), "")
 			lost = append(lost, linearizability.Anomaly{Kind: "lost write", Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
 				"%s accepted %s %s %s at %.3f s, but no longer has it at %.3f s, when %s %s returns: %s", w.ServedBy,
@@ -65,10 +65,11 @@ type comparison struct {
 
 func (c comparison) shows() bool { return shows(c.read.Seen, c.write.Value) }
 
+// comparisons pairs each successful read with the writes that it must show.
 func comparisons(history []linearizability.Op) (all []comparison) {
 	lists := map[string]bool{} // keys with a read that shows several values, so writes append to them
 	for _, r := range history {
-		if !reads(r) || r.Outcome != linearizability.OK {
+		if !isRead(r) || r.Outcome != linearizability.OK {
 			continue
 		}
 		writes := recentAppends(r, history)
@@ -86,17 +87,17 @@ func comparisons(history []linearizability.Op) (all []comparison) {
 	return all
 }
 
-// conflicts finds writes of other nodes that may have won against a write.
+// conflicts finds writes of other nodes that may have overwritten a write in conflict resolution.
 type conflicts struct {
-	history []linearizability.Op
-	copies  []comparison // reads that show a write of another node
-	scanned bool         // copies is filled
+	history    []linearizability.Op
+	replicated []comparison // reads that show a write of another node
+	scanned    bool         // replicated is filled in
 }
 
-// explain reports whether conflict resolution can explain why c.read does not show c.write: another node received a
+// explains reports whether conflict resolution can explain why c.read does not show c.write: another node received a
 // deletion, or a write that c.read shows, which may have been replicated to this node only after c.write.
-func (f *conflicts) explain(c comparison) bool {
-	if f.scan(); len(f.copies) == 0 {
+func (f *conflicts) explains(c comparison) bool {
+	if f.scan(); len(f.replicated) == 0 {
 		return false // the nodes do not replicate
 	}
 	return slices.ContainsFunc(f.history, func(w linearizability.Op) bool {
@@ -111,7 +112,7 @@ func (f *conflicts) explain(c comparison) bool {
 // arrived reports whether the operation earlier is known to have reached write's node before write began: a read
 // on that node had shown either earlier itself or a later write from earlier's node.
 func (f *conflicts) arrived(earlier, write linearizability.Op) bool {
-	return slices.ContainsFunc(f.copies, func(c comparison) bool {
+	return slices.ContainsFunc(f.replicated, func(c comparison) bool {
 		return c.read.ServedBy == write.ServedBy && c.read.Return < write.Call && c.write.ServedBy == earlier.ServedBy &&
 			related(c.write.Key, earlier.Key) && (c.write.ID == earlier.ID || c.write.Call > earlier.Return)
 	})
@@ -124,12 +125,12 @@ func (f *conflicts) scan() {
 	}
 	f.scanned = true
 	for _, r := range f.history {
-		if !reads(r) || r.Outcome != linearizability.OK {
+		if !isRead(r) || r.Outcome != linearizability.OK {
 			continue
 		}
 		for _, w := range f.history {
 			if w.ServedBy != r.ServedBy && mayWrite(w) && w.Call < r.Return && shows(r.Seen, w.Value) {
-				f.copies = append(f.copies, comparison{read: r, write: w})
+				f.replicated = append(f.replicated, comparison{read: r, write: w})
 			}
 		}
 	}
@@ -137,15 +138,16 @@ func (f *conflicts) scan() {
 
 // mayWrite reports whether an operation is a write that took effect, or may have.
 func mayWrite(o linearizability.Op) bool {
-	return !reads(o) && (accepted(o) || o.Outcome == linearizability.Unknown)
+	return !isRead(o) && (accepted(o) || o.Outcome == linearizability.Unknown)
 }
 
-// recentAppends returns the last few writes to a list before a read, if nothing has been deleted since.
+// recentAppends returns the last few writes to r's key that its node accepted before the read r, and after the last
+// deletion that may have taken effect.
 func recentAppends(r linearizability.Op, history []linearizability.Op) (last []linearizability.Op) {
 	const maxWrites = 5
 	for _, w := range history {
 		switch {
-		case reads(w), w.Call > r.Return, !related(w.Key, r.Key), w.Outcome == linearizability.Failed:
+		case isRead(w), w.Call > r.Return, !related(w.Key, r.Key), w.Outcome == linearizability.Failed:
 		case w.Value == "" && (w.Done || w.Outcome == linearizability.Unknown):
 			last = nil
 		case w.Key == r.Key && w.ServedBy == r.ServedBy && accepted(w) && w.Return < r.Call:
@@ -163,7 +165,7 @@ func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 		selects func(linearizability.Op) bool
 	}{
 		{"no request is accepted", "requests", func(linearizability.Op) bool { return true }},
-		{"no write is accepted", "writes", func(o linearizability.Op) bool { return !reads(o) }},
+		{"no write is accepted", "writes", func(o linearizability.Op) bool { return !isRead(o) }},
 	} {
 		all := slices.DeleteFunc(slices.Clone(history), func(o linearizability.Op) bool {
 			return !c.selects(o) || o.Outcome != linearizability.OK
@@ -180,10 +182,11 @@ func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 }
 
 // lastWrite returns the write that a read must show: the last one to its key on its node that was accepted. certain is
-// false if there is none, or if another write could have replaced it.
+// false if there is none, if it is a deletion, or if another write could have replaced it.
 func lastWrite(r linearizability.Op, history []linearizability.Op) (last linearizability.Op, certain bool) {
 	for _, w := range history {
-		if w.Key == r.Key && !reads(w) && accepted(w) && w.ServedBy == r.ServedBy && w.Return < r.Call && w.Return >= last.Return {
+		if w.Key == r.Key && !isRead(w) && accepted(w) && w.ServedBy == r.ServedBy &&
+			w.Return < r.Call && w.Return >= last.Return {
 			last = w
 			certain = w.Value != ""
 		}
@@ -193,7 +196,7 @@ func lastWrite(r linearizability.Op, history []linearizability.Op) (last lineari
 	}
 	for _, w := range history {
 		switch {
-		case reads(w), w.ID == last.ID, w.Call > r.Return, !related(w.Key, r.Key):
+		case isRead(w), w.ID == last.ID, w.Call > r.Return, !related(w.Key, r.Key):
 		case accepted(w) && w.Return > last.Call:
 			return last, false
 		case w.Outcome == linearizability.Unknown && w.Return+maxRequestDelay > last.Call &&
@@ -215,7 +218,7 @@ func related(a, b string) bool {
 
 func accepted(w linearizability.Op) bool { return w.Outcome == linearizability.OK && w.Done }
 
-func reads(o linearizability.Op) bool {
+func isRead(o linearizability.Op) bool {
 	return strings.EqualFold(string(o.Kind), string(linearizability.Get))
 }
 

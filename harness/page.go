@@ -16,7 +16,7 @@ import (
 
 // writePage writes the run's timeline as a self-contained HTML page. file is the name of the case file in the
 // replay commands that the page shows.
-func (r Result) writePage(s System, file string, recording []byte, to io.Writer) error {
+func (r Result) writePage(s System, file string, recording []byte, w io.Writer) error {
 	p := page.Run{
 		Plan:  s.topology().Plan(r.Case.injections(s), r.Case.end()) + nemesis.DescribeBranches(r.Case.Branches),
 		Facts: r.facts(), Settings: string(casefile.Write(r.Case, Case{}, "")), Picture: r.verdict.Visualization(),
@@ -51,19 +51,19 @@ func (r Result) writePage(s System, file string, recording []byte, to io.Writer)
 			Text: f.Description()})
 	}
 	for _, node := range s.Nodes {
-		if off := r.Case.clock(node).Skew; off != 0 {
-			p.Clocks = append(p.Clocks, page.Start{Node: node, Offset: off, Rate: 1})
+		if offset := r.Case.clock(node).Skew; offset != 0 {
+			p.Clocks = append(p.Clocks, page.Start{Node: node, Offset: offset, Rate: 1})
 		}
 	}
-	for _, h := range r.Roles {
-		p.Reigns = append(p.Reigns, page.Lead{Node: h.Node, Role: h.Role, At: h.At, Until: h.Until, Term: h.Term})
+	for _, iv := range r.Roles {
+		p.Reigns = append(p.Reigns, page.Lead{Node: iv.Node, Role: iv.Role, At: iv.At, Until: iv.Until, Term: iv.Term})
 	}
 	p.Verdicts = []page.Verdict{r.pageVerdict()}
 	data, err := page.Build(p, bytes.NewReader(recording))
 	if err != nil {
 		return err
 	}
-	return page.Write(to, data)
+	return page.Write(w, data)
 }
 
 func (r Result) facts() page.Facts {
@@ -118,7 +118,7 @@ func (r Result) pageVerdict() page.Verdict {
 	// stopped working, it points at the end of the faults.
 	kind, text, _ := strings.Cut(r.Problem, ": ")
 	f := page.Finding{Kind: kind, Text: text, At: int64(r.Virtual)}
-	if r.idle() {
+	if r.stalled() {
 		f.At = int64(r.Healed)
 	}
 	v.Findings = []page.Finding{f}

@@ -24,7 +24,7 @@ type progress struct {
 	lastLog  time.Time
 
 	mu        sync.Mutex // guards the fields below, which parallel runs add to
-	done      int        // runs, including repetitions
+	runs      int        // runs, including repetitions
 	virtual   time.Duration
 	ops       map[linearizability.Outcome]int
 	exercised exercise.Summary
@@ -54,7 +54,7 @@ func newProgress(system string, s System, o Search) *progress {
 func (p *progress) add(r Result) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.done++
+	p.runs++
 	p.virtual += r.Virtual
 	for _, o := range r.History {
 		p.ops[o.Outcome]++
@@ -91,14 +91,13 @@ func (p *progress) next() {
 func (p *progress) rate() string {
 	took := time.Since(p.started).Seconds()
 	return fmt.Sprintf("%d cases of %d, %.1f runs per second, %.0f times real time, %d fault and event combinations",
-		p.finished, p.cases, float64(p.done)/took, p.virtual.Seconds()/took, len(p.reached))
+		p.finished, p.cases, float64(p.runs)/took, p.virtual.Seconds()/took, len(p.reached))
 }
 
 // maxWarnings is the number of different warnings that are logged.
 const maxWarnings = 5
 
-// logPass logs the amount of work after a search without a finding, so that the reader can
-// assess the result.
+// logPass logs what a search without a finding has exercised, so that the reader can assess the result.
 func (p *progress) logPass() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -27,13 +27,13 @@ type health struct {
 }
 
 // exited records the end of a process that started after the faults.
-func (h *health) exited(ran time.Duration, err error) {
+func (h *health) exited(lifetime time.Duration, err error) {
 	if err == nil {
 		h.Failures, h.Longest = 0, 0
 		return
 	}
 	h.Failures++
-	h.Longest, h.Last = max(h.Longest, ran), ran
+	h.Longest, h.Last = max(h.Longest, lifetime), lifetime
 	h.LastError = err.Error()
 }
 
@@ -43,7 +43,8 @@ func (h health) crashLoops() bool {
 	return h.Failures >= 2 && (!h.Running || h.At-h.Started <= h.Longest)
 }
 
-// failsAtStart reports whether the node's latest processes ended at once.
+// failsAtStart reports whether the node's last failed process ran for less than restartDelay, and so has the
+// current one, if there is one.
 func (h health) failsAtStart() bool {
 	return h.Last < restartDelay && (!h.Running || h.At-h.Started < restartDelay)
 }
@@ -71,9 +72,9 @@ func (r *run) inspectNodes() {
 	r.result.Health = slices.Clone(r.nodes) // the end of the run kills the processes
 }
 
-// checkRecovery adds a gap for each node that did not recover from the faults. Only a node whose processes keep failing
-// without doing any work is certain to be broken. The other symptoms are warnings, since a node may be slow, or silent
-// by design while it is not the leader.
+// checkRecovery adds a gap for each node that did not recover from the faults. Only a node whose processes keep
+// failing, either at startup or without having served an operation, is certain to be broken. The other symptoms are
+// warnings, since a node may be slow, or unresponsive by design while it is not the leader.
 func (r *Result) checkRecovery(s System, allow exercise.Allow) {
 	for _, h := range r.health {
 		served, timeouts := false, 0

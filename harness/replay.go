@@ -19,10 +19,11 @@ import (
 
 // ReplayOptions configures the output of [Systems.Replay]. Nil writers are skipped.
 type ReplayOptions struct {
-	// Lines receives a line for each start and end of a process, fault, log line and client
-	// operation.
+	// Lines receives one line per event: starts and ends of processes, faults, log lines, calls and returns of
+	// operations, violations and disk errors.
 	Lines io.Writer
-	// Brief limits Lines to the faults, the nodes' processes, and the operations and log lines around the problem.
+	// Brief omits from Lines the operations and log lines that are not near the problem, and routine or repeated
+	// process and disk events.
 	Brief bool
 	// Every receives the whole trace, including packets and disk writes, in the format of
 	// trace.NewReader and simctl trace.
@@ -38,22 +39,22 @@ type ReplayOptions struct {
 }
 
 // Replay runs a case like Run, and writes its events.
-func (all Systems) Replay(ctx context.Context, c Case, to ReplayOptions) (Result, error) {
+func (all Systems) Replay(ctx context.Context, c Case, o ReplayOptions) (Result, error) {
 	r, recording, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	r.explain()
-	if to.Lines != nil {
-		if terr := r.writeEvents(recording, to.Brief, to.Lines); err == nil {
+	if o.Lines != nil {
+		if terr := r.writeEvents(recording, o.Brief, o.Lines); err == nil {
 			err = terr
 		}
 	}
-	if to.Every != nil && err == nil {
-		_, err = to.Every.Write(recording)
+	if o.Every != nil && err == nil {
+		_, err = o.Every.Write(recording)
 	}
-	if to.Futures > 0 && r.Problem != "" && err == nil {
-		r.Likelihood, err = all.likelihood(ctx, r, to.Futures)
+	if o.Futures > 0 && r.Problem != "" && err == nil {
+		r.Likelihood, err = all.likelihood(ctx, r, o.Futures)
 	}
-	if to.Page != nil && err == nil {
-		err = r.writePage(all[c.System].withCurrentNames(), to.File, recording, to.Page)
+	if o.Page != nil && err == nil {
+		err = r.writePage(all[c.System].withCurrentNames(), o.File, recording, o.Page)
 	}
 	return r, err
 }
@@ -80,7 +81,7 @@ const (
 	likelihoodFlag = "harness.likelihood"
 )
 
-func flags() *options {
+func defineFlags() *options {
 	var o options
 	flag.StringVar(&o.file, caseFlag, "", "`FILE`: run the case in it instead of tests, and print its events")
 	flag.BoolVar(&o.all, allFlag, false, "with -"+caseFlag+", print all operations and log lines, not only those around "+
@@ -95,19 +96,19 @@ func flags() *options {
 	return &o
 }
 
-// runCaseFile runs a case, prints its events, and returns the exit status of the process: 1 for a problem or
-// an error, otherwise 0.
-func (all Systems) runCaseFile(ctx context.Context, o options, to io.Writer) int {
+// runCaseFile replays or debugs the case in o.file, and returns the exit status of the process: 1 for an error or
+// a replay with a problem, otherwise 0.
+func (all Systems) runCaseFile(ctx context.Context, o options, w io.Writer) int {
 	c, err := Load(o.file)
 	switch {
 	case err != nil:
 	case o.debug != "":
-		err = all.inspect(ctx, c, o.debug, to)
+		err = all.inspect(ctx, c, o.debug, w)
 	default:
-		err = all.replay(ctx, c, o, to)
+		err = all.replay(ctx, c, o, w)
 	}
 	if err != nil {
-		fmt.Fprintln(to, err)
+		fmt.Fprintln(w, err)
 		return 1
 	}
 	return 0
@@ -116,9 +117,9 @@ func (all Systems) runCaseFile(ctx context.Context, o options, to io.Writer) int
 // errFailed is returned for a run with a problem, which was printed already.
 var errFailed = errors.New("FAIL")
 
-func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) error {
+func (all Systems) replay(ctx context.Context, c Case, o options, w io.Writer) error {
 	var events, page bytes.Buffer
-	out := ReplayOptions{Lines: to, Brief: !o.all, File: o.file, Futures: int(o.futures)}
+	out := ReplayOptions{Lines: w, Brief: !o.all, File: o.file, Futures: int(o.futures)}
 	if o.traceFile != "" {
 		out.Every = &events
 	}
@@ -129,27 +130,27 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(to, "\n%s, seed %d: %v of virtual time, fingerprint %s\n", c.System, c.Seed, r.Virtual, r.Fingerprint)
-	fmt.Fprintln(to, strings.Join(r.summary(), "\n"))
+	fmt.Fprintf(w, "\n%s, seed %d: %v of virtual time, fingerprint %s\n", c.System, c.Seed, r.Virtual, r.Fingerprint)
+	fmt.Fprintln(w, strings.Join(r.summary(), "\n"))
 	if o.traceFile != "" {
 		if err := os.WriteFile(o.traceFile, events.Bytes(), 0o644); err != nil {
 			return err
 		}
-		fmt.Fprintf(to, "all events: simctl trace %s\n", o.traceFile)
+		fmt.Fprintf(w, "all events: simctl trace %s\n", o.traceFile)
 	}
 	if o.page != "" {
 		if err := os.WriteFile(o.page, page.Bytes(), 0o644); err != nil {
 			return err
 		}
-		fmt.Fprintf(to, "HTML timeline: %s\n", o.page)
+		fmt.Fprintf(w, "HTML timeline: %s\n", o.page)
 	}
 	if r.Problem == "" {
-		fmt.Fprintln(to, passText(len(r.Exercised.Texts(exercise.Warning))))
+		fmt.Fprintln(w, passText(len(r.Exercised.Texts(exercise.Warning))))
 		return nil
 	}
-	fmt.Fprint(to, r.Describe())
+	fmt.Fprint(w, r.Describe())
 	if len(r.Likelihood) > 0 {
-		fmt.Fprintf(to, "%s  %s\n", r.Likelihood.Table(), r.Likelihood.Summary())
+		fmt.Fprintf(w, "%s  %s\n", r.Likelihood.Table(), r.Likelihood.Summary())
 	}
 	return errFailed
 }
@@ -192,8 +193,8 @@ func (r Result) Stderr() string { return r.Said }
 
 // stack returns the stack of the first panic.
 func (r Result) stack() string {
-	const begin = "tribune: node "
-	first, _, _ := strings.Cut(strings.TrimPrefix(r.Stderr(), begin), "\n"+begin)
+	const prefix = "tribune: node "
+	first, _, _ := strings.Cut(strings.TrimPrefix(r.Stderr(), prefix), "\n"+prefix)
 	return first
 }
 
@@ -205,15 +206,15 @@ func replayCommand(file string) string {
 // checkDeterminism runs a case twice. If the runs differ, the error wraps ErrDiverged and names the
 // first event that differs.
 func (all Systems) checkDeterminism(ctx context.Context, c Case) error {
-	_, one, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
+	_, first, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	if err != nil {
 		return err
 	}
-	_, other, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
+	_, second, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	if err != nil {
 		return err
 	}
-	difference, err := trace.Difference(bytes.NewReader(one), bytes.NewReader(other))
+	difference, err := trace.Difference(bytes.NewReader(first), bytes.NewReader(second))
 	if err != nil || difference == "" {
 		return err
 	}

@@ -33,7 +33,7 @@ type run struct {
 	comparison comparisonState
 	nodes      []health
 	roles      roles
-	stop       chan struct{} // closed when the clients are done
+	stop       chan struct{} // closed at the end of Recover, to stop poll
 	result     childResult
 }
 
@@ -45,8 +45,9 @@ var (
 // restartDelay is the time until a supervisor restarts a process that has ended.
 const restartDelay = time.Second
 
-// lastOperations is the number of operations of each client after the end of all faults.
-const lastOperations = 5
+// finalOperations is the number of operations that each client performs after System.Settle. It is also the maximum
+// number of attempts to send one request of System.Agree to one node.
+const finalOperations = 5
 
 // newRun adds the nodes to the world, and arms the faults.
 func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run {
@@ -54,7 +55,7 @@ func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run
 	r.roles = roles{world: w, system: s, reports: map[string]*report{}}
 	r.nemesis = nemesis.New(w, s.topology(), r)
 	r.nemesis.Arm(injections)
-	r.comparison.at = c.lastFaultEnd(injections)
+	r.comparison.start = c.lastFaultEnd(injections)
 	for i, name := range s.Nodes {
 		r.nodes = append(r.nodes, health{Node: name})
 		w.AddNode(sim.NodeConfig{Name: name, Addrs: s.addresses(0, i+1), Disk: s.Disk, Clock: c.clock(name)})
@@ -105,28 +106,28 @@ func (r *run) Result() any {
 // their shutdown code. All other processes are killed when the world ends.
 func (r *run) shutDown() {
 	const grace = 10 * time.Second
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, name := range r.system.Nodes {
 		node := r.world.Node(name)
 		if !node.HandlesStop() {
 			continue
 		}
 		r.down[name]++ // prevents a restart
-		wait.Go(func() {
+		wg.Go(func() {
 			_ = node.Stop(grace)         // a panic is recorded in r.result.Ends
 			time.Sleep(time.Millisecond) // lets the supervisor record it
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 }
 
-// clientTimeLimit returns the longest time that a client needs for its last operations. It also limits the
+// clientTimeLimit returns the longest time that a client needs for its final operations. It also limits the
 // attempts to send one request of System.Agree to one node.
 func (r *run) clientTimeLimit() time.Duration {
-	return lastOperations * (2*r.system.Every + r.system.Timeout)
+	return finalOperations * (2*r.system.Every + r.system.Timeout)
 }
 
-// await waits for the end of clients. Without their last operations a run cannot show a problem,
+// await waits for clients to exit. A run cannot be checked without their final operations,
 // so a client that panics or hangs is an error.
 func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 	const grace = 10 * time.Second
@@ -154,7 +155,7 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 // only. It returns "" if there is none.
 func (r *run) loopback() string {
 	for _, name := range r.system.Nodes {
-		local, others := "", false
+		local, reachable := "", false
 		for _, s := range r.world.Node(name).Stack().Sockets() {
 			if s.State != "listen" {
 				continue
@@ -162,10 +163,10 @@ func (r *run) loopback() string {
 			if a, err := netip.ParseAddrPort(s.Local); err == nil && a.Addr().IsLoopback() {
 				local = s.Local
 			} else {
-				others = true
+				reachable = true
 			}
 		}
-		if local != "" && !others {
+		if local != "" && !reachable {
 			return fmt.Sprintf("%s listens on %s only, which other machines cannot reach", name, local)
 		}
 	}
@@ -200,10 +201,10 @@ func isClient(name string) bool {
 
 // addresses returns a machine's addresses: 10.0.0.1 and fd00::1 for the first node, 10.0.1.1 and fd00::1:1 for
 // the first client.
-func (s System) addresses(net, n int) []netip.Addr {
-	all := []netip.Addr{netip.AddrFrom4([4]byte{10, 0, byte(net), byte(n)})}
+func (s System) addresses(subnet, n int) []netip.Addr {
+	all := []netip.Addr{netip.AddrFrom4([4]byte{10, 0, byte(subnet), byte(n)})}
 	if s.IPv6 {
-		all = append(all, netip.AddrFrom16([16]byte{0: 0xfd, 13: byte(net), 15: byte(n)}))
+		all = append(all, netip.AddrFrom16([16]byte{0: 0xfd, 13: byte(subnet), 15: byte(n)}))
 	}
 	return all
 }
@@ -211,24 +212,24 @@ func (s System) addresses(net, n int) []netip.Addr {
 // customTriggers lists the program's own triggers.
 func (s System) customTriggers() []nemesis.Trigger {
 	builtin := nemesis.Triggers()
-	return slices.DeleteFunc(slices.Clone(s.Faults.Triggers), func(p nemesis.Trigger) bool {
-		known := slices.ContainsFunc(builtin, func(of nemesis.Trigger) bool { return of.Name == p.Name })
-		return known || p.Event.Kind == trace.KindNone && p.Disk.Op == ""
+	return slices.DeleteFunc(slices.Clone(s.Faults.Triggers), func(t nemesis.Trigger) bool {
+		known := slices.ContainsFunc(builtin, func(b nemesis.Trigger) bool { return b.Name == t.Name })
+		return known || t.Event.Kind == trace.KindNone && t.Disk.Op == ""
 	})
 }
 
 // topology lists the possible targets of faults.
 func (s System) topology() nemesis.Topology {
-	c := nemesis.Topology{Servers: s.Nodes, Points: s.customTriggers()}
+	t := nemesis.Topology{Servers: s.Nodes, Points: s.customTriggers()}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
-		c.Roles = append(c.Roles, nemesis.Role{Name: name, Words: "the current " + name})
+		t.Roles = append(t.Roles, nemesis.Role{Name: name, Words: "the current " + name})
 	}
 	follower := nemesis.Follower()
 	_, leads := s.Roles[follower.Unless]
 	if _, defined := s.Roles[follower.Name]; leads && !defined && !slices.Contains(s.Nodes, follower.Name) {
-		c.Roles = append(c.Roles, follower)
+		t.Roles = append(t.Roles, follower)
 	}
-	return c
+	return t
 }
 
 // start starts a node's process and, like a supervisor, restarts it when it ends, unless a
@@ -287,7 +288,7 @@ func (r *run) Begin(nemesis.Injection, []string) (end func()) { return func() {}
 
 // record records an operation in the trace, omitting empty fields.
 func (r *run) record(client, node string, fields ...string) {
-	parts := slices.DeleteFunc(fields, func(w string) bool { return w == "" })
+	parts := slices.DeleteFunc(fields, func(f string) bool { return f == "" })
 	r.world.Recordf(trace.Op, client, node, "%s", strings.Join(parts, " "))
 }
 
@@ -325,15 +326,15 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 
 // runClient executes a client's operations, one after the other.
 func (r *run) runClient(ctx context.Context, c *Client) {
-	for last := 0; last < lastOperations; {
+	for final := 0; final < finalOperations; {
 		// Uniform jitter around the mean keeps clients from running in lockstep.
 		time.Sleep(time.Duration((0.5 + c.Rand().Float64()) * float64(r.system.Every)))
 		if r.draining {
-			last++
+			final++
 		}
 		c.Operations++
 		o := r.system.Generate(c)
-		if reads(o) {
+		if isRead(o) {
 			r.appendHistory(r.operate(ctx, c, o))
 			continue
 		}

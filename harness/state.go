@@ -54,8 +54,8 @@ func (r *roles) poll() {
 		}
 	}
 	for _, name := range r.system.Nodes {
-		if a := r.reports[name]; a != nil && a.state.Role != "" {
-			current = append(current, RoleInterval{Role: a.state.Role, Node: name, Term: a.state.Term})
+		if rep := r.reports[name]; rep != nil && rep.state.Role != "" {
+			current = append(current, RoleInterval{Role: rep.state.Role, Node: name, Term: rep.state.Term})
 		}
 	}
 	r.update(at, current)
@@ -93,19 +93,19 @@ func (r *roles) update(at time.Duration, current []RoleInterval) {
 			return a.Role == b.Role && a.Node == b.Node && a.Term == b.Term && a.incarnation == b.incarnation
 		}
 	}
-	for i, h := range r.intervals {
-		if h.Until != 0 {
+	for i, iv := range r.intervals {
+		if iv.Until != 0 {
 			continue
 		}
-		if j := slices.IndexFunc(current, same(h)); j >= 0 {
+		if j := slices.IndexFunc(current, same(iv)); j >= 0 {
 			current = slices.Delete(current, j, j+1)
 		} else {
 			r.intervals[i].Until = at
 		}
 	}
-	for _, h := range current {
-		h.At = at
-		r.intervals = append(r.intervals, h)
+	for _, iv := range current {
+		iv.At = at
+		r.intervals = append(r.intervals, iv)
 	}
 }
 
@@ -115,9 +115,10 @@ func (r *roles) holder(role string) string {
 		return get()
 	}
 	latest := RoleInterval{}
-	for _, h := range r.intervals {
-		if h.Role == role && h.Until == 0 && cmp.Or(cmp.Compare(h.Term, latest.Term), cmp.Compare(h.At, latest.At)) >= 0 {
-			latest = h
+	for _, iv := range r.intervals {
+		if iv.Role == role && iv.Until == 0 &&
+			cmp.Or(cmp.Compare(iv.Term, latest.Term), cmp.Compare(iv.At, latest.At)) >= 0 {
+			latest = iv
 		}
 	}
 	return latest.Node

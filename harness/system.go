@@ -38,8 +38,8 @@ type System struct {
 	// disk. Otherwise a panic of a node is a problem.
 	MayPanic bool
 	// Roles are the roles that faults may target, such as "leader". A function returns the node
-	// that has the role now, or "" if none has it. The world calls it, in the run's process. If it is
-	// nil, the role of a node is the one that its State reports. With a "leader", faults may also target a "follower".
+	// that has the role now, or "" if none has it. It is called in the run's child process. If a function is
+	// nil, the role belongs to the node whose State reports it. With a "leader", faults may also target a "follower".
 	Roles map[string]func() string
 	// State returns the state of a node's program, for the page and the debugger. It is called
 	// every 50 ms of virtual time on a goroutine of the node's process, where it sees the
@@ -78,8 +78,8 @@ type System struct {
 	Disk simdisk.Options
 	// Duration is the length of the fault phase, in virtual time; 0: 30 s.
 	Duration time.Duration
-	// Settle is the time between the end of all faults and the last operations of the
-	// clients; 0: 10 s.
+	// Settle is the time between the end of the fault phase (or of the first comparison for Agree, if that is later)
+	// and the clients' final operations; 0: 10 s.
 	Settle time.Duration
 
 	// Start is the time at which a run begins, in the years 2000 to 2060; zero: the start of 2026 in UTC.
@@ -160,7 +160,7 @@ func (all Systems) get(name string) (System, error) {
 			casefile.DidYouMean(name, names))
 	}
 	s = s.withCurrentNames()
-	if err := s.valid(); err != nil {
+	if err := s.validate(); err != nil {
 		return s, fmt.Errorf("system %q: %w", name, err)
 	}
 	s.Clients = cmp.Or(s.Clients, 3)
@@ -208,7 +208,7 @@ func (all Systems) programs() []string {
 }
 
 // Main runs the tests and ends the process; TestMain calls it. A test binary without the
-// patched runtime first builds itself again with it, which takes some minutes the first
+// patched runtime rebuilds itself with it, which takes a few minutes the first
 // time. With -harness.case FILE it runs that case instead of the tests and prints the
 // events. -harness.trace FILE writes all events to a file, -harness.page FILE writes a
 // timeline for a browser, and -harness.debug COMMANDS opens the run in the debugger.
@@ -221,8 +221,8 @@ func (all Systems) Main(m *testing.M) {
 		os.Exit(2)
 	}
 	launch.Ensure(pkg, true, all.programs()...)
-	o := flags()
-	buildFlag()
+	o := defineFlags()
+	defineBuildFlag()
 	flag.Parse()
 	if o.file != "" {
 		os.Exit(all.runCaseFile(context.Background(), *o, os.Stdout))

@@ -15,9 +15,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// valid returns an error for missing fields and for values that would be ignored. It is
+// validate returns an error for missing fields, and for values that are invalid or would be ignored. It is
 // called before anything runs: a system without Generate would do nothing and look free of bugs.
-func (s System) valid() error {
+func (s System) validate() error {
 	var missing []string
 	for _, m := range []struct {
 		name string
@@ -64,19 +64,19 @@ func (s System) valid() error {
 		return fmt.Errorf("field Start: %w", err)
 	}
 	return errors.Join(
-		s.validAllow("Allow.Down", s.Allow),
-		between("len(Nodes)", len(s.Nodes), 1, maxMachines),
-		between("Clients", s.Clients, 0, maxMachines),
+		s.validateAllow("Allow.Down", s.Allow),
+		inRange("len(Nodes)", len(s.Nodes), 1, maxMachines),
+		inRange("Clients", s.Clients, 0, maxMachines),
 		notNegative("Every", s.Every),
 		notNegative("Timeout", s.Timeout),
 		notNegative("Duration", s.Duration),
 		notNegative("Settle", s.Settle),
-		between("Faults.Percent", s.Faults.Percent, 0, 100),
-		between("Faults.Triggered", s.Faults.Triggered, 0, 100),
-		between("Faults.Together", s.Faults.Together, 0, 100),
+		inRange("Faults.Percent", s.Faults.Percent, 0, 100),
+		inRange("Faults.Triggered", s.Faults.Triggered, 0, 100),
+		inRange("Faults.Together", s.Faults.Together, 0, 100),
 		s.topology().CheckTriggers(),
-		s.validMix(),
-		s.validTriggers(),
+		s.validateMix(),
+		s.validateTriggers(),
 	)
 }
 
@@ -84,7 +84,7 @@ func (s System) valid() error {
 // last byte.
 const maxMachines = 254
 
-func between(field string, value, lo, hi int) error {
+func inRange(field string, value, lo, hi int) error {
 	if value < lo || value > hi {
 		return fmt.Errorf("%s is %d, and must be between %d and %d", field, value, lo, hi)
 	}
@@ -98,8 +98,8 @@ func notNegative(field string, d time.Duration) error {
 	return nil
 }
 
-// validAllow checks the names of the nodes that may stay down.
-func (s System) validAllow(field string, a Allow) error {
+// validateAllow checks the names of the nodes that may stay down.
+func (s System) validateAllow(field string, a Allow) error {
 	for _, node := range a.Down {
 		if !slices.Contains(s.Nodes, node) {
 			return fmt.Errorf("%s: there is no node %q; there are %s", field, node, strings.Join(s.Nodes, ", "))
@@ -108,8 +108,8 @@ func (s System) validAllow(field string, a Allow) error {
 	return nil
 }
 
-// validMix checks the names in the mix of faults.
-func (s System) validMix() error {
+// validateMix checks the names in the mix of faults.
+func (s System) validateMix() error {
 	known := s.topology().KindNames()
 	for _, kind := range s.Faults.Kinds {
 		if !slices.Contains(known, kind) {
@@ -135,8 +135,8 @@ func (s System) validMix() error {
 	return nil
 }
 
-// validTriggers returns an error for triggers of the mix that would have no effect.
-func (s System) validTriggers() error {
+// validateTriggers returns an error for triggers of the mix that would have no effect.
+func (s System) validateTriggers() error {
 	triggers := s.Faults.Triggers
 	if triggers == nil {
 		return nil
@@ -149,26 +149,26 @@ func (s System) validTriggers() error {
 		return nil
 	}
 	var known []string
-	for _, p := range s.topology().AllTriggers() {
-		known = append(known, p.Name)
+	for _, t := range s.topology().AllTriggers() {
+		known = append(known, t.Name)
 	}
-	for _, p := range triggers {
-		if !slices.Contains(known, p.Name) {
-			return fmt.Errorf("Faults.Triggers: no trigger is called %q; there are %s%s", p.Name,
-				strings.Join(known, ", "), casefile.DidYouMean(p.Name, known))
+	for _, t := range triggers {
+		if !slices.Contains(known, t.Name) {
+			return fmt.Errorf("Faults.Triggers: no trigger is called %q; there are %s%s", t.Name,
+				strings.Join(known, ", "), casefile.DidYouMean(t.Name, known))
 		}
 	}
-	always := nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Triggered: 100, Triggers: triggers,
+	allTriggered := nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Triggered: 100, Triggers: triggers,
 		Shapes: nemesis.Shapes(), Targets: []string{"random"}}
-	if f := nemesis.Random(sim.Stream(0, "points"), time.Minute, always); f[0].On == "" {
+	if f := nemesis.Random(sim.Stream(0, "points"), time.Minute, allTriggered); f[0].On == "" {
 		return errors.New("Faults.Triggers: no fault can be generated for these triggers: each needs a file or a " +
 			"line, happens with every packet, or is another fault")
 	}
 	return nil
 }
 
-// valid returns an error for values that would be ignored.
-func (o Search) valid() error {
+// validate returns an error for values that are invalid or would be ignored.
+func (o Search) validate() error {
 	if o.Last != 0 && o.Last < o.First {
 		return fmt.Errorf("there is no case from %d to %d: Search.Last must not be less than Search.First", o.First, o.Last)
 	}
@@ -178,7 +178,7 @@ func (o Search) valid() error {
 	if o.Unguided && (o.Branch || len(o.Cover) > 0) {
 		return errors.New("Search.Branch and Search.Cover guide a search, but Search.Unguided is set: leave one out")
 	}
-	if err := o.Bounds.valid(); err != nil {
+	if err := o.Bounds.validate(); err != nil {
 		return err
 	}
 	if info, err := os.Stat(o.Folder); err == nil && !info.IsDir() {
@@ -187,33 +187,33 @@ func (o Search) valid() error {
 	return nil
 }
 
-// validCase returns an error for a case that does not fit the system, for example a fault
+// validateCase returns an error for a case that does not fit the system, for example a fault
 // of an unknown kind. A fault after the end of the run is allowed: shrinking produces such
 // cases as intermediate steps.
-func (s System) validCase(c Case) error {
-	if err := errors.Join(at("clients", between("clients", c.Clients, 1, maxMachines)),
-		at("duration", notNegative("duration", c.Duration.Duration)), c.Surroundings.valid()); err != nil {
+func (s System) validateCase(c Case) error {
+	if err := errors.Join(withPath("clients", inRange("clients", c.Clients, 1, maxMachines)),
+		withPath("duration", notNegative("duration", c.Duration.Duration)), c.Surroundings.validate()); err != nil {
 		return err
 	}
 	if _, err := sim.ParseStart(c.Start); err != nil {
-		return at("start", fmt.Errorf("start: %w", err))
+		return withPath("start", fmt.Errorf("start: %w", err))
 	}
-	if err := s.validAllow("allow.down", c.Allow); err != nil {
-		return at("allow.down", err)
+	if err := s.validateAllow("allow.down", c.Allow); err != nil {
+		return withPath("allow.down", err)
 	}
 	if p, ok := errors.AsType[*nemesis.Problem](nemesis.CheckBranches(c.Branches, c.Duration.Duration)); ok {
-		return at(p.Field, p)
+		return withPath(p.Field, p)
 	}
 	for i, b := range c.Branches {
-		if err := s.validFaults(fmt.Sprintf("branches[%d].faults", i), b.Faults); err != nil {
+		if err := s.validateFaults(fmt.Sprintf("branches[%d].faults", i), b.Faults); err != nil {
 			return fmt.Errorf("branch %d: %w", i+1, err)
 		}
 	}
-	return s.validFaults("faults", c.Faults)
+	return s.validateFaults("faults", c.Faults)
 }
 
-// validFaults returns an error for the first fault of a list that does not fit the system.
-func (s System) validFaults(list string, faults []nemesis.Fault) error {
+// validateFaults returns an error for the first fault of a list that does not fit the system.
+func (s System) validateFaults(list string, faults []nemesis.Fault) error {
 	topology := s.topology()
 	for i, f := range faults {
 		if err := topology.Check(f, math.MaxInt64); err != nil {
@@ -221,7 +221,7 @@ func (s System) validFaults(list string, faults []nemesis.Fault) error {
 			if p := (*nemesis.Problem)(nil); errors.As(err, &p) && p.Field != "" {
 				path += "." + p.Field
 			}
-			return at(path, fmt.Errorf("fault %d: %w", i+1, err))
+			return withPath(path, fmt.Errorf("fault %d: %w", i+1, err))
 		}
 	}
 	return nil

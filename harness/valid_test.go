@@ -121,40 +121,40 @@ func TestSearchEndsBeforeTestDeadline(t *testing.T) {
 }
 
 func TestGeneratedFaultsFollowTheMix(t *testing.T) {
-	type condition func(waits, faults int) bool
+	type condition func(triggered, faults int) bool
 	var (
-		someWait  condition = func(waits, faults int) bool { return waits > 0 && waits < faults/2 }
-		allWait   condition = func(waits, faults int) bool { return faults > 0 && waits == faults }
-		noneWaits condition = func(waits, faults int) bool { return faults > 0 && waits == 0 }
-		noFaults  condition = func(_, faults int) bool { return faults == 0 }
+		someTriggered condition = func(triggered, faults int) bool { return triggered > 0 && triggered < faults/2 }
+		allTriggered  condition = func(triggered, faults int) bool { return faults > 0 && triggered == faults }
+		noneTriggered condition = func(triggered, faults int) bool { return faults > 0 && triggered == 0 }
+		noFaults      condition = func(_, faults int) bool { return faults == 0 }
 	)
 	for name, c := range map[string]struct {
 		mix   nemesis.Mix
 		holds condition
 	}{
-		"a quarter waits for a trigger": {nemesis.Mix{}, someWait},
-		"all wait for a trigger":        {nemesis.Mix{Triggered: 100}, allWait},
-		"none waits for a trigger":      {nemesis.Mix{Triggers: []nemesis.Trigger{}}, noneWaits},
-		"triggers without a percentage": {nemesis.Mix{Triggers: nemesis.Triggers()}, someWait},
+		"a quarter waits for a trigger": {nemesis.Mix{}, someTriggered},
+		"all wait for a trigger":        {nemesis.Mix{Triggered: 100}, allTriggered},
+		"none waits for a trigger":      {nemesis.Mix{Triggers: []nemesis.Trigger{}}, noneTriggered},
+		"triggers without a percentage": {nemesis.Mix{Triggers: nemesis.Triggers()}, someTriggered},
 		"no faults":                     {nemesis.Mix{Kinds: []string{}}, noFaults},
 	} {
 		s, err := systemWith(func(s *System) { s.Faults = c.mix }).get("s")
 		if err != nil {
 			t.Fatal(err)
 		}
-		waits, faults := 0, 0
-		one := subject{system: s, name: "s"}
+		triggered, faults := 0, 0
+		sub := subject{system: s, name: "s"}
 		for number := range uint64(50) {
-			fresh := one.Fresh(number)
-			for _, f := range append(fresh.Faults, one.Vary(number, fresh, fresh).Faults...) {
+			fresh := sub.Fresh(number)
+			for _, f := range append(fresh.Faults, sub.Vary(number, fresh, fresh).Faults...) {
 				faults++
 				if f.On != "" {
-					waits++
+					triggered++
 				}
 			}
 		}
-		if !c.holds(waits, faults) {
-			t.Errorf("Fresh and Vary generated %d faults, %d of them with a trigger; want: %s", faults, waits, name)
+		if !c.holds(triggered, faults) {
+			t.Errorf("Fresh and Vary generated %d faults, %d of them with a trigger; want: %s", faults, triggered, name)
 		}
 	}
 }

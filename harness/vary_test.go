@@ -26,8 +26,8 @@ func TestVariedCasesAreValid(t *testing.T) {
 	for number := range uint64(100) {
 		c, other := s.Fresh(number), s.Fresh(number+1)
 		for n := range uint64(20) {
-			if err := system.validCase(c); err != nil {
-				t.Fatalf("validCase(%s) = %v, want nil", oneLine(c), err)
+			if err := system.validateCase(c); err != nil {
+				t.Fatalf("validateCase(%s) = %v, want nil", oneLine(c), err)
 			}
 			c, other = s.Vary(100+20*number+n, c, other), c
 		}

@@ -28,7 +28,8 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 	if err == nil {
 		err = worker.Search[Case]{
 			Name: name, Build: build, Input: fmt.Sprintf("%s %+v", name, o.Bounds),
-			Subject: tolerant{subject{all: all, system: s, name: name, bounds: o.Bounds, progress: newProgress(name, s, o)}},
+			Subject: tolerantSubject{subject{all: all, system: s, name: name, bounds: o.Bounds,
+				progress: newProgress(name, s, o)}},
 			Format: func(c Case, comment string) []byte {
 				c.Allow.MissedFaults = true // implied for generated cases, but the file does not record c.generated
 				return casefile.Write(c, Case{}, comment)
@@ -38,7 +39,7 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 					err = fmt.Errorf("the case belongs to system %q", c.System)
 				}
 				if err == nil {
-					err = s.validCase(c)
+					err = s.validateCase(c)
 				}
 				return c, err
 			},
@@ -53,10 +54,10 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 	os.Exit(0)
 }
 
-// tolerant reports a case without a result as a failure. An error would stop every worker that runs the case.
-type tolerant struct{ subject }
+// tolerantSubject reports a case without a result as a failure. An error would stop every worker that runs the case.
+type tolerantSubject struct{ subject }
 
-func (t tolerant) Run(ctx context.Context, c Case) (explore.Outcome, error) {
+func (t tolerantSubject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	outcome, err := t.subject.Run(ctx, c)
 	if err != nil && ctx.Err() == nil {
 		return explore.Outcome{Failure: "a run has no result"}, nil
@@ -88,9 +89,9 @@ func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string, 
 	return r.Case, r.Describe(), nil
 }
 
-// buildFlag defines -harness.build, which copies this test binary and exits. The binary has already been rebuilt with
-// the patched runtime, so the copy needs neither Go nor the sources.
-func buildFlag() {
+// defineBuildFlag defines -harness.build, which copies this test binary and exits. The binary has already been
+// rebuilt with the patched runtime, so the copy needs neither Go nor the sources.
+func defineBuildFlag() {
 	flag.Func("harness.build", "`FILE`: write this test binary there instead of running tests, for simctl campaign -test",
 		func(file string) error {
 			program, err := os.ReadFile("/proc/self/exe")

@@ -35,8 +35,8 @@ const (
 
 // job is an unfinished job.
 type job struct {
-	name  string
-	until time.Time // end of its lease
+	name     string
+	leaseEnd time.Time // zero if the job has not been handed out
 }
 
 // Queue is the service.
@@ -63,9 +63,9 @@ func Run(ctx context.Context, h host.Host, log *slog.Logger) error {
 	mux.HandleFunc("POST /take", q.take)
 	mux.HandleFunc("POST /done", q.done)
 	server := &http.Server{Handler: mux}
-	var wait sync.WaitGroup
-	defer wait.Wait()
-	wait.Go(func() {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() {
 		<-ctx.Done()
 		_ = server.Close()
 	})
@@ -109,8 +109,8 @@ func (q *Queue) remove(name string) {
 	q.jobs = slices.DeleteFunc(q.jobs, func(j *job) bool { return j.name == name })
 }
 
-// change writes a change to the disk and applies it.
-func (q *Queue) change(w http.ResponseWriter, line string, apply func()) {
+// commit writes a change to the disk and applies it.
+func (q *Queue) commit(w http.ResponseWriter, line string, apply func()) {
 	_, err := fmt.Fprintln(q.disk, line)
 	if err == nil {
 		err = q.disk.Sync()
@@ -126,14 +126,14 @@ func (q *Queue) add(w http.ResponseWriter, r *http.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	name := r.FormValue("job")
-	q.change(w, "+"+name, func() { q.jobs = append(q.jobs, &job{name: name}) })
+	q.commit(w, "+"+name, func() { q.jobs = append(q.jobs, &job{name: name}) })
 }
 
 func (q *Queue) done(w http.ResponseWriter, r *http.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	name := r.FormValue("job")
-	q.change(w, "-"+name, func() { q.remove(name) })
+	q.commit(w, "-"+name, func() { q.remove(name) })
 }
 
 // take hands out the oldest job without a lease, or nothing.
@@ -141,8 +141,8 @@ func (q *Queue) take(w http.ResponseWriter, _ *http.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, j := range q.jobs {
-		if time.Now().After(j.until) { // the bug: after a restart no job has a lease
-			j.until = time.Now().Add(Lease)
+		if time.Now().After(j.leaseEnd) { // the bug: after a restart no job has a lease
+			j.leaseEnd = time.Now().Add(Lease)
 			_, _ = fmt.Fprint(w, j.name) // a write error means that the worker is gone
 			return
 		}

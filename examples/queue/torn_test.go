@@ -15,13 +15,13 @@ type subFS struct {
 	root string
 }
 
-func (r subFS) OpenFile(name string, flag int, perm fs.FileMode) (host.File, error) {
-	return r.FS.OpenFile(r.root+name, flag, perm)
+func (s subFS) OpenFile(name string, flag int, perm fs.FileMode) (host.File, error) {
+	return s.FS.OpenFile(s.root+name, flag, perm)
 }
 
-func (r subFS) MkdirAll(name string, perm fs.FileMode) error { return r.FS.MkdirAll(r.root+name, perm) }
-func (r subFS) Stat(name string) (fs.FileInfo, error)        { return r.FS.Stat(r.root + name) }
-func (r subFS) SyncDir(name string) error                    { return r.FS.SyncDir(r.root + name) }
+func (s subFS) MkdirAll(name string, perm fs.FileMode) error { return s.FS.MkdirAll(s.root+name, perm) }
+func (s subFS) Stat(name string) (fs.FileInfo, error)        { return s.FS.Stat(s.root + name) }
+func (s subFS) SyncDir(name string) error                    { return s.FS.SyncDir(s.root + name) }
 
 func TestTornLineIsRemoved(t *testing.T) {
 	disk := subFS{host.Real().FS(), t.TempDir()}

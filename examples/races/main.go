@@ -18,7 +18,7 @@ var bug = flag.String("bug", "", "the lock to leave out: values, counter or stat
 var (
 	mu       sync.Mutex
 	values   = map[string]string{}
-	requests int // since the last report
+	requests int // PUT requests since the last report
 )
 
 // statistics are created by the first request that needs them.

@@ -106,11 +106,12 @@ func start(fsm raft.FSM) (*raft.Raft, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all raft.Configuration
+	var cluster raft.Configuration
 	for peer := range strings.SplitSeq(*peers, ",") {
-		all.Servers = append(all.Servers, raft.Server{ID: raft.ServerID(peer), Address: raft.ServerAddress(peer + ":7000")})
+		cluster.Servers = append(cluster.Servers,
+			raft.Server{ID: raft.ServerID(peer), Address: raft.ServerAddress(peer + ":7000")})
 	}
-	if err := r.BootstrapCluster(all).Error(); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+	if err := r.BootstrapCluster(cluster).Error(); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		return nil, fmt.Errorf("bootstrap: %w", err)
 	}
 	return r, nil

@@ -46,10 +46,10 @@ type Node struct {
 	lastContact time.Time // last contact with the other node
 }
 
-// Run runs a node on a host until ctx ends. first is the name of the initial primary.
-func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, first string) error {
+// Run runs a node on a host until ctx ends. other is the name of its peer, and primary that of the initial primary.
+func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, primary string) error {
 	n := &Node{
-		name: name, other: other, lastContact: time.Now(), state: State{Epoch: 1, Primary: first},
+		name: name, other: other, lastContact: time.Now(), state: State{Epoch: 1, Primary: primary},
 		client: &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DialContext: h.Network().Dial}},
 	}
 	l, err := h.Network().Listen(ctx, "tcp", ":"+port)
@@ -61,10 +61,10 @@ func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, first 
 	mux.HandleFunc("PUT /value", n.write)
 	mux.HandleFunc("POST /state", n.merge)
 	server := &http.Server{Handler: mux}
-	var wait sync.WaitGroup
-	defer wait.Wait()
-	wait.Go(func() { n.watch(ctx, log) })
-	wait.Go(func() {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { n.watch(ctx, log) })
+	wg.Go(func() {
 		<-ctx.Done()
 		_ = server.Close()
 	})

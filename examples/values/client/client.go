@@ -33,7 +33,7 @@ func Independent(nodes []string, main func(node string) sim.Main) harness.System
 	return s
 }
 
-// Holds asserts that a system is correct: it runs cases, and fails the test if one of them fails.
+// Holds asserts that a system is correct: it runs the given number of cases, and fails the test if one fails.
 func Holds(t *testing.T, all harness.Systems, system string, cases uint64) {
 	t.Helper()
 	f, err := all.Find(t.Context(), system, harness.Search{Last: cases, Logf: t.Logf, Shrink: time.Minute})
@@ -59,7 +59,7 @@ func Finds(t *testing.T, all harness.Systems, system string) {
 		t.Fatal(err)
 	}
 	if f == nil {
-		t.Fatal("no case fails")
+		t.Fatalf("Find(%s) = nil, want a failing case", system)
 	}
 	t.Log(f)
 }

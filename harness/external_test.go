@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestLongForeignModuleUsesHarness runs the examples of release 0.1.0, which must keep working as they are.
+// TestLongExternalModuleUsesHarness runs the examples of release 0.1.0, which must keep working as they are.
 // It copies them into a new module that requires this one, as a user's project would.
-func TestLongForeignModuleUsesHarness(t *testing.T) {
+func TestLongExternalModuleUsesHarness(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
 	}

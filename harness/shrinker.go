@@ -8,8 +8,8 @@ import (
 	"tribune/sim/runs"
 )
 
-// attempts tracks the runs of a search for a smaller case.
-type attempts struct {
+// shrinker runs the candidates while a case is shrunk, and records the smallest one that fails.
+type shrinker struct {
 	all     Systems
 	search  Search
 	finding *Finding
@@ -20,35 +20,35 @@ type attempts struct {
 }
 
 // fails reports whether a case fails in the same way. A run that ends with an error does not count.
-func (a *attempts) fails(ctx context.Context, c Case) (bool, error) {
-	r, _, err := a.all.run(ctx, c, runs.Options{Passages: maxHits})
-	fails := err == nil && signature(r.Problem) == a.failure
+func (s *shrinker) fails(ctx context.Context, c Case) (bool, error) {
+	r, _, err := s.all.run(ctx, c, runs.Options{Passages: maxHits})
+	fails := err == nil && signature(r.Problem) == s.failure
 	if fails {
-		a.mu.Lock()
-		a.failing[oneLine(c)] = r
-		a.mu.Unlock()
+		s.mu.Lock()
+		s.failing[oneLine(c)] = r
+		s.mu.Unlock()
 	}
 	return fails, nil
 }
 
 // tried counts an attempt. A case that fails becomes the smallest one, and is saved at once.
-func (a *attempts) tried(c Case, what string, fails bool) {
-	a.finding.Tries++
+func (s *shrinker) tried(c Case, what string, fails bool) {
+	s.finding.Tries++
 	if !fails {
 		return
 	}
-	a.mu.Lock()
-	a.finding.Smallest = a.failing[oneLine(c)]
-	clear(a.failing)
-	a.mu.Unlock()
-	if a.search.Folder != "" {
-		_ = a.finding.write() // shrinkAndSave writes it again, and returns the error
+	s.mu.Lock()
+	s.finding.Smallest = s.failing[oneLine(c)]
+	clear(s.failing)
+	s.mu.Unlock()
+	if s.search.Folder != "" {
+		_ = s.finding.write() // shrinkAndSave writes it again, and returns the error
 	}
-	a.search.Logf("%s: still fails with %s", c.System, what)
+	s.search.Logf("%s: still fails with %s", c.System, what)
 }
 
 // anchor replaces the times of the smallest case's faults by triggers, as long as the case still fails.
-func (a *attempts) anchor(ctx context.Context, smallest Case) error {
+func (s *shrinker) anchor(ctx context.Context, smallest Case) error {
 	with := func(faults []nemesis.Fault) Case {
 		c := smallest
 		c.Faults = faults
@@ -57,17 +57,17 @@ func (a *attempts) anchor(ctx context.Context, smallest Case) error {
 	var last Case
 	_, err := nemesis.Anchoring{
 		Passages: func(ctx context.Context, faults []nemesis.Fault) ([]nemesis.Hit, bool) {
-			if r := a.finding.Smallest; r.Fingerprint != "" { // reuse the result of the last failing case
+			if r := s.finding.Smallest; r.Fingerprint != "" { // reuse the result of the last failing case
 				return r.hits, true
 			}
-			r, _, err := a.all.run(ctx, with(faults), runs.Options{Passages: maxHits})
+			r, _, err := s.all.run(ctx, with(faults), runs.Options{Passages: maxHits})
 			return r.hits, err == nil
 		},
 		Fails: func(ctx context.Context, faults []nemesis.Fault) (bool, error) {
 			last = with(faults)
-			return a.fails(ctx, last)
+			return s.fails(ctx, last)
 		},
-		Tried: func(what string, fails bool) { a.tried(last, what, fails) },
+		Tried: func(what string, fails bool) { s.tried(last, what, fails) },
 	}.Anchor(ctx, smallest.Faults)
 	return err
 }
