@@ -27,8 +27,8 @@ func (h aclAPI) endpoints() []endpoint {
 	authorize := endpoint{"/v1/internal/acl/authorize", post, byHandler, h.authorize}
 	if h.ACL == nil {
 		return []endpoint{
-			{"/v1/acl/", all, public, disabled(acl.TextDisabled)},
-			{"/v1/agent/token/", put, public, disabled(acl.TextDisabled)},
+			{"/v1/acl/", all, public, disabledHandler(acl.TextDisabled)},
+			{"/v1/agent/token/", put, public, disabledHandler(acl.TextDisabled)},
 			authorize,
 		}
 	}
@@ -57,17 +57,17 @@ func (h aclAPI) endpoints() []endpoint {
 
 		{"/v1/acl/auth-methods", get, aclRead, emptyList},
 		{"/v1/acl/binding-rules", get, aclRead, emptyList},
-		{"/v1/acl/auth-method", put, public, noLogin},
-		{"/v1/acl/auth-method/", object, public, noLogin},
-		{"/v1/acl/binding-rule", put, public, noLogin},
-		{"/v1/acl/binding-rule/", object, public, noLogin},
-		{"/v1/acl/login", post, public, noLogin},
-		{"/v1/acl/logout", post, public, noLogin},
+		{"/v1/acl/auth-method", put, public, loginUnsupported},
+		{"/v1/acl/auth-method/", object, public, loginUnsupported},
+		{"/v1/acl/binding-rule", put, public, loginUnsupported},
+		{"/v1/acl/binding-rule/", object, public, loginUnsupported},
+		{"/v1/acl/login", post, public, loginUnsupported},
+		{"/v1/acl/logout", post, public, loginUnsupported},
 	}
 }
 
-// disabled serves requests to a disabled part of the API.
-func disabled(text string) handler {
+// disabledHandler returns the handler for a disabled part of the API. It responds with status 401 and text.
+func disabledHandler(text string) handler {
 	return func(w http.ResponseWriter, _ *http.Request) (any, error) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.WriteHeader(http.StatusUnauthorized)
@@ -81,7 +81,7 @@ func emptyList(w http.ResponseWriter, _ *http.Request) (any, error) {
 	return []struct{}{}, nil
 }
 
-func noLogin(w http.ResponseWriter, _ *http.Request) (any, error) {
+func loginUnsupported(w http.ResponseWriter, _ *http.Request) (any, error) {
 	http.Error(w, "Tribune does not support auth methods, binding rules or login: "+
 		"create a token with 'tribune acl token create'", http.StatusNotImplemented)
 	return nil, nil
@@ -97,7 +97,7 @@ func (h aclAPI) setAgentToken(w http.ResponseWriter, r *http.Request) (any, erro
 	if err := decode(r, &body); err != nil {
 		return nil, err
 	}
-	return done(w, h.SetToken(kind, strings.TrimSpace(body.Token)))
+	return respondEmpty(w, h.SetToken(kind, strings.TrimSpace(body.Token)))
 }
 
 func (h aclAPI) bootstrap(_ http.ResponseWriter, r *http.Request) (any, error) {

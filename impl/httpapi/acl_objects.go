@@ -26,12 +26,12 @@ func readACLs[Item any](h aclAPI, w http.ResponseWriter, r *http.Request,
 	return nonNil(resp.Items), err
 }
 
-// readACL is readACLs for one object. If the object does not exist, it returns the error missing.
+// readACL is readACLs for one object. If the object does not exist, it returns errNotFound.
 func readACL[Item any](h aclAPI, w http.ResponseWriter, r *http.Request,
-	m request.Method[api.ACLRequest, api.List[Item]], req api.ACLRequest, missing error) (any, error) {
+	m request.Method[api.ACLRequest, api.List[Item]], req api.ACLRequest, errNotFound error) (any, error) {
 	items, err := readACLs(h, w, r, m, req)
 	if err != nil || len(items) == 0 {
-		return nil, cmp.Or(err, missing)
+		return nil, cmp.Or(err, errNotFound)
 	}
 	return items[0], nil
 }
@@ -40,10 +40,10 @@ func errNoACLObject(kind string) error {
 	return fault.New(fault.NotFound, "Requested %s does not exist: %s", kind, acl.TextNotFound)
 }
 
-// write sends a write, and returns the stored object, or true after a deletion.
+// write sends an ACL write request to the servers, and returns the stored object, or true after a deletion.
 func (h aclAPI) write(r *http.Request, req api.ACLApplyRequest) (_ any, err error) {
 	q := r.URL.Query()
-	if req.CAS, _, err = number(q, "cas"); err != nil {
+	if req.CAS, _, err = uintParameter(q, "cas"); err != nil {
 		return nil, fault.Wrap(fault.Invalid, err)
 	}
 	req.Token = token(r, q) // as in Consul, ?dc does not apply: the object decides where it is written
@@ -72,8 +72,8 @@ func objectID(r *http.Request, kind string) (string, error) {
 // enterpriseFields are sent by the official client, and ignored.
 type enterpriseFields struct{ Namespace, Partition string }
 
-// decodeObject decodes the body of a PUT, whose field bodyID must agree with the ID in the path, and
-// returns the operation.
+// decodeObject decodes the body of a PUT, and returns the operation. bodyID points to the ID field
+// of body, which must be empty or equal to id if the path has an ID.
 func decodeObject(r *http.Request, kind string, body any, bodyID *string, id string) (api.ACLOp, error) {
 	if err := decode(r, body); err != nil {
 		return "", fault.New(fault.Of(err), "%s decoding failed: %s", kind, strings.TrimPrefix(err.Error(), textBadBody))

@@ -13,7 +13,7 @@ import (
 
 // Agent provides the operations on the local agent and its LAN gossip pool.
 type Agent interface {
-	// Self returns the complete description of the agent, which takes time to collect.
+	// Self returns the complete description of the agent, which is expensive to collect.
 	Self() api.AgentSelf
 	// Identity returns the constant part of Self, which is cheap.
 	Identity() api.AgentConfig
@@ -23,7 +23,7 @@ type Agent interface {
 	Leave(context.Context) error
 	Reload() error
 	Host() api.AgentHost
-	// Listen returns further log lines at or above a level, until stop is called. A slow reader misses lines.
+	// Listen streams new log lines at or above a level, until stop is called. A slow reader misses lines.
 	Listen(level string, asJSON bool) (lines <-chan string, stop func(), err error)
 }
 
@@ -70,8 +70,8 @@ func (s agentAPI) members(w http.ResponseWriter, r *http.Request) (any, error) {
 	if wan {
 		members = s.wan.Members
 	}
-	all, err := applyFilter(r, visibleOnly(w, r, members(), memberVisible))
-	return nonNil(all), err
+	filtered, err := applyFilter(r, visibleOnly(w, r, members(), memberVisible))
+	return nonNil(filtered), err
 }
 
 func (s agentAPI) join(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -85,14 +85,14 @@ func (s agentAPI) join(w http.ResponseWriter, r *http.Request) (any, error) {
 	if err := s.Agent.Join(r.Context(), address); err != nil {
 		return nil, multiError(strings.TrimPrefix(err.Error(), "joining "+address+": "))
 	}
-	return done(w, nil)
+	return respondEmpty(w, nil)
 }
 
 // multiError formats a single error as Consul does, in the style of hashicorp/go-multierror.
 type multiError string
 
-func (l multiError) Error() string {
-	return "1 error occurred:\n\t* " + strings.ToUpper(string(l[:1])) + string(l[1:]) + "\n\n"
+func (e multiError) Error() string {
+	return "1 error occurred:\n\t* " + strings.ToUpper(string(e[:1])) + string(e[1:]) + "\n\n"
 }
 
 func (s agentAPI) forceLeave(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -103,19 +103,19 @@ func (s agentAPI) forceLeave(w http.ResponseWriter, r *http.Request) (any, error
 	q := r.URL.Query()
 	prune := q.Has("prune")
 	if q.Has("wan") {
-		return done(w, s.wan.ForceLeave(name, prune))
+		return respondEmpty(w, s.wan.ForceLeave(name, prune))
 	}
 	if err := s.Agent.ForceLeave(name, prune); err != nil {
 		return nil, err
 	}
-	return done(w, nil)
+	return respondEmpty(w, nil)
 }
 
 func (s agentAPI) leave(w http.ResponseWriter, r *http.Request) (any, error) {
 	if err := s.Agent.Leave(r.Context()); err != nil {
 		return nil, err
 	}
-	return done(w, nil)
+	return respondEmpty(w, nil)
 }
 
 func (s agentAPI) host(http.ResponseWriter, *http.Request) (any, error) { return s.Agent.Host(), nil }
@@ -128,7 +128,7 @@ func (s agentAPI) version(http.ResponseWriter, *http.Request) (any, error) {
 }
 
 func (s agentAPI) reload(w http.ResponseWriter, _ *http.Request) (any, error) {
-	return done(w, s.Agent.Reload())
+	return respondEmpty(w, s.Agent.Reload())
 }
 
 // monitor streams the log until the client disconnects or the token's rights change.
@@ -144,9 +144,9 @@ func (s agentAPI) monitor(w http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	defer stop()
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	flush := http.NewResponseController(w)
+	rc := http.NewResponseController(w)
 	for {
-		if err := flush.Flush(); err != nil {
+		if err := rc.Flush(); err != nil {
 			return nil, nil // the client disconnected
 		}
 		select {

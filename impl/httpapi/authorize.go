@@ -18,7 +18,7 @@ import (
 // ACL connects the handlers to an agent's access control.
 type ACL struct {
 	DefaultPolicy string
-	DownPolicy    string
+	DownPolicy    string // applies when the servers cannot resolve a token (acl.down_policy)
 	// Authorize resolves a secret for the routes that the agent serves itself.
 	Authorize     func(ctx context.Context, secret string) (*acl.Authorizer, error)
 	DefaultToken  func() string
@@ -134,10 +134,10 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 		if !blocks {
 			return e.handle(w, withRights(r.Context(), r, a))
 		}
-		ctx, stop := s.ACL.whileCurrent(r.Context(), secret, a)
+		ctx, stop := s.ACL.watchRights(r.Context(), secret, a)
 		v, err := e.handle(w, withRights(ctx, r, a))
 		stop()
-		if sent := v == nil && err == nil; sent || s.ACL.current(r.Context(), secret, a) {
+		if sent := v == nil && err == nil; sent || s.ACL.rightsUnchanged(r.Context(), secret, a) {
 			return v, err
 		}
 	}
@@ -146,19 +146,19 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 // recheckInterval is how often the token of a blocking request is resolved again.
 const recheckInterval = time.Second
 
-// current reports whether a secret still has the rights a.
-func (c *ACL) current(ctx context.Context, secret string, a *acl.Authorizer) bool {
+// rightsUnchanged reports whether a secret still has the rights a.
+func (c *ACL) rightsUnchanged(ctx context.Context, secret string, a *acl.Authorizer) bool {
 	latest, err := c.Authorize(ctx, secret)
 	return err == nil && latest.Version() == a.Version() && latest.Accessor() == a.Accessor()
 }
 
-// whileCurrent returns a context that is canceled when a secret no longer has the rights a.
-func (c *ACL) whileCurrent(ctx context.Context, secret string, a *acl.Authorizer) (_ context.Context, stop func()) {
+// watchRights returns a context that is canceled when a secret no longer has the rights a.
+func (c *ACL) watchRights(ctx context.Context, secret string, a *acl.Authorizer) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		defer cancel()
-		for current := true; current; current = c.current(ctx, secret, a) {
+		for unchanged := true; unchanged; unchanged = c.rightsUnchanged(ctx, secret, a) {
 			select {
 			case <-ctx.Done():
 				return
@@ -172,8 +172,8 @@ func (c *ACL) whileCurrent(ctx context.Context, secret string, a *acl.Authorizer
 	}
 }
 
-// mayRegister applies one of the checks of RegistrationRights, if ACLs are enabled.
-func mayRegister[Subject any](c *ACL, r *http.Request,
+// authorizeRegistration applies one of the checks of RegistrationRights, if ACLs are enabled.
+func authorizeRegistration[Subject any](c *ACL, r *http.Request,
 	check func(RegistrationRights, *acl.Authorizer, Subject) error, subject Subject) error {
 	if c == nil {
 		return nil

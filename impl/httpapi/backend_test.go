@@ -17,12 +17,12 @@ func listOf[Item any](b backend, item Item) (api.List[Item], error) {
 	return api.List[Item]{Items: []Item{item}, QueryMeta: meta}, b.err
 }
 
-// handler returns the whole API over a backend that returns err.
-func handler(err error) http.Handler {
+// newHandler returns the API handler over a fake backend that returns err. Operator, Backend, ACL and WAN are nil.
+func newHandler(err error) http.Handler {
 	b := backend{&fake{entries: []api.DirEntry{{Key: "a", Value: []byte("v")}}, err: err}}
 	return httpapi.New(httpapi.Config{
 		KV: b, Catalog: b, Session: b, Txn: b, Coordinate: b, Query: b, Events: b, Status: b, Agent: b,
-		Local: locals{b}, Authority: b,
+		Local: fakeLocal{b}, Authority: b,
 		Logger:   slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10, MaxTxnLen: 1 << 20, CheckKeys: true},
 	})
@@ -110,28 +110,28 @@ func (b backend) EventList(context.Context, api.EventListRequest) (api.List[api.
 	return listOf(b, api.UserEvent{})
 }
 
-// locals is a fake local state with one service and one check.
-type locals struct{ backend }
+// fakeLocal is a fake local state with one service and one check.
+type fakeLocal struct{ backend }
 
-func (b locals) AddService(api.ServiceDefinition, bool) error          { return b.err }
-func (b locals) RemoveService(string) error                            { return b.err }
-func (b locals) AddCheck(api.CheckDefinition) error                    { return b.err }
-func (b locals) RemoveCheck(string) error                              { return b.err }
-func (b locals) Touch(string, string, string) error                    { return b.err }
-func (b locals) ServiceMaintenance(string, bool, string, string) error { return b.err }
-func (b locals) NodeMaintenance(bool, string, string) error            { return b.err }
-func (b locals) Services() []api.AgentService {
+func (b fakeLocal) AddService(api.ServiceDefinition, bool) error          { return b.err }
+func (b fakeLocal) RemoveService(string) error                            { return b.err }
+func (b fakeLocal) AddCheck(api.CheckDefinition) error                    { return b.err }
+func (b fakeLocal) RemoveCheck(string) error                              { return b.err }
+func (b fakeLocal) Touch(string, string, string) error                    { return b.err }
+func (b fakeLocal) ServiceMaintenance(string, bool, string, string) error { return b.err }
+func (b fakeLocal) NodeMaintenance(bool, string, string) error            { return b.err }
+func (b fakeLocal) Services() []api.AgentService {
 	return []api.AgentService{{ID: "web", ContentHash: "h"}}
 }
-func (b locals) Checks() []api.HealthCheck {
+func (b fakeLocal) Checks() []api.HealthCheck {
 	return []api.HealthCheck{{CheckID: "c"}}
 }
-func (b locals) Flush(context.Context)                                       {}
-func (b locals) Changed() <-chan struct{}                                    { return nil }
-func (b locals) Health(func(api.AgentService) bool) []api.AgentServiceHealth { return nil }
+func (b fakeLocal) Flush(context.Context)                                       {}
+func (b fakeLocal) Changed() <-chan struct{}                                    { return nil }
+func (b fakeLocal) Health(func(api.AgentService) bool) []api.AgentServiceHealth { return nil }
 
-// failures returns nil and a sample of the errors that a backend can return.
-func failures() []error {
+// backendErrors returns nil and a sample of the errors that a backend can return.
+func backendErrors() []error {
 	return []error{
 		nil, fault.New(fault.Internal, "broken"), fault.New(fault.NoLeader, fault.TextNoLeader),
 		fault.New(fault.Invalid, "nonsense"),

@@ -22,14 +22,14 @@ const textBadBody = "Request decode failed: "
 
 // decode reads a JSON body. As in Consul, it ignores the case of keys and refuses unknown ones: a
 // request with "Cheks" or "SeviceID" would otherwise be applied without that part.
-func decode(r *http.Request, into any) error { return decodeBy(r, into, decodeStrictly) }
+func decode(r *http.Request, into any) error { return decodeWith(r, into, decodeStrictly) }
 
 // decodeLoosely is decode for the bodies whose unknown keys Consul ignores.
 func decodeLoosely(r *http.Request, into any) error {
-	return decodeBy(r, into, func(raw json.RawMessage, into any) error { return json.Unmarshal(raw, into) })
+	return decodeWith(r, into, func(raw json.RawMessage, into any) error { return json.Unmarshal(raw, into) })
 }
 
-func decodeBy(r *http.Request, into any, unmarshal func(json.RawMessage, any) error) error {
+func decodeWith(r *http.Request, into any, unmarshal func(json.RawMessage, any) error) error {
 	var raw json.RawMessage
 	err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxBody)).Decode(&raw)
 	var tooLarge *http.MaxBytesError
@@ -81,7 +81,7 @@ func unknownKey(raw json.RawMessage, t reflect.Type) string {
 	}
 	switch t.Kind() {
 	case reflect.Struct:
-		return unknownKeyIn(raw, t)
+		return unknownStructKey(raw, t)
 	case reflect.Slice:
 		var items []json.RawMessage
 		if t.Elem().Kind() != reflect.Struct || json.Unmarshal(raw, &items) != nil {
@@ -106,8 +106,8 @@ func unknownKey(raw json.RawMessage, t reflect.Type) string {
 	return ""
 }
 
-// unknownKeyIn is unknownKey for an object.
-func unknownKeyIn(raw json.RawMessage, t reflect.Type) string {
+// unknownStructKey is unknownKey for a struct type.
+func unknownStructKey(raw json.RawMessage, t reflect.Type) string {
 	var object map[string]json.RawMessage
 	if json.Unmarshal(raw, &object) != nil {
 		return ""

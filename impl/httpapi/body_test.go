@@ -10,15 +10,15 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// put sends a JSON body to target, which has the form "METHOD PATH", and returns the response.
-func put(target, body string) *httptest.ResponseRecorder {
+// sendJSON sends a body to target, which has the form "METHOD PATH", and returns the response.
+func sendJSON(target, body string) *httptest.ResponseRecorder {
 	method, path, _ := strings.Cut(target, " ")
 	w := httptest.NewRecorder()
-	handler(nil).ServeHTTP(w, httptest.NewRequest(method, path, strings.NewReader(body)))
+	newHandler(nil).ServeHTTP(w, httptest.NewRequest(method, path, strings.NewReader(body)))
 	return w
 }
 
-func TestUnknownKeys(t *testing.T) {
+func TestUnknownKeysAreRejected(t *testing.T) {
 	for _, c := range []struct{ target, body, want string }{
 		{"PUT /v1/catalog/register", `{"Node": "n", "Adress": "a"}`, "Adress"},
 		{"PUT /v1/catalog/register", `{"Node": "n", "Service": {"Service": "s", "Prot": 80}}`, "Prot"},
@@ -36,18 +36,18 @@ func TestUnknownKeys(t *testing.T) {
 		{"POST /v1/query", `{"Name": "q", "Service": {"Service": "s", "OnlyPasing": true}}`, "OnlyPasing"},
 		{"PUT /v1/query/q", `{"Name": "q", "Service": {"Service": "s", "Failover": {"Targets": [{"Dc": "x"}]}}}`, "Dc"},
 	} {
-		w := put(c.target, c.body)
+		w := sendJSON(c.target, c.body)
 		if want := `Request decode failed: json: unknown field "` + c.want + `"`; w.Code != 400 || w.Body.String() != want {
 			t.Errorf("%s %s = %d %s, want 400 %s", c.target, c.body, w.Code, w.Body, want)
 		}
 	}
-	w := put("PUT /v1/txn", `[{"KV": {"Verb": "set", "Key": "a", "Flag": 1}}]`)
+	w := sendJSON("PUT /v1/txn", `[{"KV": {"Verb": "set", "Key": "a", "Flag": 1}}]`)
 	if w.Code != 400 || w.Body.String() != `Failed to parse body: json: unknown field "Flag"` {
 		t.Errorf("PUT /v1/txn with the unknown field Flag = %d %s, want 400 and an error that names it", w.Code, w.Body)
 	}
 }
 
-func TestKeysKnownToConsul(t *testing.T) {
+func TestKeysThatConsulAcceptsAreAccepted(t *testing.T) {
 	for _, c := range []struct{ target, body string }{
 		// Consul accepts any key in a session.
 		{"PUT /v1/session/create", `{"Nam": "any", "ServiceChecks": [{"Id": "c"}]}`},
@@ -56,13 +56,13 @@ func TestKeysKnownToConsul(t *testing.T) {
 		{"PUT /v1/agent/service/register",
 			`{"name": "web", "enable_tag_override": true, "check": {"args": ["x"], "deregister_critical_service_after": "1m"}}`},
 	} {
-		if w := put(c.target, c.body); w.Code != 200 {
+		if w := sendJSON(c.target, c.body); w.Code != 200 {
 			t.Errorf("%s %s = %d %s, want 200", c.target, c.body, w.Code, w.Body)
 		}
 	}
 }
 
-// TestAllFieldsOfOfficialClient sends every field of the official client's types with a value.
+// TestAllFieldsOfOfficialClient checks that the official client's request types are decoded with every field set.
 func TestAllFieldsOfOfficialClient(t *testing.T) {
 	for _, c := range []struct {
 		target string
@@ -83,10 +83,10 @@ func TestAllFieldsOfOfficialClient(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The combination of all fields may be invalid and refused, but only after all keys were
-		// read. An invalid kind of service would be refused earlier, so it is removed.
+		// read. Kind and DockerContainerID are cleared, since "1s" makes no sense for them.
 		text := strings.NewReplacer(`"Kind":"1s"`, `"Kind":""`, `"DockerContainerID":"1s"`,
 			`"DockerContainerID":""`).Replace(string(body))
-		if w := put(c.target, text); w.Code == 413 || strings.Contains(w.Body.String(), "decode failed") ||
+		if w := sendJSON(c.target, text); w.Code == 413 || strings.Contains(w.Body.String(), "decode failed") ||
 			strings.Contains(w.Body.String(), "parse body") {
 			t.Errorf("%s = %d %s, want this body to be decoded:\n%s", c.target, w.Code, w.Body, text)
 		}

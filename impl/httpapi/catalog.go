@@ -15,7 +15,7 @@ import (
 
 // Catalog is the catalog of nodes, services and checks. The items of a response, and its map, belong
 // to the caller. The data that they refer to (a service, its tags, a list of checks) may be shared
-// with the store or other readers of the cache, so the caller must replace and never change it.
+// with the store or other readers of the cache, so the caller must not modify it in place.
 type Catalog interface {
 	Register(context.Context, api.RegisterRequest) (api.WriteResponse, error)
 	Deregister(context.Context, api.DeregisterRequest) (api.WriteResponse, error)
@@ -61,16 +61,16 @@ func (s catalogAPI) catalogRegister(_ http.ResponseWriter, r *http.Request) (any
 	if err := decodeWrite(r, &request, &request.WriteOptions); err != nil {
 		return nil, err
 	}
-	setType(request.Check)
+	inferCheckType(request.Check)
 	for i := range request.Checks {
-		setType(&request.Checks[i])
+		inferCheckType(&request.Checks[i])
 	}
 	_, err := s.Catalog.Register(r.Context(), request)
 	return true, err
 }
 
-// setType sets the type of a check from its definition, if the client has left it out.
-func setType(c *api.HealthCheck) {
+// inferCheckType sets the type of a check from its definition, if the client has left it out.
+func inferCheckType(c *api.HealthCheck) {
 	if c != nil {
 		c.Type = cmp.Or(c.Type, c.Definition.Kind())
 	}
@@ -89,8 +89,8 @@ func (s catalogAPI) catalogDatacenters(_ http.ResponseWriter, r *http.Request) (
 	return s.WAN.Datacenters(r.Context())
 }
 
-// request parses the parameters of a catalog query and the name that follows prefix in the path. If the name
-// is missing, the error is "Missing <what>".
+// request parses the parameters of a catalog query and the name that follows prefix in the path. If prefix
+// is not empty and the name is missing, the error is "Missing <what>".
 func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.CatalogRequest, name string, err error) {
 	if request.QueryOptions, err = options(r); err != nil {
 		return request, "", err
@@ -255,7 +255,7 @@ func (s catalogAPI) healthNode(w http.ResponseWriter, r *http.Request) (any, err
 	}
 	request.Node = name
 	resp, err := s.Catalog.NodeChecks(r.Context(), request)
-	return checks(w, resp, err)
+	return checksResponse(w, resp, err)
 }
 
 func (s catalogAPI) healthChecks(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -265,7 +265,7 @@ func (s catalogAPI) healthChecks(w http.ResponseWriter, r *http.Request) (any, e
 	}
 	request.Service = name
 	resp, err := s.Catalog.ServiceChecks(r.Context(), request)
-	return checks(w, resp, err)
+	return checksResponse(w, resp, err)
 }
 
 func (s catalogAPI) healthState(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -275,15 +275,15 @@ func (s catalogAPI) healthState(w http.ResponseWriter, r *http.Request) (any, er
 	}
 	request.State = name
 	resp, err := s.Catalog.ChecksInState(r.Context(), request)
-	return checks(w, resp, err)
+	return checksResponse(w, resp, err)
 }
 
-func checks(w http.ResponseWriter, resp api.List[api.HealthCheck], err error) (any, error) {
+func checksResponse(w http.ResponseWriter, resp api.List[api.HealthCheck], err error) (any, error) {
 	fillServiceTags(resp.Items)
 	return listResponse(w, resp, err)
 }
 
-// fillServiceTags makes checks show empty lists instead of null.
+// fillServiceTags replaces nil ServiceTags with empty lists, so that they are encoded as [] and not as null.
 func fillServiceTags(checks []api.HealthCheck) {
 	for i := range checks {
 		checks[i].ServiceTags = nonNil(checks[i].ServiceTags)

@@ -16,7 +16,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-func TestPathTraversalInKeys(t *testing.T) {
+func TestKeyValidation(t *testing.T) {
 	good := []string{"a", "a/b/", "con..fig", "..a/b..", "a...b", "a%20b", "a%25b", "foo:bar", "%C3%A7", "",
 		"a//b", "baz%252Fqux", "a/%25zz"}
 	bad := []string{"../a", "a/../b", "a/..", "..", "..%2F..%2Fetc%2Fpasswd", "a/%2E%2E/b", "%252e%252e%252fetc",
@@ -40,7 +40,7 @@ func TestPathTraversalInKeys(t *testing.T) {
 }
 
 // A client that is still sending cannot read the response, so the server keeps reading, up to a limit.
-func TestEndlessBody(t *testing.T) {
+func TestDrainOfOversizedBodyIsLimited(t *testing.T) {
 	h := httpapi.New(httpapi.Config{KV: &fake{}, Logger: slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10}})
 	for size, want := range map[int]int{10: 200, 11: 413, 1000: 413, 20 << 20: 413} {
@@ -125,7 +125,7 @@ func TestTokenPrecedence(t *testing.T) {
 	}
 }
 
-func TestInvalidCacheControl(t *testing.T) {
+func TestCacheControlValidation(t *testing.T) {
 	for header, want := range map[string]int{"": 404, "max-age=30": 404,
 		"no-cache, Max-Age=1, must-revalidate": 404, "max-age=30 stale-if-error=60": 404, "max-age=x": 400,
 		"stale-if-error=": 400} {
@@ -197,7 +197,7 @@ func TestAllowHeader(t *testing.T) {
 func TestMethodsOfPreparedQueries(t *testing.T) {
 	for _, method := range []string{"PUT", "DELETE"} {
 		for _, target := range []string{"/v1/query/q/execute", "/v1/query/q/explain"} {
-			w := put(method+" "+target, `{"Name": "q", "Service": {"Service": "s"}}`)
+			w := sendJSON(method+" "+target, `{"Name": "q", "Service": {"Service": "s"}}`)
 			if want := "method " + method + " not allowed"; w.Code != 405 || w.Body.String() != want ||
 				w.Header().Get("Allow") != "OPTIONS,GET" {
 				t.Errorf("%s %s = %d %s, Allow %q; want 405 %s, Allow OPTIONS,GET",
@@ -209,7 +209,7 @@ func TestMethodsOfPreparedQueries(t *testing.T) {
 
 func TestEnterpriseParameters(t *testing.T) {
 	for _, c := range []struct {
-		target, header, want string // want: the error
+		target, header, want string // want is the error text, or "" if the request is accepted
 	}{
 		{"/v1/kv/a?raw&ns=team", "", `Invalid query parameter: "ns" - Namespaces are a Consul Enterprise feature`},
 		{"/v1/kv/a?raw&partition=east", "",

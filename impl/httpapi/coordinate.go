@@ -21,7 +21,7 @@ type Coordinate interface {
 // coordinateAPI has the endpoints for coordinates.
 type coordinateAPI struct {
 	Coordinate Coordinate
-	off        bool
+	disabled   bool
 }
 
 // endpoints returns these handlers' entries in the routing table.
@@ -34,9 +34,9 @@ func (s coordinateAPI) endpoints() []endpoint {
 		{"/v1/coordinate/node/", get, byServers, s.node},
 		{"/v1/coordinate/update", put, byServers, s.update},
 	}
-	if s.off {
+	if s.disabled {
 		for i := range all {
-			all[i].handle = disabled("Coordinate support disabled")
+			all[i].handle = disabledHandler("Coordinate support disabled")
 		}
 	}
 	return all
@@ -92,5 +92,5 @@ func (s coordinateAPI) update(w http.ResponseWriter, r *http.Request) (any, erro
 		return nil, err
 	}
 	_, err := s.Coordinate.CoordinateUpdate(r.Context(), u)
-	return done(w, err)
+	return respondEmpty(w, err)
 }

@@ -32,19 +32,20 @@ func (s eventAPI) endpoints() []endpoint {
 	}
 }
 
-// maxEvent limits the payload, in bytes. Gossip's own limit is a little lower and is checked there.
-const maxEvent = 512
+// maxEventPayload limits the payload, in bytes. Package gossip applies the same limit to the whole encoded
+// event, so the largest payload that can be sent is smaller.
+const maxEventPayload = 512
 
 func (s eventAPI) eventFire(_ http.ResponseWriter, r *http.Request) (any, error) {
 	name := strings.TrimPrefix(r.URL.Path, "/v1/event/fire/")
 	if name == "" {
 		return nil, fault.New(fault.Invalid, "Missing name")
 	}
-	payload, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxEvent))
+	payload, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxEventPayload))
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {
 		return nil, fault.New(fault.Internal, "Request body too large, max size: %d bytes",
-			maxEvent) // status 500, as in Consul
+			maxEventPayload) // status 500, as in Consul
 	}
 	if err != nil {
 		return nil, err

@@ -14,27 +14,27 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// events is a fake httpapi.Events that records the last request.
-type events struct {
+// fakeEvents is a fake httpapi.Events that records the last request.
+type fakeEvents struct {
 	request string
 	err     error
 }
 
-func (e *events) EventFire(_ context.Context, r api.EventFireRequest) (api.UserEvent, error) {
+func (e *fakeEvents) EventFire(_ context.Context, r api.EventFireRequest) (api.UserEvent, error) {
 	e.request = fmt.Sprintf("%s %q %s %s %s in %s as %s", r.Event.Name, r.Event.Payload, r.Event.NodeFilter,
 		r.Event.ServiceFilter, r.Event.TagFilter, r.Datacenter, r.Token)
 	r.Event.ID, r.Event.Version = "an-id", 1
 	return r.Event, e.err
 }
 
-func (e *events) EventList(_ context.Context, r api.EventListRequest) (api.List[api.UserEvent], error) {
+func (e *fakeEvents) EventList(_ context.Context, r api.EventListRequest) (api.List[api.UserEvent], error) {
 	e.request = fmt.Sprintf("%s %s %s %s %d from %d for %v", r.Name, r.Node, r.Service, r.Tag, r.Since,
 		r.MinQueryIndex, r.MaxQueryTime)
 	return api.List[api.UserEvent]{Items: []api.UserEvent{}, QueryMeta: api.QueryMeta{Index: 7}}, e.err
 }
 
 func TestEvents(t *testing.T) {
-	fired := `{"ID":"an-id","Name":"deploy","Payload":%s,"NodeFilter":"%s","ServiceFilter":"","TagFilter":"",` +
+	eventJSON := `{"ID":"an-id","Name":"deploy","Payload":%s,"NodeFilter":"%s","ServiceFilter":"","TagFilter":"",` +
 		`"Version":1,"LTime":0}`
 	for _, c := range []struct {
 		method, target, body string
@@ -42,8 +42,8 @@ func TestEvents(t *testing.T) {
 		status               int
 		want, request        string
 	}{
-		{"PUT", "/v1/event/fire/deploy", "", nil, 200, fmt.Sprintf(fired, "null", ""), `deploy ""    in  as `},
-		{"PUT", "/v1/event/fire/deploy?node=a&dc=dc2&token=t", "v2", nil, 200, fmt.Sprintf(fired, `"djI="`, "a"),
+		{"PUT", "/v1/event/fire/deploy", "", nil, 200, fmt.Sprintf(eventJSON, "null", ""), `deploy ""    in  as `},
+		{"PUT", "/v1/event/fire/deploy?node=a&dc=dc2&token=t", "v2", nil, 200, fmt.Sprintf(eventJSON, `"djI="`, "a"),
 			`deploy "v2" a   in dc2 as t`},
 		{"PUT", "/v1/event/fire/a?service=s&tag=t", "", nil, 200, `"ServiceFilter":"s","TagFilter":"t"`, `a ""  s t in  as `},
 		{"PUT", "/v1/event/fire/", "", nil, 400, "Missing name", ""},
@@ -59,7 +59,7 @@ func TestEvents(t *testing.T) {
 		{"GET", "/v1/event/list?index=x", "", nil, 400, "Invalid index", ""},
 	} {
 		t.Run(c.method+" "+c.target, func(t *testing.T) {
-			e := &events{err: c.err}
+			e := &fakeEvents{err: c.err}
 			w := httptest.NewRecorder()
 			httpapi.New(httpapi.Config{Events: e, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
 				httptest.NewRequest(c.method, c.target, strings.NewReader(c.body)))

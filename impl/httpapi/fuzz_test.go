@@ -45,11 +45,11 @@ func FuzzRequest(f *testing.F) {
 		{"OPTIONS", "/v1/status/leader?pretty", ""},
 		{"GET", "/v1/nothing?a=%zz", ""},
 	} {
-		for outcome := range failures() {
-			f.Add(s.method, s.target, s.body, byte(outcome))
+		for errIndex := range backendErrors() {
+			f.Add(s.method, s.target, s.body, byte(errIndex))
 		}
 	}
-	f.Fuzz(func(t *testing.T, method, target, body string, outcome byte) {
+	f.Fuzz(func(t *testing.T, method, target, body string, errIndex byte) {
 		u, err := url.ParseRequestURI(target)
 		if err != nil {
 			return // net/http rejects such a request before the handler runs
@@ -63,7 +63,7 @@ func FuzzRequest(f *testing.F) {
 			nopCloser
 		}{strings.NewReader(body), nopCloser{}}
 		w := httptest.NewRecorder()
-		handler(failures()[int(outcome)%len(failures())]).ServeHTTP(w, r)
+		newHandler(backendErrors()[int(errIndex)%len(backendErrors())]).ServeHTTP(w, r)
 		if w.Code < 200 || w.Code > 599 {
 			t.Errorf("status = %d, want 200 to 599", w.Code)
 		}

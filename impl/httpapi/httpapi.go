@@ -8,9 +8,9 @@
 //
 //   - Paths are dispatched by hand and not by http.ServeMux, which would redirect
 //     "//" and ".." within the keys of the KV store: keys stay as the client wrote
-//     them. Only extra slashes before the key are redirected, see Settings.MergeSlashes.
-//   - Errors have the header "X-Content-Type-Options: nosniff", since they may repeat
-//     parts of the request.
+//     them. Only extra slashes before the key are redirected, unless Settings.MergeSlashes is set.
+//   - Error responses that may repeat parts of the request have the header
+//     "X-Content-Type-Options: nosniff".
 package httpapi
 
 import (
@@ -80,7 +80,7 @@ type Settings struct {
 	CheckKeys    bool           // refuse keys with a ".." segment, or a leading or trailing space
 	AnyCharacter bool           // accept unprintable characters in paths
 	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
-	Translated   bool           // Catalog and Query give the WAN addresses of other datacenters
+	Translated   bool           // Catalog and Query return WAN addresses for other datacenters
 	// NoCoordinates refuses all requests for coordinates with status 401 (Consul configuration:
 	// disable_coordinates).
 	NoCoordinates bool
@@ -96,7 +96,7 @@ type server struct {
 	prefix  []endpoint
 	latency func(methodAndPath ...string) metrics.Times
 
-	encoding chan struct{} // semaphore that limits how many chunks of long lists are encoded at once
+	encodeSem chan struct{} // semaphore that limits how many chunks of long lists are encoded at once
 }
 
 type endpoint struct {
@@ -115,7 +115,7 @@ func New(c Config) http.Handler {
 		c.WAN = noWAN{c.Agent}
 	}
 	s := &server{Config: c, exact: map[string]endpoint{}}
-	s.encoding = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
+	s.encodeSem = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.latency = c.Metrics.TimesBy("api.http",
 		"duration of HTTP requests, including the wait of blocking queries", "method", "path")
 	for _, e := range s.endpoints() {
@@ -125,12 +125,12 @@ func New(c Config) http.Handler {
 			s.exact[e.path] = e
 		}
 	}
-	return s.compressed()
+	return s.withCompression()
 }
 
-// compressed compresses long responses for clients that accept it, except the log, which is sent line
+// withCompression compresses long responses for clients that accept it, except the log, which is sent line
 // by line. The fastest level takes half the time of the default one, for 10 % more bytes.
-func (s *server) compressed() http.Handler {
+func (s *server) withCompression() http.Handler {
 	compress, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed))
 	if err != nil {
 		panic(fmt.Sprintf("httpapi: compression: %v", err))
@@ -167,11 +167,11 @@ func (s *server) endpoints() []endpoint {
 	)
 }
 
-// Paths lists the served endpoints as "METHOD PATH"; a path that ends in a slash stands for all
-// paths below it.
+// Paths lists the endpoints that are served with ACLs disabled, as "METHOD PATH". A path that ends in a slash
+// stands for all paths below it.
 func Paths() []string { return Config{}.Paths() }
 
-// Paths is like the function Paths, for a configuration that may enable further endpoints.
+// Paths is like the function Paths, but for c: the endpoints depend on whether c.ACL is nil.
 func (c Config) Paths() []string {
 	var all []string
 	for _, e := range (&server{Config: c}).endpoints() {
@@ -182,6 +182,7 @@ func (c Config) Paths() []string {
 	return all
 }
 
+// find returns the endpoint with exactly this path, or else the one with the longest matching prefix.
 func (s *server) find(path string) (endpoint, bool) {
 	if e, ok := s.exact[path]; ok {
 		return e, true
@@ -228,10 +229,10 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !slices.Contains(e.methods, r.Method) {
 		h.Set("Allow", strings.Join(append([]string{http.MethodOptions}, e.methods...), ","))
 		if r.Method == http.MethodOptions {
-			_, _ = done(w, nil) // it cannot fail
+			_, _ = respondEmpty(w, nil) // it cannot fail
 			return
 		}
-		s.respond(w, http.StatusMethodNotAllowed, fmt.Sprintf("method %s not allowed", r.Method))
+		s.respondText(w, http.StatusMethodNotAllowed, fmt.Sprintf("method %s not allowed", r.Method))
 		return
 	}
 	if err := refuseEnterprise(q, r.Header); err != nil {
@@ -256,16 +257,16 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // refuseEnterprise refuses requests that name a namespace or partition, which only Consul Enterprise has.
 // Ignoring the name would return the wrong data. The name "default" is accepted, since some clients send it.
 func refuseEnterprise(q url.Values, h http.Header) error {
-	for _, part := range []struct{ parameter, header, what string }{
+	for _, part := range []struct{ parameter, header, feature string }{
 		{"ns", "X-Consul-Namespace", "Namespaces"}, {"partition", "X-Consul-Partition", "Partitions"},
 	} {
 		if v := q.Get(part.parameter); v != "" && v != "default" {
 			return fault.New(fault.Invalid, "Invalid query parameter: %q - %s are a Consul Enterprise feature",
-				part.parameter, part.what)
+				part.parameter, part.feature)
 		}
 		if v := h.Get(part.header); v != "" && v != "default" {
 			return fault.New(fault.Invalid, "Invalid header: %q - %s are a Consul Enterprise feature", part.header,
-				part.what)
+				part.feature)
 		}
 	}
 	return nil
@@ -279,7 +280,7 @@ const (
 	textIndex      = "Consul Agent: this is Tribune, with its UI disabled. To enable it, start the agent with -ui."
 )
 
-// unknownPath serves requests for unknown paths.
+// unknownPath serves a path that has no endpoint. It redirects if only a trailing slash is missing.
 func (s *server) unknownPath(w http.ResponseWriter, r *http.Request) {
 	path := r.URL.Path
 	if _, ok := s.find(path + "/"); ok {
@@ -289,16 +290,16 @@ func (s *server) unknownPath(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case path == "/":
-		s.respond(w, http.StatusOK, textIndex)
+		s.respondText(w, http.StatusOK, textIndex)
 	case strings.Contains(path, "/v1/"):
-		s.respond(w, http.StatusNotFound, textNoEndpoint)
+		s.respondText(w, http.StatusNotFound, textNoEndpoint)
 	default:
-		s.respond(w, http.StatusNotFound, textNoVersion)
+		s.respondText(w, http.StatusNotFound, textNoVersion)
 	}
 }
 
-// done sends an empty 200 response if err is nil, and otherwise returns err.
-func done(w http.ResponseWriter, err error) (any, error) {
+// respondEmpty sends an empty 200 response if err is nil, and otherwise returns err.
+func respondEmpty(w http.ResponseWriter, err error) (any, error) {
 	if err == nil {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusOK)
@@ -306,8 +307,8 @@ func done(w http.ResponseWriter, err error) (any, error) {
 	return nil, err
 }
 
-// respond sends a plain-text response.
-func (s *server) respond(w http.ResponseWriter, code int, text string) {
+// respondText sends a plain-text response.
+func (s *server) respondText(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(code)
@@ -335,7 +336,7 @@ func (s *server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	if r.Context().Err() == nil {
 		s.Logger.Warn("Request error", "method", r.Method, "url", loggedPath(r), "from", r.RemoteAddr, "error", err)
 	}
-	s.respond(w, code, err.Error())
+	s.respondText(w, code, err.Error())
 }
 
 // loggedPath returns the request's path for the log. It hides the ID in /v1/acl/token/ID, because callers
@@ -348,16 +349,16 @@ func loggedPath(r *http.Request) string {
 	return r.URL.Path
 }
 
-// Limits on reading the rest of a body that is too large.
+// Limits of drain.
 const (
-	maxDrain  = 8 << 20
-	drainTime = 5 * time.Second
+	maxDrain     = 8 << 20
+	drainTimeout = 5 * time.Second
 )
 
-// drain reads the rest of a body that is too large. A client that is still sending when the
+// drain discards the rest of the body of a failed request. A client that is still sending when the
 // connection closes would report a broken connection instead of the error (hashicorp/consul#3358).
 func drain(w http.ResponseWriter, r *http.Request) {
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(drainTime)) // best effort
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(drainTimeout)) // best effort
 	// An error means that the client has gone, or that the body has ended.
 	_, _ = io.CopyN(io.Discard, r.Body, maxDrain)
 }

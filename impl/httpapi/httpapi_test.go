@@ -18,15 +18,15 @@ import (
 
 // fake is a backend that returns canned responses and records the requests that it receives.
 type fake struct {
-	get     api.KVRequest
-	keys    api.KVKeysRequest
-	applied api.KVApplyRequest
-	entries []api.DirEntry
-	meta    *api.QueryMeta // if nil, the package variable meta is used
-	err     error
-	refuse  bool
+	get      api.KVRequest      // the last request to KVGet
+	keys     api.KVKeysRequest  // the last request to KVKeys
+	applied  api.KVApplyRequest // the last request to KVApply
+	entries  []api.DirEntry
+	meta     *api.QueryMeta // if nil, the package variable meta is used
+	err      error
+	casFails bool // KVApply returns OK: false
 
-	selfCalled bool // Self was called
+	selfCalled bool
 }
 
 var meta = api.QueryMeta{Index: 42, KnownLeader: true, LastContact: 15 * time.Millisecond, ConsistencyLevel: "stale"}
@@ -55,7 +55,7 @@ func (f *fake) KVKeys(_ context.Context, r api.KVKeysRequest) (api.KVKeysRespons
 
 func (f *fake) KVApply(_ context.Context, r api.KVApplyRequest) (api.KVApplyResponse, error) {
 	f.applied = r
-	return api.KVApplyResponse{OK: !f.refuse}, f.err
+	return api.KVApplyResponse{OK: !f.casFails}, f.err
 }
 
 func (f *fake) RaftLeader(context.Context, api.QueryOptions) (string, error) {
@@ -98,7 +98,7 @@ func do(f *fake, method, target, body string) *http.Response {
 }
 
 // exchange is a request and its expected response. The body must contain want, or be
-// empty if want is.
+// empty if want is empty.
 type exchange struct {
 	name, method, target, body string
 	fake                       fake
@@ -118,7 +118,7 @@ func checkExchanges(t *testing.T, exchanges ...exchange) {
 	}
 }
 
-func TestReads(t *testing.T) {
+func TestKVReads(t *testing.T) {
 	entry := api.DirEntry{Key: "a", Value: []byte("hello"), Flags: 3, RaftIndex: api.RaftIndex{CreateIndex: 7,
 		ModifyIndex: 9}}
 	empty := api.DirEntry{Key: "b", Value: []byte{}}
@@ -137,7 +137,7 @@ func TestReads(t *testing.T) {
 		{"raw is ignored with recurse", "GET", "/v1/kv/a?raw&recurse", "", fake{entries: []api.DirEntry{entry}}, 200,
 			`[{"LockIndex":0,`},
 		{"no key name", "GET", "/v1/kv/", "", fake{}, 400, "Missing key name"},
-		{"two modes", "GET", "/v1/kv/a?stale&consistent", "", fake{}, 400,
+		{"two consistency modes", "GET", "/v1/kv/a?stale&consistent", "", fake{}, 400,
 			"Cannot specify ?stale with ?consistent, conflicting semantics."},
 		{"a bad index", "GET", "/v1/kv/a?index=x", "", fake{}, 400, "Invalid index"},
 		{"a negative index", "GET", "/v1/kv/a?index=-1", "", fake{}, 400, "Invalid index"},
@@ -147,8 +147,8 @@ func TestReads(t *testing.T) {
 		{"max_stale with consistent", "GET", "/v1/kv/a?max_stale=5s&consistent", "", fake{}, 400,
 			"Cannot specify ?stale with ?consistent, conflicting semantics."},
 		{"an invalid query string", "GET", "/v1/kv/a?%zz", "", fake{}, 500, "cannot be decoded"},
-		{"another datacenter", "GET", "/v1/kv/a?dc=x", "", fake{err: fault.New(fault.Internal, fault.TextNoPath)},
-			500, "No path to datacenter"},
+		{"an unreachable datacenter", "GET", "/v1/kv/a?dc=x", "",
+			fake{err: fault.New(fault.Internal, fault.TextNoPath)}, 500, "No path to datacenter"},
 		{"no leader", "GET", "/v1/kv/a", "", fake{err: fault.New(fault.NoLeader, fault.TextNoLeader)}, 500,
 			"No cluster leader"},
 		{"denied", "GET", "/v1/kv/a", "", fake{err: fault.New(fault.Denied, fault.TextPermissionDenied)}, 403,
@@ -157,10 +157,10 @@ func TestReads(t *testing.T) {
 	}...)
 }
 
-func TestWrites(t *testing.T) {
+func TestKVWrites(t *testing.T) {
 	checkExchanges(t, []exchange{
 		{"put", "PUT", "/v1/kv/a", "v", fake{}, 200, "true"},
-		{"a CAS that is refused", "PUT", "/v1/kv/a?cas=3", "v", fake{refuse: true}, 200, "false"},
+		{"a failed CAS", "PUT", "/v1/kv/a?cas=3", "v", fake{casFails: true}, 200, "false"},
 		{"a bad CAS", "PUT", "/v1/kv/a?cas=x", "v", fake{}, 500, `strconv.ParseUint: parsing "x": invalid syntax`},
 		{"a CAS without an index", "PUT", "/v1/kv/a?cas", "v", fake{}, 500,
 			`strconv.ParseUint: parsing "": invalid syntax`},
@@ -181,12 +181,12 @@ func TestWrites(t *testing.T) {
 			"Conflicting flags: cas=1&recurse=\n"},
 		{"delete with a bad CAS", "DELETE", "/v1/kv/a?cas=x", "", fake{}, 500,
 			`strconv.ParseUint: parsing "x": invalid syntax`},
-		{"a delete by CAS that is refused", "DELETE", "/v1/kv/a?cas=3", "", fake{refuse: true}, 200, "false"},
+		{"a failed delete by CAS", "DELETE", "/v1/kv/a?cas=3", "", fake{casFails: true}, 200, "false"},
 		{"delete everything", "DELETE", "/v1/kv/?recurse", "", fake{}, 200, "true"},
 	}...)
 }
 
-func TestAgentEndpoints(t *testing.T) {
+func TestAgentEndpointsAndRouting(t *testing.T) {
 	checkExchanges(t, []exchange{
 		{"leader", "GET", "/v1/status/leader", "", fake{}, 200, `"10.0.0.1:8300"`},
 		{"peers", "GET", "/v1/status/peers", "", fake{}, 200, `["10.0.0.1:8300","10.0.0.2:8300"]`},
@@ -200,13 +200,13 @@ func TestAgentEndpoints(t *testing.T) {
 		{"members without a match", "GET", "/v1/agent/members?filter=Name==s9", "", fake{}, 200, "[]"},
 		{"members with an invalid filter", "GET", "/v1/agent/members?filter=Name==", "", fake{}, 500,
 			"Failed to create boolean expression evaluator"},
-		{"members of other datacenters", "GET", "/v1/agent/members?wan=1", "", fake{}, 200, "[]"},
+		{"WAN members", "GET", "/v1/agent/members?wan=1", "", fake{}, 200, "[]"},
 		{"members of a segment", "GET", "/v1/agent/members?segment=x", "", fake{}, 500, "segments are not supported"},
-		{"members of a segment of other datacenters", "GET", "/v1/agent/members?segment=x&wan=1", "", fake{}, 400,
+		{"WAN members of a segment", "GET", "/v1/agent/members?segment=x&wan=1", "", fake{}, 400,
 			"Cannot provide a segment with wan=true"},
-		{"join another datacenter", "PUT", "/v1/agent/join/10.0.0.9?wan=1", "", fake{}, 500,
+		{"WAN join without federation", "PUT", "/v1/agent/join/10.0.0.9?wan=1", "", fake{}, 500,
 			"WAN federation is disabled"},
-		{"force-leave from other datacenters", "PUT", "/v1/agent/force-leave/s2?wan", "", fake{}, 500,
+		{"WAN force-leave without federation", "PUT", "/v1/agent/force-leave/s2?wan", "", fake{}, 500,
 			"WAN federation is disabled"},
 		{"force-leave of an unknown node", "PUT", "/v1/agent/force-leave/x", "",
 			fake{err: errors.New("agent: No node found with name 'x'")}, 500, "agent: No node found with name 'x'"},
@@ -296,7 +296,7 @@ func TestParametersOfKV(t *testing.T) {
 	}
 }
 
-func TestOptions(t *testing.T) {
+func TestOptionsMethod(t *testing.T) {
 	r := do(&fake{}, "OPTIONS", "/v1/kv/a", "")
 	if got := r.Header.Get("Allow"); r.StatusCode != 200 || got != "OPTIONS,GET,PUT,DELETE" {
 		t.Errorf("OPTIONS = %d with Allow %q, want 200 with OPTIONS,GET,PUT,DELETE", r.StatusCode, got)

@@ -26,7 +26,7 @@ func (h keyringAPI) keyring(w http.ResponseWriter, r *http.Request) (any, error)
 		err = keyring.Err(pools)
 	}
 	if err != nil || req.Op != keyring.List {
-		return done(w, err)
+		return respondEmpty(w, err)
 	}
 	return pools, nil
 }

@@ -50,8 +50,8 @@ func checkKey(key string) error {
 		return fault.New(fault.Internal, "invalid key name %q: it may neither begin nor end with a space", key)
 	}
 	paths := []string{key}
-	if plain, err := url.PathUnescape(key); err == nil {
-		paths = append(paths, plain)
+	if unescaped, err := url.PathUnescape(key); err == nil {
+		paths = append(paths, unescaped)
 	}
 	for _, p := range paths {
 		for segment := range strings.FieldsFuncSeq(p, func(r rune) bool { return r == '/' || r == '\\' }) {
@@ -124,14 +124,14 @@ func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOpt
 	if key == "" {
 		return nil, fault.New(fault.Invalid, "Missing key name")
 	}
-	if err := exclusive(q, "cas", "acquire", "release"); err != nil {
+	if err := checkExclusive(q, "cas", "acquire", "release"); err != nil {
 		return nil, err
 	}
-	flags, _, err := number(q, "flags")
+	flags, _, err := uintParameter(q, "flags")
 	if err != nil {
 		return nil, err
 	}
-	cas, isCAS, err := number(q, "cas")
+	cas, isCAS, err := uintParameter(q, "cas")
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOpt
 		request.Op = api.KVCAS
 		request.Entry.ModifyIndex = cas
 	}
-	if request.Entry.Value, err = s.value(r); err != nil {
+	if request.Entry.Value, err = s.readValue(r); err != nil {
 		return nil, err
 	}
 	switch {
@@ -158,15 +158,15 @@ func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOpt
 	return s.kvApply(r, request)
 }
 
-// The error for a value that is too large. Vault's storage matches on "Value exceeds", Consul's
-// former text.
-const textLimit = "Value exceeds %d byte limit. See " +
+// textValueLimit ends the error for a value that is too large. Vault's storage backend matches on
+// "Value exceeds", the text of older Consul releases.
+const textValueLimit = "Value exceeds %d byte limit. See " +
 	"https://developer.hashicorp.com/docs/agent/config/config-files#kv_max_value_size."
 
-// value reads the body of a PUT. It does not preallocate by Content-Length, which the client controls.
-func (s *server) value(r *http.Request) ([]byte, error) {
+// readValue reads the body of a PUT. It does not preallocate by Content-Length, which the client controls.
+func (s *server) readValue(r *http.Request) ([]byte, error) {
 	tooLarge := func(size string) error {
-		return fault.New(fault.TooLarge, "Request body(%s bytes) too large, max size: %d bytes. "+textLimit, size,
+		return fault.New(fault.TooLarge, "Request body(%s bytes) too large, max size: %d bytes. "+textValueLimit, size,
 			s.MaxValueSize, s.MaxValueSize)
 	}
 	if r.ContentLength > int64(s.MaxValueSize) {
@@ -183,7 +183,7 @@ func (s *server) value(r *http.Request) ([]byte, error) {
 }
 
 func (s *server) kvDelete(r *http.Request, key string, q url.Values, o api.QueryOptions) (any, error) {
-	if err := exclusive(q, "recurse", "cas"); err != nil {
+	if err := checkExclusive(q, "recurse", "cas"); err != nil {
 		return nil, err
 	}
 	request := api.KVApplyRequest{
@@ -191,7 +191,7 @@ func (s *server) kvDelete(r *http.Request, key string, q url.Values, o api.Query
 		Entry:        api.DirEntry{Key: key},
 		WriteOptions: api.WriteOptions{Datacenter: o.Datacenter, Token: o.Token},
 	}
-	cas, isCAS, err := number(q, "cas")
+	cas, isCAS, err := uintParameter(q, "cas")
 	switch {
 	case q.Has("recurse"):
 		request.Op = api.KVDeleteTree
@@ -214,15 +214,15 @@ func (s *server) kvApply(r *http.Request, request api.KVApplyRequest) (any, erro
 	return resp.OK, nil
 }
 
-// exclusive returns an error if more than one of the named parameters is present.
-func exclusive(q url.Values, names ...string) error {
-	given := 0
+// checkExclusive returns an error if more than one of the named parameters is present.
+func checkExclusive(q url.Values, names ...string) error {
+	present := 0
 	for _, name := range names {
 		if q.Has(name) {
-			given++
+			present++
 		}
 	}
-	if given > 1 {
+	if present > 1 {
 		return fault.New(fault.Invalid, "Conflicting flags: %s\n", q.Encode())
 	}
 	return nil

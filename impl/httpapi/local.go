@@ -23,12 +23,14 @@ type Local interface {
 	RemoveService(id string) error
 	AddCheck(api.CheckDefinition) error
 	RemoveCheck(id string) error
+	// Touch sets the status and output of a TTL check, and restarts its TTL.
 	Touch(id, status, output string) error
 	ServiceMaintenance(id string, on bool, reason, token string) error
 	NodeMaintenance(on bool, reason, token string) error
 	Services() []api.AgentService
 	Checks() []api.HealthCheck
 	Health(match func(api.AgentService) bool) []api.AgentServiceHealth
+	// Changed returns a channel that is closed at the next change of a service or a check.
 	Changed() <-chan struct{}
 	// Flush waits until the catalog has received all changes or an attempt has failed, at most ten seconds.
 	Flush(context.Context)
@@ -37,8 +39,8 @@ type Local interface {
 // localAPI has the endpoints for the agent's own services and checks.
 type localAPI struct {
 	Local
-	acls  *ACL
-	query api.QueryTimes
+	acls       *ACL
+	queryTimes api.QueryTimes
 }
 
 // endpoints returns these handlers' entries in the routing table.
@@ -55,9 +57,9 @@ func (s localAPI) endpoints() []endpoint {
 		{"/v1/agent/checks", get, byHandler, s.checks},
 		{"/v1/agent/check/register", put, byHandler, s.registerCheck},
 		{"/v1/agent/check/deregister/", put, byHandler, s.deregisterCheck},
-		{"/v1/agent/check/pass/", put, byHandler, s.touch("/v1/agent/check/pass/", api.HealthPassing)},
-		{"/v1/agent/check/warn/", put, byHandler, s.touch("/v1/agent/check/warn/", api.HealthWarning)},
-		{"/v1/agent/check/fail/", put, byHandler, s.touch("/v1/agent/check/fail/", api.HealthCritical)},
+		{"/v1/agent/check/pass/", put, byHandler, s.setStatus("/v1/agent/check/pass/", api.HealthPassing)},
+		{"/v1/agent/check/warn/", put, byHandler, s.setStatus("/v1/agent/check/warn/", api.HealthWarning)},
+		{"/v1/agent/check/fail/", put, byHandler, s.setStatus("/v1/agent/check/fail/", api.HealthCritical)},
 		{"/v1/agent/check/update/", put, byHandler, s.updateCheck},
 		{"/v1/agent/health/service/id/", get, byHandler, s.healthByID},
 		{"/v1/agent/health/service/name/", get, byHandler, s.healthByName},
@@ -71,12 +73,12 @@ func decodeTree(r *http.Request) (map[string]any, error) {
 	return tree, err
 }
 
-// flushed responds to a write request. If err is nil, it first waits for the sync to the catalog (Local.Flush).
-func (s localAPI) flushed(w http.ResponseWriter, r *http.Request, err error) (any, error) {
+// flushAndRespond responds to a write request. If err is nil, it first waits for the sync to the catalog (Local.Flush).
+func (s localAPI) flushAndRespond(w http.ResponseWriter, r *http.Request, err error) (any, error) {
 	if err == nil {
 		s.Flush(r.Context())
 	}
-	return done(w, err)
+	return respondEmpty(w, err)
 }
 
 // pathName returns the path after prefix, which must not be empty.
@@ -93,7 +95,7 @@ func (s localAPI) registerService(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, err
 	}
-	mesh, err := takeMesh(tree)
+	mesh, err := extractMesh(tree)
 	if err != nil {
 		return nil, err
 	}
@@ -110,10 +112,10 @@ func (s localAPI) registerService(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, err
 	}
-	if err := mayRegister(s.acls, r, RegistrationRights.MayAddService, d); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayAddService, d); err != nil {
 		return nil, err
 	}
-	return s.flushed(w, r, s.AddService(d, replace))
+	return s.flushAndRespond(w, r, s.AddService(d, replace))
 }
 
 // boolParameter reads a parameter that is true, false or present without a value.
@@ -133,14 +135,14 @@ func (s localAPI) deregisterService(w http.ResponseWriter, r *http.Request) (any
 	if err != nil {
 		return nil, err
 	}
-	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
 		return nil, err
 	}
-	return s.flushed(w, r, s.RemoveService(id))
+	return s.flushAndRespond(w, r, s.RemoveService(id))
 }
 
-// maintenance reads the parameters of the two endpoints for maintenance.
-func maintenance(r *http.Request) (on bool, reason, secret string, err error) {
+// maintenanceParameters reads the parameters of the two endpoints for maintenance.
+func maintenanceParameters(r *http.Request) (on bool, reason, secret string, err error) {
 	q := r.URL.Query()
 	if !q.Has("enable") {
 		return false, "", "", fault.New(fault.Invalid, "Missing value for enable")
@@ -156,22 +158,22 @@ func (s localAPI) serviceMaintenance(w http.ResponseWriter, r *http.Request) (an
 	if err != nil {
 		return nil, err
 	}
-	on, reason, secret, err := maintenance(r)
+	on, reason, secret, err := maintenanceParameters(r)
 	if err != nil {
 		return nil, err
 	}
-	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
 		return nil, err
 	}
-	return s.flushed(w, r, s.ServiceMaintenance(id, on, reason, secret))
+	return s.flushAndRespond(w, r, s.ServiceMaintenance(id, on, reason, secret))
 }
 
 func (s localAPI) nodeMaintenance(w http.ResponseWriter, r *http.Request) (any, error) {
-	on, reason, secret, err := maintenance(r)
+	on, reason, secret, err := maintenanceParameters(r)
 	if err != nil {
 		return nil, err
 	}
-	return s.flushed(w, r, s.NodeMaintenance(on, reason, secret))
+	return s.flushAndRespond(w, r, s.NodeMaintenance(on, reason, secret))
 }
 
 func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -186,10 +188,10 @@ func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, er
 	if t := explicitToken(r, r.URL.Query()); t != "" && d.Token == "" {
 		d.Token = t
 	}
-	if err := mayRegister(s.acls, r, RegistrationRights.MayAddCheck, d); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayAddCheck, d); err != nil {
 		return nil, err
 	}
-	return s.flushed(w, r, s.AddCheck(d))
+	return s.flushAndRespond(w, r, s.AddCheck(d))
 }
 
 func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -197,22 +199,22 @@ func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, err
 	}
-	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
 		return nil, err
 	}
-	return s.flushed(w, r, s.RemoveCheck(id))
+	return s.flushAndRespond(w, r, s.RemoveCheck(id))
 }
 
-func (s localAPI) touch(prefix, status string) handler {
+func (s localAPI) setStatus(prefix, status string) handler {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
 		id, err := pathName(r, prefix, "check ID")
 		if err != nil {
 			return nil, err
 		}
-		if err := mayRegister(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+		if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
 			return nil, err
 		}
-		return s.flushed(w, r, s.Touch(id, status, r.URL.Query().Get("note")))
+		return s.flushAndRespond(w, r, s.Touch(id, status, r.URL.Query().Get("note")))
 	}
 }
 
@@ -230,10 +232,10 @@ func (s localAPI) updateCheck(w http.ResponseWriter, r *http.Request) (any, erro
 	default:
 		return nil, fault.New(fault.Invalid, "Invalid check status: '%s'", body.Status)
 	}
-	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
 		return nil, err
 	}
-	return s.flushed(w, r, s.Touch(id, body.Status, body.Output))
+	return s.flushAndRespond(w, r, s.Touch(id, body.Status, body.Output))
 }
 
 // applyFilter applies the request's filter.
@@ -264,7 +266,7 @@ func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
 	return body, err
 }
 
-// service responds at once, or when the hash of the service differs from the request's or the wait time
+// service returns one service. With ?hash, it blocks until the hash of the service differs or the wait time
 // ends (Consul API: Hash-based Blocking Queries).
 func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 	id, err := pathName(r, "/v1/agent/service/", "service ID")
@@ -275,7 +277,7 @@ func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), s.query.Wait(o.MaxQueryTime))
+	ctx, cancel := context.WithTimeout(r.Context(), s.queryTimes.Wait(o.MaxQueryTime))
 	defer cancel()
 	hash := r.URL.Query().Get("hash")
 	for {
@@ -372,7 +374,7 @@ func (s localAPI) healthOf(r *http.Request, match func(api.AgentService) bool) [
 }
 
 // health responds with a status for load balancers: 200 for passing, 429 for warning, 503 for any
-// other status, 404 without a service.
+// other status, 404 if no service was found. With several instances, the worst status counts.
 func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []serviceHealth, notFoundReason string,
 	body any) (any, error) {
 	code := http.StatusNotFound

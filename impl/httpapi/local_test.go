@@ -10,14 +10,14 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// localsWithHealth reports one service instance for each health status in states.
-type localsWithHealth struct {
-	locals
+// localWithHealth reports one service instance for each health status in states.
+type localWithHealth struct {
+	fakeLocal
 	states []string
 }
 
-func (a localsWithHealth) Health(func(api.AgentService) bool) (all []api.AgentServiceHealth) {
-	for _, s := range a.states {
+func (l localWithHealth) Health(func(api.AgentService) bool) (all []api.AgentServiceHealth) {
+	for _, s := range l.states {
 		all = append(all, api.AgentServiceHealth{AggregatedStatus: s})
 	}
 	return all
@@ -39,7 +39,7 @@ func TestServiceHealth(t *testing.T) {
 		{"", "id/web", "text/plain", 404, "ServiceId web not found", "ServiceId web not found"},
 		{"", "name/web", "", 404, "ServiceName web Not Found", "[]"},
 	} {
-		l := localsWithHealth{locals{backend{&fake{}}}, strings.Fields(c.states)}
+		l := localWithHealth{fakeLocal{backend{&fake{}}}, strings.Fields(c.states)}
 		r := httptest.NewRequest("GET", "/v1/agent/health/service/"+c.path, nil)
 		r.Header.Set("Accept", c.accept)
 		w := httptest.NewRecorder()

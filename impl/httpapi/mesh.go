@@ -20,8 +20,8 @@ type meshBody struct {
 	Locality   *api.Locality
 }
 
-// takeMesh removes the service mesh part from a registration and returns it.
-func takeMesh(tree map[string]any) (meshBody, error) {
+// extractMesh removes the service mesh part from a registration and returns it.
+func extractMesh(tree map[string]any) (meshBody, error) {
 	fields := map[string]any{}
 	maps.DeleteFunc(tree, func(key string, value any) bool {
 		switch name := strings.ToLower(strings.ReplaceAll(key, "_", "")); name {

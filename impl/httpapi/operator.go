@@ -53,15 +53,15 @@ func (s operatorAPI) raft(_ http.ResponseWriter, r *http.Request) (any, error) {
 	return c, err
 }
 
-// peer returns a request for the raft peer that ?id or ?address names.
-func peer(r *http.Request) api.RaftPeerRequest {
+// peerRequest returns a request for the raft peer that ?id or ?address names.
+func peerRequest(r *http.Request) api.RaftPeerRequest {
 	q := r.URL.Query()
 	return api.RaftPeerRequest{ID: q.Get("id"), Address: q.Get("address"),
 		WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)}}
 }
 
 func (s operatorAPI) removePeer(w http.ResponseWriter, r *http.Request) (any, error) {
-	p := peer(r)
+	p := peerRequest(r)
 	switch {
 	case p.ID == "" && p.Address == "":
 		return nil, fault.New(fault.Invalid,
@@ -70,11 +70,11 @@ func (s operatorAPI) removePeer(w http.ResponseWriter, r *http.Request) (any, er
 		return nil, fault.New(fault.Invalid, "Must specify only one of ?id or ?address")
 	}
 	_, err := s.Operator.RemovePeer(r.Context(), p)
-	return done(w, err)
+	return respondEmpty(w, err)
 }
 
 func (s operatorAPI) transfer(_ http.ResponseWriter, r *http.Request) (any, error) {
-	p := peer(r)
+	p := peerRequest(r)
 	p.Address, p.Datacenter = "", "" // as in Consul
 	_, err := s.Operator.TransferLeadership(r.Context(), p)
 	return struct{ Success bool }{true}, err

@@ -96,9 +96,9 @@ func explicitToken(r *http.Request, q url.Values) string {
 	return ""
 }
 
-// number parses an optional unsigned parameter. An invalid number yields strconv's error and status 500,
-// as in Consul. An empty value is invalid too, since ?cas must not mean ?cas=0.
-func number(q url.Values, name string) (n uint64, given bool, err error) {
+// uintParameter parses an optional unsigned parameter. An invalid number yields strconv's error, which the
+// KV endpoints send with status 500, as in Consul. An empty value is invalid too, since ?cas must not mean ?cas=0.
+func uintParameter(q url.Values, name string) (n uint64, present bool, err error) {
 	if !q.Has(name) {
 		return 0, false, nil
 	}

@@ -27,7 +27,8 @@ func takesLocalID(path string) bool {
 
 // redirectTarget returns the correct URL for a request with repeated slashes in its route, as sent
 // by clients that join a base and a path. Slashes within the key or ID after the route are part of
-// it, unless MergeSlashes is set. A key that begins with a slash is reached as %2F.
+// it, unless MergeSlashes is set. A correct route followed by an existing local ID is not redirected.
+// To address a key that begins with a slash, write that slash as %2F.
 func (s *server) redirectTarget(u *url.URL) (to string, ok bool) {
 	if !strings.Contains(u.Path, "//") {
 		return "", false

@@ -78,7 +78,7 @@ func (s queryAPI) item(w http.ResponseWriter, r *http.Request) (any, error) {
 	default:
 		return s.read(w, r, id)
 	}
-	return done(w, err)
+	return respondEmpty(w, err)
 }
 
 func (s queryAPI) apply(r *http.Request, op api.QueryOp, id string) (api.QueryApplyResponse, error) {

@@ -29,17 +29,17 @@ const indent = "    "
 
 // writeJSON sends a value as JSON, indented if requested.
 func (s *server) writeJSON(w http.ResponseWriter, r *http.Request, v any) {
-	c, ok := v.(statusResponse)
+	resp, ok := v.(statusResponse)
 	if !ok {
-		c = statusResponse{http.StatusOK, v}
+		resp = statusResponse{http.StatusOK, v}
 	}
 	pretty := s.Pretty || r.URL.Query().Has("pretty")
-	if list := reflect.ValueOf(c.value); list.Kind() == reflect.Slice && list.Len() > longList &&
+	if list := reflect.ValueOf(resp.value); list.Kind() == reflect.Slice && list.Len() > longList &&
 		list.Type().Elem().Kind() != reflect.Uint8 {
-		s.writeList(w, r, c.status, list, pretty)
+		s.writeList(w, r, resp.status, list, pretty)
 		return
 	}
-	b, err := encoded(c.value, pretty, "")
+	b, err := encodeJSON(resp.value, pretty, "")
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -48,13 +48,13 @@ func (s *server) writeJSON(w http.ResponseWriter, r *http.Request, v any) {
 		b = append(b, '\n')
 	}
 	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(c.status)
+	w.WriteHeader(resp.status)
 	_, _ = w.Write(b) // an error means that the client has gone
 }
 
-// encoded returns the JSON of a value. In pretty JSON, each line except the first begins with
+// encodeJSON returns the JSON of a value. In pretty JSON, each line except the first begins with
 // prefix.
-func encoded(v any, pretty bool, prefix string) ([]byte, error) {
+func encodeJSON(v any, pretty bool, prefix string) ([]byte, error) {
 	b, err := marshal(v)
 	if err != nil || !pretty {
 		return b, err
@@ -75,20 +75,20 @@ func marshal(v any) ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// writeList sends a long list item by item.
+// writeList sends a long list in chunks.
 func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, list reflect.Value, pretty bool) {
-	before, between, after := "[", ",", "]"
+	opening, sep, closing := "[", ",", "]"
 	if pretty {
-		before = "[\n" + indent
-		between = ",\n" + indent
-		after = "\n]\n"
+		opening = "[\n" + indent
+		sep = ",\n" + indent
+		closing = "\n]\n"
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	chunk := bytes.NewBufferString(before)
+	chunk := bytes.NewBufferString(opening)
 	for next := 0; next < list.Len(); {
 		var err error
-		if next, err = s.fill(chunk, list, next, between, pretty); err != nil {
+		if next, err = s.fillChunk(chunk, list, next, sep, pretty); err != nil {
 			s.Logger.Error("could not encode a response", "url", r.URL.Path, "error", err)
 			panic(http.ErrAbortHandler) // the client must not mistake a truncated list for a complete one
 		}
@@ -97,23 +97,23 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, l
 		}
 		chunk.Reset()
 	}
-	_, _ = io.WriteString(w, after) // an error means that the client has gone
+	_, _ = io.WriteString(w, closing) // an error means that the client has gone
 }
 
-// fill adds items to a chunk until it is full, and returns the index of the next item. The semaphore
-// s.encoding limits concurrent calls, so that encoding cannot starve the rest of the process.
-func (s *server) fill(chunk *bytes.Buffer, list reflect.Value, from int, between string, pretty bool) (int, error) {
-	s.encoding <- struct{}{}
-	defer func() { <-s.encoding }()
-	for ; from < list.Len() && chunk.Len() < chunkSize; from++ {
-		item, err := encoded(list.Index(from).Interface(), pretty, indent)
+// fillChunk adds items from index i on until chunk is full or the list ends, and returns the next index.
+// The semaphore s.encodeSem limits concurrent calls, so that encoding cannot starve the rest of the process.
+func (s *server) fillChunk(chunk *bytes.Buffer, list reflect.Value, i int, sep string, pretty bool) (int, error) {
+	s.encodeSem <- struct{}{}
+	defer func() { <-s.encodeSem }()
+	for ; i < list.Len() && chunk.Len() < chunkSize; i++ {
+		item, err := encodeJSON(list.Index(i).Interface(), pretty, indent)
 		if err != nil {
-			return from, err
+			return i, err
 		}
-		if from > 0 {
-			chunk.WriteString(between)
+		if i > 0 {
+			chunk.WriteString(sep)
 		}
 		chunk.Write(item)
 	}
-	return from, nil
+	return i, nil
 }

@@ -43,14 +43,14 @@ type chunkRecorder struct {
 	longest int
 }
 
-func (p *chunkRecorder) Write(b []byte) (int, error) {
-	p.longest = max(p.longest, len(b))
-	return p.ResponseRecorder.Write(b)
+func (r *chunkRecorder) Write(b []byte) (int, error) {
+	r.longest = max(r.longest, len(b))
+	return r.ResponseRecorder.Write(b)
 }
 
-// TestLongListsTakeLittleMemory checks that a long response is written in chunks, so that a client
-// that does not read holds only one of them in memory.
-func TestLongListsTakeLittleMemory(t *testing.T) {
+// TestLongListIsWrittenInChunks checks that a long response is written in chunks, so that a client
+// that does not read pins only one of them in the agent's memory.
+func TestLongListIsWrittenInChunks(t *testing.T) {
 	f := &fake{}
 	for i := range 20000 {
 		f.entries = append(f.entries, api.DirEntry{Key: fmt.Sprint(i), Value: make([]byte, 100)})
@@ -58,25 +58,25 @@ func TestLongListsTakeLittleMemory(t *testing.T) {
 	w := &chunkRecorder{ResponseRecorder: *httptest.NewRecorder()}
 	httpapi.New(httpapi.Config{KV: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
 		httptest.NewRequest("GET", "/v1/kv/?recurse", nil))
-	if all := w.Body.Len(); all < 4<<20 || w.longest > 100<<10 {
+	if total := w.Body.Len(); total < 4<<20 || w.longest > 100<<10 {
 		t.Errorf("GET /v1/kv/?recurse wrote %d bytes, up to %d per write; want at least 4 MiB, at most 100 KiB per write",
-			all, w.longest)
+			total, w.longest)
 	}
 }
 
-// instances is a catalog with instances of a service.
-type instances struct {
+// instanceCatalog is a catalog with instances of a service.
+type instanceCatalog struct {
 	backend
 	items []api.CheckServiceNode
 }
 
-func (i instances) HealthOfService(context.Context, api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
-	return api.List[api.CheckServiceNode]{Items: i.items}, nil
+func (c instanceCatalog) HealthOfService(context.Context, api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
+	return api.List[api.CheckServiceNode]{Items: c.items}, nil
 }
 
-// TestInstances compares short and long lists of instances, with and without cached JSON, with the output of
+// TestInstanceEncoding compares short and long lists of instances, with and without cached JSON, with the output of
 // package json.
-func TestInstances(t *testing.T) {
+func TestInstanceEncoding(t *testing.T) {
 	var all []api.CheckServiceNode
 	for i := range 1100 {
 		instance := api.CheckServiceNode{
@@ -91,7 +91,7 @@ func TestInstances(t *testing.T) {
 		all = append(all, instance)
 	}
 	for _, n := range []int{0, 1, 10, 500, 501, 1100} {
-		h := httpapi.New(httpapi.Config{Catalog: instances{items: all[:n]}, Agent: backend{&fake{}},
+		h := httpapi.New(httpapi.Config{Catalog: instanceCatalog{items: all[:n]}, Agent: backend{&fake{}},
 			Logger: slog.New(slog.DiscardHandler)})
 		plain, err := json.Marshal(all[:n])
 		if err != nil {

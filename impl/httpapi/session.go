@@ -42,7 +42,7 @@ func (s sessionAPI) endpoints() []endpoint {
 }
 
 // delay is a duration in a body: text such as "15s", or a number of nanoseconds. As in Consul, null
-// is ignored, and a number below a thousand means seconds.
+// is ignored, and a value below 1000 nanoseconds is taken as that many seconds.
 type delay time.Duration
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -50,24 +50,24 @@ func (d *delay) UnmarshalJSON(b []byte) error {
 	if string(b) == "null" {
 		return nil
 	}
-	var given time.Duration
+	var value time.Duration
 	var number float64 // like all numbers in JSON: 1e9 and 2.5 are valid
 	if json.Unmarshal(b, &number) == nil {
-		given = time.Duration(max(0, min(number, float64(maxDelay))))
+		value = time.Duration(max(0, min(number, float64(maxDelay))))
 	} else {
 		var text string
 		err := json.Unmarshal(b, &text)
 		if err == nil {
-			given, err = time.ParseDuration(text)
+			value, err = time.ParseDuration(text)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if 0 < given && given < 1000 {
-		given *= time.Second
+	if 0 < value && value < 1000 {
+		value *= time.Second
 	}
-	*d = delay(given)
+	*d = delay(value)
 	return nil
 }
 
@@ -123,7 +123,7 @@ func (s sessionAPI) sessionCreate(_ http.ResponseWriter, r *http.Request) (any, 
 	return map[string]string{"ID": resp.ID}, err
 }
 
-// sessionName returns the path after prefix.
+// sessionName returns the path after prefix, which must not be empty.
 func sessionName(r *http.Request, prefix, what string) (string, error) {
 	name := strings.TrimPrefix(r.URL.Path, prefix)
 	if name == "" {

@@ -13,21 +13,21 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// sessions records the last created session.
-type sessions struct {
+// sessionRecorder records the last created session.
+type sessionRecorder struct {
 	httpapi.Session
 	created api.Session
 }
 
-func (s *sessions) SessionApply(_ context.Context, r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
+func (s *sessionRecorder) SessionApply(_ context.Context, r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
 	s.created = r.Session
 	return api.SessionApplyResponse{}, nil
 }
 
-// create creates a session and returns it, or the error message.
-func create(t *testing.T, body string) (api.Session, string) {
+// createSession creates a session and returns it, or the error message.
+func createSession(t *testing.T, body string) (api.Session, string) {
 	t.Helper()
-	var s sessions
+	var s sessionRecorder
 	w := httptest.NewRecorder()
 	h := httpapi.New(httpapi.Config{Session: &s, Agent: &fake{}, Logger: slog.New(slog.DiscardHandler)})
 	h.ServeHTTP(w, httptest.NewRequest("PUT", "/v1/session/create", strings.NewReader(body)))
@@ -53,9 +53,9 @@ func TestChecksOfSession(t *testing.T) {
 		`{"Checks": null}`:                             "",
 		`{"Checks": [], "NodeChecks": ["b"]}`:          "",
 	} {
-		s, refused := create(t, body)
-		if !slices.Equal(s.NodeChecks, strings.Fields(want)) || refused != "" {
-			t.Errorf("body %s: NodeChecks = %q, error %q; want %q", body, s.NodeChecks, refused, want)
+		s, errText := createSession(t, body)
+		if !slices.Equal(s.NodeChecks, strings.Fields(want)) || errText != "" {
+			t.Errorf("body %s: NodeChecks = %q, error %q; want %q", body, s.NodeChecks, errText, want)
 		}
 	}
 }
@@ -67,14 +67,15 @@ func TestLockDelay(t *testing.T) {
 		`1e10`: 10 * time.Second, `2500000000.0`: 2500 * time.Millisecond, `-5`: 0, `1e300`: 24 * time.Hour,
 		`"3s"`: 3 * time.Second, `"4ns"`: 4 * time.Second,
 	} {
-		if s, refused := create(t, `{"LockDelay": `+text+`}`); s.LockDelay != want || refused != "" {
-			t.Errorf("LockDelay %s = %v, error %q; want %v", text, s.LockDelay, refused, want)
+		if s, errText := createSession(t, `{"LockDelay": `+text+`}`); s.LockDelay != want || errText != "" {
+			t.Errorf("LockDelay %s = %v, error %q; want %v", text, s.LockDelay, errText, want)
 		}
 	}
 	for _, text := range []string{`""`, `"soon"`, `[]`, `true`} {
-		if s, refused := create(t, `{"LockDelay": `+text+`}`); !strings.HasPrefix(refused, "Request decode failed: ") {
+		if s, errText := createSession(t, `{"LockDelay": `+text+`}`); !strings.HasPrefix(errText,
+			"Request decode failed: ") {
 			t.Errorf("creating a session with LockDelay %s: got %v, error %q; want a decoding error",
-				text, s.LockDelay, refused)
+				text, s.LockDelay, errText)
 		}
 	}
 }

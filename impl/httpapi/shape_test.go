@@ -19,7 +19,7 @@ import (
 // serveRequest sends a request to a handler whose backend never fails.
 func serveRequest(method, target, body string) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
-	handler(nil).ServeHTTP(w, httptest.NewRequest(method, target, strings.NewReader(body)))
+	newHandler(nil).ServeHTTP(w, httptest.NewRequest(method, target, strings.NewReader(body)))
 	return w
 }
 
@@ -41,22 +41,22 @@ func TestEmptyValues(t *testing.T) {
 	}
 }
 
-// registered is a backend that records the last service and catalog registrations.
-type registered struct {
+// registrationRecorder is a backend that records the last service and catalog registrations.
+type registrationRecorder struct {
 	backend
 	service api.ServiceDefinition
 	node    api.RegisterRequest
 }
 
-func (r *registered) Register(_ context.Context, request api.RegisterRequest) (api.WriteResponse, error) {
+func (r *registrationRecorder) Register(_ context.Context, request api.RegisterRequest) (api.WriteResponse, error) {
 	r.node = request
 	return api.WriteResponse{}, nil
 }
 
-func register(t *testing.T, target, body string) registered {
+func register(t *testing.T, target, body string) registrationRecorder {
 	t.Helper()
-	r := registered{backend: backend{&fake{}}}
-	h := httpapi.New(httpapi.Config{Catalog: &r, Local: addService{locals{r.backend}, &r.service},
+	r := registrationRecorder{backend: backend{&fake{}}}
+	h := httpapi.New(httpapi.Config{Catalog: &r, Local: serviceRecorder{fakeLocal{r.backend}, &r.service},
 		Agent: r.backend, Logger: slog.New(slog.DiscardHandler)})
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest("PUT", target, strings.NewReader(body)))
@@ -66,14 +66,14 @@ func register(t *testing.T, target, body string) registered {
 	return r
 }
 
-// addService extends locals: it records the registered service.
-type addService struct {
-	locals
+// serviceRecorder extends fakeLocal: it records the registered service.
+type serviceRecorder struct {
+	fakeLocal
 	service *api.ServiceDefinition
 }
 
-func (a addService) AddService(d api.ServiceDefinition, _ bool) error {
-	*a.service = d
+func (r serviceRecorder) AddService(d api.ServiceDefinition, _ bool) error {
+	*r.service = d
 	return nil
 }
 
@@ -105,7 +105,7 @@ func TestServiceMeshRegistrationIsKept(t *testing.T) {
 	}
 }
 
-func TestTypeOfCheck(t *testing.T) {
+func TestCheckTypeIsInferred(t *testing.T) {
 	r := register(t, "/v1/catalog/register",
 		`{"Node":"n","Address":"a","Check":{"Name":"a","Definition":{"TCP":"x:1"}},"Checks":[{"Name":"b",`+
 			`"Definition":{"HTTP":"x"}},{"Name":"c","Type":"own","Definition":{"UDP":"x:1"}},{"Name":"d"}]}`).node
@@ -143,7 +143,7 @@ func TestCompression(t *testing.T) {
 	}
 }
 
-func TestDevAgentAlwaysIndents(t *testing.T) {
+func TestPrettySettingAlwaysIndents(t *testing.T) {
 	f := &fake{}
 	w := httptest.NewRecorder()
 	httpapi.New(httpapi.Config{Status: f, Agent: f, Settings: httpapi.Settings{Pretty: true},

@@ -27,7 +27,7 @@ func (s *server) snapshot(w http.ResponseWriter, r *http.Request) (any, error) {
 	if err = s.restoreSnapshot(r, o); err != nil {
 		drain(w, r)
 	}
-	return done(w, err)
+	return respondEmpty(w, err)
 }
 
 func (s *server) saveSnapshot(w http.ResponseWriter, r *http.Request, o api.QueryOptions) error {
@@ -49,10 +49,10 @@ func (s *server) restoreSnapshot(r *http.Request, o api.QueryOptions) error {
 	if o.AllowStale {
 		return errors.New("stale not allowed for restore")
 	}
-	given := cmp.Or(r.Header.Get(RestoreGraceHeader), "0")
-	grace, err := time.ParseDuration(given)
+	text := cmp.Or(r.Header.Get(RestoreGraceHeader), "0")
+	grace, err := time.ParseDuration(text)
 	if err != nil || grace < 0 {
-		return fault.New(fault.Invalid, "Invalid %s %q: want a duration such as 10m", RestoreGraceHeader, given)
+		return fault.New(fault.Invalid, "Invalid %s %q: want a duration such as 10m", RestoreGraceHeader, text)
 	}
 	stream, err := request.SnapshotRestore().Do(r.Context(), s.Backend, request.Restore{
 		Grace: grace, WriteOptions: api.WriteOptions{Datacenter: o.Datacenter, Token: o.Token},

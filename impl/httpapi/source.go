@@ -9,7 +9,7 @@ import (
 )
 
 // source returns the origin from which results are sorted by distance. ?near names a node, and
-// ?near=_agent means this agent's node.
+// ?near=_agent means this agent's node. IP is the client's address, for ?near=_ip.
 func source(r *http.Request, a Agent) api.Source {
 	from := api.Source{Node: r.URL.Query().Get("near"), IP: clientIP(r)}
 	if from.Node == api.NearAgent {

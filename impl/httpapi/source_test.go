@@ -13,18 +13,18 @@ import (
 // sourceRecorder is a catalog that records the source of the last request.
 type sourceRecorder struct {
 	httpapi.Catalog
-	from api.Source
+	source api.Source
 }
 
-func (a *sourceRecorder) Nodes(_ context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
-	a.from = r.Source
+func (rec *sourceRecorder) Nodes(_ context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
+	rec.source = r.Source
 	return api.List[api.Node]{}, nil
 }
 
 func TestNear(t *testing.T) {
 	for _, c := range []struct {
-		query, from, forwarded string
-		want                   api.Source
+		query, remoteAddr, forwarded string
+		want                         api.Source
 	}{
 		{"", "192.0.2.1:5", "", api.Source{IP: "192.0.2.1"}},
 		{"?near=n1", "192.0.2.1:5", "", api.Source{Node: "n1", IP: "192.0.2.1"}},
@@ -35,17 +35,17 @@ func TestNear(t *testing.T) {
 		{"?near=_ip", "[::ffff:192.0.2.1]:5", "", api.Source{Node: api.NearIP, IP: "192.0.2.1"}},
 		{"?near=_ip", "@", "", api.Source{Node: api.NearIP}},
 	} {
-		var a sourceRecorder
-		h := httpapi.New(httpapi.Config{Catalog: &a, Agent: &fake{}, Logger: slog.New(slog.DiscardHandler)})
+		var rec sourceRecorder
+		h := httpapi.New(httpapi.Config{Catalog: &rec, Agent: &fake{}, Logger: slog.New(slog.DiscardHandler)})
 		r := httptest.NewRequest("GET", "/v1/catalog/nodes"+c.query, nil)
-		r.RemoteAddr = c.from
+		r.RemoteAddr = c.remoteAddr
 		if c.forwarded != "" {
 			r.Header.Set("X-Forwarded-For", c.forwarded)
 		}
 		h.ServeHTTP(httptest.NewRecorder(), r)
-		if a.from != c.want {
+		if rec.source != c.want {
 			t.Errorf("%s from %s, forwarded for %q: source = %+v, want %+v",
-				c.query, c.from, c.forwarded, a.from, c.want)
+				c.query, c.remoteAddr, c.forwarded, rec.source, c.want)
 		}
 	}
 }

@@ -136,7 +136,7 @@ func (s txnAPI) operations(r *http.Request) ([]api.TxnOp, error) {
 	}
 	for _, op := range ops {
 		if op.Check != nil {
-			setType(&op.Check.Check)
+			inferCheckType(&op.Check.Check)
 		}
 		if op.KV != nil && len(op.KV.Value) > s.MaxValueSize {
 			// Vault's storage matches on "is too large".

@@ -36,13 +36,13 @@ func (noWAN) ForceLeave(string, bool) error                  { return errNoWAN }
 func joinWAN(w http.ResponseWriter, r *http.Request, pool WAN, address string) (any, error) {
 	warnings, err := pool.Join(r.Context(), address)
 	if len(warnings) == 0 {
-		return done(w, err)
+		return respondEmpty(w, err)
 	}
 	return struct{ Warnings []string }{warnings}, err
 }
 
 // addRemoteUsage queries the datacenters that are missing from usage, and adds their results. As in Consul,
-// it omits datacenters that do not respond.
+// it omits datacenters whose request fails.
 func (s operatorAPI) addRemoteUsage(ctx context.Context, o api.QueryOptions, usage map[string]api.Usage) error {
 	names, err := s.WAN.Datacenters(ctx)
 	responses := make([]api.UsageResponse, len(names))

@@ -19,32 +19,32 @@ type conn struct {
 	peer          *conn
 	received      []byte
 	closed        bool // by this end
-	reading       deadline
-	writing       deadline
+	readDeadline  deadline
+	writeDeadline deadline
 }
 
 // deadline is a read or write deadline. Its timer wakes the calls that are waiting.
 type deadline struct {
-	at    time.Time
-	timer *time.Timer
+	expiry time.Time
+	timer  *time.Timer
 }
 
-func (l *deadline) set(n *Network, at time.Time) {
-	if l.timer != nil {
-		l.timer.Stop()
+func (d *deadline) set(n *Network, t time.Time) {
+	if d.timer != nil {
+		d.timer.Stop()
 	}
-	*l = deadline{at: at}
-	if !at.IsZero() {
-		l.timer = time.AfterFunc(time.Until(at), func() {
+	*d = deadline{expiry: t}
+	if !t.IsZero() {
+		d.timer = time.AfterFunc(time.Until(t), func() {
 			n.mu.Lock()
 			defer n.mu.Unlock()
-			n.change.Broadcast()
+			n.cond.Broadcast()
 		})
 	}
-	n.change.Broadcast()
+	n.cond.Broadcast()
 }
 
-func (l *deadline) passed() bool { return !l.at.IsZero() && !time.Now().Before(l.at) }
+func (d *deadline) expired() bool { return !d.expiry.IsZero() && !time.Now().Before(d.expiry) }
 
 func (c *conn) Read(b []byte) (int, error) {
 	n := c.net
@@ -55,19 +55,19 @@ func (c *conn) Read(b []byte) (int, error) {
 		switch {
 		case c.closed:
 			return 0, opError("read", "tcp", c.remote, net.ErrClosed)
-		case c.reading.passed():
+		case c.readDeadline.expired():
 			return 0, opError("read", "tcp", c.remote, os.ErrDeadlineExceeded)
 		case len(b) == 0:
 			return 0, nil
 		case len(c.received) > 0 && !partitioned:
 			read := copy(b, c.received)
 			c.received = c.received[read:]
-			n.change.Broadcast()
+			n.cond.Broadcast()
 			return read, nil
 		case c.peer.closed && !partitioned:
 			return 0, io.EOF
 		}
-		n.change.Wait()
+		n.cond.Wait()
 	}
 }
 
@@ -80,21 +80,21 @@ func (c *conn) Write(b []byte) (int, error) {
 		switch {
 		case c.closed:
 			return written, opError("write", "tcp", c.remote, net.ErrClosed)
-		case c.writing.passed():
+		case c.writeDeadline.expired():
 			return written, opError("write", "tcp", c.remote, os.ErrDeadlineExceeded)
 		case c.peer.closed && !n.disconnected(c.local.Addr(), c.remote.Addr()):
 			return written, opError("write", "tcp", c.remote, syscall.EPIPE)
 		}
-		free := min(window-len(c.peer.received), len(b)-written)
-		if free > 0 {
-			c.peer.received = append(c.peer.received, b[written:written+free]...)
-			written += free
-			n.change.Broadcast()
+		size := min(window-len(c.peer.received), len(b)-written)
+		if size > 0 {
+			c.peer.received = append(c.peer.received, b[written:written+size]...)
+			written += size
+			n.cond.Broadcast()
 		}
 		if written == len(b) {
 			return written, nil
 		}
-		n.change.Wait()
+		n.cond.Wait()
 	}
 }
 
@@ -104,19 +104,19 @@ func (c *conn) Close() error {
 	if c.closed {
 		return opError("close", "tcp", c.remote, net.ErrClosed)
 	}
-	c.shut()
+	c.closeLocked()
 	return nil
 }
 
-// shut closes this end. The caller holds mu.
-func (c *conn) shut() {
+// closeLocked closes this end. The caller holds mu.
+func (c *conn) closeLocked() {
 	c.closed = true
-	for _, l := range []*deadline{&c.reading, &c.writing} {
-		if l.timer != nil {
-			l.timer.Stop()
+	for _, d := range []*deadline{&c.readDeadline, &c.writeDeadline} {
+		if d.timer != nil {
+			d.timer.Stop()
 		}
 	}
-	c.net.change.Broadcast()
+	c.net.cond.Broadcast()
 }
 
 func (c *conn) LocalAddr() net.Addr  { return net.TCPAddrFromAddrPort(c.local) }
@@ -125,32 +125,32 @@ func (c *conn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.remote) 
 func (c *conn) SetDeadline(t time.Time) error {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
-	c.reading.set(c.net, t)
-	c.writing.set(c.net, t)
+	c.readDeadline.set(c.net, t)
+	c.writeDeadline.set(c.net, t)
 	return nil
 }
 
 func (c *conn) SetReadDeadline(t time.Time) error {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
-	c.reading.set(c.net, t)
+	c.readDeadline.set(c.net, t)
 	return nil
 }
 
 func (c *conn) SetWriteDeadline(t time.Time) error {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
-	c.writing.set(c.net, t)
+	c.writeDeadline.set(c.net, t)
 	return nil
 }
 
 // packetConn is a datagram socket. Its fields are guarded by Network.mu.
 type packetConn struct {
-	net     *Network
-	addr    netip.AddrPort
-	waiting []packet
-	closed  bool
-	reading deadline
+	net          *Network
+	addr         netip.AddrPort
+	queue        []packet
+	closed       bool
+	readDeadline deadline
 }
 
 type packet struct {
@@ -167,28 +167,28 @@ func (p *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 		switch {
 		case p.closed:
 			return 0, nil, opError("read", "udp", p.addr, net.ErrClosed)
-		case p.reading.passed():
+		case p.readDeadline.expired():
 			return 0, nil, opError("read", "udp", p.addr, os.ErrDeadlineExceeded)
-		case len(p.waiting) > 0:
-			first := p.waiting[0]
-			p.waiting = p.waiting[1:]
+		case len(p.queue) > 0:
+			first := p.queue[0]
+			p.queue = p.queue[1:]
 			return copy(b, first.data), net.UDPAddrFromAddrPort(first.from), nil
 		}
-		p.net.change.Wait()
+		p.net.cond.Wait()
 	}
 }
 
 func (p *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
-	at := to.(*net.UDPAddr).AddrPort()
-	at = netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
+	dst := to.(*net.UDPAddr).AddrPort()
+	dst = netip.AddrPortFrom(dst.Addr().Unmap(), dst.Port())
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
 	if p.closed {
-		return 0, opError("write", "udp", at, net.ErrClosed)
+		return 0, opError("write", "udp", dst, net.ErrClosed)
 	}
-	if other := p.net.packets[at]; other != nil && !p.net.disconnected(p.addr.Addr(), at.Addr()) {
-		other.waiting = append(other.waiting, packet{p.addr, append([]byte(nil), b...)})
-		p.net.change.Broadcast()
+	if receiver := p.net.packetConns[dst]; receiver != nil && !p.net.disconnected(p.addr.Addr(), dst.Addr()) {
+		receiver.queue = append(receiver.queue, packet{p.addr, append([]byte(nil), b...)})
+		p.net.cond.Broadcast()
 	}
 	return len(b), nil
 }
@@ -200,8 +200,8 @@ func (p *packetConn) Close() error {
 		return opError("close", "udp", p.addr, net.ErrClosed)
 	}
 	p.closed = true
-	delete(p.net.packets, p.addr)
-	p.net.change.Broadcast()
+	delete(p.net.packetConns, p.addr)
+	p.net.cond.Broadcast()
 	return nil
 }
 
@@ -210,7 +210,7 @@ func (p *packetConn) SetDeadline(t time.Time) error { return p.SetReadDeadline(t
 func (p *packetConn) SetReadDeadline(t time.Time) error {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
-	p.reading.set(p.net, t)
+	p.readDeadline.set(p.net, t)
 	return nil
 }
 

@@ -36,7 +36,7 @@ type inode struct {
 	live    []byte
 	durable []byte
 	dirty   map[int]bool // sectors written since the last sync, successful or not
-	resized bool         // the length has changed since the last sync
+	resized bool         // the length has changed since the last sync, successful or not
 }
 
 const sectorSize = 512
@@ -69,7 +69,7 @@ func (d *Disk) injectedError(op, name string) error {
 	return nil
 }
 
-// PowerFailure drops a random part of all unsynced changes.
+// PowerFailure drops a random part of all unsynced changes, invalidates open files and releases all locks.
 func (d *Disk) PowerFailure(r *rand.Rand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -100,25 +100,25 @@ func (n *inode) powerFailure(r *rand.Rand) {
 	if !n.resized || r.IntN(2) == 0 {
 		size = len(n.durable)
 	}
-	after := make([]byte, size)
-	copy(after, n.durable)
+	content := make([]byte, size)
+	copy(content, n.durable)
 	for _, s := range slices.Sorted(maps.Keys(n.dirty)) {
 		if from := s * sectorSize; from < size && r.IntN(2) == 0 {
-			part := after[from:min(from+sectorSize, size)]
+			part := content[from:min(from+sectorSize, size)]
 			clear(part)
 			if from < len(n.live) {
 				copy(part, n.live[from:])
 			}
 		}
 	}
-	n.live = after
-	n.durable = slices.Clone(after)
+	n.live = content
+	n.durable = slices.Clone(content)
 	n.dirty = nil
 	n.resized = false
 }
 
-// touch marks the bytes from..to as written.
-func (n *inode) touch(from, to int) {
+// markDirty marks the sectors that overlap the byte range [from, to) as dirty.
+func (n *inode) markDirty(from, to int) {
 	if n.dirty == nil {
 		n.dirty = map[int]bool{}
 	}
@@ -128,7 +128,7 @@ func (n *inode) touch(from, to int) {
 }
 
 func (n *inode) resize(size int) {
-	n.touch(min(size, len(n.live)), max(size, len(n.live)))
+	n.markDirty(min(size, len(n.live)), max(size, len(n.live)))
 	n.resized = n.resized || size != len(n.live)
 	grown := make([]byte, size)
 	copy(grown, n.live)
@@ -156,14 +156,14 @@ func (n *inode) sync() {
 // checkParent returns an error if a name cannot exist: its directory is missing, or is a file. The caller
 // holds mu.
 func (d *Disk) checkParent(op, name string) error {
-	at := path.Dir(clean(name))
-	if n := d.live[at]; n != nil && n.dir {
+	dir := path.Dir(clean(name))
+	if n := d.live[dir]; n != nil && n.dir {
 		return nil
 	}
-	for d.live[at] == nil {
-		at = path.Dir(at)
+	for d.live[dir] == nil {
+		dir = path.Dir(dir)
 	}
-	if d.live[at].dir {
+	if d.live[dir].dir {
 		return &fs.PathError{Op: op, Path: name, Err: fs.ErrNotExist}
 	}
 	return &fs.PathError{Op: op, Path: name, Err: syscall.ENOTDIR}
@@ -180,11 +180,11 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 		return nil, err
 	}
 	n := d.live[p]
-	writes := flag&(os.O_WRONLY|os.O_RDWR) != 0
+	writable := flag&(os.O_WRONLY|os.O_RDWR) != 0
 	switch {
 	case n != nil && flag&os.O_EXCL != 0:
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrExist}
-	case n != nil && n.dir && (writes || flag&os.O_CREATE != 0):
+	case n != nil && n.dir && (writable || flag&os.O_CREATE != 0):
 		return nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EISDIR}
 	case n == nil && flag&os.O_CREATE == 0:
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
@@ -203,7 +203,7 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 	}
 	return &file{
 		disk: d, boot: d.boot, name: name, node: n,
-		reads: flag&os.O_WRONLY == 0, writes: writes, append: flag&os.O_APPEND != 0,
+		readable: flag&os.O_WRONLY == 0, writable: writable, append: flag&os.O_APPEND != 0,
 	}, nil
 }
 
@@ -211,18 +211,18 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 func (d *Disk) MkdirAll(name string, _ fs.FileMode) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	at := "/"
+	dir := "/"
 	for _, part := range strings.FieldsFunc(clean(name), func(r rune) bool { return r == '/' }) {
-		at = path.Join(at, part)
-		if n := d.live[at]; n != nil && !n.dir {
+		dir = path.Join(dir, part)
+		if n := d.live[dir]; n != nil && !n.dir {
 			return &fs.PathError{Op: "mkdir", Path: name, Err: syscall.ENOTDIR}
 		} else if n != nil {
 			continue
 		}
-		if err := d.injectedError("mkdir", at); err != nil {
+		if err := d.injectedError("mkdir", dir); err != nil {
 			return err
 		}
-		d.live[at] = &inode{dir: true}
+		d.live[dir] = &inode{dir: true}
 	}
 	return nil
 }
@@ -235,14 +235,14 @@ func (d *Disk) ReadDir(name string) ([]fs.DirEntry, error) {
 	if err := d.checkParent("open", path.Join(dir, "entry")); err != nil {
 		return nil, err
 	}
-	var found []fs.DirEntry
+	var entries []fs.DirEntry
 	for p, n := range d.live {
 		if p != "/" && path.Dir(p) == dir {
-			found = append(found, fs.FileInfoToDirEntry(info{path.Base(p), int64(len(n.live)), n.dir}))
+			entries = append(entries, fs.FileInfoToDirEntry(info{path.Base(p), int64(len(n.live)), n.dir}))
 		}
 	}
-	slices.SortFunc(found, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
-	return found, nil
+	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
+	return entries, nil
 }
 
 // Stat implements host.FS.
@@ -267,17 +267,17 @@ func (d *Disk) Rename(oldName, newName string) error {
 	if err := cmp.Or(d.checkParent("rename", oldName), d.checkParent("rename", newName)); err != nil {
 		return err
 	}
-	var reason error
+	var cause error
 	switch old, replaced := d.live[from], d.live[to]; {
 	case old == nil:
-		reason = fs.ErrNotExist
+		cause = fs.ErrNotExist
 	case replaced != nil && replaced.dir:
-		reason = fs.ErrExist
+		cause = fs.ErrExist
 	case old.dir:
-		reason = errors.ErrUnsupported
+		cause = errors.ErrUnsupported
 	}
-	if reason != nil {
-		return &fs.PathError{Op: "rename", Path: oldName, Err: reason}
+	if cause != nil {
+		return &fs.PathError{Op: "rename", Path: oldName, Err: cause}
 	}
 	if err := d.injectedError("rename", newName); err != nil {
 		return err
@@ -383,7 +383,7 @@ func (l *lock) Close() error {
 	return nil
 }
 
-// info describes a file.
+// info implements fs.FileInfo.
 type info struct {
 	name string
 	size int64

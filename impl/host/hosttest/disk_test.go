@@ -27,12 +27,12 @@ func TestSyncedDataSurvivesPowerFailure(t *testing.T) {
 		grow := func(b []byte, n int) []byte { return append(b, make([]byte, max(0, n-len(b)))...) }
 		for range rapid.IntRange(1, 20).Draw(t, "writes") {
 			b := bytes.Repeat([]byte{rapid.Byte().Draw(t, "byte")}, rapid.IntRange(1, 1500).Draw(t, "length"))
-			at := rapid.IntRange(0, 2000).Draw(t, "at")
-			if _, err := f.WriteAt(b, int64(at)); err != nil {
+			off := rapid.IntRange(0, 2000).Draw(t, "at")
+			if _, err := f.WriteAt(b, int64(off)); err != nil {
 				t.Fatal(err)
 			}
-			written = grow(written, at+len(b))
-			copy(written[at:], b)
+			written = grow(written, off+len(b))
+			copy(written[off:], b)
 			if rapid.Bool().Draw(t, "sync") {
 				if err := errors.Join(f.Sync(), d.SyncDir("/")); err != nil {
 					t.Fatal(err)
@@ -115,7 +115,7 @@ func TestNamesNeedSyncDir(t *testing.T) {
 		case "new":
 			renamed++
 		default:
-			t.Fatalf("seed %d: content = %q, %v; want the old or the new one", seed, got, err)
+			t.Fatalf("seed %d: ReadFile() = %q, %v; want the old or the new content", seed, got, err)
 		}
 	}
 	if lost == 0 || renamed == 0 {
@@ -153,7 +153,7 @@ func TestLock(t *testing.T) {
 // f has finished. Each time, check verifies the disk; done reports whether f had finished.
 func withPowerFailures(t *testing.T, prepare, f func(d *hosttest.Disk) error, check func(d *hosttest.Disk, done bool)) {
 	t.Helper()
-	for at, done := 0, false; !done; at++ {
+	for failAfter, done := 0, false; !done; failAfter++ {
 		for seed := range uint64(16) {
 			d := hosttest.NewDisk()
 			if err := prepare(d); err != nil {
@@ -161,14 +161,14 @@ func withPowerFailures(t *testing.T, prepare, f func(d *hosttest.Disk) error, ch
 			}
 			ops := 0
 			d.Fail(func(string, string) error {
-				if ops++; ops > at {
+				if ops++; ops > failAfter {
 					return syscall.EIO
 				}
 				return nil
 			})
 			done = f(d) == nil
 			d.Fail(nil)
-			d.PowerFailure(rand.New(rand.NewPCG(seed, uint64(at))))
+			d.PowerFailure(rand.New(rand.NewPCG(seed, uint64(failAfter))))
 			check(d, done)
 		}
 	}
@@ -182,7 +182,8 @@ func TestReplaceFileSurvivesPowerFailure(t *testing.T) {
 		func(d *hosttest.Disk, done bool) {
 			got, err := host.ReadFile(d, "/f")
 			if err != nil || string(got) != long && (done || string(got) != "old") {
-				t.Fatalf("done %t: content = %.20q, %v; want the new one or, if not done, the old one", done, got, err)
+				t.Fatalf("done %t: ReadFile() = %.20q, %v; want the new content or, if not done, the old content",
+					done, got, err)
 			}
 			if err := host.ReplaceFile(d, "/f", []byte("next")); err != nil {
 				t.Fatalf("ReplaceFile() after the power failure = %v, want nil", err)

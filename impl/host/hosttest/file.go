@@ -9,15 +9,15 @@ import (
 
 // file is an open file. Its fields are guarded by Disk.mu.
 type file struct {
-	disk   *Disk
-	boot   int
-	name   string
-	node   *inode
-	reads  bool // opened for reading
-	writes bool
-	append bool
-	offset int64
-	closed bool
+	disk     *Disk
+	boot     int // Disk.boot when the file was opened
+	name     string
+	node     *inode
+	readable bool
+	writable bool
+	append   bool
+	offset   int64
+	closed   bool
 }
 
 // lock locks the disk and returns a function to unlock it, or an error if the file is closed
@@ -47,44 +47,44 @@ func (f *file) Stat() (fs.FileInfo, error) {
 	return info{path.Base(f.name), int64(len(f.node.live)), f.node.dir}, nil
 }
 
-// checkAccess returns an error if an offset cannot be read or written.
-func (f *file) checkAccess(op string, allowed bool, at int64) error {
+// checkAccess returns an error if the open mode does not allow op, the file is a directory, or off is negative.
+func (f *file) checkAccess(op string, allowed bool, off int64) error {
 	switch {
 	case !allowed:
 		return &fs.PathError{Op: op, Path: f.name, Err: syscall.EBADF}
 	case f.node.dir:
 		return &fs.PathError{Op: op, Path: f.name, Err: syscall.EISDIR}
-	case at < 0:
+	case off < 0:
 		return &fs.PathError{Op: op, Path: f.name, Err: syscall.EINVAL}
 	}
 	return nil
 }
 
 // readAt is ReadAt for a caller that holds Disk.mu.
-func (f *file) readAt(b []byte, at int64) (int, error) {
-	if err := f.checkAccess("read", f.reads, at); err != nil {
+func (f *file) readAt(b []byte, off int64) (int, error) {
+	if err := f.checkAccess("read", f.readable, off); err != nil {
 		return 0, err
 	}
 	if err := f.disk.injectedError("read", f.name); err != nil {
 		return 0, err
 	}
-	if at >= int64(len(f.node.live)) {
+	if off >= int64(len(f.node.live)) {
 		return 0, io.EOF
 	}
-	n := copy(b, f.node.live[at:])
+	n := copy(b, f.node.live[off:])
 	if n < len(b) {
 		return n, io.EOF
 	}
 	return n, nil
 }
 
-func (f *file) ReadAt(b []byte, at int64) (int, error) {
+func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	unlock, err := f.lock("read")
 	if err != nil {
 		return 0, err
 	}
 	defer unlock()
-	return f.readAt(b, at)
+	return f.readAt(b, off)
 }
 
 func (f *file) Read(b []byte) (int, error) {
@@ -102,24 +102,24 @@ func (f *file) Read(b []byte) (int, error) {
 }
 
 // writeAt is WriteAt for a caller that holds Disk.mu.
-func (f *file) writeAt(b []byte, at int64) (int, error) {
-	if err := f.checkAccess("write", f.writes, at); err != nil {
+func (f *file) writeAt(b []byte, off int64) (int, error) {
+	if err := f.checkAccess("write", f.writable, off); err != nil {
 		return 0, err
 	}
 	err := f.disk.injectedError("write", f.name)
 	if err != nil {
 		b = b[:len(b)/2]
 	}
-	end := int(at) + len(b)
+	end := int(off) + len(b)
 	if end > len(f.node.live) {
 		f.node.resize(end)
 	}
-	copy(f.node.live[at:], b)
-	f.node.touch(int(at), end)
+	copy(f.node.live[off:], b)
+	f.node.markDirty(int(off), end)
 	return len(b), err
 }
 
-func (f *file) WriteAt(b []byte, at int64) (int, error) {
+func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	unlock, err := f.lock("write")
 	if err != nil {
 		return 0, err
@@ -128,7 +128,7 @@ func (f *file) WriteAt(b []byte, at int64) (int, error) {
 	if f.append {
 		return 0, &fs.PathError{Op: "write", Path: f.name, Err: syscall.EINVAL}
 	}
-	return f.writeAt(b, at)
+	return f.writeAt(b, off)
 }
 
 func (f *file) Write(b []byte) (int, error) {
@@ -170,7 +170,7 @@ func (f *file) Truncate(size int64) error {
 		return err
 	}
 	defer unlock()
-	if !f.writes || size < 0 {
+	if !f.writable || size < 0 {
 		return &fs.PathError{Op: "truncate", Path: f.name, Err: syscall.EINVAL}
 	}
 	if err := f.disk.injectedError("truncate", f.name); err != nil {

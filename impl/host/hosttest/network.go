@@ -1,6 +1,6 @@
 // Package hosttest has a network and a disk for unit tests of code that uses package host.
 //
-// The network connects several hosts in one process, without latency or loss; a test can cut off
+// The network connects several hosts in one process, without latency or loss; a test can disconnect
 // hosts. In a power failure, the disk loses a random part of the unsynced data. Both work inside
 // testing/synctest bubbles, because every wait is durably blocking in that package's sense. For latency,
 // packet loss and disk timing, use the simulator.
@@ -26,22 +26,22 @@ import (
 
 // Network connects hosts.
 type Network struct {
-	mu      sync.Mutex
-	change  *sync.Cond // signals possible progress of reads, writes and accepts
-	streams map[netip.AddrPort]*listener
-	packets map[netip.AddrPort]*packetConn
-	cut     map[netip.Addr]bool
-	conns   []*conn
-	port    uint16
+	mu          sync.Mutex
+	cond        *sync.Cond // signals possible progress of reads, writes and accepts
+	listeners   map[netip.AddrPort]*listener
+	packetConns map[netip.AddrPort]*packetConn
+	cut         map[netip.Addr]bool // disconnected hosts
+	conns       []*conn
+	lastPort    uint16
 }
 
 // NewNetwork returns a network without hosts.
 func NewNetwork() *Network {
 	n := &Network{
-		streams: map[netip.AddrPort]*listener{}, packets: map[netip.AddrPort]*packetConn{},
-		cut: map[netip.Addr]bool{}, port: 30000,
+		listeners: map[netip.AddrPort]*listener{}, packetConns: map[netip.AddrPort]*packetConn{},
+		cut: map[netip.Addr]bool{}, lastPort: 30000,
 	}
-	n.change = sync.NewCond(&n.mu)
+	n.cond = sync.NewCond(&n.mu)
 	return n
 }
 
@@ -50,8 +50,8 @@ func (n *Network) Host(name string, address netip.Addr, disk host.FS) host.Host 
 	return machine{name, stack{n, address}, disk, nil}
 }
 
-// Commands is a host.Exec that calls a function for each command; nil fails every command as
-// nonexistent.
+// Commands is a host.Exec that calls a function for each command. If it is nil, every command fails with
+// exec.ErrNotFound.
 type Commands func(ctx context.Context, c host.Command) (status int, err error)
 
 // Run implements host.Exec.
@@ -62,7 +62,7 @@ func (f Commands) Run(ctx context.Context, c host.Command) (int, error) {
 	return f(ctx, c)
 }
 
-// HostWith is Host with commands.
+// HostWith is like Host, but uses commands as the host.Exec.
 func (n *Network) HostWith(name string, address netip.Addr, disk host.FS, commands Commands) host.Host {
 	return machine{name, stack{n, address}, disk, commands}
 }
@@ -82,7 +82,7 @@ func (n *Network) Heal(a netip.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.cut, a)
-	n.change.Broadcast()
+	n.cond.Broadcast()
 }
 
 // Conns returns the number of open stream ends on a host.
@@ -101,6 +101,7 @@ func (n *Network) Conns(a netip.Addr) int {
 // disconnected reports whether two hosts are disconnected. The caller holds mu.
 func (n *Network) disconnected(a, b netip.Addr) bool { return a != b && (n.cut[a] || n.cut[b]) }
 
+// machine implements host.Host.
 type machine struct {
 	name  string
 	stack stack
@@ -113,17 +114,18 @@ func (m machine) Network() host.Network     { return m.stack }
 func (m machine) FS() host.FS               { return m.disk }
 func (m machine) Exec() host.Exec           { return m.exec }
 
+// stack implements host.Network for one address.
 type stack struct {
 	net  *Network
 	addr netip.Addr
 }
 
-func opError(op, network string, at netip.AddrPort, err error) error {
-	return &net.OpError{Op: op, Net: network, Addr: net.TCPAddrFromAddrPort(at), Err: err}
+func opError(op, network string, addr netip.AddrPort, err error) error {
+	return &net.OpError{Op: op, Net: network, Addr: net.TCPAddrFromAddrPort(addr), Err: err}
 }
 
-// local returns the address to bind: this host's, with a free port for port 0. The caller holds mu.
-func (s stack) local(address string) (netip.AddrPort, error) {
+// bindAddr returns the address to bind: this host's, with a new port for port 0. The caller holds mu.
+func (s stack) bindAddr(address string) (netip.AddrPort, error) {
 	_, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return netip.AddrPort{}, err
@@ -133,8 +135,8 @@ func (s stack) local(address string) (netip.AddrPort, error) {
 		return netip.AddrPort{}, err
 	}
 	if port == 0 {
-		s.net.port++
-		port = uint64(s.net.port)
+		s.net.lastPort++
+		port = uint64(s.net.lastPort)
 	}
 	return netip.AddrPortFrom(s.addr, uint16(port)), nil
 }
@@ -142,30 +144,30 @@ func (s stack) local(address string) (netip.AddrPort, error) {
 func (s stack) Listen(_ context.Context, network, address string) (net.Listener, error) {
 	s.net.mu.Lock()
 	defer s.net.mu.Unlock()
-	at, err := s.local(address)
+	addr, err := s.bindAddr(address)
 	if err != nil {
 		return nil, err
 	}
-	if s.net.streams[at] != nil {
-		return nil, opError("listen", network, at, syscall.EADDRINUSE)
+	if s.net.listeners[addr] != nil {
+		return nil, opError("listen", network, addr, syscall.EADDRINUSE)
 	}
-	l := &listener{net: s.net, addr: at}
-	s.net.streams[at] = l
+	l := &listener{net: s.net, addr: addr}
+	s.net.listeners[addr] = l
 	return l, nil
 }
 
 func (s stack) ListenPacket(_ context.Context, network, address string) (net.PacketConn, error) {
 	s.net.mu.Lock()
 	defer s.net.mu.Unlock()
-	at, err := s.local(address)
+	addr, err := s.bindAddr(address)
 	if err != nil {
 		return nil, err
 	}
-	if s.net.packets[at] != nil {
-		return nil, opError("listen", network, at, syscall.EADDRINUSE)
+	if s.net.packetConns[addr] != nil {
+		return nil, opError("listen", network, addr, syscall.EADDRINUSE)
 	}
-	c := &packetConn{net: s.net, addr: at}
-	s.net.packets[at] = c
+	c := &packetConn{net: s.net, addr: addr}
+	s.net.packetConns[addr] = c
 	return c, nil
 }
 
@@ -178,7 +180,7 @@ func (s stack) Dial(ctx context.Context, network, address string) (net.Conn, err
 	stop := context.AfterFunc(ctx, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.change.Broadcast()
+		n.cond.Broadcast()
 	})
 	defer stop()
 	n.mu.Lock()
@@ -187,19 +189,19 @@ func (s stack) Dial(ctx context.Context, network, address string) (net.Conn, err
 		if ctx.Err() != nil {
 			return nil, opError("dial", network, to, ctx.Err())
 		}
-		n.change.Wait()
+		n.cond.Wait()
 	}
-	l := n.streams[to]
+	l := n.listeners[to]
 	if l == nil {
 		return nil, opError("dial", network, to, syscall.ECONNREFUSED)
 	}
-	n.port++
-	dialed := &conn{net: n, local: netip.AddrPortFrom(s.addr, n.port), remote: to}
+	n.lastPort++
+	dialed := &conn{net: n, local: netip.AddrPortFrom(s.addr, n.lastPort), remote: to}
 	accepted := &conn{net: n, local: to, remote: dialed.local, peer: dialed}
 	dialed.peer = accepted
 	n.conns = append(n.conns, dialed, accepted)
-	l.waiting = append(l.waiting, accepted)
-	n.change.Broadcast()
+	l.backlog = append(l.backlog, accepted)
+	n.cond.Broadcast()
 	return dialed, nil
 }
 
@@ -229,7 +231,7 @@ func (s stack) Expand(text string) (string, error) {
 type listener struct {
 	net     *Network
 	addr    netip.AddrPort
-	waiting []*conn
+	backlog []*conn
 	closed  bool
 }
 
@@ -242,12 +244,12 @@ func (l *listener) Accept() (net.Conn, error) {
 		if l.closed {
 			return nil, opError("accept", "tcp", l.addr, net.ErrClosed)
 		}
-		if len(l.waiting) > 0 {
-			c := l.waiting[0]
-			l.waiting = l.waiting[1:]
+		if len(l.backlog) > 0 {
+			c := l.backlog[0]
+			l.backlog = l.backlog[1:]
 			return c, nil
 		}
-		l.net.change.Wait()
+		l.net.cond.Wait()
 	}
 }
 
@@ -258,10 +260,10 @@ func (l *listener) Close() error {
 		return opError("close", "tcp", l.addr, net.ErrClosed)
 	}
 	l.closed = true
-	delete(l.net.streams, l.addr)
-	for _, c := range l.waiting {
-		c.shut()
+	delete(l.net.listeners, l.addr)
+	for _, c := range l.backlog {
+		c.closeLocked()
 	}
-	l.net.change.Broadcast()
+	l.net.cond.Broadcast()
 	return nil
 }

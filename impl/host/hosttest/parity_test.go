@@ -16,36 +16,37 @@ import (
 	"tribune/impl/host/hosttest"
 )
 
-// record is a list of operations on a file system with their results. File systems behave alike if
-// their records are equal.
-type record struct {
+// transcript is a list of operations on a file system with their results. File systems behave alike if
+// their transcripts are equal.
+type transcript struct {
 	*testing.T
 	host.FS
 	dir   string
 	lines []string
 }
 
-func (s *record) at(name string) string { return path.Join(s.dir, name) }
+func (s *transcript) fullPath(name string) string { return path.Join(s.dir, name) }
 
 // add adds a line: an operation with its result.
-func (s *record) add(what string, outcome any) {
+func (s *transcript) add(op string, outcome any) {
 	if err, ok := outcome.(error); ok || outcome == nil {
-		outcome = kind(err)
+		outcome = errorKind(err)
 	}
-	s.lines = append(s.lines, fmt.Sprintf("%s: %v", what, outcome))
+	s.lines = append(s.lines, fmt.Sprintf("%s: %v", op, outcome))
 }
 
-// kind names the errno or sentinel error that err matches, or returns "done" for nil.
-func kind(err error) string {
+// errorKind names the errno or sentinel error that err matches. It returns "done" for nil,
+// and the message of any other error.
+func errorKind(err error) string {
 	for _, k := range []struct {
-		is   error
-		name string
+		target error
+		name   string
 	}{
 		{syscall.ENOTEMPTY, "not empty"}, {syscall.EISDIR, "is a directory"}, {syscall.ENOTDIR, "not a directory"},
 		{syscall.EBADF, "bad file descriptor"}, {syscall.EINVAL, "invalid"}, {syscall.EWOULDBLOCK, "held"},
 		{fs.ErrNotExist, "does not exist"}, {fs.ErrExist, "exists"}, {fs.ErrClosed, "closed"}, {io.EOF, "end of file"},
 	} {
-		if errors.Is(err, k.is) {
+		if errors.Is(err, k.target) {
 			return k.name
 		}
 	}
@@ -55,9 +56,9 @@ func kind(err error) string {
 	return err.Error()
 }
 
-func (s *record) open(name string, flag int) host.File {
+func (s *transcript) open(name string, flag int) host.File {
 	s.Helper()
-	f, err := s.OpenFile(s.at(name), flag, 0o600)
+	f, err := s.OpenFile(s.fullPath(name), flag, 0o600)
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -65,16 +66,16 @@ func (s *record) open(name string, flag int) host.File {
 }
 
 // recordOpen records the result of opening a file.
-func (s *record) recordOpen(what, name string, flag int) {
-	f, err := s.OpenFile(s.at(name), flag, 0o600)
+func (s *transcript) recordOpen(op, name string, flag int) {
+	f, err := s.OpenFile(s.fullPath(name), flag, 0o600)
 	if err == nil {
 		err = f.Close()
 	}
-	s.add(what, err)
+	s.add(op, err)
 }
 
 // write creates a file.
-func (s *record) write(name, content string) {
+func (s *transcript) write(name, content string) {
 	s.Helper()
 	f := s.open(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
 	_, err := io.WriteString(f, content)
@@ -84,16 +85,16 @@ func (s *record) write(name, content string) {
 }
 
 // mkdir creates a directory.
-func (s *record) mkdir(name string) {
+func (s *transcript) mkdir(name string) {
 	s.Helper()
-	if err := s.MkdirAll(s.at(name), 0o700); err != nil {
+	if err := s.MkdirAll(s.fullPath(name), 0o700); err != nil {
 		s.Fatal(err)
 	}
 }
 
 // recordContent records the content of a file.
-func (s *record) recordContent(name string) {
-	b, err := host.ReadFile(s.FS, s.at(name))
+func (s *transcript) recordContent(name string) {
+	b, err := host.ReadFile(s.FS, s.fullPath(name))
 	if err != nil {
 		s.add(name, err)
 		return
@@ -102,34 +103,34 @@ func (s *record) recordContent(name string) {
 }
 
 // recordEntries records the entries of a directory.
-func (s *record) recordEntries(name string) {
-	entries, err := s.ReadDir(s.at(name))
+func (s *transcript) recordEntries(name string) {
+	entries, err := s.ReadDir(s.fullPath(name))
 	if err != nil {
 		s.add("list "+name, err)
 		return
 	}
-	found := []string{}
+	names := []string{}
 	for _, e := range entries {
 		if e.IsDir() {
-			found = append(found, e.Name()+"/")
+			names = append(names, e.Name()+"/")
 		} else {
-			found = append(found, e.Name())
+			names = append(names, e.Name())
 		}
 	}
-	s.add("list "+name, found)
+	s.add("list "+name, names)
 }
 
-// io records the result of a read or write.
-func (s *record) io(what string, n int, err error) {
-	s.add(what, fmt.Sprintf("%d, %s", n, kind(err)))
+// recordIO records the result of a read or write.
+func (s *transcript) recordIO(op string, n int, err error) {
+	s.add(op, fmt.Sprintf("%d, %s", n, errorKind(err)))
 }
 
-var recordings = []struct {
+var parityTests = []struct {
 	name string
-	run  func(s *record)
+	run  func(s *transcript)
 	want string
 }{
-	{"opening", func(s *record) {
+	{"opening", func(s *transcript) {
 		s.recordOpen("open a missing file", "f", os.O_RDWR)
 		s.recordOpen("create", "f", os.O_RDWR|os.O_CREATE|os.O_EXCL)
 		s.recordOpen("create it again", "f", os.O_RDWR|os.O_CREATE|os.O_EXCL)
@@ -152,10 +153,10 @@ read a directory: done
 write a directory: is a directory
 list .: [f]`},
 
-	{"reading and writing", func(s *record) {
+	{"reading and writing", func(s *transcript) {
 		f := s.open("f", os.O_RDWR|os.O_CREATE)
 		b := make([]byte, 4)
-		do := func(what string, n int, err error) { s.io(what, n, err) }
+		do := func(op string, n int, err error) { s.recordIO(op, n, err) }
 		n, err := f.Read(b)
 		do("read an empty file", n, err)
 		n, err = f.WriteAt([]byte("world"), 6)
@@ -169,23 +170,23 @@ list .: [f]`},
 		do("read past the end", n, err)
 		n, err = f.ReadAt(b, -1)
 		s.add("read before the beginning", n == 0 && err != nil)
-		at, err := f.Seek(-3, io.SeekEnd)
-		do("seek from the end", int(at), err)
+		off, err := f.Seek(-3, io.SeekEnd)
+		do("seek from the end", int(off), err)
 		n, err = f.Read(b)
 		do("read the rest", n, err)
 		n, err = f.Read(b)
 		do("read again", n, err)
 		_, err = f.Seek(-1, io.SeekStart)
 		s.add("seek before the beginning", err)
-		at, err = f.Seek(-2, io.SeekCurrent)
-		do("seek from the offset", int(at), err)
+		off, err = f.Seek(-2, io.SeekCurrent)
+		do("seek from the offset", int(off), err)
 		s.add("truncate", f.Truncate(3))
 		s.add("extend", f.Truncate(5))
 		s.add("truncate to a negative size", f.Truncate(-1))
 		s.recordContent("f")
 		info, err := f.Stat()
 		s.add("stat", fmt.Sprintf("%s %d %t %v %s %t", info.Name(), info.Size(), info.IsDir(), info.Mode(),
-			kind(err), f.Name() == s.at("f")))
+			errorKind(err), f.Name() == s.fullPath("f")))
 		s.add("close", errors.Join(f.Sync(), f.Close()))
 		n, err = f.Read(b)
 		do("read a closed file", n, err)
@@ -217,25 +218,25 @@ write a closed file: 0, closed
 sync a closed file: closed
 close it again: closed`},
 
-	{"access mode of a file", func(s *record) {
+	{"access mode of a file", func(s *transcript) {
 		s.write("f", "old")
 		b := make([]byte, 3)
 		f := s.open("f", os.O_RDONLY)
 		n, err := f.Write(b)
-		s.io("write", n, err)
+		s.recordIO("write", n, err)
 		n, err = f.WriteAt(b, 0)
-		s.io("WriteAt", n, err)
+		s.recordIO("WriteAt", n, err)
 		s.add("truncate", f.Truncate(0))
 		s.add("close", f.Close())
 		f = s.open("f", os.O_WRONLY)
 		n, err = f.Read(b)
-		s.io("read", n, err)
+		s.recordIO("read", n, err)
 		n, err = f.ReadAt(b, 0)
-		s.io("ReadAt", n, err)
+		s.recordIO("ReadAt", n, err)
 		s.add("close", f.Close())
 		f = s.open("f", os.O_WRONLY|os.O_APPEND)
 		n, err = f.Write([]byte(" and new"))
-		s.io("append", n, err)
+		s.recordIO("append", n, err)
 		_, err = f.WriteAt(b, 0)
 		s.add("WriteAt in append mode fails", err != nil)
 		s.add("close", f.Close())
@@ -257,25 +258,25 @@ f: "old and new"
 empty it: done
 f: ""`},
 
-	{"directories", func(s *record) {
-		s.add("make", s.MkdirAll(s.at("a/b"), 0o700))
-		s.add("make again", s.MkdirAll(s.at("a/b"), 0o700))
+	{"directories", func(s *transcript) {
+		s.add("make", s.MkdirAll(s.fullPath("a/b"), 0o700))
+		s.add("make again", s.MkdirAll(s.fullPath("a/b"), 0o700))
 		s.write("a/f", "x")
-		s.add("make at the name of a file", s.MkdirAll(s.at("a/f"), 0o700))
-		s.add("make below a file", s.MkdirAll(s.at("a/f/g"), 0o700))
+		s.add("make at the name of a file", s.MkdirAll(s.fullPath("a/f"), 0o700))
+		s.add("make below a file", s.MkdirAll(s.fullPath("a/f/g"), 0o700))
 		s.write("a/e", "")
 		s.write("a/b/deep", "")
 		s.recordEntries("a")
 		s.recordEntries("none")
 		s.recordEntries("a/f")
-		s.add("sync", s.SyncDir(s.at("a")))
-		s.add("sync a missing directory", s.SyncDir(s.at("none")))
+		s.add("sync", s.SyncDir(s.fullPath("a")))
+		s.add("sync a missing directory", s.SyncDir(s.fullPath("none")))
 		s.recordContent("a")
-		info, err := s.Stat(s.at("a"))
-		s.add("stat", fmt.Sprintf("%s %t %v %s", info.Name(), info.IsDir(), info.Mode(), kind(err)))
-		_, err = s.Stat(s.at("none"))
+		info, err := s.Stat(s.fullPath("a"))
+		s.add("stat", fmt.Sprintf("%s %t %v %s", info.Name(), info.IsDir(), info.Mode(), errorKind(err)))
+		_, err = s.Stat(s.fullPath("none"))
 		s.add("stat a missing file", err)
-		_, err = s.Stat(s.at("a/f/g"))
+		_, err = s.Stat(s.fullPath("a/f/g"))
 		s.add("stat a path below a file", err)
 	}, `
 make: done
@@ -292,23 +293,23 @@ stat: a true drwx------ done
 stat a missing file: does not exist
 stat a path below a file: not a directory`},
 
-	{"removing", func(s *record) {
+	{"removing", func(s *transcript) {
 		s.mkdir("a/b")
 		s.write("a/f", "")
-		s.add("a missing file", s.Remove(s.at("none")))
-		s.add("a directory that is not empty", s.Remove(s.at("a")))
-		s.add("a file", s.Remove(s.at("a/f")))
-		s.add("an empty directory", s.Remove(s.at("a/b")))
+		s.add("a missing file", s.Remove(s.fullPath("none")))
+		s.add("a directory that is not empty", s.Remove(s.fullPath("a")))
+		s.add("a file", s.Remove(s.fullPath("a/f")))
+		s.add("an empty directory", s.Remove(s.fullPath("a/b")))
 		s.recordEntries("a")
 		s.mkdir("a/b/c")
-		s.add("a tree", s.RemoveAll(s.at("a")))
-		s.add("a missing tree", s.RemoveAll(s.at("a")))
+		s.add("a tree", s.RemoveAll(s.fullPath("a")))
+		s.add("a missing tree", s.RemoveAll(s.fullPath("a")))
 		s.recordEntries(".")
 		s.write("open", "still there")
 		f := s.open("open", os.O_RDONLY)
-		s.add("an open file", s.Remove(s.at("open")))
+		s.add("an open file", s.Remove(s.fullPath("open")))
 		b, err := io.ReadAll(f)
-		s.add("read the removed file", fmt.Sprintf("%q %s", b, kind(err)))
+		s.add("read the removed file", fmt.Sprintf("%q %s", b, errorKind(err)))
 		s.add("close", f.Close())
 	}, `
 a missing file: does not exist
@@ -323,20 +324,20 @@ an open file: done
 read the removed file: "still there" done
 close: done`},
 
-	{"renaming", func(s *record) {
+	{"renaming", func(s *transcript) {
 		s.write("f", "new")
 		s.write("g", "old")
 		s.mkdir("d/in")
-		s.add("a missing file", s.Rename(s.at("none"), s.at("h")))
-		s.add("into a missing directory", s.Rename(s.at("f"), s.at("none/f")))
-		s.add("over a directory", s.Rename(s.at("f"), s.at("d")))
+		s.add("a missing file", s.Rename(s.fullPath("none"), s.fullPath("h")))
+		s.add("into a missing directory", s.Rename(s.fullPath("f"), s.fullPath("none/f")))
+		s.add("over a directory", s.Rename(s.fullPath("f"), s.fullPath("d")))
 		old := s.open("g", os.O_RDONLY)
-		s.add("over a file", s.Rename(s.at("f"), s.at("g")))
+		s.add("over a file", s.Rename(s.fullPath("f"), s.fullPath("g")))
 		b, err := io.ReadAll(old)
-		s.add("read the replaced file", fmt.Sprintf("%q %s", b, kind(errors.Join(err, old.Close()))))
+		s.add("read the replaced file", fmt.Sprintf("%q %s", b, errorKind(errors.Join(err, old.Close()))))
 		s.recordContent("f")
 		s.recordContent("g")
-		s.add("to itself", s.Rename(s.at("g"), s.at("g")))
+		s.add("to itself", s.Rename(s.fullPath("g"), s.fullPath("g")))
 		s.recordContent("g")
 		s.recordEntries(".")
 	}, `
@@ -351,18 +352,18 @@ to itself: done
 g: "new"
 list .: [d/ g]`},
 
-	{"locks", func(s *record) {
-		_, err := s.Lock(s.at("none/lock"))
+	{"locks", func(s *transcript) {
+		_, err := s.Lock(s.fullPath("none/lock"))
 		s.add("without its directory", err)
-		held, err := s.Lock(s.at("lock"))
+		held, err := s.Lock(s.fullPath("lock"))
 		s.add("take", err)
-		_, err = s.Lock(s.at("lock"))
+		_, err = s.Lock(s.fullPath("lock"))
 		s.add("take it again", err)
-		other, err := s.Lock(s.at("other"))
+		other, err := s.Lock(s.fullPath("other"))
 		s.add("take another", err)
 		s.add("release both", errors.Join(held.Close(), other.Close()))
 		s.recordEntries(".")
-		held, err = s.Lock(s.at("lock"))
+		held, err = s.Lock(s.fullPath("lock"))
 		s.add("take a released lock", err)
 		s.add("release", held.Close())
 		s.add("release again", held.Close())
@@ -378,11 +379,11 @@ release: done
 release again: closed`},
 }
 
-func TestDiskBehavesLikeRealOne(t *testing.T) {
-	for _, c := range recordings {
+func TestDiskMatchesRealFileSystem(t *testing.T) {
+	for _, c := range parityTests {
 		for _, fsys := range []host.FS{host.Real().FS(), hosttest.NewDisk()} {
 			t.Run(fmt.Sprintf("%s/%T", c.name, fsys), func(t *testing.T) {
-				s := &record{T: t, FS: fsys, dir: t.TempDir()}
+				s := &transcript{T: t, FS: fsys, dir: t.TempDir()}
 				if err := fsys.MkdirAll(s.dir, 0o700); err != nil {
 					t.Fatal(err)
 				}
@@ -406,7 +407,7 @@ func TestMakeDirSurvivesPowerFailure(t *testing.T) {
 		func(d *hosttest.Disk) error { return host.MakeDir(d, "/there/a/b", 0o700) },
 		func(d *hosttest.Disk, done bool) {
 			if _, err := d.Stat("/there/a/b"); done && err != nil {
-				t.Fatal(err)
+				t.Fatalf("Stat() after a completed MakeDir() and a power failure = %v, want nil", err)
 			}
 			if err := host.MakeDir(d, "/there/a/b", 0o700); err != nil {
 				t.Fatalf("MakeDir() after the power failure = %v, want nil", err)
