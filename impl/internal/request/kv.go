@@ -30,7 +30,7 @@ func TxnApply() Method[api.TxnRequest, api.TxnResponse] {
 	}
 }
 
-// TxnRead runs a read-only transaction on a single state.
+// TxnRead runs a read-only transaction on one consistent view of the state.
 func TxnRead() Method[api.TxnReadRequest, api.TxnReadResponse] {
 	return Method[api.TxnReadRequest, api.TxnReadResponse]{
 		Name: api.MethodTxnRead, Kind: Read,

@@ -30,7 +30,7 @@ func RemovePeer() Method[api.RaftPeerRequest, api.WriteResponse] {
 	}
 }
 
-// TransferLeadership hands leadership to the named server, or to the one with the longest log.
+// TransferLeadership hands leadership to the server with the given ID, or else to the voter with the longest log.
 func TransferLeadership() Method[api.RaftPeerRequest, api.WriteResponse] {
 	return Method[api.RaftPeerRequest, api.WriteResponse]{
 		Name: api.MethodTransferLeadership, Kind: Write,
@@ -58,7 +58,7 @@ func GroupHealth() Method[api.QueryOptions, api.GroupHealth] {
 	}
 }
 
-// Usage counts the entries of the catalog.
+// Usage counts the nodes, services and instances in the catalog.
 func Usage() Method[api.QueryOptions, api.UsageResponse] {
 	return Method[api.QueryOptions, api.UsageResponse]{
 		Name: api.MethodUsage, Kind: BlockingRead,

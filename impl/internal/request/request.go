@@ -1,7 +1,7 @@
 // Package request declares the requests that servers handle. A declaration is the one place that
 // specifies how a request is named, routed and retried; servers and client agents both act on it.
 //
-// To send a request, pass it to a server or a client agent:
+// To send a request, call its Do method with a server or a client agent:
 //
 //	resp, err := request.KVGet().Do(ctx, backend, api.KVRequest{Key: "a"})
 package request
@@ -14,7 +14,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Kind describes the side effects of a request, and so whether it may be retried.
+// Kind describes the side effects of a request, which determine whether it may be retried.
 type Kind int
 
 const (

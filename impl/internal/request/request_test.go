@@ -35,7 +35,7 @@ func TestRetryWaitsForRemainingTime(t *testing.T) {
 		c.Attempt(api.QueryTimes{})
 		time.Sleep(44 * time.Second)
 		if got := c.Attempt(api.QueryTimes{}); got != 17*time.Second || req.MaxQueryTime != 16*time.Second {
-			t.Errorf("Attempt after 44s of 1m = %v with a wait of %v, want 17s and 16s", got, req.MaxQueryTime)
+			t.Errorf("Attempt() 44s into a 1m wait = %v with MaxQueryTime %v, want 17s and 16s", got, req.MaxQueryTime)
 		}
 	})
 }

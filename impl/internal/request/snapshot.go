@@ -21,7 +21,7 @@ type Restore struct {
 	api.WriteOptions
 }
 
-// SnapshotRestore opens a stream that replaces the state by the archive in its input. Only opening
+// SnapshotRestore opens a stream that replaces the state with the archive in its input. Only opening
 // the stream is retried.
 func SnapshotRestore() Method[Restore, rpc.Stream] {
 	return Method[Restore, rpc.Stream]{

@@ -83,7 +83,7 @@ func (s Stubs) TxnApply(ctx context.Context, r api.TxnRequest) (api.TxnResponse,
 	return TxnApply().Do(ctx, s.backend, r)
 }
 
-// TxnRead runs a read-only transaction on a single state.
+// TxnRead runs a read-only transaction on one consistent view of the state.
 func (s Stubs) TxnRead(ctx context.Context, r api.TxnReadRequest) (api.TxnReadResponse, error) {
 	return TxnRead().Do(ctx, s.backend, r)
 }

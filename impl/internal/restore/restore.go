@@ -4,7 +4,7 @@
 // A restore goes through the raft log like any other write. The leader appends the new state in
 // chunks, and one more entry makes every server switch to it. Raft's own Restore is not used: it
 // replaces the leader's state before a majority has agreed, so a leader that fails at that moment
-// returns with a state that no other server has.
+// restarts with a state that no other server has.
 package restore
 
 import (
@@ -27,7 +27,7 @@ type Op string
 // The operations. Their names are part of the log's format.
 const (
 	OpAppend   Op = "append"    // add a chunk; the first chunk replaces any other upload
-	OpCommit   Op = "commit"    // replace the state by the upload
+	OpCommit   Op = "commit"    // replace the state with the upload
 	OpDiscard  Op = "discard"   // drop the upload
 	OpEndGrace Op = "end-grace" // end the grace period
 )
@@ -64,7 +64,7 @@ type Record struct {
 	Grace time.Duration
 }
 
-// Upload is a state that has been replicated in part or in full, but not committed.
+// Upload is a state that has been replicated in part or in full, but not yet installed by OpCommit.
 type Upload struct {
 	ID     string // empty if there is no upload
 	Chunks [][]byte
@@ -101,7 +101,7 @@ func Tables() []*memdb.TableSchema {
 	}}}
 }
 
-// Apply applies any command but OpCommit, which concerns all tables and belongs to package fsm.
+// Apply applies any command but OpCommit, which replaces all tables and is applied by package fsm.
 func Apply(tx *store.Txn, c Command) error {
 	s, err := Read(tx)
 	if err != nil {

@@ -21,8 +21,8 @@ const table = "since"
 
 // Stamp is a row of the table.
 type Stamp struct {
-	ID   string
-	Unix int64
+	ID   string // from checkID, sessionID or lockID
+	Unix int64  // seconds since the epoch
 }
 
 // Tables returns the schema of this package's table.
@@ -53,7 +53,7 @@ func lookup(tx *store.Txn, id string) time.Time {
 	return time.Unix(row.(*Stamp).Unix, 0).UTC()
 }
 
-// state is the part of a row whose changes are timestamped. It is zero for all other rows.
+// state is the part of a row whose changes are timestamped. It is zero for rows without such a part.
 type state struct {
 	id, value string
 }
@@ -72,7 +72,7 @@ func stateOf(row any) state {
 	return state{}
 }
 
-// Record stamps the changes that tx has made with the time at, which is zero if unknown.
+// Record stores at as the time of the changes that tx has made. If at is zero, their time becomes unknown.
 func Record(tx *store.Txn, at time.Time) error {
 	for _, change := range tx.Changes() {
 		before, after := stateOf(change.Before), stateOf(change.After)

@@ -99,7 +99,7 @@ func (r *reader) convertService(stored service) (api.NodeService, error) {
 		s.Proxy = stored.TribuneProxy
 		return s, nil
 	}
-	// Consul writes out empty settings, where a registration with Tribune would have none.
+	// Consul stores empty settings, which Tribune leaves unset.
 	if s.Connect != nil && !s.Connect.Native {
 		s.Connect = nil
 	}

@@ -12,14 +12,14 @@ import (
 	"tribune/impl/internal/archive"
 )
 
-// Usage is the space that a group of records takes.
+// Usage is the total size and the number of a group of records.
 type Usage struct {
 	Name  string
 	Sum   int // bytes
 	Count int
 }
 
-// Stats breaks the size of a snapshot down. The lists are sorted by size, largest first.
+// Stats is a breakdown of the size of a snapshot. The lists are sorted by size, largest first.
 type Stats struct {
 	Meta     archive.Meta
 	ByType   []Usage
@@ -72,7 +72,7 @@ func (u usages) sorted() []Usage {
 func (r Record) MarshalJSON() ([]byte, error) {
 	var data any
 	if r.Type == typeChunking {
-		data = &struct{ ChunkMap map[uint64]any }{} // the only map whose keys are not text
+		data = &struct{ ChunkMap map[uint64]any }{} // the only map whose keys are not strings
 	}
 	if err := r.decode(&data); err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ import (
 	"tribune/impl/kv"
 )
 
-// maxIndex leaves room for the entries after a restore, within the integers that JSON clients can
-// represent.
+// maxIndex is the highest index that a snapshot may have. It keeps the indexes of later entries below 2^53,
+// the limit of the integers that JSON clients represent exactly.
 const maxIndex = 1 << 52
 
 // Read decodes a snapshot of Tribune or of Consul.
@@ -45,7 +45,7 @@ func Read(source archive.Source) (*Snapshot, error) {
 type reader struct {
 	*Snapshot
 	lastIndex uint64          // from the header
-	nodes     map[string]bool // by name in lower case
+	nodes     map[string]bool // lower-case names of the nodes added so far
 }
 
 func (r *reader) add(record Record) error {
@@ -84,7 +84,7 @@ func (r *reader) add(record Record) error {
 }
 
 // decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts every non-empty field that
-// T lacks as omitted, and omits the whole record if it belongs to another namespace, partition or cluster.
+// T lacks as omitted, and omits the whole record if it belongs to a non-default namespace or partition, or to a peer.
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 	var value T
 	if err := record.decode(&value); err != nil {

@@ -90,10 +90,10 @@ type header struct {
 // extrasFormat is the version of extras. Increment it if older releases would lose data by ignoring a new field.
 const extrasFormat = 1
 
-// extras are the tables that Consul has no records for.
+// extras holds the data that Consul has no records for.
 type extras struct {
 	Format    int
-	Freed     []kv.Freed
+	Freed     []kv.Freed // lost locks, with their lock-delays
 	LockMarks []kv.LockMark
 	Authority authority.Dump
 	ACLSeeds  []string
@@ -105,7 +105,7 @@ type tableIndex struct {
 	Value uint64
 }
 
-// tableIndexes returns the fields of a state that have an Index record, by Consul's name of the table.
+// tableIndexes returns the fields of a state that have an Index record, keyed by Consul's table name.
 func tableIndexes(s *fsm.State) map[string]*uint64 {
 	return map[string]*uint64{
 		"acl-token-bootstrap": &s.ACL.BootstrapIndex,

@@ -35,11 +35,11 @@ type Snapshot struct {
 
 	// FromConsul reports whether Consul wrote the snapshot.
 	FromConsul bool
-	// Omitted counts, by description, what was in the archive but has no place in State.
+	// Omitted counts, by description, what was in the archive but cannot be represented in State.
 	Omitted map[string]int
 }
 
-// New returns a snapshot of the state that a transaction sees at a state index.
+// New returns a snapshot of the state that tx sees, labeled with the given state index and raft term.
 func New(tx *store.Txn, index, term uint64) (*Snapshot, error) {
 	state, err := fsm.Export(tx)
 	if err != nil {
@@ -52,8 +52,8 @@ func New(tx *store.Txn, index, term uint64) (*Snapshot, error) {
 // Omissions returns the content of Omitted as sorted lines.
 func (s *Snapshot) Omissions() []string {
 	var lines []string
-	for _, what := range slices.Sorted(maps.Keys(s.Omitted)) {
-		lines = append(lines, fmt.Sprintf("%s: %d", what, s.Omitted[what]))
+	for _, description := range slices.Sorted(maps.Keys(s.Omitted)) {
+		lines = append(lines, fmt.Sprintf("%s: %d", description, s.Omitted[description]))
 	}
 	return lines
 }

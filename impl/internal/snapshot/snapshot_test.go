@@ -37,7 +37,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func file(name string) archive.Source {
+func fromFile(name string) archive.Source {
 	return archive.Stream(bytes.NewReader(must(os.ReadFile(name))))
 }
 
@@ -48,14 +48,14 @@ func rawSource(state []byte) archive.Source {
 	}
 }
 
-// resaved returns the archive of a server that has restored s.
-func resaved(s *Snapshot) archive.Source {
+// restoreAndSave loads s into a store, as a restore does, and returns an archive saved from that store.
+func restoreAndSave(s *Snapshot) archive.Source {
 	var b bytes.Buffer
 	err := must(New(must(s.State.Load()).Read(), s.Meta.Index, 1)).Write(&b)
 	return archive.Stream(must(&b, err))
 }
 
-func TestReadAgreesWithConsulsAPI(t *testing.T) {
+func TestLoadMatchesConsulAPIResponses(t *testing.T) {
 	type content struct {
 		KV          []*api.DirEntry
 		Nodes       []api.Node
@@ -65,13 +65,14 @@ func TestReadAgreesWithConsulsAPI(t *testing.T) {
 		Autopilot   api.AutopilotConfig
 		Coordinates []api.NodeCoordinate
 	}
+	// The JSON file abbreviates a value of 40,000 bytes; expand it to its base64 form.
 	recorded := regexp.MustCompile(`\(40000 times[^"]*`).ReplaceAll(must(os.ReadFile(fixture+".json")),
 		[]byte(strings.Repeat("eHh4", 13333)+"eA=="))
 	var want content
 	if err := json.Unmarshal(recorded, &want); err != nil {
 		t.Fatal(err)
 	}
-	s := must(Load(file(fixture))).State
+	s := must(Load(fromFile(fixture))).State
 	got := content{
 		s.KV.Entries, s.Catalog.Nodes, s.Catalog.Checks, s.Sessions.Sessions, s.Queries.Queries, s.Autopilot,
 		s.Coordinates.Coordinates,
@@ -81,7 +82,7 @@ func TestReadAgreesWithConsulsAPI(t *testing.T) {
 	}
 }
 
-// withoutEmpty removes the fields whose absence means the same to Consul.
+// withoutEmpty removes empty fields, which Consul treats like absent ones.
 func withoutEmpty(tree any) any {
 	switch tree := tree.(type) {
 	case map[string]any:
@@ -111,24 +112,25 @@ func TestConsulRecordsRoundTrip(t *testing.T) {
 		}))
 		return slices.Sorted(slices.Values(all))
 	}
-	if diff := gocmp.Diff(records(file(fixture)), records(resaved(must(Read(file(fixture)))))); diff != "" {
+	if diff := gocmp.Diff(records(fromFile(fixture)),
+		records(restoreAndSave(must(Read(fromFile(fixture)))))); diff != "" {
 		t.Errorf("records after a restore and a save (-Consul +got):\n%s", diff)
 	}
 }
 
 func TestACLsAndProxiesSurviveRestore(t *testing.T) {
-	source := must(Read(file(aclFixture)))
+	source := must(Read(fromFile(aclFixture)))
 	wantOmitted := []string{"legacy ACL tokens: 1", `values of the field "Register.Check.Definition.ScriptArgs": 1`}
 	if got := source.Omissions(); !slices.Equal(got, wantOmitted) {
 		t.Errorf("Omissions() = %q, want %q", got, wantOmitted)
 	}
-	restored := must(Read(resaved(source))).State
+	restored := must(Read(restoreAndSave(source))).State
 	if d := restored.ACL; len(d.Tokens) != 4 || len(d.Policies) != 2 || len(d.Roles) != 1 || d.BootstrapIndex == 0 {
-		t.Errorf("Read(resaved snapshot): ACL = %+v, want 4 tokens, 2 policies, 1 role and BootstrapIndex > 0", d)
+		t.Errorf("after a restore and a save: ACL = %+v, want 4 tokens, 2 policies, 1 role and BootstrapIndex > 0", d)
 	}
 	p := restored.Catalog.Services[0].Proxy
 	if p == nil || string(p.Config) != `{"n":1.5,"on":false}` || !bytes.Contains(p.Upstreams, []byte(`"LocalBindPort":5432`)) {
-		t.Errorf(`Read(resaved snapshot): Proxy = %s, want Config {"n":1.5,"on":false} and LocalBindPort 5432`,
+		t.Errorf(`after a restore and a save: Proxy = %s, want Config {"n":1.5,"on":false} and LocalBindPort 5432`,
 			must(json.Marshal(p)))
 	}
 	if want, got := must(NewInventory(source.State)), must(NewInventory(restored)); got.Digest() != want.Digest() {
@@ -138,8 +140,8 @@ func TestACLsAndProxiesSurviveRestore(t *testing.T) {
 
 // Consul 1.7.3 has no built-in read-only policy, so it must not be counted as data to migrate.
 func TestReadAddsNoBuiltinPolicy(t *testing.T) {
-	source, stored := must(Read(file(aclFixture))), 0
-	must(Scan(file(aclFixture), func(r Record) error {
+	source, stored := must(Read(fromFile(aclFixture))), 0
+	must(Scan(fromFile(aclFixture), func(r Record) error {
 		if r.Type == typeACLPolicy {
 			stored++
 		}
@@ -164,7 +166,7 @@ func TestKeysRoundTrip(t *testing.T) {
 			want.KV.LockMarks = append(want.KV.LockMarks, kv.LockMark{Key: key, LockIndex: e.LockIndex + 1})
 		}
 		want.KV.Index = rapid.Uint64().Draw(t, "index")
-		got := must(Read(resaved(&Snapshot{State: &want})))
+		got := must(Read(restoreAndSave(&Snapshot{State: &want})))
 		if diff := gocmp.Diff(want.KV, got.State.KV, cmpopts.EquateEmpty()); diff != "" {
 			t.Fatalf("keys after Write and Read (-want +got):\n%s", diff)
 		}
@@ -182,7 +184,7 @@ func encodeState(head object, t Type, value any) []byte {
 	return b.Bytes()
 }
 
-func TestLoadReportsWhatItCannotKeep(t *testing.T) {
+func TestLoadReportsOmissionsAndErrors(t *testing.T) {
 	consul, key := object{"LastIndex": 9}, object{"Key": "k"}
 	for _, tt := range []struct {
 		head   object
@@ -215,7 +217,7 @@ func TestLoadReportsWhatItCannotKeep(t *testing.T) {
 }
 
 func TestCompare(t *testing.T) {
-	s := must(Read(file(fixture))).State
+	s := must(Read(fromFile(fixture))).State
 	source := must(NewInventory(s))
 	s.KV.Entries[0].ModifyIndex++
 	s.KV.Entries[1].Key = "renamed"
@@ -229,17 +231,17 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// FuzzLoad checks that whatever a server restores, it can save and restore again.
+// FuzzLoad checks that any snapshot that loads can be saved and loaded again.
 func FuzzLoad(f *testing.F) {
 	for _, name := range []string{fixture, aclFixture} {
-		must(Scan(file(name), func(r Record) error {
+		must(Scan(fromFile(name), func(r Record) error {
 			f.Add(append(append([]byte("\x81\xa9LastIndex\x7f"), byte(r.Type)), r.raw...))
 			return nil
 		}))
 	}
 	f.Fuzz(func(t *testing.T, state []byte) {
 		if s, err := Load(rawSource(state)); err == nil {
-			if _, err := Load(resaved(s)); err != nil {
+			if _, err := Load(restoreAndSave(s)); err != nil {
 				t.Errorf("Load(%q, restored and saved again) = %v, want nil", state, err)
 			}
 		}

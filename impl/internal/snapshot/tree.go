@@ -40,8 +40,8 @@ func mapLeaves(key string, tree any, f func(key string, leaf any) any) any {
 	return tree
 }
 
-// unknownFields calls report for every field that is set in a tree and that decoding the tree into a
-// value of type t drops.
+// unknownFields calls report for every field that is set in a tree but would be dropped by decoding
+// the tree into a value of type t.
 func unknownFields(parent string, tree any, t reflect.Type, report func(parent, name string, value any)) {
 	switch t.Kind() {
 	case reflect.Pointer:

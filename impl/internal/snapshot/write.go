@@ -12,7 +12,7 @@ import (
 	"tribune/impl/internal/archive"
 )
 
-// Write streams the snapshot as an archive. An archive states the size of the state before its
+// Write streams the snapshot as an archive. An archive records the size of state.bin before its
 // content, so Write encodes the state twice rather than hold it in memory or in a temporary file.
 func (s *Snapshot) Write(w io.Writer) error {
 	var size byteCount
@@ -54,9 +54,9 @@ func writeAll[T any](w *writer, t Type, values []T) {
 }
 
 // writeState writes state.bin. Consul requires a service's record to precede those of its checks.
-func (s *Snapshot) writeState(to io.Writer) error {
+func (s *Snapshot) writeState(dst io.Writer) error {
 	state := s.State
-	w := &writer{out: bufio.NewWriterSize(to, 64<<10)}
+	w := &writer{out: bufio.NewWriterSize(dst, 64<<10)}
 	w.encoder = codec.NewEncoder(w.out, newHandle())
 
 	w.record(typeHeader, header{LastIndex: s.Meta.Index, Tribune: &extras{

@@ -1,7 +1,7 @@
 // Package tlsconfig loads an agent's certificates and decides whom it trusts.
 //
-// [Load] reads and checks all files into an immutable [Bundle]. A [Store] holds the bundle in use, so
-// a reload replaces everything at once or nothing.
+// [Load] reads and validates all files, and returns an immutable [Bundle]. A [Store] holds the bundle in
+// use, so a reload is atomic.
 package tlsconfig
 
 import (
@@ -87,7 +87,7 @@ func Load(s Settings) (*Bundle, error) {
 
 // Files returns a digest of the certificate and key files as they were loaded, and as they are now. The files
 // in CAPath are not included.
-func (b *Bundle) Files() (loaded, now string) { return b.digest, b.settings.digest() }
+func (b *Bundle) Files() (loaded, current string) { return b.digest, b.settings.digest() }
 
 func (s Settings) digest() string {
 	sum := sha256.New()

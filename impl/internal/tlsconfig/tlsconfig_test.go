@@ -47,7 +47,7 @@ func TestLoadAndCheck(t *testing.T) {
 	}{
 		{"BOM and CRLF", func(e *endpoint) { write(e.CertFile, "\ufeff"+strings.ReplaceAll(good.Cert, "\n", "\r\n")) }, ""},
 		{"UTF-16", func(e *endpoint) { write(e.KeyFile, strings.Join(strings.Split(good.Key, ""), "\x00")+"\x00") }, ""},
-		{"two authorities", func(e *endpoint) { write(e.CAFile, other.Cert+ca.Cert) }, ""},
+		{"two CAs", func(e *endpoint) { write(e.CAFile, other.Cert+ca.Cert) }, ""},
 		{"ca_path", func(e *endpoint) { e.CAFile, e.CAPath = "", filepath.Dir(e.CAFile) }, ""},
 		{"cipher suite", func(e *endpoint) { e.CipherSuites = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, " }, ""},
 		{"empty ca_path", func(e *endpoint) { e.CAFile, e.CAPath = "", t.TempDir() }, "no PEM certificate"},
@@ -56,12 +56,12 @@ func TestLoadAndCheck(t *testing.T) {
 		{"mismatched key", func(e *endpoint) { write(e.KeyFile, other.Key) }, "does not match"},
 		{"key as file name", func(e *endpoint) { e.KeyFile = good.Key }, "where the name of a file is expected"},
 		{"no key", func(e *endpoint) { e.KeyFile = "" }, "must be set together"},
-		{"no authority", func(e *endpoint) { e.CAFile = "" }, "need ca_file or ca_path"},
+		{"no CA", func(e *endpoint) { e.CAFile = "" }, "need ca_file or ca_path"},
 		{"unknown version", func(e *endpoint) { e.MinVersion = "1.2" }, "tls_min_version"},
 		{"unknown suite", func(e *endpoint) { e.CipherSuites = "AES" }, "unknown cipher suite"},
 		{"no certificate", use(pki.Pair{}), "needs cert_file"},
 		{"client's certificate", use(ca.Issue("client.dc1.consul")), "not server.dc1.consul; to create another, run"},
-		{"another authority", use(other.Issue("server.dc1.consul")), "unknown authority"},
+		{"issued by another CA", use(other.Issue("server.dc1.consul")), "unknown authority"},
 		{"expired", use(ca.IssueAt(server, time.Now().Add(-2*time.Hour), time.Hour)), "is after"},
 		{"not yet valid", use(ca.IssueAt(server, time.Now().Add(2*pki.Backdate), time.Hour)), "is before"},
 	} {
@@ -100,7 +100,7 @@ func TestTrust(t *testing.T) {
 		{"client", ca.Issue("client.dc1.consul"), tlsconfig.TrustClient},
 		{"auto_encrypt", withURI(builtin, pki.AgentURI("c", "dc1", "n")), tlsconfig.TrustClient},
 		{"auto_encrypt of another cluster", withURI(tlstest.NewCA(t), pki.AgentURI("c", "dc1", "n")), refused},
-		{"service of the built-in authority", withURI(builtin, pki.ServiceURI("c", "dc1", "web")), refused},
+		{"service of the built-in CA", withURI(builtin, pki.ServiceURI("c", "dc1", "web")), refused},
 		{"expired", ca.IssueAt(pki.Server.Identity("dc1", "consul"), time.Now().Add(-time.Hour), time.Minute), refused},
 	} {
 		got, err := b.Trust(tlsconfig.Caller{Chain: chain(t, tt.pair), Connected: time.Now()}, chain(t, builtin.Pair))

@@ -60,7 +60,7 @@ func (b *Bundle) serverName(datacenter string) string {
 	return pki.Server.Name(datacenter, b.settings.Domain)
 }
 
-// IsServerName reports whether a name in a certificate stands for the servers of some datacenter.
+// IsServerName reports whether a name in a certificate identifies the servers of some datacenter.
 func (b *Bundle) IsServerName(name string) bool {
 	labels := strings.SplitN(strings.ToLower(strings.TrimSuffix(name, ".")), ".", 3)
 	if len(labels) != 3 || labels[2] != b.settings.Domain {
@@ -124,7 +124,8 @@ func (b *Bundle) checkRPC(now time.Time) error {
 	return verify(chain, b.rpc.pool, "", x509.ExtKeyUsageClientAuth, now)
 }
 
-// Expiry is the time at which the certificates in a file expire.
+// Expiry is the time at which a certificate file expires. For a CA file or directory, it is the latest
+// expiry among the CAs that may have issued the certificate.
 type Expiry struct {
 	File string
 	At   time.Time
@@ -148,19 +149,19 @@ func (e *endpoint) expiries() []Expiry {
 		all = append(all, Expiry{e.CertFile, e.cert.Leaf.NotAfter})
 	}
 	if cas := issuers(e.cert, e.cas); len(cas) > 0 {
-		last := slices.MaxFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-		all = append(all, Expiry{cmp.Or(e.CAFile, e.CAPath), last.NotAfter})
+		latest := slices.MaxFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+		all = append(all, Expiry{cmp.Or(e.CAFile, e.CAPath), latest.NotAfter})
 	}
 	return all
 }
 
 // issuers returns the CAs whose subject matches the issuer of cert, or all of cas if none matches.
 func issuers(cert *tls.Certificate, cas []*x509.Certificate) []*x509.Certificate {
-	named := slices.DeleteFunc(slices.Clone(cas), func(ca *x509.Certificate) bool {
+	matching := slices.DeleteFunc(slices.Clone(cas), func(ca *x509.Certificate) bool {
 		return cert == nil || !slices.Equal(ca.RawSubject, cert.Leaf.RawIssuer)
 	})
-	if len(named) == 0 {
+	if len(matching) == 0 {
 		return cas
 	}
-	return named
+	return matching
 }

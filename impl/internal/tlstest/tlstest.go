@@ -48,8 +48,8 @@ func (ca CA) IssueAt(id pki.Identity, now time.Time, ttl time.Duration) pki.Pair
 	return pair
 }
 
-// Write saves ca.pem, cert.pem and key.pem in dir, and returns settings with every verification on.
-// An empty pair is left out of the settings.
+// Write saves ca.pem, cert.pem and key.pem in dir, and returns settings with all verification enabled.
+// If pair is empty, only ca.pem is written and named in the settings.
 func (ca CA) Write(dir string, pair pki.Pair) tlsconfig.Endpoint {
 	ca.t.Helper()
 	write := func(name, content string) string {

@@ -20,7 +20,7 @@ func accessList[Item any](title, kind string, texts func(Item) []string) pageFun
 		var items []Item
 		err := v.get(ctx, "/v1/acl/"+kind, nil, &items)
 		slices.SortStableFunc(items, func(a, b Item) int { return cmp.Compare(texts(a)[0], texts(b)[0]) })
-		return view{template: kind, Title: title, Searches: kind, Data: searchList(v, items, rowsPerPage, texts)}, err
+		return view{template: kind, Title: title, SearchScope: kind, Data: searchList(v, items, rowsPerPage, texts)}, err
 	}
 }
 
@@ -98,13 +98,13 @@ func tokenPage(ctx context.Context, v *visit) (view, error) {
 	if err := t.expand(ctx, v, v.name("id")); err != nil {
 		return view{}, err
 	}
-	if q := &t.Check; q.Resource != "" {
+	if check := &t.Check; check.Resource != "" {
 		realm := acl.Realm{Datacenter: v.Datacenter, DefaultAllow: t.AgentACLDefaultPolicy == "allow"}
 		rights, err := acl.Compile(realm, api.ACLIdentity{Policies: t.ExpandedPolicies})
 		if err != nil {
 			return view{}, err
 		}
-		q.Allow, q.Error = rights.Authorize(q.Resource, q.Access, q.Segment)
+		check.Allow, check.Error = rights.Authorize(check.Resource, check.Access, check.Segment)
 	}
 	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Data: t}, nil
 }
@@ -114,20 +114,20 @@ func ownTokenPage(ctx context.Context, v *visit) (view, error) {
 	t := token{Check: v.accessCheck()}
 	if err := v.get(ctx, "/v1/acl/token/self", nil, &t); err != nil {
 		if statusOf(err) == http.StatusForbidden && !v.SignedIn() {
-			return signInView(v.Return(), ""), nil
+			return signInView(v.ReturnURL(), ""), nil
 		}
 		return view{}, err
 	}
 	if t.Check.Resource != "" {
 		t.Check.Allow, t.Check.Error = v.authorize(ctx, t.Check)
 	}
-	err := unlessDenied(t.expand(ctx, v, t.AccessorID))
+	err := ignoreDenied(t.expand(ctx, v, t.AccessorID))
 	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Static: true, Data: t}, err
 }
 
 // authorize reports whether the visitor has a right.
-func (v *visit) authorize(ctx context.Context, q accessCheck) (bool, error) {
-	body, err := json.Marshal([]accessCheck{q})
+func (v *visit) authorize(ctx context.Context, check accessCheck) (bool, error) {
+	body, err := json.Marshal([]accessCheck{check})
 	if err != nil {
 		return false, err
 	}
@@ -164,8 +164,8 @@ func rolePage(ctx context.Context, v *visit) (view, error) {
 func (v *visit) AccessMenu() []link {
 	var menu []link
 	for _, s := range [][2]string{{"Your token", "self"}, {"Tokens", "tokens"}, {"Policies", "policies"}, {"Roles", "roles"}} {
-		to := v.Link("acls", s[1])
-		menu = append(menu, link{s[0], to, strings.HasPrefix(v.Path(), to)})
+		target := v.Link("acls", s[1])
+		menu = append(menu, link{s[0], target, strings.HasPrefix(v.Path(), target)})
 	}
 	return menu
 }

@@ -26,27 +26,27 @@ func problemsPage(ctx context.Context, v *visit) (view, error) {
 		page.Title = count(l.Total, "problem")
 	}
 	if v.Search != "" {
-		page.Searches = "problems"
+		page.SearchScope = "problems"
 	}
 	return page, err
 }
 
 func servicesPage(ctx context.Context, v *visit) (view, error) {
 	l, err := fetchList[overview.Service](ctx, v, servicesPath, nil, rowsPerPage)
-	return view{template: "services", Title: "Services", Searches: "services", Data: l}, err
+	return view{template: "services", Title: "Services", SearchScope: "services", Data: l}, err
 }
 
 func servicePage(ctx context.Context, v *visit) (view, error) {
 	name := v.name("service")
 	l, err := fetchList[overview.Instance](ctx, v, instancesPath, url.Values{"service": {name}}, rowsPerPage)
-	if err == nil && l.Invalid == "" && l.Instances.Total() == 0 {
-		err = v.missing("service", name)
+	if err == nil && l.FilterError == "" && l.Instances.Total() == 0 {
+		err = v.notFoundError("service", name)
 	}
-	return view{template: "service", Title: name, Searches: "instances", Data: l}, err
+	return view{template: "service", Title: name, SearchScope: "instances", Data: l}, err
 }
 
-// missing returns the error for something that the API does not list.
-func (v *visit) missing(kind, name string) error {
+// notFoundError returns the error for an item that the API does not return.
+func (v *visit) notFoundError(kind, name string) error {
 	if v.Config.ACL {
 		return errorf(http.StatusNotFound, "There is no %s %q, or your token may not read it.", kind, name)
 	}
@@ -75,14 +75,14 @@ func instancePage(ctx context.Context, v *visit) (view, error) {
 		return view{}, err
 	}
 	if len(found.Items) == 0 {
-		return view{}, v.missing("instance", id)
+		return view{}, v.notFoundError("instance", id)
 	}
 	return view{template: "instance", Title: id, Data: found.Items[0]}, nil
 }
 
 func nodesPage(ctx context.Context, v *visit) (view, error) {
 	l, err := fetchList[overview.Node](ctx, v, nodesPath, nil, rowsPerPage)
-	return view{template: "nodes", Title: "Nodes", Searches: "nodes", Data: l}, err
+	return view{template: "nodes", Title: "Nodes", SearchScope: "nodes", Data: l}, err
 }
 
 func nodePage(ctx context.Context, v *visit) (view, error) {
@@ -93,23 +93,23 @@ func nodePage(ctx context.Context, v *visit) (view, error) {
 		return view{}, err
 	}
 	if len(found.Items) == 0 {
-		return view{}, v.missing("node", name)
+		return view{}, v.notFoundError("node", name)
 	}
 	instances, err := fetchList[overview.Instance](ctx, v, instancesPath, query, rowsPerPage)
 	if err != nil {
 		return view{}, err
 	}
 	var sessions overview.Page[overview.Session]
-	err = unlessDenied(v.get(ctx, sessionsPath, query, &sessions))
-	return view{template: "node", Title: name, Searches: "instances", Data: struct {
+	err = ignoreDenied(v.get(ctx, sessionsPath, query, &sessions))
+	return view{template: "node", Title: name, SearchScope: "instances", Data: struct {
 		Summary   overview.Node
 		Instances list[overview.Instance]
 		Sessions  overview.Page[overview.Session]
 	}{found.Items[0], instances, sessions}}, err
 }
 
-// unlessDenied drops the error of a part of a page that the visitor may not read.
-func unlessDenied(err error) error {
+// ignoreDenied returns nil for a 403 error, so that a page can omit a part that the visitor may not read.
+func ignoreDenied(err error) error {
 	if statusOf(err) == http.StatusForbidden {
 		return nil
 	}

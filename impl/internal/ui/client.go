@@ -96,8 +96,8 @@ func (c client) do(ctx context.Context, req call, out any) (index string, err er
 	w := &response{header: http.Header{}, status: http.StatusOK}
 	c.handler.ServeHTTP(w, r)
 
-	// The API sends errors as text. JSON is a result whatever its status, such as that of an
-	// unhealthy raft group or of a transaction that was rolled back.
+	// The API sends errors as text. A JSON body is a result whatever the status, for example
+	// for an unhealthy raft group or a transaction that was rolled back.
 	index = w.header.Get("X-Consul-Index")
 	if w.status != http.StatusOK && w.header.Get("Content-Type") != "application/json" {
 		return index, &statusError{w.status, cmp.Or(strings.TrimSpace(w.String()), http.StatusText(w.status))}

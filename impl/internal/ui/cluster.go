@@ -16,14 +16,14 @@ import (
 // cluster is the content of the cluster's page. It shows whichever parts can be read, since operators
 // need the page most when servers are failing.
 type cluster struct {
-	Health    *api.GroupHealth // nil without a leader
+	Health    *api.GroupHealth // nil if there is no leader or the read failed
 	Raft      api.RaftConfiguration
 	Autopilot *api.AutopilotConfig
 	Agents    list[member]
 	Error     error
 }
 
-// member is an agent as gossip sees it.
+// member is a member of the LAN gossip pool.
 type member struct {
 	Name, Address, Role, Version, Status string
 }
@@ -31,8 +31,8 @@ type member struct {
 func clusterPage(ctx context.Context, v *visit) (view, error) {
 	var c cluster
 	switch {
-	case v.unreachable != nil:
-		c.Error = v.unreachable
+	case v.leaderErr != nil:
+		c.Error = v.leaderErr
 	case v.NoLeader:
 		c.Error = v.get(ctx, "/v1/operator/raft/configuration", nil, &c.Raft)
 	default:
@@ -50,7 +50,7 @@ func clusterPage(ctx context.Context, v *visit) (view, error) {
 		})
 	}
 	return view{
-		template: "cluster", Title: "Cluster", Searches: "agents", Data: c,
+		template: "cluster", Title: "Cluster", SearchScope: "agents", Data: c,
 		Static: statusOf(c.Error) == http.StatusForbidden,
 	}, nil
 }

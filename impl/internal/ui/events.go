@@ -18,5 +18,5 @@ func eventsPage(ctx context.Context, v *visit) (view, error) {
 	l := searchList(v, events, rowsPerPage, func(e api.UserEvent) []string {
 		return []string{e.Name, e.ID, string(e.Payload)}
 	})
-	return view{template: "events", Title: "Events", Searches: "events", Data: l}, nil
+	return view{template: "events", Title: "Events", SearchScope: "events", Data: l}, nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	formCookie   = "tribune_form"  // random CSRF token, repeated in a field of each form
+	formCookie   = "tribune_form"  // random CSRF token, repeated in a field of each POST form
 	secretCookie = "tribune_token" // the secret of the visitor's ACL token
 )
 
@@ -105,14 +105,14 @@ func signIn(ctx context.Context, v *visit) (view, error) {
 		page.status = statusOf(err)
 		return page, nil
 	}
-	if !v.owns(next) {
+	if !v.isUIURL(next) {
 		next = v.Home()
 	}
-	return redirectWith(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
+	return redirectWithCookie(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
 }
 
-// owns reports whether a URL leads to a page of the UI, even after a browser has normalized it.
-func (l links) owns(target string) bool {
+// isUIURL reports whether a URL leads to a page of the UI, even after a browser has normalized it.
+func (l links) isUIURL(target string) bool {
 	u, err := url.Parse(target)
 	return err == nil && strings.HasPrefix(target, l.Root) && !strings.Contains(target, `\`) &&
 		strings.HasPrefix(path.Clean(u.Path), l.Root)
@@ -121,12 +121,12 @@ func (l links) owns(target string) bool {
 func signOut(_ context.Context, v *visit) (view, error) {
 	c := newCookie(v.request, v.Root, secretCookie, "")
 	c.MaxAge = -1
-	return redirectWith(c, v.Home()), nil
+	return redirectWithCookie(c, v.Home()), nil
 }
 
-func redirectWith(c *http.Cookie, to string) view {
+func redirectWithCookie(c *http.Cookie, target string) view {
 	return view{handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.SetCookie(w, c)
-		http.Redirect(w, r, to, http.StatusSeeOther)
+		http.Redirect(w, r, target, http.StatusSeeOther)
 	})}
 }

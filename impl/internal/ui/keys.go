@@ -65,12 +65,12 @@ func folderPage(ctx context.Context, v *visit) (view, error) {
 		return redirect(v.KeyLink("kv", folder+"/")), nil
 	}
 	l, err := v.folder(ctx, folder, rowsPerPage)
-	page := view{template: "folder", Title: "Keys", Searches: "keys", Data: struct {
+	page := view{template: "folder", Title: "Keys", SearchScope: "keys", Data: struct {
 		Folder string
 		Keys   list[keyRow]
 	}{folder, l}}
 	if folder != "" {
-		page.Title, page.Searches = baseName(folder), "this folder"
+		page.Title, page.SearchScope = baseName(folder), "this folder"
 	}
 	return page, err
 }
@@ -79,7 +79,7 @@ func folderPage(ctx context.Context, v *visit) (view, error) {
 func (v *visit) existingEntry(ctx context.Context) (*api.DirEntry, error) {
 	e, err := v.entry(ctx, v.key())
 	if err == nil && e == nil {
-		err = v.missing("key", v.key())
+		err = v.notFoundError("key", v.key())
 	}
 	return e, err
 }
@@ -91,7 +91,7 @@ func keyPage(ctx context.Context, v *visit) (view, error) {
 	}
 	var holder overview.Page[overview.Session]
 	if e.Session != "" {
-		err = unlessDenied(v.get(ctx, sessionsPath, url.Values{"id": {e.Session}}, &holder))
+		err = ignoreDenied(v.get(ctx, sessionsPath, url.Values{"id": {e.Session}}, &holder))
 	}
 	return view{template: "key", Title: baseName(e.Key), Data: struct {
 		Entry  *api.DirEntry

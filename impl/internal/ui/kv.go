@@ -93,18 +93,18 @@ func (v *visit) checkAndSet(ctx context.Context, op api.TxnKVOp) (ok bool, err e
 	return len(resp.Errors) == 0, nil
 }
 
-// keys lists the keys below a folder. Unless deep is set, a subfolder stands for all keys in it.
-func (v *visit) keys(ctx context.Context, folder string, deep bool) ([]string, error) {
+// keys lists the keys below a folder. Unless recursive is set, a subfolder is listed in place of its keys.
+func (v *visit) keys(ctx context.Context, folder string, recursive bool) ([]string, error) {
 	query := url.Values{"keys": {""}, "escaped": {""}}
-	if !deep {
+	if !recursive {
 		query.Set("separator", "/")
 	}
 	var escaped []string
 	err := v.get(ctx, kvPath(folder), query, &escaped)
-	for above := folder; nameRefused(err) && above != ""; {
-		above = parent(above)
+	for ancestor := folder; nameRefused(err) && ancestor != ""; {
+		ancestor = parent(ancestor)
 		query.Del("separator")
-		err = v.get(ctx, kvPath(above), query, &escaped)
+		err = v.get(ctx, kvPath(ancestor), query, &escaped)
 	}
 	if err != nil && statusOf(err) != http.StatusNotFound {
 		return nil, err
@@ -115,11 +115,11 @@ func (v *visit) keys(ctx context.Context, folder string, deep bool) ([]string, e
 		if err != nil {
 			return nil, fmt.Errorf("list keys: %w", err)
 		}
-		rest, below := strings.CutPrefix(key, folder)
-		if name, _, nested := strings.Cut(rest, "/"); nested && !deep {
+		rest, inFolder := strings.CutPrefix(key, folder)
+		if name, _, nested := strings.Cut(rest, "/"); nested && !recursive {
 			rest = name + "/"
 		}
-		if below {
+		if inFolder {
 			keys = append(keys, folder+rest)
 		}
 	}

@@ -49,7 +49,7 @@ func escapeSegment(s string) string {
 	return url.PathEscape(s)
 }
 
-// unmark returns the name that a percent-decoded segment stands for.
+// unmark returns the name that a segment encodes. The segment must already be percent-decoded.
 func unmark(segment string) string {
 	if needsMark(segment) {
 		return strings.TrimPrefix(segment, mark)
@@ -57,7 +57,7 @@ func unmark(segment string) string {
 	return segment
 }
 
-// unmarkKey returns the key that a percent-decoded path of KeyLink stands for.
+// unmarkKey returns the key that a path from KeyLink encodes. The path must already be percent-decoded.
 func unmarkKey(path string) string {
 	segments := strings.Split(path, "/")
 	for i, s := range segments {

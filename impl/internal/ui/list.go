@@ -12,16 +12,16 @@ import (
 	"tribune/impl/internal/overview"
 )
 
-// expression distinguishes filter expressions from plain words. All selectors begin with a capital, so "not
-// in use" counts as plain words. It also matches most mistyped expressions, so that the user sees the
+// filterPattern distinguishes filter expressions from plain words. All selectors begin with a capital, so
+// "not in use" counts as plain words. It also matches most mistyped expressions, so that the user sees the
 // filter parser's error.
-var expression = regexp.MustCompile(
+var filterPattern = regexp.MustCompile(
 	`[=!]=|\sin\s+[A-Z]|\b[A-Z]\S*\s+(not\s+)?(contains|matches)\s|\b[A-Z]\S*\s+is\s+(not\s+)?empty`)
 
-// list is a page of a list.
+// list is one page of a paginated list.
 type list[Item any] struct {
 	overview.Page[Item]
-	Invalid        string // why the filter expression was refused
+	FilterError    string // why the filter expression was refused
 	First, Last    int    // 1-based positions of the first and last item on the page
 	Previous, Next string // URLs, if there are such pages
 }
@@ -52,13 +52,13 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	c := call{method: http.MethodGet, path: path, query: query}
 	c = c.with("offset", strconv.Itoa(v.offset())).with("limit", strconv.Itoa(size))
 	parameter := "search"
-	if expression.MatchString(v.Search) {
+	if filterPattern.MatchString(v.Search) {
 		parameter = "filter"
 	}
 	var l list[Item]
 	err := v.read(ctx, c.with(parameter, v.Search), &l.Page)
 	if parameter == "filter" && statusOf(err) == http.StatusBadRequest {
-		return list[Item]{Invalid: err.Error()}, nil
+		return list[Item]{FilterError: err.Error()}, nil
 	}
 	l.paginate(v, size)
 	return l, err
@@ -67,13 +67,13 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 // searchList returns the visitor's page of a list that the API returns whole. A plain-word search
 // matches against texts(item).
 func searchList[Item any](v *visit, items []Item, size int, texts func(Item) []string) list[Item] {
-	if expression.MatchString(v.Search) {
+	if filterPattern.MatchString(v.Search) {
 		keep, err := filter.By[Item](v.Search)
 		if err == nil {
 			items, err = keep(items)
 		}
 		if err != nil {
-			return list[Item]{Invalid: err.Error()}
+			return list[Item]{FilterError: err.Error()}
 		}
 	} else {
 		words := overview.ParseWords(v.Search)

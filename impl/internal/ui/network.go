@@ -44,7 +44,7 @@ type ring struct {
 type dot struct {
 	peer
 	X, Y           int
-	LabelX, LabelY int // on the rim, where labels cannot overlap
+	LabelX, LabelY int // evenly spaced on the rim, to keep labels apart
 	Labelled       bool
 }
 
@@ -54,18 +54,18 @@ func networkPage(ctx context.Context, v *visit) (view, error) {
 		return view{}, err
 	}
 	n := network{Origin: v.name("node")}
-	wanted := cmp.Or(n.Origin, v.Config.Node)
-	at := slices.IndexFunc(all, func(c api.NodeCoordinate) bool { return strings.EqualFold(c.Node, wanted) })
-	if at < 0 && n.Origin == "" && len(all) > 0 {
-		at = 0
+	name := cmp.Or(n.Origin, v.Config.Node)
+	originIndex := slices.IndexFunc(all, func(c api.NodeCoordinate) bool { return strings.EqualFold(c.Node, name) })
+	if originIndex < 0 && n.Origin == "" && len(all) > 0 {
+		originIndex = 0
 	}
-	if at >= 0 {
-		n.Origin = all[at].Node
-		peers := peersOf(all[at], all)
+	if originIndex >= 0 {
+		n.Origin = all[originIndex].Node
+		peers := peersOf(all[originIndex], all)
 		n.Peers = searchList(v, peers, rowsPerPage, func(p peer) []string { return []string{p.Node} })
 		n.draw(peers)
 	}
-	return view{template: "network", Title: "Network", Searches: "nodes", Data: n}, nil
+	return view{template: "network", Title: "Network", SearchScope: "nodes", Data: n}, nil
 }
 
 // peersOf returns the nodes whose distance from origin is known, the nearest first.
@@ -110,7 +110,7 @@ func (n *network) draw(peers []peer) {
 	}
 }
 
-// roundUp rounds d up for use as a scale step, to about one significant digit and at least 10µs.
+// roundUp rounds d up for use as a scale step, to one significant digit and at least 10µs.
 func roundUp(d time.Duration) time.Duration {
 	unit := 10 * time.Microsecond
 	for d/unit >= 10 {

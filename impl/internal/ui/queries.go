@@ -28,20 +28,20 @@ func queriesPage(ctx context.Context, v *visit) (view, error) {
 	l := searchList(v, queries, rowsPerPage, func(q api.PreparedQuery) []string {
 		return append([]string{q.Name, q.ID, q.Service.Service}, q.Service.Tags...)
 	})
-	t := execution{Name: v.request.URL.Query().Get("try")}
-	if t.Name != "" {
-		t.Error = v.get(ctx, "/v1/query/"+url.PathEscape(t.Name)+"/execute", nil, &t.Result)
-		for _, n := range t.Result.Nodes[:min(len(t.Result.Nodes), rowsPerPage)] {
-			t.Instances = append(t.Instances, instanceOf(n))
+	exec := execution{Name: v.request.URL.Query().Get("try")}
+	if exec.Name != "" {
+		exec.Error = v.get(ctx, "/v1/query/"+url.PathEscape(exec.Name)+"/execute", nil, &exec.Result)
+		for _, n := range exec.Result.Nodes[:min(len(exec.Result.Nodes), rowsPerPage)] {
+			exec.Instances = append(exec.Instances, instanceOf(n))
 		}
 	}
 	return view{
-		template: "queries", Title: "Prepared queries", Searches: "queries",
-		Static: t.Name != "", // each execution shuffles the result
+		template: "queries", Title: "Prepared queries", SearchScope: "queries",
+		Static: exec.Name != "", // each execution shuffles the result
 		Data: struct {
 			Queries   list[api.PreparedQuery]
 			Execution execution
-		}{l, t},
+		}{l, exec},
 	}, nil
 }
 
@@ -54,9 +54,9 @@ func instanceOf(n api.CheckServiceNode) overview.Instance {
 	return i
 }
 
-// At returns the argument for a nested template whose links lead into another datacenter, such as the
-// one that a query failed over to.
-func (s scope) At(datacenter string) scope {
+// WithDatacenter returns the argument for a nested template whose links lead into another datacenter, such as
+// the one that a query failed over to.
+func (s scope) WithDatacenter(datacenter string) scope {
 	other := *s.visit
 	other.Datacenter = cmp.Or(datacenter, s.Datacenter)
 	s.visit = &other

@@ -28,7 +28,7 @@ func searchPage(ctx context.Context, v *visit) (view, error) {
 	found.Sessions, errs[3] = fetchList[overview.Session](ctx, v, sessionsPath, nil, size)
 	found.Keys, errs[4] = v.folder(ctx, "", size)
 	for i, err := range errs {
-		errs[i] = unlessDenied(err)
+		errs[i] = ignoreDenied(err)
 	}
 	// The page has no live updates, since every write would trigger another search through all keys.
 	return view{template: "search", Title: "Search", Static: true, Data: found}, cmp.Or(errs[:]...)

@@ -12,7 +12,7 @@ const sessionsPath = "/v1/session/overview"
 
 func sessionsPage(ctx context.Context, v *visit) (view, error) {
 	l, err := fetchList[overview.Session](ctx, v, sessionsPath, nil, rowsPerPage)
-	return view{template: "sessions", Title: "Sessions", Searches: "sessions", Data: l}, err
+	return view{template: "sessions", Title: "Sessions", SearchScope: "sessions", Data: l}, err
 }
 
 func endSession(ctx context.Context, v *visit) (view, error) {

@@ -59,25 +59,25 @@ func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func()
 func (v *visit) awaitChange(ctx context.Context, heartbeat func() error) error {
 	var queries sync.WaitGroup
 	defer queries.Wait()
-	waiting, stop := context.WithCancel(ctx)
+	waitCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	for _, c := range v.watches {
 		queries.Go(func() {
-			_, _ = v.api.do(waiting, c, nil) // loading the page again shows any error
+			_, _ = v.api.do(waitCtx, c, nil) // loading the page again shows any error
 			stop()
 		})
 	}
 	for {
 		select {
-		case <-waiting.Done():
+		case <-waitCtx.Done():
 			return ctx.Err()
 		case <-time.After(pollInterval):
 		}
-		if v.polled || v.unreachable != nil {
+		if v.needsPolling || v.leaderErr != nil {
 			return nil
 		}
 		// A blocking query also keeps waiting when its server is partitioned, so check for a leader.
-		if noLeader, err := v.api.leaderless(waiting); err != nil || noLeader != v.NoLeader {
+		if noLeader, err := v.api.leaderless(waitCtx); err != nil || noLeader != v.NoLeader {
 			return ctx.Err()
 		}
 		if err := heartbeat(); err != nil {

@@ -55,17 +55,17 @@ func visibleName(s string) string {
 // escape writes the selected characters, and invalid UTF-8, as in a Go string literal.
 func escape(s string, selected func(rune) bool) string {
 	var b strings.Builder
-	done := 0
+	copied := 0
 	for i := 0; i < len(s); {
 		r, size := utf8.DecodeRuneInString(s[i:])
 		if selected(r) || r == utf8.RuneError && size == 1 {
-			b.WriteString(s[done:i])
+			b.WriteString(s[copied:i])
 			b.WriteString(strings.Trim(strconv.QuoteToASCII(s[i:i+size]), `"`))
-			done = i + size
+			copied = i + size
 		}
 		i += size
 	}
-	return b.String() + s[done:]
+	return b.String() + s[copied:]
 }
 
 // clip shortens a text to about n bytes. It keeps both ends: the output of a check tends to begin
@@ -102,12 +102,12 @@ func number(n int) string {
 	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
 }
 
-// count formats a number of things whose plural ends in "s".
-func count(n int, thing string) string {
+// count formats n followed by a noun, to which it appends "s" unless n is 1.
+func count(n int, noun string) string {
 	if n == 1 {
-		return "1 " + thing
+		return "1 " + noun
 	}
-	return number(n) + " " + thing + "s"
+	return number(n) + " " + noun + "s"
 }
 
 // rowID returns the element ID by which the script recognizes a row in the next update.

@@ -56,7 +56,7 @@ type Handler struct {
 // New returns the handler of the UI.
 func New(c Config) *Handler {
 	h := &Handler{config: c, mux: http.NewServeMux()}
-	h.mux.Handle("GET /{$}", h.moved(""))
+	h.mux.Handle("GET /{$}", h.redirectTo(""))
 	for _, r := range h.routes() {
 		method, path, _ := strings.Cut(r.pattern, " ")
 		h.mux.Handle(method+" "+c.Path+path, r.handler)
@@ -76,7 +76,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "same-origin")
 	header.Set("Cache-Control", "no-store")
-	// Response headers that open the API to other origins must not let them read a signed-in page.
+	// A CORS header configured for the API must not let other origins read a signed-in page.
 	header.Del("Access-Control-Allow-Origin")
 	h.mux.ServeHTTP(w, r)
 }
@@ -92,7 +92,7 @@ func (h *Handler) routes() []route {
 		{"GET ui.js", asset("ui.js")},
 		{"GET icon.svg", asset("icon.svg")},
 
-		{"GET {$}", h.moved("")},
+		{"GET {$}", h.redirectTo("")},
 		{"GET {dc}/{$}", h.page("Health", problemsPage)},
 		{"GET {dc}/search", h.page("", searchPage)},
 		{"GET {dc}/services", h.page("Services", servicesPage)},
@@ -129,18 +129,19 @@ func (h *Handler) routes() []route {
 		{"POST {dc}/sign-out", h.form("", signOut)},
 
 		// Redirects for bookmarked URLs of Consul's UI. folderPage redirects the URLs of keys.
-		{"GET settings", h.moved("")},
-		{"GET {dc}/acls", h.moved("acls/tokens")},
-		{"GET {dc}/overview/", h.moved("cluster")},
-		{"GET {dc}/services/{service}/", h.moved("services/{service}")},
-		{"GET {dc}/services/{service}/instances/{node}/{id}/", h.moved("services/{service}/instances/{node}/{id}")},
-		{"GET {dc}/nodes/{node}/", h.moved("nodes/{node}")},
-		{"GET {dc}/nodes/{node}/round-trip-time", h.moved("network/{node}")},
+		{"GET settings", h.redirectTo("")},
+		{"GET {dc}/acls", h.redirectTo("acls/tokens")},
+		{"GET {dc}/overview/", h.redirectTo("cluster")},
+		{"GET {dc}/services/{service}/", h.redirectTo("services/{service}")},
+		{"GET {dc}/services/{service}/instances/{node}/{id}/",
+			h.redirectTo("services/{service}/instances/{node}/{id}")},
+		{"GET {dc}/nodes/{node}/", h.redirectTo("nodes/{node}")},
+		{"GET {dc}/nodes/{node}/round-trip-time", h.redirectTo("network/{node}")},
 	}
 }
 
-// moved redirects to a path in the datacenter, whose wildcards are filled in from the request.
-func (h *Handler) moved(pattern string) http.HandlerFunc {
+// redirectTo redirects to a path in the datacenter, whose wildcards are filled in from the request.
+func (h *Handler) redirectTo(pattern string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		segments := strings.Split(pattern, "/")
 		for i, s := range segments {
@@ -156,7 +157,7 @@ func (h *Handler) links(r *http.Request) links {
 	return links{Root: h.config.Path, Datacenter: cmp.Or(r.PathValue("dc"), h.config.Datacenter)}
 }
 
-// asset serves an embedded file, which browsers may keep for as long as its content is the same.
+// asset serves an embedded file, which browsers cache and revalidate by its ETag.
 func asset(name string) http.HandlerFunc {
 	name = "assets/" + name
 	content, err := files.ReadFile(name)

@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The pages are tested with whole agents, in package agent and in impl/interop/browser.
+// The pages are tested against running agents, in package agent and in impl/interop/browser.
 
-func TestLinksKeepAnyName(t *testing.T) {
+func TestLinksRoundTripAnyName(t *testing.T) {
 	var got string
 	mux := http.NewServeMux()
 	mux.HandleFunc("/ui/dc/key/{key...}", func(_ http.ResponseWriter, r *http.Request) { got = (&visit{request: r}).key() })
@@ -31,18 +31,18 @@ func TestLinksKeepAnyName(t *testing.T) {
 	})
 }
 
-func TestOwns(t *testing.T) {
+func TestIsUIURL(t *testing.T) {
 	for target, want := range map[string]bool{
 		"/ui/dc1/kv/?filter=a": true, "": false, "//other.example/ui/": false, "https://other.example/ui/x": false,
 		"/ui/..//other.example": false, `/ui/..\\other.example`: false, "/ui/%2e%2e/v1/kv/a": false,
 	} {
-		if got := (links{Root: "/ui/"}).owns(target); got != want {
-			t.Errorf("owns(%q) = %t, want %t", target, got, want)
+		if got := (links{Root: "/ui/"}).isUIURL(target); got != want {
+			t.Errorf("isUIURL(%q) = %t, want %t", target, got, want)
 		}
 	}
 }
 
-func TestValues(t *testing.T) {
+func TestNewValue(t *testing.T) {
 	for _, c := range []struct {
 		stored, shown string
 		editable      bool
@@ -55,23 +55,23 @@ func TestValues(t *testing.T) {
 		{"\xff\xfea\x00", "00000000  ff fe 61 00", false},
 	} {
 		if v := newValue([]byte(c.stored)); !strings.HasPrefix(v.Text, c.shown) || v.Editable != c.editable {
-			t.Errorf("newValue(%q) = %+v, want text %q, editable %t", c.stored, v, c.shown, c.editable)
+			t.Errorf("newValue(%q) = %+v, want text beginning with %q, editable %t", c.stored, v, c.shown, c.editable)
 		}
 	}
 }
 
-func TestExpressionOrWords(t *testing.T) {
+func TestFilterPattern(t *testing.T) {
 	for search, want := range map[string]bool{
 		"web v2": false, "rack=a": false, "not in use": false, "queue is empty": false, "10.0.0.1:80": false,
 		`Status != "passing"`: true, "v2 in Service.Tags": true, `Node matches "^db"`: true, "Meta is not empty": true,
 	} {
-		if got := expression.MatchString(search); got != want {
-			t.Errorf("expression.MatchString(%q) = %t, want %t", search, got, want)
+		if got := filterPattern.MatchString(search); got != want {
+			t.Errorf("filterPattern.MatchString(%q) = %t, want %t", search, got, want)
 		}
 	}
 }
 
-func TestFormats(t *testing.T) {
+func TestFormatting(t *testing.T) {
 	for _, c := range []struct{ call, got, want string }{
 		{"age(-1s)", age(-time.Second), "0 s"},
 		{"age(119s)", age(119 * time.Second), "1 min"},

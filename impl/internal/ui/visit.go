@@ -17,17 +17,19 @@ type pageFunc func(context.Context, *visit) (view, error)
 
 // view is the result of a pageFunc.
 type view struct {
-	template string
-	Title    string
-	Data     any    // for the template
-	Searches string // what the search box filters on this page, such as "nodes"; if empty, it searches everything
-	Static   bool   // disables live updates, for example because they would overwrite a form
-	status   int    // 0: OK
+	template    string
+	Title       string
+	Data        any    // for the template
+	SearchScope string // what the search box filters on this page, such as "nodes"; empty: everything
+	Static      bool   // disables live updates, for example because they would overwrite a form
+	status      int    // 0: OK
 
 	handler http.Handler // if set, it responds in place of a template
 }
 
-func redirect(to string) view { return view{handler: http.RedirectHandler(to, http.StatusSeeOther)} }
+func redirect(target string) view {
+	return view{handler: http.RedirectHandler(target, http.StatusSeeOther)}
+}
 
 // visit is one rendering of a page. Its exported fields and methods are for the templates.
 type visit struct {
@@ -39,12 +41,12 @@ type visit struct {
 	Datacenters []string
 	NoLeader    bool
 
-	request *http.Request
-	api     client
-	watches []call // blocking queries that return when the page is outdated
-	polled  bool   // the page has a part that no blocking query covers
+	request      *http.Request
+	api          client
+	watches      []call // blocking queries that return when the page is outdated
+	needsPolling bool   // the page has a part that no blocking query covers
 
-	unreachable error // error of the request for the leader's address
+	leaderErr error // error of the request for the leader's address
 }
 
 // load runs a pageFunc. An error becomes a view too.
@@ -65,19 +67,19 @@ func (h *Handler) load(r *http.Request, section, formToken string, f pageFunc) (
 	if !v.Local() && v.Datacenters != nil && !slices.Contains(v.Datacenters, v.Datacenter) {
 		err := errorf(http.StatusNotFound, "Datacenter %q is unknown to this agent.", v.Datacenter)
 		v.Datacenter = h.config.Datacenter
-		return v, v.failed(err)
+		return v, v.errorView(err)
 	}
-	v.NoLeader, v.unreachable = v.api.leaderless(ctx)
+	v.NoLeader, v.leaderErr = v.api.leaderless(ctx)
 
 	page, err := f(ctx, v)
 	if err != nil {
-		page = v.failed(err)
+		page = v.errorView(err)
 	}
 	return v, page
 }
 
-// failed returns the view of an error.
-func (v *visit) failed(err error) view {
+// errorView returns the view of an error.
+func (v *visit) errorView(err error) view {
 	status := statusOf(err)
 	title := "The request failed"
 	switch status {
@@ -89,7 +91,7 @@ func (v *visit) failed(err error) view {
 	return view{
 		template: "error", Title: title, status: status,
 		// Repeating a denied request would only fill the log.
-		Static: status == http.StatusForbidden || len(v.watches) == 0 && !v.polled,
+		Static: status == http.StatusForbidden || len(v.watches) == 0 && !v.needsPolling,
 		Data: struct {
 			Message string
 			Denied  bool
@@ -101,7 +103,7 @@ func unknownPage(context.Context, *visit) (view, error) {
 	return view{}, errorf(http.StatusNotFound, "There is no such page.")
 }
 
-// get reads from the API, and records how to notice that the result has changed.
+// get reads from the API, and records how live updates detect a change: by a blocking query or by polling.
 func (v *visit) get(ctx context.Context, path string, query url.Values, out any) error {
 	return v.read(ctx, call{method: http.MethodGet, path: path, query: query}, out)
 }
@@ -116,11 +118,11 @@ func (v *visit) read(ctx context.Context, c call, out any) error {
 	}
 	switch status := statusOf(err); {
 	case status == http.StatusTooManyRequests || status >= http.StatusInternalServerError:
-		v.polled = true
+		v.needsPolling = true
 	case index != "" && (err == nil || status == http.StatusNotFound):
 		v.watches = append(v.watches, c.with("index", index))
 	case err == nil:
-		v.polled = true
+		v.needsPolling = true
 	}
 	return err
 }
@@ -137,8 +139,8 @@ func (v *visit) SignedIn() bool { return v.api.token != "" }
 // Path returns the URL of the page without its query.
 func (v *visit) Path() string { return v.request.URL.EscapedPath() }
 
-// Return returns the URL to come back to after signing in.
-func (v *visit) Return() string {
+// ReturnURL returns the URL to come back to after signing in.
+func (v *visit) ReturnURL() string {
 	if v.request.Method != http.MethodGet || v.Section == "" {
 		return v.Home()
 	}
@@ -167,8 +169,8 @@ func (v *visit) Navigation() []link {
 	return menu
 }
 
-// In returns the URL of the current section in another datacenter.
-func (v *visit) In(datacenter string) string {
+// SectionURL returns the URL of the current section in another datacenter.
+func (v *visit) SectionURL(datacenter string) string {
 	home := links{v.Root, datacenter}.Home()
 	for _, l := range v.Navigation() {
 		if l.Current {

@@ -2,12 +2,12 @@
 
 const main = document.querySelector('main');
 const freshness = document.getElementById('freshness');
-const silenceLimit = 15_000; // three missed heartbeats
+const heartbeatTimeout = 15_000; // three missed heartbeats
 const retryInterval = 5_000;
 
 const clockOffset = freshness.dataset.now - Date.now(); // ages are measured with the agent's clock
-let confirmed = Date.now(); // when the content was last known to be current
-let opened = 0;
+let confirmedAt = Date.now(); // when the content was last known to be current
+let openedAt = 0; // when the stream was last opened
 let stream = null;
 
 // patch updates node to equal next. It does not touch unchanged parts, so that the scroll position, the
@@ -26,15 +26,15 @@ function patch(node, next) {
   }
 
   // Old and new children are matched by node name and ID, and then by document order.
-  const kind = (child) => `${child.nodeName}#${child.id ?? ''}`;
-  const unmatched = Map.groupBy(node.childNodes, kind);
-  const pairs = [...next.childNodes].map((child) => [unmatched.get(kind(child))?.shift(), child]);
-  const staying = inOrder([...node.children], pairs.map(([old]) => old).filter((old) => old instanceof Element));
+  const matchKey = (child) => `${child.nodeName}#${child.id ?? ''}`;
+  const unmatched = Map.groupBy(node.childNodes, matchKey);
+  const pairs = [...next.childNodes].map((child) => [unmatched.get(matchKey(child))?.shift(), child]);
+  const unmoved = unmovedSet([...node.children], pairs.map(([old]) => old).filter((old) => old instanceof Element));
   for (const child of [...unmatched.values()].flat()) child.remove();
-  for (const child of [...node.children]) if (!staying.has(child)) child.remove();
+  for (const child of [...node.children]) if (!unmoved.has(child)) child.remove();
   let position = node.firstChild;
   for (const [old, child] of pairs) {
-    while (staying.has(old) && position !== old) { // remove text nodes in between; they are reinserted later
+    while (unmoved.has(old) && position !== old) { // remove text nodes in between; they are reinserted later
       position = position.nextSibling;
       position.previousSibling.remove();
     }
@@ -44,16 +44,16 @@ function patch(node, next) {
   }
 }
 
-// inOrder returns the largest set of elements that need not move: a longest increasing subsequence.
-function inOrder(before, after) {
+// unmovedSet returns the largest set of elements that need not move: a longest increasing subsequence.
+function unmovedSet(before, after) {
   const ranks = new Map(before.map((element, rank) => [element, rank]));
-  const ends = []; // ends[i] is the last link of the best subsequence of length i + 1
+  const tails = []; // tails[i] is the last link of the lowest-ending subsequence of length i + 1
   for (const element of after) {
-    const i = ends.findLastIndex((end) => ranks.get(end.element) < ranks.get(element));
-    ends[i + 1] = {element, previous: ends[i]};
+    const i = tails.findLastIndex((tail) => ranks.get(tail.element) < ranks.get(element));
+    tails[i + 1] = {element, previous: tails[i]};
   }
   const found = new Set();
-  for (let link = ends.at(-1); link; link = link.previous) found.add(link.element);
+  for (let link = tails.at(-1); link; link = link.previous) found.add(link.element);
   return found;
 }
 
@@ -67,7 +67,7 @@ function update(event) {
 }
 
 function markCurrent() {
-  confirmed = Date.now();
+  confirmedAt = Date.now();
   tick();
 }
 
@@ -75,14 +75,14 @@ function markCurrent() {
 // hidden tabs close theirs.
 function connect() {
   const wanted = 'live' in main.dataset && !document.hidden;
-  const failed = stream?.readyState === EventSource.CLOSED && Date.now() - opened > retryInterval;
-  const silent = Date.now() - Math.max(opened, confirmed) > 3 * silenceLimit;
-  if (!wanted || failed || silent) {
+  const failed = stream?.readyState === EventSource.CLOSED && Date.now() - openedAt > retryInterval;
+  const timedOut = Date.now() - Math.max(openedAt, confirmedAt) > 3 * heartbeatTimeout;
+  if (!wanted || failed || timedOut) {
     stream?.close();
     stream = null;
   }
   if (wanted && !stream) {
-    opened = Date.now();
+    openedAt = Date.now();
     stream = new EventSource(location.pathname + location.search);
     stream.addEventListener('page', update);
     stream.addEventListener('current', markCurrent);
@@ -105,15 +105,15 @@ function setText(element, text) {
 function tick() {
   connect();
   for (const time of main.querySelectorAll('time')) {
-    const then = new Date(time.dateTime);
-    setText(time, age(Date.now() + clockOffset - then));
-    time.title ||= then.toLocaleString();
+    const timestamp = new Date(time.dateTime);
+    setText(time, age(Date.now() + clockOffset - timestamp));
+    time.title ||= timestamp.toLocaleString();
   }
-  const silence = Date.now() - confirmed;
-  const live = stream?.readyState === EventSource.OPEN && confirmed >= opened && silence < silenceLimit;
-  const lost = stream && !live && silence > retryInterval;
-  freshness.className = live ? 'status passing' : lost ? 'status warning' : 'soft';
-  setText(freshness, live ? 'live' : `${lost ? 'offline, ' : ''}${age(silence)} old`);
+  const staleness = Date.now() - confirmedAt;
+  const live = stream?.readyState === EventSource.OPEN && confirmedAt >= openedAt && staleness < heartbeatTimeout;
+  const offline = stream && !live && staleness > retryInterval;
+  freshness.className = live ? 'status passing' : offline ? 'status warning' : 'soft';
+  setText(freshness, live ? 'live' : `${offline ? 'offline, ' : ''}${age(staleness)} old`);
 }
 
 function closeMenus(except) {
