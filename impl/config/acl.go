@@ -42,7 +42,7 @@ func defaultACL() ACL {
 }
 
 // TTL returns how long an agent may cache the rights of a token. A token is cached together with
-// its roles and policies, so the shortest of their TTLs applies.
+// its roles and policies, so the shortest of their TTLs applies. A PolicyTTL or RoleTTL of 0 is ignored.
 func (a ACL) TTL() time.Duration {
 	return min(a.TokenTTL, cmp.Or(a.PolicyTTL, a.TokenTTL), cmp.Or(a.RoleTTL, a.TokenTTL))
 }
@@ -98,7 +98,8 @@ func aclTable() []aclSetting {
 	}
 }
 
-// oldACL receives the values of the old keys, which apply only if the new key is not set.
+// oldACL receives the values of the old keys, each of which applies only if ACLs are enabled and
+// the new key is not set.
 type oldACL struct {
 	ACL
 	datacenter string
@@ -120,19 +121,19 @@ func aclSettings() []setting {
 func (c *Config) completeACL() {
 	if dc := c.oldACL.datacenter; dc != "" {
 		c.Primary = cmp.Or(c.Primary, dc)
-		c.ACL.Enabled = c.ACL.Enabled || !c.given["acl.enabled"]
+		c.ACL.Enabled = c.ACL.Enabled || !c.explicit["acl.enabled"]
 		c.Warnings = append(c.Warnings, "acl_datacenter is deprecated: use primary_datacenter and acl.enabled")
 	}
-	if c.oldACL.Tokens.Replication != "" && !c.given["acl.enable_token_replication"] {
+	if c.oldACL.Tokens.Replication != "" && !c.explicit["acl.enable_token_replication"] {
 		c.ACL.TokenReplication = true
 	}
 	for _, s := range aclTable() {
 		for old := range strings.FieldsSeq(s.oldKeys) {
-			if !c.given[old] || !c.ACL.Enabled {
+			if !c.explicit[old] || !c.ACL.Enabled {
 				continue
 			}
 			c.Warnings = append(c.Warnings, fmt.Sprintf("%s is deprecated: use %s", old, s.key))
-			if !c.given[s.key] {
+			if !c.explicit[s.key] {
 				reflect.ValueOf(s.field(&c.ACL)).Elem().Set(reflect.ValueOf(s.field(&c.oldACL.ACL)).Elem())
 			}
 		}

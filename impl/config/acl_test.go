@@ -39,7 +39,7 @@ func TestInvalidACLSettings(t *testing.T) {
 	} {
 		_, err := load(t, "-data-dir", "/d", "-hcl", "acl { enabled = true "+setting+" }")
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("load with %s: error %v, want %q", setting, err, want)
+			t.Errorf("load(acl { %s }): error = %v, want it to contain %q", setting, err, want)
 		}
 	}
 }

@@ -7,7 +7,7 @@
 //     Consul's keys that Tribune does not implement.
 //   - load.go reads flags and files; merge.go applies a file's settings; assign.go parses
 //     their values; lines.go finds the line numbers of keys.
-//   - validate.go checks settings; expand.go replaces templates and names by addresses.
+//   - validate.go checks settings; expand.go replaces templates and host names by addresses.
 //   - Files such as acl.go, security.go and wan.go hold the settings of one feature each.
 package config
 
@@ -52,7 +52,7 @@ type Config struct {
 	WAN   WAN
 
 	ReconnectTimeout time.Duration // time after which a failed member is removed
-	RejoinAge        time.Duration // longest absence after which a server may rejoin
+	RejoinAge        time.Duration // maximum downtime after which a server may rejoin
 	Autopilot        Autopilot
 	Snapshots        Snapshots
 	Gossip           Gossip
@@ -92,7 +92,7 @@ type Config struct {
 	AutoReload           bool // reload when a configuration file changes
 
 	// Dev selects a development server. If DataDir is empty, the caller provides a temporary data directory
-	// and removes it at the end.
+	// and removes it on exit.
 	Dev bool
 
 	// Warnings are messages for the author of the configuration, about settings that have no effect
@@ -105,14 +105,14 @@ type Config struct {
 	reload        func() (*Config, error) // reloads the configuration
 	loadedDigest  string                  // digest of the loaded files
 	currentDigest func() (string, error)  // digest of the current files
-	given         map[string]bool         // keys that were set explicitly
+	explicit      map[string]bool         // keys that were set explicitly
 }
 
 // LogFile is an additional log file.
 type LogFile struct {
 	Name   string        // empty: none; a name that ends in a slash is a directory
-	Bytes  int           // size at which a new file begins; 0: no limit
-	Age    time.Duration // age at which a new file begins; 0: no limit
+	Bytes  int           // size at which the file is rotated; 0: no limit
+	Age    time.Duration // age at which the file is rotated; 0: no limit
 	Others int           // number of rotated files to keep; 0: all; negative: none
 }
 
@@ -120,12 +120,12 @@ type LogFile struct {
 type RPC struct {
 	Rate    float64       // requests per second; 0 or less: unlimited
 	Burst   int           // burst size for Rate
-	Timeout time.Duration // timeout of an RPC, at most 15s for a read; a blocking query's wait time is added
+	Timeout time.Duration // timeout of one attempt, at most 15s for a read; a blocking query's wait time is added
 }
 
 // PortLimits limits the connections to the server port.
 type PortLimits struct {
-	ConnsPerPeer int           // maximum connections from one IP address; Load turns 0 into math.MaxInt
+	ConnsPerPeer int           // maximum connections from one IP address; Load turns 0 or less into math.MaxInt
 	Handshake    time.Duration // time that a new connection has to complete its handshake
 }
 
@@ -138,8 +138,8 @@ type Requests struct {
 // Autopilot holds the settings for the leader's management of the raft group.
 type Autopilot struct {
 	CleanupDead   bool          // remove failed servers if the group keeps its quorum
-	LastContact   time.Duration // longest time that a healthy server may be out of contact with the leader
-	MaxTrailing   int           // most log entries by which a healthy server may lag
+	LastContact   time.Duration // maximum time that a healthy server may be out of contact with the leader
+	MaxTrailing   int           // maximum number of log entries by which a healthy server may lag
 	MinQuorum     int           // number of voters below which failed servers are not removed
 	Stabilization time.Duration // how long a new server must be healthy to become a voter
 }
@@ -160,11 +160,11 @@ type Timing struct {
 	SuspicionMult  int
 }
 
-// Tagged holds additional addresses of the node in the catalog. WAN defaults to its main
-// address; each of the others to the LAN or WAN address, if that is of its IP family.
+// Tagged holds the node's tagged addresses in the catalog. WAN defaults to the advertised address. Each
+// IPv4 or IPv6 field defaults to the LAN or WAN address, if that belongs to its IP family.
 type Tagged struct {
 	LANv4, LANv6, WAN, WANv4, WANv6 string
-	More                            map[string]string // further addresses, by name
+	More                            map[string]string // additional addresses, by tag; they override the fields above
 }
 
 // Addresses override ClientAddr for HTTP, HTTPS and DNS. Each is a space-separated list; the list for
@@ -174,13 +174,13 @@ type Addresses struct {
 	HTTPS     string
 }
 
-// Ports are the numbers of the agent's ports.
+// Ports holds the agent's port numbers.
 type Ports struct {
 	HTTP, DNS, Server, SerfLAN int // -1 disables HTTP or DNS
 	HTTPS                      int // 0 or less: disabled
 }
 
-// Join lists the agents to contact at the start.
+// Join holds the settings for joining a gossip pool at startup.
 type Join struct {
 	Retry    []string // addresses to try until one responds
 	Interval time.Duration
@@ -213,7 +213,7 @@ type HTTP struct {
 	MaxStale  time.Duration     // staleness allowed for catalog reads without a consistency mode; 0: none
 	Profiles  bool              // serve net/http/pprof
 
-	WriteOrigins []string // origins of other web pages that may write
+	WriteOrigins []string // trusted origins for cross-origin writes
 
 	AnyCharacter bool // accept unprintable characters in paths
 	MergeSlashes bool // redirect repeated slashes within keys and IDs too

@@ -25,7 +25,7 @@ func load(t *testing.T, args ...string) (*config.Config, error) {
 	return config.Load(args)
 }
 
-func file(t *testing.T, name, text string) string {
+func tempFile(t *testing.T, name, text string) string {
 	t.Helper()
 	name = filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
@@ -34,10 +34,10 @@ func file(t *testing.T, name, text string) string {
 	return name
 }
 
-func TestPrecedenceOfSources(t *testing.T) {
-	hcl := file(t, "a.hcl", "node_name = \"from-file\"\nserver = true\nports { http = 1234, server = 2345 }\n"+
+func TestSourcePrecedence(t *testing.T) {
+	hcl := tempFile(t, "a.hcl", "node_name = \"from-file\"\nserver = true\nports { http = 1234, server = 2345 }\n"+
 		"retry_join = [\"a\"]\nretry_interval = \"5s\"\n")
-	json := file(t, "b.json",
+	json := tempFile(t, "b.json",
 		`{"data_dir": "/d", "ports": {"http": 4321}, "retry_join": ["b"], "performance": {"raft_multiplier": 2}}`)
 	c, err := load(t, "-node", "from-flag", "-config-file", hcl, "-config-file", json, "-retry-join", "c",
 		"-bootstrap-expect", "3")
@@ -55,9 +55,9 @@ func TestPrecedenceOfSources(t *testing.T) {
 }
 
 func TestDefinitionsAccumulate(t *testing.T) {
-	hcl := file(t, "a.hcl", "service { name = \"web\" \n port = 80 }\nservice { name = \"db\" }\n"+
+	hcl := tempFile(t, "a.hcl", "service { name = \"web\" \n port = 80 }\nservice { name = \"db\" }\n"+
 		"node_meta { rack = \"r1\" }\n")
-	json := file(t, "b.json",
+	json := tempFile(t, "b.json",
 		`{"services": [{"name": "mail"}], "check": {"name": "disk", "args": ["df"], "interval": "1m"}, `+
 			`"node_meta": {"room": "7"}}`)
 	c, err := load(t, "-data-dir", "/d", "-config-file", hcl, "-config-file", json, "-node-meta", "rack:r2")
@@ -77,7 +77,7 @@ func TestDefinitionsAccumulate(t *testing.T) {
 }
 
 func TestDNSSettings(t *testing.T) {
-	hcl := file(t, "a.hcl", `ports { dns = 53 }
+	hcl := tempFile(t, "a.hcl", `ports { dns = 53 }
 domain = "example."
 recursors = ["10.0.0.1", "10.0.0.2:54"]
 dns_config {
@@ -107,7 +107,7 @@ dns_config {
 		`dns_config { node_tll = "1s" }`:                 `unknown key "dns_config.node_tll"`,
 	} {
 		if _, err := load(t, "-data-dir", "/d", "-hcl", text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("load(%s): error = %v, want %s", text, err, want)
+			t.Errorf("load(%s): error = %v, want it to contain %s", text, err, want)
 		}
 	}
 }
@@ -129,7 +129,7 @@ func TestLeaveDefaults(t *testing.T) {
 	}
 }
 
-func TestDirectoryOfFiles(t *testing.T) {
+func TestConfigDir(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"2.json": `{"node_name": "two", "data_dir": "/d", "server": true}`, "1.hcl": `node_name = "one"`,
@@ -146,7 +146,7 @@ func TestDirectoryOfFiles(t *testing.T) {
 }
 
 func TestConfigFormat(t *testing.T) {
-	dir := filepath.Dir(file(t, "a.conf", `{"node_name": "x"}`))
+	dir := filepath.Dir(tempFile(t, "a.conf", `{"node_name": "x"}`))
 	for _, args := range [][]string{
 		{"-config-format", "json", "-config-dir", dir}, {"-config-file", dir, "-config-format", "json"},
 		{"-config-format=hcl", "-config-dir", dir},
@@ -157,7 +157,7 @@ func TestConfigFormat(t *testing.T) {
 	}
 }
 
-func TestLinksInDirectory(t *testing.T) {
+func TestSymlinksInConfigDir(t *testing.T) {
 	dir := t.TempDir() // the layout of a Kubernetes ConfigMap
 	for name, text := range map[string]string{"..2024/a.json": `{"node_name": "x"}`, "..2024/sub.json/b.json": "",
 		"c.json/d.json": ""} {
@@ -168,8 +168,8 @@ func TestLinksInDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	link := func(name, to string) {
-		if err := os.Symlink(to, filepath.Join(dir, name)); err != nil {
+	link := func(name, target string) {
+		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -189,7 +189,7 @@ func TestLinksInDirectory(t *testing.T) {
 
 func TestFragmentOverridesFlagsAndFiles(t *testing.T) {
 	c, err := load(t, "-hcl", `node_name = "c"`, "-node", "b", "-config-file",
-		file(t, "a.hcl", `node_name = "a"`), "-server", "-data-dir", "/d")
+		tempFile(t, "a.hcl", `node_name = "a"`), "-server", "-data-dir", "/d")
 	if err != nil || c.NodeName != "c" {
 		t.Errorf("load() = %+v, %v; want node name c", c, err)
 	}
@@ -220,12 +220,12 @@ func TestEmptyListIsIgnored(t *testing.T) {
 		c := config.Default()
 		if err := c.Merge([]byte(text), isJSON); err != nil ||
 			len(c.Watches)+len(c.Services)+len(c.Checks)+len(c.Join.Retry)+len(c.NodeMeta) != 0 {
-			t.Errorf("Merge(%s) gives %+v, %v; want empty lists", text, c, err)
+			t.Errorf("Merge(%s): configuration = %+v, error = %v; want empty lists", text, c, err)
 		}
 	}
 }
 
-func TestAddressesAndNames(t *testing.T) {
+func TestAddressesAndNamesAreNormalized(t *testing.T) {
 	c, err := load(t, "-server", "-data-dir", "/d", "-datacenter", "DC-East", "-node", " a ", "-bind", "[::]",
 		"-client", "::1", "-log-level", "WARN",
 		"-hcl", `primary_datacenter = "dc-east"`)
@@ -253,8 +253,11 @@ func TestTimesLimitsAndLogFile(t *testing.T) {
 		`reconnect_timeout = "9h" session_ttl_min = "20s" log_rotate_duration = "1h" log_rotate_max_files = 3
 		limits { rpc_rate = 2.5 rpc_max_burst = 7 rpc_client_timeout = "9s" txn_max_req_len = 600000 } autopilot {
 		cleanup_dead_servers = false }`)
-	if err != nil || c.Warnings != nil {
-		t.Fatalf("load(): error = %v, warnings = %v; want neither", err, c.Warnings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.Warnings != nil {
+		t.Fatalf("load(): warnings = %q, want none", c.Warnings)
 	}
 	got := []any{c.Join.Again, c.Query, c.LogFile, c.AutoReload, c.ReconnectTimeout, c.SessionTTLMin, c.RPC,
 		c.HTTP.MaxTxnLen, c.Autopilot.CleanupDead}
@@ -269,11 +272,11 @@ func TestTimesLimitsAndLogFile(t *testing.T) {
 func TestAddressTemplates(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		l.Machine("m", "10.0.0.7").Enter()
-		addressTemplates(t)
+		checkAddressTemplates(t)
 	})
 }
 
-func addressTemplates(t *testing.T) {
+func checkAddressTemplates(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-bind", "{{ GetPrivateIP }}", "-client", "127.0.0.1 {{ GetPrivateIP }}",
 		"-retry-join", "{{ GetPrivateIP }}:8301",
 		"-hcl", `addresses { dns = "::1 127.0.0.1" } retry_join = ["b", `+
@@ -281,7 +284,7 @@ func addressTemplates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	given, recursors := c.Join.Retry, c.DNS.Recursors
+	retryJoin, recursors := c.Join.Retry, c.DNS.Recursors
 	expanded := *c
 	if err := expanded.Expand(); err != nil {
 		t.Fatal(err)
@@ -296,8 +299,8 @@ func addressTemplates(t *testing.T) {
 	if got := strings.Join(expanded.DNS.Recursors, ","); got != "10.0.0.1,10.0.0.7,10.0.0.7:54" {
 		t.Errorf("DNS.Recursors after Expand() = %s, want 10.0.0.1,10.0.0.7,10.0.0.7:54", got)
 	}
-	if given[0] != "{{ GetPrivateIP }}:8301" || recursors[1] != "{{ GetPrivateIP }} {{ GetPrivateIP }}:54" {
-		t.Errorf("after Expand of a copy, the original has %q, %q; want its templates unchanged", given, recursors)
+	if retryJoin[0] != "{{ GetPrivateIP }}:8301" || recursors[1] != "{{ GetPrivateIP }} {{ GetPrivateIP }}:54" {
+		t.Errorf("after Expand of a copy, the original has %q, %q; want its templates unchanged", retryJoin, recursors)
 	}
 	for want, set := range map[string]func(*config.Config){
 		`bind_addr: this host has no address for the template "{{ GetPublicIP }}"`: func(c *config.Config) {
@@ -313,7 +316,7 @@ func addressTemplates(t *testing.T) {
 		other := *c
 		set(&other)
 		if err := other.Expand(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Expand() = %v, want %s", err, want)
+			t.Errorf("Expand() = %v, want an error that contains %s", err, want)
 		}
 	}
 }
@@ -321,10 +324,13 @@ func addressTemplates(t *testing.T) {
 func TestStartJoinIsDeprecated(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-join", "10.0.0.1", "-retry-join", "10.0.0.2", "-hcl",
 		`start_join = ["10.0.0.3"]`)
-	if err != nil || !reflect.DeepEqual(c.Join.Retry, []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}) ||
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !reflect.DeepEqual(c.Join.Retry, []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}) ||
 		len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "start_join (-join) is deprecated") {
-		t.Errorf("load(): Join.Retry = %v, warnings = %v, error = %v; want three addresses and a deprecation warning",
-			c.Join.Retry, c.Warnings, err)
+		t.Errorf("load(): Join.Retry = %v, warnings = %v; want three addresses and a deprecation warning",
+			c.Join.Retry, c.Warnings)
 	}
 	if got := config.Default().NeedsRestart(c); !slices.Contains(got, "retry_join") || slices.Contains(got, "start_join") {
 		t.Errorf("NeedsRestart() = %v, want retry_join and not start_join", got)
@@ -332,7 +338,7 @@ func TestStartJoinIsDeprecated(t *testing.T) {
 }
 
 func TestChangedFilesAreDetected(t *testing.T) {
-	name := file(t, "a.hcl", `node_name = "a"`)
+	name := tempFile(t, "a.hcl", `node_name = "a"`)
 	c, err := load(t, "-data-dir", "/d", "-config-file", name)
 	if err != nil {
 		t.Fatal(err)
@@ -349,12 +355,12 @@ func TestChangedFilesAreDetected(t *testing.T) {
 }
 
 func TestAllErrorsAreReported(t *testing.T) {
-	services := file(t, "services.json", `{"Services": [
+	services := tempFile(t, "services.json", `{"Services": [
 		{"name": "web", "port": 80},
 		{"name": "db", "prot": 81, "Check": {"TTL": 30, "intervall": "1s"}},
 		{"ID": "mail", "port": "smtp"}
 	]}`)
-	hcl := file(t, "a.hcl", "servr = true\nports {\n  http = \"x\"\n}\nservice {\n  name = \"a\"\n}\nservice {\n"+
+	hcl := tempFile(t, "a.hcl", "servr = true\nports {\n  http = \"x\"\n}\nservice {\n  name = \"a\"\n}\nservice {\n"+
 		"  name = \"b\"\n  checks = [{ name = \"up\" }, { name = \"down\", ttl = 5 }]\n}")
 	_, err := load(t, "-config-file", services, "-config-file", hcl, "-datacenter", "a b", "-encrypt", "x")
 	if err == nil {
@@ -377,8 +383,8 @@ encrypt: illegal base64 data at input byte 0; create a key with: tribune keygen`
 	}
 }
 
-func TestEncodingsOfFiles(t *testing.T) {
-	const clean = "{\n  \"node_name\": \"käse\",\n  \"dns_config\": {\"allow_stale\": false},\n" +
+func TestFileEncodingsAndKeyCase(t *testing.T) {
+	const plain = "{\n  \"node_name\": \"käse\",\n  \"dns_config\": {\"allow_stale\": false},\n" +
 		"  \"service\": {\"name\": \"web\", \"check\": {\"ttl\": \"30s\"}}\n}\n"
 	utf16le := func(text string) string {
 		b := []byte{0xFF, 0xFE}
@@ -387,17 +393,18 @@ func TestEncodingsOfFiles(t *testing.T) {
 		}
 		return string(b)
 	}
-	want, err := load(t, "-data-dir", "/d", "-config-file", file(t, "a.json", clean))
+	want, err := load(t, "-data-dir", "/d", "-config-file", tempFile(t, "a.json", plain))
 	if err != nil || want.NodeName != "käse" || len(want.Services) != 1 {
 		t.Fatalf("load(UTF-8) = %+v, %v; want node käse with one service", want, err)
 	}
 	for name, content := range map[string]string{
-		"byte order mark": "\uFEFF" + clean, "UTF-16": utf16le(clean), "Windows line ends": strings.ReplaceAll(clean,
-			"\n", "\r\n"),
+		"byte order mark":   "\uFEFF" + plain,
+		"UTF-16":            utf16le(plain),
+		"CRLF line endings": strings.ReplaceAll(plain, "\n", "\r\n"),
 		"letter case": strings.NewReplacer("node_name", "Node_Name", "dns_config", "DNS_Config", "allow_stale",
-			"Allow_Stale", "service", "Service", "ttl", "TTL").Replace(clean),
+			"Allow_Stale", "service", "Service", "ttl", "TTL").Replace(plain),
 	} {
-		got, err := load(t, "-data-dir", "/d", "-config-file", file(t, "a.json", content))
+		got, err := load(t, "-data-dir", "/d", "-config-file", tempFile(t, "a.json", content))
 		if err != nil || got.NodeName != want.NodeName || got.DNS.AllowStale ||
 			!reflect.DeepEqual(got.Services, want.Services) {
 			t.Errorf("load(%s) = %+v, %v; want %+v", name, got, err, want)
@@ -405,8 +412,8 @@ func TestEncodingsOfFiles(t *testing.T) {
 	}
 	for _, name := range []string{"a.json", "a.hcl"} {
 		for _, text := range []string{"", "\r\n", "\uFEFF"} {
-			if _, err := load(t, "-data-dir", "/d", "-config-file", file(t, name, text)); err != nil {
-				t.Errorf("Load() of %s with %q failed: %v", name, text, err)
+			if _, err := load(t, "-data-dir", "/d", "-config-file", tempFile(t, name, text)); err != nil {
+				t.Errorf("load(%s with content %q) failed: %v", name, text, err)
 			}
 		}
 	}
@@ -414,23 +421,26 @@ func TestEncodingsOfFiles(t *testing.T) {
 
 func TestIntegersWrittenAsFloats(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-config-file",
-		file(t, "A.JSON", `{"ports": {"http": 8700.0}, "limits": {"kv_max_value_size": 1e6, "rpc_rate": 2.5}, `+
+		tempFile(t, "A.JSON", `{"ports": {"http": 8700.0}, "limits": {"kv_max_value_size": 1e6, "rpc_rate": 2.5}, `+
 			`"service": {"name": "web", "port": 80.0}}`))
 	if err != nil || c.Ports.HTTP != 8700 || c.KVMaxValueSize != 1000000 || c.RPC.Rate != 2.5 || c.Services[0].Port != 80 {
 		t.Errorf("load() = %+v, %v; want ports 8700 and 80, value size 1000000 and rate 2.5", c, err)
 	}
 }
 
-func TestPortZeroDisables(t *testing.T) {
+func TestNonPositivePortIsDisabled(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-http-port", "0", "-hcl", "ports { dns = -3, https = -2 }")
-	if err != nil || c.Ports.HTTP != -1 || c.Ports.HTTPS != -1 || c.Ports.DNS != -1 {
-		t.Errorf("load(): ports = %+v, %v; want -1 for HTTP, HTTPS and DNS", c.Ports, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.Ports.HTTP != -1 || c.Ports.HTTPS != -1 || c.Ports.DNS != -1 {
+		t.Errorf("load(): ports = %+v, want -1 for HTTP, HTTPS and DNS", c.Ports)
 	}
 }
 
-func TestCaseOfWatchKeys(t *testing.T) {
+func TestWatchKeysAreLowerCased(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-config-file",
-		file(t, "a.json", `{"Watches": [{"Type": "key", "Key": "App/Name", "Args": ["x"]}]}`))
+		tempFile(t, "a.json", `{"Watches": [{"Type": "key", "Key": "App/Name", "Args": ["x"]}]}`))
 	if err != nil || len(c.Watches) != 1 || c.Watches[0]["type"] != "key" || c.Watches[0]["key"] != "App/Name" ||
 		c.Watches[0]["args"] == nil {
 		t.Errorf("load() = %+v, %v; want one watch with lower-case keys and unchanged values", c, err)

@@ -14,9 +14,9 @@ import (
 )
 
 // Expand replaces address templates by the machine's current addresses, resolves the host names of
-// recursors, and validates the result. A template may expand to several list items. If the name of a recursor does not
-// resolve, the recursor is skipped with a warning: other hosts may need this agent to resolve names,
-// so it must start regardless.
+// recursors, and validates the result. A template may expand to several list items. If the name of a
+// recursor does not resolve, the recursor is skipped with a warning: other hosts may need this agent to
+// resolve names, so it must start regardless. Invalid WAN settings also cause only warnings.
 func (c *Config) Expand() error {
 	var errs []error
 	for _, a := range c.addresses() {
@@ -64,7 +64,7 @@ func isTemplate(text string) bool { return strings.Contains(text, "{{") }
 
 const lookupTimeout = 5 * time.Second
 
-// resolveRecursors replaces the names of recursors by addresses.
+// resolveRecursors replaces the host names of recursors by addresses.
 func (c *Config) resolveRecursors() {
 	var all []string
 	for _, r := range c.DNS.Recursors {
@@ -89,7 +89,7 @@ func (c *Config) resolveRecursors() {
 	c.DNS.Recursors = all
 }
 
-// isHostName reports whether a text is a host name, with or without a port: its last label has a letter,
+// isHostName reports whether text is a host name, with or without a port: its last label has a letter,
 // and it is not an IP address.
 func isHostName(text string) bool {
 	if _, err := netip.ParseAddr(text); err == nil {

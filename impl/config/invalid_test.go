@@ -7,32 +7,32 @@ import (
 	"tribune/impl/config"
 )
 
-// invalidCase is an invalid command line with the expected part of its error message.
+// invalidCase is an invalid command line and a substring of the expected error message.
 type invalidCase struct {
 	name string
 	args []string
 	want string
 }
 
-func (n invalidCase) check(t *testing.T) {
-	t.Run(n.name, func(t *testing.T) {
-		args := n.args
-		if n.args[0] == "-config-file" {
-			args = append([]string{"-data-dir", "/d", "-server"}, n.args...)
+func (tt invalidCase) check(t *testing.T) {
+	t.Run(tt.name, func(t *testing.T) {
+		args := tt.args
+		if tt.args[0] == "-config-file" {
+			args = append([]string{"-data-dir", "/d", "-server"}, tt.args...)
 		}
 		_, err := load(t, args...)
-		if err == nil || !strings.Contains(err.Error(), n.want) || strings.Contains(err.Error(), "\n") {
-			t.Errorf("load(%q): error =\n%v\nwant one line with %s", args, err, n.want)
+		if err == nil || !strings.Contains(err.Error(), tt.want) || strings.Contains(err.Error(), "\n") {
+			t.Errorf("load(%q): error =\n%v\nwant one line with %s", args, err, tt.want)
 		}
 	})
 }
 
 func TestInvalidSettings(t *testing.T) {
-	for _, n := range []invalidCase{
-		{"no datacenter", []string{"-server", "-data-dir", "/d", "-datacenter", ""}, `datacenter: "" may contain only`},
+	for _, tt := range []invalidCase{
+		{"an empty datacenter", []string{"-server", "-data-dir", "/d", "-datacenter", ""}, `datacenter: "" may contain only`},
 		{"a cluster of -dev servers", []string{"-dev", "-bootstrap-expect", "3"}, "a -dev server runs without peers"},
 		{"a node ID that is not a UUID", []string{"-dev", "-node-id", "n1"}, `node_id: "n1" is not a UUID`},
-		{"an empty label", []string{"-dev", "-alt-domain", "a..b"}, `alt_domain: "a..b" is not a domain name`},
+		{"a domain with an empty label", []string{"-dev", "-alt-domain", "a..b"}, `alt_domain: "a..b" is not a domain name`},
 		{"DNS on the HTTP port", []string{"-dev", "-dns-port", "8500"}, "ports.http and ports.dns are both 8500"},
 		{"no data directory", []string{"-server"}, "data_dir cannot be empty"},
 		{"bootstrap_expect without -server", []string{"-data-dir", "/d", "-bootstrap-expect", "3"},
@@ -41,7 +41,7 @@ func TestInvalidSettings(t *testing.T) {
 			`service "": Missing service name`},
 		{"a check with an interval without a unit", []string{"-data-dir", "/d", "-hcl",
 			`service { name = "a", check { tcp = "b:1", interval = 10 } }`}, "10 is not a duration such as 30s"},
-		{"a bad pair", []string{"-node-meta", "color"}, `"color" is not KEY:VALUE`},
+		{"metadata without a colon", []string{"-node-meta", "color"}, `"color" is not KEY:VALUE`},
 		{"reserved metadata", []string{"-data-dir", "/d", "-node-meta", "consul-x:y"},
 			"node_meta: couldn't load metadata pair"},
 		{"an invalid address", []string{"-server", "-data-dir", "/d", "-bind", "here"},
@@ -50,7 +50,7 @@ func TestInvalidSettings(t *testing.T) {
 			"ports.http: 70000 is not between"},
 		{"a bad datacenter", []string{"-server", "-data-dir", "/d", "-datacenter", "a b"}, "datacenter"},
 		{"a bad duration", []string{"-retry-interval", "5"}, `"5" is not a duration`},
-		{"both bootstraps", []string{"-server", "-data-dir", "/d", "-bootstrap", "-bootstrap-expect", "3"},
+		{"bootstrap with bootstrap_expect", []string{"-server", "-data-dir", "/d", "-bootstrap", "-bootstrap-expect", "3"},
 			"are mutually exclusive"},
 		{"an unknown log level", []string{"-server", "-data-dir", "/d", "-log-level", "loud"}, "log_level"},
 		{"an extra argument", []string{"-server", "x"}, `unexpected argument "x"`},
@@ -76,17 +76,17 @@ func TestInvalidSettings(t *testing.T) {
 			`http_config.allow_write_http_from: "here" is not a network`},
 		{"two bind addresses", []string{"-server", "-data-dir", "/d", "-bind", "10.0.0.1 10.0.0.2"},
 			`bind_addr: "10.0.0.1 10.0.0.2" is not an IP address`},
-		{"a name among addresses", []string{"-server", "-data-dir", "/d", "-client", "10.0.0.1 here"},
+		{"a host name among client addresses", []string{"-server", "-data-dir", "/d", "-client", "10.0.0.1 here"},
 			`client_addr: "here" is not an IP address`},
 		{"short reconnect_timeout", []string{"-data-dir", "/d", "-hcl", `reconnect_timeout = "7h"`},
 			"reconnect_timeout: 7h0m0s is less than 8h0m0s"},
 	} {
-		n.check(t)
+		tt.check(t)
 	}
 }
 
-func TestInvalidNumbers(t *testing.T) {
-	for _, n := range []invalidCase{
+func TestInvalidValues(t *testing.T) {
+	for _, tt := range []invalidCase{
 		{"a rate of NaN", []string{"-data-dir", "/d", "-hcl", `limits { rpc_rate = "NaN" }`},
 			`limits.rpc_rate: "NaN" is not a number`},
 		{"a query time that is too short", []string{"-data-dir", "/d", "-default-query-time", "1us"},
@@ -95,7 +95,7 @@ func TestInvalidNumbers(t *testing.T) {
 			"session_ttl_min: 25h0m0s is more than 24h"},
 		{"log_rotate_max_files below -1", []string{"-data-dir", "/d", "-log-rotate-max-files", "-2"},
 			"log_rotate_max_files: -2 is not between -1 and"},
-		{"a name with a quotation mark", []string{"-server", "-data-dir", "/d", "-node", "a'b"}, `node_name: "a'b"`},
+		{"a node name with a quotation mark", []string{"-server", "-data-dir", "/d", "-node", "a'b"}, `node_name: "a'b"`},
 		{"negative retry_interval", []string{"-server", "-data-dir", "/d", "-retry-interval", "-1s"},
 			"retry_interval: -1s is less than 1ms"},
 		{"negative retry_max", []string{"-server", "-data-dir", "/d", "-retry-max", "-1"},
@@ -111,61 +111,61 @@ func TestInvalidNumbers(t *testing.T) {
 		{"cloud auto-join in a flag", []string{"-server", "-data-dir", "/d", "-retry-join",
 			"provider=gce"}, `flag -retry-join: "provider=gce": the library`},
 	} {
-		n.check(t)
+		tt.check(t)
 	}
 }
 
 func TestErrorsNameFileAndLine(t *testing.T) {
-	for _, n := range []invalidCase{
+	for _, tt := range []invalidCase{
 		{"a check with an unknown key",
-			[]string{"-config-file", file(t, "x.hcl", "server = true\ncheck {\n  name = \"a\"\n  htp = \"b\"\n}")},
+			[]string{"-config-file", tempFile(t, "x.hcl", "server = true\ncheck {\n  name = \"a\"\n  htp = \"b\"\n}")},
 			`x.hcl: line 4: check "a": unknown key "htp" (did you mean "http"?)`},
-		{"a check with a TTL without a unit", []string{"-config-file", file(t, "x.json",
+		{"a check with a TTL without a unit", []string{"-config-file", tempFile(t, "x.json",
 			"{\n\"check\": {\"name\": \"a\", \"ttl\": 30}}")}, `x.json: line 2: check "a": ttl: 30 is not a duration`},
-		{"an unknown key", []string{"-config-file", file(t, "x.hcl", "server = true\n\nservr = true")},
+		{"an unknown key", []string{"-config-file", tempFile(t, "x.hcl", "server = true\n\nservr = true")},
 			`x.hcl: line 3: unknown key "servr"`},
-		{"an unknown nested key", []string{"-config-file", file(t, "x.hcl", "ports {\n  http = 1\n  htp = 2\n}")},
+		{"an unknown nested key", []string{"-config-file", tempFile(t, "x.hcl", "ports {\n  http = 1\n  htp = 2\n}")},
 			`x.hcl: line 3: unknown key "ports.htp"`},
 		{"an unknown key in JSON", []string{"-config-file",
-			file(t, "x.json", "{\"ports\": {\n\"http\": 1,\n\"htp\": 2}}")}, `x.json: line 3: unknown key "ports.htp"`},
-		{"a value for an object", []string{"-config-file", file(t, "x.hcl", "ports = 5")},
+			tempFile(t, "x.json", "{\"ports\": {\n\"http\": 1,\n\"htp\": 2}}")}, `x.json: line 3: unknown key "ports.htp"`},
+		{"a scalar for an object", []string{"-config-file", tempFile(t, "x.hcl", "ports = 5")},
 			"x.hcl: line 1: ports: 5 is not an object"},
-		{"a wrong type in HCL", []string{"-config-file", file(t, "x.hcl", "\nbootstrap_expect = \"three\"")},
+		{"a wrong type in HCL", []string{"-config-file", tempFile(t, "x.hcl", "\nbootstrap_expect = \"three\"")},
 			`x.hcl: line 2: bootstrap_expect: "three" is not a whole number`},
-		{"invalid HCL", []string{"-config-file", file(t, "x.hcl", "server = \n}")}, "x.hcl: line 1: missing value"},
-		{"an unknown file extension", []string{"-config-file", file(t, "x.conf", "server = true")},
+		{"invalid HCL", []string{"-config-file", tempFile(t, "x.hcl", "server = \n}")}, "x.hcl: line 1: missing value"},
+		{"an unknown file extension", []string{"-config-file", tempFile(t, "x.conf", "server = true")},
 			"x.conf: the extension is not .json or .hcl"},
-		{"a wrong type", []string{"-config-file", file(t, "x.json", `{"ports": {"http": "many"}}`)},
+		{"a wrong type in JSON", []string{"-config-file", tempFile(t, "x.json", `{"ports": {"http": "many"}}`)},
 			`ports.http: "many" is not a whole number`},
-		{"a list for a string", []string{"-config-file", file(t, "x.json", `{"node_name": ["a"]}`)},
+		{"a list for a string", []string{"-config-file", tempFile(t, "x.json", `{"node_name": ["a"]}`)},
 			"node_name: [a] is a list"},
 		{"an object in a map of strings",
-			[]string{"-config-file", file(t, "x.json", "{\n\"node_meta\": {\"rack\": {\"row\": 1}}}")},
+			[]string{"-config-file", tempFile(t, "x.json", "{\n\"node_meta\": {\"rack\": {\"row\": 1}}}")},
 			"x.json: line 2: node_meta: rack: map[row:1] is not a string, number or boolean"},
-		{"a list in a map of strings", []string{"-config-file", file(t, "x.hcl", "node_meta { rack = [1] }")},
+		{"a list in a map of strings", []string{"-config-file", tempFile(t, "x.hcl", "node_meta { rack = [1] }")},
 			"x.hcl: line 1: node_meta: rack: [1] is not a string, number or boolean"},
-		{"a list in a list of strings", []string{"-config-file", file(t, "x.json", "{\"retry_join\": [\n[\"a\"]]}")},
+		{"a list in a list of strings", []string{"-config-file", tempFile(t, "x.json", "{\"retry_join\": [\n[\"a\"]]}")},
 			"x.json: line 1: retry_join: [a] is not a string, number or boolean"},
 		{"a list for a duration",
-			[]string{"-config-file", file(t, "x.json", `{"dns_config": {"service_ttl": {"web": ["1s"]}}}`)},
+			[]string{"-config-file", tempFile(t, "x.json", `{"dns_config": {"service_ttl": {"web": ["1s"]}}}`)},
 			"x.json: line 1: dns_config.service_ttl: web: [1s] is not a string"},
-		{"an empty list for a string", []string{"-config-file", file(t, "x.json", `{"node_name": []}`)},
+		{"an empty list for a string", []string{"-config-file", tempFile(t, "x.json", `{"node_name": []}`)},
 			"x.json: line 1: node_name: [] is a list"},
-		{"an empty list for an object", []string{"-config-file", file(t, "x.json", `{"ports": []}`)},
+		{"an empty list for an object", []string{"-config-file", tempFile(t, "x.json", `{"ports": []}`)},
 			"x.json: line 1: ports: [] is not an object"},
-		{"a watch that is not an object", []string{"-config-file", file(t, "x.json", `{"watches": [1]}`)},
+		{"a watch that is not an object", []string{"-config-file", tempFile(t, "x.json", `{"watches": [1]}`)},
 			"x.json: line 1: watches: [1] is not a list of objects"},
 		{"cloud auto-join in retry_join",
 			[]string{"-config-file",
-				file(t, "x.hcl", "server = true\nretry_join = [\"a\", \"provider=aws tag_key=b tag_value=c\"]")},
+				tempFile(t, "x.hcl", "server = true\nretry_join = [\"a\", \"provider=aws tag_key=b tag_value=c\"]")},
 			`x.hcl: line 2: retry_join: "provider=aws tag_key=b tag_value=c": the library for cloud auto-join, ` +
 				`github.com/hashicorp/go-discover, is not included`},
 		{"cloud auto-join in start_join",
-			[]string{"-config-file", file(t, "x.json", "{\"start_join\": [\"provider=k8s label_selector=x\"]}")},
+			[]string{"-config-file", tempFile(t, "x.json", "{\"start_join\": [\"provider=k8s label_selector=x\"]}")},
 			`x.json: line 1: start_join: "provider=k8s label_selector=x": the library`},
-		{"invalid JSON", []string{"-config-file", file(t, "x.json", "{\n\n,}")}, "x.json: line 3"},
+		{"invalid JSON", []string{"-config-file", tempFile(t, "x.json", "{\n\n,}")}, "x.json: line 3"},
 	} {
-		n.check(t)
+		tt.check(t)
 	}
 }
 

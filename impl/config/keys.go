@@ -17,8 +17,8 @@ const (
 	refused  treatment = "refused"   // ignoring the key would lose data or protection
 )
 
-// key is a row of the table of foreign keys: Consul's keys that Tribune does not implement.
-type key struct {
+// foreignKey is a row of the table of foreign keys: Consul's keys that Tribune does not implement.
+type foreignKey struct {
 	names     string // dotted, separated by spaces; * stands for any text, including dots
 	treatment treatment
 	reason    string // for the documentation; for a refused key, also the error message
@@ -28,8 +28,8 @@ const noAutoConfig = "auto_config is not supported: use auto_encrypt, and give t
 
 // foreignKeys lists the Consul keys that are not Tribune settings (Consul documentation: Agent
 // Configuration). The first match wins.
-func foreignKeys() []key {
-	return []key{
+func foreignKeys() []foreignKey {
+	return []foreignKey{
 		{"acl.disabled_ttl acl_enforce_version_8", accepted, "Consul ignores it, too"},
 		{"acl.msp_disable_bootstrap acl.tokens.managed_service_provider", noEffect, "belongs to Consul Enterprise"},
 		{"auto_config.enabled auto_config.authorization.enabled", refused, noAutoConfig},
@@ -72,7 +72,7 @@ func foreignKeys() []key {
 }
 
 // findForeignKey returns the table's row for a lower-case key, and the matching pattern.
-func findForeignKey(name string) (k key, pattern string) {
+func findForeignKey(name string) (k foreignKey, pattern string) {
 	for _, k := range foreignKeys() {
 		for _, pattern := range strings.Fields(k.names) {
 			if matches, _ := path.Match(pattern, name); matches { // the patterns are valid
@@ -80,7 +80,7 @@ func findForeignKey(name string) (k key, pattern string) {
 			}
 		}
 	}
-	return key{}, ""
+	return foreignKey{}, ""
 }
 
 // hasWildcard reports whether the table has a pattern that matches every key of an object, such as "cache.*".
@@ -89,9 +89,9 @@ func hasWildcard(object string) bool {
 	return pattern != ""
 }
 
-// foreign reports whether name is a Consul key that is not a Tribune setting, and applies its
-// treatment. A value that disables the feature is never refused.
-func (c *Config) foreign(name string, value any) (known bool, err error) {
+// applyForeignKey reports whether name is a Consul key that is not a Tribune setting, and applies its
+// treatment. A value that disables the feature causes neither an error nor a warning.
+func (c *Config) applyForeignKey(name string, value any) (known bool, err error) {
 	k, pattern := findForeignKey(name)
 	switch {
 	case pattern == "" || isDisabled(value):
@@ -139,12 +139,12 @@ func foreignFlags() map[string]string {
 	}
 }
 
-// defineForeign defines the flags of foreignFlags.
-func defineForeign(fs *flag.FlagSet, l *commandLine) {
+// defineForeignFlags defines the flags of foreignFlags.
+func defineForeignFlags(fs *flag.FlagSet, l *commandLine) {
 	for name, key := range foreignFlags() {
 		set := func(text string) error {
 			l.flags = append(l.flags, func(c *Config) error {
-				_, err := c.foreign(key, text)
+				_, err := c.applyForeignKey(key, text)
 				return err
 			})
 			return nil

@@ -25,7 +25,7 @@ func TestEachKeyIsInOneTable(t *testing.T) {
 	}
 }
 
-func TestKeysWithoutSetting(t *testing.T) {
+func TestForeignAndUnknownKeys(t *testing.T) {
 	for _, c := range []struct {
 		text    string
 		want    string   // part of the error; "" if the text is accepted
@@ -63,7 +63,7 @@ func TestKeysWithoutSetting(t *testing.T) {
 	}
 }
 
-func TestFlagsWithoutSetting(t *testing.T) {
+func TestForeignFlags(t *testing.T) {
 	server := []string{"-server", "-data-dir", "/d"}
 	c, err := Load(append(server, "-ui", "-grpc-port", "8502",
 		"-raft-protocol", "3", "-bootstrap-expect", "2"))

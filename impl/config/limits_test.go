@@ -9,7 +9,6 @@ import (
 	"tribune/impl/config"
 )
 
-// The settings are typical of Consul configurations.
 func TestLimitAutopilotAndGossipSettings(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-server", "-serf-lan-allowed-cidrs", "10.0.0.0/8", "-hcl", `
 		limits {
@@ -23,8 +22,11 @@ func TestLimitAutopilotAndGossipSettings(t *testing.T) {
 		retransmit_mult = 5 suspicion_mult = 6 }
 		server_rejoin_age_max = "240h"
 		serf_lan_allowed_cidrs = ["192.168.0.0/16"]`)
-	if err != nil || c.Warnings != nil {
-		t.Fatalf("load(): error = %v, warnings = %v; want neither", err, c.Warnings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.Warnings != nil {
+		t.Fatalf("load(): warnings = %q, want none", c.Warnings)
 	}
 	got := []any{c.PortLimits, c.Requests, c.Autopilot, c.Gossip, c.RejoinAge}
 	want := []any{

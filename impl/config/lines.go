@@ -19,7 +19,8 @@ import (
 // list of one.
 type lines map[string]int
 
-// maxPathKey truncates the keys of lines, so that their total size is linear in the size of a file.
+// maxPathKey bounds the keys of lines, so that their total size is linear in the size of a file: pathKey
+// truncates each element to this many bytes, and adds no more elements once the key is this long.
 const maxPathKey = 256
 
 func pathKey(path []string) string {
@@ -33,8 +34,8 @@ func pathKey(path []string) string {
 	return b.String()
 }
 
-// of returns the line of the value at a path, or else of the value that contains it, or 0 if it is unknown.
-func (l lines) of(path []string) int {
+// lookup returns the line of the value at a path, or else of the value that contains it, or 0 if it is unknown.
+func (l lines) lookup(path []string) int {
 	for ; len(path) > 0; path = path[:len(path)-1] {
 		if n := l[pathKey(path)]; n > 0 {
 			return n

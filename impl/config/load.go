@@ -37,7 +37,7 @@ func ParseLevel(name string) (slog.Level, bool) {
 	return 0, false
 }
 
-// commandLine holds the arguments of a command line.
+// commandLine is a parsed command line that has not been applied to a Config yet.
 type commandLine struct {
 	files     []string              // -config-file and -config-dir, in order
 	fragments []string              // -hcl
@@ -90,7 +90,7 @@ func Load(args []string) (*Config, error) {
 	fs.SetOutput(io.Discard)
 	var l commandLine
 	define(fs, &l)
-	defineForeign(fs, &l)
+	defineForeignFlags(fs, &l)
 	if err := text.ParseFlags(fs, args); err != nil {
 		return nil, err
 	}
@@ -135,18 +135,19 @@ func (c *Config) finish() error {
 
 // markSet records that a key was set.
 func (c *Config) markSet(key string) {
-	if c.given == nil {
-		c.given = map[string]bool{}
+	if c.explicit == nil {
+		c.explicit = map[string]bool{}
 	}
-	c.given[key] = true
+	c.explicit[key] = true
 }
 
-// complete sets the defaults that depend on other settings: a client agent leaves the cluster when
-// it is stopped, and a server does not. It also warns about deprecated names.
+// complete normalizes zero values and disabled ports, and sets the defaults that depend on other settings:
+// for example, a client agent leaves the cluster when it is stopped, and a server does not. It also warns
+// about deprecated keys.
 func (c *Config) complete() {
 	c.replaceZeros()
 	c.completeACL()
-	if c.Dev && !c.Server && !c.given["bootstrap"] {
+	if c.Dev && !c.Server && !c.explicit["bootstrap"] {
 		c.Bootstrap = false
 	}
 	if c.Bootstrap && c.BootstrapExpect == 1 { // the two settings are equivalent
@@ -154,17 +155,17 @@ func (c *Config) complete() {
 	}
 	ports := map[string]*int{"ports.http": &c.Ports.HTTP, "ports.https": &c.Ports.HTTPS, "ports.dns": &c.Ports.DNS}
 	for key, port := range ports {
-		if c.given[key] && *port <= 0 {
-			*port = -1 // disabled, as in Consul; in a Config made by a program, 0 means any free HTTP or DNS port
+		if c.explicit[key] && *port <= 0 {
+			*port = -1 // disabled, as in Consul; in a Config built without Load, 0 means any free HTTP or DNS port
 		}
 	}
-	if !c.given["leave_on_terminate"] {
+	if !c.explicit["leave_on_terminate"] {
 		c.Leave.OnTerminate = !c.Server
 	}
-	if !c.given["skip_leave_on_interrupt"] {
+	if !c.explicit["skip_leave_on_interrupt"] {
 		c.Leave.SkipOnInterrupt = c.Server
 	}
-	if c.given["start_join"] {
+	if c.explicit["start_join"] {
 		c.Warnings = append(c.Warnings,
 			"start_join (-join) is deprecated and means retry_join (-retry-join), as in Consul: the agent "+
 				"starts even if no member responds, and retries")
@@ -194,8 +195,8 @@ func (c *Config) Files() (loaded, current string, err error) {
 	return c.loadedDigest, current, err
 }
 
-// reloadable lists the settings, besides definitions and TLS, that a running agent can change. An
-// entry that ends in a dot is a prefix.
+// reloadable lists the settings, besides those of TLS, that a running agent can change. An entry that
+// ends in a dot is a prefix.
 var reloadable = []string{"log_level", "node_meta", "discard_check_output", "recursors", "dns_config.",
 	"limits.http_max_conns_per_client", "limits.http_exempt_loopback", "limits.rpc_rate", "limits.rpc_max_burst",
 	"limits.request_limits.",
@@ -216,7 +217,7 @@ func (s setting) isReloadable() bool {
 // Deprecated: Use [Config.NeedsRestart].
 func (c *Config) Fixed(other *Config) []string { return c.NeedsRestart(other) }
 
-// NeedsRestart lists the keys that differ in a later configuration and that a running agent cannot
+// NeedsRestart lists the keys whose values differ in other and that a running agent cannot
 // change. It ignores the temporary data directory of a Dev agent.
 func (c *Config) NeedsRestart(other *Config) []string {
 	var keys []string
@@ -307,8 +308,8 @@ func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 	}
 }
 
-// expand returns a file's name, or the names of the configuration files in a directory.
-func (l *commandLine) expand(name string) ([]string, error) {
+// listFiles returns a file's name, or the names of the configuration files in a directory.
+func (l *commandLine) listFiles(name string) ([]string, error) {
 	info, err := os.Stat(name)
 	if err != nil {
 		return nil, err
@@ -326,7 +327,7 @@ func (l *commandLine) expand(name string) ([]string, error) {
 			continue
 		}
 		file := path.Join(name, e.Name())
-		info, err := os.Stat(file) // a link may lead to a directory, such as ..data in a ConfigMap of Kubernetes
+		info, err := os.Stat(file) // a symlink may point to a directory, such as ..data in a Kubernetes ConfigMap
 		if err != nil {
 			return nil, err
 		}
@@ -337,14 +338,14 @@ func (l *commandLine) expand(name string) ([]string, error) {
 	return files, nil
 }
 
-// formatOf returns the format by a file's extension.
+// formatOf returns a file's extension in lower case, without the dot.
 func formatOf(name string) string { return strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) }
 
 // read calls fn for every configuration file, and joins all errors.
 func (l *commandLine) read(fn func(name string, text []byte) error) error {
 	var errs []error
 	for _, name := range l.files {
-		files, err := l.expand(name)
+		files, err := l.listFiles(name)
 		if err != nil {
 			errs = append(errs, unreadableError{err})
 		}
@@ -360,8 +361,8 @@ func (l *commandLine) read(fn func(name string, text []byte) error) error {
 	return errors.Join(errs...)
 }
 
-func writeSum(to io.Writer, name string, text []byte) {
-	_, _ = fmt.Fprintf(to, "%q %d\n%s", name, len(text), text) // a hash never fails
+func writeSum(w io.Writer, name string, text []byte) {
+	_, _ = fmt.Fprintf(w, "%q %d\n%s", name, len(text), text) // a hash never fails
 }
 
 func (l *commandLine) loadFile(c *Config, name string, text []byte) error {

@@ -28,24 +28,24 @@ func (c *Config) merge(name string, data []byte, isJSON bool) error {
 }
 
 // Merge applies the settings in the text of a file, JSON or HCL, to c. The error joins all errors
-// found; valid settings have been applied.
+// found; valid settings are applied regardless. Merge stops after 100 errors.
 func (c *Config) Merge(data []byte, isJSON bool) error {
-	tree, where, err := parse(data, isJSON)
+	tree, keyLines, err := parse(data, isJSON)
 	if err != nil {
 		return unreadableError{redactSyntax(err)}
 	}
-	m := merger{config: c, lines: where, settings: map[string]setting{}}
+	m := merger{config: c, lines: keyLines, settings: map[string]setting{}}
 	for _, s := range settings() {
 		m.settings[s.key] = s
 	}
-	m.object("", nil, tree)
+	m.mergeObject("", nil, tree)
 	slices.SortStableFunc(m.errs, func(a, b lineError) int { return cmp.Compare(a.line, b.line) })
 	var errs []error
-	for _, found := range m.errs {
-		if found.line > 0 {
-			found.err = fmt.Errorf("line %d: %w", found.line, found.err)
+	for _, e := range m.errs {
+		if e.line > 0 {
+			e.err = fmt.Errorf("line %d: %w", e.line, e.err)
 		}
-		errs = append(errs, found.err)
+		errs = append(errs, e.err)
 	}
 	if len(errs) >= maxErrors {
 		errs = append(errs[:maxErrors], errors.New("too many errors"))
@@ -84,14 +84,14 @@ func parse(data []byte, isJSON bool) (map[string]any, lines, error) {
 		return nil, nil, fmt.Errorf("line %d: text after the end of the settings", lineOf(plain, d.InputOffset()))
 	}
 	for key, value := range tree {
-		tree[key] = withNumbers(value)
+		tree[key] = convertNumbers(value)
 	}
 	return tree, jsonLines(plain), nil
 }
 
-// withNumbers replaces each json.Number by an int or float64, in place. Whole numbers become ints even if written
+// convertNumbers replaces each json.Number by an int or float64, in place. Whole numbers become ints even if written
 // as 80.0 or 1e3.
-func withNumbers(v any) any {
+func convertNumbers(v any) any {
 	switch v := v.(type) {
 	case json.Number:
 		if n, err := strconv.Atoi(v.String()); err == nil {
@@ -104,11 +104,11 @@ func withNumbers(v any) any {
 		return f
 	case map[string]any:
 		for key, inner := range v {
-			v[key] = withNumbers(inner)
+			v[key] = convertNumbers(inner)
 		}
 	case []any:
 		for i, inner := range v {
-			v[i] = withNumbers(inner)
+			v[i] = convertNumbers(inner)
 		}
 	}
 	return v
@@ -132,49 +132,49 @@ type lineError struct {
 
 // fail records an error in the value at a path.
 func (m *merger) fail(path []string, err error) {
-	m.errs = append(m.errs, lineError{m.lines.of(path), err})
+	m.errs = append(m.errs, lineError{m.lines.lookup(path), err})
 }
 
-// object applies the settings of an object. prefix is the object's lower-case key followed by a dot,
+// mergeObject applies the settings of an object. prefix is the object's lower-case key followed by a dot,
 // or empty at the top level. Keys are case-insensitive, except inside a setting that is a map.
-func (m *merger) object(prefix string, path []string, tree map[string]any) {
-	for _, spelled := range sortedKeys(tree) {
+func (m *merger) mergeObject(prefix string, path []string, tree map[string]any) {
+	for _, rawKey := range sortedKeys(tree) {
 		if len(m.errs) >= maxErrors {
 			return
 		}
-		name := prefix + strings.ToLower(spelled)
-		value := tree[spelled]
-		at := append(path, spelled)
+		name := prefix + strings.ToLower(rawKey)
+		value := tree[rawKey]
+		keyPath := append(path, rawKey)
 		if s, ok := m.settings[name]; ok {
 			if value != nil { // a JSON null is ignored
 				m.config.markSet(name)
-				known := len(m.config.Join.Retry)
+				numJoins := len(m.config.Join.Retry)
 				err := assignValue(s.target(m.config), value)
 				if err == nil {
-					err = refuseCloud(m.config.Join.Retry[known:]...)
+					err = refuseCloud(m.config.Join.Retry[numJoins:]...)
 				}
 				if err != nil {
-					m.fail(at, fmt.Errorf("%s: %w", name, redact(name, err)))
+					m.fail(keyPath, fmt.Errorf("%s: %w", name, redact(name, err)))
 				}
 			}
 			continue
 		}
-		if prefix == "" && m.definitions(name, at, value) {
+		if prefix == "" && m.mergeDefinitions(name, keyPath, value) {
 			continue
 		}
 		if objects := objectsIn(value); len(objects) > 0 && m.isObject(name) {
 			for i, o := range objects { // HCL decodes each block as a list
-				m.object(name+".", append(at, strconv.Itoa(i)), o)
+				m.mergeObject(name+".", append(keyPath, strconv.Itoa(i)), o)
 			}
 			continue
 		}
-		m.nonSetting(name, at, value)
+		m.handleNonSetting(name, keyPath, value)
 	}
 }
 
-// definitions collects services, checks and watches, which accumulate across files. It reports whether
+// mergeDefinitions collects services, checks and watches, which accumulate across files. It reports whether
 // name is such a key.
-func (m *merger) definitions(name string, at []string, value any) bool {
+func (m *merger) mergeDefinitions(name string, path []string, value any) bool {
 	c := m.config
 	var err error
 	switch name {
@@ -204,33 +204,33 @@ func (m *merger) definitions(name string, at []string, value any) bool {
 	for _, e := range fault.All(err) {
 		var inner *definition.FieldError
 		if errors.As(e, &inner) {
-			m.fail(append(at, inner.Path...), e)
+			m.fail(append(path, inner.Path...), e)
 		} else {
-			m.fail(at, fmt.Errorf("%s: %w", name, e))
+			m.fail(path, fmt.Errorf("%s: %w", name, e))
 		}
 	}
 	return true
 }
 
-// isObject reports whether a name has keys below it.
+// isObject reports whether the dotted key name has keys below it.
 func (m *merger) isObject(name string) bool {
 	return len(m.keysUnder(name+".")) > 0 || hasWildcard(name)
 }
 
-// nonSetting handles a key that is not a setting: a foreign key or an error.
-func (m *merger) nonSetting(name string, at []string, value any) {
-	known, err := m.config.foreign(name, value)
+// handleNonSetting handles a key that is not a setting: it applies a foreign key's treatment, or records an error.
+func (m *merger) handleNonSetting(name string, path []string, value any) {
+	known, err := m.config.applyForeignKey(name, value)
 	switch {
 	case err != nil:
-		m.fail(at, err)
+		m.fail(path, err)
 	case known:
 	case m.isObject(name):
 		if value != nil {
-			m.fail(at, fmt.Errorf("%s: %w", name, redact(name, fmt.Errorf("%v is not an object", value))))
+			m.fail(path, fmt.Errorf("%s: %w", name, redact(name, fmt.Errorf("%v is not an object", value))))
 		}
 	default:
 		outer := name[:strings.LastIndexByte(name, '.')+1]
-		m.fail(at, fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name[len(outer):], m.keysUnder(outer))))
+		m.fail(path, fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name[len(outer):], m.keysUnder(outer))))
 	}
 }
 

@@ -31,7 +31,8 @@ func TestReferenceListsAllKeys(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s | %s |", s.key, flag, s.defaultText(), reload, s.doc))
 	}
 	for _, k := range foreignKeys() {
-		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |", strings.ReplaceAll(k.names, " ", "`, `"), k.treatment, k.reason))
+		rows = append(rows,
+			fmt.Sprintf("| `%s` | %s | %s |", strings.ReplaceAll(k.names, " ", "`, `"), k.treatment, k.reason))
 	}
 	if !slices.Equal(rows, listed) {
 		t.Errorf("docs/configuration.md lists:\n%s\nwant:\n%s", strings.Join(listed, "\n"), strings.Join(rows, "\n"))

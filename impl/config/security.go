@@ -31,7 +31,7 @@ type TLS struct {
 // sharedTLS holds tls.defaults and the deprecated top-level TLS keys. inheritTLS copies them into
 // each setting of TLS.InternalRPC and TLS.HTTPS that was not set explicitly.
 type sharedTLS struct {
-	defaults, flat         TLSEndpoint
+	defaults, topLevel     TLSEndpoint
 	verifyRPC, verifyHTTPS bool
 }
 
@@ -56,8 +56,8 @@ type AutoEncrypt struct {
 	IPSAN    []string
 }
 
-// tlsKey is a key of the blocks of tls that also exists at the top level. The block tls.https lacks the
-// keys for outgoing connections.
+// tlsKey is a key that exists in tls.defaults, tls.internal_rpc, tls.https and at the top level, except that
+// tls.https lacks the keys for outgoing connections.
 type tlsKey struct {
 	name, doc string
 	target    func(*TLSEndpoint) any
@@ -95,7 +95,7 @@ func tlsSettings() []setting {
 		shared := "tls.defaults." + k.name
 		all = append(all,
 			setting{shared, "", k.doc, func(c *Config) any { return k.target(&c.sharedTLS.defaults) }},
-			setting{k.name, "", "old name of " + shared, func(c *Config) any { return k.target(&c.sharedTLS.flat) }},
+			setting{k.name, "", "old name of " + shared, func(c *Config) any { return k.target(&c.sharedTLS.topLevel) }},
 			setting{"tls.internal_rpc." + k.name, "", "for the server port; default: " + shared,
 				func(c *Config) any { return k.target(&c.TLS.InternalRPC) }})
 		if k.name != "verify_outgoing" && k.name != "verify_server_hostname" {
@@ -122,7 +122,8 @@ func securitySettings() []setting {
 			func(c *Config) any { return &c.Encrypt.DisableKeyringFile }},
 		{"ports.https", "https-port", "port of the HTTP API with TLS; 0 or less: none",
 			func(c *Config) any { return &c.Ports.HTTPS }},
-		{"addresses.https", "", "addresses for HTTPS; default: client_addr", func(c *Config) any { return &c.Addresses.HTTPS }},
+		{"addresses.https", "", "addresses for HTTPS; default: client_addr",
+			func(c *Config) any { return &c.Addresses.HTTPS }},
 		{"enable_agent_tls_for_checks", "", "health checks use the agent's CAs and certificate",
 			func(c *Config) any { return &c.TLS.ForChecks }},
 		{"auto_encrypt.tls", "", "for clients: get a certificate from the servers; implies verify_outgoing",
@@ -147,11 +148,11 @@ func (c *Config) inheritTLS() {
 	}
 	for block, oldSuffix := range map[string]string{"tls.internal_rpc.": "_rpc", "tls.https.": "_https"} {
 		for _, k := range tlsKeys() {
-			if k.name == "ca_file" && c.given[block+"ca_path"] {
+			if k.name == "ca_file" && c.explicit[block+"ca_path"] {
 				continue // an inherited ca_file would take precedence over the endpoint's ca_path
 			}
 			sources := []string{block + k.name, k.name + oldSuffix, "tls.defaults." + k.name, k.name}
-			i := slices.IndexFunc(sources, func(key string) bool { return c.given[key] })
+			i := slices.IndexFunc(sources, func(key string) bool { return c.explicit[key] })
 			if target, ok := targets[block+k.name]; ok && i > 0 {
 				target.Set(targets[sources[i]])
 			}
@@ -159,8 +160,8 @@ func (c *Config) inheritTLS() {
 	}
 }
 
-// ServesHTTPS reports whether the agent opens the HTTPS port. That also requires a certificate,
-// because test helpers for Consul set the port without one.
+// ServesHTTPS reports whether the agent opens the HTTPS port. Besides a port, that requires a certificate
+// or auto_encrypt.tls, because test helpers for Consul set the port without either.
 func (c *Config) ServesHTTPS() bool {
 	return c.Ports.HTTPS > 0 && (c.TLS.HTTPS.CertFile != "" || c.AutoEncrypt.TLS)
 }

@@ -14,9 +14,11 @@ func TestTLSInheritance(t *testing.T) {
 		rpc, https endpoint
 	}{
 		{`ca_file = "a" verify_outgoing = true`, endpoint{CAFile: "a", VerifyOutgoing: true}, endpoint{CAFile: "a"}},
-		{`ca_file = "a" tls { defaults { ca_file = "b" } https { ca_file = "c" } }`, endpoint{CAFile: "b"}, endpoint{CAFile: "c"}},
+		{`ca_file = "a" tls { defaults { ca_file = "b" } https { ca_file = "c" } }`,
+			endpoint{CAFile: "b"}, endpoint{CAFile: "c"}},
 		{`ca_file = "a" tls { https { ca_path = "d" } }`, endpoint{CAFile: "a"}, endpoint{CAPath: "d"}},
-		{`tls { defaults { verify_incoming = true } https { verify_incoming = false } }`, endpoint{VerifyIncoming: true}, endpoint{}},
+		{`tls { defaults { verify_incoming = true } https { verify_incoming = false } }`,
+			endpoint{VerifyIncoming: true}, endpoint{}},
 		{`verify_incoming = false verify_incoming_rpc = true`, endpoint{VerifyIncoming: true}, endpoint{}},
 		{`verify_incoming_https = true`, endpoint{}, endpoint{VerifyIncoming: true}},
 	} {
@@ -30,6 +32,7 @@ func TestTLSInheritance(t *testing.T) {
 	}
 }
 
+// TestInvalidSecuritySettings also checks that no error reveals a secret, for which PLANTED stands.
 func TestInvalidSecuritySettings(t *testing.T) {
 	for hcl, want := range map[string]string{
 		`encrypt = "PLANTED0"`:                       "encrypt: key size must be 16, 24 or 32 bytes",

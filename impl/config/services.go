@@ -14,11 +14,11 @@ func LoadServices(names []string) ([]api.ServiceDefinition, error) {
 	c := Default()
 	l := commandLine{files: names}
 	err := l.read(func(name string, text []byte) error {
-		before := len(c.Services)
+		start := len(c.Services)
 		if err := c.merge(name, text, formatOf(name) == "json" || json.Valid(text)); err != nil {
 			return err
 		}
-		if err := validateServices(c.Services[before:]); err != nil {
+		if err := validateServices(c.Services[start:]); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		return nil

@@ -14,7 +14,7 @@ type setting struct {
 	flag string // empty: no flag
 	doc  string
 	// target returns a pointer to the field: a *string, *bool, *int, *uint32, *float64, *time.Duration,
-	// *[]string, *map[string]string or *map[string]time.Duration
+	// *[]string, *map[string]string or *map[string]time.Duration.
 	target func(*Config) any
 }
 
@@ -97,7 +97,8 @@ func clusterSettings() []setting {
 			func(c *Config) any { return &c.Tagged.WANv4 }},
 		{"advertise_addr_wan_ipv6", "", "IPv6 address for other datacenters in the node's tagged addresses",
 			func(c *Config) any { return &c.Tagged.WANv6 }},
-		{"tagged_addresses", "", "additional tagged addresses of the node, by name", func(c *Config) any { return &c.Tagged.More }},
+		{"tagged_addresses", "", "additional tagged addresses of the node, by name",
+			func(c *Config) any { return &c.Tagged.More }},
 		{"serf_lan_allowed_cidrs", "serf-lan-allowed-cidrs",
 			"network (CIDR) from which agents may join; may be repeated; default: all",
 			func(c *Config) any { return &c.Gossip.Allowed }},

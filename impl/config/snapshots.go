@@ -26,8 +26,9 @@ func snapshotSettings() []setting {
 
 func (c *Config) validateSnapshots() error {
 	switch s := c.Snapshots; {
-	case s.Interval == 0 && s.Path != "" && !c.given["snapshots.interval"]:
-		return errors.New(`snapshots.path: no snapshots are taken without an interval: set snapshots.interval, for example to "1h"`)
+	case s.Interval == 0 && s.Path != "" && !c.explicit["snapshots.interval"]:
+		return errors.New(
+			`snapshots.path: no snapshots are taken without an interval: set snapshots.interval, for example to "1h"`)
 	case s.Interval == 0:
 	case s.Interval < time.Second:
 		return fmt.Errorf("snapshots.interval: %v is less than 1s", s.Interval)

@@ -14,7 +14,7 @@ import (
 )
 
 func TestEquivalentSpellings(t *testing.T) {
-	for _, tt := range []struct{ name, text, same string }{
+	for _, tt := range []struct{ name, text, equivalent string }{
 		{"expect.hcl", "bootstrap_expect = 1", ""},
 		{"client.hcl", "server = false", "server = false, bootstrap = false"},
 		{"cr.hcl", "# comment\rnode_name = \"a\"\r", `node_name = "a"`},
@@ -36,11 +36,11 @@ func TestEquivalentSpellings(t *testing.T) {
 			check { header { h = ["x"] } } }`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got, err := load(t, "-dev", "-config-file", file(t, tt.name, tt.text))
+			got, err := load(t, "-dev", "-config-file", tempFile(t, tt.name, tt.text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			want, err := load(t, "-dev", "-hcl", tt.same)
+			want, err := load(t, "-dev", "-hcl", tt.equivalent)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Syslog holds the settings for the system's log.
+// Syslog holds the settings for logging to syslog.
 type Syslog struct {
 	Enabled  bool
 	Facility string
@@ -15,7 +15,7 @@ type Syslog struct {
 const facilities = "KERN USER MAIL DAEMON AUTH SYSLOG LPR NEWS UUCP CRON AUTHPRIV FTP NTP AUDIT ALERT CLOCK " +
 	"LOCAL0 LOCAL1 LOCAL2 LOCAL3 LOCAL4 LOCAL5 LOCAL6 LOCAL7"
 
-// FacilityNumber returns the number of the facility, -1 if the name is unknown.
+// FacilityNumber returns the number of the facility, or -1 if the name is unknown.
 func (s Syslog) FacilityNumber() int {
 	return slices.Index(strings.Fields(facilities), strings.ToUpper(s.Facility))
 }

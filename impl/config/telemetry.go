@@ -1,6 +1,6 @@
 package config
 
-// Telemetry lists the receivers of the agent's metrics (Consul documentation: Agent Configuration,
+// Telemetry lists the sinks for the agent's metrics (Consul documentation: Agent Configuration,
 // telemetry). Addresses are HOST:PORT; an empty one is not used.
 type Telemetry struct {
 	Statsd, Statsite, DogStatsd string

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestUI(t *testing.T) {
+func TestUISettings(t *testing.T) {
 	for args, want := range map[string]string{
 		"-data-dir /d":                       "disabled",
 		"-data-dir /d -ui":                   "/ui/",
@@ -24,7 +24,7 @@ func TestUI(t *testing.T) {
 			got = c.UI.Path() + c.UI.Dashboard
 		}
 		if !strings.Contains(got, want) {
-			t.Errorf("Load(%s): UI = %s, want %s", args, got, want)
+			t.Errorf("Load(%s): UI path and dashboard, or error = %q, want it to contain %q", args, got, want)
 		}
 	}
 }

@@ -22,7 +22,7 @@ import (
 // Validate returns an error that names the keys of invalid settings; Expand checks templates and c.WAN.
 // Validate also normalizes c: for example, names of datacenters become lower case, as in Consul.
 func (c *Config) Validate() error {
-	given := c.Datacenter
+	rawDatacenter := c.Datacenter
 	c.Datacenter, c.Primary = strings.ToLower(c.Datacenter), strings.ToLower(c.Primary)
 	c.NodeName = strings.TrimSpace(c.NodeName)
 	c.inheritTLS()
@@ -44,7 +44,7 @@ func (c *Config) Validate() error {
 	check(!isDomain(c.Domain), "domain: %q is not a domain name", c.Domain)
 	check(!isDomain(c.AltDomain), "alt_domain: %q is not a domain name", c.AltDomain)
 	check(!regexp.MustCompile(`^[a-z0-9_-]+$`).MatchString(c.Datacenter),
-		"datacenter: %q may contain only letters, 0-9, _ and -", given)
+		"datacenter: %q may contain only letters, 0-9, _ and -", rawDatacenter)
 	check(strings.ContainsAny(c.NodeName, "\"'`\t\r\n"),
 		"node_name: %q must not contain quotation marks, tabs or line breaks", c.NodeName)
 	check(c.Syslog.FacilityNumber() < 0, "syslog_facility: %q is not a facility such as DAEMON or LOCAL0",
@@ -55,8 +55,8 @@ func (c *Config) Validate() error {
 		check(true, "node_meta: %w", err)
 	}
 	errs = append(errs, validateServices(c.Services), c.validateSnapshots(), c.ACL.validate())
-	return errors.Join(append(errs, c.validateAddresses(), c.validateNetworksAndModes(), c.UI.validate(), c.validateNumbers(),
-		c.validateTimes(), c.validateDNS(), c.validateSecurity())...)
+	return errors.Join(append(errs, c.validateAddresses(), c.validateNetworksAndModes(), c.UI.validate(),
+		c.validateNumbers(), c.validateTimes(), c.validateDNS(), c.validateSecurity())...)
 }
 
 func validateServices(services []api.ServiceDefinition) error {
@@ -136,9 +136,8 @@ func (c *Config) addresses() []address {
 		{"advertise_addr_ipv4", &c.Tagged.LANv4, false}, {"advertise_addr_ipv6", &c.Tagged.LANv6, false},
 		{"advertise_addr_wan", &c.Tagged.WAN, false}, {"advertise_addr_wan_ipv4", &c.Tagged.WANv4, false},
 		{"advertise_addr_wan_ipv6", &c.Tagged.WANv6, false},
-		{"client_addr", &c.ClientAddr, true}, {"addresses.http", &c.Addresses.HTTP, true}, {"addresses.dns",
-			&c.Addresses.DNS, true},
-		{"addresses.https", &c.Addresses.HTTPS, true},
+		{"client_addr", &c.ClientAddr, true}, {"addresses.http", &c.Addresses.HTTP, true},
+		{"addresses.dns", &c.Addresses.DNS, true}, {"addresses.https", &c.Addresses.HTTPS, true},
 	}
 }
 

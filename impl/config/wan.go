@@ -59,9 +59,9 @@ func wanSettings() []setting {
 	}
 }
 
-// expandWAN expands and checks the WAN settings. Earlier releases ignored them, and a configuration
-// that worked then must still start, so an invalid setting only causes a warning: a join address is
-// skipped, and an error of checkWAN keeps the server out of the WAN pool.
+// expandWAN expands and checks the WAN settings. For compatibility with releases that ignore them, an
+// invalid setting causes only a warning: an invalid join address is skipped, and an error from checkWAN
+// keeps the server out of the WAN pool.
 func (c *Config) expandWAN() {
 	w := &c.WAN
 	if !c.Server || w.Port <= 0 {

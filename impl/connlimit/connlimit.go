@@ -24,7 +24,7 @@ import (
 const (
 	maxRefusing    = 100                   // over-limit connections per client that the HTTP server handles at once
 	retryAfter     = "1"                   // seconds
-	refusalTimeout = 10 * time.Millisecond // to respond to a connection without reading its request
+	refusalTimeout = 10 * time.Millisecond // write timeout for a 429 that the listener sends itself
 )
 
 // Settings configure a Limit.
@@ -43,10 +43,10 @@ type Limit struct {
 	clients  map[netip.Addr]*client
 }
 
-// client is an address with open connections.
+// client is the state of an IP address that has open connections.
 type client struct {
-	open     int
-	refusing int
+	open     int  // connections that count toward the limit
+	refusing int  // over-limit connections that the HTTP server is handling
 	logged   bool // a warning was logged, and open has not fallen below half the limit since
 }
 
@@ -107,7 +107,7 @@ func (l listener) Accept() (net.Conn, error) {
 // refuse responds to a connection over the limit without reading its request, and closes it. Errors
 // are ignored, since they mean that the client has gone.
 func refuse(c net.Conn, limit int) {
-	text := refusal(limit)
+	text := refusalText(limit)
 	_ = c.SetWriteDeadline(time.Now().Add(refusalTimeout))
 	_, _ = fmt.Fprintf(c, "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain; charset=utf-8\r\n"+
 		"Content-Length: %d\r\nConnection: close\r\nRetry-After: %s\r\n\r\n%s",
@@ -115,12 +115,12 @@ func refuse(c net.Conn, limit int) {
 	_ = c.Close()
 }
 
-func refusal(limit int) string {
+func refusalText(limit int) string {
 	return fmt.Sprintf("Too many connections from your address: the agent allows %d "+
 		"(limits.http_max_conns_per_client). Use fewer, or try again later.\n", limit)
 }
 
-// conn is a connection that counts until it closes.
+// conn is an accepted connection. If it is an IP connection, it holds a slot in its client's open or refusing count.
 type conn struct {
 	net.Conn
 	exceeded int // the exceeded limit; 0: within the limit
@@ -128,7 +128,7 @@ type conn struct {
 	once     sync.Once
 }
 
-// Close closes the connection.
+// Close closes the connection. The first call releases its slot.
 func (c *conn) Close() error {
 	c.once.Do(c.release)
 	return c.Conn.Close()
@@ -137,11 +137,11 @@ func (c *conn) Close() error {
 // admit counts a connection. If the client is over the limit and already has maxRefusing
 // connections awaiting a 429, it returns nil and the limit.
 func (l *Limit) admit(c net.Conn) (*conn, int) {
-	from, err := netip.ParseAddrPort(c.RemoteAddr().String())
+	remote, err := netip.ParseAddrPort(c.RemoteAddr().String())
 	if err != nil {
 		return &conn{Conn: c, release: func() {}}, 0 // not IP: clients cannot be distinguished
 	}
-	addr := from.Addr().Unmap()
+	addr := remote.Addr().Unmap()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	cl := l.clients[addr]
@@ -197,14 +197,14 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 // rest to next.
 func Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		limit, over := r.Context().Value(exceededKey{}).(int)
-		if !over {
+		limit, exceeded := r.Context().Value(exceededKey{}).(int)
+		if !exceeded {
 			next.ServeHTTP(w, r)
 			return
 		}
 		h := w.Header()
 		h.Set("Connection", "close")
 		h.Set("Retry-After", retryAfter)
-		http.Error(w, strings.TrimSuffix(refusal(limit), "\n"), http.StatusTooManyRequests)
+		http.Error(w, strings.TrimSuffix(refusalText(limit), "\n"), http.StatusTooManyRequests)
 	})
 }

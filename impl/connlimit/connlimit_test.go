@@ -57,22 +57,22 @@ func inWorld(t *testing.T, s connlimit.Settings, f func(w *world)) {
 			t.Error(err)
 		}
 		<-done
-		w.lab.Rest()
+		w.lab.Quiesce()
 		if n := w.limit.Open(); n != 0 {
 			t.Errorf("Open() = %d after all connections closed, want 0", n)
 		}
 	})
 }
 
-// host returns a machine; the loopback address stands for the server.
-func (w *world) host(at string) host.Host {
-	if at == loopback {
-		at = server
+// host returns the host with an address, creating it on first use. The loopback address stands for the server.
+func (w *world) host(addr string) host.Host {
+	if addr == loopback {
+		addr = server
 	}
-	if w.hosts[at] == nil {
-		w.hosts[at] = w.lab.Machine("h"+at, at)
+	if w.hosts[addr] == nil {
+		w.hosts[addr] = w.lab.Machine("h"+addr, addr)
 	}
-	return w.hosts[at].Host()
+	return w.hosts[addr].Host()
 }
 
 const server, clientA, clientB, loopback = "10.0.0.1", "10.0.0.2", "10.0.0.3", "127.0.0.1"
@@ -88,7 +88,7 @@ func (w *world) dial(from string) net.Conn {
 	if err != nil {
 		w.Fatal(err)
 	}
-	w.lab.Rest()
+	w.lab.Quiesce()
 	return c
 }
 
@@ -112,7 +112,7 @@ func (w *world) close(c net.Conn) {
 	if err := c.Close(); err != nil {
 		w.Error(err)
 	}
-	w.lab.Rest()
+	w.lab.Quiesce()
 }
 
 func TestConnectionOverLimit(t *testing.T) {
@@ -120,13 +120,13 @@ func TestConnectionOverLimit(t *testing.T) {
 		first := w.dial(clientA)
 		second := w.dial(clientA)
 		third := w.dial(clientA)
-		elsewhere := w.dial(clientB)
+		otherClient := w.dial(clientB)
 		r, text := w.request(third)
 		if r.StatusCode != 429 || r.Header.Get("Retry-After") != "1" || !r.Close ||
 			!strings.Contains(text, "the agent allows 2 (limits.http_max_conns_per_client)") {
 			w.Errorf("response over the limit = %+v %s, want 429 with Retry-After and the limit", r, text)
 		}
-		for _, c := range []net.Conn{first, second, elsewhere, first} {
+		for _, c := range []net.Conn{first, second, otherClient, first} {
 			if r, text := w.request(c); r.StatusCode != 200 || text != "fine" {
 				w.Errorf("response within the limit = %d %s, want 200 fine", r.StatusCode, text)
 			}
@@ -136,8 +136,8 @@ func TestConnectionOverLimit(t *testing.T) {
 		if r, _ := w.request(replacement); r.StatusCode != 200 {
 			w.Errorf("status after another connection closed = %d, want 200", r.StatusCode)
 		}
-		over := w.dial(clientA)
-		if r, _ := w.request(over); r.StatusCode != 429 {
+		overLimit := w.dial(clientA)
+		if r, _ := w.request(overLimit); r.StatusCode != 429 {
 			w.Errorf("status over the limit again = %d, want 429", r.StatusCode)
 		}
 		var out strings.Builder
@@ -149,19 +149,19 @@ func TestConnectionOverLimit(t *testing.T) {
 		if got := w.log.String(); strings.Count(got, "client=10.0.0.2 limit=2") != 1 || strings.Count(got, "\n") != 1 {
 			w.Errorf("log = %q, want one warning about 10.0.0.2", got)
 		}
-		for _, c := range []net.Conn{first, third, replacement, over, elsewhere} {
+		for _, c := range []net.Conn{first, third, replacement, overLimit, otherClient} {
 			w.close(c)
 		}
 	})
 }
 
-func TestLogReportsClientOnce(t *testing.T) {
+func TestWarningHysteresis(t *testing.T) {
 	inWorld(t, connlimit.Settings{Max: 4}, func(w *world) {
 		var open []net.Conn
-		wantLogLines := func(what string, want int) {
+		wantLogLines := func(step string, want int) {
 			w.Helper()
 			if got := w.log.String(); strings.Count(got, "\n") != want {
-				w.Errorf("%s: log = %q, want %d lines", what, got, want)
+				w.Errorf("%s: log = %q, want %d lines", step, got, want)
 			}
 		}
 		exceed := func() {
@@ -174,8 +174,8 @@ func TestLogReportsClientOnce(t *testing.T) {
 			}
 			w.close(c)
 		}
-		closeDownTo := func(to int) {
-			for ; len(open) > to; open = open[1:] {
+		closeDownTo := func(n int) {
+			for ; len(open) > n; open = open[1:] {
 				w.close(open[0])
 			}
 		}
@@ -206,7 +206,7 @@ func TestManyConnectionsOverLimit(t *testing.T) {
 			responses[r.StatusCode]++
 			if r.StatusCode == 429 && (r.Header.Get("Retry-After") != "1" || !r.Close ||
 				!strings.HasSuffix(text, "or try again later.\n")) {
-				w.Fatalf("refusal = %+v %s, want Retry-After, a closed connection and advice", r, text)
+				w.Fatalf("refusal = %+v %s, want Retry-After, Connection: close and advice to retry", r, text)
 			}
 			_ = c.Close() // an error means that the server has closed it
 		}
@@ -221,7 +221,7 @@ func TestExemptLoopback(t *testing.T) {
 		inWorld(t, connlimit.Settings{Max: 1, ExemptLoopback: exempt}, func(w *world) {
 			remote1, remote2 := w.dial(clientA), w.dial(clientA)
 			if r, _ := w.request(remote2); r.StatusCode != 429 {
-				w.Errorf("status for another address = %d, want 429", r.StatusCode)
+				w.Errorf("status over the limit from a remote address = %d, want 429", r.StatusCode)
 			}
 			first, second := w.dial(loopback), w.dial(loopback)
 			if r, _ := w.request(second); (r.StatusCode == 200) != exempt {
@@ -249,14 +249,14 @@ func TestSetLimit(t *testing.T) {
 	})
 }
 
-// TestCountEqualsModel opens and closes connections of three clients in random order and compares
+// TestCountMatchesModel opens and closes connections of three clients in random order and compares
 // the Limit with a model that counts them.
-func TestCountEqualsModel(t *testing.T) {
+func TestCountMatchesModel(t *testing.T) {
 	const limit = 3
 	rapid.Check(t, func(rt *rapid.T) {
-		open := [3][]*pipe{}
+		open := [3][]*fakeConn{}
 		l := connlimit.New(connlimit.Settings{Max: limit}, slog.New(slog.DiscardHandler), metrics.New())
-		source := &pipes{}
+		source := &fakeListener{}
 		ln := l.Listener(source)
 		for range rapid.IntRange(1, 60).Draw(rt, "steps") {
 			i := rapid.IntRange(0, 2).Draw(rt, "client")
@@ -264,10 +264,10 @@ func TestCountEqualsModel(t *testing.T) {
 				n := rapid.IntRange(0, len(conns)-1).Draw(rt, "which")
 				_ = conns[n].counted.Close()
 				_ = conns[n].counted.Close() // a second Close has no effect
-				open[i] = append(append([]*pipe{}, conns[:n]...), conns[n+1:]...)
+				open[i] = append(append([]*fakeConn{}, conns[:n]...), conns[n+1:]...)
 				continue
 			}
-			p := &pipe{from: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1)}
+			p := &fakeConn{from: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1)}
 			source.next = p
 			var err error
 			if p.counted, err = ln.Accept(); err != nil {
@@ -290,20 +290,20 @@ func TestCountEqualsModel(t *testing.T) {
 	})
 }
 
-// pipes is a listener that accepts the test's connections.
-type pipes struct {
+// fakeListener is a listener whose Accept returns next.
+type fakeListener struct {
 	net.Listener
-	next *pipe
+	next *fakeConn
 }
 
-func (p *pipes) Accept() (net.Conn, error) { return p.next, nil }
+func (l *fakeListener) Accept() (net.Conn, error) { return l.next, nil }
 
-// pipe is a connection without data.
-type pipe struct {
+// fakeConn is a connection that has only a remote address.
+type fakeConn struct {
 	net.Conn
 	from    netip.AddrPort
-	counted net.Conn
+	counted net.Conn // the wrapper that the limited listener returned for it
 }
 
-func (p *pipe) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(p.from) }
-func (p *pipe) Close() error         { return nil }
+func (c *fakeConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.from) }
+func (c *fakeConn) Close() error         { return nil }
