@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// exhausted is a listener of a process without free file descriptors.
-type exhausted struct {
+// exhaustedListener is a listener of a process without free file descriptors.
+type exhaustedListener struct {
 	net.Listener
-	tried int
+	calls int
 }
 
-func (e *exhausted) Accept() (net.Conn, error) {
-	e.tried++
+func (e *exhaustedListener) Accept() (net.Conn, error) {
+	e.calls++
 	return nil, &net.OpError{Op: "accept", Net: "tcp", Err: os.NewSyscallError("accept4", syscall.EMFILE)}
 }
 
@@ -26,15 +26,15 @@ func TestAcceptErrorsAreRetriedWithPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		full := &exhausted{}
-		l := listener{full, ctx}
+		inner := &exhaustedListener{}
+		l := listener{inner, ctx}
 		for {
 			if _, err := l.Accept(); errors.Is(err, net.ErrClosed) {
 				break
 			}
 		}
-		if full.tried < 2 || full.tried > 100 {
-			t.Errorf("Accept was called %d times in a second, want 2 to 100", full.tried)
+		if inner.calls < 2 || inner.calls > 100 {
+			t.Errorf("Accept was called %d times in a second, want 2 to 100", inner.calls)
 		}
 	})
 }

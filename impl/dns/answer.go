@@ -51,29 +51,29 @@ func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration
 	}
 	listed := make(map[target]bool, len(instances))
 	seen := make(map[string]bool, len(instances)) // names with additional records
-	described := map[string]bool{}                // nodes whose metadata has been added
+	metaAdded := map[string]bool{}                // nodes whose metadata has been added
 	entries := make([]entry, 0, len(instances))
 	for _, n := range instances {
-		p := r.namedLocation(n)
-		t := target{p.name, n.Service.Port}
-		if p.name == "" || listed[t] {
+		loc := r.namedLocation(n)
+		t := target{loc.name, n.Service.Port}
+		if loc.name == "" || listed[t] {
 			continue
 		}
 		listed[t] = true
 		e := entry{answer: []dns.RR{&dns.SRV{
 			Hdr: header(r.q.Name, dns.TypeSRV, ttl), Priority: 1, Weight: weight(n), Port: uint16(n.Service.Port),
-			Target: p.name,
+			Target: loc.name,
 		}}}
-		if !seen[p.name] {
-			seen[p.name] = true
-			if p.ip.IsValid() {
-				e.extra = append(e.extra, addressRecord(p.name, dns.TypeANY, p.ip, ttl))
+		if !seen[loc.name] {
+			seen[loc.name] = true
+			if loc.ip.IsValid() {
+				e.extra = append(e.extra, addressRecord(loc.name, dns.TypeANY, loc.ip, ttl))
 			} else {
-				e.extra = append(e.extra, r.resolve(p.name, ttl)...)
+				e.extra = append(e.extra, r.resolve(loc.name, ttl)...)
 			}
 		}
-		if r.NodeMetaTXT && len(n.Node.Meta) > 0 && !described[n.Node.Node] {
-			described[n.Node.Node] = true
+		if r.NodeMetaTXT && len(n.Node.Meta) > 0 && !metaAdded[n.Node.Node] {
+			metaAdded[n.Node.Node] = true
 			if name, ok := r.canonical(n.Node.Node, "node"); ok {
 				e.extra = append(e.extra, metadata(name, n.Node.Meta, ttl)...)
 			}
@@ -83,29 +83,29 @@ func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration
 	return entries
 }
 
-// addresses returns address records for instances, or a CNAME record if all of them have a host
-// name as address. A CNAME record must be the only record, so addresses of the other family also
-// exclude it.
+// addresses returns address records for instances, or a CNAME record for the first host name if no
+// instance has an IP address. A name with a CNAME record must have no other records, so an address of
+// the family that was not requested also rules it out.
 func (r *request) addresses(instances []api.CheckServiceNode, ttl time.Duration) []entry {
 	listed := make(map[netip.Addr]bool, len(instances))
 	var hostName string
-	var addressed bool // an instance has an IP address of either family
+	var hasIP bool // an instance has an IP address of either family
 	entries := make([]entry, 0, len(instances))
 	for _, n := range instances {
-		p, _ := r.location(n, r.q.Qtype)
-		addressed = addressed || r.hasAddress(n, dns.TypeA) || r.hasAddress(n, dns.TypeAAAA)
-		if p.name != "" && !p.ip.IsValid() && hostName == "" {
-			hostName = p.name
+		loc, _ := r.location(n, r.q.Qtype)
+		hasIP = hasIP || r.hasAddress(n, dns.TypeA) || r.hasAddress(n, dns.TypeAAAA)
+		if loc.name != "" && !loc.ip.IsValid() && hostName == "" {
+			hostName = loc.name
 		}
-		if rr := addressRecord(r.q.Name, r.q.Qtype, p.ip, ttl); rr != nil && !listed[p.ip] {
-			listed[p.ip] = true
+		if rr := addressRecord(r.q.Name, r.q.Qtype, loc.ip, ttl); rr != nil && !listed[loc.ip] {
+			listed[loc.ip] = true
 			entries = append(entries, entry{answer: []dns.RR{rr}})
 		}
 		if r.ARecordLimit > 0 && len(entries) == r.ARecordLimit {
 			break
 		}
 	}
-	if !addressed && hostName != "" {
+	if !hasIP && hostName != "" {
 		entries = []entry{r.alias(hostName, ttl)}
 	}
 	return entries
@@ -120,25 +120,25 @@ func (r *request) alias(name string, ttl time.Duration) entry {
 
 // namedLocation returns the location of an instance for an SRV record, whose target must be a name.
 func (r *request) namedLocation(n api.CheckServiceNode) location {
-	p, ofNode := r.location(n, dns.TypeSRV)
-	if !p.ip.IsValid() {
-		return p
+	loc, ofNode := r.location(n, dns.TypeSRV)
+	if !loc.ip.IsValid() {
+		return loc
 	}
 	if name, ok := r.canonical(n.Node.Node, "node"); ok && ofNode {
-		return location{name, p.ip}
+		return location{name, loc.ip}
 	}
-	return location{r.addressName(p.ip), p.ip}
+	return location{r.addressName(loc.ip), loc.ip}
 }
 
 // hasAddress reports whether an instance's location for the type of a question is an IP address, of either family.
 func (r *request) hasAddress(n api.CheckServiceNode, qtype uint16) bool {
-	p, _ := r.location(n, qtype)
-	return p.ip.IsValid()
+	loc, _ := r.location(n, qtype)
+	return loc.ip.IsValid()
 }
 
-// location returns an instance's own address, or else that of its node: an IP address without a name, a
+// location returns an instance's service address, or else that of its node: an IP address without a name, a
 // host name, or neither. The type of the question selects between IPv4 and IPv6.
-func (r *request) location(n api.CheckServiceNode, qtype uint16) (p location, ofNode bool) {
+func (r *request) location(n api.CheckServiceNode, qtype uint16) (loc location, ofNode bool) {
 	serviceAddr := r.pick(qtype, n.Service.Address,
 		func(name string) string { return n.Service.TaggedAddresses[name].Address })
 	nodeAddr := r.nodeAddress(qtype, n.Node)
@@ -196,28 +196,29 @@ func (r *request) canonical(name, kind string) (string, bool) {
 
 // answerNode answers with the records of a node.
 func (r *request) answerNode(n api.Node) reply {
-	var a reply
+	var rep reply
 	meta := metadata(r.q.Name, n.Meta, r.NodeTTL)
-	at := func(qtype uint16) netip.Addr {
+	ipFor := func(qtype uint16) netip.Addr {
 		ip, _ := parseIP(r.nodeAddress(qtype, &n))
 		return ip
 	}
-	ip := at(r.q.Qtype)
-	if host := hostLocation(n.Address); host.name != "" && !at(dns.TypeA).IsValid() && !at(dns.TypeAAAA).IsValid() {
+	ip := ipFor(r.q.Qtype)
+	if host := hostLocation(n.Address); host.name != "" &&
+		!ipFor(dns.TypeA).IsValid() && !ipFor(dns.TypeAAAA).IsValid() {
 		return reply{entries: []entry{r.alias(host.name, r.NodeTTL)}}
 	}
 	if rr := addressRecord(r.q.Name, r.q.Qtype, ip, r.NodeTTL); rr != nil {
-		a.entries = append(a.entries, entry{answer: []dns.RR{rr}})
+		rep.entries = append(rep.entries, entry{answer: []dns.RR{rr}})
 	}
 	switch {
 	case r.q.Qtype == dns.TypeTXT || r.q.Qtype == dns.TypeANY:
 		for _, rr := range meta {
-			a.entries = append(a.entries, entry{answer: []dns.RR{rr}})
+			rep.entries = append(rep.entries, entry{answer: []dns.RR{rr}})
 		}
-	case r.NodeMetaTXT && len(a.entries) > 0:
-		a.entries[0].extra = meta
+	case r.NodeMetaTXT && len(rep.entries) > 0:
+		rep.entries[0].extra = meta
 	}
-	return a
+	return rep
 }
 
 // header returns the header of a record.
@@ -225,7 +226,7 @@ func header(name string, rrtype uint16, ttl time.Duration) dns.RR_Header {
 	return dns.RR_Header{Name: name, Rrtype: rrtype, Class: dns.ClassINET, Ttl: seconds(ttl)}
 }
 
-// addressRecord returns the A or AAAA record of an address, nil if the question has another type.
+// addressRecord returns the A or AAAA record of ip, or nil if qtype is neither that record's type nor ANY.
 func addressRecord(name string, qtype uint16, ip netip.Addr, ttl time.Duration) dns.RR {
 	switch {
 	case ip.Is4() && (qtype == dns.TypeA || qtype == dns.TypeANY):
@@ -249,7 +250,7 @@ func weight(n api.CheckServiceNode) uint16 {
 const verbatimPrefix = "rfc1035-"
 
 // metadata returns a "KEY=VALUE" TXT record for each key, in the format of RFC 1464, whose escape character
-// is "`".
+// is "`". See verbatimPrefix for the exception.
 func metadata(name string, meta map[string]string, ttl time.Duration) []dns.RR {
 	var records []dns.RR
 	for _, key := range slices.Sorted(maps.Keys(meta)) {
@@ -264,17 +265,18 @@ func metadata(name string, meta map[string]string, ttl time.Duration) []dns.RR {
 
 // attribute escapes the special characters of a key (RFC 1464): "`", "=", and leading and trailing whitespace.
 func attribute(key string) string {
-	core := strings.Trim(key, " \t")
-	before, after, _ := strings.Cut(key, core)
-	if core == "" {
-		before, after = key, ""
+	trimmed := strings.Trim(key, " \t")
+	leading, trailing, _ := strings.Cut(key, trimmed)
+	if trimmed == "" {
+		leading, trailing = key, ""
 	}
 	blanks := strings.NewReplacer(" ", "` ", "\t", "`\t")
-	return blanks.Replace(before) + strings.NewReplacer("`", "``", "=", "`=").Replace(core) + blanks.Replace(after)
+	return blanks.Replace(leading) + strings.NewReplacer("`", "``", "=", "`=").Replace(trimmed) +
+		blanks.Replace(trailing)
 }
 
-// characterStrings cuts a text into pieces of at most 255 bytes (RFC 1035, 3.3)
-// and doubles backslashes, since the library reads them as escapes.
+// characterStrings splits text into strings of at most 255 bytes (RFC 1035, 3.3)
+// and doubles backslashes, since miekg/dns reads them as escapes.
 func characterStrings(text string) []string {
 	var pieces []string
 	for piece := range slices.Chunk([]byte(text), 255) {

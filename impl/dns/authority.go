@@ -8,7 +8,7 @@ import (
 	"tribune/impl/api"
 )
 
-// maxNameServers is the number of servers listed as name servers.
+// maxNameServers is the maximum number of servers listed as name servers.
 const maxNameServers = 3
 
 // soa returns the SOA record of the domain in the question. Its TTL and its MINIMUM field both limit
@@ -43,13 +43,13 @@ func (r *request) apex() (reply, error) {
 	case dns.TypeANY:
 		return reply{entries: append([]entry{soa}, servers...)}, nil
 	}
-	a := reply{}
+	rep := reply{}
 	for _, s := range servers {
-		a.authority = append(a.authority, s.answer...)
+		rep.authority = append(rep.authority, s.answer...)
 		soa.extra = append(soa.extra, s.extra...)
 	}
-	a.entries = []entry{soa}
-	return a, nil
+	rep.entries = []entry{soa}
+	return rep, nil
 }
 
 // nameServers returns NS records of healthy servers, with their addresses.

@@ -16,7 +16,8 @@ const listTimeout = time.Second
 // remote reports whether the query is about another datacenter.
 func (r *request) remote() bool { return !strings.EqualFold(r.datacenter, r.config.Datacenter) }
 
-// emptyName answers a name without records, which exists only if its datacenter does.
+// emptyName answers for an empty non-terminal (a name without records), which exists only if its
+// datacenter does.
 func (r *request) emptyName() (reply, error) {
 	if !r.remote() {
 		return reply{}, nil
@@ -30,27 +31,27 @@ func (r *request) emptyName() (reply, error) {
 	return reply{}, err
 }
 
-// pick selects the address that suits the type of a question, from the main address of a node or a
+// pick selects the address that suits the type of a question, from the primary address of a node or a
 // service and its tagged ones.
-func (r *request) pick(qtype uint16, main string, tagged func(name string) string) string {
+func (r *request) pick(qtype uint16, primary string, tagged func(name string) string) string {
 	lan, wan := "lan_ipv4", "wan_ipv4"
 	switch qtype {
 	case dns.TypeA:
 	case dns.TypeAAAA:
 		lan, wan = "lan_ipv6", "wan_ipv6"
 	default:
-		return main
+		return primary
 	}
 	address := tagged(lan)
 	if r.config.Translated && r.remote() {
-		// The main address is the WAN address already; only the other family needs a tagged address.
-		if ip, ok := parseIP(main); !ok || ip.Is4() == (qtype == dns.TypeA) {
-			return main
+		// The primary address is the WAN address already; only the other family needs a tagged address.
+		if ip, ok := parseIP(primary); !ok || ip.Is4() == (qtype == dns.TypeA) {
+			return primary
 		}
 		address = tagged(wan)
 	}
 	if address == "" {
-		return main
+		return primary
 	}
 	return address
 }

@@ -5,7 +5,7 @@
 // DC.dc, or left out for the agent's own:
 //
 //	[TAG.]NAME.service.DC.DOMAIN        healthy instances of a service
-//	_NAME._TAG[.service].DC.DOMAIN      the same (RFC 2782); _tcp is any tag
+//	_NAME._TAG[.service].DC.DOMAIN      the same (RFC 2782); _tcp matches all instances
 //	NAME.node.DC.DOMAIN                 a node
 //	HEX.addr.DC.DOMAIN                  the address encoded by HEX
 //	NAME.query.DC.DOMAIN                the result of a prepared query
@@ -16,8 +16,8 @@
 // Other names go to the recursors, if there are any.
 //
 // A question passes through four stages: question.go parses the name; lookup.go reads the catalog;
-// answer.go makes records; fit.go makes a message within the client's limits. settings.go has the settings that they
-// use, and chooses the TTL.
+// answer.go builds the records; fit.go builds a message within the client's limits. settings.go has the
+// settings that they use, and chooses the TTL.
 //
 // docs/consul-differences.md lists the intended differences from Consul.
 package dns
@@ -66,8 +66,8 @@ type Config struct {
 	Settings   Settings
 	Metrics    *metrics.Registry // receives the server's metrics; may be nil
 
-	// Datacenters lists the known datacenters; nil: there is no other.
+	// Datacenters lists the known datacenters; nil: there are no other datacenters.
 	Datacenters func(context.Context) ([]string, error)
-	// Translated means that Catalog and Execute give the WAN addresses of other datacenters.
+	// Translated means that Catalog and Execute return WAN addresses for other datacenters.
 	Translated bool
 }

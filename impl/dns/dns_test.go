@@ -136,7 +136,7 @@ func TestServiceNames(t *testing.T) {
 	})
 }
 
-func TestHostNameAsAddressIsAlias(t *testing.T) {
+func TestHostNameAddressYieldsCNAME(t *testing.T) {
 	checkResponses(t, []testCase{
 		{"far.service.consul", miekg.TypeA, response{ok, "far.service.consul. 0 CNAME far.example.com.", "", ""}},
 		{"far.service.consul", miekg.TypeSRV, response{ok, "far.service.consul. 0 SRV 1 3 443 far.example.com.", "",
@@ -149,7 +149,7 @@ func TestHostNameAsAddressIsAlias(t *testing.T) {
 	})
 }
 
-func TestNameWithAddressesIsNotAlias(t *testing.T) {
+func TestNameWithIPAddressHasNoCNAME(t *testing.T) {
 	checkResponses(t, []testCase{
 		{"mixed.service.consul", miekg.TypeA, response{ok, "mixed.service.consul. 0 A 10.1.0.7", "", ""}},
 		{"mixed.service.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},

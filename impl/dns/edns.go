@@ -36,7 +36,8 @@ func subnet(o *dns.OPT) *dns.EDNS0_SUBNET {
 	return nil
 }
 
-// source returns the client's address: the EDNS Client Subnet if the query has one, or else the sender's IP.
+// source returns the client's address: the EDNS Client Subnet if the query has one with a nonzero prefix
+// length, or else the sender's IP.
 func (r *request) source() netip.Addr {
 	if o := r.msg.IsEdns0(); o != nil {
 		if s := subnet(o); s != nil && s.SourceNetmask > 0 {

@@ -22,27 +22,27 @@ func (r *request) limit() int {
 }
 
 // fit turns a reply into a message within the client's limit.
-func (r *request) fit(a reply) *dns.Msg {
+func (r *request) fit(rep reply) *dns.Msg {
 	m := new(dns.Msg)
-	m.SetRcode(r.msg, a.rcode)
+	m.SetRcode(r.msg, rep.rcode)
 	m.Compress = !r.DisableCompression
-	m.Authoritative = a.authoritative
+	m.Authoritative = rep.authoritative
 	m.RecursionAvailable = len(r.recursors) > 0
-	entries := a.entries
+	entries := rep.entries
 	if r.UDPAnswerLimit > 0 && r.limit() == dns.MinMsgSize {
 		entries = entries[:min(len(entries), r.UDPAnswerLimit)]
 	}
-	complete := pack(m, entries, a.authority, r.opt(a.subnet), r.limit())
-	m.Truncated = r.EnableTruncate && !r.tcp && (!complete || len(entries) < len(a.entries))
+	complete := pack(m, entries, rep.authority, r.opt(rep.subnet), r.limit())
+	m.Truncated = r.EnableTruncate && !r.tcp && (!complete || len(entries) < len(rep.entries))
 	return m
 }
 
-// pack fills a message up to the limit, and reports whether everything fitted. Entries are left out from
+// pack fills a message up to the limit, and reports whether everything fit. Entries are left out from
 // the end, each with its additional records: without them a client would need another query. If not
 // even the first entry fits, its additional records are left out one by one, and then the authority
 // section.
 func pack(m *dns.Msg, entries []entry, authority, opt []dns.RR, limit int) bool {
-	put := func(entries []entry, authority []dns.RR) bool {
+	fill := func(entries []entry, authority []dns.RR) bool {
 		m.Answer, m.Ns, m.Extra = make([]dns.RR, 0, len(entries)), authority, nil
 		for _, e := range entries {
 			m.Answer = append(m.Answer, e.answer...)
@@ -51,20 +51,20 @@ func pack(m *dns.Msg, entries []entry, authority, opt []dns.RR, limit int) bool 
 		m.Extra = append(m.Extra, opt...)
 		return m.Len() <= limit
 	}
-	if put(entries, authority) {
+	if fill(entries, authority) {
 		return true
 	}
-	n := sort.Search(len(entries), func(n int) bool { return !put(entries[:n+1], authority) })
+	n := sort.Search(len(entries), func(n int) bool { return !fill(entries[:n+1], authority) })
 	if n == 0 && len(entries) > 0 {
 		first := entries[0]
 		firstWith := func(n int) []entry { return []entry{{first.answer, first.extra[:n]}} }
-		n := sort.Search(len(first.extra), func(n int) bool { return !put(firstWith(n+1), authority) })
-		if put(firstWith(n), authority) || put(firstWith(0), nil) {
+		n := sort.Search(len(first.extra), func(n int) bool { return !fill(firstWith(n+1), authority) })
+		if fill(firstWith(n), authority) || fill(firstWith(0), nil) {
 			return false
 		}
 	}
-	if !put(entries[:n], authority) {
-		put(nil, nil)
+	if !fill(entries[:n], authority) {
+		fill(nil, nil)
 	}
 	return false
 }

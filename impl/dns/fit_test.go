@@ -15,18 +15,18 @@ import (
 	"tribune/impl/dns"
 )
 
-// randomService is a random service with a question about it.
+// randomService is a generated test case: the instances of a service, settings and a query.
 type randomService struct {
 	instances []api.CheckServiceNode
 	settings  dns.Settings
 	qtype     uint16
 	tcp       bool
-	edns      int // bytes, 0 for none
+	edns      int // advertised UDP size in bytes; 0: no EDNS
 }
 
 func genService(rt *rapid.T) randomService {
 	status := rapid.SampledFrom([]string{api.HealthPassing, api.HealthPassing, api.HealthWarning, api.HealthCritical})
-	d := randomService{settings: dns.DefaultSettings()}
+	svc := randomService{settings: dns.DefaultSettings()}
 	n := rapid.SampledFrom([]int{0, 1, 2, 3, 4, 8, 30, 120}).Draw(rt, "instances")
 	for i := range n {
 		nodeID := rapid.IntRange(0, n).Draw(rt, "node") // the node's name, address and metadata derive from it
@@ -44,27 +44,27 @@ func genService(rt *rapid.T) randomService {
 		if rapid.IntRange(0, 9).Draw(rt, "node is down") == 0 {
 			c.Checks[0].Status = api.HealthCritical
 		}
-		d.instances = append(d.instances, c)
+		svc.instances = append(svc.instances, c)
 	}
-	d.settings.OnlyPassing = rapid.Bool().Draw(rt, "only passing")
-	d.settings.EnableTruncate = rapid.Bool().Draw(rt, "truncate")
-	d.settings.DisableCompression = rapid.Bool().Draw(rt, "no compression")
-	d.settings.NodeMetaTXT = rapid.Bool().Draw(rt, "metadata")
-	d.settings.UDPAnswerLimit = rapid.SampledFrom([]int{0, 1, 3, 20}).Draw(rt, "UDP answers")
-	d.settings.ARecordLimit = rapid.SampledFrom([]int{0, 0, 1, 5}).Draw(rt, "A records")
-	d.qtype = rapid.SampledFrom([]uint16{miekg.TypeA, miekg.TypeAAAA, miekg.TypeSRV, miekg.TypeANY}).Draw(rt, "type")
-	d.tcp = rapid.Bool().Draw(rt, "TCP")
-	d.edns = rapid.SampledFrom([]int{0, 1, 512, 600, 1232, 4096, 65535}).Draw(rt, "EDNS")
-	return d
+	svc.settings.OnlyPassing = rapid.Bool().Draw(rt, "only passing")
+	svc.settings.EnableTruncate = rapid.Bool().Draw(rt, "truncate")
+	svc.settings.DisableCompression = rapid.Bool().Draw(rt, "no compression")
+	svc.settings.NodeMetaTXT = rapid.Bool().Draw(rt, "metadata")
+	svc.settings.UDPAnswerLimit = rapid.SampledFrom([]int{0, 1, 3, 20}).Draw(rt, "UDP answers")
+	svc.settings.ARecordLimit = rapid.SampledFrom([]int{0, 0, 1, 5}).Draw(rt, "A records")
+	svc.qtype = rapid.SampledFrom([]uint16{miekg.TypeA, miekg.TypeAAAA, miekg.TypeSRV, miekg.TypeANY}).Draw(rt, "type")
+	svc.tcp = rapid.Bool().Draw(rt, "TCP")
+	svc.edns = rapid.SampledFrom([]int{0, 1, 512, 600, 1232, 4096, 65535}).Draw(rt, "EDNS")
+	return svc
 }
 
 // healthy returns the instances that have no critical check and, with OnlyPassing, no warning.
-func (d randomService) healthy() []api.CheckServiceNode {
+func (svc randomService) healthy() []api.CheckServiceNode {
 	var found []api.CheckServiceNode
-	for _, i := range d.instances {
+	for _, i := range svc.instances {
 		bad := false
 		for _, c := range i.Checks {
-			bad = bad || c.Status == api.HealthCritical || d.settings.OnlyPassing && c.Status == api.HealthWarning
+			bad = bad || c.Status == api.HealthCritical || svc.settings.OnlyPassing && c.Status == api.HealthWarning
 		}
 		if !bad {
 			found = append(found, i)
@@ -74,17 +74,17 @@ func (d randomService) healthy() []api.CheckServiceNode {
 }
 
 // expected returns the answer records and the additional records of a complete response.
-func (d randomService) expected() (records, additional map[string]bool) {
+func (svc randomService) expected() (records, additional map[string]bool) {
 	records = map[string]bool{}
 	additional = map[string]bool{}
-	for _, i := range d.healthy() {
-		at := i.Service.Address
+	for _, i := range svc.healthy() {
+		addr := i.Service.Address
 		target := ""
-		if at == "" {
-			at = i.Node.Address
+		if addr == "" {
+			addr = i.Node.Address
 			target = i.Node.Node + ".node.dc1.consul."
 		}
-		ip := netip.MustParseAddr(at)
+		ip := netip.MustParseAddr(addr)
 		if target == "" {
 			target = hex.EncodeToString(ip.AsSlice()) + ".addr.dc1.consul."
 		}
@@ -95,20 +95,20 @@ func (d randomService) expected() (records, additional map[string]bool) {
 			qtype = miekg.TypeAAAA
 		}
 		switch {
-		case d.qtype == miekg.TypeSRV:
+		case svc.qtype == miekg.TypeSRV:
 			records[fmt.Sprintf("SRV %s %d", target, i.Service.Port)] = true
 			additional[fmt.Sprintf("%s 0 %s %s", target, kind, ip)] = true
-			if d.settings.NodeMetaTXT {
+			if svc.settings.NodeMetaTXT {
 				additional[fmt.Sprintf("%s.node.dc1.consul. 0 TXT \"role=%s\"", i.Node.Node, i.Node.Meta["role"])] = true
 			}
-		case d.qtype == qtype, d.qtype == miekg.TypeANY:
+		case svc.qtype == qtype, svc.qtype == miekg.TypeANY:
 			records[kind+" "+ip.String()] = true
 		}
 	}
 	return records, additional
 }
 
-// summarize returns the records of an answer in the model's form.
+// summarize returns the answer and additional records of a response, in the format of randomService.expected.
 func summarize(m *miekg.Msg) (records, additional []string) {
 	for _, rr := range m.Answer {
 		switch rr := rr.(type) {
@@ -129,14 +129,14 @@ func summarize(m *miekg.Msg) (records, additional []string) {
 }
 
 // limit returns the number of bytes that the client accepts.
-func (d randomService) limit() int {
+func (svc randomService) limit() int {
 	switch {
-	case d.tcp:
+	case svc.tcp:
 		return 65535
-	case d.edns == 65535:
+	case svc.edns == 65535:
 		return 65467
 	}
-	return max(d.edns, 512)
+	return max(svc.edns, 512)
 }
 
 func TestAnswersEqualModelAndFitClient(t *testing.T) {
@@ -146,51 +146,54 @@ func TestAnswersEqualModelAndFitClient(t *testing.T) {
 
 // checkAgainstModel compares the answers to a query for generated instances with the model.
 func checkAgainstModel(rt *rapid.T, w *world, catalog *fake) {
-	d := genService(rt)
-	q := query("web.service.consul", d.qtype)
-	if d.edns > 0 {
-		q.SetEdns0(uint16(d.edns), false)
+	svc := genService(rt)
+	q := query("web.service.consul", svc.qtype)
+	if svc.edns > 0 {
+		q.SetEdns0(uint16(svc.edns), false)
 	}
-	catalog.instances = d.instances
-	if err := w.server.Apply(d.settings); err != nil {
+	catalog.instances = svc.instances
+	if err := w.server.Apply(svc.settings); err != nil {
 		rt.Fatal(err)
 	}
-	m, size := w.exchange(q, d.tcp)
-	whole, wholeSize := w.exchange(q, true)
-	records, additional := d.expected()
+	m, size := w.exchange(q, svc.tcp)
+	tcpResp, tcpSize := w.exchange(q, true)
+	records, additional := svc.expected()
 	wantRcode := miekg.RcodeSuccess
-	if len(d.healthy()) == 0 {
+	if len(svc.healthy()) == 0 {
 		wantRcode = miekg.RcodeNameError
 	}
 	if m.Rcode != wantRcode {
 		rt.Fatalf("rcode = %s, want %s", miekg.RcodeToString[m.Rcode], miekg.RcodeToString[wantRcode])
 	}
 	if (len(records) == 0) != (len(m.Ns) == 1 && m.Ns[0].Header().Rrtype == miekg.TypeSOA) {
-		rt.Fatalf("authority with %d expected records = %v, want a SOA only without records", len(records), m.Ns)
+		rt.Fatalf("authority with %d expected records = %v, want an SOA if and only if there are none",
+			len(records), m.Ns)
 	}
-	if size > d.limit() {
-		rt.Fatalf("response has %d bytes, want at most %d", size, d.limit())
+	if size > svc.limit() {
+		rt.Fatalf("response has %d bytes, want at most %d", size, svc.limit())
 	}
 	gotRecords, gotAdditional := summarize(m)
 	if !subset(gotRecords, records) || !subset(gotAdditional, additional) {
 		rt.Fatalf("records = %v and %v\nwant distinct ones from %v and %v", gotRecords, gotAdditional, records, additional)
 	}
-	limit := len(records)
-	if d.settings.ARecordLimit > 0 && d.qtype != miekg.TypeSRV {
-		limit = min(limit, d.settings.ARecordLimit)
+	wantAnswers := len(records)
+	if svc.settings.ARecordLimit > 0 && svc.qtype != miekg.TypeSRV {
+		wantAnswers = min(wantAnswers, svc.settings.ARecordLimit)
 	}
-	if len(whole.Answer) != limit || whole.Truncated {
-		rt.Fatalf("%d answers over TCP, want %d without TC", len(whole.Answer), limit)
+	if len(tcpResp.Answer) != wantAnswers || tcpResp.Truncated {
+		rt.Fatalf("%d answers over TCP (TC %t), want %d without TC",
+			len(tcpResp.Answer), tcpResp.Truncated, wantAnswers)
 	}
-	limited := !d.tcp && d.limit() == 512 && d.settings.UDPAnswerLimit > 0 && limit > d.settings.UDPAnswerLimit
-	omitted := len(gotRecords) < limit || len(gotAdditional) < len(additional)
-	if omitted != (limited || wholeSize > d.limit()) {
-		rt.Fatalf("records omitted = %t, want %t (%d bytes, limit %d)", omitted, !omitted, wholeSize, d.limit())
+	limited := !svc.tcp && svc.limit() == 512 && svc.settings.UDPAnswerLimit > 0 &&
+		wantAnswers > svc.settings.UDPAnswerLimit
+	omitted := len(gotRecords) < wantAnswers || len(gotAdditional) < len(additional)
+	if omitted != (limited || tcpSize > svc.limit()) {
+		rt.Fatalf("records omitted = %t, want %t (%d bytes, limit %d)", omitted, !omitted, tcpSize, svc.limit())
 	}
-	if m.Truncated != (omitted && d.settings.EnableTruncate && !d.tcp) {
+	if m.Truncated != (omitted && svc.settings.EnableTruncate && !svc.tcp) {
 		rt.Fatalf("TC = %t, want %t (records omitted: %t)", m.Truncated, !m.Truncated, omitted)
 	}
-	if limit > 0 && len(gotRecords) == 0 {
+	if wantAnswers > 0 && len(gotRecords) == 0 {
 		rt.Fatal("the response has no records, want at least one")
 	}
 	for _, rr := range m.Answer {
@@ -202,11 +205,11 @@ func checkAgainstModel(rt *rapid.T, w *world, catalog *fake) {
 	}
 }
 
-// subset reports whether all elements of list are in whole, without repetition.
-func subset(list []string, whole map[string]bool) bool {
+// subset reports whether all elements of list are in set, without repetition.
+func subset(list []string, set map[string]bool) bool {
 	seen := map[string]bool{}
 	for _, s := range list {
-		if !whole[s] || seen[s] {
+		if !set[s] || seen[s] {
 			return false
 		}
 		seen[s] = true
@@ -225,7 +228,7 @@ func manyServiceInstances(n int) *fake {
 	return f
 }
 
-func TestAnswerExceedsTCPMessageLimit(t *testing.T) {
+func TestLargeAnswerIsCutToTCPMessageLimit(t *testing.T) {
 	inWorld(t, manyServiceInstances(3000), func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, size := w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 		if size > 65535 || size < 65535-200 || m.Truncated || len(m.Answer) != len(m.Extra) {
@@ -235,7 +238,7 @@ func TestAnswerExceedsTCPMessageLimit(t *testing.T) {
 	})
 }
 
-func TestLongMetadataIsShortened(t *testing.T) {
+func TestMetadataThatDoesNotFitIsOmitted(t *testing.T) {
 	big := api.Node{Node: "big", Address: "10.0.0.1", Meta: map[string]string{"a": strings.Repeat("a", 200),
 		"b": strings.Repeat("b", 300)}}
 	catalog := &fake{nodes: []api.Node{big}, instances: []api.CheckServiceNode{instance(big,
@@ -272,18 +275,18 @@ func TestNXDOMAINOfLongDomainOmitsSOAToFit(t *testing.T) {
 }
 
 func TestAnswerMayReachExactLimit(t *testing.T) {
-	for _, plain := range []bool{false, true} {
+	for _, uncompressed := range []bool{false, true} {
 		inWorld(t, manyServiceInstances(40), func(c *dns.Config) {
 			c.Settings.EnableTruncate = true
-			c.Settings.DisableCompression = plain
+			c.Settings.DisableCompression = uncompressed
 		}, func(w *world) {
 			for _, qtype := range []uint16{miekg.TypeA, miekg.TypeSRV} {
-				_, whole := w.exchange(query("web.service.consul", qtype).SetEdns0(4096, false), true)
-				for _, size := range []int{whole - 1, whole, whole + 1} {
+				_, full := w.exchange(query("web.service.consul", qtype).SetEdns0(4096, false), true)
+				for _, size := range []int{full - 1, full, full + 1} {
 					m, got := w.exchange(query("web.service.consul", qtype).SetEdns0(uint16(size), false), false)
-					if m.Truncated != (size < whole) || got > size || size >= whole && got != whole {
+					if m.Truncated != (size < full) || got > size || size >= full && got != full {
 						t.Errorf("type %d, uncompressed %v, limit %d: got %d of %d bytes, TC %v; want truncation only if needed",
-							qtype, plain, size, got, whole, m.Truncated)
+							qtype, uncompressed, size, got, full, m.Truncated)
 					}
 				}
 			}
@@ -297,8 +300,8 @@ func TestSOAOfLongDomainOmitsNameServersToFit(t *testing.T) {
 	catalog := &fake{instances: []api.CheckServiceNode{instance(n1, api.NodeService{Service: "consul"},
 		api.HealthPassing)}}
 	inWorld(t, catalog, func(c *dns.Config) { c.Domain, c.Settings.DisableCompression = domain, true }, func(w *world) {
-		if m, _ := w.exchange(query(domain, miekg.TypeSOA),
-			true); len(m.Answer) != 1 || len(m.Ns) != 1 || len(m.Extra) != 1 {
+		if m, _ := w.exchange(query(domain, miekg.TypeSOA), true); len(m.Answer) != 1 ||
+			len(m.Ns) != 1 || len(m.Extra) != 1 {
 			t.Errorf("SOA over TCP = %v, want one record in each section", m)
 		}
 		if m, _ := w.exchange(query(domain, miekg.TypeSOA).SetEdns0(900, false), false); len(m.Answer) != 1 ||

@@ -33,7 +33,7 @@ type request struct {
 	datacenter string // the datacenter that the answer describes
 
 	chain           []string // the names whose CNAME records led to this one
-	recursorsFailed bool     // no recursor answered
+	recursorsFailed bool     // no recursor responded, so further host names are not resolved
 }
 
 // accept accepts, rejects or ignores a message by its header. Responses are ignored, so that two servers cannot
@@ -91,8 +91,8 @@ func (r *request) respond() *dns.Msg {
 	if r.domain != "" {
 		return r.fit(r.find())
 	}
-	if a, ok := parseReverseName(r.name); ok && (r.q.Qtype == dns.TypePTR || r.q.Qtype == dns.TypeANY) {
-		if found := r.reverse(a); found.rcode == dns.RcodeSuccess || len(r.recursors) == 0 {
+	if ip, ok := parseReverseName(r.name); ok && (r.q.Qtype == dns.TypePTR || r.q.Qtype == dns.TypeANY) {
+		if found := r.reverse(ip); found.rcode == dns.RcodeSuccess || len(r.recursors) == 0 {
 			return r.fit(found)
 		}
 	}
@@ -170,7 +170,7 @@ func (r *request) find() reply {
 	return found
 }
 
-// failed returns the answer for a failed lookup, by the kind of its error.
+// failed returns the reply for a failed lookup, by the kind of its error.
 func (r *request) failed(err error) reply {
 	// An unknown datacenter is recognized by its message: the error has no fault.Kind, since HTTP must return 500.
 	if strings.HasSuffix(err.Error(), fault.TextNoPath) {

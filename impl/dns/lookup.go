@@ -16,11 +16,11 @@ import (
 	"tribune/impl/internal/health"
 )
 
-// staleAfter is the age at which an answer counts as stale, as in Consul.
+// staleAfter is the staleness above which a read counts in the dns.stale_queries metric, as in Consul.
 const staleAfter = 5 * time.Second
 
-// read reads the catalog from any server if the settings allow it, and from the leader if that
-// answer is too old.
+// read reads the catalog from any server if the settings allow it, and otherwise from the leader. If
+// the result is staler than MaxStale, it repeats the read on the leader.
 func (r *request) read(what string, fetch func(context.Context, api.QueryOptions) (api.QueryMeta, error)) error {
 	o := api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale}
 	if r.remote() {

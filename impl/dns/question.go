@@ -66,7 +66,7 @@ func (g grammar) parse(name, domain string) question {
 // parseLabels parses the labels before and after the keyword that decides the kind. Those after it are
 // DC, DC.dc or none.
 func (g grammar) parseLabels(k kind, before, after []string) question {
-	q := g.named(k, before)
+	q := g.parsePrefix(k, before)
 	switch {
 	case len(after) == 1, len(after) == 2 && after[1] == "dc":
 		q.datacenter = after[0]
@@ -76,8 +76,8 @@ func (g grammar) parseLabels(k kind, before, after []string) question {
 	return q
 }
 
-// named parses the labels before the keyword.
-func (g grammar) named(k kind, labels []string) question {
+// parsePrefix parses the labels before the keyword.
+func (g grammar) parsePrefix(k kind, labels []string) question {
 	last := len(labels) - 1
 	switch {
 	case len(labels) == 0:

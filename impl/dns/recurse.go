@@ -18,7 +18,7 @@ import (
 // maxChain limits how many CNAME records are followed within our domains.
 const maxChain = 3
 
-// recurse returns the answer of a recursor.
+// recurse returns the response of a recursor: REFUSED if none is configured, SERVFAIL if all fail.
 func (r *request) recurse() *dns.Msg {
 	if len(r.recursors) == 0 {
 		return r.fit(reply{rcode: dns.RcodeRefused})
@@ -62,7 +62,8 @@ func (r *request) resolve(name string, ttl time.Duration) []dns.RR {
 	return found
 }
 
-// queryRecords requests records of one type.
+// queryRecords returns the answer records for a name and type, or nil if the lookup fails or the CNAME
+// chain loops or is too long.
 func (r *request) queryRecords(name string, qtype uint16) []dns.RR {
 	canonical := dns.CanonicalName(name)
 	if domain := r.domainOf(canonical); domain != "" {
@@ -99,29 +100,29 @@ func (r *request) exchange(ctx context.Context, query *dns.Msg) (*dns.Msg, error
 		rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	}
 	var errs []error
-	for _, at := range order {
-		answer, err := r.queryRecursor(ctx, at, query)
+	for _, addr := range order {
+		resp, err := r.queryRecursor(ctx, addr, query)
 		switch {
 		case err != nil:
-			errs = append(errs, fmt.Errorf("%v: %w", at, err))
-		case answer.Rcode != dns.RcodeSuccess && answer.Rcode != dns.RcodeNameError:
-			errs = append(errs, fmt.Errorf("%v answered %s", at, dns.RcodeToString[answer.Rcode]))
+			errs = append(errs, fmt.Errorf("%v: %w", addr, err))
+		case resp.Rcode != dns.RcodeSuccess && resp.Rcode != dns.RcodeNameError:
+			errs = append(errs, fmt.Errorf("%v answered %s", addr, dns.RcodeToString[resp.Rcode]))
 		default:
-			return answer, nil
+			return resp, nil
 		}
 	}
 	return nil, errors.Join(errs...)
 }
 
 // queryRecursor queries one recursor. The query gets a new random ID, to make responses hard to spoof.
-func (r *request) queryRecursor(ctx context.Context, at netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
+func (r *request) queryRecursor(ctx context.Context, addr netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.RecursorTimeout)
 	defer cancel()
 	network := "udp"
 	if r.tcp {
 		network = "tcp"
 	}
-	socket, err := system.Dial(ctx, network, at.String())
+	socket, err := system.Dial(ctx, network, addr.String())
 	if err != nil {
 		return nil, err
 	}
@@ -136,12 +137,12 @@ func (r *request) queryRecursor(ctx context.Context, at netip.AddrPort, query *d
 		return nil, errors.Join(err, ctx.Err())
 	}
 	for {
-		answer, err := c.ReadMsg()
+		resp, err := c.ReadMsg()
 		if err != nil {
 			return nil, errors.Join(err, ctx.Err())
 		}
-		if isResponseTo(answer, query) {
-			return answer, nil
+		if isResponseTo(resp, query) {
+			return resp, nil
 		}
 	}
 }

@@ -18,13 +18,13 @@ import (
 // upstream records the queries that a test recursor receives.
 type upstream struct {
 	mu      sync.Mutex
-	queries []string // "udp NAME TYPE"
+	queries []string // "TRANSPORT NAME TYPE"
 }
 
-func (u *upstream) record(what string) {
+func (u *upstream) record(q string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.queries = append(u.queries, what)
+	u.queries = append(u.queries, q)
 }
 
 // received returns the queries recorded so far.
@@ -34,8 +34,8 @@ func (u *upstream) received() []string {
 	return slices.Clone(u.queries)
 }
 
-// recursor starts a recursor on its own host. If answer returns nil, it does not respond.
-func (w *world) recursor(ip string, answer func(q *miekg.Msg) *miekg.Msg) *upstream {
+// recursor starts a recursor on its own host. If respond returns nil, it does not respond.
+func (w *world) recursor(ip string, respond func(q *miekg.Msg) *miekg.Msg) *upstream {
 	u := &upstream{}
 	h := w.lab.Machine(ip, ip).Stack()
 	l, err := h.Listen(w.Context(), "tcp", ":53")
@@ -49,7 +49,7 @@ func (w *world) recursor(ip string, answer func(q *miekg.Msg) *miekg.Msg) *upstr
 	handle := func(transport string) miekg.HandlerFunc {
 		return func(rw miekg.ResponseWriter, q *miekg.Msg) {
 			u.record(transport + " " + q.Question[0].Name + " " + miekg.TypeToString[q.Question[0].Qtype])
-			if m := answer(q); m != nil {
+			if m := respond(q); m != nil {
 				_ = rw.WriteMsg(m)
 			}
 		}
@@ -63,7 +63,8 @@ func (w *world) recursor(ip string, answer func(q *miekg.Msg) *miekg.Msg) *upstr
 	return u
 }
 
-// respondWith answers with records and an rcode.
+// respondWith returns a handler that responds with rcode and with those records that are CNAMEs or have the
+// question's type.
 func respondWith(rcode int, records ...string) func(*miekg.Msg) *miekg.Msg {
 	return func(q *miekg.Msg) *miekg.Msg {
 		m := new(miekg.Msg)
@@ -81,7 +82,7 @@ func respondWith(rcode int, records ...string) func(*miekg.Msg) *miekg.Msg {
 	}
 }
 
-func silence(*miekg.Msg) *miekg.Msg { return nil }
+func noReply(*miekg.Msg) *miekg.Msg { return nil }
 
 func recursors(addresses ...string) func(*dns.Config) {
 	return func(c *dns.Config) { c.Settings.Recursors = addresses }
@@ -125,19 +126,20 @@ func TestRecursorsInOrder(t *testing.T) {
 			[3]int{1, 0, 0}, 0},
 		{"the first refuses", respondWith(miekg.RcodeRefused), respondWith(0), respondWith(0), "NOERROR",
 			[3]int{1, 1, 0}, 0},
-		{"two are silent", silence, silence, respondWith(0), "NOERROR", [3]int{1, 1, 1}, 4 * time.Second},
-		{"all fail", silence, respondWith(miekg.RcodeServerFailure), silence, "SERVFAIL", [3]int{1, 1, 1}, 4 * time.Second},
+		{"two time out", noReply, noReply, respondWith(0), "NOERROR", [3]int{1, 1, 1}, 4 * time.Second},
+		{"all fail", noReply, respondWith(miekg.RcodeServerFailure), noReply, "SERVFAIL",
+			[3]int{1, 1, 1}, 4 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, sampleCatalog(), recursors("10.0.5.1", "10.0.5.2:53", "10.0.5.3"), func(w *world) {
-				us := []*upstream{w.recursor("10.0.5.1", c.first), w.recursor("10.0.5.2", c.second),
+				upstreams := []*upstream{w.recursor("10.0.5.1", c.first), w.recursor("10.0.5.2", c.second),
 					w.recursor("10.0.5.3", c.third)}
 				started := time.Now()
 				m := w.lookup("example.com", miekg.TypeA)
 				if got := miekg.RcodeToString[m.Rcode]; got != c.want || time.Since(started) != c.took || !m.RecursionAvailable {
 					t.Errorf("response after %v = %v, want %s after %v", time.Since(started), m, c.want, c.took)
 				}
-				for i, u := range us {
+				for i, u := range upstreams {
 					if len(u.received()) != c.queries[i] {
 						t.Errorf("recursor %d received %q, want %d queries", i, u.received(), c.queries[i])
 					}
@@ -147,9 +149,9 @@ func TestRecursorsInOrder(t *testing.T) {
 	}
 }
 
-func TestDuplicateRecursor(t *testing.T) {
+func TestDuplicateRecursorIsQueriedOnce(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1", "10.0.5.1:53", "10.0.5.1", "10.0.5.2"), func(w *world) {
-		first := w.recursor("10.0.5.1", silence)
+		first := w.recursor("10.0.5.1", noReply)
 		second := w.recursor("10.0.5.2", respondWith(0))
 		w.lookup("example.com", miekg.TypeA)
 		if len(first.received()) != 1 || len(second.received()) != 1 {
@@ -175,7 +177,7 @@ func TestRecursorsInRandomOrder(t *testing.T) {
 	})
 }
 
-func TestAnswerToOtherQueryIsIgnored(t *testing.T) {
+func TestMismatchedRecursorResponseIsIgnored(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
 		h := w.lab.Machine("forger", "10.0.5.1").Stack()
 		p, err := h.ListenPacket(w.Context(), "udp", ":53")
@@ -261,9 +263,9 @@ func TestHostNameAddressesAreResolved(t *testing.T) {
 	}
 }
 
-func TestUnresolvedHostName(t *testing.T) {
+func TestHostNameIsNotRetriedAfterRecursorTimeout(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
-		u := w.recursor("10.0.5.1", silence)
+		u := w.recursor("10.0.5.1", noReply)
 		started := time.Now()
 		if m := w.lookup("far.service.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
 			time.Since(started) != 2*time.Second || len(u.received()) != 1 {

@@ -52,12 +52,12 @@ func (r *request) reverse(a netip.Addr) reply {
 		var cancel context.CancelFunc
 		r.ctx, cancel = context.WithTimeout(r.ctx, reverseTimeout)
 		defer cancel()
-		slow := time.AfterFunc(isolatedTimeout, func() { // Isolated is too expensive to call on every query
+		timer := time.AfterFunc(isolatedTimeout, func() { // Isolated is too expensive to call on every query
 			if r.config.Isolated != nil && r.config.Isolated() {
 				cancel()
 			}
 		})
-		defer slow.Stop()
+		defer timer.Stop()
 	}
 	name, err := r.nodeAt(a)
 	if err == nil && name == "" {

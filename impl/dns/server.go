@@ -21,7 +21,7 @@ import (
 const (
 	firstQueryTimeout = 5 * time.Second       // from a TCP connection to its first query
 	idleTimeout       = 10 * time.Second      // between queries (RFC 7766, 6.2.3)
-	writeTimeout      = 5 * time.Second       // to send an answer over TCP
+	writeTimeout      = 5 * time.Second       // to send a response over TCP
 	lookupTimeout     = 5 * time.Second       // to find an answer; resolvers do not wait longer
 	acceptPause       = 50 * time.Millisecond // after a failed Accept
 	queryMaxSize      = 4096                  // largest query over UDP, in bytes, as announced in our OPT records
@@ -36,22 +36,21 @@ type Server struct {
 
 	ctx  context.Context // canceled when the server closes
 	stop context.CancelFunc
-	wait sync.WaitGroup
+	wg   sync.WaitGroup
 
 	sockets []socket
 	servers []*dns.Server
 
-	close    sync.Once
-	closeErr error
+	closeOnce sync.Once
+	closeErr  error
 }
 
-// socket is an address at which the server listens.
+// socket holds the TCP listener and the UDP socket of one bind address.
 type socket struct {
 	tcp net.Listener
 	udp net.PacketConn // nil: binding failed
 }
 
-// serverMetrics are the server's metrics.
 type serverMetrics struct {
 	domain, reverse metrics.Times
 	stale           metrics.Counter
@@ -91,18 +90,18 @@ func Start(ctx context.Context, c Config) (*Server, error) {
 }
 
 func (s *Server) start(ctx context.Context) error {
-	for _, at := range s.config.Bind {
-		if err := s.bind(ctx, at); err != nil {
+	for _, address := range s.config.Bind {
+		if err := s.bind(ctx, address); err != nil {
 			return err
 		}
 	}
 	if err := s.Apply(s.config.Settings); err != nil {
 		return err
 	}
-	for _, at := range s.sockets {
+	for _, sock := range s.sockets {
 		for _, d := range []*dns.Server{
-			{PacketConn: at.udp, Handler: transport{s, false}, UDPSize: queryMaxSize},
-			{Listener: listener{at.tcp, s.ctx}, Handler: transport{s, true}},
+			{PacketConn: sock.udp, Handler: transport{s, false}, UDPSize: queryMaxSize},
+			{Listener: listener{sock.tcp, s.ctx}, Handler: transport{s, true}},
 		} {
 			d.ReadTimeout = firstQueryTimeout
 			d.IdleTimeout = func() time.Duration { return idleTimeout }
@@ -112,7 +111,7 @@ func (s *Server) start(ctx context.Context) error {
 			}
 			s.servers = append(s.servers, d)
 		}
-		s.config.Logger.Info("Started DNS server", "address", at.tcp.Addr().String())
+		s.config.Logger.Info("Started DNS server", "address", sock.tcp.Addr().String())
 	}
 	return nil
 }
@@ -131,7 +130,7 @@ func (s *Server) bind(ctx context.Context, address string) error {
 func (s *Server) serve(d *dns.Server) error {
 	started := make(chan error, 2)
 	d.NotifyStartedFunc = func() { started <- nil }
-	s.wait.Go(func() {
+	s.wg.Go(func() {
 		err := d.ActivateAndServe()
 		started <- err
 		if err != nil && s.ctx.Err() == nil {
@@ -162,38 +161,38 @@ func (s *Server) rulesFor(settings Settings) (*rules, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, at := range r.recursors {
-		if isSelf, err := s.listensOn(at); err != nil {
+	for _, addr := range r.recursors {
+		if isSelf, err := s.listensOn(addr); err != nil {
 			return nil, err
 		} else if isSelf {
-			return nil, fmt.Errorf("recursors: %v is this server itself", at)
+			return nil, fmt.Errorf("recursors: %v is this server itself", addr)
 		}
 	}
 	return r, nil
 }
 
 // listensOn reports whether this server listens at an address.
-func (s *Server) listensOn(at netip.AddrPort) (bool, error) {
-	for _, b := range s.sockets {
-		if isSelf, err := s.reaches(at, addrPort(b.tcp.Addr())); isSelf || err != nil {
+func (s *Server) listensOn(addr netip.AddrPort) (bool, error) {
+	for _, sock := range s.sockets {
+		if isSelf, err := s.reaches(addr, addrPort(sock.tcp.Addr())); isSelf || err != nil {
 			return isSelf, err
 		}
 	}
 	return false, nil
 }
 
-// reaches reports whether packets sent to at arrive at a local socket that listens on bound.
-func (s *Server) reaches(at, bound netip.AddrPort) (bool, error) {
-	if at.Port() != bound.Port() {
+// reaches reports whether packets sent to addr arrive at a local socket that listens on bound.
+func (s *Server) reaches(addr, bound netip.AddrPort) (bool, error) {
+	if addr.Port() != bound.Port() {
 		return false, nil
 	}
-	if at.Addr() == bound.Addr() || at.Addr().IsUnspecified() {
+	if addr.Addr() == bound.Addr() || addr.Addr().IsUnspecified() {
 		return true, nil
 	}
 	if !bound.Addr().IsUnspecified() {
 		return false, nil
 	}
-	if at.Addr().IsLoopback() {
+	if addr.Addr().IsLoopback() {
 		return true, nil
 	}
 	local, err := system.Addrs()
@@ -201,7 +200,7 @@ func (s *Server) reaches(at, bound netip.AddrPort) (bool, error) {
 		return false, fmt.Errorf("list the host's addresses: %w", err)
 	}
 	for _, a := range local {
-		if a == at.Addr() {
+		if a == addr.Addr() {
 			return true, nil
 		}
 	}
@@ -212,29 +211,29 @@ func (s *Server) reaches(at, bound netip.AddrPort) (bool, error) {
 func (s *Server) Addr() netip.AddrPort { return addrPort(s.sockets[0].tcp.Addr()) }
 
 func addrPort(a net.Addr) netip.AddrPort {
-	at, err := netip.ParseAddrPort(a.String())
+	addr, err := netip.ParseAddrPort(a.String())
 	if err != nil {
 		panic("dns: a socket's address is not IP:PORT: " + a.String())
 	}
-	return netip.AddrPortFrom(at.Addr().Unmap().WithZone(""), at.Port())
+	return netip.AddrPortFrom(addr.Addr().Unmap().WithZone(""), addr.Port())
 }
 
 // Close stops the server and waits for it to finish. Queries in progress may remain unanswered.
 func (s *Server) Close() error {
-	s.close.Do(func() {
+	s.closeOnce.Do(func() {
 		s.stop()
 		var errs []error
 		for _, d := range s.servers {
 			errs = append(errs, d.Shutdown())
 		}
-		// Sockets that were not yet handed to a server.
-		for _, at := range s.sockets {
-			errs = append(errs, ignoreClosed(at.tcp.Close()))
-			if at.udp != nil {
-				errs = append(errs, ignoreClosed(at.udp.Close()))
+		// Shutdown has closed only the sockets that were handed to a dns.Server.
+		for _, sock := range s.sockets {
+			errs = append(errs, ignoreClosed(sock.tcp.Close()))
+			if sock.udp != nil {
+				errs = append(errs, ignoreClosed(sock.udp.Close()))
 			}
 		}
-		s.wait.Wait()
+		s.wg.Wait()
 		s.closeErr = errors.Join(errs...)
 	})
 	return s.closeErr
@@ -270,13 +269,14 @@ func (l listener) Accept() (net.Conn, error) {
 	return &stream{c, context.AfterFunc(l.ctx, func() { _ = c.Close() })}, nil
 }
 
+// stream is an accepted TCP connection.
 type stream struct {
 	net.Conn
-	release func() bool
+	release func() bool // cancels the automatic Close at shutdown
 }
 
-// Write closes the stream if it fails: the library would continue with the next query, though part
-// of an answer may have been sent.
+// Write closes the stream after an error: miekg/dns would continue with the next query, though part
+// of a response may have been sent.
 func (s *stream) Write(b []byte) (int, error) {
 	err := s.SetWriteDeadline(time.Now().Add(writeTimeout))
 	n := 0

@@ -54,8 +54,8 @@ func TestRcodesOfInvalidQueries(t *testing.T) {
 					}
 					m := new(miekg.Msg)
 					if err := m.Unpack(b); err != nil || m.Rcode != c.want || m.Id != q.Id || m.Opcode != q.Opcode {
-						t.Errorf("TCP %v: response = %v %v, want rcode %d with the query's ID and opcode",
-							tcp, err, m, c.want)
+						t.Errorf("TCP %v: response = %v, %v; want rcode %d with the query's ID and opcode",
+							tcp, m, err, c.want)
 					}
 				}
 			})
@@ -80,11 +80,11 @@ func TestOPTRecord(t *testing.T) {
 }
 
 func TestPreparedQueryGetsClientAddress(t *testing.T) {
-	var from []netip.Addr
+	var clients []netip.Addr
 	var options []api.QueryOptions
 	set := func(c *dns.Config) {
 		c.Execute = func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
-			from, options = append(from, client), append(options, o)
+			clients, options = append(clients, client), append(options, o)
 			found, err := execute(ctx, name, client, o)
 			found.TTL = -1
 			return found, err
@@ -109,14 +109,14 @@ func TestPreparedQueryGetsClientAddress(t *testing.T) {
 			{&miekg.EDNS0_SUBNET{Code: miekg.EDNS0SUBNET, Family: 1, SourceNetmask: 24, Address: []byte{198, 51, 100,
 				0}}, "web.service.consul", netip.Addr{}, 0},
 		} {
-			from = nil
+			clients = nil
 			q := query(c.name, miekg.TypeA).SetEdns0(1232, false)
 			if c.subnet != nil {
 				q.IsEdns0().Option = append(q.IsEdns0().Option, c.subnet)
 			}
 			m, _ := w.exchange(q, false)
-			if c.want.IsValid() && (len(from) != 1 || from[0] != c.want || m.Answer[0].Header().Ttl != 8) {
-				t.Errorf("client address = %v, response = %v; want %v and TTL 8", from, m, c.want)
+			if c.want.IsValid() && (len(clients) != 1 || clients[0] != c.want || m.Answer[0].Header().Ttl != 8) {
+				t.Errorf("client address = %v, response = %v; want %v and TTL 8", clients, m, c.want)
 			}
 			if c.subnet == nil {
 				continue
@@ -133,7 +133,7 @@ func TestPreparedQueryGetsClientAddress(t *testing.T) {
 	})
 }
 
-func TestSeveralQueriesOnStream(t *testing.T) {
+func TestTCPConnectionServesQueriesUntilIdle(t *testing.T) {
 	inWorld(t, sampleCatalog(), nil, func(w *world) {
 		c, err := w.client.Dial(w.Context(), "tcp", serverAddr.String())
 		if err != nil {
@@ -158,7 +158,7 @@ func TestSeveralQueriesOnStream(t *testing.T) {
 	})
 }
 
-// flood sends queries without reading answers until the server cannot send any more.
+// flood sends queries without reading responses until the server cannot send any more.
 func (w *world) flood() net.Conn {
 	c, err := w.client.Dial(w.Context(), "tcp", serverAddr.String())
 	if err != nil {
@@ -189,8 +189,8 @@ func TestClientThatDoesNotReadIsDisconnected(t *testing.T) {
 }
 
 func TestWildcardListenerRejectsItselfAsRecursor(t *testing.T) {
-	everywhere := func(c *dns.Config) { c.Bind = []string{"0.0.0.0:8600"} }
-	inWorld(t, sampleCatalog(), everywhere, func(w *world) {
+	wildcard := func(c *dns.Config) { c.Bind = []string{"0.0.0.0:8600"} }
+	inWorld(t, sampleCatalog(), wildcard, func(w *world) {
 		for recursor, isSelf := range map[string]bool{
 			"127.0.0.1:8600": true, "[::1]:8600": true, serverAddr.String(): true, "0.0.0.0:8600": true,
 			"10.0.5.1:8600": false, "127.0.0.1": false,
@@ -207,7 +207,7 @@ func TestWildcardListenerRejectsItselfAsRecursor(t *testing.T) {
 func TestCloseDoesNotWaitForClients(t *testing.T) {
 	catalog := manyServiceInstances(3000)
 	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
-		w.recursor("10.0.5.1", silence)
+		w.recursor("10.0.5.1", noReply)
 		c, err := w.client.Dial(w.Context(), "tcp", serverAddr.String())
 		if err != nil {
 			t.Fatal(err)
@@ -247,7 +247,7 @@ func TestCloseDoesNotWaitForClients(t *testing.T) {
 func TestFailedStartReleasesAllSockets(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		l.Machine("server", serverIP.String()).Enter()
-		taken, err := net.ListenPacket("udp", serverAddr.String())
+		occupier, err := net.ListenPacket("udp", serverAddr.String())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -258,7 +258,7 @@ func TestFailedStartReleasesAllSockets(t *testing.T) {
 		if _, err := dns.Start(t.Context(), config()); err == nil {
 			t.Error("Start() on a UDP port in use succeeded, want an error")
 		}
-		if err := taken.Close(); err != nil {
+		if err := occupier.Close(); err != nil {
 			t.Fatal(err)
 		}
 		for want, set := range map[string]func(*dns.Config){
@@ -279,8 +279,8 @@ func TestFailedStartReleasesAllSockets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at := s.Addr(); at.Addr() != serverIP || at.Port() == 0 {
-			t.Errorf("Addr() = %v, want the server's address and a port", at)
+		if addr := s.Addr(); addr.Addr() != serverIP || addr.Port() == 0 {
+			t.Errorf("Addr() = %v, want the server's address and a port", addr)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)

@@ -24,9 +24,9 @@ type Settings struct {
 	ServiceTTL map[string]time.Duration
 
 	OnlyPassing        bool // exclude instances with a warning
-	EnableTruncate     bool // set the TC bit
+	EnableTruncate     bool // set the TC bit if records are left out of a UDP response
 	UDPAnswerLimit     int  // maximum records for a client limited to 512 bytes; 0: no limit
-	ARecordLimit       int  // maximum addresses in an answer; 0: no limit
+	ARecordLimit       int  // maximum A and AAAA records in the answer for a service or query; 0: no limit
 	DisableCompression bool // do not compress names in messages
 	NodeMetaTXT        bool // add node metadata as TXT records to the additional section
 
@@ -50,7 +50,7 @@ type SOA struct {
 // Strategy is the order in which recursors are queried.
 type Strategy string
 
-// The strategies.
+// The values of RecursorStrategy.
 const (
 	Sequential Strategy = "sequential"
 	Random     Strategy = "random"
@@ -75,7 +75,7 @@ func (s Settings) Validate() error {
 	return err
 }
 
-// rules are settings in the form used by the server.
+// rules are compiled settings: validated, with recursors and TTL patterns parsed.
 type rules struct {
 	Settings
 	recursors []netip.AddrPort
@@ -103,12 +103,12 @@ func compile(s Settings) (*rules, error) {
 	}
 	slices.SortStableFunc(r.prefixes, func(a, b prefixTTL) int { return cmp.Compare(len(b.prefix), len(a.prefix)) })
 	for _, text := range s.Recursors {
-		at, err := recursor(text)
+		addr, err := parseRecursor(text)
 		if err != nil {
 			return nil, err
 		}
-		if !slices.Contains(r.recursors, at) { // as in Consul, duplicates are dropped
-			r.recursors = append(r.recursors, at)
+		if !slices.Contains(r.recursors, addr) { // as in Consul, duplicates are dropped
+			r.recursors = append(r.recursors, addr)
 		}
 	}
 	switch {
@@ -126,16 +126,16 @@ func compile(s Settings) (*rules, error) {
 	return r, nil
 }
 
-// recursor parses the address of a recursor: IP, [IP] or IP:PORT.
-func recursor(text string) (netip.AddrPort, error) {
-	at, err := netip.ParseAddrPort(text)
+// parseRecursor parses the address of a recursor: IP, [IP] or IP:PORT.
+func parseRecursor(text string) (netip.AddrPort, error) {
+	addr, err := netip.ParseAddrPort(text)
 	if err != nil {
-		at, err = netip.ParseAddrPort(net.JoinHostPort(strings.Trim(text, "[]"), "53"))
+		addr, err = netip.ParseAddrPort(net.JoinHostPort(strings.Trim(text, "[]"), "53"))
 	}
 	if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("recursors: %q is neither an IP nor an IP with a port", text)
 	}
-	return netip.AddrPortFrom(at.Addr().Unmap(), at.Port()), nil
+	return netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port()), nil
 }
 
 // serviceTTL returns the TTL of answers about a service.

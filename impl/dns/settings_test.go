@@ -17,7 +17,7 @@ import (
 	"tribune/impl/metrics"
 )
 
-// manyInstances returns a catalog with n nodes, each with a passing instance of the service web.
+// manyInstances returns a catalog with n nodes (at most 9), each with a passing instance of the service web.
 func manyInstances(n int) *fake {
 	f := &fake{}
 	for i := range n {
@@ -40,13 +40,11 @@ func TestSettings(t *testing.T) {
 		{"three records by default", func(*dns.Settings) {}, "web.service.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return len(m.Answer) == 3 && !m.Truncated }},
 		{"udp_answer_limit with enable_truncate", func(s *dns.Settings) {
-			s.UDPAnswerLimit, s.EnableTruncate = 2,
-				true
+			s.UDPAnswerLimit, s.EnableTruncate = 2, true
 		}, "web.service.consul", miekg.TypeSRV,
 			func(m *miekg.Msg) bool { return len(m.Answer) == 2 && len(m.Extra) == 2 && m.Truncated }},
 		{"udp_answer_limit that is not reached", func(s *dns.Settings) {
-			s.UDPAnswerLimit, s.EnableTruncate = 5,
-				true
+			s.UDPAnswerLimit, s.EnableTruncate = 5, true
 		}, "web.service.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return len(m.Answer) == 5 && !m.Truncated }},
 		{"no udp_answer_limit", func(s *dns.Settings) { s.UDPAnswerLimit = 0 }, "web.service.consul", miekg.TypeA,
@@ -58,8 +56,7 @@ func TestSettings(t *testing.T) {
 			"web.service.consul", miekg.TypeSRV,
 			func(m *miekg.Msg) bool { return len(m.Answer) == 5 }},
 		{"service_ttl with an exact match", func(s *dns.Settings) {
-			s.ServiceTTL = ttls("*", 1, "w*", 2, "Web", 3, "we*",
-				4)
+			s.ServiceTTL = ttls("*", 1, "w*", 2, "Web", 3, "we*", 4)
 		}, "web.service.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return m.Answer[0].Header().Ttl == 3 }},
 		{"service_ttl of the longest prefix", func(s *dns.Settings) {
@@ -90,6 +87,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
+// ttls builds a ServiceTTL map from pairs of a name and a number of seconds.
 func ttls(pairs ...any) map[string]time.Duration {
 	m := map[string]time.Duration{}
 	for p := range slices.Chunk(pairs, 2) {
@@ -110,7 +108,7 @@ func TestOnlyPassingLeavesOutWarnings(t *testing.T) {
 	}
 }
 
-func TestMetadataInOtherAnswers(t *testing.T) {
+func TestNodeMetaTXTAffectsOnlyAdditionalSection(t *testing.T) {
 	for on, want := range map[bool]int{true: 2, false: 0} {
 		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.NodeMetaTXT = on }, func(w *world) {
 			if m := w.lookup("n1.node.consul", miekg.TypeA); len(m.Extra) != want {
@@ -166,7 +164,7 @@ func TestSeveralTags(t *testing.T) {
 				continue
 			}
 			if len(m.Answer) != 1 || m.Answer[0].(*miekg.A).A.String() != want {
-				t.Errorf("%s: response = %v, want only %s", name, m, want)
+				t.Errorf("%s: response = %v, want only %q (NXDOMAIN if empty)", name, m, want)
 			}
 		}
 	})
@@ -225,7 +223,7 @@ func TestInvalidSettings(t *testing.T) {
 func TestInstancesAreShuffled(t *testing.T) {
 	inWorld(t, manyInstances(4), nil, func(w *world) {
 		first := map[string]bool{}
-		for range 200 { // the chance that one of four is never first is 10^-24
+		for range 200 { // the chance that one of four is never first is below 10^-24
 			first[w.lookup("web.service.consul", miekg.TypeA).Answer[0].(*miekg.A).A.String()] = true
 		}
 		if len(first) != 4 {
@@ -242,7 +240,7 @@ func TestStaleReads(t *testing.T) {
 		maxStale, staleness time.Duration
 		want                []bool // AllowStale of each read
 	}{
-		{"consistent", false, hour, 2 * hour, []bool{false}},
+		{"stale reads disabled", false, hour, 2 * hour, []bool{false}},
 		{"fresh enough", true, hour, hour, []bool{true}},
 		{"too stale", true, hour, hour + 1, []bool{true, false}},
 		{"no staleness allowed", true, 0, 1, []bool{true, false}},
@@ -274,14 +272,14 @@ func TestStaleReads(t *testing.T) {
 					got = append(got, o.AllowStale)
 				}
 				if !slices.Equal(got, c.want) {
-					t.Errorf("%s, %s: stale reads = %v, want %v", c.name, name, got, c.want)
+					t.Errorf("%s, %s: AllowStale of the reads = %v, want %v", c.name, name, got, c.want)
 				}
 				var out strings.Builder
-				late := c.stale && c.staleness > 5*time.Second
+				wantCounted := c.stale && c.staleness > 5*time.Second
 				if err := reg.WriteText(&out); err != nil ||
-					strings.Contains(out.String(), "consul_dns_stale_queries 1\n") != late {
+					strings.Contains(out.String(), "consul_dns_stale_queries 1\n") != wantCounted {
 					t.Errorf("%s, %s: metrics = %s, %v; want a stale query counted: %t",
-						c.name, name, out.String(), err, late)
+						c.name, name, out.String(), err, wantCounted)
 				}
 			})
 		}

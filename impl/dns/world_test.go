@@ -30,18 +30,18 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// fake is an in-memory catalog. Like the real one, it ignores the case of names and
-// tags.
+// fake is an in-memory catalog. Like the real one, it ignores the case of names and tags.
 type fake struct {
 	mu        sync.Mutex // guards reads and hang
 	nodes     []api.Node
 	instances []api.CheckServiceNode
 	err       error
-	staleness time.Duration // age of stale answers
+	staleness time.Duration // LastContact of reads that allow stale results
 	reads     []api.QueryOptions
 	hang      bool // reads block until their context is canceled
 }
 
+// begin records a read, and returns its metadata and the injected error.
 func (f *fake) begin(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
 	f.mu.Lock()
 	f.reads = append(f.reads, o)
@@ -96,9 +96,9 @@ func (f *fake) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.No
 func (f *fake) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
 	meta, err := f.begin(ctx, r.QueryOptions)
 	resp := api.ServicesResponse{Services: map[string][]string{}, QueryMeta: meta}
-	keep, invalid := filter.By[api.CatalogService](r.Filter) // like old servers, it ignores r.Address
-	if invalid != nil {
-		return resp, invalid
+	keep, filterErr := filter.By[api.CatalogService](r.Filter) // like old servers, it ignores r.Address
+	if filterErr != nil {
+		return resp, filterErr
 	}
 	for _, i := range f.instances {
 		if kept, _ := keep([]api.CatalogService{{ServiceAddress: i.Service.Address}}); len(kept) > 0 {
@@ -193,14 +193,14 @@ func (w *world) exchange(m *miekg.Msg, tcp bool) (*miekg.Msg, int) {
 	if b == nil {
 		w.Fatalf("query %v got no response, want one", m.Question)
 	}
-	a := new(miekg.Msg)
-	if err := a.Unpack(b); err != nil {
+	resp := new(miekg.Msg)
+	if err := resp.Unpack(b); err != nil {
 		w.Fatal(err)
 	}
-	if a.Id != m.Id || !a.Response {
-		w.Fatalf("received %v, want a response with ID %d", a, m.Id)
+	if resp.Id != m.Id || !resp.Response {
+		w.Fatalf("received %v, want a response with ID %d", resp, m.Id)
 	}
-	return a, len(b)
+	return resp, len(b)
 }
 
 // send sends bytes and returns the response, or nil if none arrives.

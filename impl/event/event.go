@@ -8,8 +8,8 @@
 // # Guarantees
 //
 // Gossip guarantees little: events may be lost, delayed, or arrive in another order on another
-// agent. This package drops repeated events by their ID. Each event also has the Lamport time at
-// which it was fired, so that a reader can distinguish old events from new ones.
+// agent. This package drops an event whose ID is still in the list. Each event also has the Lamport
+// time at which it was fired, so that a reader can distinguish old events from new ones.
 //
 // # The index of a list
 //
@@ -61,13 +61,14 @@ type Config struct {
 	Restored func()
 	// Fire sends a raw event to all agents of the pool, this one included.
 	Fire func(name string, payload []byte) error
-	// FireRemote forwards an event to a server of its datacenter, which calls Send; nil: no other datacenters.
+	// FireRemote forwards an event to a server of the request's datacenter, which calls Send; nil: no other
+	// datacenters.
 	FireRemote func(context.Context, api.EventFireRequest) error
 	// ViaServers sends the events of this datacenter through FireRemote as well, so that a server checks
-	// their token.
+	// their token. It requires FireRemote.
 	ViaServers bool
-	// Internal has handlers of internal events by name, which the agent does not list. Run calls
-	// them; they must not block.
+	// Internal maps the names of internal events to their handlers. The agent does not list these events.
+	// Run calls the handlers, which must not block.
 	Internal map[string]func(api.UserEvent)
 	Query    api.QueryTimes // wait times of blocking queries
 	Logger   *slog.Logger
@@ -86,8 +87,9 @@ func New(c Config) *Events {
 }
 
 // EventFire sends an event to all agents of a datacenter and returns it with its ID. The error is
-// fault.Internal for an event without a name or with invalid filters, and fault.TooLarge for one of
-// more than 512 bytes on the wire in total (serf's UserEventSizeLimit).
+// fault.Internal for an event without a name, with invalid filters, or for another datacenter if
+// FireRemote is nil, and fault.TooLarge for one of more than 512 bytes on the wire in total (serf's
+// UserEventSizeLimit).
 func (e *Events) EventFire(ctx context.Context, r api.EventFireRequest) (api.UserEvent, error) {
 	ev := r.Event
 	ev.Version, ev.LTime = version, 0
@@ -109,7 +111,7 @@ func (e *Events) EventFire(ctx context.Context, r api.EventFireRequest) (api.Use
 	return ev, Send(ev, e.config.Fire)
 }
 
-// Send encodes an event that has its ID, and passes it to gossip; see Config.Fire.
+// Send encodes an event whose ID is already set, and passes it to gossip; see Config.Fire.
 func Send(ev api.UserEvent, fire func(name string, payload []byte) error) error {
 	payload, err := encode(ev)
 	if err != nil {
@@ -161,12 +163,12 @@ func decode(b []byte) (ev api.UserEvent, err error) {
 }
 
 // Run handles events from gossip until the context ends.
-func (e *Events) Run(ctx context.Context, from <-chan api.RawEvent) {
+func (e *Events) Run(ctx context.Context, events <-chan api.RawEvent) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case raw := <-from:
+		case raw := <-events:
 			e.receive(raw)
 		}
 	}
@@ -190,11 +192,11 @@ func (e *Events) receive(raw api.RawEvent) {
 	}
 	ev.LTime = raw.LTime
 	handler := e.config.Internal[ev.Name]
-	to := &e.list
+	target := &e.list
 	if handler != nil {
-		to = &e.internal
+		target = &e.internal
 	}
-	if !e.matchesFilters(ev) || !to.add(ev) {
+	if !e.matchesFilters(ev) || !target.add(ev) {
 		return
 	}
 	e.config.Logger.Debug("new event", "event_name", ev.Name, "event_id", ev.ID)

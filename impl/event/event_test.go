@@ -161,8 +161,8 @@ func TestWireFormat(t *testing.T) {
 		if err := codec.NewDecoderBytes(p.wire[0].Payload, h).Decode(&wire); err != nil {
 			t.Fatal(err)
 		}
-		if got, want := fmt.Sprint(wire), fmt.Sprintf("map[ID:%s n:deploy nf:a p:v2 v:1]",
-			sent.ID); p.wire[0].Name != "consul:event:deploy" || got != want {
+		got, want := fmt.Sprint(wire), fmt.Sprintf("map[ID:%s n:deploy nf:a p:v2 v:1]", sent.ID)
+		if p.wire[0].Name != "consul:event:deploy" || got != want {
 			t.Errorf("fired %s with %s, want consul:event:deploy with %s", p.wire[0].Name, got, want)
 		}
 		resp, err := e.EventList(t.Context(), api.EventListRequest{})
@@ -192,7 +192,7 @@ func TestInvalidPayloadsAreDropped(t *testing.T) {
 			{Name: "consul:new-leader", Payload: encode(good)},
 			{Name: "consul:event:x", Payload: []byte("no msgpack")},
 			{Name: "consul:event:x"},
-			// Consul's client would panic
+			// Consul's client would panic on an ID that is not a UUID.
 			{Name: "consul:event:x", Payload: encode(api.UserEvent{ID: "short", Name: "x", Version: 1})},
 			{Name: "consul:event:x", Payload: encode(api.UserEvent{ID: id, Version: 1})},
 			{Name: "consul:event:x", Payload: encode(api.UserEvent{ID: id, Name: "x", NodeFilter: "(", Version: 1})},
@@ -208,12 +208,12 @@ func TestInvalidPayloadsAreDropped(t *testing.T) {
 	})
 }
 
-// TestListEqualsModel compares the list with a model, with repeated events and more events than
-// fit.
+// TestListEqualsModel compares the list with a model, with duplicate events and more events than the
+// list holds.
 func TestListEqualsModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := rapid.IntRange(0, 400).Draw(rt, "events")
-		repeats := rapid.SliceOfN(rapid.IntRange(0, 254), n, n).Draw(rt, "how far back each is repeated")
+		repeats := rapid.SliceOfN(rapid.IntRange(0, 254), n, n).Draw(rt, "distance to the duplicated event")
 		synctest.Test(t, func(t *testing.T) {
 			var p pool
 			e := p.join(t, event.Config{})
@@ -237,7 +237,7 @@ func TestListEqualsModel(t *testing.T) {
 	})
 }
 
-func TestInternalEventsDoNotReplaceUserEvents(t *testing.T) {
+func TestInternalEventsDoNotEvictUserEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p pool
 		internal := 0
@@ -292,7 +292,7 @@ func TestEventListFilters(t *testing.T) {
 		fire(t, e, api.UserEvent{Name: "b", NodeFilter: "n[0-9]"})
 		fire(t, e, api.UserEvent{Name: "_rexec"})
 		fire(t, e, api.UserEvent{Name: "c", ServiceFilter: "web", TagFilter: "v1"})
-		p.queues[0] <- p.wire[2] // repeated
+		p.queues[0] <- p.wire[2] // duplicate
 		synctest.Wait()
 		if internal != 1 {
 			t.Errorf("the internal event was handled %d times, want 1", internal)
@@ -304,7 +304,8 @@ func TestEventListFilters(t *testing.T) {
 				t.Errorf("EventList(%+v) = %q, want %q", r, got, want)
 			}
 		}
-		if _, err := e.EventList(t.Context(), api.EventListRequest{Tag: "("}); fault.Of(err) != fault.Internal {
+		if _, err := e.EventList(t.Context(), api.EventListRequest{Tag: "("}); err == nil ||
+			fault.Of(err) != fault.Internal {
 			t.Errorf("EventList() with an invalid expression = %v, want fault.Internal", err)
 		}
 	})

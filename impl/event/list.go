@@ -16,10 +16,10 @@ import (
 	"tribune/impl/internal/authz"
 )
 
-// maxEvents is the number of listed events, as in Consul.
+// maxEvents is the maximum number of events in a list, as in Consul.
 const maxEvents = 256
 
-// list holds the last events, in the order of arrival.
+// list holds the most recent events, in the order of arrival.
 type list struct {
 	mu      sync.Mutex
 	events  []api.UserEvent
@@ -66,7 +66,8 @@ func Index(id string) uint64 {
 }
 
 // EventList lists events, oldest first. If the request has an index, EventList waits while the list
-// has that index. The error is fault.Internal for an invalid expression.
+// has that index, until the wait time or the context ends. The error is fault.Internal for an invalid
+// regular expression.
 func (e *Events) EventList(ctx context.Context, r api.EventListRequest) (api.List[api.UserEvent], error) {
 	return e.ListVisible(ctx, acl.Unrestricted(), r)
 }
@@ -84,9 +85,9 @@ func (e *Events) ListVisible(ctx context.Context, rights *acl.Authorizer,
 	}
 	if r.MinQueryIndex > 0 {
 		wait := e.config.Query.Wait(r.MaxQueryTime)
-		limited, cancel := context.WithTimeout(ctx, wait+rand.N(wait/16+1))
+		waitCtx, cancel := context.WithTimeout(ctx, wait+rand.N(wait/16+1))
 		defer cancel()
-		ctx = limited
+		ctx = waitCtx
 	}
 	for {
 		found, changed := e.list.snapshot(keep)

@@ -1,4 +1,4 @@
-// Package fault gives errors a kind that is kept on the wire. A server that forwarded a request,
+// Package fault gives errors a kind that is preserved on the wire. A server that forwarded a request,
 // and the HTTP API in front of it, can then choose whether to retry and which status to return without
 // parsing error messages. Consul's clients do match on the messages.
 package fault
@@ -81,7 +81,8 @@ func (k Kind) String() string {
 	return names[k]
 }
 
-// All returns the errors joined by errors.Join, including nested ones.
+// All returns the errors joined by errors.Join, flattening nested joins. Any other non-nil error is
+// returned as the only element.
 func All(err error) []error {
 	if err == nil {
 		return nil

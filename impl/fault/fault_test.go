@@ -21,7 +21,7 @@ func TestOf(t *testing.T) {
 		{"an error without a kind", io.EOF, fault.Internal, "EOF"},
 		{"a fault", inner, fault.NotLeader, "server 2 does not lead"},
 		{"wrapped by fmt", fmt.Errorf("reading: %w", inner), fault.NotLeader, "reading: server 2 does not lead"},
-		{"a fault over a fault", fault.Wrap(fault.Unknown, inner), fault.Unknown, "server 2 does not lead"},
+		{"a fault that wraps a fault", fault.Wrap(fault.Unknown, inner), fault.Unknown, "server 2 does not lead"},
 		{"joined", errors.Join(io.EOF, inner), fault.NotLeader, "EOF\nserver 2 does not lead"},
 		{"a plain error given a kind", fault.Wrap(fault.Denied, io.EOF), fault.Denied, "EOF"},
 	} {
@@ -56,7 +56,7 @@ func TestKinds(t *testing.T) {
 		}
 		seen[k.String()] = true
 	}
-	if beyond := fault.Later + 1; beyond.Valid() {
-		t.Errorf("%v: Valid() = true, want false", beyond)
+	if unknown := fault.Later + 1; unknown.Valid() {
+		t.Errorf("%v: Valid() = true, want false", unknown)
 	}
 }

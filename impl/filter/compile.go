@@ -44,14 +44,14 @@ func (c *compiler) sequence(operator string, operand func() predicate) predicate
 	if len(operands) == 1 {
 		return operands[0]
 	}
-	decisive := operator == "or"
+	shortCircuit := operator == "or"
 	return func(vars *variables) bool {
 		for _, p := range operands {
-			if p(vars) == decisive {
-				return decisive
+			if p(vars) == shortCircuit {
+				return shortCircuit
 			}
 		}
-		return !decisive
+		return !shortCircuit
 	}
 }
 
@@ -81,15 +81,15 @@ func (c *compiler) factor() predicate {
 
 // collection reads what follows "any" or "all".
 func (c *compiler) collection(isAny bool) predicate {
-	over := c.operand()
+	source := c.operand()
 	c.expect("as")
-	sel, err := resolve(c.scope, over, false)
+	sel, err := resolve(c.scope, source, false)
 	if err != nil {
 		c.fail(err)
 		return nil
 	}
 	slot := len(c.scope)
-	if err := c.bind(over, sel.typ); err != nil {
+	if err := c.bind(source, sel.typ); err != nil {
 		c.fail(err)
 		return nil
 	}
@@ -115,9 +115,9 @@ func (c *compiler) collection(isAny bool) predicate {
 
 // bind reads the names of a collection's key and element, and adds both to the scope. A single name
 // is the key of a map, or the element of a list.
-func (c *compiler) bind(over operand, t reflect.Type) error {
+func (c *compiler) bind(source operand, t reflect.Type) error {
 	if t.Kind() != reflect.Slice && t.Kind() != reflect.Map {
-		return fmt.Errorf("%s is not a list or a map", over.text)
+		return fmt.Errorf("%s is not a list or a map", source.text)
 	}
 	if len(c.scope) == len(variables{}) {
 		return fmt.Errorf(`"any" and "all" are nested more than %d deep`, maxCollections)
@@ -173,11 +173,11 @@ func (c *compiler) match(subject operand) predicate {
 		c.fail(err)
 		return nil
 	}
-	holds, err := op(sel.typ, value.text)
+	cond, err := op(sel.typ, value.text)
 	if err != nil {
 		c.fail(fmt.Errorf("selector %q: %w", subject.text, err))
 		return nil
 	}
-	wanted := func(v reflect.Value) bool { return holds(v) != negated }
-	return func(vars *variables) bool { return sel.test(vars, wanted) }
+	accepts := func(v reflect.Value) bool { return cond(v) != negated }
+	return func(vars *variables) bool { return sel.test(vars, accepts) }
 }

@@ -25,15 +25,15 @@ import (
 // Limits on an expression.
 const (
 	maxLength      = 256 << 10 // bytes
-	maxDepth       = 1000      // nesting of parentheses and "not"
+	maxDepth       = 1000      // nesting of parentheses, "not", "any" and "all"
 	maxCollections = 3         // nested "any" and "all"; each multiplies the work
 	maxRegexpSize  = 300_000   // total size of the regular expressions, with repetitions expanded
 )
 
-// By returns a function that keeps the items that match an expression; an empty one matches all. A
-// selector of a field of the objects in a list, such as Checks.Status, matches if one of the
-// objects does. Errors are of kind fault.Internal. If the expression is invalid for the type Item,
-// By itself returns the error.
+// By returns a function that keeps the items that match an expression; an empty one matches all.
+// Outside "any" and "all", a selector may name a field of the elements of a list, such as Checks.Status;
+// it matches if any element does. If the expression is invalid for the type Item, By returns an error of
+// kind fault.Internal. The returned function never fails.
 func By[Item any](expression string) (func([]Item) ([]Item, error), error) {
 	if expression == "" {
 		return func(all []Item) ([]Item, error) { return all, nil }, nil

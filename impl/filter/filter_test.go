@@ -33,7 +33,7 @@ func TestBy(t *testing.T) {
 	}
 }
 
-func TestInvalidExpressionWithoutItems(t *testing.T) {
+func TestByValidatesExpressionAgainstType(t *testing.T) {
 	for _, expression := range []string{
 		`Name ==`, `Color == "red"`, `Name.First == "a"`, `Name == "a" or Color == "red"`,
 		`not (Name == "a" and Color == "red")`,
@@ -47,7 +47,7 @@ func TestInvalidExpressionWithoutItems(t *testing.T) {
 		`any Labels as k, v { v.x == "y" }`,
 		`all Items as i { Items.Name == "x" }`, `any Items as i { any i.Tags as t { t.x == "y" } }`,
 	} {
-		if _, err := filter.By[crate](expression); fault.Of(err) != fault.Internal ||
+		if _, err := filter.By[crate](expression); err == nil || fault.Of(err) != fault.Internal ||
 			!strings.HasPrefix(err.Error(), "Failed to create boolean expression evaluator: ") {
 			t.Errorf("By(%q) = %v, want an internal error about the evaluator", expression, err)
 		}

@@ -101,7 +101,7 @@ func (s *scanner) quoted() string {
 // operand is a value or a selector, depending on the operator.
 type operand struct {
 	text string
-	path []string // nil if it is not a selector
+	path []string // nil if it cannot be a selector
 }
 
 func (s *scanner) operand() operand {

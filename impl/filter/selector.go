@@ -25,7 +25,7 @@ const anyElement = -1
 // invalidSelector is a path that leads to no field.
 type invalidSelector []string
 
-// Error returns Consul's text.
+// Error returns Consul's error message.
 func (p invalidSelector) Error() string {
 	return fmt.Sprintf("Selector %q is not valid", strings.Join(p, "."))
 }
@@ -89,12 +89,12 @@ func indirect(t reflect.Type) reflect.Type {
 	return t
 }
 
-// test reports whether a selected value meets a condition.
-func (s *selector) test(vars *variables, holds condition) bool {
-	return walk(vars[s.variable], s.steps, holds)
+// test reports whether any selected value meets a condition.
+func (s *selector) test(vars *variables, cond condition) bool {
+	return walk(vars[s.variable], s.steps, cond)
 }
 
-func walk(v reflect.Value, steps []step, holds condition) bool {
+func walk(v reflect.Value, steps []step, cond condition) bool {
 	for v.Kind() == reflect.Pointer {
 		if v.IsNil() && len(steps) > 0 {
 			v = reflect.Zero(v.Type().Elem()) // the API shows an absent object, such as Proxy, as empty
@@ -103,23 +103,23 @@ func walk(v reflect.Value, steps []step, holds condition) bool {
 		}
 	}
 	if len(steps) == 0 || !v.IsValid() {
-		return holds(v)
+		return cond(v)
 	}
 	s, rest := steps[0], steps[1:]
 	switch {
 	case v.Kind() == reflect.Struct:
-		return walk(v.Field(s.index), rest, holds)
+		return walk(v.Field(s.index), rest, cond)
 	case v.Kind() == reflect.Map:
-		return walk(v.MapIndex(s.key), rest, holds)
+		return walk(v.MapIndex(s.key), rest, cond)
 	case s.index == anyElement:
 		for i := range v.Len() {
-			if walk(v.Index(i), rest, holds) {
+			if walk(v.Index(i), rest, cond) {
 				return true
 			}
 		}
 		return false
 	case s.index < v.Len():
-		return walk(v.Index(s.index), rest, holds)
+		return walk(v.Index(s.index), rest, cond)
 	}
-	return holds(reflect.Value{})
+	return cond(reflect.Value{})
 }
