@@ -23,13 +23,13 @@ type process struct {
 	dog       *dogStatsd
 }
 
-// libraryInterval is the time over which Summary reports the metrics of libraries, as Consul does for all metrics.
+// libraryInterval is the interval over which Summary reports the metrics of libraries, as Consul does for all metrics.
 const libraryInterval = 10 * time.Second
 
 // CollectProcess adds the metrics of the Go runtime (go_*), of the process (process_*), and
 // of raft, serf and memberlist. They are read from the machine itself and belong to the
 // whole process: only a process with a single agent may call it, and a simulation may not.
-// From then on all metrics are also sent to the addresses of push.
+// From then on the metrics of the agent and of the libraries are also sent to the addresses in push.
 func (r *Registry) CollectProcess(push Push) error {
 	dog := &dogStatsd{push: push}
 	sinks, err := push.sinks(dog)
@@ -74,7 +74,7 @@ func (r *Registry) CollectProcess(push Push) error {
 		if err != nil {
 			return fmt.Errorf("sending metrics: %w", err)
 		}
-		r.pushed.Store(pusher)
+		r.pusher.Store(pusher)
 	}
 	return nil
 }
@@ -124,16 +124,16 @@ func (r *Registry) addLibraries(s *Summary) error {
 	}
 	if p.host != "" {
 		for _, g := range s.Gauges {
-			g.Name = strings.Join(hostnameSink{host: p.host}.name(strings.SplitN(g.Name, ".", 2)), ".")
+			g.Name = strings.Join(hostnameSink{host: p.host}.insertHost(strings.SplitN(g.Name, ".", 2)), ".")
 			s.Gauges = append(s.Gauges, g)
 		}
 	}
-	for to, from := range map[*[]Sample][]gometrics.SampledValue{
+	for dst, src := range map[*[]Sample][]gometrics.SampledValue{
 		&s.Counters: summary.Counters, &s.Samples: summary.Samples,
 	} {
-		for _, v := range from {
+		for _, v := range src {
 			if !defined(v.Name) {
-				*to = append(*to, Sample{v.Name, int64(v.Count), v.Rate, v.Sum, v.Min, v.Max, v.Mean, v.Stddev,
+				*dst = append(*dst, Sample{v.Name, int64(v.Count), v.Rate, v.Sum, v.Min, v.Max, v.Mean, v.Stddev,
 					v.DisplayLabels})
 			}
 		}

@@ -19,12 +19,12 @@ func TestProcessAndLibraryMetricsAreIncluded(t *testing.T) {
 	if err := r.CollectProcess(metrics.Push{HostName: "vm.example"}); err != nil {
 		t.Fatal(err)
 	}
-	gometrics.IncrCounter([]string{"raft", "apply"}, 100) // a library's metric by the same name
+	gometrics.IncrCounter([]string{"raft", "apply"}, 100) // a library's metric with the same name
 	gometrics.IncrCounter([]string{"raft", "state", "candidate"}, 1)
 	gometrics.AddSample([]string{"raft", "leader", "lastContact"}, 12)
 	gometrics.SetGaugeWithLabels([]string{"memberlist", "health", "score"}, 2,
 		[]gometrics.Label{{Name: "network", Value: "lan"}})
-	got := text(t, r)
+	got := mustText(t, r)
 	for _, want := range []string{
 		"\ngo_goroutines ", "\nprocess_resident_memory_bytes ", "\nprocess_open_fds ",
 		"\nconsul_raft_apply 1\n", "\nconsul_raft_state_candidate 1\n", "\nconsul_raft_state_follower 0\n",
@@ -62,7 +62,7 @@ func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 	}
 	r := metrics.New()
 	joined := r.Counter("serf.member.join", "members that joined", metrics.Labels{"network": "lan"})
-	took := r.TimesBy("api.http", "request duration", "method")
+	durations := r.TimesBy("api.http", "request duration", "method")
 	r.Gauge("raft.peers", "servers", nil, func() float64 { return 3 })
 	err := r.CollectProcess(metrics.Push{Statsd: servers["statsd"].LocalAddr().String(),
 		DogStatsd: servers["dogstatsd"].LocalAddr().String(), Tags: []string{"env:test"}, HostName: "vm"})
@@ -70,10 +70,10 @@ func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	joined.Inc()
-	took("GET").Took(3 * time.Millisecond)
+	durations("GET").Took(3 * time.Millisecond)
 	r.PushGauges()
 	gometrics.AddSample([]string{"raft", "leader", "lastContact"}, 12)
-	for name, wanted := range map[string][]string{
+	for name, patterns := range map[string][]string{
 		"statsd": {`consul\.serf\.member\.join\.lan:1\.0+\|c`, `consul\.api\.http\.GET:3\.0+\|ms`,
 			`consul\.vm\.raft\.peers:3\.0+\|g`, `consul\.raft\.leader\.lastContact:12\.0+\|ms`},
 		"dogstatsd": {`consul\.serf\.member\.join:1\|c\|#env:test,network:lan`,
@@ -82,7 +82,7 @@ func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 	} {
 		received := ""
 		missing := func() string {
-			for _, want := range wanted {
+			for _, want := range patterns {
 				if !regexp.MustCompile(want).MatchString(received) {
 					return want
 				}

@@ -11,7 +11,7 @@ import (
 )
 
 // dogStatsd sends metrics to a DogStatsD server once its address resolves. The name may be one that
-// only this agent can resolve, so a failure must not prevent the start. (The sinks for statsd and
+// only this agent can resolve, so a failure must not prevent startup. (The sinks for statsd and
 // statsite retry by themselves.)
 type dogStatsd struct {
 	push   Push

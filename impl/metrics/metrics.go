@@ -1,8 +1,8 @@
 // Package metrics keeps the metrics of one agent: counters, gauges and durations. They are
-// shown in the two forms of /v1/agent/metrics, for Prometheus and as JSON, under the names
-// of Consul's documentation (Agent telemetry).
+// exported in the two formats of /v1/agent/metrics, Prometheus text and JSON, under the names
+// in Consul's documentation (Agent telemetry).
 //
-// Each agent has a Registry of its own, since one process may run many agents. A metric is never removed.
+// Each agent has a Registry of its own, since one process may run many agents. Its metrics are never removed.
 // Gauges are computed by a callback at each scrape, so they never go stale or expire. Durations are histograms,
 // in milliseconds as in Consul. Unlike Consul's summaries they can be aggregated across agents, and are not NaN
 // without observations.
@@ -11,10 +11,11 @@
 // drops everything by default. CollectProcess adds their metrics and the metrics of the
 // process itself, if the process has a single agent.
 //
-//   - metrics.go adds metrics; process.go adds the Go runtime.
+//   - metrics.go registers metrics; process.go registers those of the Go runtime.
 //   - show.go writes them for Prometheus and as JSON.
 //   - collect.go collects the metrics of the whole process.
-//   - push.go sends metrics to statsd, statsite and DogStatsD.
+//   - push.go and dogstatsd.go send metrics to statsd, statsite and DogStatsD.
+//   - sinks.go filters and routes the metrics of libraries.
 package metrics
 
 import (
@@ -30,17 +31,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Prefix begins all names.
+// Prefix is the first component of all metric names, except go_* and process_*.
 const Prefix = "consul"
 
 // Kind is the type of a metric.
 type Kind string
 
-// The kinds.
+// The kinds of metrics.
 const (
 	KindCounter Kind = "counter"   // only grows
 	KindGauge   Kind = "gauge"     // goes up and down
-	KindTime    Kind = "histogram" // of milliseconds
+	KindTime    Kind = "histogram" // durations, in milliseconds
 )
 
 // Definition describes a metric.
@@ -51,7 +52,7 @@ type Definition struct {
 	Labels []string // names, sorted
 }
 
-// Prometheus returns the name in Prometheus' form.
+// Prometheus returns the name in Prometheus format, such as "consul_api_http".
 func (d Definition) Prometheus() string {
 	return strings.NewReplacer(".", "_", "-", "_").Replace(d.Name)
 }
@@ -59,13 +60,13 @@ func (d Definition) Prometheus() string {
 // Labels distinguish metrics of one name.
 type Labels = prometheus.Labels
 
-// Registry holds the metrics of an agent. Adding a metric twice, or by a name that
-// is invalid, is a programming error and panics.
+// Registry holds the metrics of an agent. Adding a metric twice with the same labels, or with an
+// invalid name, is a programming error and panics.
 type Registry struct {
 	registry *prometheus.Registry
 	start    time.Time
 	process  atomic.Pointer[process]           // nil: metrics of the process are not collected
-	pushed   atomic.Pointer[gometrics.Metrics] // nil: metrics are sent nowhere
+	pusher   atomic.Pointer[gometrics.Metrics] // nil: metrics are not pushed
 
 	mu          sync.Mutex
 	definitions map[string]Definition // keyed by Prometheus name
@@ -76,7 +77,7 @@ func New() *Registry {
 	return &Registry{registry: prometheus.NewRegistry(), start: time.Now(), definitions: map[string]Definition{}}
 }
 
-// Definitions lists all metrics by name.
+// Definitions lists the agent's own metrics, sorted by name.
 func (r *Registry) Definitions() []Definition {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,9 +125,9 @@ func (r *Registry) Gauge(name, help string, labels Labels, read func() float64) 
 		ConstLabels: labels}, read))
 }
 
-// bounds returns the upper bounds of the histogram buckets, in milliseconds. The last
+// bucketBounds returns the upper bounds of the histogram buckets, in milliseconds. The last
 // two are for blocking queries, which wait for up to ten minutes.
-func bounds() []float64 {
+func bucketBounds() []float64 {
 	return []float64{0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000, 60000, 600000}
 }
 
@@ -150,7 +151,8 @@ func (r *Registry) Times(name, help string) Times {
 // TimesBy adds a histogram with labels. The returned function selects the series with the given label values.
 func (r *Registry) TimesBy(name, help string, labels ...string) func(values ...string) Times {
 	d := r.define(KindTime, name, help, nil, labels)
-	v := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: d.Prometheus(), Help: help, Buckets: bounds()}, labels)
+	v := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: d.Prometheus(), Help: help,
+		Buckets: bucketBounds()}, labels)
 	r.registry.MustRegister(v)
 	return func(values ...string) Times {
 		return Times{v.WithLabelValues(values...), sender{registry: r, name: name, labels: labels, values: values}}

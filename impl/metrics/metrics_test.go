@@ -12,7 +12,7 @@ import (
 	"tribune/impl/metrics"
 )
 
-func text(t *testing.T, r *metrics.Registry) string {
+func mustText(t *testing.T, r *metrics.Registry) string {
 	t.Helper()
 	var b strings.Builder
 	if err := r.WriteText(&b); err != nil {
@@ -21,19 +21,19 @@ func text(t *testing.T, r *metrics.Registry) string {
 	return b.String()
 }
 
-func TestMetricsAreShownSortedInBothForms(t *testing.T) {
+func TestSummaryAndWriteTextAreSorted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := metrics.New()
 		level := 7.0
 		r.Gauge("z.level", "a level", metrics.Labels{"datacenter": "dc1"}, func() float64 { return level })
 		joined := r.Counter("join", "members that joined", metrics.Labels{"network": "wan"})
 		r.Counter("join", "members that joined", metrics.Labels{"network": "lan"})
-		took := r.TimesBy("api.http", "request duration", "method")
+		durations := r.TimesBy("api.http", "request duration", "method")
 		joined.Inc()
 		joined.Inc()
-		took("PUT").Took(3 * time.Millisecond)
-		took("PUT").Took(7 * time.Millisecond)
-		took("GET").Took(time.Hour)
+		durations("PUT").Took(3 * time.Millisecond)
+		durations("PUT").Took(7 * time.Millisecond)
+		durations("GET").Took(time.Hour)
 		level = 8
 		time.Sleep(10 * time.Second)
 
@@ -69,14 +69,14 @@ func TestMetricsAreShownSortedInBothForms(t *testing.T) {
 			"consul_join{network=\"lan\"} 0\nconsul_join{network=\"wan\"} 2\n",
 			"consul_z_level{datacenter=\"dc1\"} 8\n",
 		} {
-			if got := text(t, r); !strings.Contains(got, line) {
+			if got := mustText(t, r); !strings.Contains(got, line) {
 				t.Errorf("WriteText() =\n%s\nwant it to contain\n%s", got, line)
 			}
 		}
 	})
 }
 
-func TestUnusedMetricsAreNumbers(t *testing.T) {
+func TestUnusedMetricsAreZero(t *testing.T) {
 	r := metrics.New()
 	r.Times("idle", "an unused histogram")
 	r.Counter("never", "an unused counter", nil)
@@ -84,8 +84,8 @@ func TestUnusedMetricsAreNumbers(t *testing.T) {
 	if err != nil || len(s.Samples) != 1 || len(s.Counters) != 1 || s.Samples[0].Mean != 0 || s.Counters[0].Mean != 0 {
 		t.Errorf("Summary() = %+v, %v; want one sample and one counter with mean 0", s, err)
 	}
-	if got := text(t, r); strings.Contains(got, "NaN") || !strings.Contains(got, "consul_idle_count 0\n") {
-		t.Errorf("metrics text = %q, want consul_idle_count 0 and no NaN", got)
+	if got := mustText(t, r); strings.Contains(got, "NaN") || !strings.Contains(got, "consul_idle_count 0\n") {
+		t.Errorf("WriteText() = %q, want consul_idle_count 0 and no NaN", got)
 	}
 }
 
@@ -93,9 +93,9 @@ func TestRegistriesShareNothing(t *testing.T) {
 	one, other := metrics.New(), metrics.New()
 	one.Process("1.2.3")
 	other.Process("4.5.6")
-	if got := text(t, other); !strings.Contains(got, `consul_version{pre_release="",version="4.5.6"} 1`) ||
+	if got := mustText(t, other); !strings.Contains(got, `consul_version{pre_release="",version="4.5.6"} 1`) ||
 		strings.Contains(got, "1.2.3") {
-		t.Errorf("metrics text = %q, want only version 4.5.6", got)
+		t.Errorf("WriteText() = %q, want only version 4.5.6", got)
 	}
 	for _, g := range mustSummary(t, one).Gauges {
 		if !strings.HasPrefix(g.Name, "consul.runtime.total_gc_") && g.Value <= 0 && g.Name != "consul.runtime.free_count" {

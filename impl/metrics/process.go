@@ -14,7 +14,7 @@ func (r *Registry) Process(version string) {
 	r.Gauge("runtime.num_goroutines", "goroutines of the process", nil, func() float64 {
 		return float64(runtime.NumGoroutine())
 	})
-	for _, g := range []struct{ name, help, from string }{
+	for _, g := range []struct{ name, help, source string }{
 		{"runtime.alloc_bytes", "bytes of allocated heap objects", "/memory/classes/heap/objects:bytes"},
 		{"runtime.sys_bytes", "bytes of memory obtained from the operating system",
 			"/memory/classes/total:bytes"},
@@ -23,7 +23,7 @@ func (r *Registry) Process(version string) {
 		{"runtime.free_count", "objects that were ever freed on the heap", "/gc/heap/frees:objects"},
 		{"runtime.total_gc_runs", "garbage collections", "/gc/cycles/total:gc-cycles"},
 	} {
-		r.Gauge(g.name, g.help, nil, func() float64 { return read(g.from) })
+		r.Gauge(g.name, g.help, nil, func() float64 { return readRuntimeMetric(g.source) })
 	}
 	r.Gauge("runtime.total_gc_pause_ns", "nanoseconds for which garbage collections stopped the process", nil,
 		func() float64 {
@@ -33,8 +33,8 @@ func (r *Registry) Process(version string) {
 		})
 }
 
-// read returns a metric of the Go runtime, which must be of kind uint64.
-func read(name string) float64 {
+// readRuntimeMetric returns a metric of the Go runtime, which must be of kind uint64.
+func readRuntimeMetric(name string) float64 {
 	s := []goruntime.Sample{{Name: name}}
 	goruntime.Read(s)
 	return float64(s[0].Value.Uint64())

@@ -17,7 +17,7 @@ type Push struct {
 	Statsd    string   // over UDP
 	Statsite  string   // over TCP
 	DogStatsd string   // over UDP, with labels as tags
-	Tags      []string // more tags for DogStatsd
+	Tags      []string // additional tags for DogStatsd
 	// HostName, if not empty, is inserted into the names of gauges for statsd and statsite. Summary lists
 	// each gauge both with and without it.
 	HostName string
@@ -58,8 +58,8 @@ func (p Push) sinks(dog *dogStatsd) ([]gometrics.MetricSink, error) {
 type sender struct {
 	registry *Registry
 	name     string
-	labels   []string // names, and their values in the same order
-	values   []string
+	labels   []string // label names
+	values   []string // label values, in the same order
 }
 
 func (r *Registry) sender(name string, labels Labels) sender {
@@ -70,40 +70,40 @@ func (r *Registry) sender(name string, labels Labels) sender {
 	return s
 }
 
-func (s sender) send(emit func(to *gometrics.Metrics, key []string, labels []gometrics.Label)) {
-	to := s.registry.pushed.Load()
-	if to == nil {
+func (s sender) send(emit func(m *gometrics.Metrics, key []string, labels []gometrics.Label)) {
+	pusher := s.registry.pusher.Load()
+	if pusher == nil {
 		return
 	}
 	var labels []gometrics.Label
 	for i, name := range s.labels {
 		labels = append(labels, gometrics.Label{Name: name, Value: s.values[i]})
 	}
-	emit(to, strings.Split(s.name, "."), labels)
+	emit(pusher, strings.Split(s.name, "."), labels)
 }
 
 func (s sender) count() {
-	s.send(func(to *gometrics.Metrics, key []string, labels []gometrics.Label) {
-		to.IncrCounterWithLabels(key, 1, labels)
+	s.send(func(m *gometrics.Metrics, key []string, labels []gometrics.Label) {
+		m.IncrCounterWithLabels(key, 1, labels)
 	})
 }
 
 func (s sender) observe(d time.Duration) {
-	s.send(func(to *gometrics.Metrics, key []string, labels []gometrics.Label) {
-		to.AddSampleWithLabels(key, float32(float64(d)/float64(time.Millisecond)), labels)
+	s.send(func(m *gometrics.Metrics, key []string, labels []gometrics.Label) {
+		m.AddSampleWithLabels(key, float32(float64(d)/float64(time.Millisecond)), labels)
 	})
 }
 
 func (s sender) setGauge(value float64) {
-	s.send(func(to *gometrics.Metrics, key []string, labels []gometrics.Label) {
-		to.SetGaugeWithLabels(key, float32(value), labels)
+	s.send(func(m *gometrics.Metrics, key []string, labels []gometrics.Label) {
+		m.SetGaugeWithLabels(key, float32(value), labels)
 	})
 }
 
-// PushGauges sends the current values of all gauges. It first connects to DogStatsD, if an earlier
-// attempt has failed.
+// PushGauges sends the current values of the agent's own gauges. It first retries the connection to
+// DogStatsD if that has failed so far.
 func (r *Registry) PushGauges() {
-	if r.pushed.Load() == nil {
+	if r.pusher.Load() == nil {
 		return
 	}
 	r.process.Load().dog.connect()
@@ -121,12 +121,14 @@ type hostnameSink struct {
 
 // SetGauge implements gometrics.MetricSink.
 func (h hostnameSink) SetGauge(key []string, value float32) {
-	h.MetricSink.SetGauge(h.name(key), value)
+	h.MetricSink.SetGauge(h.insertHost(key), value)
 }
 
 // SetGaugeWithLabels implements gometrics.MetricSink.
 func (h hostnameSink) SetGaugeWithLabels(key []string, value float32, labels []gometrics.Label) {
-	h.MetricSink.SetGaugeWithLabels(h.name(key), value, labels)
+	h.MetricSink.SetGaugeWithLabels(h.insertHost(key), value, labels)
 }
 
-func (h hostnameSink) name(key []string) []string { return slices.Insert(slices.Clone(key), 1, h.host) }
+func (h hostnameSink) insertHost(key []string) []string {
+	return slices.Insert(slices.Clone(key), 1, h.host)
+}

@@ -31,9 +31,9 @@ func (r *Registry) WriteText(w io.Writer) error {
 	return nil
 }
 
-// Summary holds all metrics in the form of Consul's JSON (Consul API: Agent, View
-// Metrics). The agent's own metrics count from its start; those of libraries cover
-// the last ten seconds, as all metrics do in Consul.
+// Summary holds metrics in Consul's JSON format (Consul API: Agent, View Metrics). The agent's
+// own metrics are cumulative since its start; those of libraries cover the latest
+// ten-second interval, as all metrics do in Consul.
 type Summary struct {
 	Timestamp string
 	Gauges    []Gauge
@@ -49,7 +49,7 @@ type Gauge struct {
 	Labels map[string]string
 }
 
-// Sample summarizes a counter, or durations in milliseconds. For durations, Min, Max and
+// Sample summarizes a counter, or durations in milliseconds. For the agent's own durations, Min, Max and
 // Stddev are estimated from the histogram's buckets: Min and Max are the bounds of the
 // outermost buckets in use.
 type Sample struct {
@@ -64,7 +64,7 @@ type Sample struct {
 	Labels map[string]string
 }
 
-// Summary returns all metrics, sorted by name and labels.
+// Summary returns all metrics except go_* and process_*, sorted by name and labels.
 func (r *Registry) Summary() (Summary, error) {
 	s, err := r.agentSummary()
 	if err == nil {
@@ -73,7 +73,7 @@ func (r *Registry) Summary() (Summary, error) {
 	return s, err
 }
 
-// agentSummary returns the metrics that the agent counts itself.
+// agentSummary returns the agent's own metrics, without those of libraries.
 func (r *Registry) agentSummary() (Summary, error) {
 	now := time.Now()
 	s := Summary{
@@ -107,6 +107,7 @@ func (r *Registry) agentSummary() (Summary, error) {
 	return s, nil
 }
 
+// withName returns s with a name, labels, and its rate over the given number of seconds.
 func (s Sample) withName(name string, labels map[string]string, seconds float64) Sample {
 	s.Name, s.Labels, s.Rate = name, labels, s.Sum/seconds
 	return s
@@ -128,21 +129,21 @@ func histogramSample(h *dto.Histogram) Sample {
 	}
 	s.Mean = s.Sum / float64(s.Count)
 	s.Min = math.Inf(1)
-	var below, lower, spread float64
+	var countBelow, lower, squaredDeviations float64
 	add := func(cumulative, upper float64) {
-		if n := cumulative - below; n > 0 {
+		if n := cumulative - countBelow; n > 0 {
 			s.Min = min(s.Min, lower)
 			s.Max = upper
 			middle := (lower + upper) / 2
-			spread += n * (middle - s.Mean) * (middle - s.Mean)
+			squaredDeviations += n * (middle - s.Mean) * (middle - s.Mean)
 		}
-		below, lower = cumulative, upper
+		countBelow, lower = cumulative, upper
 	}
 	for _, b := range h.GetBucket() {
 		add(float64(b.GetCumulativeCount()), b.GetUpperBound())
 	}
 	add(float64(s.Count), lower) // values beyond the last bound count as that bound
-	s.Stddev = math.Sqrt(spread / float64(s.Count))
+	s.Stddev = math.Sqrt(squaredDeviations / float64(s.Count))
 	return s
 }
 

@@ -20,8 +20,8 @@ func blockedPrefixes() []string {
 	}
 }
 
-// peerExpiry is the time after which the series about a silent raft peer are dropped. Servers get
-// replaced, so these would accumulate.
+// peerExpiry is the time without updates after which the series about a raft peer are dropped. Servers get
+// replaced, so these series would otherwise accumulate.
 const peerExpiry = time.Hour
 
 // router is a sink that passes each value to the sink that it selects by the labels.

@@ -56,12 +56,12 @@ func TestConcurrentUse(t *testing.T) {
 				if err := c.Decode(b, &got); err != nil || got.Text != want.Text || string(got.Bytes) != string(want.Bytes) {
 					t.Errorf("Decode() = %+v, %v; want %+v", got, err, want)
 				}
-				text := append([]byte{}, b...)
+				input := append([]byte{}, b...)
 				var decoded message
-				if err := c.Decode(text, &decoded); err != nil {
+				if err := c.Decode(input, &decoded); err != nil {
 					t.Error(err)
 				}
-				clear(text)
+				clear(input)
 				if decoded.Text != want.Text || string(decoded.Bytes) != string(want.Bytes) {
 					t.Errorf("Decode() result after its input was cleared = %+v, want %+v", decoded, want)
 				}

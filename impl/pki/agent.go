@@ -23,7 +23,7 @@ import (
 // machines with a slow clock accept it.
 const Backdate = time.Hour
 
-// Role is the kind of holder of a certificate, and the first label of its name.
+// Role is the kind of a certificate's holder, and the first label of its DNS name.
 type Role string
 
 // The roles.
@@ -76,9 +76,9 @@ func IsAgent(c *x509.Certificate) bool {
 	})
 }
 
-// CAOptions describe a new authority for agents.
+// CAOptions describe a new certificate authority for agents.
 type CAOptions struct {
-	CommonName       string   // empty: a unique one
+	CommonName       string   // empty: a unique name is generated
 	PermittedDomains []string // name constraints; empty: none
 }
 
@@ -109,6 +109,7 @@ func NewCA(o CAOptions, now time.Time, ttl time.Duration) (Pair, error) {
 }
 
 // Issue creates a key, and a certificate for it that is valid for both client and server authentication.
+// The certificate expires no later than the CA's.
 func Issue(ca Pair, id Identity, now time.Time, ttl time.Duration) (Pair, error) {
 	return newPair(func(key crypto.Signer) (string, error) { return certify(ca, key.Public(), id, now, ttl) })
 }

@@ -39,8 +39,8 @@ func ServiceURI(cluster, datacenter, service string) *url.URL {
 	return &url.URL{Scheme: "spiffe", Host: TrustDomain(cluster), Path: "/ns/default/dc/" + datacenter + "/svc/" + service}
 }
 
-// skew backdates the certificate of a service, since the clocks of other machines may be slow.
-const skew = time.Minute
+// serviceBackdate is like Backdate, but for the certificate of a service.
+const serviceBackdate = time.Minute
 
 // NewRoot creates a self-signed root certificate.
 func NewRoot(cluster string, now time.Time, ttl time.Duration) (Pair, error) {
@@ -69,8 +69,8 @@ func NewRoot(cluster string, now time.Time, ttl time.Duration) (Pair, error) {
 	if err != nil {
 		return Pair{}, fmt.Errorf("create a root certificate: %w", err)
 	}
-	text, err := keyPEM(key)
-	return Pair{certPEM(der), text}, err
+	encodedKey, err := keyPEM(key)
+	return Pair{certPEM(der), encodedKey}, err
 }
 
 // newSerial returns a random positive serial number. It fits in 64 bits, as Consul's API requires for roots.
@@ -96,7 +96,7 @@ func NewRequest() (key string, csr []byte, err error) {
 }
 
 // Sign creates the certificate of a service for the key in a request. The rest of the request is
-// ignored: the caller decides the name.
+// ignored: the caller decides the name. The certificate expires no later than the root.
 func Sign(root Pair, csr []byte, name *url.URL, now time.Time, ttl time.Duration) (string, error) {
 	request, err := parseRequest(csr)
 	if err != nil {
@@ -118,12 +118,12 @@ func Sign(root Pair, csr []byte, name *url.URL, now time.Time, ttl time.Duration
 	if err != nil {
 		return "", err
 	}
-	end := now.Add(ttl)
-	if end.After(authority.NotAfter) {
-		end = authority.NotAfter
+	notAfter := now.Add(ttl)
+	if notAfter.After(authority.NotAfter) {
+		notAfter = authority.NotAfter
 	}
 	leaf := &x509.Certificate{
-		SerialNumber: serial, URIs: []*url.URL{name}, NotBefore: now.Add(-skew), NotAfter: end,
+		SerialNumber: serial, URIs: []*url.URL{name}, NotBefore: now.Add(-serviceBackdate), NotAfter: notAfter,
 		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageDataEncipherment | x509.KeyUsageKeyAgreement |
 			x509.KeyUsageKeyEncipherment,
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},

@@ -48,16 +48,17 @@ func TestServiceCertificateVerifiesOnlyWithItsRoot(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		root    string
-		at      time.Time
+		now     time.Time
 		trusted bool
 	}{
 		{"now", root.Cert, now, true}, {"expired", root.Cert, now.Add(2 * time.Hour), false},
-		{"by another root", other.Cert, now, false},
+		{"another root", other.Cert, now, false},
 	} {
 		pool := x509.NewCertPool()
 		pool.AppendCertsFromPEM([]byte(tt.root))
 		for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth} {
-			_, err := c.Verify(x509.VerifyOptions{Roots: pool, CurrentTime: tt.at, KeyUsages: []x509.ExtKeyUsage{usage}})
+			_, err := c.Verify(x509.VerifyOptions{Roots: pool, CurrentTime: tt.now,
+				KeyUsages: []x509.ExtKeyUsage{usage}})
 			if (err == nil) != tt.trusted {
 				t.Errorf("%s: Verify() = %v, want trusted = %v", tt.name, err, tt.trusted)
 			}
@@ -80,7 +81,7 @@ func TestServiceCertificateExpiresWithItsRoot(t *testing.T) {
 	}
 }
 
-func TestInvalidCertificates(t *testing.T) {
+func TestSignRejectsInvalidInput(t *testing.T) {
 	root, leaf := issue(t, time.Now(), time.Hour, time.Hour)
 	uri := pki.ServiceURI(cluster, "dc1", "web")
 	_, csr, err := pki.NewRequest()
@@ -95,7 +96,7 @@ func TestInvalidCertificates(t *testing.T) {
 		csr  []byte
 		want string
 	}{
-		{"no request", root, []byte("x"), "read a certificate request"},
+		{"malformed request", root, []byte("x"), "read a certificate request"},
 		{"invalid signature", root, forged, "read a certificate request"},
 		{"no root", pki.Pair{Key: root.Key}, csr, "not a PEM block"},
 		{"no key", pki.Pair{Cert: root.Cert}, csr, "read a private key"},

@@ -22,7 +22,7 @@ func TestChoose(t *testing.T) {
 		instance("d", api.HealthPassing, "r2", "2", "old"),
 	}
 	for _, c := range []struct {
-		what string
+		name string
 		q    api.ServiceQuery
 		want string
 	}{
@@ -38,14 +38,14 @@ func TestChoose(t *testing.T) {
 		{"with node metadata", api.ServiceQuery{NodeMeta: map[string]string{"rack": "r1"}}, "ab"},
 		{"with service metadata", api.ServiceQuery{ServiceMeta: map[string]string{"version": "2"}}, "bd"},
 		{"with unknown metadata", api.ServiceQuery{NodeMeta: map[string]string{"none": ""}}, ""},
-		{"in the mesh", api.ServiceQuery{Connect: true}, ""},
+		{"in the service mesh", api.ServiceQuery{Connect: true}, ""},
 	} {
 		got := ""
 		for _, i := range query.Choose(c.q, all) {
 			got += i.Node.Node
 		}
 		if got != c.want {
-			t.Errorf("%s: Choose() = %q, want %q", c.what, got, c.want)
+			t.Errorf("%s: Choose() = %q, want %q", c.name, got, c.want)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func Tables() []*memdb.TableSchema {
 	}}}
 }
 
-// prefixKey makes the keys of templates: "=" and the name in lower case, without a terminator, so
+// prefixKey builds the index keys of templates: "=" and the name in lower case, without a terminator, so
 // that a template's key is a prefix of the keys of all matching names.
 type prefixKey struct{}
 
@@ -59,7 +59,7 @@ func (prefixKey) FromArgs(args ...any) ([]byte, error) {
 }
 
 // PrefixFromArgs implements memdb.PrefixIndexer.
-func (b prefixKey) PrefixFromArgs(args ...any) ([]byte, error) { return b.FromArgs(args...) }
+func (k prefixKey) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(args...) }
 
 // Apply applies a command at a raft index. An error means that the command is invalid in this
 // state; nothing was changed.
@@ -98,19 +98,19 @@ func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
 
 // checkNameFree returns an error if q's name is taken by another query, or is the ID of a query.
 func checkNameFree(tx *store.Txn, q api.PreparedQuery, old *row) error {
-	by := "name"
-	reason := invalidf("name '%s' aliases an existing query name", q.Name)
+	indexName := "name"
+	conflictErr := invalidf("name '%s' aliases an existing query name", q.Name)
 	if q.Name == "" {
-		by = "template"
-		reason = invalidf("a query template with an empty name already exists")
+		indexName = "template"
+		conflictErr = invalidf("a query template with an empty name already exists")
 	}
 	if q.Name != "" || q.Template.Type != "" {
-		other, err := first(tx, by, q.Name)
+		other, err := first(tx, indexName, q.Name)
 		if err != nil {
 			return err
 		}
 		if other != nil && (old == nil || other.ID != old.ID) {
-			return reason
+			return conflictErr
 		}
 	}
 	other, err := first(tx, "id", q.Name)
@@ -141,8 +141,8 @@ func EndSession(tx *store.Txn, index uint64, session string) error {
 	return nil
 }
 
-func first(tx *store.Txn, by, arg string) (*row, error) {
-	_, r, err := tx.First(queries, by, arg)
+func first(tx *store.Txn, indexName, arg string) (*row, error) {
+	_, r, err := tx.First(queries, indexName, arg)
 	if err != nil {
 		return nil, fmt.Errorf("query: find %q: %w", arg, err)
 	}
@@ -150,8 +150,8 @@ func first(tx *store.Txn, by, arg string) (*row, error) {
 	return q, nil
 }
 
-func list(tx *store.Txn, by, arg string) ([]*row, error) {
-	rows, err := tx.Get(queries, by, arg)
+func list(tx *store.Txn, indexName, arg string) ([]*row, error) {
+	rows, err := tx.Get(queries, indexName, arg)
 	if err != nil {
 		return nil, fmt.Errorf("query: %w", err)
 	}
@@ -193,8 +193,8 @@ func Resolve(tx *store.Txn, idOrName string) (*api.PreparedQuery, error) {
 	case q.Template.Type == "":
 		return &q.PreparedQuery, nil
 	}
-	filled, err := render(q.PreparedQuery, q.match, idOrName)
-	return &filled, err
+	expanded, err := render(q.PreparedQuery, q.match, idOrName)
+	return &expanded, err
 }
 
 // Read returns the query r.ID, or all queries, with the index for a blocking query. It adds the

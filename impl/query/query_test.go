@@ -44,12 +44,12 @@ func resolve(t tb, s *store.Store, name string) *api.PreparedQuery {
 	return q
 }
 
-func named(id, name string) api.PreparedQuery {
+func plainQuery(id, name string) api.PreparedQuery {
 	return api.PreparedQuery{ID: id, Name: name, Service: api.ServiceQuery{Service: "web"}}
 }
 
 func template(id, name string) api.PreparedQuery {
-	q := named(id, name)
+	q := plainQuery(id, name)
 	q.Template.Type = api.QueryNamePrefix
 	return q
 }
@@ -59,7 +59,7 @@ func TestTemplateThatBecomesAPlainQueryMatchesNoPrefix(t *testing.T) {
 	if err := apply(s, 1, api.QueryCreate, template("id", "web")); err != nil {
 		t.Fatal(err)
 	}
-	if err := apply(s, 2, api.QueryUpdate, named("id", "web")); err != nil {
+	if err := apply(s, 2, api.QueryUpdate, plainQuery("id", "web")); err != nil {
 		t.Fatal(err)
 	}
 	if q := resolve(t, s, "web-1"); q != nil {
@@ -92,7 +92,7 @@ func TestCheck(t *testing.T) {
 		{func(q *api.PreparedQuery) { q.DNS.TTL = "soon" }, "Bad DNS TTL 'soon'"},
 		{func(q *api.PreparedQuery) { q.DNS.TTL = "-1s" }, "DNS TTL '-1000000000', must be >=0"},
 	} {
-		q := named("", "q")
+		q := plainQuery("", "q")
 		c.change(&q)
 		if err := query.Check(q); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("Check(%+v) = %v, want %q", q, err, c.want)
@@ -100,8 +100,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestNamesAreUnique: a change that would give two queries one name is refused, and changes
-// nothing.
+// TestNamesAreUnique checks that a command that would give two queries the same name is refused, as are
+// other invalid commands, and changes nothing.
 func TestNamesAreUnique(t *testing.T) {
 	s := newStore(t)
 	for i, c := range []struct {
@@ -109,22 +109,22 @@ func TestNamesAreUnique(t *testing.T) {
 		q    api.PreparedQuery
 		want string
 	}{
-		{api.QueryCreate, named("1", "a"), ""},
-		{api.QueryCreate, named("2", "A"), "name 'A' aliases an existing query name"},
+		{api.QueryCreate, plainQuery("1", "a"), ""},
+		{api.QueryCreate, plainQuery("2", "A"), "name 'A' aliases an existing query name"},
 		{api.QueryCreate, template("2", "a"), "name 'a' aliases an existing query name"},
-		{api.QueryCreate, named("2", "1"), "name '1' aliases an existing query ID"},
-		{api.QueryUpdate, named("1", "A"), ""},
-		{api.QueryUpdate, named("2", "b"), "Cannot modify non-existent prepared query: '2'"},
-		{api.QueryDelete, named("2", ""), "Cannot modify non-existent prepared query: '2'"},
+		{api.QueryCreate, plainQuery("2", "1"), "name '1' aliases an existing query ID"},
+		{api.QueryUpdate, plainQuery("1", "A"), ""},
+		{api.QueryUpdate, plainQuery("2", "b"), "Cannot modify non-existent prepared query: '2'"},
+		{api.QueryDelete, plainQuery("2", ""), "Cannot modify non-existent prepared query: '2'"},
 		{api.QueryCreate, template("2", ""), ""},
 		{api.QueryCreate, template("3", ""), "a query template with an empty name already exists"},
 		{api.QueryUpdate, template("2", ""), ""},
 		{api.QueryUpdate, template("2", "a"), "name 'a' aliases an existing query name"},
-		{api.QueryCreate, named("3", ""), ""},
-		{api.QueryCreate, named("4", ""), ""},
-		{"merge", named("4", ""), `query: unknown operation "merge"`},
-		{api.QueryDelete, named("1", ""), ""},
-		{api.QueryCreate, named("5", "a"), ""},
+		{api.QueryCreate, plainQuery("3", ""), ""},
+		{api.QueryCreate, plainQuery("4", ""), ""},
+		{"merge", plainQuery("4", ""), `query: unknown operation "merge"`},
+		{api.QueryDelete, plainQuery("1", ""), ""},
+		{api.QueryCreate, plainQuery("5", "a"), ""},
 	} {
 		before, _ := query.Export(s.Read())
 		err := apply(s, uint64(i+1), c.op, c.q)
@@ -141,7 +141,7 @@ func TestNamesAreUnique(t *testing.T) {
 func TestUpdateKeepsCreateIndex(t *testing.T) {
 	s := newStore(t)
 	for i, op := range []api.QueryOp{api.QueryCreate, api.QueryUpdate} {
-		if err := apply(s, uint64(7+i), op, named("1", "a")); err != nil {
+		if err := apply(s, uint64(7+i), op, plainQuery("1", "a")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -154,8 +154,8 @@ func TestUpdateKeepsCreateIndex(t *testing.T) {
 
 func TestResolve(t *testing.T) {
 	s := newStore(t)
-	for i, q := range []api.PreparedQuery{named("id-1", "web"), template("id-2", "we"), template("id-3", "web-"),
-		named("id-4", "web-x"), template("id-5", "Straße")} {
+	for i, q := range []api.PreparedQuery{plainQuery("id-1", "web"), template("id-2", "we"), template("id-3", "web-"),
+		plainQuery("id-4", "web-x"), template("id-5", "Straße")} {
 		if err := apply(s, uint64(i+1), api.QueryCreate, q); err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +185,7 @@ func TestLongestTemplateWins(t *testing.T) {
 		s := newStore(t)
 		var all []api.PreparedQuery
 		for i := range rapid.IntRange(0, 8).Draw(t, "queries") {
-			q := named(fmt.Sprint("id-", i), name.Draw(t, "name"))
+			q := plainQuery(fmt.Sprint("id-", i), name.Draw(t, "name"))
 			if rapid.Bool().Draw(t, "template") {
 				q = template(q.ID, q.Name)
 				q.Template.Regexp = `^(.)(.)`
@@ -196,7 +196,7 @@ func TestLongestTemplateWins(t *testing.T) {
 				return strings.ToLower(o.Name) == lower && (q.Name != "" || q.Template.Type != "" && o.Template.Type != "")
 			})
 			if err := apply(s, uint64(i+1), api.QueryCreate, q); (err == nil) == taken {
-				t.Fatalf("creating %+v beside %+v = %v, want an error only if its name is taken", q, all, err)
+				t.Fatalf("Apply(create %+v) after %+v = %v, want an error iff its name is taken", q, all, err)
 			}
 			if !taken {
 				all = append(all, q)
@@ -237,14 +237,14 @@ func expected(all []api.PreparedQuery, requested string) string {
 		if q.Template.Type == "" || len(queryName) > len(lower) || string(lower[:len(queryName)]) != string(queryName) {
 			continue
 		}
-		second := ""
+		secondGroup := ""
 		if len(lower) > 1 {
-			second = string([]rune(requested)[1])
+			secondGroup = string([]rune(requested)[1])
 		}
 		if full := len(queryName) == len(lower); len(queryName) > length || full {
 			length = len(queryName)
 			best = fmt.Sprintf("%s %s|%s|%s|%s",
-				q.ID, requested, q.Name, string([]rune(requested)[len(queryName):]), second)
+				q.ID, requested, q.Name, string([]rune(requested)[len(queryName):]), secondGroup)
 		}
 	}
 	return best
@@ -253,7 +253,7 @@ func expected(all []api.PreparedQuery, requested string) string {
 func TestEndSessionDeletesQueries(t *testing.T) {
 	s := newStore(t)
 	for i, session := range []string{"s1", "S1", "s2", ""} {
-		q := named(fmt.Sprint("id-", i), fmt.Sprint("q", i))
+		q := plainQuery(fmt.Sprint("id-", i), fmt.Sprint("q", i))
 		q.Session = session
 		if err := apply(s, uint64(i+1), api.QueryCreate, q); err != nil {
 			t.Fatal(err)
@@ -264,9 +264,9 @@ func TestEndSessionDeletesQueries(t *testing.T) {
 		t.Fatal(err)
 	}
 	tx.Commit()
-	index, left, err := query.Read(s.Read(), nil, api.QueryRequest{})
-	if err != nil || index != 9 || len(left) != 2 || left[0].ID != "id-2" || left[1].ID != "id-3" {
-		t.Errorf("Read() = index %d, %+v, %v; want id-2 and id-3 at index 9", index, left, err)
+	index, remaining, err := query.Read(s.Read(), nil, api.QueryRequest{})
+	if err != nil || index != 9 || len(remaining) != 2 || remaining[0].ID != "id-2" || remaining[1].ID != "id-3" {
+		t.Errorf("Read() = index %d, %+v, %v; want id-2 and id-3 at index 9", index, remaining, err)
 	}
 }
 
@@ -292,6 +292,6 @@ func TestExportAndImport(t *testing.T) {
 		t.Errorf("Export() after Import(%+v) = %+v, %v; want the same", dump, got, err)
 	}
 	if q := resolve(t, other, "web-db"); q == nil || q.Service.Service != "db" {
-		t.Errorf("resolve(web-db) = %+v, want a query for db", q)
+		t.Errorf("Resolve(web-db) = %+v, want a query for db", q)
 	}
 }

@@ -33,7 +33,7 @@ func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 }
 
 // render expands a template for a name: it replaces ${...} in the strings of q.Service, except for its
-// SamenessGroup and Peer. The template is not changed.
+// SamenessGroup, its Peer and the keys of its metadata. The template is not changed.
 func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.PreparedQuery, error) {
 	values := map[string]string{"name.full": name, "name.prefix": q.Name, "name.suffix": suffix(name, q.Name),
 		"agent.segment": ""}
@@ -43,11 +43,11 @@ func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.Prepare
 	}
 	var firstErr error
 	expand := func(text string) string {
-		filled, err := interpolate(text, values, groups)
+		expanded, err := interpolate(text, values, groups)
 		if err != nil && firstErr == nil {
 			firstErr = invalidf("Bad format '%s' in Service: %v", text, err)
 		}
-		return filled
+		return expanded
 	}
 	s := &q.Service
 	s.Service, s.Near = expand(s.Service), expand(s.Near)
@@ -83,8 +83,8 @@ func expandMap(m map[string]string, expand func(string) string) map[string]strin
 	return expanded
 }
 
-// suffix returns the rest of a name after a prefix. It ignores case, which may change the number of
-// bytes of a letter.
+// suffix returns the rest of a name after a prefix that matches it, ignoring case. It counts runes, since
+// the upper and lower case of a letter may differ in their number of bytes.
 func suffix(name, prefix string) string {
 	for range prefix {
 		_, size := utf8.DecodeRuneInString(name)

@@ -13,7 +13,7 @@ import (
 	"tribune/impl/query"
 )
 
-func TestAllServiceStringsAreExpanded(t *testing.T) {
+func TestServiceStringsAreExpanded(t *testing.T) {
 	s := newStore(t)
 	q := template("id", "geo-")
 	q.Template.Regexp = `^geo-(\w+)-?(\w*)$`
@@ -67,10 +67,10 @@ func TestInvalidTemplates(t *testing.T) {
 		q := template("id", "n")
 		c.change(&q)
 		if err := apply(newStore(t), 1, api.QueryCreate, q); err == nil || !strings.HasPrefix(err.Error(), c.want) {
-			t.Errorf("creating %+v = %v, want %q", q, err, c.want)
+			t.Errorf("Apply(create %+v) = %v, want an error starting with %q", q, err, c.want)
 		}
 	}
-	q := named("id", "n")
+	q := plainQuery("id", "n")
 	q.Service.Service = "${name.none}"
 	s := newStore(t)
 	if err := apply(s, 1, api.QueryCreate, q); err != nil || resolve(t, s, "n").Service.Service != "${name.none}" {
@@ -116,12 +116,12 @@ func FuzzTemplate(f *testing.F) {
 	f.Add("", "", "$${${name.full}", "x")
 	f.Add("é", "(", "${", "\xff")
 	f.Add("a", "(?i)A", "${match(99999999999999999999)}", "")
-	f.Fuzz(func(t *testing.T, name, expression, text, suffix string) {
+	f.Fuzz(func(t *testing.T, name, pattern, text, suffix string) {
 		if !utf8.ValidString(name) {
 			return // names come from JSON, so they are valid UTF-8
 		}
 		q := template("id", name)
-		q.Template.Regexp = expression
+		q.Template.Regexp = pattern
 		q.Service.Service = text
 		q.Service.Tags = []string{text}
 		s := newStore(t)
@@ -130,7 +130,7 @@ func FuzzTemplate(f *testing.F) {
 		}
 		if requested := name + suffix; requested != "" && strings.ToLower(requested) != q.ID {
 			if got := resolve(t, s, requested); got == nil || got.Service.Tags[0] != got.Service.Service {
-				t.Fatalf("resolve(%q) = %+v, want a tag equal to the service name", requested, got)
+				t.Fatalf("Resolve(%q) = %+v, want a tag equal to the service name", requested, got)
 			}
 		}
 	})

@@ -23,19 +23,19 @@ const (
 	Enforcing  Mode = "enforcing"  // refuse them
 )
 
-// Limits are numbers of requests per second; less than 0: unlimited. The empty Mode is Disabled.
+// Limits are rates in requests per second; a negative rate is unlimited. The empty Mode is Disabled.
 type Limits struct {
 	Mode        Mode
 	Read, Write float64
 }
 
-// burst is the size of the token bucket, in seconds' worth of requests, as in Consul.
-const burst = 10
+// burstSeconds is the size of the token bucket, in seconds' worth of requests, as in Consul.
+const burstSeconds = 10
 
 // Error messages that clients match on.
 const (
-	textElsewhere = "rate limit exceeded, try again later or against a different server"
-	textLater     = "rate limit exceeded for operation that can only be performed by the leader, try again later"
+	msgTryOtherServer = "rate limit exceeded, try again later or against a different server"
+	msgTryLater       = "rate limit exceeded for operation that can only be performed by the leader, try again later"
 )
 
 // Quota counts requests against their limits.
@@ -47,7 +47,7 @@ type Quota struct {
 	read, write *rate.Limiter
 }
 
-// New returns a quota with limits.
+// New returns a quota with the given limits, and adds its metric to r.
 func New(l Limits, r *metrics.Registry) *Quota {
 	q := &Quota{exceeded: r.Counter("rpc.rate_limit.exceeded", "requests over limits.request_limits", nil)}
 	q.Set(l)
@@ -60,9 +60,9 @@ func (q *Quota) Set(l Limits) {
 		if perSecond < 0 {
 			return rate.NewLimiter(rate.Inf, 0)
 		}
-		size := int(min(burst*perSecond, math.MaxInt32))
+		size := int(min(burstSeconds*perSecond, math.MaxInt32))
 		if perSecond > 0 {
-			size = max(size, 1) // an empty bucket refuses everything
+			size = max(size, 1) // a bucket of size 0 would refuse everything
 		}
 		return rate.NewLimiter(rate.Limit(perSecond), size)
 	}
@@ -73,9 +73,10 @@ func (q *Quota) Set(l Limits) {
 	q.write = limiter(l.Write)
 }
 
-// Take counts a request. Over the limit in mode Enforcing, it returns an error of kind fault.Busy or, for a write on
-// the leader, which no other server could serve, of kind fault.Later. leads reports whether this server is the leader.
-func (q *Quota) Take(write bool, leads func() bool) error {
+// Take counts a request. In mode Enforcing, it returns an error for a request over the limit: of kind fault.Later
+// for a write on the leader, which no other server could serve, and otherwise of kind fault.Busy.
+// isLeader reports whether this server is the leader.
+func (q *Quota) Take(write bool, isLeader func() bool) error {
 	q.mu.Lock()
 	mode, limit := q.mode, q.read
 	if write {
@@ -89,8 +90,8 @@ func (q *Quota) Take(write bool, leads func() bool) error {
 	switch {
 	case mode == Permissive:
 		return nil
-	case write && leads():
-		return fault.New(fault.Later, textLater)
+	case write && isLeader():
+		return fault.New(fault.Later, msgTryLater)
 	}
-	return fault.New(fault.Busy, textElsewhere)
+	return fault.New(fault.Busy, msgTryOtherServer)
 }

@@ -14,9 +14,9 @@ import (
 func TestQuota(t *testing.T) {
 	for _, c := range []struct {
 		limits        quota.Limits
-		leads         bool
+		isLeader      bool
 		reads, writes int // admitted at once
-		later         int // writes admitted after a second
+		laterWrites   int // writes admitted after a second
 		kind          fault.Kind
 	}{
 		{quota.Limits{}, true, 100, 100, 100, 0},
@@ -30,7 +30,7 @@ func TestQuota(t *testing.T) {
 			q := quota.New(c.limits, metrics.New())
 			admitted := func(write bool) (n int) {
 				for range 100 {
-					err := q.Take(write, func() bool { return c.leads })
+					err := q.Take(write, func() bool { return c.isLeader })
 					if err == nil {
 						n++
 					} else if write && fault.Of(err) != c.kind {
@@ -41,9 +41,9 @@ func TestQuota(t *testing.T) {
 			}
 			reads, writes := admitted(false), admitted(true)
 			time.Sleep(time.Second)
-			if later := admitted(true); reads != c.reads || writes != c.writes || later != c.later {
+			if laterWrites := admitted(true); reads != c.reads || writes != c.writes || laterWrites != c.laterWrites {
 				t.Errorf("limits %+v admitted %d reads, %d writes and %d later writes; want %d, %d and %d",
-					c.limits, reads, writes, later, c.reads, c.writes, c.later)
+					c.limits, reads, writes, laterWrites, c.reads, c.writes, c.laterWrites)
 			}
 		})
 	}

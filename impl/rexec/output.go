@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// A command's output is written in chunks of about chunkSize bytes, or after chunkWait, as in
-// Consul.
+// As in Consul, a command's output is written once it has reached chunkSize bytes, or has been
+// buffered for flushDelay.
 const (
 	chunkSize        = 4 << 10
-	chunkWait        = 500 * time.Millisecond
-	maxPendingChunks = 16 // limit on chunks printed but not yet written
-	defaultWait      = 2 * time.Second
+	flushDelay       = 500 * time.Millisecond
+	maxPendingChunks = 16              // writes of the command that may be queued
+	defaultHeartbeat = 2 * time.Second // heartbeat interval of a job without Wait
 )
 
 // output receives the output of a command, and blocks the command while too many chunks are
@@ -32,10 +32,10 @@ func (o *output) Write(b []byte) (int, error) {
 }
 
 // forward passes the output to write until the command has ended. Whenever the command is silent for
-// the duration wait, it writes an empty chunk as a heartbeat. It returns the first error of write.
+// the duration wait, it writes an empty chunk as a heartbeat. It stops at the first error of write.
 func (o *output) forward(wait time.Duration, write func(n int, chunk []byte) error) error {
 	if wait <= 0 {
-		wait = defaultWait
+		wait = defaultHeartbeat
 	}
 	var chunk []byte
 	timer := time.NewTimer(wait)
@@ -46,7 +46,7 @@ func (o *output) forward(wait time.Duration, write func(n int, chunk []byte) err
 		select {
 		case data, open = <-o.chunks:
 			if chunk == nil {
-				timer.Reset(chunkWait)
+				timer.Reset(flushDelay)
 			}
 			chunk = append(chunk, data...)
 		case <-timer.C:

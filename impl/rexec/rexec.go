@@ -6,8 +6,8 @@
 // Each receiving agent writes under PREFIX/SESSION/NODE:
 //
 //	ack        at once, empty
-//	out/00000  the command's output, in chunks numbered in hex; an empty chunk means
-//	           that the command still runs without output
+//	out/00000  the command's output, in chunks numbered in hex; an empty chunk is a
+//	           heartbeat: the command is still running, without output
 //	exit       the exit status, in decimal; 255 if the command could not run or was killed
 //
 // The session locks all these keys, which are deleted with it. Once the session has ended, writes
@@ -39,7 +39,7 @@ import (
 // EventName is the name of the event that starts a remote execution.
 const EventName = "_rexec"
 
-// The names under PREFIX/SESSION, and under PREFIX/SESSION/NODE.
+// The key names under PREFIX/SESSION, and under PREFIX/SESSION/NODE.
 const (
 	JobKey    = "job"
 	AckKey    = "ack"
@@ -58,7 +58,7 @@ type Job struct {
 	Command string        `json:",omitempty"` // a line for the shell
 	Args    []string      `json:",omitempty"` // a program and its arguments
 	Script  []byte        `json:",omitempty"` // a script, run by the interpreter in its first line or the shell
-	Wait    time.Duration // time without output after which the client gives up, roughly
+	Wait    time.Duration // the client's idle timeout, roughly, and the agent's heartbeat interval
 }
 
 // KV is the key/value store.
@@ -144,19 +144,19 @@ func (r *Runner) run(ctx context.Context, payload []byte) error {
 // falls back to the leader if that server does not have the job yet.
 func (r *Runner) fetch(ctx context.Context, call Call) (job Job, err error) {
 	key := path.Join(call.Prefix, call.Session, JobKey)
-	found, err := r.config.KV.KVGet(ctx, api.KVRequest{Key: key, QueryOptions: api.QueryOptions{AllowStale: true}})
-	if err != nil || len(found.Entries) == 0 {
-		found, err = r.config.KV.KVGet(ctx, api.KVRequest{Key: key})
+	resp, err := r.config.KV.KVGet(ctx, api.KVRequest{Key: key, QueryOptions: api.QueryOptions{AllowStale: true}})
+	if err != nil || len(resp.Entries) == 0 {
+		resp, err = r.config.KV.KVGet(ctx, api.KVRequest{Key: key})
 	}
 	switch {
 	case err != nil:
 		return job, err
-	case len(found.Entries) == 0:
+	case len(resp.Entries) == 0:
 		return job, fmt.Errorf("key %s not found", key)
-	case found.Entries[0].Session != call.Session:
+	case resp.Entries[0].Session != call.Session:
 		return job, fmt.Errorf("the key %s is not locked by the session", key)
 	}
-	return job, json.Unmarshal(found.Entries[0].Value, &job)
+	return job, json.Unmarshal(resp.Entries[0].Value, &job)
 }
 
 // errRefused means that a key could not be locked.
@@ -176,14 +176,14 @@ func (r *Runner) write(ctx context.Context, call Call, name string, value []byte
 	return nil
 }
 
-// couldNotRun is the exit status of a command that did not start, or was killed.
-const couldNotRun = 255
+// failureStatus is the exit status of a command that did not start, or was killed.
+const failureStatus = 255
 
-// execute runs a job and writes its output. It returns an error only if a write fails.
+// execute runs a job and writes its output. It returns an error only if a write to the key/value store fails.
 func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, err error) {
 	command, cleanup, err := r.command(call, job)
 	if err != nil {
-		return couldNotRun, r.write(ctx, call, outputKey(0), []byte(err.Error()))
+		return failureStatus, r.write(ctx, call, outputKey(0), []byte(err.Error()))
 	}
 	defer cleanup()
 	ctx, kill := context.WithCancel(ctx)
@@ -194,7 +194,7 @@ func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, e
 		defer close(out.chunks)
 		var runErr error
 		if status, runErr = system.Run(ctx, command); runErr != nil {
-			status = couldNotRun
+			status = failureStatus
 			_, _ = io.WriteString(out, runErr.Error()) // if this fails, ctx has ended
 		}
 	})

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 
 const session = "adf4238a-882b-9ddc-4a9d-5b6758e4159e"
 
-// store is a key/value store with one session, and a runner that uses it.
+// store is a fake key/value store with one session. It also holds the runner under test.
 type store struct {
 	*testing.T
 	mu      sync.Mutex
@@ -99,7 +99,7 @@ func withStore(t *testing.T, job any, f func(s *store)) {
 	})
 }
 
-// call runs the job, and returns the written keys.
+// call delivers an event with the payload, waits for an hour of virtual time, and returns all writes so far.
 func (s *store) call(payload string) []string {
 	s.runner.Handle(api.UserEvent{Name: rexec.EventName, Payload: []byte(payload)})
 	time.Sleep(time.Hour)
@@ -152,7 +152,7 @@ func TestRunJob(t *testing.T) {
 	}
 }
 
-// TestRunScript runs a real script, for several kinds of data directories.
+// TestRunScript runs a real script, in data directories with unusual names.
 func TestRunScript(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run := func(dir string, script string) []string {
@@ -223,14 +223,14 @@ func TestOutputChunks(t *testing.T) {
 		}
 		got := s.call(validCall)
 		s.checkWrites(got[:5], "ack ", "out/00000 ab", "out/00001 c", "out/00002 ", "out/00003 ")
-		var last strings.Builder // the chunk boundaries depend on the pipe
+		var tail strings.Builder // the chunk boundaries depend on the pipe
 		for _, chunk := range got[5 : len(got)-1] {
 			_, text, _ := strings.Cut(chunk, " ")
-			last.WriteString(text)
+			tail.WriteString(text)
 		}
-		if want := "d" + strings.Repeat("e", 5000) + "f"; last.String() != want {
+		if want := "d" + strings.Repeat("e", 5000) + "f"; tail.String() != want {
 			s.Errorf("Handle() wrote final chunks %.20q (%d bytes), want %.20q (%d bytes)",
-				last.String(), last.Len(), want, len(want))
+				tail.String(), tail.Len(), want, len(want))
 		}
 	})
 }
@@ -252,7 +252,7 @@ func TestStatusOfFailedStart(t *testing.T) {
 	})
 }
 
-func TestJobWithoutLockIsIgnored(t *testing.T) {
+func TestInvalidCallOrJobIsIgnored(t *testing.T) {
 	for _, payload := range []string{"no JSON", `{}`, `{"Prefix":"p","Session":"../../etc"}`,
 		`{"Prefix":"other","Session":"` + session + `"}`} {
 		withStore(t, rexec.Job{Command: "x"}, func(s *store) { s.checkWrites(s.call(payload)) })
@@ -267,9 +267,9 @@ func TestJobWithoutLockIsIgnored(t *testing.T) {
 	withStore(t, "no job", func(s *store) { s.checkWrites(s.call(validCall)) })
 }
 
-func TestEndOfSessionKillsCommand(t *testing.T) {
+func TestSessionEndOrCloseKillsCommand(t *testing.T) {
 	for name, stop := range map[string]func(*store){"the session ended": (*store).endSession,
-		"the agent ended": func(s *store) { s.runner.Close() }} {
+		"the runner was closed": func(s *store) { s.runner.Close() }} {
 		withStore(t, rexec.Job{Command: "x", Wait: time.Second}, func(s *store) {
 			var killed time.Time
 			s.command = func(ctx context.Context, c system.Command) (int, error) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// scriptPrefix is the prefix of script files; a session's ID follows.
+// scriptPrefix is the prefix of the names of script files; a session's ID follows.
 const scriptPrefix = "rexec-"
 
 // script writes a script to a file and returns the command to run it; the caller must call cleanup after it exits.
@@ -38,16 +38,16 @@ func (r *Runner) writeScript(file string, script []byte) error {
 }
 
 // scriptArgs returns the command to run a script file: with the interpreter named in its first
-// line, as the system would, or with the shell. The file itself is not executed, since the data
-// directory may be mounted with noexec. Only a binary is executed directly.
+// line, as the system would, or with the shell. A script is not executed directly, since the data
+// directory may be mounted with noexec; only a binary is.
 func scriptArgs(file string, script []byte) []string {
 	first, _, _ := bytes.Cut(script, []byte("\n"))
-	line, named := strings.CutPrefix(string(first), "#!")
+	line, hasShebang := strings.CutPrefix(string(first), "#!")
 	interpreter, option, _ := strings.Cut(strings.ReplaceAll(strings.Trim(line, " \t"), "\t", " "), " ")
 	switch option = strings.Trim(option, " "); {
 	case bytes.ContainsRune(first, 0):
 		return []string{file}
-	case !named || interpreter == "":
+	case !hasShebang || interpreter == "":
 		return []string{"/bin/sh", file}
 	case option == "":
 		return []string{interpreter, file}

@@ -45,7 +45,7 @@ func NewTLSClient(store *tlsconfig.Store, datacenter string) *Client {
 	return c
 }
 
-// Close ends all connections; pending requests fail.
+// Close closes all connections; pending requests fail.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	c.closed = true
@@ -54,7 +54,7 @@ func (c *Client) Close() error {
 	return c.Keep(nil)
 }
 
-// Keep ends the connections to all servers except the ones at the given addresses.
+// Keep closes the connections to all servers except the ones at the given addresses.
 func (c *Client) Keep(addresses []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -68,7 +68,7 @@ func (c *Client) Keep(addresses []string) error {
 	return errors.Join(errs...)
 }
 
-// Drop ends the connection to one server; its pending requests fail. The next request redials.
+// Drop closes the connection to one server; its pending requests fail. The next request redials.
 func (c *Client) Drop(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,8 +115,9 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 }
 
 // Call sends a request to the server at address and returns its response. An error has the fault.Kind
-// set by the server; fault.Unavailable if the request certainly did not reach the server;
-// fault.Unknown if it may have.
+// set by the server. If gRPC itself fails, the kind is fault.TooLarge for a message over the size limit,
+// fault.Invalid for an unknown method, and otherwise fault.Unavailable if the request certainly did not reach the
+// server, or fault.Unknown if it may have.
 func Call[Response any](ctx context.Context, c *Client, address, method string, request any) (Response, error) {
 	var resp Response
 	err := c.Invoke(ctx, address, method, request, &resp)
@@ -132,7 +133,7 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 	if stream, ok := response.(*Stream); ok {
 		return stream.open(ctx, conn, "/"+service+"/"+method, request)
 	}
-	var to peer.Peer // set once the request has a stream
-	err = conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&to))
-	return fromWire(err, to.Addr != nil)
+	var server peer.Peer // set once the request has a stream
+	err = conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server))
+	return fromWire(err, server.Addr != nil)
 }

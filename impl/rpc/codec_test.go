@@ -64,7 +64,7 @@ func FuzzCodec(f *testing.F) {
 	})
 }
 
-func TestFromWireOfGRPCErrors(t *testing.T) {
+func TestFromWireErrorKinds(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		err  error
@@ -73,10 +73,10 @@ func TestFromWireOfGRPCErrors(t *testing.T) {
 	}{
 		{"not sent", status.Error(codes.Unavailable, "no connection"), false, fault.Unavailable},
 		{"connection lost", status.Error(codes.Unavailable, "transport is closing"), true, fault.Unknown},
-		{"context error", status.FromContextError(io.ErrUnexpectedEOF).Err(), true, fault.Unknown},
+		{"code Unknown", status.FromContextError(io.ErrUnexpectedEOF).Err(), true, fault.Unknown},
 		{"over the limit", status.Error(codes.ResourceExhausted, "too large"), true, fault.TooLarge},
 		{"unknown method", status.Error(codes.Unimplemented, "no"), true, fault.Invalid},
-		{"a kind", status.Error(firstCode+codes.Code(fault.Denied), "no"), true, fault.Denied},
+		{"a valid kind", status.Error(firstCode+codes.Code(fault.Denied), "no"), true, fault.Denied},
 		{"an unknown kind", status.Error(firstCode+99, "no"), true, fault.Unknown},
 		{"a code that would overflow to a valid kind", status.Error(firstCode+256+codes.Code(fault.Denied), "no"), true,
 			fault.Unknown},

@@ -18,16 +18,16 @@ import (
 	"tribune/impl/rpc"
 )
 
-// TestRaftConnectionsOfConsulAreRefused also checks that connections of release 0.1.0, which begin
-// like Consul's, work in both directions.
+// TestRaftConnectionsOfConsulAreRefused also checks that connections of release 0.1.0, which have
+// the same first byte as Consul's, work in both directions.
 func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		var output bytes.Buffer
-		open := func(i int, old func(netip.Addr) bool) (p *rpc.Port) {
+		open := func(i int, isLegacy func(netip.Addr) bool) (p *rpc.Port) {
 			m := l.Machine(fmt.Sprint("m", i), addr(i).String())
 			var err error
 			m.Do(func() {
-				p, err = rpc.Listen(at(i).String(), at(i), old,
+				p, err = rpc.Listen(addrPort(i).String(), addrPort(i), isLegacy,
 					slog.New(slog.NewTextHandler(&output, nil)))
 			})
 			if err != nil {
@@ -46,10 +46,10 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		alone := open(4, never)
+		withoutLegacyPeers := open(4, noLegacy)
 		l.Machine("consul", addr(3).String()).Enter()
 		for range 4 {
-			c, err := net.Dial("tcp", at(4).String())
+			c, err := net.Dial("tcp", addrPort(4).String())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -68,7 +68,7 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 			!strings.Contains(text, "from=10.0.0.3") {
 			t.Errorf("log = %q, want one line about the refused agent at 10.0.0.3", text)
 		}
-		if err := errors.Join(current.Close(), legacy.Close(), alone.Close()); err != nil {
+		if err := errors.Join(current.Close(), legacy.Close(), withoutLegacyPeers.Close()); err != nil {
 			t.Error(err)
 		}
 	})

@@ -14,59 +14,60 @@ import (
 // The rows of a large response are shared with the server's state, but its encoded form takes memory
 // and time. A hundred clients that read 100,000 keys at once would use gigabytes, and keep a leader
 // busy until it loses its leadership. So a server encodes and sends only a few large responses at a time.
-// Further ones wait, and are refused after a time limit.
+// The others wait, and are refused after slotWait.
 
 // rowCounter is a response that may have many rows.
 type rowCounter interface{ Rows() int }
 
 const (
-	manyRows    = 1000
-	slotWait    = 4 * time.Second  // wait for a slot: less than the caller's time limit
-	slotTimeout = 10 * time.Second // a slow reader loses its slot after this time
-	minSlots    = 2
+	largeResponseRows = 1000             // a response with more rows needs a slot
+	slotWait          = 4 * time.Second  // maximum wait for a slot; less than the caller's timeout
+	slotTimeout       = 10 * time.Second // a slow reader loses its slot after this time
+	minSlots          = 2
 )
 
-// textBusy is the error for a refused large response.
-const textBusy = "this server is sending too many large responses: try again later, or read less at a time"
+// msgBusy is the error message for a refused large response.
+const msgBusy = "this server is sending too many large responses: try again later, or read less at a time"
 
-// sendSlots limits the large responses in transmission.
+// sendSlots is a semaphore that limits the large responses in flight.
 type sendSlots chan struct{}
 
 func newSendSlots() sendSlots { return make(sendSlots, max(minSlots, runtime.GOMAXPROCS(0))) }
 
-// take waits for a slot. The slot is freed by the returned function, or after slotTimeout.
-func (s sendSlots) take(ctx context.Context) (done func(), err error) {
+// take waits for a slot, and fails with fault.Busy after slotWait. The slot is freed by the returned
+// function, or after slotTimeout.
+func (s sendSlots) take(ctx context.Context) (release func(), err error) {
 	timeout := time.NewTimer(slotWait)
 	defer timeout.Stop()
 	select {
 	case s <- struct{}{}:
 	case <-timeout.C:
-		return nil, fault.New(fault.Busy, textBusy)
+		return nil, fault.New(fault.Busy, msgBusy)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	end := sync.OnceFunc(func() { <-s })
-	timer := time.AfterFunc(slotTimeout, end)
+	free := sync.OnceFunc(func() { <-s })
+	timer := time.AfterFunc(slotTimeout, free)
 	return func() {
 		timer.Stop()
-		end()
+		free()
 	}, nil
 }
 
-// sendSlot is a large response in transmission.
+// sendSlot is a large response with the function that frees its slot.
 type sendSlot struct {
 	response any
-	done     func()
+	release  func()
 }
 
 // marshal encodes the response. The slot is freed when gRPC releases the bytes.
 func (s *sendSlot) marshal(m msgpack) (mem.BufferSlice, error) {
 	b, err := m.Encode(s.response)
 	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
-		s.done()
+		s.release()
 		return mem.BufferSlice{mem.SliceBuffer(b)}, err
 	}
-	return mem.BufferSlice{mem.NewBuffer(&b, releaseFunc(s.done))}, nil
+	return mem.BufferSlice{mem.NewBuffer(&b, releaseFunc(s.release))}, nil
 }
 
 // releaseFunc is called once a message has been written to its connection or dropped.
@@ -81,4 +82,4 @@ func (releaseFunc) Get(length int) *[]byte {
 }
 
 // Put implements mem.BufferPool.
-func (s releaseFunc) Put(*[]byte) { s() }
+func (f releaseFunc) Put(*[]byte) { f() }

@@ -11,38 +11,40 @@ import (
 )
 
 // TestLargeResponsesWaitForSlots sends many large responses one after the other, and then some to a client
-// that does not read them. Further ones are soon refused, and accepted again later.
+// that cannot receive them. While those hold the slots, a further one is refused; later it succeeds.
 func TestLargeResponsesWaitForSlots(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
 		large := EchoRequest{Text: strings.Repeat("row ", 2000), Body: make([]byte, 3<<20)}
 		started := time.Now()
 		for range 20 {
-			if a, err := p.call(t.Context(), large); err != nil || len(a.List) != 2000 {
-				t.Fatalf("call() = %d rows, %v; want 2000", len(a.List), err)
+			if resp, err := p.call(t.Context(), large); err != nil || len(resp.List) != 2000 {
+				t.Fatalf("call() = %d rows, %v; want 2000", len(resp.List), err)
 			}
 		}
 		if took := time.Since(started); took > time.Second {
 			t.Errorf("the calls took %v, want at most 1s: a response that is sent must free its slot", took)
 		}
-		far := l.Machine("slow", addr(3).String())
-		slow := rpc.NewClient()
+		slowHost := l.Machine("slow", addr(3).String())
+		slowClient := rpc.NewClient()
 		unread := large
 		unread.Wait = time.Second
 		for range 20 {
-			far.Do(func() {
-				go func() { _, _ = rpc.Call[EchoResponse](t.Context(), slow, at(1).String(), "Echo", unread) }()
+			slowHost.Do(func() {
+				go func() {
+					_, _ = rpc.Call[EchoResponse](t.Context(), slowClient, addrPort(1).String(), "Echo", unread)
+				}()
 			})
 		}
 		time.Sleep(unread.Wait / 2)
-		far.Cut()
+		slowHost.Cut()
 		time.Sleep(unread.Wait)
 		if _, err := p.call(t.Context(), large); fault.Of(err) != fault.Busy {
 			t.Errorf("call() while unread responses are pending = %v, want fault.Busy", err)
 		}
-		far.Do(func() {
-			if err := slow.Close(); err != nil {
+		slowHost.Do(func() {
+			if err := slowClient.Close(); err != nil {
 				t.Error(err)
 			}
 		})

@@ -11,7 +11,7 @@ import (
 )
 
 // maxPerPeer is the default limit on connections from one address. A further connection is refused,
-// unless an existing one has been silent for maxSilence and can be closed to make room. So a peer that
+// unless an existing one has been silent for maxSilence and can be closed in its place. So a peer that
 // lost power without closing its connections can reconnect.
 const maxPerPeer = 100
 
@@ -30,13 +30,13 @@ type links struct {
 // link is a connection owned by a port, which closes it unless its user does so first.
 type link struct {
 	net.Conn
-	all      *links
+	owner    *links
 	peer     netip.Addr
 	dialled  bool
 	raft     bool                      // guarded by all.mu
-	lastRead atomic.Pointer[time.Time] // last successful read
+	lastRead atomic.Pointer[time.Time] // last successful read; for an incoming link, initially its accept time
 	once     sync.Once
-	err      error
+	closeErr error
 
 	admission atomic.Pointer[admission] // nil until an incoming connection is admitted
 }
@@ -44,16 +44,17 @@ type link struct {
 // errTooMany means that a peer has reached the limit of its connections.
 var errTooMany = errors.New("too many connections from this address")
 
-// add registers a connection, and closes a silent one if its peer has too many. Errors: errTooMany;
+// add registers an incoming connection. If its peer is at the limit, add closes the peer's longest idle
+// connection and reports dropped, or returns errTooMany if none has been silent for maxSilence. It returns
 // net.ErrClosed if the port is closed. On an error, add closes c.
 func (s *links) add(c net.Conn, peer netip.Addr, limit int) (l *link, dropped bool, err error) {
 	now := time.Now()
-	l = &link{Conn: c, all: s, peer: peer}
+	l = &link{Conn: c, owner: s, peer: peer}
 	l.lastRead.Store(&now)
 	s.mu.Lock()
-	oldest, n := s.longestIdle(peer)
+	idlest, n := s.longestIdle(peer)
 	switch {
-	case n >= limit && now.Sub(*oldest.lastRead.Load()) < maxSilence:
+	case n >= limit && now.Sub(*idlest.lastRead.Load()) < maxSilence:
 		err = errTooMany
 	case !s.register(l):
 		err = net.ErrClosed
@@ -64,30 +65,31 @@ func (s *links) add(c net.Conn, peer netip.Addr, limit int) (l *link, dropped bo
 		return nil, false, err
 	}
 	if n >= limit {
-		_ = oldest.Close() // silent for too long
+		_ = idlest.Close() // silent for too long
 		return l, true, nil
 	}
 	return l, false, nil
 }
 
-// longestIdle returns the connection of a peer that has been silent for the longest time, and the number
-// of the peer's connections. The caller holds mu.
-func (s *links) longestIdle(peer netip.Addr) (oldest *link, n int) {
+// longestIdle returns the incoming connection of a peer that has been silent for the longest time, and the number
+// of the peer's incoming connections. The caller holds mu.
+func (s *links) longestIdle(peer netip.Addr) (idlest *link, n int) {
 	for _, o := range s.open {
 		if o.peer != peer || o.dialled {
 			continue
 		}
 		n++
-		if oldest == nil || o.lastRead.Load().Before(*oldest.lastRead.Load()) {
-			oldest = o
+		if idlest == nil || o.lastRead.Load().Before(*idlest.lastRead.Load()) {
+			idlest = o
 		}
 	}
-	return oldest, n
+	return idlest, n
 }
 
-// addDialled registers a raft connection to a peer.
+// addDialled registers an outgoing raft connection. If raft is muted or the port is closed, it closes c and
+// returns nil.
 func (s *links) addDialled(c net.Conn) *link {
-	l := &link{Conn: c, all: s, dialled: true, raft: true}
+	l := &link{Conn: c, owner: s, dialled: true, raft: true}
 	s.mu.Lock()
 	ok := !s.muted && s.register(l)
 	s.mu.Unlock()
@@ -153,12 +155,12 @@ func (l *link) Read(b []byte) (int, error) {
 
 func (l *link) Close() error {
 	l.once.Do(func() {
-		l.err = l.Conn.Close()
-		l.all.mu.Lock()
-		defer l.all.mu.Unlock()
-		if i := slices.Index(l.all.open, l); i >= 0 {
-			l.all.open = slices.Delete(l.all.open, i, i+1)
+		l.closeErr = l.Conn.Close()
+		l.owner.mu.Lock()
+		defer l.owner.mu.Unlock()
+		if i := slices.Index(l.owner.open, l); i >= 0 {
+			l.owner.open = slices.Delete(l.owner.open, i, i+1)
 		}
 	})
-	return l.err
+	return l.closeErr
 }

@@ -30,7 +30,7 @@ const (
 	grpcByte = 8
 
 	legacyRaftByte = 1 // first byte of raft connections in Tribune 0.1.0 and in Consul
-	lastConsulByte = 8 // bytes 0 to 8 are taken to come from Consul
+	lastConsulByte = 8 // other first bytes up to this one are assumed to come from Consul
 )
 
 const (
@@ -56,7 +56,7 @@ type Port struct {
 	stop       context.CancelFunc
 	once       sync.Once
 	closeErr   error
-	wait       sync.WaitGroup
+	wg         sync.WaitGroup
 
 	security  Security
 	admitting sync.RWMutex   // keeps Reauthorize from missing a connection that is being admitted
@@ -69,7 +69,7 @@ type Limits struct {
 	Handshake    time.Duration // timeout for TLS and the first byte (limits.rpc_handshake_timeout)
 }
 
-// Limit changes the limits for further connections.
+// Limit changes the limits for new connections.
 func (p *Port) Limit(l Limits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,8 +83,8 @@ func (p *Port) currentLimits() Limits {
 }
 
 // Listen opens the server port; advertise is its address for other servers. The function isLegacy reports
-// whether a server of release 0.1.0 is at an address or, for the zero address, anywhere: its raft
-// connections begin like those of Consul.
+// whether a server of release 0.1.0 is at an address or, given the zero address, whether there is any such
+// server. The raft connections of that release have the same first byte as Consul's.
 func Listen(bind string, advertise netip.AddrPort, isLegacy func(netip.Addr) bool, log *slog.Logger) (*Port, error) {
 	return Security{}.Listen(bind, advertise, isLegacy, log)
 }
@@ -105,18 +105,18 @@ func (s Security) Listen(bind string, advertise netip.AddrPort, isLegacy func(ne
 	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.raft, p.grpc = newQueue(p), newQueue(p)
-	p.wait.Go(p.accept)
+	p.wg.Go(p.accept)
 	return p, nil
 }
 
-// Close stops listening, ends all connections and waits for the port's
+// Close stops listening, closes all connections and waits for the port's
 // goroutines.
 func (p *Port) Close() error {
 	p.once.Do(func() {
 		p.stop()
 		p.closeErr = p.listener.Close()
 		p.links.close()
-		p.wait.Wait()
+		p.wg.Wait()
 	})
 	return p.closeErr
 }
@@ -151,7 +151,7 @@ func (p *Port) accept() {
 			p.log.Warn("dropped a silent connection to the server port: too many connections from this address", "from",
 				c.RemoteAddr().String(), "limit", limit)
 		}
-		p.wait.Go(func() { p.route(l) })
+		p.wg.Go(func() { p.route(l) })
 	}
 }
 
@@ -216,8 +216,8 @@ func (p *Port) refuseConsul(from netip.Addr) {
 // other servers this one seems down.
 func (p *Port) MuteRaft(muted bool) { p.links.mute(muted) }
 
-// Raft returns the port in the form that raft uses. It can be called again after raft has closed
-// it.
+// Raft returns the port as a stream layer for raft. If raft has closed the previous layer, it returns
+// a new one.
 func (p *Port) Raft() raft.StreamLayer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -244,11 +244,11 @@ type raftLayer struct {
 func (r *raftLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	first := byte(raftByte)
-	if at, err := netip.ParseAddrPort(string(address)); err == nil && r.port.isLegacy(at.Addr()) {
-		first = legacyRaftByte
+	firstByte := byte(raftByte)
+	if addr, err := netip.ParseAddrPort(string(address)); err == nil && r.port.isLegacy(addr.Addr()) {
+		firstByte = legacyRaftByte
 	}
-	c, err := dialer{owner: r.port.ctx, tls: r.port.security.TLS}.dial(ctx, string(address), first)
+	c, err := dialer{owner: r.port.ctx, tls: r.port.security.TLS}.dial(ctx, string(address), firstByte)
 	if err != nil {
 		return nil, err
 	}

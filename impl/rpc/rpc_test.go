@@ -26,21 +26,22 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// EchoRequest and EchoResponse are a request and its response.
+// EchoRequest is a request to the method Echo.
 type EchoRequest struct {
 	Text string
 	Body []byte
 	Wait time.Duration
-	Fail fault.Kind
+	Fail fault.Kind // the kind of error to return; fault.Internal, the zero value, means success
 }
 
+// EchoResponse is the response of the method Echo.
 type EchoResponse struct {
 	Text string
 	Body []byte
 	List []string
 }
 
-func (a EchoResponse) Rows() int { return len(a.List) }
+func (r EchoResponse) Rows() int { return len(r.List) }
 
 // pair is a server and a client on two hosts.
 type pair struct {
@@ -48,7 +49,7 @@ type pair struct {
 	clientHost *lab.Machine // runs the client and the test
 	port       *rpc.Port
 	server     *rpc.Server
-	remote     *rpc.Port
+	clientPort *rpc.Port
 	client     *rpc.Client
 	mu         sync.Mutex
 	requests   int
@@ -56,25 +57,25 @@ type pair struct {
 
 func addr(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}) }
 
-func at(i int) netip.AddrPort { return netip.AddrPortFrom(addr(i), 8300) }
+func addrPort(i int) netip.AddrPort { return netip.AddrPortFrom(addr(i), 8300) }
 
-func never(netip.Addr) bool { return false }
+func noLegacy(netip.Addr) bool { return false }
 
-func listen(t *testing.T, at netip.AddrPort) *rpc.Port {
+func listen(t *testing.T, address netip.AddrPort) *rpc.Port {
 	t.Helper()
-	p, err := rpc.Listen(at.String(), at, never, slog.New(slog.DiscardHandler))
+	p, err := rpc.Listen(address.String(), address, noLegacy, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
-func open(t *testing.T, l *lab.Lab) *pair {
+func newPair(t *testing.T, l *lab.Lab) *pair {
 	t.Helper()
 	p := &pair{serverHost: l.Machine("a", addr(1).String()), clientHost: l.Machine("b", addr(2).String())}
 	p.serve(t)
 	p.clientHost.Enter()
-	p.remote = listen(t, at(2))
+	p.clientPort = listen(t, addrPort(2))
 	p.client = rpc.NewClient()
 	return p
 }
@@ -82,28 +83,28 @@ func open(t *testing.T, l *lab.Lab) *pair {
 func (p *pair) serve(t *testing.T) {
 	t.Helper()
 	p.serverHost.Do(func() {
-		p.port = listen(t, at(1))
+		p.port = listen(t, addrPort(1))
 		p.server = rpc.Serve(p.port, rpc.Handle("Echo", p.echo))
 	})
 }
 
-func (p *pair) echo(ctx context.Context, q EchoRequest) (EchoResponse, error) {
+func (p *pair) echo(ctx context.Context, req EchoRequest) (EchoResponse, error) {
 	p.mu.Lock()
 	p.requests++
 	p.mu.Unlock()
-	if q.Fail != fault.Internal {
-		return EchoResponse{}, fmt.Errorf("echo: %w", fault.New(q.Fail, "refused: %s", q.Text))
+	if req.Fail != fault.Internal {
+		return EchoResponse{}, fmt.Errorf("echo: %w", fault.New(req.Fail, "refused: %s", req.Text))
 	}
 	select {
-	case <-time.After(q.Wait):
+	case <-time.After(req.Wait):
 	case <-ctx.Done():
 		return EchoResponse{}, ctx.Err()
 	}
-	return EchoResponse{q.Text, q.Body, strings.Fields(q.Text)}, nil
+	return EchoResponse{req.Text, req.Body, strings.Fields(req.Text)}, nil
 }
 
-func (p *pair) call(ctx context.Context, q EchoRequest) (EchoResponse, error) {
-	return rpc.Call[EchoResponse](ctx, p.client, at(1).String(), "Echo", q)
+func (p *pair) call(ctx context.Context, req EchoRequest) (EchoResponse, error) {
+	return rpc.Call[EchoResponse](ctx, p.client, addrPort(1).String(), "Echo", req)
 }
 
 func (p *pair) stopServer(t *testing.T) {
@@ -118,7 +119,7 @@ func (p *pair) stopServer(t *testing.T) {
 
 func (p *pair) close(t *testing.T) {
 	t.Helper()
-	if err := errors.Join(p.client.Close(), p.remote.Close()); err != nil {
+	if err := errors.Join(p.client.Close(), p.clientPort.Close()); err != nil {
 		t.Error(err)
 	}
 	p.stopServer(t)
@@ -126,21 +127,21 @@ func (p *pair) close(t *testing.T) {
 
 func TestCall(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
-		for _, q := range []EchoRequest{
+		for _, req := range []EchoRequest{
 			{Text: "two words", Body: []byte{0, 1, 255}},
 			{},
 			{Text: "large", Body: bytes.Repeat([]byte("0123456789"), 500_000)},
 		} {
-			a, err := p.call(t.Context(), q)
+			resp, err := p.call(t.Context(), req)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if a.Text != q.Text || !bytes.Equal(a.Body, q.Body) || (a.Body == nil) != (q.Body == nil) ||
-				len(a.List) != len(strings.Fields(q.Text)) {
+			if resp.Text != req.Text || !bytes.Equal(resp.Body, req.Body) || (resp.Body == nil) != (req.Body == nil) ||
+				len(resp.List) != len(strings.Fields(req.Text)) {
 				t.Errorf("call(%q, %d bytes) = %q, %d bytes, words %q; want the request echoed",
-					q.Text, len(q.Body), a.Text, len(a.Body), a.List)
+					req.Text, len(req.Body), resp.Text, len(resp.Body), resp.List)
 			}
 		}
 	})
@@ -148,7 +149,7 @@ func TestCall(t *testing.T) {
 
 func TestErrorsKeepKindAndText(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
 		for k := fault.Internal + 1; k.Valid(); k++ {
 			_, err := p.call(t.Context(), EchoRequest{Text: "ä\n%", Fail: k})
@@ -161,18 +162,18 @@ func TestErrorsKeepKindAndText(t *testing.T) {
 
 func TestUnavailableAndUnknown(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := p.call(ctx, EchoRequest{Wait: time.Minute}); fault.Of(err) != fault.Unknown {
 			t.Errorf("call() past its deadline = %v: %v; want fault.Unknown", fault.Of(err), err)
 		}
-		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, at(3).String(), "Echo",
+		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, addrPort(3).String(), "Echo",
 			EchoRequest{}); fault.Of(err) != fault.Unavailable {
 			t.Errorf("Call() without a listener = %v: %v; want fault.Unavailable", fault.Of(err), err)
 		}
-		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, at(1).String(), "Sing",
+		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, addrPort(1).String(), "Sing",
 			EchoRequest{}); fault.Of(err) != fault.Invalid {
 			t.Errorf("Call() of an unknown method = %v: %v; want fault.Invalid", fault.Of(err), err)
 		}
@@ -189,7 +190,7 @@ func TestUnavailableAndUnknown(t *testing.T) {
 
 func TestReconnect(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
 		var wg sync.WaitGroup
 		wg.Go(func() {
@@ -215,7 +216,7 @@ func TestReconnect(t *testing.T) {
 
 func TestKeepalive(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
 		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Fatal(err)
@@ -228,14 +229,14 @@ func TestKeepalive(t *testing.T) {
 			t.Errorf("call() = kind %v (%v), want fault.Unknown", fault.Of(err), err)
 		}
 		if took := time.Since(start); took > 20*time.Second {
-			t.Errorf("the failure was noticed after %v, want at most 20s", took)
+			t.Errorf("call() to an unreachable server failed after %v, want at most 20s", took)
 		}
 	})
 }
 
 func TestCloseCancelsRequests(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		var wg sync.WaitGroup
 		for range 10 {
 			wg.Go(func() {
@@ -254,7 +255,7 @@ func TestCloseCancelsRequests(t *testing.T) {
 		if p.requests != 10 {
 			t.Errorf("the server received %d requests, want 10", p.requests)
 		}
-		if err := errors.Join(p.client.Close(), p.remote.Close()); err != nil {
+		if err := errors.Join(p.client.Close(), p.clientPort.Close()); err != nil {
 			t.Error(err)
 		}
 		if _, err := p.call(t.Context(), EchoRequest{}); fault.Of(err) != fault.Unavailable {
@@ -265,7 +266,7 @@ func TestCloseCancelsRequests(t *testing.T) {
 
 func TestKeep(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
 		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Fatal(err)
@@ -273,11 +274,11 @@ func TestKeep(t *testing.T) {
 		for _, c := range []struct {
 			keep []string
 			want int
-		}{{[]string{at(1).String()}, 1}, {[]string{at(3).String()}, 0}} {
+		}{{[]string{addrPort(1).String()}, 1}, {[]string{addrPort(3).String()}, 0}} {
 			if err := p.client.Keep(c.keep); err != nil {
 				t.Error(err)
 			}
-			l.Rest()
+			l.Quiesce()
 			if n := p.serverHost.Stack().Streams(); n != c.want {
 				t.Errorf("after Keep(%q): %d connections, want %d", c.keep, n, c.want)
 			}
@@ -290,9 +291,9 @@ func TestKeep(t *testing.T) {
 
 func TestFirstByte(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
-		out, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
+		out, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -312,7 +313,7 @@ func TestFirstByte(t *testing.T) {
 		}
 		l.Machine("c", addr(3).String()).Enter()
 		for _, first := range []string{"\x02", "G", "\x00", ""} {
-			c, err := net.Dial("tcp", at(1).String())
+			c, err := net.Dial("tcp", addrPort(1).String())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -335,8 +336,8 @@ func TestFirstByte(t *testing.T) {
 
 func TestCloseEndsRaftConnections(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
-		out, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
+		p := newPair(t, l)
+		out, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -353,7 +354,7 @@ func TestCloseEndsRaftConnections(t *testing.T) {
 		if n := p.serverHost.Stack().Streams() + p.clientHost.Stack().Streams(); n != 0 {
 			t.Errorf("%d connections are open after Close(), want 0", n)
 		}
-		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err == nil {
+		if _, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second); err == nil {
 			t.Error("Dial() on a closed port succeeded, want an error")
 		}
 		layer := p.port.Raft()
@@ -368,9 +369,9 @@ func TestCloseEndsRaftConnections(t *testing.T) {
 
 func TestMuteRaft(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
-		out, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
+		out, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -384,7 +385,7 @@ func TestMuteRaft(t *testing.T) {
 		if _, err := p.port.Raft().Dial("10.0.0.2:8300", time.Second); err == nil {
 			t.Error("Dial() on a muted port succeeded, want an error")
 		}
-		redialled, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
+		redialled, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err == nil {
 			_, err = redialled.Read(make([]byte, 1))
 		}
@@ -395,7 +396,7 @@ func TestMuteRaft(t *testing.T) {
 			t.Errorf("call() to a muted port = %v, want success", err)
 		}
 		p.port.MuteRaft(false)
-		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err != nil {
+		if _, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second); err != nil {
 			t.Error(err)
 		}
 		if _, err := p.port.Raft().Accept(); err != nil {
@@ -406,12 +407,12 @@ func TestMuteRaft(t *testing.T) {
 
 func TestMaxConnectionsPerPeer(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
-		from := map[int]*lab.Machine{3: l.Machine("c", addr(3).String()), 4: l.Machine("d", addr(4).String())}
+		machines := map[int]*lab.Machine{3: l.Machine("c", addr(3).String()), 4: l.Machine("d", addr(4).String())}
 		dial := func(machine int) io.ReadWriter {
-			defer from[machine].Enter()()
-			c, err := net.Dial("tcp", at(1).String())
+			defer machines[machine].Enter()()
+			c, err := net.Dial("tcp", addrPort(1).String())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -421,7 +422,7 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 			if err := c.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
-			l.Rest()
+			l.Quiesce()
 			return c
 		}
 		layer := p.port.Raft()
@@ -430,30 +431,30 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 		for range 100 {
 			conns = append(conns, dial(3))
 		}
-		var ends []io.Reader
+		var serverConns []io.Reader
 		for range 101 {
 			in, err := layer.Accept()
 			if err != nil {
 				t.Fatal(err)
 			}
-			ends = append(ends, in)
+			serverConns = append(serverConns, in)
 		}
-		l.Rest()
-		late := dial(3)
-		if _, err := late.Read(make([]byte, 1)); err != io.EOF {
+		l.Quiesce()
+		overLimit := dial(3)
+		if _, err := overLimit.Read(make([]byte, 1)); err != io.EOF {
 			t.Errorf("Read() on a connection over the limit while none is idle = %v, want io.EOF", err)
 		}
 		time.Sleep(30 * time.Second)
-		// The first one sends data; the second one is now silent for the longest time.
+		// The first connection sends data, which makes the second the longest idle one.
 		if _, err := conns[0].Write([]byte{7}); err != nil {
 			t.Fatal(err)
 		}
-		for _, in := range ends {
+		for _, in := range serverConns {
 			go func() { _, _ = in.Read(make([]byte, 1)) }()
 		}
-		l.Rest()
+		l.Quiesce()
 		dial(3)
-		l.Rest()
+		l.Quiesce()
 		if n := p.serverHost.Stack().Streams(); n != 101 {
 			t.Errorf("the port has %d connections, want 101", n)
 		}
@@ -470,10 +471,10 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 
 func TestPortInUse(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		p := open(t, l)
+		p := newPair(t, l)
 		defer p.close(t)
 		p.serverHost.Enter()
-		_, err := rpc.Listen(at(1).String(), at(1), never, slog.New(slog.DiscardHandler))
+		_, err := rpc.Listen(addrPort(1).String(), addrPort(1), noLegacy, slog.New(slog.DiscardHandler))
 		if err == nil || !strings.Contains(err.Error(), "the server port 10.0.0.1:8300") {
 			t.Errorf("Listen() = %v, want an error that names the server port", err)
 		}

@@ -46,7 +46,7 @@ type Method struct {
 	stream *grpc.StreamDesc // replaces desc if the response is a Stream
 }
 
-// Handle returns an entry of the table: f serves the requests to name, such as "KV.Get".
+// Handle returns a Method in which f serves the requests to name, such as "KV.Get".
 func Handle[Request, Response any](name string, f func(context.Context, Request) (Response, error)) Method {
 	if open, ok := any(f).(func(context.Context, Request) (Stream, error)); ok {
 		return handleStream(name, open)
@@ -60,12 +60,12 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 		if err != nil {
 			return nil, toWire(err)
 		}
-		if c, ok := any(resp).(rowCounter); ok && c.Rows() > manyRows {
-			done, err := server.(*Server).slots.take(ctx)
+		if c, ok := any(resp).(rowCounter); ok && c.Rows() > largeResponseRows {
+			release, err := server.(*Server).slots.take(ctx)
 			if err != nil {
 				return nil, toWire(err)
 			}
-			return &sendSlot{&resp, done}, nil
+			return &sendSlot{&resp, release}, nil
 		}
 		return &resp, nil
 	}
@@ -76,10 +76,10 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 type Server struct {
 	grpc  *grpc.Server
 	slots sendSlots
-	wait  sync.WaitGroup
+	wg    sync.WaitGroup
 }
 
-// Serve starts to serve requests.
+// Serve serves the methods on a port in the background, until Close.
 func Serve(p *Port, methods ...Method) *Server {
 	s := &Server{slots: newSendSlots(), grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),
@@ -102,12 +102,12 @@ func Serve(p *Port, methods ...Method) *Server {
 		}
 	}
 	s.grpc.RegisterService(&desc, s)
-	s.wait.Go(func() { _ = s.grpc.Serve(p.grpc) }) // it ends when the port or the server closes
+	s.wg.Go(func() { _ = s.grpc.Serve(p.grpc) }) // it ends when the port or the server closes
 	return s
 }
 
-// Close ends all connections, cancels the contexts of pending requests and waits for their end.
+// Close closes all connections, cancels the contexts of pending requests and waits for their handlers to return.
 func (s *Server) Close() {
 	s.grpc.Stop()
-	s.wait.Wait()
+	s.wg.Wait()
 }

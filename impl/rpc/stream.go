@@ -14,12 +14,12 @@ import (
 )
 
 // Stream is the response to a request that transfers more data than fits in a message. Opening a
-// stream has no effect, so the request is routed, retried and timed out like any other. The data is
+// stream has no side effects, so the request is routed, retried and timed out like any other. The data is
 // transferred when the receiver of the response calls Run, which it must do exactly once.
 type Stream struct {
 	Meta api.QueryMeta
-	// Run sends all of in to the handler, and then copies the handler's output to out. It has no time
-	// limit: the connection's keepalive detects a peer that has gone.
+	// Run sends all of in to the handler, and then copies the handler's output to out. It has no timeout
+	// of its own: the connection's keepalive detects a dead peer.
 	Run func(ctx context.Context, in io.Reader, out io.Writer) error
 }
 
@@ -28,21 +28,21 @@ const chunkSize = 128 << 10
 
 // handleStream returns the table entry for a request whose response is a Stream.
 func handleStream[Request any](name string, open func(context.Context, Request) (Stream, error)) Method {
-	handler := func(_ any, wire grpc.ServerStream) error {
+	handler := func(_ any, stream grpc.ServerStream) error {
 		var r Request
-		if err := wire.RecvMsg(&r); err != nil {
+		if err := stream.RecvMsg(&r); err != nil {
 			return err
 		}
-		ctx, cancel := context.WithCancel(wire.Context())
+		ctx, cancel := context.WithCancel(stream.Context())
 		defer cancel()
 		s, err := open(ctx, r)
 		if err != nil {
 			return toWire(err)
 		}
-		if wire.SendMsg(&s.Meta) != nil {
+		if stream.SendMsg(&s.Meta) != nil {
 			cancel() // Run still has to release the stream
 		}
-		return toWire(s.Run(ctx, &chunkReader{receive: wire.RecvMsg}, chunkWriter(wire.SendMsg)))
+		return toWire(s.Run(ctx, &chunkReader{receive: stream.RecvMsg}, chunkWriter(stream.SendMsg)))
 	}
 	return Method{stream: &grpc.StreamDesc{StreamName: name, Handler: handler, ServerStreams: true, ClientStreams: true}}
 }
@@ -50,12 +50,12 @@ func handleStream[Request any](name string, open func(context.Context, Request) 
 // open sends a request and makes s the local end of the server's stream. The context limits only the
 // wait for the response.
 func (s *Stream) open(ctx context.Context, conn *grpc.ClientConn, method string, request any) error {
-	lifetime, release := context.WithCancel(context.WithoutCancel(ctx))
+	streamCtx, release := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, release)()
-	wire, err := conn.NewStream(lifetime, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, method)
+	stream, err := conn.NewStream(streamCtx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, method)
 	if err == nil {
-		_ = wire.SendMsg(request) // a failure ends the stream, and RecvMsg has its cause
-		err = wire.RecvMsg(&s.Meta)
+		_ = stream.SendMsg(request) // a failure ends the stream, and RecvMsg has its cause
+		err = stream.RecvMsg(&s.Meta)
 	}
 	if err != nil {
 		release()
@@ -68,12 +68,12 @@ func (s *Stream) open(ctx context.Context, conn *grpc.ClientConn, method string,
 		defer release()
 		defer context.AfterFunc(ctx, release)()
 		// SendMsg returns io.EOF if the handler has ended early.
-		if _, err := io.Copy(chunkWriter(wire.SendMsg), in); err != nil && err != io.EOF {
+		if _, err := io.Copy(chunkWriter(stream.SendMsg), in); err != nil && err != io.EOF {
 			return err
 		}
-		_ = wire.CloseSend() // always nil
+		_ = stream.CloseSend() // always nil
 		_, err := io.Copy(out, &chunkReader{receive: func(chunk any) error {
-			if err := wire.RecvMsg(chunk); err != io.EOF {
+			if err := stream.RecvMsg(chunk); err != io.EOF {
 				return fromWire(err, true)
 			}
 			return io.EOF

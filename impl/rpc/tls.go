@@ -30,13 +30,13 @@ var errRejected = errors.New("the server rejected this agent's certificate, or r
 // Security decides who may use a Port. The zero value admits everyone, without TLS.
 type Security struct {
 	TLS *tlsconfig.Store
-	// AgentRoots returns the authorities of auto_encrypt; it may be nil.
+	// AgentRoots returns the root certificates of auto_encrypt; it may be nil.
 	AgentRoots func() []*x509.Certificate
 	// Enroll handles the only request that needs no certificate; it may be nil.
 	Enroll EnrollHandler
 }
 
-// admission records why an incoming connection was accepted.
+// admission records the caller of an accepted incoming connection, and the trust that it was granted.
 type admission struct {
 	caller tlsconfig.Caller
 	raft   bool
@@ -49,8 +49,8 @@ type accepted struct {
 	link *link
 }
 
-// tlsConn closes without sending TLS's close_notify alert, whose write could block on a dead peer for seconds. Both raft
-// and gRPC detect a truncated message by themselves.
+// tlsConn closes without sending TLS's close_notify alert, whose write could block on a dead peer for seconds.
+// Both raft and gRPC detect a truncated message by themselves.
 type tlsConn struct{ *tls.Conn }
 
 func (c tlsConn) Close() error { return c.NetConn().Close() }

@@ -37,7 +37,8 @@ func unverified(e tlsconfig.Endpoint) tlsconfig.Endpoint {
 func serveTLS(t *testing.T, host int, store *tlsconfig.Store) (port *rpc.Port, stop func()) {
 	t.Helper()
 	enroll := func(_ context.Context, e rpc.Enrollment) (string, error) { return "for " + e.Node, nil }
-	port, err := rpc.Security{TLS: store, Enroll: enroll}.Listen(at(host).String(), at(host), never, slog.New(slog.DiscardHandler))
+	port, err := rpc.Security{TLS: store, Enroll: enroll}.Listen(addrPort(host).String(), addrPort(host), noLegacy,
+		slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,10 +54,10 @@ func serveTLS(t *testing.T, host int, store *tlsconfig.Store) (port *rpc.Port, s
 	}
 }
 
-// role returns how the first host classifies a client: server, client or refused.
+// role returns how the server at addrPort(1) classifies a client: server, client or refused.
 func role(t *testing.T, c *rpc.Client) string {
 	t.Helper()
-	role, err := rpc.Call[string](t.Context(), c, at(1).String(), "Role", struct{}{})
+	role, err := rpc.Call[string](t.Context(), c, addrPort(1).String(), "Role", struct{}{})
 	if err == nil {
 		return role
 	}
@@ -74,7 +75,7 @@ func inTLSLab(t *testing.T, f func(t *testing.T, ca tlstest.CA, strict *tlsconfi
 	})
 }
 
-func TestWhoCanCallWhom(t *testing.T) {
+func TestCallerRoleDependsOnTLSSettings(t *testing.T) {
 	inTLSLab(t, func(t *testing.T, ca tlstest.CA, strict *tlsconfig.Store) {
 		untrusted := newStore(t, ca.Write("/", tlstest.NewCA(t).Issue("server.dc1.consul")))
 		client := newStore(t, ca.Write("/", ca.Issue("client.dc1.consul")))
@@ -116,9 +117,10 @@ func TestRaftNeedsCertificateOfLocalServer(t *testing.T) {
 	inTLSLab(t, func(t *testing.T, ca tlstest.CA, strict *tlsconfig.Store) {
 		_, stop := serveTLS(t, 1, strict)
 		defer stop()
-		for name, want := range map[string]bool{"server.dc1.consul": true, "server.dc2.consul": false, "client.dc1.consul": false} {
+		for name, want := range map[string]bool{"server.dc1.consul": true, "server.dc2.consul": false,
+			"client.dc1.consul": false} {
 			port, stop := serveTLS(t, 2, newStore(t, ca.Write("/", ca.Issue(name))))
-			if _, err := port.Raft().Dial(raft.ServerAddress(at(1).String()), time.Second); (err == nil) != want {
+			if _, err := port.Raft().Dial(raft.ServerAddress(addrPort(1).String()), time.Second); (err == nil) != want {
 				t.Errorf("Dial as %s: error = %v, want success: %t", name, err, want)
 			}
 			stop()
@@ -151,10 +153,12 @@ func TestEnrollmentNeedsNoCertificate(t *testing.T) {
 		defer stop()
 		c := rpc.NewTLSClient(newStore(t, ca.Write("/", pki.Pair{})), "dc1")
 		defer c.Close()
-		if got, err := c.Enroll(t.Context(), at(1).String(), rpc.Enrollment{Node: "n"}); got != "for n" || err != nil {
+		if got, err := c.Enroll(t.Context(), addrPort(1).String(),
+			rpc.Enrollment{Node: "n"}); got != "for n" || err != nil {
 			t.Errorf(`Enroll = %q, %v; want "for n"`, got, err)
 		}
-		if _, err := c.Enroll(t.Context(), at(1).String(), rpc.Enrollment{Token: strings.Repeat("t", 1<<16)}); err == nil {
+		if _, err := c.Enroll(t.Context(), addrPort(1).String(),
+			rpc.Enrollment{Token: strings.Repeat("t", 1<<16)}); err == nil {
 			t.Error("Enroll with 64 KiB succeeded, want an error")
 		}
 	})
@@ -164,7 +168,7 @@ func TestUnfinishedHandshakeTimesOut(t *testing.T) {
 	inTLSLab(t, func(t *testing.T, _ tlstest.CA, strict *tlsconfig.Store) {
 		_, stop := serveTLS(t, 1, strict)
 		defer stop()
-		conn, err := net.Dial("tcp", at(1).String())
+		conn, err := net.Dial("tcp", addrPort(1).String())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,7 +22,7 @@ func Tables() []*memdb.TableSchema {
 	}}}
 }
 
-// Create adds a session.
+// Create adds a session, or replaces the one with the same ID.
 func Create(tx *store.Txn, index uint64, s api.Session) error {
 	s.RaftIndex = api.RaftIndex{CreateIndex: index, ModifyIndex: index}
 	if err := tx.Insert(sessions, &s); err != nil {
@@ -62,8 +62,8 @@ func OfNode(tx *store.Txn, node string) ([]api.Session, error) { return list(tx,
 // All lists all sessions, sorted by ID.
 func All(tx *store.Txn) ([]api.Session, error) { return list(tx, "id_prefix", "") }
 
-func list(tx *store.Txn, by, arg string) ([]api.Session, error) {
-	rows, err := tx.Get(sessions, by, arg)
+func list(tx *store.Txn, indexName, arg string) ([]api.Session, error) {
+	rows, err := tx.Get(sessions, indexName, arg)
 	if err != nil {
 		return nil, fmt.Errorf("session: %w", err)
 	}
@@ -74,8 +74,8 @@ func list(tx *store.Txn, by, arg string) ([]api.Session, error) {
 	return found, nil
 }
 
-// Read serves a request for sessions, with the index for a blocking query. It adds the channels to
-// watch to ws.
+// Read returns the session r.ID if set, else the sessions of r.Node if set, else all sessions, with the
+// index for a blocking query. It adds the channels to watch to ws.
 func Read(tx *store.Txn, ws store.WatchSet, r api.SessionRequest) (uint64, []api.Session, error) {
 	index, err := tx.Watch(ws, sessions)
 	if err != nil {

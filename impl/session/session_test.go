@@ -30,11 +30,11 @@ type model struct {
 	index    uint64
 }
 
-// of lists the selected sessions, sorted by ID.
-func (m model) of(chosen func(api.Session) bool) []api.Session {
+// filter lists the sessions for which match holds, sorted by ID.
+func (m model) filter(match func(api.Session) bool) []api.Session {
 	var all []api.Session
 	for _, id := range slices.Sorted(maps.Keys(m.sessions)) {
-		if s := m.sessions[id]; chosen(s) {
+		if s := m.sessions[id]; match(s) {
 			all = append(all, s)
 		}
 	}
@@ -92,18 +92,18 @@ func TestSessionsEqualModel(t *testing.T) {
 			"": func(t *rapid.T) {
 				id, node := ids.Draw(t, "id"), nodes.Draw(t, "node")
 				for _, c := range []struct {
-					r      api.SessionRequest
-					chosen func(api.Session) bool
+					r     api.SessionRequest
+					match func(api.Session) bool
 				}{
 					{api.SessionRequest{}, func(api.Session) bool { return true }},
 					{api.SessionRequest{ID: id}, func(x api.Session) bool { return x.ID == id }},
 					{api.SessionRequest{Node: node}, func(x api.Session) bool { return strings.EqualFold(x.Node, node) }},
 				} {
-					at, got, err := session.Read(s.Read(), nil, c.r)
-					if err != nil || at != m.index {
-						t.Fatalf("Read(%+v) = index %d, %v; want %d", c.r, at, err, m.index)
+					gotIndex, got, err := session.Read(s.Read(), nil, c.r)
+					if err != nil || gotIndex != m.index {
+						t.Fatalf("Read(%+v) = index %d, %v; want %d", c.r, gotIndex, err, m.index)
 					}
-					if d := cmp.Diff(m.of(c.chosen), got, cmpopts.EquateEmpty()); d != "" {
+					if d := cmp.Diff(m.filter(c.match), got, cmpopts.EquateEmpty()); d != "" {
 						t.Fatalf("Read(%+v) (-want +got)\n%s", c.r, d)
 					}
 				}
@@ -112,8 +112,8 @@ func TestSessionsEqualModel(t *testing.T) {
 	})
 }
 
-func TestWatchWakesAtNextChange(t *testing.T) {
-	for what, change := range map[string]func(tx *store.Txn) error{
+func TestWatchFiresOnCommit(t *testing.T) {
+	for name, change := range map[string]func(tx *store.Txn) error{
 		"create": func(tx *store.Txn) error { return session.Create(tx, 2, api.Session{ID: "b", Node: "n"}) },
 		"end":    func(tx *store.Txn) error { _, err := session.End(tx, 2, "a"); return err },
 	} {
@@ -131,17 +131,17 @@ func TestWatchWakesAtNextChange(t *testing.T) {
 		if err := change(tx); err != nil {
 			t.Fatal(err)
 		}
-		if woken(ws) {
-			t.Errorf("%s: the watch of Read() fired before Commit(), want it to fire only afterwards", what)
+		if fired(ws) {
+			t.Errorf("%s: the watch of Read() fired before Commit(), want it to fire only afterwards", name)
 		}
-		if tx.Commit(); !woken(ws) {
-			t.Errorf("%s: the watch of Read() did not fire after Commit(), want it to fire", what)
+		if tx.Commit(); !fired(ws) {
+			t.Errorf("%s: the watch of Read() did not fire after Commit(), want it to fire", name)
 		}
 	}
 }
 
-// woken reports whether one of the channels is closed.
-func woken(ws store.WatchSet) bool {
+// fired reports whether one of the channels is closed.
+func fired(ws store.WatchSet) bool {
 	for c := range ws {
 		select {
 		case <-c:

@@ -73,7 +73,7 @@ func New(tables ...*memdb.TableSchema) (*Store, error) {
 func (s *Store) Tables() []string { return slices.Sorted(maps.Keys(s.schema.Tables)) }
 
 // Read returns a read transaction on the current state; it needs no Abort.
-func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), committed: true} }
+func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), readOnly: true} }
 
 // Write returns a write transaction, which must end with Commit or Abort. It blocks while another write
 // transaction is open.
@@ -116,19 +116,19 @@ func (s *Store) Wait(ctx context.Context, ws WatchSet) error {
 // Watched returns the number of current waits on channels; a channel counts once per waiter.
 func (s *Store) Watched() int { return int(s.watched.Load()) }
 
-// Txn is a transaction: a consistent view, with the writer's own changes.
+// Txn is a transaction: a consistent view of the state that includes the transaction's own changes.
 type Txn struct {
-	tx        *memdb.Txn
-	committed bool // a read transaction, which sees only committed data
+	tx       *memdb.Txn
+	readOnly bool // the transaction sees only committed data
 }
 
 // Commit makes all changes visible at once and wakes their watchers.
 func (t *Txn) Commit() { t.tx.Commit() }
 
-// Changes lists the rows that a transaction of Write has changed so far, each once.
+// Changes lists the rows that a write transaction has changed so far, each once.
 func (t *Txn) Changes() memdb.Changes { return t.tx.Changes() }
 
-// Abort drops the changes. It has no effect after Commit.
+// Abort discards the changes. It has no effect after Commit.
 func (t *Txn) Abort() { t.tx.Abort() }
 
 // First returns the first row found by an index of a table, nil if there is none, and a channel
@@ -168,7 +168,7 @@ func (t *Txn) Insert(table string, row any) error { return t.tx.Insert(table, ro
 // Delete removes a row.
 func (t *Txn) Delete(table string, row any) error { return t.tx.Delete(table, row) }
 
-// DeletePrefix removes the rows with an index "id" that begins with prefix, and reports whether there
+// DeletePrefix removes the rows whose key in the index "id" begins with prefix, and reports whether there
 // were any.
 func (t *Txn) DeletePrefix(table, prefix string) (bool, error) {
 	return t.tx.DeletePrefix(table, "id_prefix", prefix)
@@ -223,11 +223,11 @@ func Derive[Result any](t *Txn, name string, compute func() (Result, error)) (Re
 		return none, fmt.Errorf("store: index of %s: %w", name, err)
 	}
 	row, _ := found.(*tableIndex)
-	if row == nil || !t.committed {
+	if row == nil || !t.readOnly {
 		return compute()
 	}
-	if known := row.derived.Load(); known != nil {
-		return known.(Result), nil
+	if cached := row.derived.Load(); cached != nil {
+		return cached.(Result), nil
 	}
 	result, err := compute()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"tribune/impl/store"
 )
 
-// row is a row of the tests: a key, a group shared by several rows, and the raft index of the
+// row is a row of the test tables: a key, a group shared by several rows, and the raft index of the
 // write.
 type row struct {
 	Key, Group string
@@ -43,9 +43,9 @@ func newStore(t interface{ Fatal(...any) }) *store.Store {
 
 // reference is the store as plain maps.
 type reference struct {
-	rows  map[string]map[string]row // by table and key
-	index map[string]uint64         // by table
-	wrote map[string]uint64         // by table: the last write of a row, even if it was replaced since
+	rows      map[string]map[string]row // by table and key
+	index     map[string]uint64         // by table
+	lastWrite map[string]uint64         // by table: the index of the last insert or delete
 }
 
 func newReference() reference {
@@ -53,7 +53,7 @@ func newReference() reference {
 }
 
 func (r reference) clone() reference {
-	c := reference{map[string]map[string]row{}, maps.Clone(r.index), maps.Clone(r.wrote)}
+	c := reference{map[string]map[string]row{}, maps.Clone(r.index), maps.Clone(r.lastWrite)}
 	for name, rows := range r.rows {
 		c.rows[name] = maps.Clone(rows)
 	}
@@ -97,14 +97,14 @@ func runQuery(t *rapid.T, tx *store.Txn, q query) ([]row, <-chan struct{}) {
 		}
 		return found, changed
 	}
-	all, err := tx.Get(q.table, q.index, q.arg)
+	rows, err := tx.Get(q.table, q.index, q.arg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for r := all.Next(); r != nil; r = all.Next() {
+	for r := rows.Next(); r != nil; r = rows.Next() {
 		found = append(found, *r.(*row))
 	}
-	return found, all.WatchCh()
+	return found, rows.WatchCh()
 }
 
 // checkEqual reports the differences between a transaction's view and the reference.
@@ -138,7 +138,7 @@ var (
 )
 
 // change generates one change and applies it to the transaction and the reference.
-func change(t *rapid.T, tx *store.Txn, to reference, index uint64) {
+func change(t *rapid.T, tx *store.Txn, ref reference, index uint64) {
 	name := rapid.SampledFrom(tables).Draw(t, "table")
 	key := rapid.SampledFrom(keys).Draw(t, "key")
 	switch op := rapid.SampledFrom([]string{"insert", "insert", "delete", "prefix", "index"}).Draw(t, "change"); op {
@@ -147,32 +147,32 @@ func change(t *rapid.T, tx *store.Txn, to reference, index uint64) {
 		if err := tx.Insert(name, &r); err != nil {
 			t.Fatal(err)
 		}
-		to.rows[name][key], to.wrote[name] = r, index
+		ref.rows[name][key], ref.lastWrite[name] = r, index
 	case "delete":
-		old, exists := to.rows[name][key]
+		old, exists := ref.rows[name][key]
 		if exists {
-			to.wrote[name] = index
+			ref.lastWrite[name] = index
 		}
 		if err := tx.Delete(name, &row{Key: key, Group: old.Group}); exists != (err == nil) {
 			t.Fatalf("Delete(%s) = %v, want success: %t", key, err, exists)
 		}
-		delete(to.rows[name], key)
+		delete(ref.rows[name], key)
 	case "prefix":
 		q := query{name, "id_prefix", key}
 		deleted, err := tx.DeletePrefix(name, key)
-		if err != nil || deleted != (len(to.find(name, q.match)) > 0) {
-			t.Fatalf("DeletePrefix(%s) of %v = %t, %v; want whether a row matched", key, to.rows[name], deleted, err)
+		if err != nil || deleted != (len(ref.find(name, q.match)) > 0) {
+			t.Fatalf("DeletePrefix(%s) of %v = %t, %v; want whether a row matched", key, ref.rows[name], deleted, err)
 		}
 		if deleted {
-			to.wrote[name] = index
+			ref.lastWrite[name] = index
 		}
-		maps.DeleteFunc(to.rows[name], func(_ string, r row) bool { return q.match(r) })
+		maps.DeleteFunc(ref.rows[name], func(_ string, r row) bool { return q.match(r) })
 	case "index":
-		at := index - min(index, rapid.Uint64Range(0, 3).Draw(t, "back"))
-		if err := tx.SetIndex(name, at); err != nil {
+		newIndex := index - min(index, rapid.Uint64Range(0, 3).Draw(t, "back"))
+		if err := tx.SetIndex(name, newIndex); err != nil {
 			t.Fatal(err)
 		}
-		to.index[name] = max(to.index[name], at)
+		ref.index[name] = max(ref.index[name], newIndex)
 	}
 }
 
@@ -182,11 +182,11 @@ type view struct {
 	want reference
 }
 
-// watch is a channel from the result of a query.
+// watch is a query with its result and its watch channel.
 type watch struct {
 	query
-	response []row
-	changed  <-chan struct{}
+	result  []row
+	changed <-chan struct{}
 }
 
 func (w watch) fired() bool {
@@ -198,10 +198,10 @@ func (w watch) fired() bool {
 	}
 }
 
-// machine compares a store with the reference.
+// machine is the state machine that compares a store with the reference.
 type machine struct {
 	store   *store.Store
-	now     reference
+	current reference
 	views   []view
 	watches []watch
 	index   uint64
@@ -213,16 +213,16 @@ type machine struct {
 func (m *machine) checkWatches(t *rapid.T, before reference) {
 	pending := m.watches[:0]
 	for _, w := range m.watches {
-		response := m.now.find(w.table, w.match)
-		changed := !slices.Equal(w.response, response)
-		exact := w.index == "id" && len(w.response) == 1
-		quiet := before.wrote[w.table] == m.now.wrote[w.table]
+		result := m.current.find(w.table, w.match)
+		changed := !slices.Equal(w.result, result)
+		exact := w.index == "id" && len(w.result) == 1
+		tableUnchanged := before.lastWrite[w.table] == m.current.lastWrite[w.table]
 		switch fired := w.fired(); {
 		case changed && !fired:
 			t.Fatalf("the watch on %v did not fire when its result changed from %v to %v, want it to fire",
-				w.query, w.response, response)
-		case fired && (exact || quiet) && !changed:
-			t.Fatalf("the watch on %v fired although its result is still %v, want it not to fire", w.query, response)
+				w.query, w.result, result)
+		case fired && (exact || tableUnchanged) && !changed:
+			t.Fatalf("the watch on %v fired although its result is still %v, want it not to fire", w.query, result)
 		case !fired:
 			pending = append(pending, w)
 		}
@@ -232,8 +232,8 @@ func (m *machine) checkWatches(t *rapid.T, before reference) {
 
 // write runs a transaction to its commit or its abort.
 func (m *machine) write(t *rapid.T) {
-	before := m.now
-	after := m.now.clone()
+	before := m.current
+	after := m.current.clone()
 	tx := m.store.Write()
 	defer tx.Abort() // no effect after a commit
 	for range rapid.IntRange(0, 5).Draw(t, "changes") {
@@ -245,7 +245,7 @@ func (m *machine) write(t *rapid.T) {
 	m.checkWatches(t, before)
 	if rapid.Bool().Draw(t, "commit") {
 		tx.Commit()
-		m.now = after
+		m.current = after
 	} else {
 		tx.Abort()
 	}
@@ -253,7 +253,7 @@ func (m *machine) write(t *rapid.T) {
 }
 
 func (m *machine) read(*rapid.T) {
-	m.views = append(m.views, view{m.store.Read(), m.now.clone()})
+	m.views = append(m.views, view{m.store.Read(), m.current.clone()})
 }
 
 func (m *machine) watch(t *rapid.T) {
@@ -262,47 +262,47 @@ func (m *machine) watch(t *rapid.T) {
 	if q.arg = rapid.SampledFrom(keys).Draw(t, "key"); q.index == "group" {
 		q.arg = rapid.SampledFrom(groups).Draw(t, "group")
 	}
-	response, changed := runQuery(t, m.store.Read(), q)
-	m.watches = append(m.watches, watch{q, response, changed})
+	result, changed := runQuery(t, m.store.Read(), q)
+	m.watches = append(m.watches, watch{q, result, changed})
 }
 
 // restore calls Restore with a fill function that randomly succeeds or fails.
 func (m *machine) restore(t *rapid.T) {
 	abandoned := m.store.Abandoned()
 	after := newReference()
-	var broken error
+	var fillErr error
 	if rapid.Bool().Draw(t, "broken") {
-		broken = errors.New("the snapshot is broken")
+		fillErr = errors.New("the snapshot is broken")
 	}
 	err := m.store.Restore(func(tx *store.Txn) error {
 		for range rapid.IntRange(0, 5).Draw(t, "changes") {
 			m.index++
 			change(t, tx, after, m.index)
 		}
-		return broken
+		return fillErr
 	})
-	if !errors.Is(err, broken) {
+	if !errors.Is(err, fillErr) {
 		t.Fatalf("Restore() = %v, want the error of fill", err)
 	}
-	if notified := (watch{changed: abandoned}).fired(); notified != (broken == nil) {
-		t.Fatalf("Restore() = %v, watchers notified: %t; want a notification only after success", broken, notified)
+	if notified := (watch{changed: abandoned}).fired(); notified != (fillErr == nil) {
+		t.Fatalf("Restore() = %v, watchers notified: %t; want a notification only after success", fillErr, notified)
 	}
 	if (watch{changed: m.store.Abandoned()}).fired() {
 		t.Fatal("Abandoned() is closed for the current state, want it open")
 	}
-	if broken == nil {
-		m.now, m.watches = after, nil // the watches are abandoned
+	if fillErr == nil {
+		m.current, m.watches = after, nil // the watches are abandoned
 	}
 }
 
 func TestStoreEqualsReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := machine{store: newStore(t), now: newReference()}
+		m := machine{store: newStore(t), current: newReference()}
 		t.Repeat(map[string]func(*rapid.T){
 			"write": m.write, "write again": m.write, "read": m.read, "watch": m.watch, "watch another": m.watch,
 			"restore": m.restore,
 			"": func(t *rapid.T) {
-				checkEqual(t, m.store.Read(), m.now)
+				checkEqual(t, m.store.Read(), m.current)
 				for _, v := range m.views {
 					checkEqual(t, v.tx, v.want)
 				}
@@ -365,7 +365,7 @@ func TestInvalidSchema(t *testing.T) {
 		{[]*memdb.TableSchema{{Name: "bare"}}, "store: "},
 	} {
 		if _, err := store.New(c.tables...); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("New() = %v, want %s", err, c.want)
+			t.Errorf("New() = %v, want an error with %q", err, c.want)
 		}
 	}
 }
@@ -378,25 +378,25 @@ func TestWatched(t *testing.T) {
 		ws.Add(changed)
 		ws.Add(make(chan struct{}))
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 2)
+		errs := make(chan error, 2)
 		for _, c := range []context.Context{ctx, t.Context()} {
-			go func() { ended <- s.Wait(c, ws) }()
+			go func() { errs <- s.Wait(c, ws) }()
 		}
 		for _, step := range []struct {
-			do   func()
-			left int
-			err  error
+			do        func()
+			remaining int
+			err       error
 		}{{cancel, 2, context.Canceled}, {func() { close(changed) }, 0, nil}} {
 			synctest.Wait()
-			if got := s.Watched(); got != step.left+2 {
-				t.Errorf("Watched() = %d, want %d", got, step.left+2)
+			if got := s.Watched(); got != step.remaining+2 {
+				t.Errorf("Watched() = %d, want %d", got, step.remaining+2)
 			}
 			step.do()
-			if err := <-ended; !errors.Is(err, step.err) {
+			if err := <-errs; !errors.Is(err, step.err) {
 				t.Errorf("Wait() = %v, want %v", err, step.err)
 			}
-			if got := s.Watched(); got != step.left {
-				t.Errorf("Watched() after a Wait() returned = %d, want %d", got, step.left)
+			if got := s.Watched(); got != step.remaining {
+				t.Errorf("Watched() after a Wait() returned = %d, want %d", got, step.remaining)
 			}
 		}
 	})
@@ -423,11 +423,11 @@ func TestDerive(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	expect := func(what string, rows, wantRows, wantComputed int) {
+	expect := func(name string, rows, wantRows, wantComputed int) {
 		t.Helper()
 		if rows != wantRows || computed != wantComputed {
 			t.Errorf("%s: Derive() = %d after %d computations; want %d after %d",
-				what, rows, computed, wantRows, wantComputed)
+				name, rows, computed, wantRows, wantComputed)
 		}
 		computed = 0
 	}

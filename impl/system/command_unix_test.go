@@ -29,7 +29,7 @@ func TestRunCommand(t *testing.T) {
 	c.Stderr = &errs
 	status, err := system.Run(t.Context(), c)
 	if err != nil || status != 3 || out.String() != "in\nme\n" || errs.String() != "oops\n" {
-		t.Errorf("Run() = %d, %v with the output %q, %q; want 3 with \"in\nme\n\", \"oops\n\"",
+		t.Errorf("Run() = %d, %v with the output %q, %q; want 3 with \"in\\nme\\n\", \"oops\\n\"",
 			status, err, out.String(), errs.String())
 	}
 }
@@ -75,7 +75,7 @@ func TestBackgroundProcessOutlivesRun(t *testing.T) {
 	}
 }
 
-func TestRunKillsDescendants(t *testing.T) {
+func TestRunReturnsAtDeadlineDespiteChild(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	var out bytes.Buffer
@@ -120,9 +120,9 @@ func TestGrace(t *testing.T) {
 		}
 		start := time.Now()
 		status, err := system.Run(ctx, command)
-		if !errors.Is(err, c.err) || status != c.status || out.all.String() != c.want {
+		if !errors.Is(err, c.err) || status != c.status || out.buf.String() != c.want {
 			t.Errorf("Run(%q) = %d, %v with the output %q; want %d, %v with %q",
-				c.script, status, err, out.all.String(), c.status, c.err, c.want)
+				c.script, status, err, out.buf.String(), c.status, c.err, c.want)
 		}
 		if took := time.Since(start); took > 30*time.Second {
 			t.Errorf("Run(%q) took %v, want at most 30s", c.script, took)
@@ -132,11 +132,11 @@ func TestGrace(t *testing.T) {
 
 // notifyWriter keeps the data written to it, and calls onWrite after each write.
 type notifyWriter struct {
-	all     bytes.Buffer // not embedded: io.Copy would call its ReadFrom and bypass Write
+	buf     bytes.Buffer // not embedded: io.Copy would call its ReadFrom and bypass Write
 	onWrite func()
 }
 
 func (w *notifyWriter) Write(b []byte) (int, error) {
 	defer w.onWrite()
-	return w.all.Write(b)
+	return w.buf.Write(b)
 }

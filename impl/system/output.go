@@ -15,37 +15,37 @@ import (
 type outputs []*output
 
 type output struct {
-	pipe *os.File      // the command's end
+	pipe *os.File      // the write end, which the command inherits
 	done chan struct{} // closed when all processes have closed the pipe
 
-	mu sync.Mutex
-	to io.Writer
+	mu  sync.Mutex
+	dst io.Writer
 }
 
 // connect replaces the writers of cmd that are not files with pipes.
-func (all *outputs) connect(cmd *exec.Cmd) error {
+func (pipes *outputs) connect(cmd *exec.Cmd) error {
 	shared := reflect.ValueOf(cmd.Stdout).Comparable() && cmd.Stdout == cmd.Stderr
-	if err := all.add(&cmd.Stdout); err != nil {
+	if err := pipes.add(&cmd.Stdout); err != nil {
 		return err
 	}
 	if shared {
 		cmd.Stderr = cmd.Stdout
 	}
-	return all.add(&cmd.Stderr)
+	return pipes.add(&cmd.Stderr)
 }
 
-func (all *outputs) add(to *io.Writer) error {
-	if _, isFile := (*to).(*os.File); isFile || *to == nil {
+func (pipes *outputs) add(dst *io.Writer) error {
+	if _, isFile := (*dst).(*os.File); isFile || *dst == nil {
 		return nil
 	}
 	r, w, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("create a pipe for the output: %w", err)
 	}
-	o := &output{pipe: w, done: make(chan struct{}), to: *to}
+	o := &output{pipe: w, done: make(chan struct{}), dst: *dst}
 	go o.copy(r) // lives as long as the command's background processes
-	*all = append(*all, o)
-	*to = w
+	*pipes = append(*pipes, o)
+	*dst = w
 	return nil
 }
 
@@ -59,23 +59,23 @@ func (o *output) copy(r *os.File) {
 			return
 		}
 		o.mu.Lock()
-		_, _ = o.to.Write(buf[:n]) // keep draining after an error, so that the command does not block
+		_, _ = o.dst.Write(buf[:n]) // keep draining after an error, so that the command does not block
 		o.mu.Unlock()
 	}
 }
 
 // detach waits up to outputWait for the rest of the output, and discards what comes later.
-func (all *outputs) detach() {
+func (pipes *outputs) detach() {
 	ctx, cancel := context.WithTimeout(context.Background(), outputWait)
 	defer cancel()
-	for _, o := range *all {
+	for _, o := range *pipes {
 		_ = o.pipe.Close() // close our copy of the write end, so that the reader can see EOF
 		select {
 		case <-o.done:
 		case <-ctx.Done():
 		}
 		o.mu.Lock()
-		o.to = io.Discard
+		o.dst = io.Discard
 		o.mu.Unlock()
 	}
 }

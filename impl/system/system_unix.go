@@ -101,8 +101,8 @@ func SyncDir(name string) error {
 	return err
 }
 
-// Lock takes an exclusive lock named by a file, held until Close or until the process ends for any reason (flock(2)). If
-// another process has it, Lock returns an error at once.
+// Lock takes an exclusive lock named by a file, held until Close or until the process ends for any reason (flock(2)).
+// If another process has it, Lock returns an error at once.
 func Lock(name string) (io.Closer, error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

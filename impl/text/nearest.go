@@ -29,7 +29,7 @@ func nearest(word string, known []string) string {
 	return best
 }
 
-// Distance returns the number of bytes to insert, delete, replace or swap with their neighbour to
+// Distance returns the minimum number of bytes to insert, delete, replace or swap with their neighbour to
 // turn a into b (optimal string alignment distance).
 func Distance(a, b string) int {
 	rows := make([][]int, len(a)+1)

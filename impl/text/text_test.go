@@ -21,8 +21,8 @@ func TestDecode(t *testing.T) {
 		return b
 	}
 	for name, encoded := range map[string][]byte{
-		"UTF-8": []byte(want), "UTF-8 with mark": []byte("\uFEFF" + want),
-		"UTF-16LE with mark": utf16(binary.LittleEndian, true), "UTF-16BE with mark": utf16(binary.BigEndian, true),
+		"UTF-8": []byte(want), "UTF-8 with BOM": []byte("\uFEFF" + want),
+		"UTF-16LE with BOM": utf16(binary.LittleEndian, true), "UTF-16BE with BOM": utf16(binary.BigEndian, true),
 		"UTF-16LE": utf16(binary.LittleEndian, false), "UTF-16BE": utf16(binary.BigEndian, false),
 	} {
 		if got, err := text.Decode(encoded); err != nil || string(got) != want {
