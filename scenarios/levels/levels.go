@@ -3,7 +3,7 @@
 //
 // It checks three things at the end of a run, after the clients have stopped:
 //
-//   - The numbers of goroutines and TCP streams are not much higher than early in the run, with active clients.
+//   - The numbers of goroutines and TCP streams are not much higher than early in the run, when clients were active.
 //   - No blocking query still waits on a watch channel.
 //   - The memory that becomes free when the processes end is within a limit (memory.go).
 package levels
@@ -44,7 +44,7 @@ func (k Kind) level(n *sim.Node) Level {
 	return l
 }
 
-// Levels are the highest levels of any node, by kind, at the start and at the end.
+// Levels holds the highest resource usage of any node, by kind, at the start and at the end of a run.
 type Levels struct {
 	Asked bool             // whether the final levels were measured
 	Start map[string]Level // lacks the kinds without an initial sample
@@ -57,7 +57,7 @@ const (
 	// connections. An early fault ends the period before To.
 	From, To = 3 * time.Second, 8 * time.Second
 	// Limit is the time within which resources must be released: idle connections between servers
-	// live for up to a minute, and the blocking queries of vanished clients last until their wait time expires.
+	// live for up to a minute, and the blocking queries of disconnected clients last until their wait time expires.
 	Limit = 90 * time.Second
 	// Goroutines and Streams are the allowed growth of a level. PeerGoroutines and PeerStreams are added for each
 	// server in the cluster. The allowance covers legitimate growth: a former leader keeps up to three idle streams
@@ -70,7 +70,7 @@ const (
 	ClientGoroutines, ClientStreams = 4, 1
 )
 
-// Watch observes processes from outside. It is used by one goroutine at a time.
+// Watch samples the resource usage of processes. It is not safe for concurrent use.
 type Watch struct {
 	kinds   []Kind
 	servers int
@@ -82,11 +82,11 @@ func New(servers int, kinds ...Kind) *Watch {
 	return &Watch{kinds: kinds, servers: servers, start: map[string]Level{}}
 }
 
-// Sample raises the initial levels to the current ones. It does nothing outside the period from From to To, nor after
-// a fault has been injected, unless there is no sample yet. It skips a kind if one of its processes is down or was
-// restarted. Call Sample about once a second.
-func (w *Watch) Sample(now time.Duration, injected bool) {
-	if now < From || now > To || len(w.start) > 0 && injected {
+// Sample raises the initial levels to the current ones. It does nothing outside the period from From to To. After a
+// fault has been injected, it samples only if there is no sample yet. It skips a kind if one of its processes is down
+// or was restarted. Call Sample about once a second.
+func (w *Watch) Sample(now time.Duration, faultInjected bool) {
+	if now < From || now > To || len(w.start) > 0 && faultInjected {
 		return
 	}
 	current := w.highest()
@@ -107,7 +107,7 @@ func (w *Watch) agents() (n int) {
 	return n
 }
 
-// highest returns the levels now, by kind.
+// highest returns the highest current level of any node, by kind.
 func (w *Watch) highest() map[string]Level {
 	current := map[string]Level{}
 	for _, k := range w.kinds {
@@ -126,8 +126,8 @@ func (w *Watch) Released(r *Levels) (bool, string) {
 	return r.Text == "", r.Text
 }
 
-// growth returns the allowed growth of a level with these numbers of servers and client agents.
-func growth(kind string, servers, agents int) Level {
+// allowedGrowth returns the allowed growth of a level with these numbers of servers and client agents.
+func allowedGrowth(kind string, servers, agents int) Level {
 	g := Level{Goroutines: Goroutines + servers*PeerGoroutines, Streams: Streams + servers*PeerStreams}
 	if kind == Server {
 		g.Goroutines += agents * ClientGoroutines
@@ -142,7 +142,7 @@ func growth(kind string, servers, agents int) Level {
 func Higher(start, end map[string]Level, servers, agents int) string {
 	for _, kind := range []string{Server, Agent} {
 		s, seen := start[kind]
-		e, g := end[kind], growth(kind, servers, agents)
+		e, g := end[kind], allowedGrowth(kind, servers, agents)
 		if seen && (e.Goroutines > s.Goroutines+g.Goroutines || e.Streams > s.Streams+g.Streams) {
 			return fmt.Sprintf("%s has %v, but had %v at the start", One(kind), e, s)
 		}
@@ -159,7 +159,7 @@ const (
 	Agent  = "agent"
 )
 
-// One returns the name of a single node of a kind, for messages.
+// One returns the noun phrase for one node of a kind, such as "a server", for messages.
 func One(kind string) string {
 	if kind == Agent {
 		return "a client agent"

@@ -33,8 +33,8 @@ func TestAllowedGrowthOfLevels(t *testing.T) {
 			false, 0},
 		{"a leaked watch", map[string]levels.Level{levels.Server: {Watched: 1}}, false, 0},
 		{"leaked goroutines", map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false, 0},
-		{"goroutines of a client agent among many", map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false,
-			100},
+		{"leaked goroutines with many client agents",
+			map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false, 100},
 	} {
 		if reason := levels.Higher(start, c.end, 4, c.agents); (reason == "") != c.ok {
 			t.Errorf("%s: Higher() = %q, want acceptable (empty result) = %t", c.name, reason, c.ok)
@@ -58,7 +58,7 @@ func TestAllowedMemory(t *testing.T) {
 		fits          bool
 	}{
 		{"nothing runs", 0, 0, 0, true},
-		{"as measured", levels.ServerMemory/2 + state, levels.AgentMemory / 2, 0, true},
+		{"typical usage", levels.ServerMemory/2 + state, levels.AgentMemory / 2, 0, true},
 		{"three copies of the state", levels.ServerMemory + levels.States*state, 0, 0, true},
 		{"a server above its limit", levels.ServerMemory + levels.States*state + 1, 0, 0, false},
 		{"an agent above its limit", 0, levels.AgentMemory + 1, 0, false},

@@ -30,13 +30,13 @@ const (
 	States = 3
 )
 
-// MeasureMemory measures the memory, and kills the nodes of w. drop releases the caller's copy of the servers'
-// state, and live collects garbage and returns the memory in use.
-func (w *Watch) MeasureMemory(drop func(), live func() uint64) Memory {
-	m := Memory{Held: map[string]uint64{}, World: live()}
+// MeasureMemory kills the nodes of w, and measures the memory that this frees. dropState releases the caller's copy of
+// the servers' state, and liveBytes collects garbage and returns the memory in use.
+func (w *Watch) MeasureMemory(dropState func(), liveBytes func() uint64) Memory {
+	m := Memory{Held: map[string]uint64{}, World: liveBytes()}
 	freed := func() uint64 {
 		before := m.World
-		m.World = live()
+		m.World = liveBytes()
 		return before - min(before, m.World)
 	}
 	for _, k := range slices.Backward(w.kinds) {
@@ -52,7 +52,7 @@ func (w *Watch) MeasureMemory(drop func(), live func() uint64) Memory {
 			m.Held[k.Name] = freed() / running
 		}
 	}
-	drop()
+	dropState()
 	m.State = freed()
 	return m
 }

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Times of the health checks of services.
+// The timing of the services' health checks.
 const (
 	checkInterval = 2 * time.Second
 	// checkTimeout leaves time for two lost packets in a row, which happens on a WAN.
 	checkTimeout = 4 * time.Second
 	// syncTime is the time until the result of a check is in the leader's catalog.
 	syncTime = time.Second
-	// outputLag is the interval at which agents push the output of checks: short enough for the output to reach the
+	// outputInterval is the interval at which agents push the output of checks: short enough for the output to reach the
 	// catalog soon after the faults end.
-	outputLag = 5 * time.Second
+	outputInterval = 5 * time.Second
 	// Detection is the longest time until the catalog shows that a service is down.
 	Detection = checkInterval + checkTimeout + syncTime
 )
@@ -33,6 +33,6 @@ const ProbeEvery = time.Second
 // shows the suspected member as dead (memberlist's LAN settings: suspicion mult 4, a maximum timeout of 6 times the
 // minimum; Lifeguard, Dadgar et al. 2018, section IV).
 func MaxSuspicion(n int) time.Duration {
-	const mult, limit = 4, 6
-	return time.Duration(limit*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeEvery)) + 2*time.Second
+	const mult, maxTimeoutMult = 4, 6
+	return time.Duration(maxTimeoutMult*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeEvery)) + 2*time.Second
 }

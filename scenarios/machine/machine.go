@@ -1,5 +1,5 @@
-// Package machine simulates the machines of the client agents. Each has a web server and a job, which go down and up
-// again, as services of its agent. The package tracks their true state: the checks of a run compare the responses of
+// Package machine simulates the machines of the client agents. Each agent has two services, a web server and a job,
+// which fail and recover at random. The package tracks their true state: the checks of a run compare the responses of
 // agents and servers with it.
 //
 //   - machine.go: the machines and their services.
@@ -99,11 +99,11 @@ func (s *Set) ServiceNames() (names []string) {
 	return names
 }
 
-// configure returns the configuration of the client agent on a machine.
+// configure returns a function that configures the client agent on a machine.
 func (s *Set) configure(m *Machine) func(*config.Config) {
 	return func(c *config.Config) {
 		c.Probing.LocalScripts = true
-		c.Probing.OutputInterval = outputLag
+		c.Probing.OutputInterval = outputInterval
 		c.DNS.MaxStale = cmp.Or(s.cluster.Plan.Scenario.Workload.MaxStale.Duration, c.DNS.MaxStale)
 		web := &api.CheckDefinition{HTTP: fmt.Sprintf("http://%s:80/", m.webAddress), Interval: checkInterval,
 			Timeout: checkTimeout}
@@ -121,8 +121,7 @@ func (m *Machine) serve(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	if err != nil {
 		return err
 	}
-	server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter,
-		_ *http.Request) {
+	server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "fine")
 	})}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
@@ -145,15 +144,15 @@ func (m *Machine) script(ctx context.Context, c host.Command) (int, error) {
 	return 2, err
 }
 
-// Start starts the web server and the agent of a machine, and the changes of its services.
+// Start starts the web server and the agent of a machine, and the goroutine that stops and starts its services.
 func (s *Set) Start(m *Machine) {
 	m.web.Start(m.serve)
 	s.cluster.StartAgent(m.Agent)
-	s.cluster.World.Go(func() { s.change(m) })
+	s.cluster.World.Go(func() { s.toggleServices(m) })
 }
 
-// change takes the services of a machine down and up again, until the faults end.
-func (s *Set) change(m *Machine) {
+// toggleServices stops or starts one of a machine's services every 5 to 30 seconds, until the faults end.
+func (s *Set) toggleServices(m *Machine) {
 	rng := s.cluster.World.Stream("site " + m.Agent)
 	for {
 		time.Sleep(time.Duration((5 + 25*rng.Float64()) * float64(time.Second)))
@@ -169,12 +168,12 @@ func (s *Set) change(m *Machine) {
 		} else {
 			m.web.Kill()
 		}
-		s.changed(m, service)
+		s.recordChange(m, service)
 	}
 }
 
-// changed records that a service went up or down. It keeps a later time that Restarted has set (see restartGrace).
-func (s *Set) changed(m *Machine, service string) {
+// recordChange records that a service went up or down. It keeps a later time that Restarted has set (see restartGrace).
+func (s *Set) recordChange(m *Machine, service string) {
 	m.Changed[service] = max(m.Changed[service], s.cluster.World.Now())
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))
 }
@@ -184,7 +183,7 @@ func (s *Set) JobsUp() {
 	for _, name := range s.cluster.Plan.AgentNames() {
 		if m := s.ByAgent[name]; !m.JobUp {
 			m.JobUp = true
-			s.changed(m, Job)
+			s.recordChange(m, Job)
 		}
 	}
 }
@@ -197,9 +196,9 @@ func (m *Machine) Up(service string) bool {
 	return m.JobUp
 }
 
-// Healthy reports whether the machine's agent is running and its job has been up for longer than since.
-func (m *Machine) Healthy(now, since time.Duration) bool {
-	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > since
+// Healthy reports whether the machine's agent is running and its job has been up for longer than minUptime.
+func (m *Machine) Healthy(now, minUptime time.Duration) bool {
+	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > minUptime
 }
 
 // restartGrace is the time that a starting agent gets to find the servers and sync its services. Restarted sets

@@ -9,5 +9,5 @@ const (
 	AuditTranslation      = "translation"       // translate_wan_addrs
 )
 
-// HasAudit reports whether the scenario runs an audit.
+// HasAudit reports whether the scenario runs the named audit.
 func (s Scenario) HasAudit(name string) bool { return slices.Contains(s.Workload.Audits, name) }

@@ -13,14 +13,14 @@ import (
 // MaxDatacenters is the largest number of datacenters in a scenario.
 const MaxDatacenters = 9
 
-// Datacenter is a datacenter of a scenario. They are named dc1, dc2 and so on. The first holds
+// Datacenter is a datacenter of a scenario. Datacenters are named dc1, dc2 and so on. The first holds
 // everything that Topology and Workload describe; nodes of the others are named like dc2-s1.
 type Datacenter struct {
 	Region  string `yaml:"region" takes:"word" example:"us-east-1"` // an AWS or GCP region; see Clouds
 	Servers int    `yaml:"servers"`                                 // default 3; dc1 uses Topology.Servers
 }
 
-// DatacenterName returns the name of the datacenter with an index.
+// DatacenterName returns the name of the datacenter with the given index: dc1 for 0.
 func DatacenterName(dc int) string { return fmt.Sprint("dc", dc+1) }
 
 // DatacenterOf returns the index of the datacenter that a node is in.
@@ -78,7 +78,7 @@ func Clouds() (all []*netmodel.Matrix) {
 	return all
 }
 
-// Cloud returns the matrix with the region of the first datacenter, or nil if there is none.
+// Cloud returns the latency matrix that contains the region of the first datacenter, or nil if there is none.
 func (s Scenario) Cloud() *netmodel.Matrix {
 	if len(s.Datacenters) == 0 {
 		return nil

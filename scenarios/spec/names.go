@@ -42,8 +42,8 @@ func (p *Plan) Endpoints() []string {
 	return p.serverNames
 }
 
-// Role returns the role of a node: "server", "agent" (a client agent), "client" (a KV client, a contender
-// or a bank client) or "other" (a watcher, a registrar, the operator, ...).
+// Role returns the role of a node: "server", "agent" (a client agent), "client" (a KV client, a contender,
+// a bank client, or the node "probe" or "reader") or "other" (a watcher, a registrar, the operator, ...).
 func (p Plan) Role(node string) string {
 	switch {
 	case slices.Contains(p.serverNames, node), slices.Contains(p.RemoteServers(), node):
@@ -67,21 +67,21 @@ func (p Plan) Role(node string) string {
 // ClientName returns the node of the client with this number in the histories.
 func (p Plan) ClientName(number int) string {
 	clients, contenders := p.Scenario.Topology.Clients, p.Scenario.Workload.Groups[Contenders]
-	switch after := number - clients; {
+	switch offset := number - clients; {
 	case number >= FirstBankClient:
 		return fmt.Sprintf("t%d", number-FirstBankClient+1)
 	case number >= firstWANClient:
 		node, _ := WANClient((number-firstWANClient)/MaxDatacenters, (number-firstWANClient)%MaxDatacenters)
 		return node
-	case after <= 0:
+	case offset <= 0:
 		return fmt.Sprintf("c%d", number)
-	case after == 1:
+	case offset == 1:
 		return "probe"
-	case after == 2:
+	case offset == 2:
 		return "reader"
-	case after == contenders+3:
+	case offset == contenders+3:
 		return "operator"
 	default:
-		return fmt.Sprintf("h%d", after-2)
+		return fmt.Sprintf("h%d", offset-2)
 	}
 }

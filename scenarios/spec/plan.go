@@ -10,12 +10,12 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Plan is a run with everything that the seed decides.
+// Plan is a scenario with the choices that its seed makes before the run: the clocks and the fault injections.
 type Plan struct {
 	Scenario Scenario
 	Seed     uint64
 	Servers  []ServerPlan
-	Strikes  []Injection // the injections, sorted by time
+	Strikes  []Injection // the fault injections, sorted by time
 
 	serverNames []string
 	agentNames  []string
@@ -39,7 +39,7 @@ func (s ServerPlan) Clock() sim.Clock {
 // Injection is a single injection of a fault.
 type Injection = nemesis.Injection
 
-// NewPlan generates everything that the seed decides. A storm must be generated first (package draw).
+// NewPlan generates the plan of a scenario for a seed. A storm must be generated first (package draw).
 func NewPlan(s Scenario, seed uint64) Plan {
 	p := Plan{Scenario: s, Seed: seed, serverNames: serverNames(s.Topology.Servers),
 		agentNames: agentNames(s.Topology.Agents)}

@@ -1,7 +1,8 @@
 // Package spec defines the content of a scenario file, and the plan of a run.
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
-//   - plan.go: everything in a run that its seed decides; names.go: its nodes.
+//   - acl.go, audits.go, datacenters.go, encryption.go: the settings of these features.
+//   - plan.go: the clocks and fault injections that a seed generates; names.go: the names of the nodes.
 package spec
 
 import (
@@ -34,7 +35,7 @@ type Scenario struct {
 	Checks      Checks         `yaml:"checks"`
 	Allow       exercise.Allow `yaml:"allow"`  // what a run need not exercise
 	Strict      bool           `yaml:"strict"` // warnings fail a run
-	Seeds       int            `yaml:"seeds"`  // number of seeds that the short and long tests run together
+	Seeds       int            `yaml:"seeds"`  // number of seeds to test: one by `go test`, the rest by `make test-long`
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
 }
 
@@ -50,7 +51,7 @@ type Features = sim.Features
 // ParseSchedule reads a schedule as it is given on a command line, such as pct:3.
 func ParseSchedule(text string) (Schedule, error) { return sim.ParseSchedule(text) }
 
-// Topology is the number of nodes of each kind.
+// Topology holds the number of nodes of each kind.
 type Topology struct {
 	Servers int `yaml:"servers" example:"5"`
 	Agents  int `yaml:"agents"` // client agents, each with services
@@ -125,7 +126,7 @@ type Agent struct {
 	ACLDownPolicy string `yaml:"acl_down_policy" takes:"word" example:"deny"` // empty: extend-cache
 }
 
-// Disk is the speed of the disks.
+// Disk holds the latencies of the disks.
 type Disk struct {
 	Sync  Duration `yaml:"sync"`  // median fsync latency
 	Write Duration `yaml:"write"` // median write latency
@@ -142,14 +143,14 @@ func (d Disk) Build() (o simdisk.Options) {
 	return o
 }
 
-// Clocks is the time at which a run starts, and the error of the servers' clocks.
+// Clocks holds the time at which a run starts, and the error of the servers' clocks.
 type Clocks struct {
 	Start string    `yaml:"start" example:"2038-01-19"`                 // see sim.ParseStart
 	Skew  Duration  `yaml:"skew"`                                       // maximum offset of a clock, in either direction
 	Rates []float64 `yaml:"rates" takes:"factor" example:"[0.8, 1.25]"` // minimum and maximum speed of a clock
 }
 
-// Workload is the work of the clients.
+// Workload describes the clients and their operations.
 type Workload struct {
 	Rate  float64 `yaml:"rate"` // operations per second of all KV clients
 	Keys  int     `yaml:"keys"`
@@ -226,5 +227,5 @@ type Checks struct {
 	// by name. It is checked as an invariant.
 	Reigns string   `yaml:"stable_leader" alias:"reigns" takes:"word"`
 	Outage Duration `yaml:"outage"` // the longest time without a successful write in the fault phase; 0: not checked
-	Behind Duration `yaml:"behind"` // the greatest age of default reads; 0: not checked
+	Behind Duration `yaml:"behind"` // the maximum age of default reads; 0: not checked
 }

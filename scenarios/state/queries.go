@@ -16,14 +16,14 @@ import (
 	"tribune/sim/look"
 )
 
-// logTail is the number of entries that are read from a raft log.
+// logTail is the maximum number of entries that are read from a raft log.
 const logTail = 1000
 
 // Queries lists the debugger's queries to an agent. Each has its own goroutine, so that a blocked one does
 // not delay the rest.
 func Queries(a *agent.Agent) []look.Query {
 	all := []look.Query{
-		query(PartMembers, list(a.Members)),
+		query(PartMembers, nonNil(a.Members)),
 		query(PartLocal, func() Local {
 			return Local{InSync: a.Local().InSync(), Services: a.Local().Services(), Checks: a.Local().Checks()}
 		}),
@@ -35,14 +35,14 @@ func Queries(a *agent.Agent) []look.Query {
 	// The queries read the store itself: a server's endpoints apply ACLs, and may forward even a stale read to the
 	// leader. They ignore its errors, which only a table or an index missing from the schema can cause.
 	return append(all,
-		query(PartRaft, func() Raft { return raft(s) }),
-		look.Query{Part: PartLog, Ask: func(respond func(any)) { tail(s, respond) }},
+		query(PartRaft, func() Raft { return readRaft(s) }),
+		look.Query{Part: PartLog, Ask: func(respond func(any)) { readLogTail(s, respond) }},
 		query(PartCatalog, func() Catalog { return readCatalog(s.ReadState()) }),
-		query(PartSessions, list(func() []api.Session {
+		query(PartSessions, nonNil(func() []api.Session {
 			sessions, _ := session.All(s.ReadState())
 			return sessions
 		})),
-		query(PartKV, list(func() []api.DirEntry {
+		query(PartKV, nonNil(func() []api.DirEntry {
 			_, found, _ := kv.List(s.ReadState(), nil, "")
 			var entries []api.DirEntry
 			for _, e := range found {
@@ -57,12 +57,12 @@ func query[T any](part string, get func() T) look.Query {
 	return look.Query{Part: part, Ask: func(respond func(any)) { respond(get()) }}
 }
 
-// list turns a nil list into an empty one: in JSON, null means that there was no response.
-func list[T any](f func() []T) func() []T {
+// nonNil wraps f so that it returns an empty list instead of nil: in JSON, null means that there was no response.
+func nonNil[T any](f func() []T) func() []T {
 	return func() []T { return append([]T{}, f()...) }
 }
 
-func raft(s *server.Server) Raft {
+func readRaft(s *server.Server) Raft {
 	n := s.Raft()
 	r := Raft{Status: n.Status(), Stats: n.Stats()}
 	r.LeaderID, r.LeaderAddress = n.Leader()
@@ -80,9 +80,9 @@ func raft(s *server.Server) Raft {
 	return r
 }
 
-// tail reads the end of the log, from the last entry backwards. It responds first and then fills in the
+// readLogTail reads the end of the log, from the last entry backwards. It responds first and then fills in the
 // response, so that the entries read so far are still shown if the disk stalls.
-func tail(s *server.Server, respond func(any)) {
+func readLogTail(s *server.Server, respond func(any)) {
 	l := &Log{Err: "the disk does not respond"}
 	respond(l)
 	status := s.Raft().Status()

@@ -54,7 +54,7 @@ type Service struct {
 	api.NodeService
 }
 
-// Local is the agent's own registrations.
+// Local holds the agent's own registrations.
 type Local struct {
 	InSync   bool
 	Services []api.AgentService

@@ -14,7 +14,7 @@ import (
 // explainLimit bounds the wall-clock time spent searching one key's history for a small counterexample.
 const explainLimit = 10 * time.Second
 
-// Run is the name of the check of a run that ended without a result.
+// Run is the check name under which a run that ended without a result is reported.
 const Run = "the run"
 
 // Check fills in the verdicts. It runs in the parent process, since the search for a
@@ -36,9 +36,8 @@ func (r *Result) Check(c spec.Checks) {
 	if limit := c.Outage.Duration; limit > 0 {
 		longest := outage.Longest(r.attempts(), r.writes(), r.Healed)
 		r.within("outage", longest.To-longest.From, limit,
-			fmt.Sprintf("at most %v in which writes were attempted and none succeeded, from %v "+
-				"on", longest.To-longest.From,
-				longest.From))
+			fmt.Sprintf("at most %v in which writes were attempted and none succeeded, from %v on",
+				longest.To-longest.From, longest.From))
 	}
 	if limit := c.Behind.Duration; limit > 0 {
 		r.problems("behind", spec.Holds, fmt.Sprint("default: ", r.Figures.Staleness["default"]),

@@ -63,7 +63,7 @@ func (r *Result) locks(expected string) {
 	r.object("locks", expected, fmt.Sprintf("%d operations", result.Ops), result, anomalies)
 }
 
-// measure fills in the measurements that every report has.
+// measure fills in the metrics that every report has.
 func (r *Result) measure() {
 	r.Figures.Staleness = versions.Measure(r.History)
 	var injections []outage.Injection
@@ -78,16 +78,16 @@ func (r *Result) measure() {
 }
 
 // writes returns the return times of successful writes, including CAS operations whose comparison failed.
-func (r *Result) writes() (at []time.Duration) {
+func (r *Result) writes() (times []time.Duration) {
 	for _, o := range r.History {
 		if o.Kind != linearizability.Get && o.Outcome == linearizability.OK {
-			at = append(at, o.Return)
+			times = append(times, o.Return)
 		}
 	}
-	return at
+	return times
 }
 
-// attempts returns the times of all writes, successful or not.
+// attempts returns the call and return times of all writes, successful or not.
 func (r *Result) attempts() (times []outage.Span) {
 	for _, o := range r.History {
 		if o.Kind != linearizability.Get {

@@ -68,7 +68,7 @@ type Facts struct {
 	Healed      time.Duration // the end of the fault phase
 }
 
-// OK reports whether all verdicts are as the scenario expects.
+// OK reports whether there is at least one verdict, and all are as the scenario expects.
 func (r Result) OK() bool {
 	for _, v := range r.Verdicts {
 		if !v.OK {
@@ -99,7 +99,7 @@ type Violation = sim.Violation
 // Fault is an injected fault.
 type Fault = nemesis.FaultRecord
 
-// Leader is a leadership term: the first and the last time at which the server was seen leading.
+// Leader is a leadership term, with the first and the last time at which the server was seen leading.
 type Leader struct {
 	At, Until time.Duration
 	Term      uint64
@@ -157,7 +157,7 @@ type Reached struct {
 // Locking is the history of a lock and of the resource that it guards.
 type Locking struct {
 	Writes int      // number of writes to the resource
-	Tokens int      // number of acquisitions
+	Tokens int      // number of fencing tokens, one per acquisition
 	Late   []string // writes that arrived after a later holder's write
 
 	History []linearizability.LockOp
@@ -178,10 +178,10 @@ type Figures struct {
 	Levels     levels.Levels
 	Memory     levels.Memory
 	Leaderless []outage.Span // the times without a leader
-	Unreplayed string        // the reason if the committed entries could not be applied again
+	Unreplayed string        // why the committed log could not be replayed; empty if it could
 }
 
-// Outage describes in a line how long the cluster was not available.
+// Outage describes in one line how long the cluster was unavailable.
 func (f Figures) Outage() string {
 	if len(f.Outages) == 0 {
 		return "no fault was injected"
@@ -191,7 +191,7 @@ func (f Figures) Outage() string {
 		all.Leaderless, all.Writeless)
 }
 
-// Text describes the measurements in lines.
+// Text formats the metrics as a multi-line report.
 func (f Figures) Text() string {
 	var b strings.Builder
 	b.WriteString("Staleness of reads (time since the value was overwritten)\n")

@@ -48,7 +48,7 @@ func (r *Result) problems(check, expected, text string, problems []string) {
 	r.verdict(check, expected, got, text)
 }
 
-// object adds the verdict of a linearizability check of transactions or of the lock.
+// object adds the verdict of the linearizability check of a concurrent object: the transactions or the lock.
 func (r *Result) object(check, expected, text string, result linearizability.Result,
 	anomalies []linearizability.Anomaly) {
 	if len(result.Keys) > 0 {

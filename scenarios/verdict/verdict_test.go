@@ -29,25 +29,25 @@ func canaries() map[string]Result {
 		return linearizability.Op{Client: 1, Key: "x", Kind: linearizability.Put, Value: value, Outcome: ok,
 			Call: call, Return: ret}
 	}
-	get := func(mode, value string, at uint64, call, ret time.Duration) linearizability.Op {
+	get := func(mode, value string, index uint64, call, ret time.Duration) linearizability.Op {
 		return linearizability.Op{
-			Client: 2, Key: "x", Kind: linearizability.Get, Mode: mode, Found: true, Seen: value, SeenAt: at, Outcome: ok,
-			Call: call, Return: ret, ServedBy: "s1", Life: 1, KnownLeader: true,
+			Client: 2, Key: "x", Kind: linearizability.Get, Mode: mode, Found: true, Seen: value, SeenAt: index,
+			Outcome: ok, Call: call, Return: ret, ServedBy: "s1", Life: 1, KnownLeader: true,
 		}
 	}
-	old := []linearizability.Op{put("a", 0, 1), put("b", 2, 3)}
+	puts := []linearizability.Op{put("a", 0, 1), put("b", 2, 3)}
 	set := []linearizability.Step{{Verb: linearizability.StepSet, Key: "x", Value: "a", SeenAt: 5}}
 	read := []linearizability.Step{{Verb: linearizability.StepGetOrEmpty, Key: "x"}}
 	start := map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20}}
 	end := map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 60}}
 	held := map[string]uint64{levels.Server: levels.ServerMemory + 1}
 	return map[string]Result{
-		"linearizable": {History: append(old, get("default", "a", 5, minute, 2*minute))},
-		"outage":       {Facts: Facts{Healed: 3 * minute}, History: append(old, put("c", 4, 2*minute))},
-		"behind":       {History: append(old, get("default", "a", 5, minute, 2*minute))},
-		"staleness":    {History: append(old, get("stale", "a", 5, minute, 2*minute))},
-		"durable":      {History: append(old, get("consistent", "a", 5, minute, 2*minute))},
-		"sequential":   {History: append(old, get("stale", "b", 6, 4, 5), get("stale", "a", 5, 6, 7))},
+		"linearizable": {History: append(puts, get("default", "a", 5, minute, 2*minute))},
+		"outage":       {Facts: Facts{Healed: 3 * minute}, History: append(puts, put("c", 4, 2*minute))},
+		"behind":       {History: append(puts, get("default", "a", 5, minute, 2*minute))},
+		"staleness":    {History: append(puts, get("stale", "a", 5, minute, 2*minute))},
+		"durable":      {History: append(puts, get("consistent", "a", 5, minute, 2*minute))},
+		"sequential":   {History: append(puts, get("stale", "b", 6, 4, 5), get("stale", "a", 5, 6, 7))},
 		"transactions": {Transactions: []linearizability.Txn{
 			{Client: 1, Done: true, Outcome: ok, Call: 0, Return: 1, Steps: set},
 			{Client: 2, Done: true, Outcome: ok, Call: 2, Return: 3, Steps: read},
@@ -68,11 +68,11 @@ func canaries() map[string]Result {
 	}
 }
 
-// strict returns the default checks, plus limits on outages and on the age of default reads.
-func strict(outage, behind time.Duration) spec.Checks {
+// checksWithLimits returns the default checks, plus limits on outages and on the age of default reads.
+func checksWithLimits(maxOutage, maxReadAge time.Duration) spec.Checks {
 	c := spec.Defaults().Checks
-	c.Outage.Duration = outage
-	c.Behind.Duration = behind
+	c.Outage.Duration = maxOutage
+	c.Behind.Duration = maxReadAge
 	return c
 }
 
@@ -87,7 +87,7 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 	}
 	rejected := map[string]bool{}
 	for name, r := range canaries() {
-		r.Check(strict(30*second, second))
+		r.Check(checksWithLimits(30*second, second))
 		r.CheckExercised(spec.Defaults())
 		check, _, _ := strings.Cut(name, ", ")
 		i := slices.IndexFunc(r.Verdicts, func(v Verdict) bool { return v.Check == check })
@@ -102,7 +102,7 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 		}
 	}
 	correct := passingRun()
-	correct.Check(strict(second, second))
+	correct.Check(checksWithLimits(second, second))
 	correct.CheckExercised(spec.Defaults())
 	if len(correct.Verdicts) != len(names) {
 		t.Errorf("Check() of a correct run added %d verdicts, want %d", len(correct.Verdicts), len(names))
@@ -139,7 +139,8 @@ func TestRecoveryNeedsEachPart(t *testing.T) {
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(Reached{Asked: true, Text: "not there"}))
 		r.recovery(spec.Holds)
 		if v := r.Verdicts[0]; v.OK || !strings.Contains(v.Text, "not there") {
-			t.Errorf("without %s, recovery is %s: %s; want a violation with the reason", parts.Field(i).Name, v.Got, v.Text)
+			t.Errorf("recovery() with %s not reached = %s (%s), want a violation with the reason",
+				parts.Field(i).Name, v.Got, v.Text)
 		}
 	}
 }

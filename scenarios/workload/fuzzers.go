@@ -81,7 +81,7 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 	})
 }
 
-// Settle implements Workload. It reads the state (see Generator.Audit), so that reads follow the last writes.
+// Settle implements Workload. It reads the state (see Generator.FinalReads), so that reads follow the last writes.
 func (w *fuzzers) Settle(*verdict.Recovered) {
 	if len(w.nodes) == 0 {
 		return
@@ -89,7 +89,7 @@ func (w *fuzzers) Settle(*verdict.Recovered) {
 	w.startFuzzer(w.nodes[0], func(ctx context.Context, f *fuzzer) {
 		ctx, cancel := context.WithTimeout(ctx, finalReadTimeout)
 		defer cancel()
-		for _, r := range w.generator.Audit() {
+		for _, r := range w.generator.FinalReads() {
 			for f.send(ctx, r).Index == 0 && ctx.Err() == nil {
 				sleep(ctx, retryEvery)
 			}

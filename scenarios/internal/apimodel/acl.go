@@ -133,14 +133,15 @@ func (t aclTarget) message(body []byte) message {
 	return m
 }
 
-// stale reports whether an update is based on another version of the object, and returns the response for that case.
+// stale returns the response to an update that is based on another version of the object, and reports whether this
+// update is one.
 func (t aclTarget) stale(old indexes) (response, bool) {
 	return fail(http.StatusBadRequest, "cas index %d is stale: the object was modified at index %d", t.cas,
 		old.ModifyIndex), t.cas != 0 && t.cas != old.ModifyIndex
 }
 
-// admitNamed validates a write of a policy or a role. If it is refused, admitNamed returns the response and true.
-func admitNamed[T linkable](table map[string]T, t aclTarget, name string, old indexes) (response, bool) {
+// validateNamed validates a write of a policy or a role. If it is refused, it returns the response and true.
+func validateNamed[T linkable](table map[string]T, t aclTarget, name string, old indexes) (response, bool) {
 	switch existing, taken := lookup(table, link{Name: name}); {
 	case t.id != "" && old.CreateIndex == 0:
 		return refuse("cannot find %s %s", t.kind, t.id), true
@@ -160,7 +161,7 @@ func (w policyWrite) encode() message   { return w.message(marshal(w.policy)) }
 
 func (w policyWrite) apply(s *step) response {
 	p, old := w.policy, s.policies[w.id]
-	if resp, refused := admitNamed(s.policies, w.aclTarget, p.Name, old.indexes); refused {
+	if resp, refused := validateNamed(s.policies, w.aclTarget, p.Name, old.indexes); refused {
 		return resp
 	}
 	p.ID, p.indexes = cmp.Or(w.id, s.id), s.stamp(old.indexes)
@@ -178,7 +179,7 @@ func (w roleWrite) encode() message   { return w.message(marshal(w.role)) }
 
 func (w roleWrite) apply(s *step) response {
 	r, old := w.role, s.roles[w.id]
-	if resp, refused := admitNamed(s.roles, w.aclTarget, r.Name, old.indexes); refused {
+	if resp, refused := validateNamed(s.roles, w.aclTarget, r.Name, old.indexes); refused {
 		return resp
 	}
 	var err error
@@ -302,12 +303,12 @@ func (g aclGet) encode() message {
 
 func (g aclGet) apply(s *step) response {
 	if p, found := lookup(s.policies, g.link); found && g.kind == "policy" {
-		return ok(p).at(0)
+		return ok(p).withIndex(0)
 	}
 	if r, found := lookup(s.roles, g.link); found && g.kind == "role" {
-		return ok(s.viewRole(r)).at(0)
+		return ok(s.viewRole(r)).withIndex(0)
 	}
-	return fail(http.StatusNotFound, "Requested %s does not exist", g.kind).at(0)
+	return fail(http.StatusNotFound, "Requested %s does not exist", g.kind).withIndex(0)
 }
 
 // tokenGet reads a token by its accessor ID, or by its secret through /v1/acl/token/self.
@@ -330,7 +331,7 @@ func (g tokenGet) encode() message {
 func (g tokenGet) apply(s *step) response {
 	for _, t := range s.tokens {
 		if (t.AccessorID == g.accessor || t.SecretID == g.secret) && !t.expired(s.now) {
-			return ok(s.viewToken(t)).at(0)
+			return ok(s.viewToken(t)).withIndex(0)
 		}
 	}
 	return noToken()
@@ -338,12 +339,12 @@ func (g tokenGet) apply(s *step) response {
 
 // aclList lists the objects of a kind. At most one of the filters is set.
 type aclList struct {
-	kinds                 string // "policies", "roles" or "tokens"
+	collection            string // "policies", "roles" or "tokens"
 	policy, role, service string
 }
 
 func (l aclList) encode() message {
-	m := get("/v1/acl/"+l.kinds, params("policy", l.policy, "role", l.role, "servicename", l.service))
+	m := get("/v1/acl/"+l.collection, params("policy", l.policy, "role", l.role, "servicename", l.service))
 	m.shared = true
 	return m
 }
@@ -352,19 +353,19 @@ func (l aclList) apply(s *step) response {
 	linksTo := func(links []link, id string) bool {
 		return id == "" || slices.ContainsFunc(links, func(l link) bool { return l.ID == id })
 	}
-	switch l.kinds {
+	switch l.collection {
 	case "policies":
-		found := byName(rows(s.policies, every))
+		found := byName(rows(s.policies, keepAll))
 		for i := range found {
 			found[i].Rules = ""
 		}
-		return ok(found).at(0)
+		return ok(found).withIndex(0)
 	case "roles":
 		found := byName(rows(s.roles, func(r role) bool { return linksTo(r.Policies, l.policy) }))
 		for i, r := range found {
 			found[i] = s.viewRole(r)
 		}
-		return ok(found).at(0)
+		return ok(found).withIndex(0)
 	}
 	found := rows(s.tokens, func(t token) bool {
 		return !t.expired(s.now) && linksTo(t.Policies, l.policy) && linksTo(t.Roles, l.role) &&
@@ -373,7 +374,7 @@ func (l aclList) apply(s *step) response {
 	for i, t := range found {
 		found[i] = s.viewToken(t)
 	}
-	return ok(found).at(0)
+	return ok(found).withIndex(0)
 }
 
 func byName[T linkable](objects []T) []T {

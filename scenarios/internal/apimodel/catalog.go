@@ -83,7 +83,7 @@ func (c check) withDefaults() check {
 // nodeKey is the key of a service or a check.
 type nodeKey struct{ node, id string }
 
-func on(node, id string) nodeKey { return nodeKey{fold(node), fold(id)} }
+func keyOf(node, id string) nodeKey { return nodeKey{fold(node), fold(id)} }
 
 func sortedKeys[V any](table map[nodeKey]V) []nodeKey {
 	return slices.SortedFunc(maps.Keys(table), func(a, b nodeKey) int {
@@ -91,8 +91,8 @@ func sortedKeys[V any](table map[nodeKey]V) []nodeKey {
 	})
 }
 
-// same reports whether two objects have the same fields. It does not distinguish nil from empty.
-func same[T any](a, b T) bool { return fmt.Sprintf("%+v", a) == fmt.Sprintf("%+v", b) }
+// equalFields reports whether two objects have the same fields. It does not distinguish nil from empty.
+func equalFields[T any](a, b T) bool { return fmt.Sprintf("%+v", a) == fmt.Sprintf("%+v", b) }
 
 type register struct {
 	ID, Node, Address         string
@@ -142,7 +142,7 @@ func (s *step) atomically(f func(*step) error) error {
 func (s *step) register(r register) error {
 	switch old, found := s.nodes[fold(r.Node)]; {
 	case old.hasOtherID(r.ID) && s.alive(r.Node) && r.SkipNodeUpdate:
-		return reserved(r.Node, old)
+		return nameReservedError(r.Node, old)
 	case !found || !r.SkipNodeUpdate:
 		n := node{ID: r.ID, Node: r.Node, Address: r.Address, TaggedAddresses: r.TaggedAddresses, Meta: r.NodeMeta}
 		if err := s.putNode(n); err != nil {
@@ -160,7 +160,7 @@ func (s *step) register(r register) error {
 			return err
 		}
 	}
-	s.dropDependents()
+	s.invalidateSessions()
 	return nil
 }
 
@@ -174,7 +174,7 @@ func (s state) nodeByID(id string) (node, bool) {
 }
 
 func (s state) alive(name string) bool {
-	c, found := s.checks[on(name, serfHealth)]
+	c, found := s.checks[keyOf(name, serfHealth)]
 	return found && c.Status != critical
 }
 
@@ -182,8 +182,8 @@ func (n node) hasOtherID(id string) bool {
 	return n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
 }
 
-func reserved(name string, by node) error {
-	return apiError("Node name %s is reserved by node %s with name %s (%s)", name, by.ID, by.Node, by.Address)
+func nameReservedError(name string, owner node) error {
+	return apiError("Node name %s is reserved by node %s with name %s (%s)", name, owner.ID, owner.Node, owner.Address)
 }
 
 // putNode creates, updates or renames a node. A node whose agent is alive keeps both its name and its ID.
@@ -196,7 +196,7 @@ func (s *step) putNode(n node) error {
 		return apiError("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own", n.ID,
 			former.Node, former.Address, n.Node)
 	case (renamed || old.hasOtherID(n.ID)) && s.alive(n.Node):
-		return reserved(n.Node, old)
+		return nameReservedError(n.Node, old)
 	case renamed:
 		s.deleteNode(former.Node)
 		old.CreateIndex = cmp.Or(old.CreateIndex, former.CreateIndex)
@@ -205,7 +205,7 @@ func (s *step) putNode(n node) error {
 		n.ID = old.ID
 	}
 	n.Datacenter, n.indexes = datacenter, old.indexes
-	if !exists || !same(n, old) {
+	if !exists || !equalFields(n, old) {
 		n.indexes = s.stamp(old.indexes)
 		s.nodes[fold(n.Node)] = n
 		s.touch(n.Node, "")
@@ -213,7 +213,7 @@ func (s *step) putNode(n node) error {
 	return nil
 }
 
-// touch raises the index of a node, and the index of the service that its instance serviceID belongs to. An empty
+// touch raises the index of a node, and the index of the service of the instance serviceID on that node. An empty
 // serviceID stands for all instances on the node.
 func (s *step) touch(name, serviceID string) {
 	s.nodeIndex[fold(name)] = s.index
@@ -229,9 +229,9 @@ func (s *step) putService(name string, v service) service {
 	if v.Weights == (weights{}) {
 		v.Weights = weights{1, 1}
 	}
-	key := on(name, v.ID)
+	key := keyOf(name, v.ID)
 	old := s.services[key]
-	if v.indexes = old.indexes; same(v, old) {
+	if v.indexes = old.indexes; equalFields(v, old) {
 		return old
 	}
 	s.touch(name, v.ID) // touch the old service too, since the instance may move to another one
@@ -239,7 +239,7 @@ func (s *step) putService(name string, v service) service {
 	s.services[key] = v
 	s.touch(name, v.ID)
 	for k, c := range s.checks {
-		if on(k.node, c.ServiceID) == key && (c.ServiceName != v.Service || !slices.Equal(c.ServiceTags, v.Tags)) {
+		if keyOf(k.node, c.ServiceID) == key && (c.ServiceName != v.Service || !slices.Equal(c.ServiceTags, v.Tags)) {
 			c.ServiceName, c.ServiceTags, c.ModifyIndex = v.Service, v.Tags, s.index
 			s.checks[k] = c
 		}
@@ -248,15 +248,15 @@ func (s *step) putService(name string, v service) service {
 }
 
 func (s *step) putCheck(c check) error {
-	v, found := s.services[on(c.Node, c.ServiceID)]
+	v, found := s.services[keyOf(c.Node, c.ServiceID)]
 	if c.ServiceID != "" && !found {
 		return errNoService
 	}
 	c.Node, c.Status = s.nodes[fold(c.Node)].Node, cmp.Or(c.Status, critical)
 	c.ServiceName, c.ServiceTags = v.Service, v.Tags
-	key := on(c.Node, c.CheckID)
+	key := keyOf(c.Node, c.CheckID)
 	old, exists := s.checks[key]
-	if c.indexes = old.indexes; same(c, old) {
+	if c.indexes = old.indexes; equalFields(c, old) {
 		return nil
 	}
 	if exists {
@@ -276,13 +276,13 @@ func (d deregister) encode() message   { return put("/v1/catalog/deregister", d)
 func (d deregister) apply(s *step) response {
 	switch {
 	case d.ServiceID != "":
-		s.deleteService(on(d.Node, d.ServiceID))
+		s.deleteService(keyOf(d.Node, d.ServiceID))
 	case d.CheckID != "":
-		s.deleteCheck(on(d.Node, d.CheckID))
+		s.deleteCheck(keyOf(d.Node, d.CheckID))
 	default:
 		s.deleteNode(d.Node)
 	}
-	s.dropDependents()
+	s.invalidateSessions()
 	return ok(true)
 }
 
@@ -298,7 +298,7 @@ func (s *step) deleteService(key nodeKey) {
 	}
 	s.touch(key.node, key.id)
 	remove(s, s.services, key)
-	maps.DeleteFunc(s.checks, func(k nodeKey, c check) bool { return on(k.node, c.ServiceID) == key })
+	maps.DeleteFunc(s.checks, func(k nodeKey, c check) bool { return keyOf(k.node, c.ServiceID) == key })
 }
 
 func (s *step) deleteNode(name string) {
@@ -311,8 +311,8 @@ func (s *step) deleteNode(name string) {
 	delete(s.coordinates, fold(name))
 }
 
-// dropDependents ends the sessions that have lost their node or a check, or that have a critical check.
-func (s *step) dropDependents() {
+// invalidateSessions ends the sessions that have lost their node or a check, or that have a critical check.
+func (s *step) invalidateSessions() {
 	for _, n := range s.sessions {
 		if s.validateSession(n) != nil {
 			s.endSession(n.ID)

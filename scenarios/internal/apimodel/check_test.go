@@ -64,12 +64,12 @@ func (s *script) read(mode, value string, index uint64) *Op {
 
 // block appends a blocking query with a wait of 10 s that returns after took. The script's time does not advance to
 // the return, so the following operations are concurrent with the query.
-func (s *script) block(after uint64, took time.Duration, value string, index uint64) {
+func (s *script) block(waitIndex uint64, took time.Duration, value string, index uint64) {
 	o := s.read(Consistent, value, index)
-	o.Request, o.Return = o.Blocking(after, 10*second), o.Call+took
+	o.Request, o.Return = o.Blocking(waitIndex, 10*second), o.Call+took
 }
 
-// session creates a session with a lock-delay of 5 s.
+// session registers a node, and creates a session on it with a lock-delay of 5 s.
 func (s *script) session(id, ttl string) {
 	const name = NodePrefix + "a"
 	s.commit(registerCommand, fields{"Node": name, "Address": "a"})
@@ -116,7 +116,7 @@ func TestCheck(t *testing.T) {
 			s.write(setA("2"))
 			s.read(Consistent, "1", 1)
 		}, "got 200 1, want 200 2"},
-		"old value after too many concurrent reads for a search": {func(s *script) {
+		"old value after more concurrent reads than porcupine can search": {func(s *script) {
 			s.write(setA("1"))
 			for range 24 {
 				s.read(Consistent, "1", 1).Call = 2 * time.Millisecond
@@ -137,7 +137,7 @@ func TestCheck(t *testing.T) {
 			s.read(Stale, "1", 1)
 			s.write(setA("1"))
 		}, "matches no state"},
-		"reads that go back during a write": {func(s *script) {
+		"non-monotonic reads during a write": {func(s *script) {
 			s.disturb()
 			s.write(setA("1"))
 			s.op(setA("2"), 0, "timeout")
@@ -236,7 +236,8 @@ func TestCheck(t *testing.T) {
 			test.script(s)
 			got, err := s.Check()
 			if err != nil || len(got) != min(len(test.want), 1) || len(got) > 0 && !strings.Contains(got[0].Text, test.want) {
-				t.Errorf("Check() = %v, %v; want %q", got, err, test.want)
+				t.Errorf("Check() = %v, %v; want one violation with %q (none if empty), and no error",
+					got, err, test.want)
 			}
 		})
 	}

@@ -23,8 +23,8 @@ type Generator struct {
 	nextStateless int // position in the cycle of stateless requests
 
 	ids     map[string][]string // the newest IDs seen in responses, by kind of object
-	indexes map[string]uint64   // the last ModifyIndex seen in a response, by the name of the object
-	holders map[string]string   // the last lock holder seen in a response, by key
+	indexes map[string]uint64   // the last ModifyIndex seen in a response, by indexKey
+	holders map[string]string   // the session last seen holding a lock or trying to acquire it, by key
 
 	// The last generated version of each object. The next version is derived from it by a small change.
 	nodes    map[string]node
@@ -41,7 +41,7 @@ func NewGenerator(rng *rand.Rand, f Features) *Generator {
 	}
 }
 
-// choice is a way to generate a request, with its relative frequency.
+// choice is a function that generates a request, with its relative frequency.
 type choice struct {
 	weight   int
 	generate func() request
@@ -105,8 +105,8 @@ func (g *Generator) withMode(r request) Request {
 	return Request{request: r, mode: pick(g, Consistent, Consistent, Default, Stale)}
 }
 
-// Audit returns consistent reads that show the whole state, except for the autopilot configuration.
-func (g *Generator) Audit() []Request {
+// FinalReads returns consistent reads that show the whole state, except for the autopilot configuration.
+func (g *Generator) FinalReads() []Request {
 	reads := []request{
 		kvRead{key: KeyPrefix, form: "recurse"}, sessionRead{}, queryRead{}, coordinateRead{},
 		catalogRead{route: "catalog/nodes"}, catalogRead{route: "health/state/", name: "any"},
@@ -115,7 +115,8 @@ func (g *Generator) Audit() []Request {
 		reads = append(reads, catalogRead{route: "catalog/service/", name: name})
 	}
 	if g.features.ACLs {
-		reads = append(reads, aclList{kinds: "policies"}, aclList{kinds: "roles"}, aclList{kinds: "tokens"})
+		reads = append(reads, aclList{collection: "policies"}, aclList{collection: "roles"},
+			aclList{collection: "tokens"})
 	}
 	var all []Request
 	for _, r := range reads {
@@ -209,9 +210,9 @@ func indexKey(object map[string]any, name string) string {
 }
 
 func (g *Generator) remember(kind, id string) {
-	const kept = 3
+	const maxIDs = 3
 	if ids := g.ids[kind]; id != "" && !slices.Contains(ids, id) {
-		g.ids[kind] = append(ids[max(len(ids)+1-kept, 0):], id)
+		g.ids[kind] = append(ids[max(len(ids)+1-maxIDs, 0):], id)
 	}
 }
 
@@ -230,7 +231,7 @@ func (g *Generator) id(kind string) string {
 	return pick(g, g.ids[kind]...)
 }
 
-// index picks an index for a check-and-set: mostly the last one seen, or one that is wrong in either direction.
+// index picks an index for a check-and-set: half of the time the last one seen, else 0 or a lower or higher one.
 func (g *Generator) index(name string) uint64 {
 	seen := g.indexes[fold(name)]
 	return pick(g, seen, seen, seen, seen, 0, max(seen, 1)-1, seen+1, 1<<40)
@@ -254,7 +255,7 @@ func (g *Generator) anyCase(name string) string {
 
 func pick[T any](g *Generator, items ...T) T { return items[g.rng.IntN(len(items))] }
 
-// rarely returns unusual once in n times, and otherwise usual.
+// rarely returns unusual with probability 1/n, and otherwise usual.
 func rarely[T any](g *Generator, n int, unusual, usual T) T {
 	if g.oneIn(n) {
 		return unusual

@@ -62,9 +62,9 @@ func (g *Generator) readACL() request {
 	return pick[request](g,
 		aclGet{"policy", g.link("policy")}, aclGet{"role", g.link("role")},
 		tokenGet{accessor: g.id("token"), expanded: g.oneIn(3)}, tokenGet{secret: g.id("secret")},
-		aclList{kinds: "policies"}, aclList{kinds: "roles", policy: pick(g, "", g.id("policy"))},
-		aclList{kinds: "tokens"},
-		pick(g, aclList{kinds: "tokens", policy: g.id("policy")}, aclList{kinds: "tokens", role: g.id("role")},
-			aclList{kinds: "tokens", service: serviceNames[0]}),
+		aclList{collection: "policies"}, aclList{collection: "roles", policy: pick(g, "", g.id("policy"))},
+		aclList{collection: "tokens"},
+		pick(g, aclList{collection: "tokens", policy: g.id("policy")}, aclList{collection: "tokens", role: g.id("role")},
+			aclList{collection: "tokens", service: serviceNames[0]}),
 	)
 }

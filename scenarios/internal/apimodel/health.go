@@ -90,7 +90,7 @@ func (s state) instances(name string) []instance {
 	for _, key := range sortedKeys(s.services) {
 		if v := s.services[key]; name == "" || strings.EqualFold(v.Service, name) {
 			checksOf := func(id string) []check {
-				return s.checksWhere(func(c check) bool { return on(c.Node, c.ServiceID) == on(key.node, id) })
+				return s.checksWhere(func(c check) bool { return keyOf(c.Node, c.ServiceID) == keyOf(key.node, id) })
 			}
 			all = append(all, instance{s.nodes[key.node], v, append(checksOf(""), checksOf(v.ID)...)})
 		}
@@ -124,28 +124,28 @@ func (r catalogRead) read(s state) response {
 	switch r.route {
 	case "catalog/nodes":
 		nodes := rows(s.nodes, func(n node) bool { return r.inRack(n) && (!r.filtered || n.Meta["rack"] == filterRack) })
-		return ok(nearestFirst(s, r.near, nodes, func(n node) string { return n.Node })).at(0)
+		return ok(nearestFirst(s, r.near, nodes, func(n node) string { return n.Node })).withIndex(0)
 	case "catalog/services":
 		tags := map[string][]string{}
 		for _, i := range r.instances(s) {
 			name := i.Service.Service
 			tags[name] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(tags[name], i.Service.Tags))))
 		}
-		return ok(tags).at(0)
+		return ok(tags).withIndex(0)
 	case "catalog/service/":
 		var found []catalogInstance
 		for _, i := range r.instances(s) {
 			found = append(found, i.flat())
 		}
-		return ok(found).at(s.indexOfService(r.name))
+		return ok(found).withIndex(s.indexOfService(r.name))
 	case "health/service/":
-		return ok(r.instances(s)).at(s.indexOfService(r.name))
+		return ok(r.instances(s)).withIndex(s.indexOfService(r.name))
 	case "health/node/":
-		return ok(r.checks(s, func(c check) string { return c.Node })).at(s.indexOfNode(r.name))
+		return ok(r.checks(s, func(c check) string { return c.Node })).withIndex(s.indexOfNode(r.name))
 	case "health/checks/":
-		return ok(r.checks(s, func(c check) string { return c.ServiceName })).at(s.indexOfService(r.name))
+		return ok(r.checks(s, func(c check) string { return c.ServiceName })).withIndex(s.indexOfService(r.name))
 	case "health/state/":
-		return ok(r.checks(s, func(c check) string { return c.Status })).at(0)
+		return ok(r.checks(s, func(c check) string { return c.Status })).withIndex(0)
 	}
 	return r.nodeServices(s)
 }
@@ -193,7 +193,7 @@ func (r catalogRead) checks(s state, field func(check) string) []check {
 // makeEffective applies the parameter effective: all checks of a node whose agent has failed count as critical.
 func (r catalogRead) makeEffective(s state, checks []check) {
 	for i, c := range checks {
-		if r.effective && c.Status != critical && s.checks[on(c.Node, serfHealth)].Status == critical {
+		if r.effective && c.Status != critical && s.checks[keyOf(c.Node, serfHealth)].Status == critical {
 			checks[i].Status = critical
 			checks[i].Output = "Agent not live or unreachable; it was " + c.Status + ": " + c.Output
 		}
@@ -207,7 +207,7 @@ func (r catalogRead) nodeServices(s state) response {
 		n, found = s.nodeByID(r.name)
 	}
 	if !found {
-		return ok(struct{}{}).at(0)
+		return ok(struct{}{}).withIndex(0)
 	}
 	var list []service
 	byID := map[string]service{}
@@ -217,9 +217,9 @@ func (r catalogRead) nodeServices(s state) response {
 		}
 	}
 	if r.route == "catalog/node/" {
-		return ok(withServices[map[string]service]{n, byID}).at(s.indexOfNode(r.name))
+		return ok(withServices[map[string]service]{n, byID}).withIndex(s.indexOfNode(r.name))
 	}
-	return ok(withServices[[]service]{n, list}).at(s.indexOfNode(r.name))
+	return ok(withServices[[]service]{n, list}).withIndex(s.indexOfNode(r.name))
 }
 
 type withServices[Services any] struct {

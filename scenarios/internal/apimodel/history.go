@@ -27,13 +27,13 @@ type Request struct {
 	wait    time.Duration
 }
 
-// Blocking returns the read r as a query that waits for an index above the given one.
+// Blocking returns the read r as a blocking query that waits for an index above the given one.
 func (r Request) Blocking(index uint64, wait time.Duration) Request {
 	r.index, r.wait = index, wait
 	return r
 }
 
-// Wait returns the time for which a blocking query waits, or 0.
+// Wait returns the wait time of a blocking query, or 0 for other requests.
 func (r Request) Wait() time.Duration { return r.wait }
 
 func (r Request) encode() (message, url.URL) {
@@ -50,7 +50,7 @@ func (r Request) encode() (message, url.URL) {
 	return m, url.URL{Path: m.path, RawQuery: q.Encode()}
 }
 
-// HTTP returns r for the agent at an address. The token must have all rights, unless ACLs are disabled.
+// HTTP returns r as an HTTP request to the agent at address. The token must have all rights, unless ACLs are disabled.
 func (r Request) HTTP(ctx context.Context, address, token string) (*http.Request, error) {
 	m, u := r.encode()
 	u.Scheme, u.Host = "http", address
@@ -70,7 +70,7 @@ func (r Request) String() string {
 	return m.method + " " + u.String() + " " + abbreviate(canonical(m.body))
 }
 
-// maxShown is the number of bytes of a body that a message shows.
+// maxShown is the maximum number of bytes of a body that a violation's text shows.
 const maxShown = 500
 
 func abbreviate(text string) string {
@@ -133,7 +133,7 @@ type History struct {
 
 	// Disturbed are the periods in which requests may fail or be slow, and default reads may be stale.
 	Disturbed []Span
-	// Stalled are the disturbed periods in which a leader may also be late to apply entries, or shut down.
+	// Stalled are the disturbed periods in which a leader may also apply entries late, or shut down.
 	Stalled []Span
 }
 

@@ -21,7 +21,7 @@ type entry struct {
 	indexes
 }
 
-// lostLock records that a key lost its lock without a release.
+// lostLock records that a key lost its lock without a release, which starts a lock-delay.
 type lostLock struct {
 	index      uint64
 	delay      time.Duration
@@ -89,12 +89,13 @@ func (s *step) writeKey(w kvWrite) (bool, error) {
 		if err := s.checkSessionExists(w.Session); err != nil {
 			return false, err
 		}
-		if old.Session != "" && old.Session != w.Session || !s.lost[w.Key].delayEnded && s.lost[w.Key].index > s.asOf {
+		if old.Session != "" && old.Session != w.Session ||
+			!s.lostLocks[w.Key].delayEnded && s.lostLocks[w.Key].index > s.asOf {
 			return false, nil
 		}
 		if old.Session == "" {
-			next.Session, next.LockIndex = w.Session, max(old.LockIndex, s.lockMarks[w.Key])+1
-			delete(s.lockMarks, w.Key)
+			next.Session, next.LockIndex = w.Session, max(old.LockIndex, s.maxLockIndex[w.Key])+1
+			delete(s.maxLockIndex, w.Key)
 		}
 		s.endDelay(w.Key)
 	case "unlock":
@@ -120,9 +121,9 @@ func (s *step) writeKey(w kvWrite) (bool, error) {
 }
 
 func (s *step) endDelay(key string) {
-	if l, found := s.lost[key]; found && !l.delayEnded {
+	if l, found := s.lostLocks[key]; found && !l.delayEnded {
 		l.delayEnded, s.changed = true, true
-		s.lost[key] = l
+		s.lostLocks[key] = l
 	}
 }
 
@@ -171,11 +172,11 @@ func (r kvRead) apply(s *step) response {
 	}
 	switch e, found := s.keys[r.key]; {
 	case !found:
-		return response{status: http.StatusNotFound}.at(0)
+		return response{status: http.StatusNotFound}.withIndex(0)
 	case r.form == "raw":
-		return response{status: http.StatusOK, text: string(e.Value)}.at(e.ModifyIndex)
+		return response{status: http.StatusOK, text: string(e.Value)}.withIndex(e.ModifyIndex)
 	default:
-		return ok([]entry{e}).at(e.ModifyIndex)
+		return ok([]entry{e}).withIndex(e.ModifyIndex)
 	}
 }
 
@@ -197,44 +198,44 @@ func (r kvRead) list(s *step) response {
 	}
 	switch {
 	case len(tree) == 0:
-		return response{status: http.StatusNotFound}.at(index)
+		return response{status: http.StatusNotFound}.withIndex(index)
 	case r.form == "keys":
-		return ok(slices.Compact(names)).at(index)
+		return ok(slices.Compact(names)).withIndex(index)
 	}
-	return ok(tree).at(index)
+	return ok(tree).withIndex(index)
 }
 
 // reap applies the leader's tombstone GC: it removes the tombstones and ends the lock-delays up to an index.
 func (s *step) reap(upTo uint64) {
 	maps.DeleteFunc(s.tombstones, func(_ string, index uint64) bool { return index <= upTo })
-	for key, l := range s.lost {
+	for key, l := range s.lostLocks {
 		if l.index <= upTo {
 			s.endDelay(key)
 		}
 	}
-	s.reaped, s.changed = upTo, true
+	s.reapIndex, s.changed = upTo, true
 }
 
-// restore replaces the state by a saved one. Holders that lose their lock keep their lock-delay, and no LockIndex is
-// issued twice.
+// restore replaces the state by a saved one. Running lock-delays continue, a key that loses its holder starts one,
+// and no LockIndex is issued twice.
 func (s *step) restore(saved state) {
 	old := s.state
 	s.state, s.changed = saved.clone(), true
-	s.restored, s.reaped = s.index, old.reaped
-	for key, l := range old.lost {
-		if _, found := s.lost[key]; !found || !l.delayEnded {
-			s.lost[key] = l
+	s.restoreIndex, s.reapIndex = s.index, old.reapIndex
+	for key, l := range old.lostLocks {
+		if _, found := s.lostLocks[key]; !found || !l.delayEnded {
+			s.lostLocks[key] = l
 		}
 	}
 	for key, e := range old.keys {
-		old.lockMarks[key] = max(old.lockMarks[key], e.LockIndex)
+		old.maxLockIndex[key] = max(old.maxLockIndex[key], e.LockIndex)
 		if delay := old.sessions[e.Session].LockDelay; delay > 0 && s.keys[key].Session != e.Session {
-			s.lost[key] = lostLock{index: s.index, delay: delay}
+			s.lostLocks[key] = lostLock{index: s.index, delay: delay}
 		}
 	}
-	for key, mark := range old.lockMarks {
-		if mark > s.keys[key].LockIndex {
-			s.lockMarks[key] = max(s.lockMarks[key], mark)
+	for key, lockIndex := range old.maxLockIndex {
+		if lockIndex > s.keys[key].LockIndex {
+			s.maxLockIndex[key] = max(s.maxLockIndex[key], lockIndex)
 		}
 	}
 }

@@ -68,9 +68,9 @@ type version struct {
 	index                uint64
 	notBefore, committed time.Duration // lower and upper bound on the time of the commit
 
-	outcome             // the outcome of the client's write; empty for a restore or a write of the leader
-	expired   string    // the ID of the session that expired
-	unchanged []outcome // the outcomes of the following entries that left the state unchanged
+	outcome                  // the outcome of the client's write; empty for a restore or a write of the leader
+	expiredSession string    // the ID of the session that expired
+	noOps          []outcome // the outcomes of the following entries that left the state unchanged
 }
 
 // outcome is the model's response to an entry.
@@ -106,12 +106,12 @@ func (c *checker) replay() error {
 			next.outcome = outcome{senders[0].signature, senders[0].request.apply(s)}
 			next.notBefore = firstCall(senders, last.notBefore)
 		} else {
-			next.expired = c.applyLeaderCommand(s, kind, cmd, e, writes)
+			next.expiredSession = c.applyLeaderCommand(s, kind, cmd, e, writes)
 		}
 		if next.state = s.state; s.changed {
 			c.versions = append(c.versions, next)
 		} else if next.signature != "" {
-			last.unchanged = append(last.unchanged, next.outcome)
+			last.noOps = append(last.noOps, next.outcome)
 		}
 	}
 	return nil
@@ -195,8 +195,8 @@ func (cmd *command) identifyACL(in *inputs) string {
 	return aclSignature("set", kind, description)
 }
 
-// applyLeaderCommand applies a command that the leader issued itself, or a client outside the model. If the
-// command destroys a session, it returns the session's ID.
+// applyLeaderCommand applies a command that matches no request of the history: one from the leader itself or from a
+// client outside the model. If the command destroys a session, it returns the session's ID.
 func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
 	switch kind {
 	case sessionCommand:

@@ -87,9 +87,9 @@ func (r coordinateRead) encode() message {
 func (r coordinateRead) apply(s *step) response {
 	found := rows(s.coordinates, func(c coordinate) bool { return r.node == "" || fold(c.Node) == fold(r.node) })
 	if r.node != "" && len(found) == 0 {
-		return response{status: http.StatusNotFound}.at(0)
+		return response{status: http.StatusNotFound}.withIndex(0)
 	}
-	return ok(found).at(0)
+	return ok(found).withIndex(0)
 }
 
 // stateless is a request whose response does not depend on the model's state: it is invalid, or it concerns the

@@ -16,8 +16,8 @@ type event struct {
 	version int          // the version that the leader's write produces
 }
 
-// ended is the state after the end of the history. Writes that never took effect are ordered there.
-const ended = -1
+// endState is the state after the end of the history. Writes that never took effect are ordered there.
+const endState = -1
 
 // maxSteps bounds the search. As the order of writes is given, a valid history needs a few steps for each operation.
 const maxSteps = 2_000_000
@@ -26,7 +26,9 @@ const maxSteps = 2_000_000
 // definite response matches some version. It returns an error if the search exceeds maxSteps.
 func (c *checker) checkOrder() error {
 	logged := map[string]bool{}
-	history := []porcupine.Operation{{Input: event{version: ended}, Call: math.MaxInt64 - 1, Return: math.MaxInt64 - 1}}
+	history := []porcupine.Operation{
+		{Input: event{version: endState}, Call: math.MaxInt64 - 1, Return: math.MaxInt64 - 1},
+	}
 	for i, v := range c.versions[1:] {
 		if logged[v.signature] = true; v.signature == "" {
 			history = append(history, porcupine.Operation{Input: event{version: i + 1}, Call: int64(v.notBefore),
@@ -66,27 +68,28 @@ func (c *checker) checkOrder() error {
 		return nil
 	}
 	for _, o := range unordered {
-		if !c.fitsAnyState(o) {
+		if !c.matchesAnyVersion(o) {
 			break
 		}
 	}
 	return nil
 }
 
-func (c *checker) step(at int, e event) (possible bool, next int) {
+// step is the transition function of the porcupine model.
+func (c *checker) step(ver int, e event) (possible bool, next int) {
 	last := len(c.versions) - 1
 	switch o := e.op; {
-	case at == ended:
-		return o != nil && !o.definite, ended
-	case o == nil && e.version == ended:
-		return at == last, ended
+	case ver == endState:
+		return o != nil && !o.definite, endState
+	case o == nil && e.version == endState:
+		return ver == last, endState
 	case o == nil:
-		return e.version == at+1, at + 1
-	case at < last && o.signature != "" && o.signature == c.versions[at+1].signature &&
-		(!o.definite || o.matches(c.versions[at+1].response)):
-		return true, at + 1
+		return e.version == ver+1, ver + 1
+	case ver < last && o.signature != "" && o.signature == c.versions[ver+1].signature &&
+		(!o.definite || o.matches(c.versions[ver+1].response)):
+		return true, ver + 1
 	default:
-		return o.definite && c.mismatch(o, at) == "", at
+		return o.definite && c.mismatch(o, ver) == "", ver
 	}
 }
 
@@ -99,18 +102,17 @@ func (c *checker) refuteOrder() (refuted bool) {
 	seen := []int{0} // seen[i] is the oldest version that is possible after ops[:i]
 	for i, o := range ops {
 		oldest := seen[sort.Search(i, func(k int) bool { return ops[k].Return >= o.Call })]
-		for at := oldest; ; at++ {
-			if possible, next := c.step(at, event{op: o}); possible {
-				if c.mismatch(o, at) == "" {
-					next = at
+		for ver := oldest; ; ver++ {
+			if possible, next := c.step(ver, event{op: o}); possible {
+				if c.mismatch(o, ver) == "" {
+					next = ver
 				}
 				seen = append(seen, max(seen[i], next))
 				break
 			}
-			if at == len(c.versions)-1 {
+			if ver == len(c.versions)-1 {
 				c.violate(Responses, "%v: matches no state between its call and return; after index %d: %s",
-					o, c.versions[oldest].index,
-					c.mismatch(o, oldest))
+					o, c.versions[oldest].index, c.mismatch(o, oldest))
 				return true
 			}
 		}
@@ -118,42 +120,43 @@ func (c *checker) refuteOrder() (refuted bool) {
 	return false
 }
 
-// explain reports the operation that the longest valid order cannot continue with.
+// explain reports a violation for the operation at which the longest partial linearization is stuck.
 func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
 	var longest []int
-	at := 0
+	ver := 0
 	for _, order := range orders {
 		if len(order) > len(longest) || len(order) == len(longest) && slices.Compare(order, longest) < 0 {
 			longest = order
 		}
 	}
-	placed := map[int]bool{}
+	linearized := map[int]bool{}
 	for _, i := range longest {
-		_, at = c.step(at, history[i].Input.(event))
-		placed[i] = true
+		_, ver = c.step(ver, history[i].Input.(event))
+		linearized[i] = true
 	}
 	var stuck *observation
 	for i, op := range history {
-		if o := op.Input.(event).op; !placed[i] && o != nil && o.definite && (stuck == nil || o.Return < stuck.Return) {
+		if o := op.Input.(event).op; !linearized[i] && o != nil && o.definite &&
+			(stuck == nil || o.Return < stuck.Return) {
 			stuck = o
 		}
 	}
 	switch {
 	case stuck == nil:
-		c.violate(Responses, "the log contains a write more often than it was sent, at index %d: %s", c.versions[at+1].index,
-			abbreviate(c.versions[at+1].signature))
-	case at+1 < len(c.versions) && stuck.signature != "" && stuck.signature == c.versions[at+1].signature:
-		c.violate(Responses, "%v: as the write at index %d: %s", stuck, c.versions[at+1].index,
-			stuck.differs(c.versions[at+1].response))
+		c.violate(Responses, "the log contains a write more often than it was sent, at index %d: %s",
+			c.versions[ver+1].index, abbreviate(c.versions[ver+1].signature))
+	case ver+1 < len(c.versions) && stuck.signature != "" && stuck.signature == c.versions[ver+1].signature:
+		c.violate(Responses, "%v: as the write at index %d: %s", stuck, c.versions[ver+1].index,
+			stuck.diff(c.versions[ver+1].response))
 	default:
 		c.violate(Responses, "%v: matches no state between its call and return; after index %d: %s",
-			stuck, c.versions[at].index,
-			c.mismatch(stuck, at))
+			stuck, c.versions[ver].index, c.mismatch(stuck, ver))
 	}
 }
 
-// fitsAnyState checks a response that may come from any state before its return.
-func (c *checker) fitsAnyState(o *observation) bool {
+// matchesAnyVersion reports whether a response matches any version that can have existed before its return. If not, it
+// records a violation.
+func (c *checker) matchesAnyVersion(o *observation) bool {
 	newest := c.newestAt(o.Return)
 	likely := newest
 	if o.Index > 1 {
@@ -162,8 +165,8 @@ func (c *checker) fitsAnyState(o *observation) bool {
 	if c.mismatch(o, likely) == "" {
 		return true
 	}
-	for at := newest; at >= 0; at-- {
-		if c.mismatch(o, at) == "" {
+	for ver := newest; ver >= 0; ver-- {
+		if c.mismatch(o, ver) == "" {
 			return true
 		}
 	}

@@ -108,7 +108,7 @@ func (r queryRead) apply(s *step) response {
 	if r.id != "" && len(found) == 0 {
 		return fail(http.StatusNotFound, "Query not found")
 	}
-	return ok(found).at(0)
+	return ok(found).withIndex(0)
 }
 
 // queryExecute executes or explains the query with a name or an ID.
@@ -160,8 +160,8 @@ func (e queryExecute) apply(s *step) response {
 	return r
 }
 
-// resolve returns the query with a name, or else the template whose name is its longest prefix. A template's
-// variables are interpolated.
+// resolve returns the query with the given name, or else the template whose name is the longest prefix of it.
+// A template's variables are interpolated.
 func (s state) resolve(name string) query {
 	q, found := s.queryByName(name)
 	for _, t := range s.queries {
@@ -176,12 +176,12 @@ func (s state) resolve(name string) query {
 	if m := regexp.MustCompile(q.Template.Regexp).FindStringSubmatch(name); len(m) > 1 {
 		group = m[1]
 	}
-	fill := strings.NewReplacer("${name.full}", name, "${name.prefix}", q.Name, "${name.suffix}", name[len(q.Name):],
-		"${match(1)}", group).Replace
+	interpolate := strings.NewReplacer("${name.full}", name, "${name.prefix}", q.Name,
+		"${name.suffix}", name[len(q.Name):], "${match(1)}", group).Replace
 	tags := q.Service.Tags
-	q.Service.Service, q.Service.Tags = fill(q.Service.Service), nil
+	q.Service.Service, q.Service.Tags = interpolate(q.Service.Service), nil
 	for _, tag := range tags {
-		if tag = fill(tag); tag != "" || !q.Template.RemoveEmptyTags {
+		if tag = interpolate(tag); tag != "" || !q.Template.RemoveEmptyTags {
 			q.Service.Tags = append(q.Service.Tags, tag)
 		}
 	}

@@ -72,8 +72,8 @@ func (o *observation) matches(r response) bool {
 	return strings.Contains(string(o.Body), r.text)
 }
 
-// differs describes the difference between the operation's response and r.
-func (o *observation) differs(r response) string {
+// diff describes the difference between the operation's response and r.
+func (o *observation) diff(r response) string {
 	want := r.text
 	if r.bodies != nil {
 		want = canonical(r.bodies[0])
@@ -94,36 +94,36 @@ func (r response) equal(other response) bool {
 }
 
 // mismatch returns why an operation cannot be linearized at a version as a read or a no-op write, or "" if it can.
-func (c *checker) mismatch(o *observation, at int) string {
-	reason, known := o.mismatches[at]
+func (c *checker) mismatch(o *observation, ver int) string {
+	reason, known := o.mismatches[ver]
 	if known {
 		return reason
 	}
-	v := &c.versions[at]
+	v := &c.versions[ver]
 	explains := func(u outcome) bool { return u.signature == o.signature && o.matches(u.response) }
-	if slices.ContainsFunc(v.unchanged, explains) {
+	if slices.ContainsFunc(v.noOps, explains) {
 		return ""
 	}
 	for _, in := range slices.Backward(c.possibleInputs(o, v)) {
-		switch r, changed := c.evaluate(o, at, in); {
+		switch r, changed := c.evaluate(o, ver, in); {
 		case !o.matches(r):
-			reason = o.differs(r)
+			reason = o.diff(r)
 		case changed:
 			reason = "the write was acknowledged, but it is not the next one in the log"
 		default:
-			reason = c.wrongIndex(o, at, in, r)
+			reason = c.indexMismatch(o, ver, in, r)
 		}
 		if reason == "" {
 			break
 		}
 	}
-	o.mismatches[at] = reason
+	o.mismatches[ver] = reason
 	return reason
 }
 
 // evaluate returns the model's response to an operation at a version.
-func (c *checker) evaluate(o *observation, at int, in inputs) (_ response, changed bool) {
-	s := &step{state: c.versions[at].state, inputs: in}
+func (c *checker) evaluate(o *observation, ver int, in inputs) (_ response, changed bool) {
+	s := &step{state: c.versions[ver].state, inputs: in}
 	if o.signature != "" {
 		s.state = s.clone()
 	}
@@ -131,7 +131,8 @@ func (c *checker) evaluate(o *observation, at int, in inputs) (_ response, chang
 	return r, s.changed
 }
 
-// possibleInputs returns one value for each way in which a server's clock can have affected an operation.
+// possibleInputs returns the inputs with which an operation can have run. They differ in what depends on a server's
+// clock: which tokens have expired, and whether lock-delays are still running.
 func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 	from, to := c.Clocks.Epoch.Add(o.Call-c.Clocks.Offset), c.Clocks.Epoch.Add(o.Return+c.Clocks.Offset)
 	base := inputs{index: v.index + 1, id: "new", secret: "new secret", now: from, asOf: math.MaxUint64}
@@ -143,7 +144,7 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 			all = append(all, in)
 		}
 	}
-	for key, l := range v.lost {
+	for key, l := range v.lostLocks {
 		w, _ := o.request.(kvWrite)
 		if (w.Verb == "lock" && w.Key == key || bytes.Contains(o.Body, bytes.Trim(marshal(lockDelayError(key)), `"`))) &&
 			c.delayMayLast(l, o.Call) {
@@ -163,26 +164,26 @@ func (c *checker) delayMayLast(l lostLock, t time.Duration) bool {
 	return !found || t <= end || !c.faultFree(t-limit, t+limit)
 }
 
-// wrongIndex checks X-Consul-Index. It returns why the index is wrong, or "". A client that blocks on the index must
+// indexMismatch checks X-Consul-Index. It returns why the index is wrong, or "". A client that blocks on the index must
 // miss no change and see none twice, so the result must be the same in all versions since that index.
-func (c *checker) wrongIndex(o *observation, at int, in inputs, r response) string {
-	v := &c.versions[at]
+func (c *checker) indexMismatch(o *observation, ver int, in inputs, r response) string {
+	v := &c.versions[ver]
 	switch {
 	case !r.indexed:
 		return ""
 	case o.Index == 0:
 		return "the response has no X-Consul-Index"
-	case c.versionAt(o.Index) > at:
+	case c.versionAt(o.Index) > ver:
 		return fmt.Sprintf("X-Consul-Index is %d, which belongs to a later state", o.Index)
 	case r.index != 0:
 		// After a restore all indexes are at least that of the restore, except the ModifyIndex of a single key.
 		read, isKV := o.request.(kvRead)
-		if o.Index == max(r.index, v.restored) || o.Index == r.index && isKV && !read.lists() {
+		if o.Index == max(r.index, v.restoreIndex) || o.Index == r.index && isKV && !read.lists() {
 			return ""
 		}
-		return fmt.Sprintf("X-Consul-Index is %d, want %d", o.Index, max(r.index, v.restored))
+		return fmt.Sprintf("X-Consul-Index is %d, want %d", o.Index, max(r.index, v.restoreIndex))
 	}
-	for i := at; i > c.versionAt(max(o.Index, v.reaped)); i-- {
+	for i := ver; i > c.versionAt(max(o.Index, v.reapIndex)); i-- {
 		if earlier, _ := c.evaluate(o, i-1, in); !earlier.equal(r) {
 			return fmt.Sprintf("X-Consul-Index is %d, but the result changed at index %d", o.Index, c.versions[i].index)
 		}

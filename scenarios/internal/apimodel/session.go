@@ -31,7 +31,7 @@ type sessionCreate struct {
 	Behavior, TTL string
 	LockDelay     string         `json:",omitzero"`
 	NodeChecks    []string       `json:",omitzero"` // nil means the default, serfHealth
-	Checks        []string       `json:",omitzero"` // the former name of NodeChecks
+	Checks        []string       `json:",omitzero"` // deprecated in the API; merged with NodeChecks
 	ServiceChecks []serviceCheck `json:",omitzero"`
 }
 
@@ -84,7 +84,7 @@ func (s state) validateSession(n session) error {
 		ids = append(ids, c.ID)
 	}
 	for _, id := range ids {
-		switch c, found := s.checks[on(n.Node, id)]; {
+		switch c, found := s.checks[keyOf(n.Node, id)]; {
 		case !found:
 			return apiError("Missing check '%s' registration", id)
 		case c.Status == critical:
@@ -117,7 +117,7 @@ func (s *step) endSession(id string) {
 			continue
 		}
 		if n.LockDelay > 0 {
-			s.lost[key] = lostLock{index: s.index, delay: n.LockDelay}
+			s.lostLocks[key] = lostLock{index: s.index, delay: n.LockDelay}
 		}
 		if n.Behavior == "delete" {
 			s.deleteKey(key)
@@ -171,5 +171,5 @@ func (r sessionRead) encode() message {
 func (r sessionRead) apply(s *step) response {
 	return ok(rows(s.sessions, func(n session) bool {
 		return (r.id == "" || n.ID == fold(r.id)) && (r.node == "" || strings.EqualFold(n.Node, r.node))
-	})).at(0)
+	})).withIndex(0)
 }

@@ -23,7 +23,8 @@ type request interface {
 // A write is a request that may appear in the log.
 type write interface {
 	request
-	// signature identifies the request in the log. Different requests of a history have different signatures.
+	// signature identifies the request in the log. Requests of a history share a signature only if they are
+	// equivalent.
 	signature() string
 }
 
@@ -92,8 +93,8 @@ func refuse(format string, args ...any) response {
 // apiError returns an error with the API's text, which may begin with a capital.
 func apiError(format string, args ...any) error { return fmt.Errorf(format, args...) }
 
-// at marks r as the response to a query that can block, with the expected X-Consul-Index (see response.index).
-func (r response) at(index uint64) response {
+// withIndex marks r as the response to a query that can block, with the expected X-Consul-Index (see response.index).
+func (r response) withIndex(index uint64) response {
 	r.indexed, r.index = true, index
 	return r
 }
@@ -103,11 +104,11 @@ type indexes struct{ CreateIndex, ModifyIndex uint64 }
 // state is the replicated state. Its values are replaced, never modified, so a shallow copy of the maps is a snapshot.
 // Names in the catalog ignore case, so they are lower-cased when used as map keys.
 type state struct {
-	keys       map[string]entry
-	tombstones map[string]uint64 // index of the deletion of a key or a tree
-	lost       map[string]lostLock
-	lockMarks  map[string]uint64 // highest LockIndex of a key before a restore
-	sessions   map[string]session
+	keys         map[string]entry
+	tombstones   map[string]uint64 // index of the deletion of a key or a tree
+	lostLocks    map[string]lostLock
+	maxLockIndex map[string]uint64 // a key's highest LockIndex before a restore, until it is locked again
+	sessions     map[string]session
 
 	nodes        map[string]node
 	services     map[nodeKey]service
@@ -122,12 +123,13 @@ type state struct {
 	tokens    map[string]token
 	autopilot autopilot
 
-	restored uint64 // index of the last restore
-	reaped   uint64 // index up to which tombstones were removed
+	restoreIndex uint64 // index of the last restore
+	reapIndex    uint64 // index up to which tombstones were removed
 }
 
 func (s state) clone() state {
-	s.keys, s.tombstones, s.lost, s.lockMarks = clone(s.keys), clone(s.tombstones), clone(s.lost), clone(s.lockMarks)
+	s.keys, s.tombstones, s.lostLocks, s.maxLockIndex = clone(s.keys), clone(s.tombstones),
+		clone(s.lostLocks), clone(s.maxLockIndex)
 	s.sessions, s.queries, s.coordinates = clone(s.sessions), clone(s.queries), clone(s.coordinates)
 	s.nodes, s.services, s.checks = clone(s.nodes), clone(s.services), clone(s.checks)
 	s.nodeIndex, s.serviceIndex = clone(s.nodeIndex), clone(s.serviceIndex)
@@ -149,7 +151,7 @@ type step struct {
 	changed bool
 }
 
-// inputs is what the outcome of a request depends on, besides the state.
+// inputs holds what the outcome of a request depends on, besides the state.
 type inputs struct {
 	index      uint64    // the log index of the write
 	id, secret string    // the IDs that the leader chose for a new object
@@ -158,7 +160,7 @@ type inputs struct {
 	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
 }
 
-// stamp returns the indexes of an object that is written now.
+// stamp returns the indexes of an object that this step writes, and marks the state as changed.
 func (s *step) stamp(old indexes) indexes {
 	s.changed = true
 	return indexes{cmp.Or(old.CreateIndex, s.index), s.index}
@@ -183,6 +185,6 @@ func rows[V any](table map[string]V, keep func(V) bool) []V {
 	return found
 }
 
-func every[V any](V) bool { return true }
+func keepAll[V any](V) bool { return true }
 
 func fold(name string) string { return strings.ToLower(name) }

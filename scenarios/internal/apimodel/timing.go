@@ -10,11 +10,11 @@ import (
 // period of the leader's background tasks.
 const latency = 2 * time.Second
 
-// checkTimes checks the timing properties. The end of a lock-delay and the expiry of a token show in responses, and
-// are checked with them.
+// checkTimes checks the timing properties. A lock-delay that lasts too long and the expiry of a token show in
+// responses, so checkOrder covers them.
 func (c *checker) checkTimes() {
 	c.checkLockDelays()
-	if c.versions[len(c.versions)-1].restored > 0 {
+	if c.versions[len(c.versions)-1].restoreIndex > 0 {
 		return // a restore ends all blocking queries, and starts a grace period for sessions
 	}
 	for _, o := range c.ops {
@@ -58,12 +58,12 @@ func (c *checker) checkBlocking(o *observation) {
 // lastingChange returns the first version that a blocking query must notice: the result differs from the one that
 // the client has seen, and does not return to it before the server can read it again.
 func (c *checker) lastingChange(o *observation, in inputs, seen response) (change *version) {
-	for at := c.versionAt(o.index) + 1; at <= c.newestAt(o.Return); at++ {
-		v := &c.versions[at]
+	for ver := c.versionAt(o.index) + 1; ver <= c.newestAt(o.Return); ver++ {
+		v := &c.versions[ver]
 		if change != nil && v.notBefore > max(o.Call, change.committed)+latency {
 			break
 		}
-		if r, _ := c.evaluate(o, at, in); r.equal(seen) {
+		if r, _ := c.evaluate(o, ver, in); r.equal(seen) {
 			change = nil
 		} else if change == nil {
 			change = v
@@ -85,7 +85,7 @@ func (c *checker) checkSession(n session, versions []version) {
 	aliveAt := c.End - latency
 	if i := slices.IndexFunc(versions, func(v version) bool { return v.sessions[n.ID].ID == "" }); i >= 0 {
 		end := versions[i]
-		if aliveAt = end.notBefore; end.expired == n.ID {
+		if aliveAt = end.notBefore; end.expiredSession == n.ID {
 			aliveAt = end.committed - latency
 			if n.ttl() == 0 || end.committed < earliest+c.Clocks.earliest(2*n.ttl()) {
 				c.violate(Expiry, "the session %s with the TTL %q was created or renewed at %v, and expired by %v", n.ID,
@@ -102,15 +102,15 @@ func (c *checker) checkSession(n session, versions []version) {
 // checkLockDelays checks that no key is locked during its lock-delay.
 func (c *checker) checkLockDelays() {
 	for i, v := range c.versions[1:] {
-		for _, e := range rows(v.keys, every) {
-			l, found := c.versions[i].lost[e.Key]
-			if !found || l.delayEnded || !v.lost[e.Key].delayEnded || e.Session == "" ||
-				l.index < v.restored || v.signature == "" {
+		for _, e := range rows(v.keys, keepAll) {
+			l, found := c.versions[i].lostLocks[e.Key]
+			if !found || l.delayEnded || !v.lostLocks[e.Key].delayEnded || e.Session == "" ||
+				l.index < v.restoreIndex || v.signature == "" {
 				continue
 			}
-			if lost := c.versions[c.versionAt(l.index)].notBefore; v.committed < lost+c.Clocks.earliest(l.delay) {
-				c.violate(Expiry, "%s lost its lock after %v with a lock-delay of %v, and was locked again by %v", e.Key, lost,
-					l.delay, v.committed)
+			if lostAt := c.versions[c.versionAt(l.index)].notBefore; v.committed < lostAt+c.Clocks.earliest(l.delay) {
+				c.violate(Expiry, "%s lost its lock after %v with a lock-delay of %v, and was locked again by %v",
+					e.Key, lostAt, l.delay, v.committed)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// txn is a transaction that only reads.
+// txn is the operations of a transaction. As a request of its own, it only reads.
 type txn []txnOp
 
 // txnWrite is a transaction that writes. Its first operation names a unique key, which identifies it in the log.
@@ -88,16 +88,16 @@ func (t txn) apply(s *step) response {
 	return response{status: http.StatusConflict, bodies: [][]byte{marshal(txnResponse{Errors: r.Errors})}}
 }
 
-// run executes all operations, even after one has failed.
-func (t txn) run(s *step, r *txnResponse) (failed error) {
+// run executes all operations, even after one has failed, and returns the last error.
+func (t txn) run(s *step, r *txnResponse) (lastErr error) {
 	for i, op := range t {
 		results, err := op.apply(s)
 		if r.Results = append(r.Results, results...); err != nil {
-			r.Errors, failed = append(r.Errors, txnError{i, err.Error()}), err
+			r.Errors, lastErr = append(r.Errors, txnError{i, err.Error()}), err
 		}
-		s.dropDependents()
+		s.invalidateSessions()
 	}
-	return failed
+	return lastErr
 }
 
 func (op txnOp) apply(s *step) ([]txnResult, error) {
@@ -197,14 +197,14 @@ func (op nodeOp) apply(s *step) ([]txnResult, error) {
 
 func (op serviceOp) apply(s *step) ([]txnResult, error) {
 	id := cmp.Or(op.Service.ID, op.Service.Service)
-	v := s.services[on(op.Node, id)]
+	v := s.services[keyOf(op.Node, id)]
 	object := fmt.Sprintf("service %q on node %q", id, op.Node)
 	if err := checkCondition(op.Verb, object, v.ModifyIndex, op.Service.ModifyIndex); err != nil {
 		return nil, err
 	}
 	switch op.Verb {
 	case "delete", "delete-cas":
-		s.deleteService(on(op.Node, id))
+		s.deleteService(keyOf(op.Node, id))
 		return nil, nil
 	case "set", "cas":
 		if _, found := s.nodes[fold(op.Node)]; !found {
@@ -217,7 +217,7 @@ func (op serviceOp) apply(s *step) ([]txnResult, error) {
 
 func (op checkOp) apply(s *step) ([]txnResult, error) {
 	c := op.Check.withDefaults()
-	key := on(c.Node, c.CheckID)
+	key := keyOf(c.Node, c.CheckID)
 	object := fmt.Sprintf("check %q on node %q", c.CheckID, c.Node)
 	if err := checkCondition(op.Verb, object, s.checks[key].ModifyIndex, c.ModifyIndex); err != nil {
 		return nil, err
