@@ -28,7 +28,7 @@ func TestAlertRules(t *testing.T) {
 	promtool(t, "test", "rules", "testdata/alerts_test.yml")
 }
 
-// TestDashboardQueries has promtool parse the queries, as recording rules.
+// TestDashboardQueries checks the syntax of the dashboard's queries by passing them to promtool as recording rules.
 func TestDashboardQueries(t *testing.T) {
 	var dashboard struct {
 		Panels []struct{ Targets []struct{ Expr string } }

@@ -9,9 +9,9 @@ priority: optional
 maintainer: The Tribune project <tribune@localhost>
 description: |
   Service discovery and configuration, compatible with Consul
-  The agent tribune offers a catalog of services with health checks, DNS, a
+  The tribune agent provides a service catalog with health checks, DNS, a
   key/value store, sessions and locks, with Consul's HTTP API and command line.
-  The harness simctl runs the same agent in a simulated world, with faults, and
+  The simulator, simctl, runs the same agent with injected faults, and
   checks what clients see.
 
 contents:

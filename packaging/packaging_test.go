@@ -1,6 +1,6 @@
 // Package packaging holds the files to install Tribune: packages for Linux, a container file,
-// manifests for Kubernetes and a file for launchd (docs/install.md). Its test checks that the agent
-// accepts the flags in these files.
+// manifests for Kubernetes and a file for launchd (docs/install.md). Its tests check the flags in these files,
+// the sample configuration, the install scripts and the monitoring rules.
 package packaging
 
 import (
@@ -43,7 +43,7 @@ func TestAgentAcceptsPackagedFlags(t *testing.T) {
 
 // On upgrade, package managers replace an unedited sample configuration. Changing the sample's settings
 // would therefore reconfigure running clusters.
-func TestSampleKeepsItsSettings(t *testing.T) {
+func TestSampleSettingsAreUnchanged(t *testing.T) {
 	text, err := os.ReadFile("linux/etc/tribune.d/tribune.hcl")
 	if err != nil {
 		t.Fatal(err)
@@ -55,13 +55,13 @@ func TestSampleKeepsItsSettings(t *testing.T) {
 }
 
 func TestInstallKeepsConfiguration(t *testing.T) {
-	for before, want := range map[string]string{
+	for existing, want := range map[string]string{
 		"":                          "tribune.hcl\n",
 		"etc/tribune.d/tribune.hcl": "tribune.hcl\n",
 		"etc/tribune.d/local.hcl":   "local.hcl\n",
 		"usr/bin/tribune":           "", // an upgrade of an agent that is configured by flags
 	} {
-		// The scripts run below a temporary root, and getent reports that the user exists.
+		// The scripts run under a temporary root directory, and a stub of getent reports that the user exists.
 		cmd := exec.Command("sh", "-ec", `
 			getent() { :; }
 			script() (eval "$(sed -E "s#/(etc|usr|run)/#$ROOT&#g" "scripts/$1")")
@@ -71,9 +71,9 @@ func TestInstallKeepsConfiguration(t *testing.T) {
 			touch "$ROOT/etc/tribune.d/tribune.hcl"
 			script postinstall
 			ls -A "$ROOT/etc/tribune.d"`)
-		cmd.Env = append(os.Environ(), "ROOT="+t.TempDir(), "BEFORE="+before)
+		cmd.Env = append(os.Environ(), "ROOT="+t.TempDir(), "BEFORE="+existing)
 		if got, err := cmd.CombinedOutput(); err != nil || string(got) != want {
-			t.Errorf("configuration after an install over %q = %q, %v, want %q", before, got, err, want)
+			t.Errorf("configuration after an install over %q = %q, %v, want %q", existing, got, err, want)
 		}
 	}
 }

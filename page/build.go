@@ -11,10 +11,10 @@ import (
 	"tribune/sim/trace"
 )
 
-// maxPicture is the maximum size of porcupine's visualization within the page.
-const maxPicture = 3 << 20
+// maxDiagramBytes is the maximum size of porcupine's visualization that is embedded in the page.
+const maxDiagramBytes = 3 << 20
 
-// maxOps is the maximum number of operations in the page, besides those named by findings.
+// maxOps is the maximum number of operations in the page, not counting those that findings refer to.
 const maxOps = 50_000
 
 // builder computes the data of a page.
@@ -28,19 +28,19 @@ type builder struct {
 	rows   map[int]int // row in Data.Ops by operation ID
 }
 
-// PictureFile is the name of the file beside the page with porcupine's visualization, if that is too
-// large for the page.
+// PictureFile is the name of the file, in the page's directory, that holds porcupine's visualization if it is too
+// large to embed. The caller writes that file.
 const PictureFile = "linearizability.html"
 
 // Build computes the data of a page from a run and its trace, in the format of trace.NewReader.
-func Build(r Run, from io.Reader) (Data, error) {
+func Build(r Run, traceFile io.Reader) (Data, error) {
 	b := &builder{run: r, nodes: map[string]int{}, texts: map[string]int{}}
 	b.data = Data{
 		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []RoleInterval{}, Texts: []string{},
 		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Replay: append([]Command{}, r.Replay...),
 		Likelihood: likelihoodOf(r.Likelihood),
 	}
-	if err := b.read(from); err != nil {
+	if err := b.read(traceFile); err != nil {
 		return Data{}, err
 	}
 	b.data.Ops = b.ops()
@@ -66,7 +66,7 @@ func Build(r Run, from io.Reader) (Data, error) {
 		})
 	}
 	b.sample()
-	if len(r.Picture) > maxPicture {
+	if len(r.Picture) > maxDiagramBytes {
 		b.data.PictureFile = PictureFile
 	} else {
 		b.data.Picture = r.Picture
@@ -74,7 +74,7 @@ func Build(r Run, from io.Reader) (Data, error) {
 	return b.data, nil
 }
 
-// text returns the index of a text in Data.Texts, and adds it if necessary.
+// text returns the index of a text in Data.Texts, and adds it if necessary. It returns -1 for "".
 func (b *builder) text(s string) int64 {
 	if s == "" {
 		return -1
@@ -118,8 +118,8 @@ func (b *builder) sortLanes(seen map[string]bool) {
 		b.data.Nodes = append(b.data.Nodes, n)
 	}
 	slices.SortFunc(b.data.Nodes, func(x, y Node) int {
-		px, nx := number(x.Name)
-		py, ny := number(y.Name)
+		px, nx := splitNumericSuffix(x.Name)
+		py, ny := splitNumericSuffix(y.Name)
 		return cmp.Or(cmp.Compare(x.Group, y.Group), cmp.Compare(rank[x.Role], rank[y.Role]), cmp.Compare(px, py),
 			cmp.Compare(nx, ny), cmp.Compare(x.Name, y.Name))
 	})
@@ -128,20 +128,20 @@ func (b *builder) sortLanes(seen map[string]bool) {
 	}
 }
 
-// number splits a name such as c12 into its prefix and number.
-func number(name string) (string, int) {
+// splitNumericSuffix splits a name such as c12 into its prefix and number.
+func splitNumericSuffix(name string) (string, int) {
 	prefix := strings.TrimRight(name, "0123456789")
 	n, _ := strconv.Atoi(name[len(prefix):]) // 0 if there is none
 	return prefix, n
 }
 
 // read reads the trace, and derives the nodes, their states and their clocks from it.
-func (b *builder) read(from io.Reader) error {
+func (b *builder) read(traceFile io.Reader) error {
 	seen := map[string]bool{}
 	for _, o := range b.run.Ops {
 		seen[o.Client] = true
 	}
-	r := trace.NewReader(from)
+	r := trace.NewReader(traceFile)
 	for {
 		e, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -165,18 +165,18 @@ func (b *builder) read(from io.Reader) error {
 // findings, and a regular sample of the rest.
 func (b *builder) ops() Table {
 	t := Table{Columns: opColumns(), Rows: [][]int64{}}
-	named := map[int]bool{}
+	inFinding := map[int]bool{}
 	for _, v := range b.run.Verdicts {
 		for _, f := range v.Findings {
 			for _, id := range f.Ops {
-				named[id] = true
+				inFinding[id] = true
 			}
 		}
 	}
 	step := (len(b.run.Ops) + maxOps - 1) / maxOps
 	b.rows = map[int]int{}
 	for i, o := range b.run.Ops {
-		if step <= 1 || i%step == 0 || named[o.ID] {
+		if step <= 1 || i%step == 0 || inFinding[o.ID] {
 			b.rows[o.ID] = len(t.Rows)
 			t.Rows = append(t.Rows, b.op(o))
 		}

@@ -4,8 +4,8 @@ package page
 const Version = 1
 
 // Data is the page's data, a block of JSON in the element with the ID "data". docs/report.md
-// describes it for other programs. All times are nanoseconds of virtual time since the beginning of
-// the world, unless stated otherwise. Nodes, texts and operations are referred to by their indices
+// describes it for other programs. All times are nanoseconds of virtual time since the start of
+// the simulation, unless stated otherwise. Nodes, texts and operations are referred to by their indices
 // in Nodes, Texts and Ops.
 type Data struct {
 	Version     int             `json:"version"`
@@ -38,21 +38,21 @@ type Death struct {
 	Output string `json:"output"` // the beginning and the end of the process's output
 }
 
-// Facts are the statistics of a run.
+// Facts identify a run and hold its statistics.
 type Facts struct {
 	Scenario    string `json:"scenario"`
 	About       string `json:"about"`
-	Seed        uint64 `json:"seed,string"` // a string, since a number in JSON has only 53 bits
+	Seed        uint64 `json:"seed,string"` // a string, since JavaScript numbers have only 53 bits of precision
 	OK          bool   `json:"ok"`
 	Fingerprint string `json:"fingerprint"`
 	Virtual     int64  `json:"virtual"`  // duration of the run
 	Healed      int64  `json:"healed"`   // the end of the fault phase
-	Took        int64  `json:"took"`     // real time
+	Took        int64  `json:"took"`     // elapsed real time
 	Happened    uint64 `json:"happened"` // number of events that the event queue ran
-	Memory      uint64 `json:"memory"`   // bytes
-	Done        int    `json:"done"`
-	Refused     int    `json:"refused"`
-	Unknown     int    `json:"unknown"`
+	Memory      uint64 `json:"memory"`   // peak memory of the process, in bytes
+	Done        int    `json:"done"`     // number of operations that succeeded
+	Refused     int    `json:"refused"`  // number that failed and had no effect
+	Unknown     int    `json:"unknown"`  // number whose outcome is unknown
 }
 
 // Verdict is the result of a check.
@@ -66,7 +66,7 @@ type Verdict struct {
 	Findings []Finding `json:"findings,omitempty"`
 }
 
-// Finding is a violation: a sentence, and the operations involved.
+// Finding is a violation: its description, and the operations involved.
 type Finding struct {
 	Kind string `json:"kind"`
 	Text string `json:"text"`
@@ -108,7 +108,7 @@ type RoleInterval struct {
 	Role  string `json:"role"`
 }
 
-// Clock is the offset and rate of a node's clock from a time on, until the node's next Clock.
+// Clock is the offset and rate of a node's clock from At until the node's next Clock.
 type Clock struct {
 	Node   int     `json:"node"`
 	At     int64   `json:"at"`
@@ -130,7 +130,7 @@ type Sample struct {
 	Ops         int      `json:"ops"` // number of operations in the run
 	Messages    int      `json:"messages"`
 	Events      int      `json:"events"`
-	Windows     []Window `json:"windows"` // intervals with messages, sorted by time
+	Windows     []Window `json:"windows"` // intervals whose messages are included, sorted by time
 }
 
 // Window is an interval, and the reason for choosing it.
@@ -146,16 +146,16 @@ type Command struct {
 	About string `json:"about"`
 }
 
-// The columns of the tables. A column with texts or nodes has their indices in Texts or Nodes, and
-// -1 for none.
+// opColumns names the columns of Data.Ops. In all tables, a column of texts or nodes holds indices in Texts or
+// Nodes, and -1 for none.
 func opColumns() []string {
 	return []string{"node", "kind", "key", "outcome", "call", "took", "server", "what", "answer", "error"}
 }
 
-// The level of an event is 0 for debugging, 1 for information, 2 for a warning and 3 for an error.
+// eventColumns names the columns of Data.Events. The level is 0 (debug), 1 (info), 2 (warning) or 3 (error).
 func eventColumns() []string { return []string{"at", "node", "kind", "level", "text"} }
 
-// The column "fate" of a message is the reason for its loss, or -1 if it arrived.
+// messageColumns names the columns of Data.Messages. "fate" is the reason for a drop, or -1 if the message arrived.
 func messageColumns() []string {
 	return []string{"sent", "took", "from", "to", "bytes", "protocol", "fate"}
 }

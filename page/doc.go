@@ -1,15 +1,15 @@
 // Package page creates the HTML page that shows a run in a browser: a lane for each node, faults as
-// bands, operations with their outcomes, messages, and findings as sentences.
+// bands, operations with their outcomes, messages, and findings.
 //
-// A [Run] has the facts known to the runner; all other data come from the run's trace. [Build]
+// A [Run] holds what the caller knows about a run; all other data come from the run's trace. [Build]
 // combines the two into [Data], and [Write] writes the page.
 //
 //   - run.go: the input; build.go: its conversion.
-//   - data.go: the page's data, as JSON; likelihood.go: the part on how likely a failure was.
+//   - data.go: the page's data, as JSON; likelihood.go: the probability of the failure over time.
 //   - events.go: processes, clocks and events of the trace; sample.go: the selection for long runs.
 //   - write.go, browser/: the page itself, written without any library.
 //
-// The page must open from a disk without a network, and be fast for a run of ten minutes with tens
+// The page must work offline as a local file, and be fast for a run of ten minutes with tens
 // of thousands of operations. So it is a single file, draws on a canvas, and limits the number of
 // operations, messages and events.
 package page

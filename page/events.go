@@ -96,11 +96,11 @@ func (b *builder) clocks() []Clock {
 		c.At = int64(e.At)
 		var num, den int64
 		if jump, found := strings.CutPrefix(e.Text, "clock jumps by "); found {
-			by, err := time.ParseDuration(jump)
+			delta, err := time.ParseDuration(jump)
 			if err != nil {
 				continue
 			}
-			c.Offset += int64(by)
+			c.Offset += int64(delta)
 		} else if _, err := fmt.Sscanf(e.Text, "clock goes %d/%d", &num, &den); err == nil && den > 0 {
 			c.Rate = float64(num) / float64(den)
 		} else {

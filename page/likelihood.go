@@ -4,14 +4,14 @@ import "tribune/sim/likelihood"
 
 // Likelihood shows how likely the run's failure was over time.
 type Likelihood struct {
-	Summary string   `json:"summary"`
-	Points  []Chance `json:"points"`         // sorted by time
-	Rise    *Window  `json:"rise,omitempty"` // the interval in which the failure became likely
+	Summary string            `json:"summary"`
+	Points  []LikelihoodPoint `json:"points"`         // sorted by time
+	Rise    *Window           `json:"rise,omitempty"` // the interval in which the failure became likely
 }
 
-// Chance is the failure rate of the runs that branch from one moment, with the 95 % confidence interval for
-// the probability of the failure.
-type Chance struct {
+// LikelihoodPoint is the failure rate of the runs that branch from one moment, with the 95 % confidence
+// interval for the probability of the failure.
+type LikelihoodPoint struct {
 	At     int64   `json:"at"`
 	Failed int     `json:"failed"`
 	Runs   int     `json:"runs"`
@@ -27,7 +27,7 @@ func likelihoodOf(c likelihood.Curve) *Likelihood {
 	l := &Likelihood{Summary: c.Summary()}
 	for _, p := range c {
 		low, high := p.Interval()
-		l.Points = append(l.Points, Chance{int64(p.At), p.Failed, p.Runs, low, high})
+		l.Points = append(l.Points, LikelihoodPoint{int64(p.At), p.Failed, p.Runs, low, high})
 	}
 	if from, to, ok := c.Rise(); ok {
 		l.Rise = &Window{int64(from.At), int64(to.At), "the failure became likely"}

@@ -12,7 +12,7 @@ import (
 	"tribune/sim/trace"
 )
 
-func recorded(t *testing.T, events ...trace.Event) *bytes.Buffer {
+func traceOf(t *testing.T, events ...trace.Event) *bytes.Buffer {
 	t.Helper()
 	var b bytes.Buffer
 	r := trace.NewRecording(&b, 0)
@@ -25,10 +25,10 @@ func recorded(t *testing.T, events ...trace.Event) *bytes.Buffer {
 	return &b
 }
 
-func server(string) string { return "server" }
+func serverRole(string) string { return "server" }
 
 func TestEmptyRunHasEmptyLists(t *testing.T) {
-	d, err := page.Build(page.Run{Role: server}, recorded(t))
+	d, err := page.Build(page.Run{Role: serverRole}, traceOf(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,10 +45,10 @@ func TestEmptyRunHasEmptyLists(t *testing.T) {
 
 func TestUnfinishedFaultLastsUntilEnd(t *testing.T) {
 	r := page.Run{
-		Role: server, Facts: page.Facts{Virtual: int64(3 * time.Second)},
+		Role: serverRole, Facts: page.Facts{Virtual: int64(3 * time.Second)},
 		Faults: []page.Injection{{At: time.Second, Nodes: []string{"b", "unknown"}}},
 	}
-	d, err := page.Build(r, recorded(t, trace.Event{
+	d, err := page.Build(r, traceOf(t, trace.Event{
 		Node: "a", Kind: trace.Life, Text: "start 1",
 	}, trace.Event{Node: "b", Kind: trace.Life, Text: "start 1"}))
 	if err != nil {

@@ -42,7 +42,7 @@ type Op struct {
 	Kind, Key      string
 	Outcome        string // Done, Unmet, Refused or Unknown
 	Call, Return   time.Duration
-	What, Answer   string // descriptions of the request and of its result
+	What, Answer   string // descriptions of the request and of its response
 	Error          string
 }
 
@@ -67,7 +67,7 @@ func Outcome(o linearizability.Outcome, effective bool) string {
 	return Done
 }
 
-// OfKey converts an operation on a key.
+// OfKey converts a key/value operation of a history to an [Op].
 func OfKey(client string, o linearizability.Op) Op {
 	conditional := o.Kind == linearizability.CAS || o.Kind == linearizability.DeleteCAS
 	what, result := describeOp(o)

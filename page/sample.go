@@ -21,7 +21,7 @@ func (b *builder) sample() {
 	b.data.Sample.AllMessages = len(b.tables.messages) <= maxMessages
 	windows := []Window{{0, b.run.Facts.Virtual, "the whole run"}}
 	if !b.data.Sample.AllMessages {
-		windows = b.fitting(b.candidates(), maxMessages)
+		windows = b.selectWindows(b.candidates(), maxMessages)
 	}
 	b.data.Sample.Windows = windows
 	b.data.Messages = Table{Columns: messageColumns(), Rows: [][]int64{}}
@@ -30,7 +30,7 @@ func (b *builder) sample() {
 			b.data.Messages.Rows = append(b.data.Messages.Rows, b.message(e))
 		}
 	}
-	b.events(b.fitting(b.candidates(), maxMessages))
+	b.events(b.selectWindows(b.candidates(), maxMessages))
 }
 
 func (b *builder) message(e trace.Event) []int64 {
@@ -47,7 +47,7 @@ func (b *builder) message(e trace.Event) []int64 {
 
 // candidates lists the windows whose messages are worth keeping, the most important first.
 func (b *builder) candidates() []Window {
-	const near = 500 * time.Millisecond
+	const margin = 500 * time.Millisecond
 	var all []Window
 	add := func(from, until time.Duration, reason string) {
 		all = append(all, Window{int64(max(from, 0)), int64(min(until, time.Duration(b.run.Facts.Virtual))), reason})
@@ -56,53 +56,54 @@ func (b *builder) candidates() []Window {
 	for _, v := range b.data.Verdicts {
 		for _, f := range v.Findings[:min(len(v.Findings), findingsPerCheck)] {
 			at := time.Duration(f.At)
-			add(at-near, at+near, "a finding of the check "+v.Check)
+			add(at-margin, at+margin, "a finding of the check "+v.Check)
 			for _, op := range f.Ops[:min(len(f.Ops), 2)] {
 				row := b.data.Ops.Rows[op]
-				add(time.Duration(row[4])-near/2, time.Duration(row[4]+row[5])+near/2, "an operation of that finding")
+				add(time.Duration(row[4])-margin/2, time.Duration(row[4]+row[5])+margin/2,
+					"an operation of that finding")
 			}
 		}
 	}
 	for _, l := range b.run.Reigns {
-		add(l.At-2*near, l.At+near/2, "an election")
+		add(l.At-2*margin, l.At+margin/2, "an election")
 	}
 	for _, f := range b.run.Faults {
-		add(f.At-near/5, f.At+near, "a fault begins")
+		add(f.At-margin/5, f.At+margin, "a fault begins")
 	}
 	for _, f := range b.run.Faults {
 		if f.Until != 0 { // otherwise it lasted until the run ended
-			add(f.Until-near/5, f.Until+near, "a fault ends")
+			add(f.Until-margin/5, f.Until+margin, "a fault ends")
 		}
 	}
-	for at := time.Duration(0); at < time.Duration(b.run.Facts.Virtual); at += 2 * near {
-		add(at, at+2*near, "remaining capacity")
+	for at := time.Duration(0); at < time.Duration(b.run.Facts.Virtual); at += 2 * margin {
+		add(at, at+2*margin, "remaining capacity")
 	}
 	return all
 }
 
-// fitting greedily selects candidates in order, and skips those that would bring the total above limit
-// messages. The result is sorted by time, without overlaps.
-func (b *builder) fitting(candidates []Window, limit int) []Window {
-	taken := []Window{}
+// selectWindows greedily selects the parts of candidates that are not yet covered, in order, and skips those that
+// would bring the total above limit messages. The result is sorted by time, without overlaps.
+func (b *builder) selectWindows(candidates []Window, limit int) []Window {
+	selected := []Window{}
 	n := 0
 	for _, c := range candidates {
-		for _, part := range without(c, taken) {
+		for _, part := range subtract(c, selected) {
 			count := b.count(part)
 			if n+count > limit {
 				continue
 			}
 			n += count
-			taken = append(taken, part)
-			slices.SortFunc(taken, func(x, y Window) int { return cmp.Compare(x.From, y.From) })
+			selected = append(selected, part)
+			slices.SortFunc(selected, func(x, y Window) int { return cmp.Compare(x.From, y.From) })
 		}
 	}
-	return taken
+	return selected
 }
 
-// without returns the parts of w that are not covered by taken, which must be sorted by time.
-func without(w Window, taken []Window) []Window {
+// subtract returns the parts of w that are not covered by selected, which must be sorted by time.
+func subtract(w Window, selected []Window) []Window {
 	var parts []Window
-	for _, t := range taken {
+	for _, t := range selected {
 		if t.Until <= w.From || t.From >= w.Until {
 			continue
 		}
@@ -128,6 +129,7 @@ func (b *builder) count(w Window) int {
 	return search(w.Until) - search(w.From)
 }
 
+// within reports whether at lies in one of the windows, which must be sorted by time.
 func within(windows []Window, at time.Duration) bool {
 	i, _ := slices.BinarySearchFunc(windows, int64(at), func(w Window, at int64) int { return cmp.Compare(w.Until, at) })
 	return i < len(windows) && windows[i].From <= int64(at)
@@ -165,7 +167,7 @@ func (b *builder) events(windows []Window) {
 	}
 }
 
-// faultTexts returns the texts of faults, to exclude their events.
+// faultTexts returns the texts of faults, so that their events can be excluded from Data.Events.
 func (b *builder) faultTexts() map[string]bool {
 	texts := map[string]bool{}
 	for _, f := range b.run.Faults {

@@ -23,7 +23,7 @@ func scripts() []string {
 }
 
 // Write writes the page with its data.
-func Write(to io.Writer, d Data) error {
+func Write(w io.Writer, d Data) error {
 	read := func(name string) (string, error) {
 		b, err := sources.ReadFile("browser/" + name)
 		return string(b), err
@@ -44,13 +44,13 @@ func Write(to io.Writer, d Data) error {
 		}
 		fmt.Fprintf(&program, "// %s\n%s\n", name, text)
 	}
-	// encoding/json escapes <, > and &, so that no text of a run can end the element.
+	// encoding/json escapes <, > and &, so that no string in the data can close the script element.
 	data, err := json.Marshal(d)
 	if err != nil {
 		return err
 	}
 	title := html.EscapeString(fmt.Sprintf("%s, seed %d", d.Run.Scenario, d.Run.Seed))
 	_, err = strings.NewReplacer("{{title}}", title, "{{style}}", style, "{{data}}", string(data), "{{program}}",
-		program.String()).WriteString(to, page)
+		program.String()).WriteString(w, page)
 	return err
 }

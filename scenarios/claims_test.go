@@ -13,7 +13,7 @@ import (
 // TestLongClaims runs the quick version of each study of package evaluate with one seed. It catches a library
 // upgrade that makes gossip slower or coordinates less accurate.
 func TestLongClaims(t *testing.T) {
-	long(t)
+	skipUnlessLong(t)
 	for _, s := range evaluate.Studies() {
 		t.Run(s.Name, func(t *testing.T) {
 			sections, err := evaluate.Run(t.Context(), []evaluate.Study{s}, evaluate.Options{

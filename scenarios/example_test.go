@@ -9,8 +9,8 @@ import (
 	"tribune/sim/launch"
 )
 
-// This example kills the leader of three servers, and checks what their clients saw.
-// A program must first make the two calls in main that the package comment shows.
+// This example kills the leader of a three-server cluster, and checks what its clients saw.
+// The program's main must begin with launch.ChildMain and launch.Ensure, as the package comment shows.
 func Example() {
 	s, err := scenarios.Parse("crash.yaml", []byte(`
 topology: {servers: 3}

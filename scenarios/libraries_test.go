@@ -10,8 +10,8 @@ import (
 	"tribune/sim/overlay"
 )
 
-// TestLibraryPatchesChangeNoRun compares runs with the patched and with the released gossip libraries.
-func TestLibraryPatchesChangeNoRun(t *testing.T) {
+// TestLibraryPatchesPreserveFingerprints compares runs with the patched and with the released gossip libraries.
+func TestLibraryPatchesPreserveFingerprints(t *testing.T) {
 	if os.Getenv("TRIBUNE_LIBRARIES") == "" {
 		t.Skip("builds simctl twice; run make libraries")
 	}

@@ -13,16 +13,17 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestReplaySeesTheLastEntries uses a run with a commit just before the servers converge.
-func TestReplaySeesTheLastEntries(t *testing.T) {
+// TestLogReplayIncludesLastEntries checks that the monitor can replay the whole committed log, in a run
+// with a commit just before the servers converge.
+func TestLogReplayIncludesLastEntries(t *testing.T) {
 	t.Parallel()
 	if r := run(t, load(t, "newborn-leader.yaml"), 3, launch.Perturb{}); r.Figures.Unreplayed != "" {
 		t.Errorf("Unreplayed = %q, want empty in a run without compaction", r.Figures.Unreplayed)
 	}
 }
 
-// stalled is a scenario whose new leader has most of its log on a stalled disk.
-const stalled = `
+// stalledDiskScenario is a scenario whose new leader has most of its log on a stalled disk.
+const stalledDiskScenario = `
 topology: {servers: 3, clients: 4}
 workload: {rate: 150}
 duration: 20s
@@ -33,7 +34,7 @@ faults:
 
 func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	t.Parallel()
-	s, err := format.Parse("stalled.yaml", []byte(stalled))
+	s, err := format.Parse("stalled.yaml", []byte(stalledDiskScenario))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,13 +42,13 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	if len(r.Faults) != 2 || len(r.Leaders) != 2 {
 		t.Fatalf("Run(): faults = %+v, leaders = %+v, want two of each", r.Faults, r.Leaders)
 	}
-	if after := r.Leaders[1].At - r.Faults[1].At; after > 50*time.Millisecond {
-		t.Errorf("the monitor saw the leader after %v, want at most 50ms", after)
+	if delay := r.Leaders[1].At - r.Faults[1].At; delay > 50*time.Millisecond {
+		t.Errorf("the monitor saw the new leader %v after its disk stalled, want at most 50ms", delay)
 	}
 }
 
-// TestEarlyRestartIsNoLeak checks that the leak check takes no initial levels from servers that are down.
-func TestEarlyRestartIsNoLeak(t *testing.T) {
+// TestEarlyRestartIsNotALeak checks that the leak check takes no baseline from servers that are down.
+func TestEarlyRestartIsNotALeak(t *testing.T) {
 	t.Parallel()
 	s, err := format.Parse("early.yaml", []byte("duration: 20s\nfaults: [{kind: kill, target: all, at: 2s, for: 5s}]\n"))
 	if err != nil {
@@ -76,7 +77,7 @@ func TestBankClientsAndPrefixWatchersUseAgents(t *testing.T) {
 	}
 }
 
-func TestFullDiskForTheTraceEndsTheRun(t *testing.T) {
+func TestRunReturnsTraceWriteError(t *testing.T) {
 	t.Parallel()
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
@@ -85,13 +86,13 @@ func TestFullDiskForTheTraceEndsTheRun(t *testing.T) {
 	defer func() { _ = full.Close() }() // no data were written
 	_, err = runner.Run(t.Context(), "", runner.Order{Scenario: load(t, "canary.yaml"), Seed: 1, Trace: true},
 		launch.Perturb{}, runner.Listener{Trace: full})
-	var died *runner.Death
-	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &died) {
-		t.Errorf("run with a full disk: error = %v, want ENOSPC and no runner.Death", err)
+	var death *runner.Death
+	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &death) {
+		t.Errorf("Run() with the trace on a full disk: error = %v, want ENOSPC and no runner.Death", err)
 	}
 }
 
-func TestSameSeedIsSameRun(t *testing.T) {
+func TestSameSeedGivesSameFingerprint(t *testing.T) {
 	t.Parallel()
 	s := load(t, "partition.yaml")
 	s.Duration.Duration = 15 * time.Second
@@ -102,8 +103,8 @@ func TestSameSeedIsSameRun(t *testing.T) {
 	}
 }
 
-func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
-	long(t)
+func TestLongPerturbationsDoNotChangeARun(t *testing.T) {
+	skipUnlessLong(t)
 	t.Parallel()
 	s := load(t, "storm.yaml")
 	s.Duration.Duration = 20 * time.Second
@@ -124,7 +125,7 @@ func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
 	}
 }
 
-func TestEachSeedHasItsSchedule(t *testing.T) {
+func TestSeedsGiveDifferentFingerprints(t *testing.T) {
 	t.Parallel()
 	s := load(t, "partition.yaml")
 	s.Duration.Duration = 2 * time.Second

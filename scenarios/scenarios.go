@@ -8,13 +8,14 @@
 //
 // Its subpackages, from the lowest layer up:
 //
-//   - faults, spec: the faults of agents; the content of a file, and the plan of a run.
-//   - verdict: the result of a run and its checks; outage and levels measure parts of it.
+//   - faults, spec: the agent-specific faults and triggers; the content of a scenario file, and the plan of a run.
+//   - verdict: the result of a run and its checks; outage measures unavailability; levels detects resource leaks.
 //   - cluster: the agents in the simulated world, and a monitor of their invariants.
 //   - workload: the clients; machine: the services of client agents.
 //   - format, draw: reading and writing files; generating scenarios from a seed.
 //   - runner: a run, from its start to its verdicts; explain describes it in advance; state inspects its agents.
 //   - report, search, debug: reports, the search for failing runs, and a debugger.
+//   - mutants, canary: deliberate bugs and invalid inputs that the checks must detect.
 package scenarios
 
 import (
@@ -32,7 +33,7 @@ import (
 //go:embed *.yaml
 var shipped embed.FS
 
-// Shipped returns the scenario files, which are built into every program with this package.
+// Shipped returns the scenario files, which are embedded in every program that imports this package.
 func Shipped() fs.FS { return shipped }
 
 type (

@@ -56,7 +56,7 @@ func load(t *testing.T, name string) spec.Scenario {
 	return *s
 }
 
-func long(t *testing.T) {
+func skipUnlessLong(t *testing.T) {
 	t.Helper()
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
@@ -64,22 +64,22 @@ func long(t *testing.T) {
 }
 
 func TestEachScenario(t *testing.T) {
-	for file, s := range passing(t) {
+	for file, s := range passingScenarios(t) {
 		testSeed(t, file, s, 0)
 	}
 }
 
-func TestLongFurtherSeeds(t *testing.T) {
-	long(t)
-	for file, s := range passing(t) {
+func TestLongAdditionalSeeds(t *testing.T) {
+	skipUnlessLong(t)
+	for file, s := range passingScenarios(t) {
 		for i := 1; i < s.Seeds; i++ {
 			testSeed(t, file, s, i)
 		}
 	}
 }
 
-// passing returns the scenarios that must pass, by file name.
-func passing(t *testing.T) map[string]spec.Scenario {
+// passingScenarios returns the scenarios that must pass, by file name.
+func passingScenarios(t *testing.T) map[string]spec.Scenario {
 	files, err := filepath.Glob("*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("Glob(*.yaml) = %v, %v; want the scenario files", files, err)
@@ -101,13 +101,13 @@ func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
 		r := run(t, s, seed, launch.Perturb{})
 		for _, v := range r.Verdicts {
 			if !v.OK {
-				t.Errorf("%s is %s, expected %s: %s", v.Check, v.Got, v.Expected, v.Text)
+				t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
 			}
 		}
 		if r.Figures.Unreplayed != "" && draw.Plan(s, seed).Scenario.Agent.SnapshotThreshold == 0 {
 			t.Errorf("Unreplayed = %q, want empty in a run without compaction", r.Figures.Unreplayed)
 		}
-		// Further seeds are for variety, and need not fire each trigger.
+		// Additional seeds are for variety, and need not fire each trigger.
 		if warnings := r.Exercised.Texts(exercise.Warning); len(warnings) > 0 && i == 0 && !s.Storm {
 			t.Errorf("the run does not test what the scenario describes: %q", warnings)
 		}
@@ -139,6 +139,6 @@ func TestStaleReadsAreNotLinearizable(t *testing.T) {
 		}
 	}
 	if stale == 0 || r.Picture == "" {
-		t.Errorf("%d stale reads and a picture of %d bytes, want both", stale, len(r.Picture))
+		t.Errorf("Run() found %d stale reads, len(Picture) = %d; want both nonzero", stale, len(r.Picture))
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
-	long(t)
+	skipUnlessLong(t)
 	t.Parallel()
 	s := load(t, "storm.yaml")
 	s.Duration.Duration = 20 * time.Second
@@ -39,8 +39,8 @@ func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
 	}
 }
 
-// everything is a scenario with many kinds of faults.
-const everything = `
+// manyFaultsScenario is a scenario with many kinds of faults.
+const manyFaultsScenario = `
 topology: {servers: 5, agents: 2, clients: 3}
 agent: {raft_snapshot_threshold: 60, raft_trailing_logs: 10}
 workload: {rate: 60, keys: 4, contenders: 2, registrars: 1, lock_delay: 1s}
@@ -64,15 +64,15 @@ faults:
 
 // TestLongEachTriggerIsHit fails if a library changes a log line or a file name that a trigger depends on.
 func TestLongEachTriggerIsHit(t *testing.T) {
-	long(t)
+	skipUnlessLong(t)
 	t.Parallel()
-	s, err := format.Parse("everything.yaml", []byte(everything))
+	s, err := format.Parse("everything.yaml", []byte(manyFaultsScenario))
 	if err != nil {
 		t.Fatal(err)
 	}
 	hit := map[int]bool{}
 	triggers := spec.Triggers()
-	// A jump of the clock by n milliseconds marks trigger n.
+	// A clock jump of i+1 milliseconds identifies triggers[i].
 	for i, p := range triggers {
 		f := spec.Fault{Kind: "clock-jump", Target: "here"}
 		f.On = p.Name
@@ -91,12 +91,12 @@ func TestLongEachTriggerIsHit(t *testing.T) {
 	for seed := uint64(1); seed <= 3 && len(hit) < len(triggers); seed++ {
 		r := run(t, *s, seed, launch.Perturb{})
 		for _, f := range r.Faults {
-			var by string
+			var jump string
 			if _, after, ok := strings.Cut(f.Text, " jumps by "); ok && strings.Contains(after, ", on ") {
-				by, _, _ = strings.Cut(after, ",")
+				jump, _, _ = strings.Cut(after, ",")
 			}
 			for i, p := range triggers {
-				if by == fmt.Sprint(time.Duration(i+1)*time.Millisecond) {
+				if jump == fmt.Sprint(time.Duration(i+1)*time.Millisecond) {
 					hit[i] = true
 					if !strings.HasSuffix(f.Text, ", on "+p.Name) {
 						t.Errorf("description of a fault on %s = %q, want it to end with the trigger", p.Name, f.Text)

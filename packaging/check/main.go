@@ -1,6 +1,6 @@
 // Command check validates the Dockerfiles, the Kubernetes manifests and the launchd property list. It uses
-// the parsers of BuildKit and Kubernetes, and a plist library. It prints any errors and then exits with status 1. It
-// is a separate module because nothing else needs these parsers:
+// the parsers of BuildKit and Kubernetes, and a plist library. If a file is invalid, it prints the errors and exits
+// with status 1. It is a separate module because nothing else needs these parsers:
 //
 //	go run -C packaging/check .
 package main
@@ -32,12 +32,12 @@ import (
 func main() {
 	status := 0
 	for file, check := range map[string]func([]byte) error{
-		"../container/Dockerfile":              dockerfile,
-		"../kubernetes/tribune.yaml":           manifests,
-		"../kubernetes/secure/tribune.yaml":    manifests,
-		"../container/simctl.Dockerfile":       dockerfile,
-		"../kubernetes/campaign/campaign.yaml": manifests,
-		"../macos/tribune.plist":               launchd,
+		"../container/Dockerfile":              checkDockerfile,
+		"../kubernetes/tribune.yaml":           checkManifests,
+		"../kubernetes/secure/tribune.yaml":    checkManifests,
+		"../container/simctl.Dockerfile":       checkDockerfile,
+		"../kubernetes/campaign/campaign.yaml": checkManifests,
+		"../macos/tribune.plist":               checkPlist,
 	} {
 		text, err := os.ReadFile(file)
 		if err == nil {
@@ -51,23 +51,23 @@ func main() {
 	os.Exit(status)
 }
 
-// dockerfile parses a Dockerfile and applies the rules of BuildKit's linter.
-func dockerfile(text []byte) error {
+// checkDockerfile parses a Dockerfile and applies the rules of BuildKit's linter.
+func checkDockerfile(text []byte) error {
 	parsed, err := parser.Parse(bytes.NewReader(text))
 	if err != nil {
 		return err
 	}
 	var errs []error
-	rules := linter.New(&linter.Config{Warn: func(rule, _, _, message string, at []parser.Range) {
-		errs = append(errs, fmt.Errorf("line %d: %s (%s)", at[0].Start.Line, message, rule))
+	rules := linter.New(&linter.Config{Warn: func(rule, _, _, message string, ranges []parser.Range) {
+		errs = append(errs, fmt.Errorf("line %d: %s (%s)", ranges[0].Start.Line, message, rule))
 	}})
 	_, _, err = instructions.Parse(parsed.AST, rules)
 	return errors.Join(append(errs, err)...)
 }
 
-// launchd parses a property list. It accepts only the keys below, with the types that launchd.plist(5)
+// checkPlist parses a launchd property list. It accepts only the keys below, with the types that launchd.plist(5)
 // gives them.
-func launchd(text []byte) error {
+func checkPlist(text []byte) error {
 	known := map[string]any{
 		"Label": "", "UserName": "", "StandardOutPath": "", "StandardErrorPath": "",
 		"RunAtLoad": true, "ExitTimeOut": uint64(0),
@@ -86,9 +86,9 @@ func launchd(text []byte) error {
 	return errors.Join(errs...)
 }
 
-// manifests decodes each document into the type of its kind, with an error for an unknown field or
-// a wrong type, and checks their selectors and volume mounts.
-func manifests(text []byte) error {
+// checkManifests decodes each document into the type of its kind, with an error for an unknown field or
+// a wrong type, and checks that each selector matches exactly one workload and that each mounted volume exists.
+func checkManifests(text []byte) error {
 	scheme := runtime.NewScheme()
 	groups := runtime.NewSchemeBuilder(appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme)
 	if err := groups.AddToScheme(scheme); err != nil {
@@ -138,12 +138,12 @@ func manifests(text []byte) error {
 		default:
 			continue
 		}
-		selects, err := metav1.LabelSelectorAsSelector(selector)
+		parsed, err := metav1.LabelSelectorAsSelector(selector)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s %s: selector: %w", kind.Kind, name, err))
 			continue
 		}
-		selectors[kind.Kind+" "+name] = selects
+		selectors[kind.Kind+" "+name] = parsed
 	}
 	for object, selector := range selectors {
 		n := 0

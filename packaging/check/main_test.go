@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-func TestManifests(t *testing.T) {
+func TestCheckManifests(t *testing.T) {
 	for _, c := range []struct{ manifest, want string }{
 		{"apiVersion: v1\nkind: ConfigMap\n", "<nil>"},
 		{"apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {selector: {app: not valid}}\n", "Service a: selector:"},
 	} {
-		if err := manifests([]byte(c.manifest)); !strings.HasPrefix(fmt.Sprint(err), c.want) {
-			t.Errorf("manifests(%q) = %v, want %s", c.manifest, err, c.want)
+		if err := checkManifests([]byte(c.manifest)); !strings.HasPrefix(fmt.Sprint(err), c.want) {
+			t.Errorf("checkManifests(%q) = %v, want prefix %q", c.manifest, err, c.want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-# Three servers, and an agent on each node: kubectl apply -f packaging/kubernetes
+# Three servers, and a client agent on each node: kubectl apply -f packaging/kubernetes
 # Pods find the agent of their own node at http://tribune:8500, and DNS at the service
 # tribune on port 53. Build the image with packaging/container/Dockerfile.
 apiVersion: v1

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// all returns the command and all commands below it.
+// all returns the command and all its subcommands, recursively.
 func (c command) all() []command {
 	all := []command{c}
 	for _, sub := range c.subcommands {
@@ -31,12 +31,12 @@ func (c command) bash() string {
 		if len(sub.words) > 1 {
 			fmt.Fprintf(&names, "|%q", sub.name())
 		}
-		var commands, switches, values, files []string
+		var commands, options, values, files []string
 		for _, s := range sub.subcommands {
 			commands = append(commands, s.words[len(s.words)-1])
 		}
 		for _, o := range sub.options {
-			switches = append(switches, o.name)
+			options = append(options, o.name)
 			switch {
 			case o.takesFile():
 				files = append(files, o.name)
@@ -45,22 +45,22 @@ func (c command) bash() string {
 			}
 		}
 		fmt.Fprintf(&cases, "    %q)\n        words=%q options=%q\n        values=%q files=%q\n",
-			sub.name(), strings.Join(commands, " "), strings.Join(switches, " "), strings.Join(values, " "),
+			sub.name(), strings.Join(commands, " "), strings.Join(options, " "), strings.Join(values, " "),
 			strings.Join(files, " "))
 		if sub.takesScenarios() {
 			fmt.Fprintf(&cases, "        words=$(%s)\n", scenarioNames)
 		}
 		if sub.takesFiles() {
-			cases.WriteString("        named=yes\n")
+			cases.WriteString("        use_files=yes\n")
 		}
 		cases.WriteString("        ;;\n")
 	}
 	return strings.NewReplacer("PROGRAM", program, "NAMES", strings.TrimPrefix(names.String(), "|"), "CASES",
-		cases.String()).Replace(`# bash completion for PROGRAM, made from its help
+		cases.String()).Replace(`# bash completion for PROGRAM, generated from its help
 
 _PROGRAM() {
     local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]}
-    local command=PROGRAM word words= options= values= files= named=
+    local command=PROGRAM word words= options= values= files= use_files=
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
         case "$command $word" in
         NAMES) command="$command $word" ;;
@@ -72,13 +72,13 @@ CASES    esac
     if [[ " $values " == *" $previous "* ]]; then
         return
     elif [[ " $files " == *" $previous "* ]]; then
-        words= named=yes
+        words= use_files=yes
     elif [[ $current == -* ]]; then
-        words=$options named=
+        words=$options use_files=
     fi
     local IFS=$'\n'
     COMPREPLY=($(compgen -W "${words// /$IFS}" -- "$current"))
-    if [[ $named ]]; then
+    if [[ $use_files ]]; then
         compopt -o filenames
         COMPREPLY+=($(compgen -f -- "$current"))
     fi
@@ -90,7 +90,7 @@ complete -F _PROGRAM PROGRAM
 // zsh returns the completion for zsh, with a description of each word.
 func (c command) zsh() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "#compdef %s\n# made from the help of %s\n\n", c.words[0], c.words[0])
+	fmt.Fprintf(&b, "#compdef %s\n# generated from the help of %s\n\n", c.words[0], c.words[0])
 	for _, sub := range c.all() {
 		fmt.Fprintf(&b, "%s() {\n", sub.function())
 		if len(sub.subcommands) > 0 {
@@ -134,7 +134,7 @@ func (c command) function() string { return "_" + strings.Join(c.words, "_") }
 func (c command) fish() string {
 	program := c.words[0]
 	var b strings.Builder
-	fmt.Fprintf(&b, `# fish completion for %[1]s, made from its help
+	fmt.Fprintf(&b, `# fish completion for %[1]s, generated from its help
 
 # Succeeds if the command line so far begins with the given words.
 function __%[1]s_at

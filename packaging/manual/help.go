@@ -27,26 +27,26 @@ type option struct {
 
 // takesFile reports whether the option's value is the name of a file or directory.
 func (o option) takesFile() bool {
-	return isFile.MatchString(o.value) || strings.HasPrefix(o.description, "file ") ||
+	return filePlaceholder.MatchString(o.value) || strings.HasPrefix(o.description, "file ") ||
 		strings.HasPrefix(o.description, "directory ")
 }
 
 // takesFiles reports whether the command's arguments can be names of files.
-func (c command) takesFiles() bool { return isFile.MatchString(c.usage) }
+func (c command) takesFiles() bool { return filePlaceholder.MatchString(c.usage) }
 
 var (
-	isFile = regexp.MustCompile(`\b(FILE|DIR|DIRECTORY|REPORT)\b`)
+	filePlaceholder = regexp.MustCompile(`\b(FILE|DIR|DIRECTORY|REPORT)\b`)
 
 	// The usage of a program or command with subcommands.
-	isList = regexp.MustCompile(`^COMMAND\b|<(sub)?command>`)
+	subcommandUsage = regexp.MustCompile(`^COMMAND\b|<(sub)?command>`)
 	// A row of that list: the name, then the usage, the summary or both.
 	listRow = regexp.MustCompile(`^ {2,4}([a-z][a-z0-9-]*) +(\S.*)$`)
 
-	// Go's flag package prints an option in this form, and indents its text by a tab.
+	// Go's flag package prints an option in this form. Its description follows a tab, on this line or the next.
 	optionRow = regexp.MustCompile(`^  (-\S+)(?: (\S+))?(?:\t(.*))?$`)
 )
 
-// read reads the help of a command and of all commands below it. The function help runs the program
+// read parses the help of a command and, recursively, of its subcommands. The function help runs the program
 // and returns its output.
 func read(help func(args ...string) (string, error), words ...string) (command, error) {
 	c := command{words: words}
@@ -60,21 +60,21 @@ func read(help func(args ...string) (string, error), words ...string) (command, 
 	}
 	usage, rest, _ := strings.Cut(after, "\n")
 	c.usage = strings.TrimSpace(usage)
-	if !isList.MatchString(c.usage) {
+	if !subcommandUsage.MatchString(c.usage) {
 		text, options, _ := cutLine(rest, "Options", "Options:")
 		c.text = before + dedent(text)
 		c.options, err = readOptions(options)
 		return c, err
 	}
-	above, list, found := cutLine(rest, "Available commands are:", "Subcommands:")
+	intro, list, found := cutLine(rest, "Available commands are:", "Subcommands:")
 	if !found {
-		above, list = "", rest
+		intro, list = "", rest
 	}
-	var below strings.Builder
+	var footer strings.Builder
 	for line := range strings.Lines(list) {
 		row := listRow.FindStringSubmatch(strings.TrimRight(line, "\n"))
 		if row == nil {
-			below.WriteString(line)
+			footer.WriteString(line)
 			continue
 		}
 		sub, err := read(help, append(words[:len(words):len(words)], row[1])...)
@@ -87,7 +87,7 @@ func read(help func(args ...string) (string, error), words ...string) (command, 
 	if len(c.subcommands) == 0 {
 		return c, fmt.Errorf("%s -h: no commands found", c.name())
 	}
-	c.text = before + dedent(above) + below.String()
+	c.text = before + dedent(intro) + footer.String()
 	return c, nil
 }
 

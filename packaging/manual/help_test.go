@@ -104,7 +104,7 @@ func TestReadRejectsOtherFormats(t *testing.T) {
 	}
 }
 
-func TestPageQuotesForRoff(t *testing.T) {
+func TestPageEscapesRoff(t *testing.T) {
 	page := command{words: []string{"tool"}, text: ".hidden file's -flag \\n"}.page("1", "2026-01-01")
 	if want := `\&.hidden file\(aqs \-flag \en`; !strings.Contains(page, want) {
 		t.Errorf("page() = %q, want it to contain %q", page, want)

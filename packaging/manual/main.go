@@ -1,11 +1,11 @@
 // Command manual writes the manual pages and the shell completion of programs from their output
-// with -h, so that pages, completion and help agree. It reads the output of Go's flag package below a line "Usage:
-// PROGRAM ...", and lists of commands.
+// with -h, so that pages, completion and help agree. It parses a line "Usage: PROGRAM ...", followed by
+// either a list of subcommands or options in the format of Go's flag package.
 //
 //	manual -out DIR PROGRAM...
 //
 // writes to DIR in the layout of /usr: share/man, share/bash-completion, share/zsh, share/fish.
-// The package's test keeps the lists of commands in docs current in the same way.
+// TestReferencePagesAreCurrent uses the same parser to check or, with -update, regenerate docs/*-commands.md.
 package main
 
 import (

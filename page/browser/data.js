@@ -7,18 +7,18 @@ function load(text) {
   const lookup = (i) => (i < 0 ? "" : raw.texts[i]);
   const run = { ...raw, end: Math.max(raw.run.virtual, 1) };
   run.nodes = raw.nodes.map((n, id) => ({ ...n, id, type: "node", states: [], terms: [], clocks: [], ops: [], events: [], faults: [] }));
-  run.ops = objects(raw.ops, { kind: lookup, key: lookup, outcome: lookup, what: lookup, answer: lookup, error: lookup }, "op");
-  run.events = objects(raw.events, { kind: lookup, text: lookup }, "event");
-  run.messages = objects(raw.messages, { protocol: lookup, fate: lookup }, "message");
+  run.ops = decodeTable(raw.ops, { kind: lookup, key: lookup, outcome: lookup, what: lookup, answer: lookup, error: lookup }, "op");
+  run.events = decodeTable(raw.events, { kind: lookup, text: lookup }, "event");
+  run.messages = decodeTable(raw.messages, { protocol: lookup, fate: lookup }, "message");
   run.faults = raw.faults.map((f, id) => ({ ...f, id, type: "fault", class: faultClass(f.kind) }));
-  run.states = raw.lives.map((l, id) => ({ ...l, id, type: "stateInterval" }));
+  run.states = raw.lives.map((s, id) => ({ ...s, id, type: "stateInterval" }));
   run.terms = raw.reigns.map((r, id) => ({ ...r, id, type: "roleInterval" }));
   run.findings = raw.verdicts.flatMap((v) => (v.findings || []).map((f) => ({ ops: [], ...f, type: "finding", check: v.check, expected: v.ok })));
-  connect(run);
+  linkItems(run);
   return run;
 }
 
-function objects(table, decode, type) {
+function decodeTable(table, decode, type) {
   return table.rows.map((row, id) => {
     const o = { id, type };
     table.columns.forEach((name, i) => { o[name] = decode[name] ? decode[name](row[i]) : row[i]; });
@@ -26,8 +26,9 @@ function objects(table, decode, type) {
   });
 }
 
-// connect links each node to its events, and operations to the findings that name them.
-function connect(run) {
+// linkItems links each node to its operations, events, intervals, clocks and faults, and each operation to the
+// findings that name it. It also computes derived fields, and sorts the findings by time.
+function linkItems(run) {
   const assign = (list, items) => items.forEach((x) => { if (x.node >= 0) run.nodes[x.node][list].push(x); });
   run.ops.forEach((o) => { o.end = o.call + o.took; o.findings = []; });
   run.messages.forEach((m) => { m.arrived = m.sent + m.took; });
@@ -43,7 +44,7 @@ function connect(run) {
     f.id = i;
     f.ops.forEach((op) => run.ops[op].findings.push(f));
   });
-  run.nodes.forEach((n) => { n.longest = n.ops.reduce((max, o) => Math.max(max, o.took), 0); });
+  run.nodes.forEach((n) => { n.maxOpDuration = n.ops.reduce((max, o) => Math.max(max, o.took), 0); });
   run.findings.sort((a, b) => a.at - b.at);
 }
 
@@ -67,19 +68,19 @@ function offsetAt(node, at) {
   return c && c.offset + (at - c.at) * (c.rate - 1);
 }
 
-// inTerm describes the term of a node's role, if there is one.
-function inTerm(interval) {
+// termSuffix returns " in term N" for a role interval, or "" if it has no term.
+function termSuffix(interval) {
   return interval.term > 0 ? ` in term ${interval.term}` : "";
 }
 
-// stateAt returns a node's state at a time.
+// stateAt returns the state interval of a node that contains a time, or undefined.
 function stateAt(node, at) {
-  return node.states.find((l) => l.from <= at && at < l.until);
+  return node.states.find((s) => s.from <= at && at < s.until);
 }
 
-// firstFrom returns the index of the first item whose value is at least limit, or items.length if there is
+// lowerBound returns the index of the first item whose value is at least limit, or items.length if there is
 // none. It does a binary search, so items must be sorted by value.
-function firstFrom(items, value, limit) {
+function lowerBound(items, value, limit) {
   let low = 0;
   let high = items.length;
   while (low < high) {
@@ -92,13 +93,13 @@ function firstFrom(items, value, limit) {
 
 const SECOND = 1e9;
 
-// seconds formats a time.
-function seconds(ns, digits = 3) {
+// formatSeconds formats a time.
+function formatSeconds(ns, digits = 3) {
   return (ns / SECOND).toFixed(digits) + " s";
 }
 
-// span formats a duration in a suitable unit.
-function span(ns) {
+// formatDuration formats a duration in a suitable unit.
+function formatDuration(ns) {
   const size = Math.abs(ns);
   if (size >= 100 * SECOND) return (ns / SECOND).toFixed(0) + " s";
   if (size >= SECOND) return (ns / SECOND).toFixed(2) + " s";

@@ -12,8 +12,8 @@ function make(tag, attributes = {}, ...children) {
   return element;
 }
 
-// facts creates a list of names and values, without empty values.
-function facts(pairs) {
+// definitionList creates a list of names and values. It omits pairs whose value is empty.
+function definitionList(pairs) {
   const shown = pairs.filter(([, value]) => value !== "" && value !== null && value !== undefined);
   return make("dl", {}, ...shown.flatMap(([name, value]) => [make("dt", {}, name), make("dd", {}, value)]));
 }
@@ -31,8 +31,8 @@ class Details {
   }
 
   show(item) {
-    const form = { op: "operation", fault: "fault", stateInterval: "stateInterval", roleInterval: "roleInterval", message: "message", event: "event", node: "node", finding: "finding" };
-    const content = item ? this[form[item.type]](item) : this.legend();
+    const methods = { op: "operation", fault: "fault", stateInterval: "stateInterval", roleInterval: "roleInterval", message: "message", event: "event", node: "node", finding: "finding" };
+    const content = item ? this[methods[item.type]](item) : this.legend();
     this.element.replaceChildren(...content);
     this.element.dataset.type = item ? item.type : "";
   }
@@ -41,7 +41,7 @@ class Details {
 
   // link creates a button that selects another item.
   link(text, item) {
-    return make("button", { class: "link", onclick: () => this.app.choose(item, true) }, text);
+    return make("button", { class: "link", onclick: () => this.app.select(item, true) }, text);
   }
 
   nodeLink(i) { return i >= 0 ? this.link(this.name(i), this.app.run.nodes[i]) : ""; }
@@ -50,19 +50,19 @@ class Details {
     return [
       heading(op.what, "operation"),
       ...op.findings.slice(0, 5).map((f) => this.findingBox(f)),
-      facts([
+      definitionList([
         ["client", this.nodeLink(op.node)],
         ["server", this.nodeLink(op.server)],
         ["key", op.key],
         ["outcome", op.outcome],
         ["response", op.answer],
         ["error", op.error],
-        ["called", seconds(op.call, 6)],
-        [op.outcome === "unknown" ? "abandoned" : "returned", seconds(op.end, 6)],
-        ["took", span(op.took)],
+        ["called", formatSeconds(op.call, 6)],
+        [op.outcome === "unknown" ? "abandoned" : "returned", formatSeconds(op.end, 6)],
+        ["took", formatDuration(op.took)],
       ]),
-      ...this.around(op),
-      this.trace(op.call - 0.05 * SECOND, op.end + 0.05 * SECOND),
+      ...this.nearbyWrites(op),
+      this.commands(op.call - 0.05 * SECOND, op.end + 0.05 * SECOND),
     ];
   }
 
@@ -70,8 +70,8 @@ class Details {
     return make("div", { class: "violation" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
-  // around lists the writes to the same key near an operation.
-  around(op) {
+  // nearbyWrites lists up to 12 operations other than gets on the same key, within 0.5 s of an operation.
+  nearbyWrites(op) {
     const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !/^get/i.test(o.what));
     if (same.length === 0) return [];
     return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.slice(0, 12).map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${o.outcome})`, o, 0]))];
@@ -80,10 +80,11 @@ class Details {
   // list creates a clickable list from rows of [time, text, item, level].
   list(rows) {
     return make("ul", { class: "lines" }, ...rows.map(([at, text, item, level]) => make("li", {},
-      make("button", { class: "level" + level, onclick: () => this.app.choose(item, true) }, make("time", {}, seconds(at, 4)), text))));
+      make("button", { class: "level" + level, onclick: () => this.app.select(item, true) }, make("time", {}, formatSeconds(at, 4)), text))));
   }
 
-  trace(from, until) {
+  // commands shows the command lines that print the trace of an interval, and that debug the run at its middle.
+  commands(from, until) {
     const lines = this.app.run.replay.map((c) => c.line);
     const command = (name) => lines.find((line) => line.startsWith("simctl " + name));
     const at = (t) => `${Math.max(t / SECOND, 0).toFixed(3)}s`;
@@ -104,46 +105,46 @@ class Details {
       make("h3", {}, f.ops.length > 0 ? "Operations involved" : ""),
       this.list(f.ops.slice(0, 20).map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", via " + this.name(o.server) : ""}`, o, 0])),
       make("h3", {}, "Faults and leader at that time"),
-      this.list(this.at(f.at)),
-      this.trace(f.at - 0.2 * SECOND, f.at + 0.2 * SECOND),
+      this.list(this.conditionsAt(f.at)),
+      this.commands(f.at - 0.2 * SECOND, f.at + 0.2 * SECOND),
     ].filter(Boolean);
   }
 
-  // at lists the faults, the leader and the unavailable nodes at a time.
-  at(time) {
+  // conditionsAt lists the faults, the leader and the unavailable nodes at a time.
+  conditionsAt(time) {
     const { faults, terms, states, nodes } = this.app.run;
     return [
-      ...terms.filter((r) => r.from <= time && time <= r.until).map((r) => [r.from, `${this.name(r.node)} was the ${r.role}${inTerm(r)}`, r, 0]),
+      ...terms.filter((r) => r.from <= time && time <= r.until).map((r) => [r.from, `${this.name(r.node)} was the ${r.role}${termSuffix(r)}`, r, 0]),
       ...faults.filter((f) => f.from <= time && time <= f.until).map((f) => [f.from, f.text, f, 2]),
-      ...states.filter((l) => l.state !== "up" && l.from <= time && time < l.until && nodes[l.node].role !== "client").map((l) => [l.from, `${this.name(l.node)} is ${l.state} (${l.why})`, l, 2]),
+      ...states.filter((s) => s.state !== "up" && s.from <= time && time < s.until && nodes[s.node].role !== "client").map((s) => [s.from, `${this.name(s.node)} is ${s.state} (${s.why})`, s, 2]),
     ];
   }
 
   fault(f) {
     return [
       heading(f.text, f.kind),
-      facts([
-        ["began", seconds(f.from)], ["ended", seconds(f.until)], ["lasted", span(f.until - f.from)],
+      definitionList([
+        ["began", formatSeconds(f.from)], ["ended", formatSeconds(f.until)], ["lasted", formatDuration(f.until - f.from)],
         ["targets", make("span", {}, ...f.nodes.flatMap((n, i) => [i > 0 ? ", " : "", this.nodeLink(n)]))],
       ]),
       this.zoomTo(f.from, f.until),
-      this.trace(f.from - 0.05 * SECOND, f.until + 0.05 * SECOND),
+      this.commands(f.from - 0.05 * SECOND, f.until + 0.05 * SECOND),
     ];
   }
 
-  stateInterval(l) {
+  stateInterval(s) {
     return [
-      heading(`${this.name(l.node)} is ${l.state}`, "state"),
-      facts([["node", this.nodeLink(l.node)], ["from", seconds(l.from)], ["until", seconds(l.until)], ["for", span(l.until - l.from)], ["cause", l.why]]),
-      this.zoomTo(l.from, l.until),
-      ...this.logs(this.app.run.nodes[l.node]),
+      heading(`${this.name(s.node)} is ${s.state}`, "state"),
+      definitionList([["node", this.nodeLink(s.node)], ["from", formatSeconds(s.from)], ["until", formatSeconds(s.until)], ["for", formatDuration(s.until - s.from)], ["cause", s.why]]),
+      this.zoomTo(s.from, s.until),
+      ...this.logs(this.app.run.nodes[s.node]),
     ];
   }
 
   roleInterval(r) {
     return [
       heading(`${this.name(r.node)} is the ${r.role}`, r.term > 0 ? `term ${r.term}` : "role"),
-      facts([["first seen", seconds(r.from)], ["last seen", seconds(r.until)], ["for", span(r.until - r.from)], ["server", this.nodeLink(r.node)]]),
+      definitionList([["first seen", formatSeconds(r.from)], ["last seen", formatSeconds(r.until)], ["for", formatDuration(r.until - r.from)], ["server", this.nodeLink(r.node)]]),
       make("p", {}, "Nodes are polled every 50 ms. A paused leader does not know that it is deposed."),
       this.zoomTo(r.from, r.until),
       ...this.logs(this.app.run.nodes[r.node]),
@@ -153,11 +154,11 @@ class Details {
   message(m) {
     return [
       heading(`${this.name(m.from)} → ${this.name(m.to)}`, "message"),
-      facts([
-        ["sent", seconds(m.sent, 6)], [m.fate ? "lost" : "arrived", m.fate || seconds(m.arrived, 6)], ["latency", m.fate ? "" : span(m.took)],
+      definitionList([
+        ["sent", formatSeconds(m.sent, 6)], [m.fate ? "lost" : "arrived", m.fate || formatSeconds(m.arrived, 6)], ["latency", m.fate ? "" : formatDuration(m.took)],
         ["bytes", m.bytes.toLocaleString("en")], ["protocol", m.protocol], ["from", this.nodeLink(m.from)], ["to", this.nodeLink(m.to)],
       ]),
-      this.trace(m.sent - 0.01 * SECOND, m.arrived + 0.01 * SECOND),
+      this.commands(m.sent - 0.01 * SECOND, m.arrived + 0.01 * SECOND),
     ];
   }
 
@@ -165,7 +166,7 @@ class Details {
     return [
       heading(e.kind === "log" ? ["debug", "info", "warning", "error"][e.level] : e.kind, "event"),
       make("p", {}, e.text),
-      facts([["at", seconds(e.at, 6)], ["node", this.nodeLink(e.node)]]),
+      definitionList([["at", formatSeconds(e.at, 6)], ["node", this.nodeLink(e.node)]]),
       ...(e.node >= 0 ? this.logs(this.app.run.nodes[e.node], e) : []),
     ];
   }
@@ -177,15 +178,15 @@ class Details {
     const offset = offsetAt(n, middle);
     return [
       heading(n.name, n.role),
-      facts([
-        ["at", `${seconds(middle)} (the middle of the window)`],
+      definitionList([
+        ["at", `${formatSeconds(middle)} (the middle of the window)`],
         ["state", state ? `${state.state} (${state.why})` : ""],
-        ["clock", n.role === "server" && offset !== null ? (Math.round(offset) === 0 ? "accurate" : `off by ${span(Math.round(offset))}`) : ""],
+        ["clock", n.role === "server" && offset !== null ? (Math.round(offset) === 0 ? "accurate" : `off by ${formatDuration(Math.round(offset))}`) : ""],
         ["terms led", n.terms.map((r) => r.term).filter((t) => t > 0).join(", ")],
         ["operations", n.ops.length > 0 ? n.ops.length.toLocaleString("en") : ""],
         ["faults", n.faults.length > 0 ? String(n.faults.length) : ""],
       ]),
-      make("button", { class: "only", onclick: () => this.app.onlyNode(n.name) }, this.app.filter.node === n.name ? "show all nodes" : "only this node"),
+      make("button", { class: "only", onclick: () => this.app.toggleNodeFilter(n.name) }, this.app.filter.node === n.name ? "show all nodes" : "only this node"),
       ...this.logs(n),
     ];
   }
@@ -194,26 +195,26 @@ class Details {
     return make("p", {}, make("button", { onclick: () => this.app.view.reveal(from, until) }, "zoom to it"));
   }
 
-  // logs lists the log lines of a node in the window, or around a given event.
+  // logs lists the log lines and events of a node in the window, or within 2 s of a given event.
   logs(node, event) {
     const { view } = this.app;
     const [from, until] = event ? [event.at - 2 * SECOND, event.at + 2 * SECOND] : [view.from, view.until];
     const lines = node.events.filter((e) => e.at >= from && e.at <= until);
     if (lines.length === 0) return [];
-    const shown = 300;
-    const range = `${seconds(Math.max(from, 0), 2)} to ${seconds(Math.min(until, this.app.run.end), 2)}`;
+    const maxLines = 300;
+    const range = `${formatSeconds(Math.max(from, 0), 2)} to ${formatSeconds(Math.min(until, this.app.run.end), 2)}`;
     return [
-      make("h3", {}, `Log lines and events of ${node.name}, ${range}` + (lines.length > shown ? ` (the first ${shown} of ${lines.length})` : "")),
-      this.list(lines.slice(0, shown).map((e) => [e.at, e.text, e, e.level])),
+      make("h3", {}, `Log lines and events of ${node.name}, ${range}` + (lines.length > maxLines ? ` (the first ${maxLines} of ${lines.length})` : "")),
+      this.list(lines.slice(0, maxLines).map((e) => [e.at, e.text, e, e.level])),
     ];
   }
 
   // legend explains the timeline while no item is selected.
   legend() {
-    const swatch = (paint) => {
+    const swatch = (shapes) => {
       const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
       svg.setAttribute("viewBox", "0 0 28 14");
-      for (const [tag, attributes] of paint) {
+      for (const [tag, attributes] of shapes) {
         const shape = document.createElementNS("http://www.w3.org/2000/svg", tag);
         Object.entries(attributes).forEach(([k, v]) => shape.setAttribute(k, v));
         svg.append(shape);
@@ -238,7 +239,7 @@ class Details {
   }
 }
 
-// outcomeShape draws an outcome for the legend, like drawOp.
+// outcomeShape returns the SVG shapes of an outcome for the legend. They match those of drawOp.
 function outcomeShape(outcome) {
   const color = `var(--${outcomeColor(outcome)})`;
   if (outcome === "done") return [["rect", { x: 2, y: 3, width: 24, height: 8, fill: color }]];

@@ -6,44 +6,44 @@
 const FONT = '11px system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif';
 
 function drawChart(scene) {
-  const { ctx, view, plan, colors } = scene;
+  const { ctx, view, layout, colors } = scene;
   scene.hits = [];
   ctx.font = FONT;
   ctx.textBaseline = "middle";
   ctx.fillStyle = colors.card;
-  ctx.fillRect(0, 0, view.width, plan.height);
-  clipped(scene, () => drawHealed(scene));
-  for (const lane of plan.lanes) drawLane(scene, lane);
+  ctx.fillRect(0, 0, view.width, layout.height);
+  clipped(scene, () => drawRecoveryPhase(scene));
+  for (const lane of layout.lanes) drawLane(scene, lane);
   drawGrid(scene);
   clipped(scene, () => {
     drawMessages(scene);
     drawFindings(scene);
-    drawChosen(scene);
+    drawSelection(scene);
   });
   drawRuler(scene);
 }
 
 // clipped limits drawing to the time axis.
 function clipped(scene, draw) {
-  const { ctx, view, plan } = scene;
+  const { ctx, view, layout } = scene;
   ctx.save();
   ctx.beginPath();
-  ctx.rect(view.left, 0, view.width - view.left, plan.height);
+  ctx.rect(view.left, 0, view.width - view.left, layout.height);
   ctx.clip();
   draw();
   ctx.restore();
 }
 
-function hit(scene, x, y, width, height, item) {
+function addHitBox(scene, x, y, width, height, item) {
   scene.hits.push({ x, y, width, height, item });
 }
 
 // itemAt returns the last item drawn at a position, with a horizontal tolerance of two pixels.
 function itemAt(scene, x, y) {
-  const near = 2;
+  const tolerance = 2;
   for (let i = scene.hits.length - 1; i >= 0; i--) {
     const h = scene.hits[i];
-    if (x >= h.x - near && x <= h.x + h.width + near && y >= h.y && y <= h.y + h.height) return h.item;
+    if (x >= h.x - tolerance && x <= h.x + h.width + tolerance && y >= h.y && y <= h.y + h.height) return h.item;
   }
   return null;
 }
@@ -57,8 +57,8 @@ function bar(view, from, until, minWidth = 1) {
   return { x, width: Math.max(end - x, minWidth) };
 }
 
-// label draws a text within a width, shortened if necessary.
-function label(ctx, text, x, y, width) {
+// drawLabel draws a text within a width, shortened if necessary. It draws nothing if three characters do not fit.
+function drawLabel(ctx, text, x, y, width) {
   if (width < 14) return;
   const letters = Math.floor(width / 5.6);
   if (letters < 3) return;
@@ -66,15 +66,15 @@ function label(ctx, text, x, y, width) {
   ctx.fillText(fits ? text : text.slice(0, letters - 1) + "…", x, y);
 }
 
-// drawHealed shades the part of the run after the fault phase.
-function drawHealed(scene) {
-  const { ctx, run, view, plan, colors } = scene;
+// drawRecoveryPhase shades the part of the run after the fault phase.
+function drawRecoveryPhase(scene) {
+  const { ctx, run, view, layout, colors } = scene;
   if (!run.run.healed) return;
   const b = bar(view, run.run.healed, run.end);
   if (!b) return;
   ctx.fillStyle = colors.good;
   ctx.globalAlpha = 0.07;
-  ctx.fillRect(b.x, RULER, b.width, plan.height - RULER);
+  ctx.fillRect(b.x, RULER, b.width, layout.height - RULER);
   ctx.globalAlpha = 1;
 }
 
@@ -91,14 +91,14 @@ function drawLane(scene, lane) {
     ctx.globalAlpha = 1;
     return;
   }
-  if (lane.node) hit(scene, 0, lane.y, view.left, lane.height, lane.node);
+  if (lane.node) addHitBox(scene, 0, lane.y, view.left, lane.height, lane.node);
   if (lane.kind === "server") drawOffsetLabel(scene, lane);
   clipped(scene, () => {
     if (lane.kind === "faults") {
       drawFaults(scene, lane);
       return drawEvents(scene, lane, scene.run.worldEvents.filter((e) => e.shown));
     }
-    if (lane.kind === "server" || lane.kind === "agent") drawMachine(scene, lane);
+    if (lane.kind === "server" || lane.kind === "agent") drawAgent(scene, lane);
     drawOps(scene, lane);
     drawEvents(scene, lane, lane.node.shownEvents);
   });
@@ -117,20 +117,19 @@ function drawFaults(scene, lane) {
     ctx.globalAlpha = 1;
     ctx.fillRect(b.x, y, 2.5, height);
     ctx.fillStyle = colors.ink;
-    label(ctx, faultLabel(scene, f, b.width - 8), b.x + 6, y + height / 2 + 0.5, b.width - 8);
-    hit(scene, b.x, y, b.width, height, f);
+    drawLabel(ctx, faultLabel(scene, f, b.width - 8), b.x + 6, y + height / 2 + 0.5, b.width - 8);
+    addHitBox(scene, b.x, y, b.width, height, f);
   }
 }
 
-// faultLabel returns the longest name of a fault that fits.
+// faultLabel returns the most detailed label of a fault that fits within width, or its kind if none fits.
 function faultLabel(scene, f, width) {
   const targets = f.nodes.length < 4 ? f.nodes.map((n) => scene.run.nodes[n].name).join(" ") : "";
   return [f.text, `${f.kind} ${targets}`, f.kind, targets || f.kind].find((t) => scene.ctx.measureText(t).width <= width) || f.kind;
 }
 
-// drawMachine draws the lane of a server or client agent: its states, faults, leadership terms and
-// clock.
-function drawMachine(scene, lane) {
+// drawAgent draws the lane of a server or client agent: its states, faults, leadership terms and clock.
+function drawAgent(scene, lane) {
   for (const interval of lane.node.states) drawState(scene, lane, interval);
   drawInjectedFaults(scene, lane);
   if (scene.filter.kinds.has("leaders")) for (const interval of lane.node.terms) drawTerm(scene, lane, interval);
@@ -149,13 +148,13 @@ function drawState(scene, lane, interval) {
     ctx.fillStyle = hatch(ctx, colors, interval.state, interval.state === "down" ? 3 : 6);
     ctx.fillRect(b.x, y, b.width, height);
     ctx.fillStyle = colors.ink;
-    if (b.width > 60) plate(scene, interval.state, b.x + 6, lane.y + lane.height / 2);
+    if (b.width > 60) drawBadge(scene, interval.state, b.x + 6, lane.y + lane.height / 2);
   }
-  hit(scene, b.x, y, b.width, height, interval);
+  addHitBox(scene, b.x, y, b.width, height, interval);
 }
 
-// plate draws text in an opaque box, so that it is readable on a hatched background.
-function plate(scene, text, x, y) {
+// drawBadge draws text in an opaque box, so that it is readable on a hatched background.
+function drawBadge(scene, text, x, y) {
   const { ctx, colors } = scene;
   const width = ctx.measureText(text).width + 8;
   ctx.fillStyle = colors.card;
@@ -178,7 +177,7 @@ function drawInjectedFaults(scene, lane) {
     const y = lane.y + lane.height - 4 - 2.5 * order.indexOf(f.class);
     ctx.fillRect(b.x, y, b.width, 2);
     ctx.globalAlpha = 1;
-    hit(scene, b.x, y - 2, b.width, 5, f);
+    addHitBox(scene, b.x, y - 2, b.width, 5, f);
   }
 }
 
@@ -192,8 +191,8 @@ function drawTerm(scene, lane, interval) {
   ctx.roundRect(b.x, y, b.width, 16, Math.min(4, b.width / 2));
   ctx.fill();
   ctx.fillStyle = colors["leader-ink"];
-  label(ctx, interval.term === 0 ? interval.role : b.width > 110 ? `${interval.role}, term ${interval.term}` : `term ${interval.term}`, b.x + 6, y + 8.5, b.width - 8);
-  hit(scene, b.x, y, b.width, 16, interval);
+  drawLabel(ctx, interval.term === 0 ? interval.role : b.width > 110 ? `${interval.role}, term ${interval.term}` : `term ${interval.term}`, b.x + 6, y + 8.5, b.width - 8);
+  addHitBox(scene, b.x, y, b.width, 16, interval);
 }
 
 // drawClock draws the offset of a clock, scaled to its range in the whole run.
@@ -231,23 +230,23 @@ function drawOffsetLabel(scene, lane) {
   if (!scene.filter.kinds.has("clocks") || !clockRange(run, lane.node)) return;
   const offset = offsetAt(lane.node, (view.from + view.until) / 2);
   ctx.fillStyle = colors.clock;
-  ctx.fillText((offset > 0 ? "+" : offset < 0 ? "−" : "") + span(Math.abs(Math.round(offset))), 8, lane.y + 31);
+  ctx.fillText((offset > 0 ? "+" : offset < 0 ? "−" : "") + formatDuration(Math.abs(Math.round(offset))), 8, lane.y + 31);
 }
 
 // drawEvents draws log lines, disk errors and notes as small marks. Of the events in each column of three pixels,
 // it draws only the most severe one.
 function drawEvents(scene, lane, events) {
   const { ctx, view, colors } = scene;
-  const first = firstFrom(events, (e) => e.at, view.from);
-  const last = firstFrom(events, (e) => e.at, view.until);
-  const taken = new Map();
+  const first = lowerBound(events, (e) => e.at, view.from);
+  const last = lowerBound(events, (e) => e.at, view.until);
+  const byColumn = new Map();
   for (let i = first; i < last; i++) {
     const column = Math.round(view.x(events[i].at) / 3);
-    const before = taken.get(column);
-    if (!before || before.level <= events[i].level) taken.set(column, events[i]);
+    const current = byColumn.get(column);
+    if (!current || current.level <= events[i].level) byColumn.set(column, events[i]);
   }
   const y = lane.y + lane.height - (lane.kind === "server" ? 15 : 9);
-  for (const e of taken.values()) {
+  for (const e of byColumn.values()) {
     const x = view.x(e.at);
     ctx.fillStyle = eventColor(colors, e);
     ctx.beginPath();
@@ -259,7 +258,7 @@ function drawEvents(scene, lane, events) {
       ctx.rect(x - 1, y - 3, 2, 7);
     }
     ctx.fill();
-    hit(scene, x - 3, y - 4, 6, 9, e);
+    addHitBox(scene, x - 3, y - 4, 6, 9, e);
   }
 }
 
@@ -269,10 +268,10 @@ function eventColor(colors, e) {
 }
 
 function drawGrid(scene) {
-  const { ctx, view, plan, colors } = scene;
+  const { ctx, view, layout, colors } = scene;
   ctx.fillStyle = colors.soft;
   ctx.globalAlpha = 0.13;
-  for (const t of ticks(view, 110).all) ctx.fillRect(Math.round(view.x(t)), RULER, 1, plan.height - RULER);
+  for (const t of ticks(view, 110).all) ctx.fillRect(Math.round(view.x(t)), RULER, 1, layout.height - RULER);
   ctx.globalAlpha = 1;
 }
 
@@ -287,7 +286,7 @@ function drawRuler(scene) {
   const { all, digits } = ticks(view, 110);
   for (const t of all) {
     const x = view.x(t);
-    if (x > view.left + 24 && x < view.width - 24) ctx.fillText(seconds(t, digits), x, 9);
+    if (x > view.left + 24 && x < view.width - 24) ctx.fillText(formatSeconds(t, digits), x, 9);
     ctx.fillRect(Math.round(x), RULER - 6, 1, 5);
   }
   ctx.textAlign = "left";
@@ -305,12 +304,12 @@ function drawFlag(scene, f) {
   ctx.lineTo(x + 4, RULER - 10);
   ctx.lineTo(x, RULER - 2);
   ctx.fill();
-  hit(scene, x - 4, RULER - 11, 8, 10, f);
+  addHitBox(scene, x - 4, RULER - 11, 8, 10, f);
 }
 
 // drawFindings marks the first operation of each finding, even if operations are shown as a histogram.
 function drawFindings(scene) {
-  const { ctx, run, view, plan, colors } = scene;
+  const { ctx, run, view, layout, colors } = scene;
   ctx.strokeStyle = colors.bad;
   ctx.lineWidth = 2;
   const rings = new Map(); // the last ring of each lane; touching rings are merged
@@ -321,10 +320,10 @@ function drawFindings(scene) {
   };
   for (const f of run.findings) {
     const op = run.ops[f.ops[0]];
-    const lane = op && op.shown && plan.byNode.get(op.node);
+    const lane = op && op.shown && layout.byNode.get(op.node);
     const b = lane && bar(view, op.call, op.end, 4);
     if (!b) continue;
-    hit(scene, b.x - 3, lane.y + 2, b.width + 6, lane.height - 4, op);
+    addHitBox(scene, b.x - 3, lane.y + 2, b.width + 6, lane.height - 4, op);
     const last = rings.get(lane);
     if (last && b.x - last.end < 7) {
       last.end = Math.max(last.end, b.x + b.width);
@@ -336,24 +335,24 @@ function drawFindings(scene) {
   rings.forEach(ring);
 }
 
-// drawChosen marks the selected item with a line through all lanes, and connects the operations of a
-// selected finding.
-function drawChosen(scene) {
-  const { ctx, run, view, plan, colors, selected } = scene;
+// drawSelection marks the start of the selected item with a line through all lanes. If the item is a finding, or an
+// operation in one, it also outlines and connects the finding's first eight operations.
+function drawSelection(scene) {
+  const { ctx, run, view, layout, colors, selected } = scene;
   if (!selected) return;
   const finding = selected.type === "finding" ? selected : selected.findings && selected.findings[0];
   const ops = finding ? finding.ops.slice(0, 8).map((i) => run.ops[i]) : selected.type === "op" ? [selected] : [];
-  const at = moment(selected);
+  const at = startTime(selected);
   if (at !== null) {
     ctx.fillStyle = finding ? colors.bad : colors.accent;
     ctx.globalAlpha = 0.6;
-    ctx.fillRect(view.x(at) - 0.5, RULER, 1, plan.height);
+    ctx.fillRect(view.x(at) - 0.5, RULER, 1, layout.height);
     ctx.globalAlpha = 1;
   }
   ctx.strokeStyle = colors.select;
   ctx.lineWidth = 1.5;
   ops.forEach((op, i) => {
-    const lane = plan.byNode.get(op.node);
+    const lane = layout.byNode.get(op.node);
     const b = lane && bar(view, op.call, op.end, 4);
     if (!b) return;
     ctx.beginPath();
@@ -365,9 +364,9 @@ function drawChosen(scene) {
 
 // drawArc connects the first operation of a finding to another one.
 function drawArc(scene, from, to) {
-  const { ctx, view, plan, colors } = scene;
-  const a = plan.byNode.get(from.node);
-  const b = plan.byNode.get(to.node);
+  const { ctx, view, layout, colors } = scene;
+  const a = layout.byNode.get(from.node);
+  const b = layout.byNode.get(to.node);
   if (!a || !b) return;
   const start = { x: view.x(from.call), y: a.y + a.height / 2 };
   const end = { x: view.x(to.end), y: b.y + b.height / 2 };
@@ -381,8 +380,8 @@ function drawArc(scene, from, to) {
   ctx.restore();
 }
 
-// moment returns the time at which an item begins; null for a node.
-function moment(item) {
+// startTime returns the time at which an item begins; null for a node.
+function startTime(item) {
   if (item.type === "op") return item.call;
   if (item.type === "message") return item.sent;
   if (item.type === "finding" || item.type === "event") return item.at;

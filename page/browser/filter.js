@@ -49,17 +49,18 @@ class Filter {
     this.run.nodes.forEach((n) => { n.shownOps = n.ops.filter((o) => o.shown); n.shownEvents = n.events.filter((e) => e.shown); });
   }
 
-  // lane reports whether a node has a lane. When filtering by node, only that node, the servers, and nodes with
-  // visible operations have one.
-  lane(node) {
+  // hasLane reports whether the filter keeps a node's lane. When filtering by node, it keeps only that node, the
+  // servers, and nodes with visible operations.
+  hasLane(node) {
     if (!this.node || node.name === this.node || node.role === "server") return true;
     return node.shownOps.length > 0;
   }
 
-  get narrow() { return this.words.length > 0 || this.key !== "" || this.node !== "" || this.outcomes.size < OUTCOMES.length; }
+  // active reports whether the filter restricts the operations.
+  get active() { return this.words.length > 0 || this.key !== "" || this.node !== "" || this.outcomes.size < OUTCOMES.length; }
 }
 
-// eventGroup returns the group in which an event can be hidden.
+// eventGroup returns the element of KINDS that shows or hides an event.
 function eventGroup(e) {
   if (e.kind === "log") return "logs";
   if (e.kind === "diskfail") return "disk errors";

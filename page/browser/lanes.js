@@ -6,8 +6,8 @@ const HEIGHTS = { server: 46, agent: 30, client: 22, other: 20, group: 24 };
 const FAULT_ROW = 15;
 const FAULT_ROWS = 9;
 
-// layout computes the position of each lane. Faults come first, in rows without overlaps, then the nodes.
-function layout(run, filter) {
+// computeLayout computes the position of each lane. Faults come first, in rows without overlaps, then the nodes.
+function computeLayout(run, filter) {
   const rows = packFaults(run.faults.filter((f) => f.shown));
   const lanes = [];
   let y = RULER;
@@ -19,7 +19,7 @@ function layout(run, filter) {
   if (rows > 0 || notes) add({ kind: "faults", label: "faults" }, rows * FAULT_ROW + 8 + (notes ? 12 : 0));
   let group;
   for (const node of run.nodes) {
-    if (!filter.lane(node) || (node.role === "other" && node.shownEvents.length === 0)) continue;
+    if (!filter.hasLane(node) || (node.role === "other" && node.shownEvents.length === 0)) continue;
     if (node.group !== group) add({ kind: "group", label: node.group }, HEIGHTS.group);
     group = node.group;
     add({ kind: node.role, label: node.name, node }, HEIGHTS[node.role]);
@@ -30,17 +30,17 @@ function layout(run, filter) {
 // packFaults assigns a row to each fault, and returns the number of rows. If more than FAULT_ROWS faults
 // overlap, the extra ones share the last row.
 function packFaults(faults) {
-  const free = [];
+  const rowEnds = [];
   for (const f of faults) {
-    let row = free.findIndex((until) => until <= f.from);
-    if (row < 0) row = Math.min(free.length, FAULT_ROWS - 1);
-    free[row] = Math.max(f.until, free[row] || 0);
+    let row = rowEnds.findIndex((until) => until <= f.from);
+    if (row < 0) row = Math.min(rowEnds.length, FAULT_ROWS - 1);
+    rowEnds[row] = Math.max(f.until, rowEnds[row] || 0);
     f.row = row;
   }
-  return free.length;
+  return rowEnds.length;
 }
 
 // laneAt returns the lane at a y coordinate.
-function laneAt(plan, y) {
-  return plan.lanes.find((l) => y >= l.y && y < l.y + l.height);
+function laneAt(layout, y) {
+  return layout.lanes.find((l) => y >= l.y && y < l.y + l.height);
 }

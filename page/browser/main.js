@@ -1,6 +1,6 @@
 "use strict";
 
-// An App is the page: the run, the selection, and the user's actions.
+// An App holds the state of the page, such as the run and the selection, and implements the user's actions.
 class App {
   constructor(run) {
     this.run = run;
@@ -11,23 +11,23 @@ class App {
     this.details = new Details(document.getElementById("details"), this);
     this.theme = "system";
     this.selected = null;
-    this.longestFlight = run.messages.reduce((max, m) => Math.max(max, m.took), 0);
+    this.maxLatency = run.messages.reduce((max, m) => Math.max(max, m.took), 0);
     this.overviewOps = [...run.ops].sort((a, b) => a.call - b.call);
     this.colors = applyTheme(this.theme);
     this.resize();
   }
 
   get scene() {
-    const { run, view, filter, colors, selected, longestFlight, overviewOps } = this;
-    return { run, view, filter, colors, selected, longestFlight, overviewOps, plan: this.plan, ctx: this.chart.getContext("2d"), hits: [] };
+    const { run, view, filter, colors, selected, maxLatency, overviewOps } = this;
+    return { run, view, filter, colors, selected, maxLatency, overviewOps, layout: this.layout, ctx: this.chart.getContext("2d"), hits: [] };
   }
 
   // resize adapts the canvases to the page and the screen's resolution.
   resize() {
-    this.plan = layout(this.run, this.filter);
+    this.layout = computeLayout(this.run, this.filter);
     this.view.width = this.chart.clientWidth || 800;
-    this.chart.style.height = this.plan.height + "px";
-    for (const [canvas, height] of [[this.chart, this.plan.height], [this.overview, 54]]) {
+    this.chart.style.height = this.layout.height + "px";
+    for (const [canvas, height] of [[this.chart, this.layout.height], [this.overview, 54]]) {
       const scale = window.devicePixelRatio || 1;
       canvas.width = Math.round(this.view.width * scale);
       canvas.height = Math.round(height * scale);
@@ -51,14 +51,14 @@ class App {
     drawChart(this.drawn);
     drawOverview(this.overview.getContext("2d"), this.drawn, 54);
     const { view } = this;
-    document.getElementById("window").textContent = `${seconds(view.from)} to ${seconds(view.until)} (${span(Math.round(view.length))})`;
-    document.getElementById("matches").textContent = this.filter.narrow ? `${this.filter.found.toLocaleString("en")} of ${this.run.ops.length.toLocaleString("en")} operations` : "";
+    document.getElementById("window").textContent = `${formatSeconds(view.from)} to ${formatSeconds(view.until)} (${formatDuration(Math.round(view.length))})`;
+    document.getElementById("matches").textContent = this.filter.active ? `${this.filter.found.toLocaleString("en")} of ${this.run.ops.length.toLocaleString("en")} operations` : "";
     // The list of log lines depends on the window.
     if (this.selected && this.selected.type === "node") this.details.show(this.selected);
   }
 
-  // choose shows the details of an item; with reveal the window moves to it.
-  choose(item, reveal = false) {
+  // select selects an item, or none if it is null, and shows its details. If reveal is set, the window moves to it.
+  select(item, reveal = false) {
     this.selected = item;
     this.details.show(item);
     document.querySelectorAll("[data-finding]").forEach((b) => b.classList.toggle("selected", item !== null && item.type === "finding" && b.dataset.finding === String(item.id)));
@@ -78,7 +78,7 @@ class App {
       this.chart.scrollIntoView({ block: "nearest" });
       return;
     }
-    const at = moment(item);
+    const at = startTime(item);
     if (at === null || (at >= this.view.from && at <= this.view.until)) return;
     const until = { op: item.end, fault: item.until, roleInterval: item.until, stateInterval: item.until }[item.type] || at;
     const half = Math.max(this.view.length / 2, (until - at) * 1.2);
@@ -87,29 +87,29 @@ class App {
 
   // zoom zooms around the selected item if it is in the window, and otherwise around the centre.
   zoom(factor) {
-    const at = this.selected ? moment(this.selected) : null;
+    const at = this.selected ? startTime(this.selected) : null;
     if (at !== null && at >= this.view.from && at <= this.view.until) this.view.zoom(factor, at);
     else this.view.zoom(factor);
   }
 
-  // step selects the next or the previous finding.
-  step(direction) {
+  // stepFinding selects the next or the previous finding.
+  stepFinding(direction) {
     const { findings } = this.run;
     if (findings.length === 0) return;
-    const now = this.selected && this.selected.type === "finding" ? findings.indexOf(this.selected) : direction > 0 ? -1 : findings.length;
-    this.choose(findings[(now + direction + findings.length) % findings.length], true);
+    const current = this.selected && this.selected.type === "finding" ? findings.indexOf(this.selected) : direction > 0 ? -1 : findings.length;
+    this.select(findings[(current + direction + findings.length) % findings.length], true);
   }
 
-  // changed applies a changed filter.
-  changed() {
+  // applyFilter recomputes the visible items and the layout after a change of the filter.
+  applyFilter() {
     this.filter.apply();
     this.resize();
   }
 
-  onlyNode(name) {
+  toggleNodeFilter(name) {
     this.filter.node = this.filter.node === name ? "" : name;
     document.getElementById("filter-node").value = this.filter.node;
-    this.changed();
+    this.applyFilter();
     this.details.show(this.selected);
   }
 
@@ -123,14 +123,14 @@ class App {
   // locate returns the position of an operation in pixels of the viewport, for tests and for the browser's
   // console.
   locate(op) {
-    const lane = this.plan.byNode.get(op.node);
+    const lane = this.layout.byNode.get(op.node);
     const box = this.chart.getBoundingClientRect();
     return { x: box.left + this.view.x((op.call + op.end) / 2), y: box.top + lane.y + lane.height / 2 };
   }
 }
 
-// listen installs the handlers for pointer and window events.
-function listen(app) {
+// bindEvents installs the handlers for pointer and window events.
+function bindEvents(app) {
   const { chart, view } = app;
   chart.addEventListener("wheel", (e) => {
     if (e.offsetX < view.left) return; // over the lane labels, let the page scroll
@@ -157,14 +157,14 @@ function drag(app, down) {
     return brush(app, chart, down, (x) => view.t(x));
   }
   let moved = false;
-  follow(chart, down, (e) => {
+  trackPointer(chart, down, (e) => {
     moved = moved || Math.abs(e.clientX - down.clientX) > 3;
     if (!moved) return;
     chart.classList.add("moving");
     view.move(time - view.t(down.offsetX + e.clientX - down.clientX));
   }, () => {
     chart.classList.remove("moving");
-    if (!moved) app.choose(itemAt(app.drawn, down.offsetX, down.offsetY));
+    if (!moved) app.select(itemAt(app.drawn, down.offsetX, down.offsetY));
   });
 }
 
@@ -173,14 +173,14 @@ function brush(app, canvas, down, time) {
   const scale = time;
   const from = scale(down.offsetX);
   let to = from;
-  follow(canvas, down, (e) => { to = scale(down.offsetX + e.clientX - down.clientX); }, (e) => {
+  trackPointer(canvas, down, (e) => { to = scale(down.offsetX + e.clientX - down.clientX); }, (e) => {
     if (Math.abs(e.clientX - down.clientX) > 4) app.view.set(Math.min(from, to), Math.max(from, to));
     else app.view.set(from - app.view.length / 2, from + app.view.length / 2);
   });
 }
 
-// follow handles a pointer's movements until its release.
-function follow(element, down, move, end) {
+// trackPointer handles a pointer's movements until its release.
+function trackPointer(element, down, move, end) {
   element.setPointerCapture(down.pointerId);
   const up = (e) => {
     element.removeEventListener("pointermove", move);
@@ -196,8 +196,8 @@ function hover(app, e) {
   const tip = document.getElementById("tip");
   const item = app.drawn && itemAt(app.drawn, e.offsetX, e.offsetY);
   app.chart.classList.toggle("pointing", Boolean(item));
-  const time = e.offsetX > app.view.left ? seconds(app.view.t(e.offsetX), 4) : "";
-  tip.textContent = item ? `${brief(app.run, item)}` : time;
+  const time = e.offsetX > app.view.left ? formatSeconds(app.view.t(e.offsetX), 4) : "";
+  tip.textContent = item ? `${describeItem(app.run, item)}` : time;
   tip.hidden = tip.textContent === "" || e.buttons > 0;
   const right = e.offsetX > app.view.width - 390;
   tip.style.left = right ? "" : e.offsetX + 14 + "px";
@@ -205,31 +205,31 @@ function hover(app, e) {
   tip.style.top = e.offsetY + app.chart.offsetTop + 16 + "px";
 }
 
-// brief describes an item in one line.
-function brief(run, item) {
+// describeItem describes an item in one line.
+function describeItem(run, item) {
   const name = (i) => (i >= 0 ? run.nodes[i].name : "");
   switch (item.type) {
-    case "op": return `${name(item.node)}: ${item.what}${item.answer ? " → " + item.answer : ""} · ${item.outcome} · ${span(item.took)}${item.findings.length > 0 ? " · " + item.findings[0].kind : ""}`;
-    case "fault": return `${item.text} · ${span(item.until - item.from)}`;
-    case "roleInterval": return `${name(item.node)} is the ${item.role}${inTerm(item)} · ${span(item.until - item.from)}`;
+    case "op": return `${name(item.node)}: ${item.what}${item.answer ? " → " + item.answer : ""} · ${item.outcome} · ${formatDuration(item.took)}${item.findings.length > 0 ? " · " + item.findings[0].kind : ""}`;
+    case "fault": return `${item.text} · ${formatDuration(item.until - item.from)}`;
+    case "roleInterval": return `${name(item.node)} is the ${item.role}${termSuffix(item)} · ${formatDuration(item.until - item.from)}`;
     case "stateInterval": return `${name(item.node)} is ${item.state} · ${item.why}`;
-    case "message": return `${name(item.from)} → ${name(item.to)} · ${item.bytes} bytes · ${item.fate || item.protocol + ", " + span(item.took)}`;
+    case "message": return `${name(item.from)} → ${name(item.to)} · ${item.bytes} bytes · ${item.fate || item.protocol + ", " + formatDuration(item.took)}`;
     case "event": return `${item.kind} · ${item.text}`;
     case "finding": return `${item.kind}: ${item.text}`;
     default: return item.name;
   }
 }
 
-// keys installs the keyboard shortcuts.
-function keys(app) {
+// bindKeys installs the keyboard shortcuts.
+function bindKeys(app) {
   const { view } = app;
   const actions = {
     "+": () => app.zoom(0.5), "=": () => app.zoom(0.5), "-": () => app.zoom(2), "0": () => view.set(0, view.end),
     ArrowLeft: () => view.move(-view.length / 5), ArrowRight: () => view.move(view.length / 5),
-    n: () => app.step(1), p: () => app.step(-1),
+    n: () => app.stepFinding(1), p: () => app.stepFinding(-1),
     m: () => cycle(document.getElementById("messages"), ["", "servers", "all"]),
     "/": () => document.getElementById("search").focus(),
-    Escape: () => app.choose(null),
+    Escape: () => app.select(null),
   };
   document.addEventListener("keydown", (e) => {
     const typing = ["INPUT", "SELECT", "TEXTAREA"].includes(e.target.tagName) && e.target.type !== "checkbox";
@@ -240,45 +240,45 @@ function keys(app) {
   });
 }
 
-// cycle selects the next value of a list.
+// cycle sets a select element to the next of values.
 function cycle(select, values) {
   select.value = values[(values.indexOf(select.value) + 1) % values.length];
   select.dispatchEvent(new Event("change"));
 }
 
-// controls installs the handlers of the buttons and fields above the chart.
-function controls(app) {
+// bindControls installs the handlers of the buttons and fields above the chart.
+function bindControls(app) {
   const { filter, run, view } = app;
   const on = (id, event, f) => document.getElementById(id).addEventListener(event, f);
   on("zoom-in", "click", () => app.zoom(0.5));
   on("zoom-out", "click", () => app.zoom(2));
   on("zoom-fit", "click", () => view.set(0, view.end));
-  on("previous", "click", () => app.step(-1));
-  on("next", "click", () => app.step(1));
+  on("previous", "click", () => app.stepFinding(-1));
+  on("next", "click", () => app.stepFinding(1));
   on("theme", "click", () => app.setTheme(THEMES[(THEMES.indexOf(app.theme) + 1) % THEMES.length]));
   on("search", "input", (e) => { filter.search(e.target.value); app.resize(); });
-  on("filter-node", "change", (e) => { filter.node = e.target.value; app.changed(); });
-  on("filter-key", "change", (e) => { filter.key = e.target.value; app.changed(); });
+  on("filter-node", "change", (e) => { filter.node = e.target.value; app.applyFilter(); });
+  on("filter-key", "change", (e) => { filter.key = e.target.value; app.applyFilter(); });
   on("messages", "change", (e) => { filter.messages = e.target.value; app.redraw(); });
-  options("filter-node", run.nodes.map((n) => n.name));
-  options("filter-key", [...new Set(run.ops.map((o) => o.key))].sort());
+  addOptions("filter-node", run.nodes.map((n) => n.name));
+  addOptions("filter-key", [...new Set(run.ops.map((o) => o.key))].sort());
   for (const id of ["previous", "next"]) document.getElementById(id).disabled = run.findings.length === 0;
-  toggles(app, "outcomes", OUTCOMES, filter.outcomes);
-  toggles(app, "kinds", KINDS, filter.kinds);
+  addToggles(app, "outcomes", OUTCOMES, filter.outcomes);
+  addToggles(app, "kinds", KINDS, filter.kinds);
 }
 
-function options(id, values) {
+function addOptions(id, values) {
   document.getElementById(id).append(...values.map((v) => make("option", { value: v }, v)));
 }
 
-// toggles creates the checkboxes for groups of items.
-function toggles(app, id, names, selected) {
+// addToggles creates the checkboxes for groups of items.
+function addToggles(app, id, names, selected) {
   document.getElementById(id).append(...names.map((name) => {
     const box = make("input", { type: "checkbox", checked: selected.has(name), "data-show": name });
     box.addEventListener("change", () => {
       if (box.checked) selected.add(name);
       else selected.delete(name);
-      app.changed();
+      app.applyFilter();
     });
     return make("label", { class: "toggle" }, box, name);
   }));
@@ -302,10 +302,10 @@ function main() {
   writeLikelihood(app);
   writeMore(app);
   writeSample(app);
-  controls(app);
-  listen(app);
-  keys(app);
-  app.choose(null);
+  bindControls(app);
+  bindEvents(app);
+  bindKeys(app);
+  app.select(null);
   app.resize();
   window.report = app;
 }

@@ -11,37 +11,37 @@ function drawMessages(scene) {
   drawGaps(scene);
   const messages = visibleMessages(scene);
   if (messages.length > MAX_ARROWS) {
-    return notice(scene, `${messages.length.toLocaleString("en")} messages in this window: zoom in to see them`);
+    return drawNotice(scene, `${messages.length.toLocaleString("en")} messages in this window: zoom in to see them`);
   }
-  if (messages.length === 0) notice(scene, "no messages here");
+  if (messages.length === 0) drawNotice(scene, "no messages here");
   for (const m of messages) drawArrow(scene, m);
 }
 
 // visibleMessages returns the messages in the window between visible nodes.
 function visibleMessages(scene) {
-  const { view, run, plan, filter } = scene;
-  const last = firstFrom(run.messages, (m) => m.arrived, view.until + scene.longestFlight);
+  const { view, run, layout, filter } = scene;
+  const last = lowerBound(run.messages, (m) => m.arrived, view.until + scene.maxLatency);
   const all = [];
-  for (let i = firstFrom(run.messages, (m) => m.arrived, view.from); i < last; i++) {
+  for (let i = lowerBound(run.messages, (m) => m.arrived, view.from); i < last; i++) {
     const m = run.messages[i];
-    if (m.sent < view.until && wantedMessage(run, plan, filter, m)) all.push(m);
+    if (m.sent < view.until && wantedMessage(run, layout, filter, m)) all.push(m);
   }
   return all;
 }
 
-function wantedMessage(run, plan, filter, m) {
-  if (!plan.byNode.has(m.from) || !plan.byNode.has(m.to)) return false;
+function wantedMessage(run, layout, filter, m) {
+  if (!layout.byNode.has(m.from) || !layout.byNode.has(m.to)) return false;
   const from = run.nodes[m.from];
   const to = run.nodes[m.to];
   if (filter.messages === "servers" && (from.role !== "server" || to.role !== "server")) return false;
   return !filter.node || from.name === filter.node || to.name === filter.node;
 }
 
-// drawArrow draws a packet. The arrow of a lost one ends half way with a cross. Delivered datagrams are dashed.
+// drawArrow draws a packet. The arrow of a lost one ends halfway with a cross. Delivered datagrams are dashed.
 function drawArrow(scene, m) {
-  const { ctx, view, plan, colors } = scene;
-  const a = plan.byNode.get(m.from);
-  const b = plan.byNode.get(m.to);
+  const { ctx, view, layout, colors } = scene;
+  const a = layout.byNode.get(m.from);
+  const b = layout.byNode.get(m.to);
   const down = b.y > a.y;
   const start = { x: view.x(m.sent), y: down ? a.y + a.height - 8 : a.y + 8 };
   let end = { x: view.x(m.arrived), y: down ? b.y + 8 : b.y + b.height - 8 };
@@ -54,22 +54,22 @@ function drawArrow(scene, m) {
   ctx.lineTo(end.x, end.y);
   ctx.stroke();
   ctx.setLineDash([]);
-  if (m.fate) cross(ctx, end);
-  else head(ctx, start, end);
-  hit(scene, end.x - 4, end.y - 5, 8, 10, m);
+  if (m.fate) drawCross(ctx, end);
+  else drawArrowhead(ctx, start, end);
+  addHitBox(scene, end.x - 4, end.y - 5, 8, 10, m);
 }
 
-function head(ctx, from, to) {
+function drawArrowhead(ctx, from, to) {
   const angle = Math.atan2(to.y - from.y, to.x - from.x);
   ctx.beginPath();
-  for (const turn of [0, 2.65, -2.65]) {
-    const length = turn === 0 ? 0 : 7;
-    ctx.lineTo(to.x + length * Math.cos(angle + turn), to.y + length * Math.sin(angle + turn));
+  for (const rotation of [0, 2.65, -2.65]) {
+    const length = rotation === 0 ? 0 : 7;
+    ctx.lineTo(to.x + length * Math.cos(angle + rotation), to.y + length * Math.sin(angle + rotation));
   }
   ctx.fill();
 }
 
-function cross(ctx, at) {
+function drawCross(ctx, at) {
   ctx.lineWidth = 1.6;
   ctx.beginPath();
   ctx.moveTo(at.x - 3, at.y - 3);
@@ -79,9 +79,9 @@ function cross(ctx, at) {
   ctx.stroke();
 }
 
-// drawGaps marks the intervals without messages in the page's data.
+// drawGaps shades the intervals whose messages the page omits.
 function drawGaps(scene) {
-  const { ctx, view, run, plan, colors } = scene;
+  const { ctx, view, run, layout, colors } = scene;
   if (run.sample.all_messages) return;
   let from = 0;
   const gap = (until) => {
@@ -89,7 +89,7 @@ function drawGaps(scene) {
     if (!b) return;
     ctx.fillStyle = colors.soft;
     ctx.globalAlpha = 0.12;
-    ctx.fillRect(b.x, RULER, b.width, plan.height - RULER);
+    ctx.fillRect(b.x, RULER, b.width, layout.height - RULER);
     ctx.globalAlpha = 1;
   };
   for (const w of run.sample.windows) {
@@ -99,7 +99,7 @@ function drawGaps(scene) {
   gap(run.end);
 }
 
-function notice(scene, text) {
+function drawNotice(scene, text) {
   const { ctx, view, colors } = scene;
   const width = ctx.measureText(text).width + 20;
   const x = (view.left + view.width - width) / 2;

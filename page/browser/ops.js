@@ -1,12 +1,12 @@
 "use strict";
 
-// drawOps draws the operations of a client, one by one if there is space, and otherwise as a histogram.
+// drawOps draws the operations of a lane, one by one if there is space, and otherwise as a histogram.
 function drawOps(scene, lane) {
   const { view } = scene;
   const ops = lane.node.shownOps;
   if (ops.length === 0) return;
-  const first = firstFrom(ops, (o) => o.call, view.from - lane.node.longest);
-  const last = firstFrom(ops, (o) => o.call, view.until);
+  const first = lowerBound(ops, (o) => o.call, view.from - lane.node.maxOpDuration);
+  const last = lowerBound(ops, (o) => o.call, view.until);
   if ((last - first) * 5 > view.width) drawDensity(scene, lane, ops, first, last);
   else for (let i = first; i < last; i++) drawOp(scene, lane, ops[i]);
 }
@@ -54,18 +54,18 @@ function drawOp(scene, lane, op) {
   const body = { x, y: middle - height / 2, width: end - x, height };
   if (op.outcome === "done") ctx.fillRect(body.x, body.y, body.width, body.height);
   else if (op.outcome === "condition not met") ctx.strokeRect(body.x + 0.7, body.y + 0.7, Math.max(body.width - 1.4, 2), body.height - 1.4);
-  else if (op.outcome === "refused") diamond(ctx, x, end, middle);
-  else openEnd(ctx, x, end, middle);
+  else if (op.outcome === "refused") drawDiamond(ctx, x, end, middle);
+  else drawOpenEnd(ctx, x, end, middle);
   if (body.width > 40) {
     ctx.fillStyle = op.outcome === "done" ? colors.card : colors.ink;
     const from = Math.max(x, view.left);
     const text = op.answer ? `${op.what} → ${op.answer}` : op.what;
-    if (op.outcome === "done") label(ctx, text, from + 4, middle + 0.5, end - from - 8);
+    if (op.outcome === "done") drawLabel(ctx, text, from + 4, middle + 0.5, end - from - 8);
   }
-  hit(scene, x, lane.y + 1, body.width, lane.height - 2, op);
+  addHitBox(scene, x, lane.y + 1, body.width, lane.height - 2, op);
 }
 
-function diamond(ctx, x, end, y) {
+function drawDiamond(ctx, x, end, y) {
   ctx.beginPath();
   ctx.moveTo(x, y);
   ctx.lineTo(end, y);
@@ -79,7 +79,7 @@ function diamond(ctx, x, end, y) {
   ctx.fill();
 }
 
-function openEnd(ctx, x, end, y) {
+function drawOpenEnd(ctx, x, end, y) {
   ctx.save();
   ctx.setLineDash([4, 3]);
   ctx.strokeRect(x, y - 3.5, end - x, 7);

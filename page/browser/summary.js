@@ -1,6 +1,7 @@
 "use strict";
 
-// Findings shown initially: few enough for the timeline to begin on the first screen of a small display.
+// Groups of findings shown initially for each check: few enough for the timeline to begin on the first screen of a
+// small display.
 const FIRST_FINDINGS = 3;
 
 // writeSummary fills in the part above the timeline.
@@ -14,15 +15,15 @@ function writeSummary(app) {
   pill.className = "pill " + (r.ok ? "good" : "bad");
   document.getElementById("about").textContent = r.about;
   const pairs = [
-    ["virtual time", seconds(r.virtual, 1)],
-    ["real time", seconds(r.took, 1)],
+    ["virtual time", formatSeconds(r.virtual, 1)],
+    ["real time", formatSeconds(r.took, 1)],
     ["speed", r.took > 0 ? `${(r.virtual / r.took).toFixed(0)} × real time` : ""],
     ["operations done", r.done.toLocaleString("en")],
     ["refused", r.refused.toLocaleString("en")],
     ["outcome unknown", r.unknown.toLocaleString("en")],
     ["faults", String(run.faults.length)],
     ["elections", run.terms.some((r) => r.term > 0) ? String(run.terms.length) : ""],
-    ["faults ended at", r.healed > 0 ? seconds(r.healed, 1) : ""],
+    ["faults ended at", r.healed > 0 ? formatSeconds(r.healed, 1) : ""],
     ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MB` : ""],
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],
   ];
@@ -32,7 +33,7 @@ function writeSummary(app) {
   document.getElementById("verdicts").append(...notable.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, notable.length === 0));
 }
 
-// passedVerdicts shows the number of passed checks, and their list on request.
+// passedVerdicts shows the number and names of the passed checks, with their verdicts in a collapsible section.
 function passedVerdicts(app, verdicts, open) {
   if (verdicts.length === 0) return [];
   const names = verdicts.map((v) => v.check).join(", ");
@@ -54,7 +55,7 @@ function verdictCard(app, v) {
 
 // findingList shows the first findings, and all others on request.
 function findingList(app, findings) {
-  const groups = grouped(findings);
+  const groups = groupByCause(findings);
   const list = make("ul", { class: "findings" });
   const add = (batch) => list.append(...batch.map((g) => make("li", {}, findingGroup(app, g))));
   add(groups.slice(0, FIRST_FINDINGS));
@@ -68,8 +69,8 @@ function findingList(app, findings) {
   return make("div", {}, list, rest);
 }
 
-// grouped groups findings with a common cause, such as all reads that missed the same write.
-function grouped(findings) {
+// groupByCause groups findings with a common cause, such as all reads that missed the same write.
+function groupByCause(findings) {
   const groups = new Map();
   for (const f of findings) {
     const cause = f.ops.length > 1 ? `${f.kind} ${f.ops[1]}` : `one ${f.id}`;
@@ -92,36 +93,36 @@ function findingGroup(app, group) {
 }
 
 function findingButton(app, f) {
-  return make("button", { "data-finding": f.id, onclick: () => app.choose(f, true) },
-    make("span", { class: "at" }, seconds(f.at)), make("span", { class: "kind" }, f.kind), make("span", {}, f.text));
+  return make("button", { "data-finding": f.id, onclick: () => app.select(f, true) },
+    make("span", { class: "at" }, formatSeconds(f.at)), make("span", { class: "kind" }, f.kind), make("span", {}, f.text));
 }
 
 // writeMore fills in the part below the timeline.
 function writeMore(app) {
   const { run } = app;
   const more = document.getElementById("more");
-  const fold = (title, open, ...content) => more.append(make("details", { open }, make("summary", {}, title), ...content));
-  if (run.died) fold("Output of the crashed process", true,
+  const addSection = (title, open, ...content) => more.append(make("details", { open }, make("summary", {}, title), ...content));
+  if (run.died) addSection("Output of the crashed process", true,
     make("p", {}, `${run.died.end}. The timeline above is from the trace, as far as it goes. died.txt, in the same folder, has the complete output.`),
     make("pre", { class: "output" }, run.died.output));
-  if (run.picture) fold("Porcupine's diagram of the history that is not linearizable", false,
+  if (run.picture) addSection("Porcupine's diagram of the history that is not linearizable", false,
     make("p", {}, "Clients from top to bottom, operations in the order of time, and the longest valid order found. The diagram of a key ends where its history becomes impossible; reads long before that are left out."),
-    pictureFrame(run.picture));
-  if (run.picture_file) fold("Porcupine's diagram", false, make("p", {}, `It is too large for this page: ${run.picture_file}, in the same folder.`));
-  fold("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
+    diagramFrame(run.picture));
+  if (run.picture_file) addSection("Porcupine's diagram", false, make("p", {}, `It is too large for this page: ${run.picture_file}, in the same folder.`));
+  addSection("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
-  if (run.faults.length > 0) fold(`Faults (${run.faults.length})`, false, faultTable(app));
-  if (run.terms.length > 0) fold(`Leaders and other roles (${run.terms.length})`, false, termTable(app));
-  fold("Settings, with all generated values", false, make("pre", {}, run.settings));
-  if (run.plan) fold("Plan", false, make("pre", {}, run.plan));
+  if (run.faults.length > 0) addSection(`Faults (${run.faults.length})`, false, faultTable(app));
+  if (run.terms.length > 0) addSection(`Leaders and other roles (${run.terms.length})`, false, termTable(app));
+  addSection("Settings, with all generated values", false, make("pre", {}, run.settings));
+  if (run.plan) addSection("Plan", false, make("pre", {}, run.plan));
 }
 
-// pictureFrame shows porcupine's page in a sandboxed frame, whose script can access neither this page nor
+// diagramFrame shows porcupine's page in a sandboxed frame, whose script can access neither this page nor
 // the network. The frame is loaded when it first becomes visible.
-function pictureFrame(html) {
+function diagramFrame(html) {
   const frame = make("iframe", { sandbox: "allow-scripts", title: "porcupine", loading: "lazy" });
-  const observer = new IntersectionObserver((seen) => {
-    if (!seen.some((s) => s.isIntersecting)) return;
+  const observer = new IntersectionObserver((entries) => {
+    if (!entries.some((s) => s.isIntersecting)) return;
     observer.disconnect();
     frame.srcdoc = html;
   });
@@ -129,6 +130,7 @@ function pictureFrame(html) {
   return frame;
 }
 
+// table creates a table. A column whose heading begins with "#" is aligned right, and the "#" is not shown.
 function table(head, rows) {
   const cell = (tag) => (text, i) => make(tag, { class: head[i].startsWith("#") ? "number" : undefined }, typeof text === "string" ? text.replace(/^#/, "") : text);
   return make("table", {}, make("thead", {}, make("tr", {}, ...head.map(cell("th")))), make("tbody", {}, ...rows.map((r) => make("tr", {}, ...r.map(cell("td"))))));
@@ -136,10 +138,10 @@ function table(head, rows) {
 
 function faultTable(app) {
   return table(["#from", "#until", "#lasted", "kind", "what"], app.run.faults.map((f) => [
-    seconds(f.from), seconds(f.until), span(f.until - f.from), f.kind, make("button", { class: "link", onclick: () => app.choose(f, true) }, f.text)]));
+    formatSeconds(f.from), formatSeconds(f.until), formatDuration(f.until - f.from), f.kind, make("button", { class: "link", onclick: () => app.select(f, true) }, f.text)]));
 }
 
 function termTable(app) {
   return table(["#first seen", "#last seen", "#for", "role", "#term", "node"], app.run.terms.map((r) => [
-    seconds(r.from), seconds(r.until), span(r.until - r.from), r.role, r.term > 0 ? String(r.term) : "", make("button", { class: "link", onclick: () => app.choose(r, true) }, app.run.nodes[r.node].name)]));
+    formatSeconds(r.from), formatSeconds(r.until), formatDuration(r.until - r.from), r.role, r.term > 0 ? String(r.term) : "", make("button", { class: "link", onclick: () => app.select(r, true) }, app.run.nodes[r.node].name)]));
 }

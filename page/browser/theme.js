@@ -17,7 +17,7 @@ function applyTheme(choice) {
   return colors;
 }
 
-// hatch creates a pattern of slanted lines, so that states are visible without colours.
+// hatch returns a cached pattern of slanted lines, so that states can be told apart without colours.
 function hatch(ctx, colors, name, gap = 6) {
   if (!colors.hatch[name]) {
     const tile = document.createElement("canvas");

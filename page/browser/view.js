@@ -2,9 +2,9 @@
 
 // A View is the visible window of time, and converts times to pixels.
 class View {
-  constructor(end, changed) {
+  constructor(end, onChange) {
     this.end = end;
-    this.changed = changed;
+    this.onChange = onChange;
     this.left = 78; // width of the lanes' labels
     this.width = 800;
     this.from = 0;
@@ -19,19 +19,19 @@ class View {
 
   // set shows a window within the run, with a minimum length.
   set(from, until) {
-    const shortest = 2000;
-    const length = Math.min(Math.max(until - from, shortest), this.end);
+    const minLength = 2000;
+    const length = Math.min(Math.max(until - from, minLength), this.end);
     const middle = (from + until) / 2;
     this.from = Math.min(Math.max(middle - length / 2, 0), this.end - length);
     this.until = this.from + length;
-    this.changed();
+    this.onChange();
   }
 
   // zoom multiplies the window's length by factor, and keeps the time at in the same place on the screen.
   zoom(factor, at = (this.from + this.until) / 2) {
     const length = Math.min(this.length * factor, this.end);
-    const share = (at - this.from) / this.length;
-    this.set(at - share * length, at + (1 - share) * length);
+    const fraction = (at - this.from) / this.length;
+    this.set(at - fraction * length, at + (1 - fraction) * length);
   }
 
   move(by) {

@@ -62,7 +62,7 @@ metadata:
   labels: {app: simctl, component: worker}
 spec:
   parallelism: 16
-  backoffLimit: 200 # workers are refused while the coordinator of an earlier build is in charge
+  backoffLimit: 200 # workers are refused while the coordinator of an earlier build is active
   template:
     metadata:
       labels: {app: simctl, component: worker}
