@@ -74,6 +74,8 @@ type Config struct {
 	ACL    ACL
 	oldACL oldACL
 
+	oldUIPath string // ui_content_path, which applies only if ui_config.content_path is not set
+
 	Watches []map[string]any // parsed by package watch
 
 	KVMaxValueSize       int

@@ -63,7 +63,6 @@ func TestInvalidSettings(t *testing.T) {
 			"performance { raft_multiplier = 11 }"}, "performance.raft_multiplier: 11 is not between 1 and 10"},
 		{"negative bootstrap_expect", []string{"-server", "-data-dir", "/d", "-bootstrap-expect", "-1"},
 			"bootstrap_expect: -1 is not between 0 and"},
-		{"a client that bootstraps", []string{"-data-dir", "/d", "-bootstrap-expect", "3"}, "start the agent with -server"},
 		{"a wildcard advertise address", []string{"-server", "-data-dir", "/d", "-advertise", "[::]"},
 			`advertise_addr: "[::]" is not an address`},
 		{"a socket for DNS", []string{"-server", "-data-dir", "/d", "-hcl", `addresses { dns = "unix:///x" }`},

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -147,6 +148,7 @@ func (c *Config) markSet(key string) {
 func (c *Config) complete() {
 	c.replaceZeros()
 	c.completeACL()
+	c.UI.ContentPath = cmp.Or(c.UI.ContentPath, c.oldUIPath)
 	if c.Dev && !c.Server && !c.explicit["bootstrap"] {
 		c.Bootstrap = false
 	}

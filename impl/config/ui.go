@@ -40,7 +40,7 @@ func uiSettings() []setting {
 		{"ui", "", "old name of ui_config.enabled", func(c *Config) any { return &c.UI.Enabled }},
 		{"ui_config.content_path", "ui-content-path", "path of the web UI; default: /ui/",
 			func(c *Config) any { return &c.UI.ContentPath }},
-		{"ui_content_path", "", "old name of ui_config.content_path", func(c *Config) any { return &c.UI.ContentPath }},
+		{"ui_content_path", "", "old name of ui_config.content_path", func(c *Config) any { return &c.oldUIPath }},
 		{"ui_config.dashboard_url_templates.service", "",
 			"link on the page of each service, with {{Service.Name}} and {{Datacenter}}",
 			func(c *Config) any { return &c.UI.Dashboard }},

@@ -12,10 +12,12 @@ func TestUISettings(t *testing.T) {
 		"-data-dir /d -hcl ui=true":          "/ui/",
 		"-dev":                               "/ui/",
 		"-dev -hcl ui_config{enabled=false}": "disabled",
-		`-dev -hcl ui_config{dashboard_url_templates{service="d"}}`: "/ui/d",
-		"-dev -ui-content-path a/b":                                 "/a/b/",
-		"-dev -ui-content-path /v1":                                 "would hide the HTTP API",
-		"-dev -ui-content-path {a}":                                 "may contain only",
+		`-dev -hcl ui_config{dashboard_url_templates{service="d"}}`:    "/ui/d",
+		"-dev -ui-content-path a/b":                                    "/a/b/",
+		`-dev -hcl ui_content_path="old"`:                              "/old/",
+		`-dev -hcl ui_config{content_path="new"}ui_content_path="old"`: "/new/",
+		"-dev -ui-content-path /v1":                                    "would hide the HTTP API",
+		"-dev -ui-content-path {a}":                                    "may contain only",
 	} {
 		got := "disabled"
 		if c, err := Load(strings.Fields(args)); err != nil {

@@ -209,8 +209,10 @@ func (c *Config) validateNumbers() error {
 		{"log_rotate_max_files", c.LogFile.Others, -1, 1 << 20},
 	} {
 		switch {
-		case n.value < n.min && n.max == math.MaxInt:
+		case n.value < 0 && n.max == math.MaxInt:
 			errs = append(errs, fmt.Errorf("%s: %d is less than zero", n.key, n.value))
+		case n.value < n.min && n.max == math.MaxInt:
+			errs = append(errs, fmt.Errorf("%s: %d is less than %d", n.key, n.value, n.min))
 		case n.value < n.min || n.value > n.max:
 			errs = append(errs, fmt.Errorf("%s: %d is not between %d and %d", n.key, n.value, n.min, n.max))
 		}
