@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -108,14 +109,14 @@ func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report
 	defer b.printMu.Unlock()
 	b.line.Clear()
 	rerun, err := b.options.runJob(ctx, j)
-	summary, output := reconcileRerun(summary, rerun, cmp.Or(ctx.Err(), err))
+	summary, output := reconcileRerun(summary, rerun, b.options, cmp.Or(ctx.Err(), err))
 	b.options.print(output)
 	return summary
 }
 
 // reconcileRerun chooses between the summaries of a failed run and of its repetition, which has already printed its
 // output, and returns further lines to print. err is the repetition's error.
-func reconcileRerun(first, rerun report.Summary, err error) (keep report.Summary, output string) {
+func reconcileRerun(first, rerun report.Summary, o runOptions, err error) (keep report.Summary, output string) {
 	if crash := (*runner.Death)(nil); err != nil && !errors.As(err, &crash) && rerun.Unreported == "" {
 		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)
 	}
@@ -124,9 +125,11 @@ func reconcileRerun(first, rerun report.Summary, err error) (keep report.Summary
 		output = fmt.Sprintf("  FAILED the report: %s\n", rerun.Unreported)
 	}
 	if rerun.Fingerprint != first.Fingerprint || (rerun.Error == "") != (first.Error == "") {
-		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug in the simulator: simctl prove "+
+		o.verbose = false // prove has no -v
+		prove := strings.Join(append([]string{"simctl prove" + mutantOption(o.mutant)}, o.flags()...), " ")
+		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug in the simulator: %s "+
 			"-seeds %d..%d %s names the first event that differs",
-			first.Fingerprint, firstFailure(first), rerun.Fingerprint, first.Seed, first.Seed, first.File)
+			first.Fingerprint, firstFailure(first), rerun.Fingerprint, prove, first.Seed, first.Seed, first.File)
 		rerun.Verdicts = append(rerun.Verdicts,
 			page.Verdict{Check: "repeated", Means: "The same seed produces the same run.", Expected: "the same run",
 				Got: "a different run", Text: text})

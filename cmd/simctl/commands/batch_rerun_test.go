@@ -40,12 +40,12 @@ func TestReconcileRerun(t *testing.T) {
 		{"a divergent run, which passed", rerunWith(func(s *report.Summary) {
 			s.OK, s.Fingerprint, s.Verdicts = true, "bb", passed
 		}), nil, "aa, which failed with linearizable: x is lost, became bb", "repeated",
-			"simctl prove -seeds 7..7 tiny.yaml"},
+			"simctl prove -mutant blind-cas -plain -seeds 7..7 tiny.yaml"},
 		{"a divergent run, which crashed", rerunWith(func(s *report.Summary) {
 			s.Fingerprint, s.Verdicts, s.Error = "", nil, "panic"
 		}), &runner.Death{}, "FAILED repeated", "repeated", "prove"},
 	} {
-		keep, output := reconcileRerun(first, c.rerun, c.err)
+		keep, output := reconcileRerun(first, c.rerun, runOptions{mutant: "blind-cas", plain: true}, c.err)
 		if (output == "") != (c.wantOutput == "") || !strings.Contains(output, c.wantOutput) {
 			t.Errorf("%s: reconcileRerun() output = %q, want %q", c.name, output, c.wantOutput)
 		}

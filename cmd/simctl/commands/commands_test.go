@@ -274,7 +274,7 @@ func TestFullDiskIsAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"trace", name}, {"list", "../../../scenarios"},
-		{"explain", "../../../scenarios/storm.yaml"}, {"points"}} {
+		{"explain", "../../../scenarios/storm.yaml"}, {"points"}, {"kinds"}} {
 		if Run(Console{Out: full, Err: io.Discard}, args) == exitOK {
 			t.Errorf("simctl %v succeeded on a full disk, want an error", args)
 		}

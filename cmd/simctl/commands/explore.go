@@ -295,7 +295,7 @@ func (x *exploration) locateDivergence(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p := proof{Console: x.Console, binary: binary, perturbations: []perturbation{{name: "once"}, {name: "once more"}},
+	p := proof{Console: x.Console, binary: binary, perturbations: []perturbation{{name: "first run"}, {name: "second run"}},
 		line: x.line, started: time.Now(), runs: 2}
 	equal, _, err := p.checkSeed(ctx, *x.divergent, x.divergent.Seed)
 	if equal && err == nil {

@@ -27,7 +27,10 @@ func (c *Console) kinds(_ context.Context, args []string) error {
 			}
 			keys = append(keys, name)
 		}
-		c.println(strings.TrimSpace(fmt.Sprintf("%-12s %s", k.Name, strings.Join(keys, " "))))
+		line := strings.TrimSpace(fmt.Sprintf("%-12s %s", k.Name, strings.Join(keys, " ")))
+		if _, err := fmt.Fprintln(c.Out, line); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func perturbations() []perturbation {
 		{name: "plain"},
 		{name: "CPU load from four goroutines", hogs: 4},
 		{name: "64 KB more environment", perturb: launch.Perturb{EnvBytes: 64 << 10}},
-		{name: "a ticker outside the bubble", perturb: launch.Perturb{Ticker: time.Millisecond}}, // synctest bubble
+		{name: "a real-time ticker", perturb: launch.Perturb{Ticker: time.Millisecond}},
 		{name: "heap ballast", perturb: launch.Perturb{Ballast: 8 << 20}},
 		{name: "twice as many GC cycles", perturb: launch.Perturb{ExtraGC: 1}},
 		{name: "a CPU without AES", perturb: launch.Perturb{Hash: true}},
