@@ -167,7 +167,9 @@ func timeWrites(sender, receiver net.Conn, writes []int, pause time.Duration) (t
 			if i > 0 {
 				time.Sleep(pause)
 			}
-			_, err = sender.Write(make([]byte, size))
+			if _, err = sender.Write(make([]byte, size)); err != nil {
+				break
+			}
 		}
 		writeErr <- err
 	}()

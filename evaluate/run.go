@@ -126,7 +126,8 @@ func spawn(ctx context.Context, req runRequest) (result outcome, err error) {
 		return outcome{}, fmt.Errorf("%s, %s, seed %d: %w\n%s", req.Study, req.Case, req.Seed, err,
 			text[:min(len(text), 4000)])
 	}
-	return result, json.Unmarshal(out, &result)
+	err = json.Unmarshal(out, &result)
+	return result, err
 }
 
 // checkMemory returns an error if the machine has too little memory for a case.

@@ -104,11 +104,12 @@ func TestInterruptStopsTheServers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer c.close()
 	interrupt()
-	c.close()
+	c.wg.Wait()
 	for _, p := range c.processes {
 		if p.ProcessState == nil {
-			t.Errorf("after close(): process %d is still running, want it to have exited", p.Process.Pid)
+			t.Errorf("after the interrupt: process %d is still running, want it to have exited", p.Process.Pid)
 		}
 	}
 }

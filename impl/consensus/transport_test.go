@@ -1,21 +1,35 @@
-package consensus
+package consensus_test
 
 import (
 	"errors"
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"tribune/impl/consensus"
 )
 
 // Regression test for the scenarios snapshots-and-watches, seed 4, and bit-rot, seed 2.
 func TestOnlyCurrentLeaderSendsSnapshots(t *testing.T) {
-	for name, r := range map[string]raft.InstallSnapshotRequest{
-		"snapshot from a later term": {Term: 4, LastLogTerm: 5, LastLogIndex: 1337},
-		"sender is not the leader":   {Term: 4, LastLogTerm: 4, LastLogIndex: 1337},
+	n, _, err := open(t, dirWithCommands(t, 1, false), &recordingFSM{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop(t, n)
+	waitForLeadership(t, n)
+	term := n.Status().Term
+	for _, c := range []struct {
+		name              string
+		to                raft.ServerID
+		term, lastLogTerm uint64
+	}{
+		{"snapshot from a later term", "s1", term, term + 1},
+		{"sender led an earlier term", "s1", term - 1, term - 1},
+		{"receiver is not in the group", "s3", term, term},
 	} {
-		serial := serialTransport{node: &Node{stored: stored{log: &guard{}}}}
-		if err := serial.InstallSnapshot("s3", "10.0.0.3:8300", &r, nil, nil); !errors.Is(err, errStaleSnapshotSender) {
-			t.Errorf("InstallSnapshot(%s) = %v, want errStaleSnapshotSender", name, err)
+		err := n.SendSnapshot(c.to, &raft.InstallSnapshotRequest{Term: c.term, LastLogTerm: c.lastLogTerm})
+		if !errors.Is(err, consensus.ErrStaleSnapshotSender) {
+			t.Errorf("%s: SendSnapshot() = %v, want %v", c.name, err, consensus.ErrStaleSnapshotSender)
 		}
 	}
 }

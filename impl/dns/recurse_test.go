@@ -57,7 +57,7 @@ func (w *world) recursor(ip string, respond func(q *miekg.Msg) *miekg.Msg) *upst
 	for _, s := range []*miekg.Server{{Listener: l, Handler: handle("tcp")},
 		{PacketConn: p, Handler: handle("udp"), UDPSize: 4096}} {
 		go s.ActivateAndServe()
-		w.lab.Rest()
+		w.lab.Quiesce()
 		w.Cleanup(func() { _ = s.Shutdown() })
 	}
 	return u

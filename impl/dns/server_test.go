@@ -171,7 +171,7 @@ func (w *world) flood() net.Conn {
 			w.Fatal(err)
 		}
 	}
-	w.lab.Rest()
+	w.lab.Quiesce()
 	return c
 }
 
@@ -230,7 +230,7 @@ func TestCloseDoesNotWaitForClients(t *testing.T) {
 		if err := stream.WriteMsg(query("web.service.consul", miekg.TypeA)); err != nil {
 			t.Fatal(err)
 		}
-		w.lab.Rest()
+		w.lab.Quiesce()
 		started := time.Now()
 		if err := w.server.Close(); err != nil || time.Since(started) != 0 {
 			t.Errorf("Close() took %v and returned %v, want nil at once", time.Since(started), err)

@@ -155,7 +155,7 @@ func applyAuthority(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 func applyAutopilot(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	var r api.AutopilotApplyRequest
 	if err := f.decode(body, &r); err != nil {
-		return fmt.Errorf("decoding the configuration of autopilot: %w", err)
+		return fmt.Errorf("decode an autopilot configuration: %w", err)
 	}
 	changed, err := autopilot.Apply(tx, index, r)
 	if err != nil {

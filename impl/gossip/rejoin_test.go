@@ -74,6 +74,9 @@ func TestFailedMemberIsSaved(t *testing.T) {
 		w.close(1)
 		w.start(1)
 		time.Sleep(time.Minute)
+		if err := w.machine(2).Disk().RemoveAll(peersFile); err != nil { // so that only node 1 can rejoin the two
+			w.Fatal(err)
+		}
 		w.start(2)
 		time.Sleep(time.Minute)
 		w.wantView(1, alive(1, 2))

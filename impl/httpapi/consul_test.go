@@ -49,9 +49,9 @@ func TestDrainOfOversizedBodyIsLimited(t *testing.T) {
 		r := httptest.NewRequest("PUT", "/v1/kv/a", io.NopCloser(body))
 		r.ContentLength = -1
 		h.ServeHTTP(w, r)
-		if w.Code != want || size-body.Len() > 9<<20 {
-			t.Errorf("PUT of %d bytes = %d after reading %d bytes, want %d after at most 9 MiB",
-				size, w.Code, size-body.Len(), want)
+		if read := size - body.Len(); w.Code != want || read < min(size, 8<<20) || read > 9<<20 {
+			t.Errorf("PUT of %d bytes = %d after reading %d bytes, want %d after the whole body or 8 to 9 MiB",
+				size, w.Code, read, want)
 		}
 	}
 }

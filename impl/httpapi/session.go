@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"tribune/impl/api"
@@ -123,17 +122,8 @@ func (s sessionAPI) sessionCreate(_ http.ResponseWriter, r *http.Request) (any, 
 	return map[string]string{"ID": resp.ID}, err
 }
 
-// sessionName returns the path after prefix, which must not be empty.
-func sessionName(r *http.Request, prefix, what string) (string, error) {
-	name := strings.TrimPrefix(r.URL.Path, prefix)
-	if name == "" {
-		return "", fault.New(fault.Invalid, "Missing %s", what)
-	}
-	return name, nil
-}
-
 func (s sessionAPI) sessionDestroy(_ http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := sessionName(r, "/v1/session/destroy/", "session")
+	id, err := pathName(r, "/v1/session/destroy/", "session")
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +136,7 @@ func (s sessionAPI) sessionDestroy(_ http.ResponseWriter, r *http.Request) (any,
 }
 
 func (s sessionAPI) sessionRenew(_ http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := sessionName(r, "/v1/session/renew/", "session")
+	id, err := pathName(r, "/v1/session/renew/", "session")
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +166,7 @@ func (s sessionAPI) sessionList(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func (s sessionAPI) sessionInfo(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := sessionName(r, "/v1/session/info/", "session")
+	id, err := pathName(r, "/v1/session/info/", "session")
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +174,7 @@ func (s sessionAPI) sessionInfo(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func (s sessionAPI) sessionNode(w http.ResponseWriter, r *http.Request) (any, error) {
-	node, err := sessionName(r, "/v1/session/node/", "node name")
+	node, err := pathName(r, "/v1/session/node/", "node name")
 	if err != nil {
 		return nil, err
 	}

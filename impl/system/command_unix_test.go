@@ -90,6 +90,34 @@ func TestRunReturnsAtDeadlineDespiteChild(t *testing.T) {
 	}
 }
 
+func TestRunKillsDescendants(t *testing.T) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c := sh("(echo up; sleep 600) & wait")
+	c.Stdout = w
+	rest := make(chan error, 1)
+	go func() {
+		_, err := io.ReadFull(r, make([]byte, len("up\n")))
+		cancel()
+		_, errRest := io.ReadAll(r) // returns when no process holds the pipe open any longer
+		rest <- errors.Join(err, errRest)
+	}()
+	if _, err := system.Run(ctx, c); !errors.Is(err, context.Canceled) {
+		t.Errorf("cancelled Run = %v, want %v", err, context.Canceled)
+	}
+	if err := errors.Join(w.Close(), r.SetReadDeadline(time.Now().Add(time.Minute))); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-rest; err != nil {
+		t.Errorf("reading the output after Run returned: %v; want its end, since the shell's child is dead", err)
+	}
+}
+
 func TestGrace(t *testing.T) {
 	for _, c := range []struct {
 		script string
