@@ -44,8 +44,9 @@ func TestDeadlineAfterAMinute(t *testing.T) {
 				t.Errorf("%s: earlier Wait() closed = %t, want %t", c.name, !c.woken, c.woken)
 			}
 			for _, d := range []*deadline.Deadline{&awaited, &unawaited} {
-				if passed, ended := d.Passed(), closed(d.Wait()); passed != c.passed || ended != c.passed {
-					t.Errorf("%s: Passed() = %t, new Wait() closed = %t, want both %t", c.name, passed, ended, c.passed)
+				if passed, isClosed := d.Passed(), closed(d.Wait()); passed != c.passed || isClosed != c.passed {
+					t.Errorf("%s: Passed() = %t, new Wait() closed = %t, want both %t",
+						c.name, passed, isClosed, c.passed)
 				}
 			}
 		})

@@ -105,7 +105,7 @@ func (s *Session) Do(ctx context.Context, line string) error {
 	return fmt.Errorf("%s needs an argument: %s %s", c.Name, c.Name, c.Args)
 }
 
-// lookup returns the command with a name, or with a unique prefix of a name.
+// lookup returns the command with the given name, or else the only one whose name starts with it.
 func (s *Session) lookup(name string) (Command, error) {
 	var matches []Command
 	var names []string

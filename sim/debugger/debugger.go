@@ -75,7 +75,7 @@ type Session struct {
 	// triggers are the names of all triggers.
 	triggers []string
 
-	at         position
+	pos        position
 	filter     trace.Predicate  // selects the events for step, back and list; nil selects all
 	filterText string           // the filter's text
 	snapshots  []cachedSnapshot // oldest first
@@ -83,7 +83,7 @@ type Session struct {
 	diverged bool // a replay diverged from the recorded run
 }
 
-// position is a moment of the run: some time after an event and before the next.
+// position is a moment of the run: that of an event, or some time after it and before the next.
 type position struct {
 	event int
 	after time.Duration
@@ -106,20 +106,20 @@ func New(r Run, p Program, out io.Writer) *Session {
 		}
 	}
 	slices.SortFunc(s.nodes, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) })
-	slices.SortStableFunc(s.nodes, func(a, b string) int { return strings.Compare(letters(a), letters(b)) })
+	slices.SortStableFunc(s.nodes, func(a, b string) int { return strings.Compare(trimDigits(a), trimDigits(b)) })
 	for _, t := range p.Triggers {
 		s.triggers = append(s.triggers, t.Name)
 	}
 	return s
 }
 
-// letters returns a name without its trailing digits.
-func letters(name string) string { return strings.TrimRight(name, "0123456789") }
+// trimDigits returns a name without its trailing digits.
+func trimDigits(name string) string { return strings.TrimRight(name, "0123456789") }
 
 // Prompt returns the prompt, with the position.
-func (s *Session) Prompt() string { return fmt.Sprintf("(%v #%d) ", s.now(), s.at.event) }
+func (s *Session) Prompt() string { return fmt.Sprintf("(%v #%d) ", s.now(), s.pos.event) }
 
-func (s *Session) now() time.Duration { return s.run.Events[s.at.event].At + s.at.after }
+func (s *Session) now() time.Duration { return s.run.Events[s.pos.event].At + s.pos.after }
 
 // Printf prints a part of a command's output.
 func (s *Session) Printf(format string, args ...any) { _, _ = fmt.Fprintf(s.out, format, args...) }
@@ -149,10 +149,10 @@ func Row(cells ...any) string {
 	return strings.Join(texts, "\t")
 }
 
-// line formats an event.
-func (s *Session) line(i int) string {
+// formatEvent formats the event with index i, and marks it if it is the current one.
+func (s *Session) formatEvent(i int) string {
 	mark := ' '
-	if i == s.at.event {
+	if i == s.pos.event {
 		mark = '>'
 	}
 	return fmt.Sprintf("%c %8s %s", mark, "#"+strconv.Itoa(i), trace.Format(s.run.Events[i]))
@@ -163,22 +163,22 @@ func listCommand(_ context.Context, s *Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	around := []int{s.at.event}
-	for i, left := s.at.event, n/2; left > 0; left-- {
-		if i = s.find(i-1, -1, s.shown()); i < 0 {
+	indexes := []int{s.pos.event}
+	for i, left := s.pos.event, n/2; left > 0; left-- {
+		if i = s.find(i-1, -1, s.activeFilter()); i < 0 {
 			break
 		}
-		around = append(around, i)
+		indexes = append(indexes, i)
 	}
-	slices.Reverse(around)
-	for i := s.at.event; len(around) < n+1; {
-		if i = s.find(i+1, 1, s.shown()); i < 0 {
+	slices.Reverse(indexes)
+	for i := s.pos.event; len(indexes) < n+1; {
+		if i = s.find(i+1, 1, s.activeFilter()); i < 0 {
 			break
 		}
-		around = append(around, i)
+		indexes = append(indexes, i)
 	}
-	for _, i := range around {
-		s.Printf("%s\n", s.line(i))
+	for _, i := range indexes {
+		s.Printf("%s\n", s.formatEvent(i))
 	}
 	return nil
 }
@@ -211,16 +211,16 @@ func filterCommand(_ context.Context, s *Session, arg string) error {
 
 func whereCommand(_ context.Context, s *Session, _ string) error {
 	last := len(s.run.Events) - 1
-	s.Printf("%v, event #%d of #0 to #%d; the run ends at %v\n", s.now(), s.at.event, last, s.run.Events[last].At)
-	s.roles()
+	s.Printf("%v, event #%d of #0 to #%d; the run ends at %v\n", s.now(), s.pos.event, last, s.run.Events[last].At)
+	s.printRoles()
 	if s.filter != nil {
 		s.Printf("step, back and list show events with %s\n", s.filterText)
 	}
 	return nil
 }
 
-// roles prints the last node that got each role.
-func (s *Session) roles() {
+// printRoles prints, for each role, the last node that took it at or before the current position.
+func (s *Session) printRoles() {
 	last := map[string]Term{}
 	for _, t := range s.run.Terms {
 		if t.At <= s.now() {

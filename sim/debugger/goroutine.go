@@ -41,11 +41,11 @@ func parseDump(dump string) []goroutine {
 		if m := header.FindStringSubmatch(line); m != nil {
 			g = nil
 			parsed := goroutine{node: "-", state: strings.TrimSuffix(m[1], " (durable)")}
-			inside, dead := false, false
+			inBubble, dead := false, false
 			for _, tag := range tags.FindAllStringSubmatch(m[2], -1) {
 				switch tag[1] {
 				case "synctest bubble":
-					inside = true
+					inBubble = true
 				case "node":
 					parsed.node, dead = strings.CutSuffix(tag[2], " (dead)")
 				case "since":
@@ -53,7 +53,7 @@ func parseDump(dump string) []goroutine {
 					parsed.since = time.Duration(ns)
 				}
 			}
-			if inside && !dead {
+			if inBubble && !dead {
 				all = append(all, parsed)
 				g = &all[len(all)-1]
 			}
@@ -62,10 +62,10 @@ func parseDump(dump string) []goroutine {
 		if g == nil || line == "" {
 			continue
 		}
-		if at, ok := strings.CutPrefix(line, "\t"); ok {
+		if location, ok := strings.CutPrefix(line, "\t"); ok {
 			if n := len(g.frames); n > 0 {
-				at, _, _ = strings.Cut(at, " +0x")
-				g.frames[n-1].file = path.Join(path.Base(path.Dir(at)), path.Base(at))
+				location, _, _ = strings.Cut(location, " +0x")
+				g.frames[n-1].file = path.Join(path.Base(path.Dir(location)), path.Base(location))
 			}
 			continue
 		}
@@ -74,7 +74,7 @@ func parseDump(dump string) []goroutine {
 	return all
 }
 
-// parseFrame reads a line such as "created by net/http.(*Server).Serve in goroutine 9".
+// parseFrame parses a line such as "created by net/http.(*Server).Serve in goroutine 9".
 func parseFrame(line string) frame {
 	name, created := strings.CutPrefix(line, "created by ")
 	if created {
@@ -103,14 +103,14 @@ func inMainModule(function string) bool {
 		inModule && (strings.HasPrefix(rest, "/") || strings.HasPrefix(rest, "."))
 }
 
-// group is a set of goroutines with the same state and stack.
+// group is a set of goroutines with the same node, state and stack.
 type group struct {
 	goroutine
 	since []time.Duration // the start of each goroutine's wait
 }
 
-// grouped groups goroutines with the same node, state and stack, and sorts the groups by these.
-func grouped(all []goroutine) []group {
+// groupGoroutines groups goroutines with the same node, state and stack, and sorts the groups by these.
+func groupGoroutines(all []goroutine) []group {
 	index := map[string]int{}
 	var groups []group
 	for _, g := range all {
@@ -139,8 +139,8 @@ func (g goroutine) stack() string {
 	return b.String()
 }
 
-// top returns the innermost function outside of the standard library. If that function belongs to a
-// simulated socket or disk, top adds the first caller outside of packages simnet and simdisk.
+// top returns the innermost function outside of the standard library, or the innermost of all if there is none. If
+// it belongs to a simulated socket or disk, top adds the first such caller outside of packages simnet and simdisk.
 func (g goroutine) top() string {
 	var tops []string
 	for _, f := range g.frames {

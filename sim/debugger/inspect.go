@@ -19,15 +19,15 @@ const maxSnapshots = 8
 // slowReplay is the real time after which an inspection prints its duration.
 const slowReplay = time.Second
 
-// current returns the state of the world at the current position.
-func (s *Session) current(ctx context.Context) (look.Snapshot, error) {
+// currentSnapshot returns the state of the world at the current position.
+func (s *Session) currentSnapshot(ctx context.Context) (look.Snapshot, error) {
 	for _, cached := range s.snapshots {
-		if cached.position == s.at {
+		if cached.position == s.pos {
 			return cached.Snapshot, nil
 		}
 	}
 	begin := time.Now()
-	snapshot, err := s.run.Look(ctx, look.Stop{Event: uint64(s.at.event), After: s.at.after})
+	snapshot, err := s.run.Look(ctx, look.Stop{Event: uint64(s.pos.event), After: s.pos.after})
 	if err != nil {
 		return snapshot, err
 	}
@@ -41,7 +41,7 @@ func (s *Session) current(ctx context.Context) (look.Snapshot, error) {
 			"the simulated world.\n")
 		s.diverged = true
 	}
-	s.snapshots = append(s.snapshots, cachedSnapshot{s.at, snapshot})
+	s.snapshots = append(s.snapshots, cachedSnapshot{s.pos, snapshot})
 	if len(s.snapshots) > maxSnapshots {
 		s.snapshots = slices.Delete(s.snapshots, 0, 1)
 	}
@@ -54,7 +54,7 @@ func (s *Session) node(ctx context.Context, arg string) (n *look.Node, rest stri
 	if !slices.Contains(s.nodes, name) {
 		return nil, "", fmt.Errorf("there is no node %s; there are %s", name, strings.Join(s.nodes, " "))
 	}
-	snapshot, err := s.current(ctx)
+	snapshot, err := s.currentSnapshot(ctx)
 	if err != nil {
 		return nil, "", err
 	}

@@ -29,11 +29,11 @@ func filesCommand(ctx context.Context, s *Session, arg string) error {
 	}
 	var rows []string
 	for _, f := range n.Files {
-		name := "durable"
+		entryState := "durable"
 		if f.Unnamed {
-			name = "may be undone"
+			entryState = "may be undone"
 		}
-		rows = append(rows, Row(f.Path, f.Size, f.Durable, f.Unsynced, name))
+		rows = append(rows, Row(f.Path, f.Size, f.Durable, f.Unsynced, entryState))
 	}
 	s.Table(Row("FILE", "BYTES", "DURABLE", "UNSYNCED", "NAME"), rows...)
 	return nil
@@ -43,7 +43,7 @@ func clockCommand(ctx context.Context, s *Session, arg string) error {
 	names := s.nodes
 	if arg != "" {
 		names = []string{arg}
-	} else if _, err := s.current(ctx); err != nil {
+	} else if _, err := s.currentSnapshot(ctx); err != nil {
 		return err
 	}
 	var rows []string
@@ -81,11 +81,11 @@ func goroutinesCommand(ctx context.Context, s *Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	snapshot, err := s.current(ctx)
+	snapshot, err := s.currentSnapshot(ctx)
 	if err != nil {
 		return err
 	}
-	groups := grouped(parseDump(snapshot.Goroutines))
+	groups := groupGoroutines(parseDump(snapshot.Goroutines))
 	if node == "" {
 		s.countGoroutines(groups)
 		return nil
@@ -124,7 +124,7 @@ func (s *Session) countGoroutines(groups []group) {
 	s.Table(Row("NODE", "GOROUTINES"), rows...)
 }
 
-// sinceText formats the times since which the goroutines of a group wait.
+// sinceText formats the range of times at which the goroutines of a group began to wait.
 func (g group) sinceText() string {
 	first, last := slices.Min(g.since), slices.Max(g.since)
 	if first == last {

@@ -16,17 +16,17 @@ import (
 
 // move goes to a position and prints it.
 func (s *Session) move(p position) {
-	s.at = p
-	s.Printf("%s\n", s.line(p.event))
+	s.pos = p
+	s.Printf("%s\n", s.formatEvent(p.event))
 	if p.after > 0 {
 		s.Printf("  %v later\n", p.after)
 	}
 }
 
-// find returns the index of the first event from i on, in steps of by, that matches a predicate, or
-// -1.
-func (s *Session) find(i, by int, p trace.Predicate) int {
-	for ; i >= 0 && i < len(s.run.Events); i += by {
+// find returns the index of the first event from i on, in steps of stride, that matches a predicate,
+// or -1.
+func (s *Session) find(i, stride int, p trace.Predicate) int {
+	for ; i >= 0 && i < len(s.run.Events); i += stride {
 		if p(uint64(i), s.run.Events[i]) {
 			return i
 		}
@@ -34,7 +34,8 @@ func (s *Session) find(i, by int, p trace.Predicate) int {
 	return -1
 }
 
-func (s *Session) shown() trace.Predicate {
+// activeFilter returns the filter, or a predicate that matches all events if none is set.
+func (s *Session) activeFilter() trace.Predicate {
 	if s.filter != nil {
 		return s.filter
 	}
@@ -70,7 +71,7 @@ func gotoCommand(_ context.Context, s *Session, arg string) error {
 		s.Printf("the run ends at %v\n", end)
 		d = end
 	}
-	s.move(s.time(d))
+	s.move(s.positionAt(d))
 	return nil
 }
 
@@ -91,9 +92,9 @@ func stepCommand(_ context.Context, s *Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	to := s.at.event
+	to := s.pos.event
 	for range n {
-		next := s.find(to+1, 1, s.shown())
+		next := s.find(to+1, 1, s.activeFilter())
 		if next < 0 {
 			s.Printf("the run ends here\n")
 			break
@@ -109,18 +110,18 @@ func backCommand(_ context.Context, s *Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	to := s.at.event
-	if s.at.after > 0 {
+	to := s.pos.event
+	if s.pos.after > 0 {
 		to++ // between two events: the first step back is to the one before
 	}
 	for range n {
-		before := s.find(to-1, -1, s.shown())
-		if before < 0 {
+		prev := s.find(to-1, -1, s.activeFilter())
+		if prev < 0 {
 			s.Printf("the run begins here\n")
-			to = min(to, s.at.event)
+			to = min(to, s.pos.event)
 			break
 		}
-		to = before
+		to = prev
 	}
 	s.move(position{event: to})
 	return nil
@@ -128,20 +129,20 @@ func backCommand(_ context.Context, s *Session, arg string) error {
 
 // seek goes to the next event that matches a predicate, or back to the previous one.
 func (s *Session) seek(p trace.Predicate, back bool) error {
-	from := s.at.event + 1
-	by := 1
-	where := "after"
+	from := s.pos.event + 1
+	stride := 1
+	direction := "after"
 	if back {
-		from = s.at.event - 1
-		by = -1
-		where = "before"
-		if s.at.after > 0 {
+		from = s.pos.event - 1
+		stride = -1
+		direction = "before"
+		if s.pos.after > 0 {
 			from++
 		}
 	}
-	i := s.find(from, by, p)
+	i := s.find(from, stride, p)
 	if i < 0 {
-		return fmt.Errorf("there is no such event %s #%d", where, s.at.event)
+		return fmt.Errorf("there is no such event %s #%d", direction, s.pos.event)
 	}
 	s.move(position{event: i})
 	return nil
@@ -169,8 +170,8 @@ func (s *Session) unknownNodeHint(predicate string) string {
 	return ""
 }
 
-// Until goes to the first event that matches a predicate. It returns an error if there is none, or
-// if the predicate is invalid.
+// Until goes to the first event of the run that matches a predicate. It returns an error if there is none,
+// or if the predicate is invalid.
 func (s *Session) Until(predicate string) error {
 	p, err := trace.ParsePredicate(predicate)
 	if err != nil {
@@ -184,8 +185,8 @@ func (s *Session) Until(predicate string) error {
 	return nil
 }
 
-func nextCommand(_ context.Context, s *Session, arg string) error { return s.kindOrNode(arg, false) }
-func prevCommand(_ context.Context, s *Session, arg string) error { return s.kindOrNode(arg, true) }
+func nextCommand(_ context.Context, s *Session, arg string) error { return s.seekNamed(arg, false) }
+func prevCommand(_ context.Context, s *Session, arg string) error { return s.seekNamed(arg, true) }
 
 // Arguments of next and prev that stand for any trigger.
 const (
@@ -193,8 +194,8 @@ const (
 	oldAnyTrigger = "point" // the spelling of release 0.1.0
 )
 
-// kindOrNode goes to an event of a kind or of a node, or to a hit of a trigger.
-func (s *Session) kindOrNode(arg string, back bool) error {
+// seekNamed goes to the next or the previous event of a kind or of a node, or hit of a trigger.
+func (s *Session) seekNamed(arg string, back bool) error {
 	if slices.Contains(s.nodes, arg) {
 		return s.seek(func(_ uint64, e trace.Event) bool { return e.Node == arg || e.Peer == arg }, back)
 	}
@@ -219,14 +220,14 @@ func (s *Session) seekHit(name string, back bool) error {
 		return errors.New("this run has no record of trigger hits; debug records them when it starts from a file")
 	}
 	found := -1
-	for i, p := range hits {
-		if name != "" && p.Point != name {
+	for i, hit := range hits {
+		if name != "" && hit.Point != name {
 			continue
 		}
-		if back && p.At < s.now() {
+		if back && hit.At < s.now() {
 			found = i
 		}
-		if !back && p.At > s.now() {
+		if !back && hit.At > s.now() {
 			found = i
 			break
 		}
@@ -235,12 +236,12 @@ func (s *Session) seekHit(name string, back bool) error {
 		return fmt.Errorf("no node hits this trigger %s %v", map[bool]string{true: "before", false: "after"}[back], s.now())
 	}
 	s.Printf("%s hits the trigger %s\n", hits[found].Node, hits[found].Point)
-	s.move(s.time(hits[found].At))
+	s.move(s.positionAt(hits[found].At))
 	return nil
 }
 
-// time returns the position at a time.
-func (s *Session) time(d time.Duration) position {
+// positionAt returns the position at a time.
+func (s *Session) positionAt(d time.Duration) position {
 	next := sort.Search(len(s.run.Events), func(i int) bool { return s.run.Events[i].At > d })
 	if next == 0 {
 		return position{}

@@ -11,28 +11,28 @@ import (
 )
 
 func nodesCommand(ctx context.Context, s *Session, _ string) error {
-	snapshot, err := s.current(ctx)
+	snapshot, err := s.currentSnapshot(ctx)
 	if err != nil {
 		return err
 	}
-	var rows, stateless, unused []string
+	var rows, stateless, neverStarted []string
 	for _, name := range s.nodes {
 		n := snapshot.Node(name)
 		switch {
 		case n == nil:
 		case n.Starts == 0:
-			unused = append(unused, name)
+			neverStarted = append(neverStarted, name)
 		case n.State == nil && n.Running && !n.Paused:
 			stateless = append(stateless, name)
 		default:
-			rows = append(rows, Row(slices.Concat([]any{name, condition(n)}, s.cells(n), []any{n.Starts})...))
+			rows = append(rows, Row(slices.Concat([]any{name, processState(n)}, s.cells(n), []any{n.Starts})...))
 		}
 	}
 	if len(stateless) > 0 {
 		s.Printf("running, with no state to show: %s\n", strings.Join(stateless, " "))
 	}
-	if len(unused) > 0 {
-		s.Printf("never started: %s\n", strings.Join(unused, " "))
+	if len(neverStarted) > 0 {
+		s.Printf("never started: %s\n", strings.Join(neverStarted, " "))
 	}
 	if len(rows) > 0 || len(stateless) == 0 {
 		s.Table(Row(slices.Concat([]any{"NODE", "STATE"}, s.program.Columns, []any{"STARTS"})...), rows...)
@@ -51,9 +51,9 @@ func nodesCommand(ctx context.Context, s *Session, _ string) error {
 	return nil
 }
 
-// justStarted reports whether a node has started less than a second ago.
+// justStarted reports whether a node started less than a second before the current position.
 func (s *Session) justStarted(node string) bool {
-	for i := s.at.event; i >= 0 && s.now()-s.run.Events[i].At < time.Second; i-- {
+	for i := s.pos.event; i >= 0 && s.now()-s.run.Events[i].At < time.Second; i-- {
 		if e := s.run.Events[i]; e.Node == node && e.Kind == trace.Life && strings.HasPrefix(e.Text, "start ") {
 			return true
 		}
@@ -73,7 +73,7 @@ func (s *Session) cells(n *look.Node) []any {
 	return empty
 }
 
-func condition(n *look.Node) string {
+func processState(n *look.Node) string {
 	switch {
 	case n.Paused:
 		return "paused"

@@ -22,28 +22,28 @@ func fakeRun() Run {
 		{Node: "s2", Kind: trace.Life, Text: "start 1"},
 		{At: time.Second, Node: "s2", Kind: trace.Log, Text: "hello"},
 	}}
-	r.Look = func(_ context.Context, at look.Stop) (look.Snapshot, error) {
-		n := at.Event + 1
+	r.Look = func(_ context.Context, stop look.Stop) (look.Snapshot, error) {
+		n := stop.Event + 1
 		return look.Snapshot{Events: n, Fingerprint: r.fingerprint(n), Nodes: []look.Node{{Name: "s1"}, {Name: "s2"}}}, nil
 	}
 	return r
 }
 
-// diverged returns a fakeRun whose replays have a different fingerprint than the recording.
-func diverged() Run {
+// divergingRun returns a fakeRun whose replays have a different fingerprint than the recording.
+func divergingRun() Run {
 	r := fakeRun()
 	replay := r.Look
-	r.Look = func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
-		seen, err := replay(ctx, at)
-		seen.Fingerprint = "another"
-		return seen, err
+	r.Look = func(ctx context.Context, stop look.Stop) (look.Snapshot, error) {
+		snapshot, err := replay(ctx, stop)
+		snapshot.Fingerprint = "another"
+		return snapshot, err
 	}
 	return r
 }
 
 func TestDivergedReplayWarns(t *testing.T) {
 	var out bytes.Buffer
-	s := New(diverged(), Program{}, &out)
+	s := New(divergingRun(), Program{}, &out)
 	if err := s.Serve(t.Context(), "nodes", nil); !errors.Is(err, ErrDiverged) ||
 		!strings.Contains(out.String(), "REPLAY DIVERGED") {
 		t.Errorf("Serve(nodes) = %v, want ErrDiverged and a warning; output:\n%s", err, out.String())
@@ -53,7 +53,7 @@ func TestDivergedReplayWarns(t *testing.T) {
 // The divergence warning must be printed on its own, not as a line of the diff.
 func TestDiffExcludesWarning(t *testing.T) {
 	var out bytes.Buffer
-	s := New(diverged(), Program{}, &out)
+	s := New(divergingRun(), Program{}, &out)
 	if err := s.Do(t.Context(), "diff files s1 s2"); err != nil {
 		t.Fatal(err)
 	}
@@ -67,9 +67,9 @@ func TestInspectionsAreCached(t *testing.T) {
 	r := fakeRun()
 	inspections := 0
 	replay := r.Look
-	r.Look = func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
+	r.Look = func(ctx context.Context, stop look.Stop) (look.Snapshot, error) {
 		inspections++
-		return replay(ctx, at)
+		return replay(ctx, stop)
 	}
 	s := New(r, Program{}, io.Discard)
 	for _, c := range []string{"nodes", "clock", "step", "nodes", "back", "nodes", "goto 0.5s", "nodes", "goto 0s",
@@ -83,7 +83,7 @@ func TestInspectionsAreCached(t *testing.T) {
 	}
 }
 
-func TestWordsAreCompleted(t *testing.T) {
+func TestComplete(t *testing.T) {
 	program := Program{Triggers: []nemesis.Trigger{{Name: "elected"}}, Commands: []Command{{Name: "raft", Args: "NODE"}}}
 	s := New(fakeRun(), program, io.Discard)
 	for line, want := range map[string][]string{
@@ -109,14 +109,14 @@ func TestNextHitOfAnyTrigger(t *testing.T) {
 	}
 }
 
-func TestEveryCommandIsExplained(t *testing.T) {
+func TestEveryCommandHasHelp(t *testing.T) {
 	var out bytes.Buffer
 	s := New(fakeRun(), Program{}, &out)
 	for _, c := range s.commands() {
 		out.Reset()
 		if err := s.Do(t.Context(), "help "+c.Name); err != nil || !strings.HasPrefix(out.String(), c.Name) ||
 			!strings.Contains(out.String(), c.About) {
-			t.Errorf("help %s = %v, want the command's name and summary\n%s", c.Name, err, out.String())
+			t.Errorf("Do(help %s) = %v, want the command's name and summary; output:\n%s", c.Name, err, out.String())
 		}
 	}
 }

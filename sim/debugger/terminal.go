@@ -24,16 +24,16 @@ var ErrDiverged = errors.New("the program did not repeat the recorded run")
 // Deprecated: Use [ErrDiverged], which is the same value.
 var ErrAnother = ErrDiverged
 
-// Serve runs commands: the given ones, separated by semicolons, or else the commands from a
-// terminal, or from the lines of in.
+// Serve runs commands, which are separated by semicolons. If commands is empty, it reads them from in:
+// interactively if in and the session's output are both terminals, and otherwise one per line.
 func (s *Session) Serve(ctx context.Context, commands string, in io.Reader) error {
 	switch {
 	case commands != "":
-		return s.script(ctx, strings.NewReader(lines(commands)))
+		return s.runScript(ctx, strings.NewReader(splitCommands(commands)))
 	case isTerminal(in) && isTerminal(s.out):
 		return s.interact(ctx, in.(*os.File))
 	}
-	return s.script(ctx, in)
+	return s.runScript(ctx, in)
 }
 
 // isTerminal reports whether a reader or writer is a terminal.
@@ -42,11 +42,11 @@ func isTerminal(f any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// script reads commands, one per line, and runs them. It prints each command before its output.
-func (s *Session) script(ctx context.Context, in io.Reader) error {
-	reading, stop := context.WithCancel(ctx)
+// runScript reads commands, one per line, and runs them. It prints each command before its output.
+func (s *Session) runScript(ctx context.Context, in io.Reader) error {
+	readCtx, stop := context.WithCancel(ctx)
 	defer stop()
-	lines, readErr := linesOf(reading, in)
+	lines, readErr := scanLines(readCtx, in)
 	var failed error
 	for {
 		select {
@@ -70,9 +70,9 @@ func (s *Session) script(ctx context.Context, in io.Reader) error {
 	}
 }
 
-// linesOf sends the non-empty lines of in, then the read error (nil at EOF), until the context ends. A blocked
+// scanLines sends the non-empty lines of in, then the read error (nil at EOF), until the context ends. A blocked
 // read cannot be canceled, so the reading goroutine may live until the process exits.
-func linesOf(ctx context.Context, in io.Reader) (<-chan string, <-chan error) {
+func scanLines(ctx context.Context, in io.Reader) (<-chan string, <-chan error) {
 	lines, readErr := make(chan string), make(chan error)
 	send := func(line string) bool {
 		select {
@@ -105,9 +105,9 @@ func (s *Session) divergence() error {
 	return nil
 }
 
-// lines replaces semicolons between commands by line ends. A semicolon in quotation marks belongs
+// splitCommands replaces semicolons between commands with newlines. A semicolon in quotation marks belongs
 // to its command.
-func lines(commands string) string {
+func splitCommands(commands string) string {
 	quoted := false
 	return strings.Map(func(c rune) rune {
 		switch {
@@ -153,7 +153,7 @@ func (s *Session) interact(ctx context.Context, in *os.File) error {
 
 // startHint suggests commands for a session that is at the start of the run, where the nodes are not running yet.
 func (s *Session) startHint() string {
-	if s.at.event > 0 {
+	if s.pos.event > 0 {
 		return ""
 	}
 	commands := "goto 10s"

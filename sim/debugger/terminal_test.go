@@ -26,27 +26,27 @@ func TestScriptContinuesAfterAnError(t *testing.T) {
 
 func TestInterruptedScript(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
-	terminal, keyboard := io.Pipe()
-	defer func() { _ = keyboard.Close() }()
+	r, w := io.Pipe()
+	defer func() { _ = w.Close() }()
 	interrupt()
-	if err := New(fakeRun(), Program{}, io.Discard).Serve(ctx, "", terminal); !errors.Is(err, context.Canceled) {
+	if err := New(fakeRun(), Program{}, io.Discard).Serve(ctx, "", r); !errors.Is(err, context.Canceled) {
 		t.Errorf("Serve() = %v, want context.Canceled", err)
 	}
 }
 
 func TestSemicolonsInCommands(t *testing.T) {
 	const commands, want = `where;until text~"a;b"; quit`, "where\nuntil text~\"a;b\"\n quit"
-	if got := lines(commands); got != want {
-		t.Errorf("lines(%q) = %q, want %q", commands, got, want)
+	if got := splitCommands(commands); got != want {
+		t.Errorf("splitCommands(%q) = %q, want %q", commands, got, want)
 	}
 }
 
 func TestTabCompletion(t *testing.T) {
-	var shown strings.Builder
+	var out strings.Builder
 	terminal := term.NewTerminal(struct {
 		io.Reader
 		io.Writer
-	}{strings.NewReader(""), &shown}, "")
+	}{strings.NewReader(""), &out}, "")
 	s := New(fakeRun(), Program{}, io.Discard)
 	for _, c := range []struct {
 		line, want string
@@ -55,11 +55,11 @@ func TestTabCompletion(t *testing.T) {
 		{"fil", "fil", "files  filter"}, {"file", "files ", ""}, {"conns ", "conns s", ""},
 		{"conns s", "conns s", "s1  s2"}, {"conns s2", "conns s2 ", ""}, {"nosuch x", "nosuch x", ""},
 	} {
-		shown.Reset()
+		out.Reset()
 		line, pos, ok := s.complete(terminal, c.line, len(c.line), '\t')
-		if !ok || line != c.want || pos != len(c.want) || c.choices == "" != (shown.Len() == 0) ||
-			!strings.Contains(shown.String(), c.choices) {
-			t.Errorf("complete(%q) = %q, %d, and prints %q; want %q, %d, and %q", c.line, line, pos, shown.String(),
+		if !ok || line != c.want || pos != len(c.want) || c.choices == "" != (out.Len() == 0) ||
+			!strings.Contains(out.String(), c.choices) {
+			t.Errorf("complete(%q) = %q, %d, and prints %q; want %q, %d, and %q", c.line, line, pos, out.String(),
 				c.want, len(c.want), c.choices)
 		}
 	}

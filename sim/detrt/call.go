@@ -50,7 +50,7 @@ func (c Call) Pointer(arg int) unsafe.Pointer {
 	return *(*unsafe.Pointer)(unsafe.Pointer(&c.Args[arg])) // the caller keeps this memory alive
 }
 
-// Shift returns the call with the arguments from arg on moved one place to the right.
+// Shift returns the call with the arguments from arg on moved one position to the right, and arg set to 0.
 func (c Call) Shift(arg int) Call {
 	copy(c.Args[arg+1:], c.Args[arg:5])
 	copy(c.stack[arg+1:], c.stack[arg:5])

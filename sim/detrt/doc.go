@@ -5,8 +5,8 @@
 // ready case that a select takes, the start of a map iteration, the results of crypto/rand, the
 // moments of garbage collections, the addresses of objects. The patches of this package derive each
 // of these from a seed. They are source replacements that sim/launch applies through `go build
-// -overlay`, together with the build tag tribune_sim. Function Patches lists them, each with its
-// reason. Most are short calls to functions in runtime_sim.go.txt, a file that is added to package
+// -overlay`, together with the build tag tribune_sim. [Patches] lists them, each with its
+// reason. Most are short calls to functions in the files runtime_*.go.txt, which are added to package
 // runtime.
 //
 // The patches also add a concept that Go does not have: a node. A Node is a tag that goroutines and

@@ -14,8 +14,8 @@ var runtimeFaster string
 func Faster() []overlay.Patch { return faster }
 
 // faster has patches that remove work. While one thread runs at a time, channels and timers need no
-// locks against other threads. Taking such a lock only marks the goroutine as holding a lock, so
-// that it is not preempted.
+// locks against other threads. Taking such a lock only marks the thread as holding a lock, so
+// that its goroutine is not preempted.
 var faster = []overlay.Patch{{
 	Name: "runtime-faster",
 	Why:  "the functions that the other patches of this list call",

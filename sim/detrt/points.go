@@ -6,7 +6,7 @@ import "tribune/sim/overlay"
 // turn.
 var points = []overlay.Patch{{
 	Name: "point-send",
-	Why:  "after a send that does not wait, no schedule would run another goroutine before the sender's next steps",
+	Why:  "no schedule would run another goroutine before a send that does not wait",
 	File: "runtime/chan.go",
 	Old: `func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {
 `,
@@ -30,7 +30,7 @@ var points = []overlay.Patch{{
 		print("chanrecv`,
 }, {
 	Name: "point-close",
-	Why:  "no schedule would run another goroutine around a close",
+	Why:  "no schedule would run another goroutine before a close",
 	File: "runtime/chan.go",
 	Old: `		fatal("close of synctest channel from outside bubble")
 	}

@@ -42,8 +42,8 @@ func TestPatchesFit(t *testing.T) {
 	}
 }
 
-// TestVersions tests the forms in which go commands report their version.
-func TestVersions(t *testing.T) {
+// TestSupportedVersions tests the forms in which go commands report their version.
+func TestSupportedVersions(t *testing.T) {
 	for version, want := range map[string]string{
 		"go1.26.8":                    "go1.26",
 		"go1.26":                      "go1.26",

@@ -38,7 +38,7 @@ func TestInvalidSchedulesAreRefused(t *testing.T) {
 	} {
 		_, err := detrt.ParseSchedule(text)
 		if wantErr == "" && err != nil || wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr)) {
-			t.Errorf("ParseSchedule(%q) = %v, want error %q", text, err, wantErr)
+			t.Errorf("ParseSchedule(%q) error = %v, want %q (empty: no error)", text, err, wantErr)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func simNanotime() int64
 // redirectAll redirects to the simulation the functions by which libraries bypass packages syscall and time.
 //
 // Most system calls of golang.org/x/sys/unix use package syscall anyway. Calls that cannot fail, such as
-// unix.Getpid, are written in assembler in a module, which an overlay of the standard library does not
+// unix.Getpid, are written in assembly in a module, which an overlay of the standard library does not
 // reach.
 //
 // Some libraries, such as ristretto, read the clock with runtime.nanotime. The runtime itself does not
@@ -49,18 +49,18 @@ func redirect(from, to uintptr) error {
 	const page, maxJumpSize = 4096, 8
 	first := from &^ (page - 1)
 	size := int(from+maxJumpSize-first+page-1) &^ (page - 1)
-	changed, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
+	patched, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
 	if err != nil {
 		return err
 	}
-	copy(changed, unsafe.Slice(*(**byte)(unsafe.Pointer(&first)), size))
-	copy(changed[from-first:], jump(from, to))
-	if err := syscall.Mprotect(changed, syscall.PROT_READ|syscall.PROT_EXEC); err != nil {
+	copy(patched, unsafe.Slice(*(**byte)(unsafe.Pointer(&first)), size))
+	copy(patched[from-first:], jump(from, to))
+	if err := syscall.Mprotect(patched, syscall.PROT_READ|syscall.PROT_EXEC); err != nil {
 		return err
 	}
 	const mayMove, fixed = 1, 2 // flags of mremap, which the x/sys of a program under test may lack
-	_, _, errno := syscall.Syscall6(syscall.SYS_MREMAP, uintptr(unsafe.Pointer(&changed[0])), uintptr(size), uintptr(size),
-		mayMove|fixed, first, 0)
+	_, _, errno := syscall.Syscall6(syscall.SYS_MREMAP, uintptr(unsafe.Pointer(&patched[0])), uintptr(size),
+		uintptr(size), mayMove|fixed, first, 0)
 	if errno != 0 {
 		return errno
 	}

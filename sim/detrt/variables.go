@@ -80,12 +80,12 @@ var variables = []overlay.Patch{{
 // Variables describes package-level variables: their memory, their initial values, and the tasks
 // that initialize their packages.
 type Variables struct {
-	Pieces []Piece     // by address
+	Pieces []Piece     // sorted by address
 	Inits  [][]uintptr // addresses of the runtime's initTasks, for each program
 }
 
 // Piece is a range of memory that contains variables.
 type Piece struct {
-	At, Size uintptr
-	Initial  []byte // nil: zeroes
+	At, Size uintptr // start address, and length in bytes
+	Initial  []byte  // nil: zeroes
 }

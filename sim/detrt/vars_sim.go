@@ -5,7 +5,8 @@ package detrt
 import "unsafe"
 
 //go:linkname simSetVars runtime.simSetVars
-func simSetVars(at, size, kept []uintptr, initial []unsafe.Pointer, inits [][]uintptr, from uintptr, cold []bool)
+func simSetVars(addrs, sizes, offsets []uintptr, initial []unsafe.Pointer, inits [][]uintptr, from uintptr,
+	cold []bool)
 
 //go:linkname simOwn runtime.simOwn
 func simOwn(program int)
@@ -27,15 +28,15 @@ func SetVariables(v Variables) {
 	for i := range unchanged {
 		unchanged[i] = true
 	}
-	// Split the pieces at page boundaries. kept has the offset of each part in a process's private copy.
-	var at, size, kept []uintptr
+	// Split the pieces at page boundaries. offsets has the offset of each part in a process's private copy.
+	var addrs, sizes, offsets []uintptr
 	var end uintptr
 	for _, p := range v.Pieces {
 		for done := uintptr(0); done < p.Size; {
 			from := p.At + done
 			n := min(p.Size-done, page-from%page)
 			end = (end+7)&^7 + from%8 // keeps words aligned, for the garbage collector
-			at, size, kept = append(at, from), append(size, n), append(kept, end)
+			addrs, sizes, offsets = append(addrs, from), append(sizes, n), append(offsets, end)
 			end += n
 			done += n
 		}
@@ -45,23 +46,23 @@ func SetVariables(v Variables) {
 	i := 0
 	for _, p := range v.Pieces {
 		for done := uintptr(0); done < p.Size; i++ {
-			initialBytes := all[kept[i] : kept[i]+size[i]]
+			initialBytes := all[offsets[i] : offsets[i]+sizes[i]]
 			if p.Initial != nil {
 				copy(initialBytes, p.Initial[done:])
 			}
-			current := unsafe.Slice((*byte)(*(*unsafe.Pointer)(unsafe.Pointer(&at[i]))), size[i])
-			number := (at[i] - first) / page
-			varBytes[number] += int(size[i])
-			unchanged[number] = unchanged[number] && string(current) == string(initialBytes)
-			done += size[i]
+			current := unsafe.Slice((*byte)(*(*unsafe.Pointer)(unsafe.Pointer(&addrs[i]))), sizes[i])
+			pageIndex := (addrs[i] - first) / page
+			varBytes[pageIndex] += int(sizes[i])
+			unchanged[pageIndex] = unchanged[pageIndex] && string(current) == string(initialBytes)
+			done += sizes[i]
 		}
 	}
 	// A cold page holds only per-process variables that still have their initial values.
 	cold := make([]bool, len(varBytes))
-	for number := range cold {
-		cold[number] = unchanged[number] && varBytes[number] == page
+	for pageIndex := range cold {
+		cold[pageIndex] = unchanged[pageIndex] && varBytes[pageIndex] == page
 	}
-	simSetVars(at, size, kept, initial, v.Inits, first, cold)
+	simSetVars(addrs, sizes, offsets, initial, v.Inits, first, cold)
 }
 
 // InitProcess gives the node of the running goroutine its own package-level variables and initializes the

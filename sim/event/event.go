@@ -25,7 +25,7 @@ type Scheduler interface {
 	After(d time.Duration, f func()) *Event
 }
 
-// Event is an event in the event queue.
+// Event is a function that is scheduled to run at a virtual time.
 type Event struct {
 	at    time.Duration
 	seq   uint64
@@ -49,9 +49,9 @@ func (e *Event) Cancel() bool {
 // run calls the event's function. A panic ends the run with the name of that function.
 func (e *Event) run() {
 	defer func() {
-		if problem := recover(); problem != nil {
+		if r := recover(); r != nil {
 			name := runtime.FuncForPC(reflect.ValueOf(e.f).Pointer()).Name()
-			detrt.Abort(fmt.Sprintf("the event %s at %v", name, e.at), problem)
+			detrt.Abort(fmt.Sprintf("the event %s at %v", name, e.at), r)
 		}
 	}()
 	e.f()
@@ -64,18 +64,18 @@ type Loop struct {
 	timer *time.Timer // wakes Run
 	reset func()      // resets the timer to the duration in wait
 
-	mu    detrt.Mutex
-	queue eventQueue
-	seq   uint64
-	ran   uint64
-	idle  time.Duration // the time at which Run next checks the queue
-	wait  time.Duration
+	mu     detrt.Mutex
+	queue  eventQueue
+	seq    uint64
+	ran    uint64
+	wakeAt time.Duration // the time at which Run next checks the queue
+	wait   time.Duration
 }
 
 // New returns an empty event queue. The function now must return the true virtual time in nanoseconds
 // since any fixed moment, on any goroutine.
 func New(now func() int64) *Loop {
-	l := &Loop{now: now, start: now(), timer: time.NewTimer(longWait)}
+	l := &Loop{now: now, start: now(), timer: time.NewTimer(idleWait)}
 	l.reset = func() { l.timer.Reset(l.wait) }
 	return l
 }
@@ -99,9 +99,9 @@ func (l *Loop) After(d time.Duration, f func()) *Event {
 	l.seq++
 	e.seq = l.seq
 	l.queue.add(e)
-	if e.index == 0 && e.at < l.idle {
+	if e.index == 0 && e.at < l.wakeAt {
 		// Use detrt.OutOfBand, since the timer belongs to the world and not to the calling node.
-		l.idle = e.at
+		l.wakeAt = e.at
 		l.wait = e.at - now
 		detrt.OutOfBand(l.reset)
 	}
@@ -127,23 +127,24 @@ func (l *Loop) Run(ctx context.Context, between func()) {
 	}
 }
 
-const longWait = time.Hour
+// idleWait is the duration of the timer while the queue is empty.
+const idleWait = time.Hour
 
-// next removes and returns the first event if it is due. Otherwise it sets the timer for it.
+// next removes and returns the first event if it is due. Otherwise it sets the timer and returns nil.
 func (l *Loop) next() *Event {
 	now := l.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.idle = now
+	l.wakeAt = now
 	if len(l.queue) > 0 && l.queue[0].at <= now {
 		l.ran++
 		return l.queue.remove(0)
 	}
-	l.wait = longWait
+	l.wait = idleWait
 	if len(l.queue) > 0 {
 		l.wait = l.queue[0].at - now
 	}
-	l.idle = now + l.wait
+	l.wakeAt = now + l.wait
 	l.reset()
 	return nil
 }
@@ -155,56 +156,56 @@ const arity = 4
 
 func (e *Event) before(o *Event) bool { return e.at < o.at || e.at == o.at && e.seq < o.seq }
 
-func (a *eventQueue) add(e *Event) {
-	*a = append(*a, e)
-	a.up(len(*a)-1, e)
+func (q *eventQueue) add(e *Event) {
+	*q = append(*q, e)
+	q.up(len(*q)-1, e)
 }
 
-// remove removes the event at i.
-func (a *eventQueue) remove(i int) *Event {
-	e := (*a)[i]
-	last := len(*a) - 1
-	moved := (*a)[last]
-	(*a)[last] = nil
-	*a = (*a)[:last]
-	if i < last && !a.up(i, moved) {
-		a.down(i, moved)
+// remove removes and returns the event at index i.
+func (q *eventQueue) remove(i int) *Event {
+	e := (*q)[i]
+	last := len(*q) - 1
+	moved := (*q)[last]
+	(*q)[last] = nil
+	*q = (*q)[:last]
+	if i < last && !q.up(i, moved) {
+		q.down(i, moved)
 	}
 	e.index = -1
 	return e
 }
 
 // up places e at i or above, and reports whether it moved up.
-func (a eventQueue) up(i int, e *Event) bool {
-	at := i
-	for at > 0 && e.before(a[(at-1)/arity]) {
-		a.put(at, a[(at-1)/arity])
-		at = (at - 1) / arity
+func (q eventQueue) up(i int, e *Event) bool {
+	pos := i
+	for pos > 0 && e.before(q[(pos-1)/arity]) {
+		q.put(pos, q[(pos-1)/arity])
+		pos = (pos - 1) / arity
 	}
-	a.put(at, e)
-	return at < i
+	q.put(pos, e)
+	return pos < i
 }
 
 // down places e at i or below.
-func (a eventQueue) down(i int, e *Event) {
+func (q eventQueue) down(i int, e *Event) {
 	for {
 		first := i*arity + 1
-		if first >= len(a) {
+		if first >= len(q) {
 			break
 		}
-		least := first
-		for j := first + 1; j < min(first+arity, len(a)); j++ {
-			if a[j].before(a[least]) {
-				least = j
+		minChild := first
+		for j := first + 1; j < min(first+arity, len(q)); j++ {
+			if q[j].before(q[minChild]) {
+				minChild = j
 			}
 		}
-		if e.before(a[least]) {
+		if e.before(q[minChild]) {
 			break
 		}
-		a.put(i, a[least])
-		i = least
+		q.put(i, q[minChild])
+		i = minChild
 	}
-	a.put(i, e)
+	q.put(i, e)
 }
 
-func (a eventQueue) put(i int, e *Event) { a[i], e.index = e, i }
+func (q eventQueue) put(i int, e *Event) { q[i], e.index = e, i }

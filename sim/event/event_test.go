@@ -16,18 +16,18 @@ import (
 func TestEventsRunInOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		delays := rapid.SliceOfN(rapid.IntRange(-5, 50), 1, 60).Draw(rt, "delays")
-		cancelled := rapid.SliceOfN(rapid.Bool(), len(delays), len(delays)).Draw(rt, "cancelled")
-		type ran struct {
+		canceled := rapid.SliceOfN(rapid.Bool(), len(delays), len(delays)).Draw(rt, "canceled")
+		type execution struct {
 			at    time.Duration
 			index int
 		}
-		var got, want []ran
+		var got, want []execution
 		synctest.Test(t, func(t *testing.T) {
 			loop := event.New(detrt.Nanos)
 			ctx, cancel := context.WithCancel(t.Context())
 			for i, d := range delays {
-				e := loop.After(time.Duration(d), func() { got = append(got, ran{loop.Now(), i}) })
-				if cancelled[i] && !e.Cancel() {
+				e := loop.After(time.Duration(d), func() { got = append(got, execution{loop.Now(), i}) })
+				if canceled[i] && !e.Cancel() {
 					t.Error("Cancel() of a pending event = false, want true")
 				}
 			}
@@ -41,11 +41,11 @@ func TestEventsRunInOrder(t *testing.T) {
 			<-ended
 		})
 		for i, d := range delays {
-			if !cancelled[i] {
-				want = append(want, ran{time.Duration(max(d, 0)), i})
+			if !canceled[i] {
+				want = append(want, execution{time.Duration(max(d, 0)), i})
 			}
 		}
-		slices.SortStableFunc(want, func(a, b ran) int { return int(a.at - b.at) })
+		slices.SortStableFunc(want, func(a, b execution) int { return int(a.at - b.at) })
 		if !slices.Equal(got, want) {
 			rt.Fatalf("Run() ran the events %v, want %v", got, want)
 		}

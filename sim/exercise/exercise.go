@@ -35,7 +35,7 @@ type Severity string
 const (
 	Note    Severity = "note"    // the gap is expected
 	Warning Severity = "warning" // it fails strict runs only
-	Failure Severity = "failure"
+	Failure Severity = "failure" // it fails the run
 )
 
 // Allow lists the gaps that a run is expected to have. They become notes.
@@ -112,7 +112,7 @@ func List(counts []Count) string {
 	return strings.Join(parts, ", ")
 }
 
-// add adds to the count of a kind, and keeps sorted counts sorted.
+// add adds c to the count of its kind. A new kind is inserted so that counts sorted by kind stay sorted.
 func add(counts []Count, c Count) []Count {
 	if i := slices.IndexFunc(counts, func(other Count) bool { return other.Kind == c.Kind }); i >= 0 {
 		counts[i].N += c.N

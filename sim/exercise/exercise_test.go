@@ -19,10 +19,10 @@ func TestAddOperations(t *testing.T) {
 		a.Kind, a.Error = "put", "timeout"
 		return slices.Repeat([]exercise.Attempt{a}, n)
 	}
-	done := attempts(2, exercise.Attempt{Succeeded: true})
-	broken := attempts(5, exercise.Attempt{Healthy: true})
+	succeeded := attempts(2, exercise.Attempt{Succeeded: true})
+	failed := attempts(5, exercise.Attempt{Healthy: true})
 	refused := attempts(5, exercise.Attempt{Succeeded: true, Refused: true})
-	const never = "no put succeeded: 5 tried, the last failed with: timeout"
+	const noneSucceeded = "no put succeeded: 5 tried, the last failed with: timeout"
 	for _, c := range []struct {
 		name     string
 		attempts []exercise.Attempt
@@ -30,16 +30,16 @@ func TestAddOperations(t *testing.T) {
 		count    string
 		want     []exercise.Gap
 	}{
-		{"succeeds", done, nil, "2 put", nil},
-		{"fails in a healthy system", broken, nil, "0 put", gap(exercise.Failure, never)},
-		{"may fail", broken, []string{"put"}, "0 put", gap(exercise.Note, never)},
-		{"another kind may fail", broken, []string{"get"}, "0 put", gap(exercise.Failure, never)},
-		{"fails mostly during faults", slices.Concat(broken[1:], attempts(1, exercise.Attempt{})), nil, "0 put",
-			gap(exercise.Warning, never)},
-		{"stops working", slices.Concat(done, broken), nil, "2 put",
+		{"succeeds", succeeded, nil, "2 put", nil},
+		{"fails in a healthy system", failed, nil, "0 put", gap(exercise.Failure, noneSucceeded)},
+		{"may fail", failed, []string{"put"}, "0 put", gap(exercise.Note, noneSucceeded)},
+		{"another kind may fail", failed, []string{"get"}, "0 put", gap(exercise.Failure, noneSucceeded)},
+		{"too few healthy attempts", slices.Concat(failed[1:], attempts(1, exercise.Attempt{})), nil, "0 put",
+			gap(exercise.Warning, noneSucceeded)},
+		{"stops working", slices.Concat(succeeded, failed), nil, "2 put",
 			gap(exercise.Warning, "no put succeeded outside of faults: 5 tried, the last failed with: timeout")},
 		{"is always refused", refused, nil, "5 put", gap(exercise.Warning, "no put took effect: all 5 were refused")},
-		{"is often refused", slices.Concat(refused, done), nil, "7 put", nil},
+		{"is often refused", slices.Concat(refused, succeeded), nil, "7 put", nil},
 		{"is rare, and refused", refused[:1], nil, "1 put", nil},
 	} {
 		var s exercise.Summary
@@ -55,19 +55,20 @@ func TestAddOperations(t *testing.T) {
 
 func TestAddFaults(t *testing.T) {
 	loss := []nemesis.FaultRecord{{Kind: "loss"}}
-	const named, optional = "fault 2 (kill) was never injected: reason", "optional faults that were never injected: 1 kill"
+	const required, optional = "fault 2 (kill) was never injected: reason",
+		"optional faults that were never injected: 1 kill"
 	for _, c := range []struct {
 		injected []nemesis.FaultRecord
 		miss     nemesis.Miss
 		allow    exercise.Allow
 		want     []exercise.Gap
 	}{
-		{loss, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{}, gap(exercise.Warning, named)},
-		{loss, nemesis.Miss{Cause: nemesis.NoTarget}, exercise.Allow{}, gap(exercise.Warning, named)},
-		{loss, nemesis.Miss{Cause: nemesis.TooEarly}, exercise.Allow{}, gap(exercise.Failure, named)},
-		{nil, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{}, gap(exercise.Failure, named)},
-		{nil, nemesis.Miss{Cause: nemesis.NoTarget}, exercise.Allow{}, gap(exercise.Failure, named)},
-		{nil, nemesis.Miss{Cause: nemesis.TooLate}, exercise.Allow{}, gap(exercise.Warning, named)},
+		{loss, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{}, gap(exercise.Warning, required)},
+		{loss, nemesis.Miss{Cause: nemesis.NoTarget}, exercise.Allow{}, gap(exercise.Warning, required)},
+		{loss, nemesis.Miss{Cause: nemesis.TooEarly}, exercise.Allow{}, gap(exercise.Failure, required)},
+		{nil, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{}, gap(exercise.Failure, required)},
+		{nil, nemesis.Miss{Cause: nemesis.NoTarget}, exercise.Allow{}, gap(exercise.Failure, required)},
+		{nil, nemesis.Miss{Cause: nemesis.TooLate}, exercise.Allow{}, gap(exercise.Warning, required)},
 		{nil, nemesis.Miss{Cause: nemesis.TooEarly, Optional: true}, exercise.Allow{}, gap(exercise.Note, optional)},
 		{nil, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{MissedFaults: true}, gap(exercise.Note, optional)},
 	} {

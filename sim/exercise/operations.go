@@ -14,8 +14,8 @@ type Attempt struct {
 	Error     string // if it did not succeed
 }
 
-// conclusive is the minimum number of failed or refused attempts that is unlikely to be chance.
-const conclusive = 5
+// minConclusive is the minimum number of failed or refused attempts that is unlikely to be chance.
+const minConclusive = 5
 
 // tally counts the attempts of one kind.
 type tally struct {
@@ -43,7 +43,9 @@ func (t *tally) add(a Attempt) {
 }
 
 // AddOperations counts the operations that succeeded, and adds gaps for the kinds that did not. A kind that never
-// succeeded is a failure if it was tried often enough in a healthy system, and otherwise a warning.
+// succeeded is a failure if it was tried often enough in a healthy system, and otherwise a warning. A kind that
+// succeeded only during faults, or never took effect, is a warning if there were enough attempts to tell. Kinds in
+// allow.Failing only get a note.
 func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 	kinds := map[string]*tally{}
 	for _, a := range attempts {
@@ -58,14 +60,14 @@ func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 		switch {
 		case t.succeeded == 0:
 			severity := Warning
-			if t.healthy >= conclusive {
+			if t.healthy >= minConclusive {
 				severity = Failure
 			}
 			s.Add(severity, allowed, "no %s succeeded: %d tried, the last failed with: %s", kind, t.tried, t.lastError)
-		case t.healthy >= conclusive && t.healthySucceeded == 0:
+		case t.healthy >= minConclusive && t.healthySucceeded == 0:
 			s.Add(Warning, allowed, "no %s succeeded outside of faults: %d tried, the last failed with: %s", kind,
 				t.healthy, t.lastError)
-		case t.refused == t.succeeded && t.refused >= conclusive:
+		case t.refused == t.succeeded && t.refused >= minConclusive:
 			s.Add(Warning, allowed, "no %s took effect: all %d were refused", kind, t.refused)
 		}
 	}

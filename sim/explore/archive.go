@@ -28,8 +28,8 @@ type origin[C any] struct {
 	late bool // at or after Outcome.Horizon
 }
 
-// archive keeps, for each state, the run that reached it earliest: branches from it cost least, and have the
-// most time left.
+// archive keeps, for each state, the passing run that reached it earliest, preferring runs that reached it before
+// their horizon: branches from that run are the cheapest, and have the most time left.
 type archive[K comparable, C any] struct {
 	cells []cell[C] // in the order of their discovery
 	index map[K]int
@@ -72,11 +72,11 @@ func (o *origin[C]) before(other *origin[C]) bool {
 
 // sampler returns the origins, with or without the late ones, each weighted by its rarest state. A branch repeats
 // the run up to its origin and so hits those states again, which lowers the origin's weight with each use.
-func (a *archive[K, C]) sampler(late bool) sampler[C] {
+func (a *archive[K, C]) sampler(includeLate bool) sampler[C] {
 	var s sampler[C]
 	rarest := map[*origin[C]]int{}
 	for _, c := range a.cells {
-		if c.origin == nil || c.origin.late && !late {
+		if c.origin == nil || c.origin.late && !includeLate {
 			continue
 		}
 		hits, known := rarest[c.origin]

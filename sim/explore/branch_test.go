@@ -80,24 +80,24 @@ func TestBranchingFindsRareFailure(t *testing.T) {
 	}
 }
 
-// early is dice whose horizon is at its first moment.
-type early struct{ dice }
+// earlyHorizon is a dice subject whose horizon is at its first moment.
+type earlyHorizon struct{ dice }
 
-func (s early) Run(ctx context.Context, c string) (explore.Outcome, error) {
+func (s earlyHorizon) Run(ctx context.Context, c string) (explore.Outcome, error) {
 	o, err := s.dice.Run(ctx, c)
 	o.Horizon = time.Second
 	return o, err
 }
 
 func TestNoBranchAtTheHorizon(t *testing.T) {
-	all := allRuns(t, early{dice{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
+	all := allRuns(t, earlyHorizon{dice{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
 	if slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Branched }) ||
 		!slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Kept && r.NewBlocks > 0 }) {
 		t.Errorf("Explore() reported %+v, want no branch, and a case that is kept for its blocks", all)
 	}
 }
 
-// noisy is dice with a distinct feature for every case. It records the times at which it is asked to branch.
+// noisy is a dice subject with a distinct feature for every case. It records the times at which it is asked to branch.
 type noisy struct {
 	dice
 	moments *[]time.Duration
@@ -125,7 +125,7 @@ func TestBlocksReplaceFeaturesAsOrigins(t *testing.T) {
 	}
 }
 
-func TestSeedsAreEveryOtherCase(t *testing.T) {
+func TestSeededCasesAlternateWithGenerated(t *testing.T) {
 	var got []string
 	for _, r := range allRuns(t, dice{}, explore.Options{First: 1, Last: 40}, "111111", "666661") {
 		if r.Seeded {
@@ -138,7 +138,7 @@ func TestSeedsAreEveryOtherCase(t *testing.T) {
 }
 
 func TestBranchNeedsABrancher(t *testing.T) {
-	e := explore.New(&lock{word: "abc"}, explore.Options{Last: 1, Branch: true}, func(explore.Run[string]) {})
+	e := explore.New(&combinationLock{word: "abc"}, explore.Options{Last: 1, Branch: true}, func(explore.Run[string]) {})
 	if err := e.Explore(t.Context()); err == nil || !strings.Contains(err.Error(), "has no method Branch") {
 		t.Errorf("Explore = %v, want an error about the method Branch", err)
 	}

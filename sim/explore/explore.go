@@ -45,13 +45,13 @@ type Outcome struct {
 type Options struct {
 	First, Last uint64 // numbers of the first and last case; Last 0: unlimited
 	Parallel    int    // number of parallel runs; 0: one
-	// Unguided generates every case from scratch.
+	// Unguided generates every case from scratch, and never varies or branches one.
 	Unguided bool
 	// Branch returns to the moments at which runs reached rare states, and tries other futures from there. The
 	// subject must be a Brancher.
 	Branch bool
-	// Again is the interval of determinism checks: the first case and every Again-th one run twice, and their
-	// fingerprints are compared, since an exploration needs reproducible runs. 0: never.
+	// Again is the interval of determinism checks: the first case, and each case whose number is a multiple of
+	// Again, run twice and their fingerprints are compared, since an exploration needs reproducible runs. 0: never.
 	Again uint64
 	// KeepGoing continues after a failure.
 	KeepGoing bool
@@ -72,7 +72,7 @@ type Run[C any] struct {
 	Novel int
 	// Kept reports whether the case joined the corpus.
 	Kept bool
-	// Differs reports whether a repetition of the case had another fingerprint.
+	// Differs reports whether a second run of the case had a different fingerprint; see Options.Again.
 	Differs bool
 }
 
@@ -181,8 +181,8 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	return round
 }
 
-// origins returns the moments to branch from. Blocks, if there are any, take the place of features: they show what the
-// program did, while many features only repeat which faults a case has.
+// origins returns the moments to branch from. Blocks, if there are any, are used instead of features: they show what
+// the program did, while many features only repeat which faults a case has.
 func (e *Explorer[C]) origins() sampler[C] {
 	if !e.options.Branch {
 		return sampler[C]{}
@@ -203,9 +203,9 @@ func (e *Explorer[C]) choose(rng *rand.Rand) C {
 		}
 		total += weights[i]
 	}
-	at := rng.Float64() * total
+	remaining := rng.Float64() * total
 	for i, w := range weights {
-		if at -= w; at < 0 {
+		if remaining -= w; remaining < 0 {
 			return e.corpus[i].c
 		}
 	}
@@ -220,10 +220,10 @@ func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (finished boo
 	for i := range done {
 		done[i] = make(chan error, 1)
 	}
-	var wait sync.WaitGroup
-	defer wait.Wait()
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	defer cancel()
-	wait.Go(func() {
+	wg.Go(func() {
 		slots := make(chan struct{}, e.options.Parallel)
 		for i, r := range round {
 			select {
@@ -231,7 +231,7 @@ func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (finished boo
 			case <-ctx.Done():
 				return
 			}
-			wait.Go(func() {
+			wg.Go(func() {
 				done[i] <- e.runOne(ctx, r)
 				<-slots
 			})
@@ -291,16 +291,16 @@ func (e *Explorer[C]) record(r *Run[C]) {
 	e.report(*r)
 }
 
-// join ORs the bitmap set into to, growing it if needed. It returns the union and the number of new bits.
-func join(to, set []byte) (union []byte, added int) {
-	if len(to) < len(set) {
-		to = append(to, make([]byte, len(set)-len(to))...)
+// join ORs the bitmap src into dst, growing dst if needed. It returns the union and the number of new bits.
+func join(dst, src []byte) (union []byte, added int) {
+	if len(dst) < len(src) {
+		dst = append(dst, make([]byte, len(src)-len(dst))...)
 	}
-	for i, b := range set {
-		added += bits.OnesCount8(b &^ to[i])
-		to[i] |= b
+	for i, b := range src {
+		added += bits.OnesCount8(b &^ dst[i])
+		dst[i] |= b
 	}
-	return to, added
+	return dst, added
 }
 
 // Seen returns the number of bits that all cases together have set.

@@ -20,14 +20,14 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // bitSetter is a subject whose runs report the first two bytes of their case as Outcome.Seen.
-type bitSetter struct{ lock }
+type bitSetter struct{ combinationLock }
 
 func (s *bitSetter) Run(_ context.Context, c string) (explore.Outcome, error) {
 	return explore.Outcome{Seen: []byte(c[:2]), Fingerprint: c}, nil
 }
 
 func TestSeenBitsAreCounted(t *testing.T) {
-	s := &bitSetter{lock{word: "abc"}}
+	s := &bitSetter{combinationLock{word: "abc"}}
 	seen := map[int]bool{}
 	e := explore.New(s, explore.Options{First: 1, Last: 40}, func(r explore.Run[string]) {
 		novel := 0
@@ -51,9 +51,9 @@ func TestSeenBitsAreCounted(t *testing.T) {
 	}
 }
 
-// lock is a subject that fails for exactly one word. Its features show the number of
-// correct first letters.
-type lock struct {
+// combinationLock is a subject that fails for exactly one word. Its features show the length of
+// the correct prefix.
+type combinationLock struct {
 	word         string
 	divergeAfter int // number of runs after which runs of one case differ; 0: never
 
@@ -63,7 +63,7 @@ type lock struct {
 
 const letters = "abcdefgh"
 
-func (l *lock) Fresh(n uint64) string {
+func (l *combinationLock) Fresh(n uint64) string {
 	rng := rand.New(rand.NewPCG(n, 1))
 	b := make([]byte, len(l.word))
 	for i := range b {
@@ -72,18 +72,18 @@ func (l *lock) Fresh(n uint64) string {
 	return string(b)
 }
 
-func (l *lock) Vary(n uint64, parent, other string) string {
+func (l *combinationLock) Vary(n uint64, parent, other string) string {
 	rng := rand.New(rand.NewPCG(n, 2))
 	b := []byte(parent)
 	b[rng.IntN(len(b))] = letters[rng.IntN(len(letters))]
 	if rng.IntN(4) == 0 {
-		at := rng.IntN(len(b))
-		copy(b[at:], other[at:])
+		i := rng.IntN(len(b))
+		copy(b[i:], other[i:])
 	}
 	return string(b)
 }
 
-func (l *lock) Run(_ context.Context, c string) (explore.Outcome, error) {
+func (l *combinationLock) Run(_ context.Context, c string) (explore.Outcome, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.runs++
@@ -116,12 +116,12 @@ func exploreAll(t *testing.T, s explore.Subject[string], o explore.Options) []ex
 
 func TestGuidedSearchIsFaster(t *testing.T) {
 	o := explore.Options{First: 1, Last: 4000}
-	guided := exploreAll(t, &lock{word: "gabehcfd"}, o)
+	guided := exploreAll(t, &combinationLock{word: "gabehcfd"}, o)
 	if last := guided[len(guided)-1]; last.Outcome.Failure != "open" {
 		t.Errorf("the guided search found nothing in %d cases, want the word", len(guided))
 	}
 	o.Unguided = true
-	unguided := exploreAll(t, &lock{word: "gabehcfd"}, o)
+	unguided := exploreAll(t, &combinationLock{word: "gabehcfd"}, o)
 	if last := unguided[len(unguided)-1]; last.Outcome.Failure != "" || len(unguided) != 4000 {
 		t.Errorf("the unguided search ended after %d cases, want 4000 without a failure (is the word too short?)",
 			len(unguided))
@@ -129,12 +129,14 @@ func TestGuidedSearchIsFaster(t *testing.T) {
 }
 
 func TestParallelRunsDoNotChangeExploration(t *testing.T) {
-	one := exploreAll(t, &lock{word: "gabeh"}, explore.Options{First: 1, Last: 300, Parallel: 1, KeepGoing: true})
-	many := exploreAll(t, &lock{word: "gabeh"}, explore.Options{First: 1, Last: 300, Parallel: 7, KeepGoing: true})
-	if !reflect.DeepEqual(one, many) {
+	sequential := exploreAll(t, &combinationLock{word: "gabeh"},
+		explore.Options{First: 1, Last: 300, Parallel: 1, KeepGoing: true})
+	parallel := exploreAll(t, &combinationLock{word: "gabeh"},
+		explore.Options{First: 1, Last: 300, Parallel: 7, KeepGoing: true})
+	if !reflect.DeepEqual(sequential, parallel) {
 		t.Error("Explore() reported different runs with Parallel 1 and 7, want the same")
 	}
-	for i, r := range one {
+	for i, r := range sequential {
 		if r.Number != uint64(i+1) {
 			t.Fatalf("run %d has number %d, want %d", i, r.Number, i+1)
 		}
@@ -150,7 +152,7 @@ func TestExplorationStopsAtFirstFailure(t *testing.T) {
 		}
 		return n
 	}
-	s := &lock{word: "a"}
+	s := &combinationLock{word: "a"}
 	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200}); failed(runs) != 1 ||
 		runs[len(runs)-1].Outcome.Failure == "" {
 		t.Errorf("Explore(): %d failures in %d runs, want one at the end", failed(runs), len(runs))
@@ -161,12 +163,12 @@ func TestExplorationStopsAtFirstFailure(t *testing.T) {
 	}
 }
 
-func TestAgainFindsDifferingRuns(t *testing.T) {
+func TestDeterminismCheckFindsDifferingRuns(t *testing.T) {
 	for _, c := range []struct {
-		what               string
-		divergeAfter       int
-		first, last, again uint64
-		found              uint64 // the case with differing runs; 0: none
+		name                  string
+		divergeAfter          int
+		first, last, interval uint64
+		wantCase              uint64 // the case with differing runs; 0: none
 	}{
 		{"runs differ from the beginning", 1, 1, 200, 50, 1},
 		{"short exploration with a later first case", 1, 7, 9, 50, 7},
@@ -174,13 +176,13 @@ func TestAgainFindsDifferingRuns(t *testing.T) {
 		{"runs are equal", 0, 1, 200, 50, 0},
 		{"without Again", 1, 1, 200, 0, 0},
 	} {
-		l := &lock{word: "gabehcfd", divergeAfter: c.divergeAfter}
-		runs := exploreAll(t, l, explore.Options{First: c.first, Last: c.last, Again: c.again})
-		if last := runs[len(runs)-1]; last.Differs != (c.found > 0) || last.Number != cmp.Or(c.found, c.last) {
-			t.Errorf("%s: the last run is %+v, want a difference in case %d", c.what, last, c.found)
+		l := &combinationLock{word: "gabehcfd", divergeAfter: c.divergeAfter}
+		runs := exploreAll(t, l, explore.Options{First: c.first, Last: c.last, Again: c.interval})
+		if last := runs[len(runs)-1]; last.Differs != (c.wantCase > 0) || last.Number != cmp.Or(c.wantCase, c.last) {
+			t.Errorf("%s: the last run is %+v, want a difference in case %d (0: none)", c.name, last, c.wantCase)
 		}
 	}
-	l := &lock{word: "gabehcfd"}
+	l := &combinationLock{word: "gabehcfd"}
 	if exploreAll(t, l, explore.Options{First: 1, Last: 200, Again: 50}); l.runs != 205 {
 		t.Errorf("Explore() of 200 cases with Again 50 called Run %d times, want 205", l.runs)
 	}
@@ -188,9 +190,8 @@ func TestAgainFindsDifferingRuns(t *testing.T) {
 
 func TestAddUsesEarlierCorpus(t *testing.T) {
 	var runs []explore.Run[string]
-	e := explore.New(&lock{word: "gabehcfd"}, explore.Options{First: 1, Last: 200}, func(r explore.Run[string]) {
-		runs = append(runs, r)
-	})
+	e := explore.New(&combinationLock{word: "gabehcfd"}, explore.Options{First: 1, Last: 200},
+		func(r explore.Run[string]) { runs = append(runs, r) })
 	var features []string
 	for i := range 7 {
 		features = append(features, fmt.Sprintf("%d letters", i+1))
@@ -204,11 +205,12 @@ func TestAddUsesEarlierCorpus(t *testing.T) {
 	}
 	names, hits := e.Reached()
 	if !slices.IsSorted(names) || hits["7 letters"] < 2 {
-		t.Errorf("Reached() = %s, want sorted names, with \"7 letters\" reached twice", strings.Join(names, ", "))
+		t.Errorf("Reached() = %s, with %d hits of \"7 letters\"; want sorted names and at least 2 hits",
+			strings.Join(names, ", "), hits["7 letters"])
 	}
 }
 
-type broken struct{ *lock }
+type broken struct{ *combinationLock }
 
 var errBroken = errors.New("no process could be started")
 
@@ -217,7 +219,7 @@ func (broken) Run(context.Context, string) (explore.Outcome, error) {
 }
 
 func TestErrorEndsExploration(t *testing.T) {
-	e := explore.New(broken{&lock{word: "a"}}, explore.Options{First: 7}, func(explore.Run[string]) {
+	e := explore.New(broken{&combinationLock{word: "a"}}, explore.Options{First: 7}, func(explore.Run[string]) {
 		t.Error("Explore() reported a run that returned an error, want no report")
 	})
 	if err := e.Explore(t.Context()); !errors.Is(err, errBroken) || !strings.Contains(err.Error(), "case 7") {
@@ -228,12 +230,12 @@ func TestErrorEndsExploration(t *testing.T) {
 func TestContextEndsExploration(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	n := 0
-	e := explore.New(&lock{word: "gabehcfd"}, explore.Options{}, func(explore.Run[string]) {
+	e := explore.New(&combinationLock{word: "gabehcfd"}, explore.Options{}, func(explore.Run[string]) {
 		if n++; n == 20 {
 			cancel()
 		}
 	})
 	if err := e.Explore(ctx); err != nil || n != 20 {
-		t.Errorf("Explore() made %d runs, %v; want 20", n, err)
+		t.Errorf("Explore() = %v after %d runs, want nil after 20", err, n)
 	}
 }

@@ -21,15 +21,15 @@ func addresses(out io.Writer) {
 					kept = append(kept, b)
 				}
 			}
-			var all sync.WaitGroup
+			var wg sync.WaitGroup
 			for range 20 {
-				all.Go(func() {
-					var on [100]byte
+				wg.Go(func() {
+					var local [100]byte
 					time.Sleep(time.Millisecond)
-					fmt.Fprintf(out, "%d: a stack at %p\n", round, &on)
+					fmt.Fprintf(out, "%d: a stack at %p\n", round, &local)
 				})
 			}
-			all.Wait()
+			wg.Wait()
 			time.Sleep(time.Second)
 		}
 		fmt.Fprintln(out, len(kept))

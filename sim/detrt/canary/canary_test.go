@@ -51,7 +51,7 @@ var perturbations = []struct {
 		Hash: true}},
 }
 
-// fingerprints runs a canary once under each perturbation, and returns the names of the perturbations by outcome. A
+// fingerprints runs a canary once under each perturbation that applies to it, and returns their names by outcome. A
 // run counts as hung if virtual time does not advance for the duration watch.
 func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule,
 	watch time.Duration) map[string][]string {
@@ -180,11 +180,11 @@ func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	time.Sleep(watch / 3)
-	stop := child.Signal(syscall.SIGSTOP)
+	stopErr := child.Signal(syscall.SIGSTOP)
 	ran := time.Since(begin)
 	time.Sleep(watch)
 	resumed := time.Now()
-	if err := errors.Join(stop, child.Signal(syscall.SIGCONT)); err != nil {
+	if err := errors.Join(stopErr, child.Signal(syscall.SIGCONT)); err != nil {
 		t.Error(err)
 	}
 	_ = child.Wait() // the watchdog ends it
@@ -273,8 +273,8 @@ var neededBy = map[string]string{
 
 // TestLongEveryPatchIsNeeded omits one patch at a time. The outcomes of its canary must then differ
 // from each other, or from the outcomes with all patches. Each patch takes a build of the whole
-// program, so the test tries only two. TRIBUNE_CANARIES=all selects all patches; it can also be a
-// list of names.
+// program, so the test tries only two. TRIBUNE_CANARIES=all selects all of neededBy; it can also be a
+// comma-separated list of its keys.
 func TestLongEveryPatchIsNeeded(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
@@ -287,7 +287,7 @@ func TestLongEveryPatchIsNeeded(t *testing.T) {
 	default:
 		names = strings.Split(v, ",")
 	}
-	all := build(t)
+	patched := build(t)
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			schedule := detrt.Schedule{}
@@ -295,7 +295,7 @@ func TestLongEveryPatchIsNeeded(t *testing.T) {
 				schedule.Kind = "walk"
 			}
 			const watch = 5 * time.Second // some canaries hang without their patch
-			want := fingerprints(t, all, neededBy[name], 1, schedule, watch)
+			want := fingerprints(t, patched, neededBy[name], 1, schedule, watch)
 			got := fingerprints(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule, watch)
 			if maps.EqualFunc(want, got, slices.Equal) {
 				t.Errorf("outcomes of canary %s without patch %s = %v, want them to differ from those with the patch",

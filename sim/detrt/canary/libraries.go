@@ -23,7 +23,7 @@ import (
 )
 
 func libraryCanaries() []canary {
-	return []canary{{"raft", consensus}, {"http", web}}
+	return []canary{{"raft", raftCluster}, {"http", httpsServer}}
 }
 
 // fsm is a raft state machine that stores all applied entries.
@@ -41,9 +41,9 @@ func (f *fsm) Apply(l *raft.Log) any {
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) { return nil, raft.ErrNothingNewToSnapshot }
 func (f *fsm) Restore(r io.ReadCloser) error       { return r.Close() }
 
-// consensus runs five hashicorp/raft servers, each in a node of its own, for two minutes of virtual
+// raftCluster runs five hashicorp/raft servers, each in a node of its own, for two minutes of virtual
 // time. The leader is killed twice.
-func consensus(out io.Writer) {
+func raftCluster(out io.Writer) {
 	const n = 5
 	nodes := make([]*detrt.Node, n)
 	rafts := make([]*raft.Raft, n)
@@ -108,15 +108,15 @@ func consensus(out io.Writer) {
 	}
 }
 
-// pipes is a net.Listener that accepts the connections sent on the channel.
-type pipes chan net.Conn
+// pipeListener is a net.Listener that accepts the connections sent on the channel.
+type pipeListener chan net.Conn
 
-func (p pipes) Accept() (net.Conn, error) { return <-p, nil }
-func (p pipes) Close() error              { return nil }
-func (p pipes) Addr() net.Addr            { return &net.TCPAddr{} }
+func (p pipeListener) Accept() (net.Conn, error) { return <-p, nil }
+func (p pipeListener) Close() error              { return nil }
+func (p pipeListener) Addr() net.Addr            { return &net.TCPAddr{} }
 
-// web serves HTTP/2 over TLS, with keys that are generated during the run.
-func web(out io.Writer) {
+// httpsServer serves HTTP/2 over TLS, with keys that are generated during the run.
+func httpsServer(out io.Writer) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		fmt.Fprintln(out, err)
@@ -129,7 +129,7 @@ func web(out io.Writer) {
 		fmt.Fprintln(out, err)
 		return
 	}
-	p := make(pipes)
+	p := make(pipeListener)
 	srv := &http.Server{
 		TLSConfig: &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}},
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -164,7 +164,7 @@ func busyLocks(out io.Writer) {
 	time.Sleep(time.Second)
 }
 
-// busyYield yields in a loop until the timer of another goroutine fires.
+// busyYield yields in a loop until a timer fires.
 func busyYield(out io.Writer) {
 	fired := false
 	time.AfterFunc(20*time.Millisecond, func() { fired = true })
@@ -246,20 +246,20 @@ func freeze(out io.Writer) {
 // deadWaiter kills a node while it waits for a lock. Other waiters must still get the lock.
 func deadWaiter(out io.Writer) {
 	var shared sync.Mutex
-	take := func(who string, hold time.Duration) func() {
+	acquire := func(name string, hold time.Duration) func() {
 		return func() {
 			shared.Lock()
 			defer shared.Unlock()
-			fmt.Fprintln(out, detrt.Now().Format("05.000"), who, "has the lock")
+			fmt.Fprintln(out, detrt.Now().Format("05.000"), name, "has the lock")
 			time.Sleep(hold)
 		}
 	}
 	first, dead, last := detrt.NewNode("first", 1), detrt.NewNode("dead", 2), detrt.NewNode("last", 3)
-	first.Go(take("first", time.Second))
+	first.Go(acquire("first", time.Second))
 	time.Sleep(200 * time.Millisecond)
-	dead.Go(take("dead", time.Second))
+	dead.Go(acquire("dead", time.Second))
 	time.Sleep(200 * time.Millisecond)
-	last.Go(take("last", time.Second))
+	last.Go(acquire("last", time.Second))
 	dead.Freeze()
 	time.Sleep(10 * time.Second)
 	fmt.Fprintln(out, "over")
@@ -269,9 +269,9 @@ func deadWaiter(out io.Writer) {
 // share. A stopped node must not hold such a lock, or the other nodes would block forever.
 func stopWithLock(out io.Writer) {
 	var outer, inner sync.Mutex
-	taken := 0
+	acquisitions := 0
 	stops := []struct {
-		how  string
+		name string
 		stop func(*detrt.Node)
 	}{
 		{"pause", (*detrt.Node).Pause},
@@ -284,14 +284,14 @@ func stopWithLock(out io.Writer) {
 	for _, s := range stops {
 		lost := 0
 		for i := range 20 {
-			n := detrt.NewNode(fmt.Sprint(s.how, i), uint64(i))
+			n := detrt.NewNode(fmt.Sprint(s.name, i), uint64(i))
 			for range 3 {
 				n.Go(func() {
 					for {
 						for range 50 {
 							outer.Lock()
 							inner.Lock()
-							taken++
+							acquisitions++
 							inner.Unlock()
 							outer.Unlock()
 						}
@@ -312,7 +312,7 @@ func stopWithLock(out io.Writer) {
 			outer.Unlock()
 			n.Freeze()
 		}
-		fmt.Fprintln(out, s.how, "loses the lock", lost, "times")
+		fmt.Fprintln(out, s.name, "loses the lock", lost, "times")
 	}
 }
 

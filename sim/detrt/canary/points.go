@@ -14,12 +14,12 @@ import (
 func pointCanaries() []canary {
 	return []canary{
 		{"point-send", points(func() func() {
-			c := make(chan int, pointTurns)
+			c := make(chan int, pointRepeats)
 			return func() { c <- 1 }
 		})},
 		{"point-receive", points(func() func() {
-			c := make(chan int, pointTurns)
-			for range pointTurns {
+			c := make(chan int, pointRepeats)
+			for range pointRepeats {
 				c <- 1
 			}
 			return func() { <-c }
@@ -78,8 +78,8 @@ func pointCanaries() []canary {
 	}
 }
 
-// pointTurns is the number of times that each goroutine repeats its operation.
-const pointTurns = 20
+// pointRepeats is the number of times that each goroutine repeats its operation.
+const pointRepeats = 20
 
 // points has three goroutines of a node repeat an operation, each on an object of its own, and
 // prints the order of their steps.
@@ -91,7 +91,7 @@ func points(prepare func() (do func())) func(io.Writer) {
 			work := []func(){prepare(), prepare(), prepare()}
 			for i, do := range work {
 				go func() {
-					for range pointTurns {
+					for range pointRepeats {
 						do()
 						log = append(log, 'a'+byte(i))
 					}

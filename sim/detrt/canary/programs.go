@@ -16,7 +16,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// canaries returns the programs, named after the patch or property that they show.
+// canaries returns all programs except the races, named after the patch or property that they show.
 func canaries() []canary {
 	return append([]canary{
 		{"process-seed", processSeed},
@@ -42,7 +42,7 @@ func canaries() []canary {
 	}, slices.Concat(nodeCanaries(), libraryCanaries(), pointCanaries(), callCanaries())...)
 }
 
-// preexisting is made before the run, so its hash seed comes from the process, not from the run's seed.
+// preexisting is created before the run, so its hash seed comes from the process, not from the run's seed.
 var preexisting = func() map[string]int {
 	m := map[string]int{}
 	for i := range 100 {
@@ -177,12 +177,12 @@ func identityReuse(out io.Writer) {
 
 // order prints the order in which goroutines run.
 func order(out io.Writer) {
-	const workers, turns = 6, 20
+	const workers, sends = 6, 20
 	ping := make(chan int)
 	var wg sync.WaitGroup
 	for i := range workers {
 		wg.Go(func() {
-			for range turns {
+			for range sends {
 				ping <- i
 			}
 		})

@@ -39,7 +39,7 @@ func races() []race {
 type noise struct {
 	mu   sync.Mutex
 	n    int
-	disk chan chan bool // requests to serve, which stands in for I/O
+	disk chan chan bool // requests for the method serve, which stands in for I/O
 }
 
 // steps locks and unlocks a mutex a number of times.
@@ -64,33 +64,33 @@ func (n *noise) serve() {
 	}
 }
 
-// cell is a value behind a mutex.
-type cell[T any] struct {
+// guarded is a value protected by a mutex.
+type guarded[T any] struct {
 	mu sync.Mutex
 	v  T
 }
 
-func (c *cell[T]) get() T {
+func (c *guarded[T]) get() T {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.v
 }
 
-func (c *cell[T]) set(v T) {
+func (c *guarded[T]) set(v T) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.v = v
 }
 
 func starvedStart(n *noise) bool {
-	var ready cell[bool]
+	var ready guarded[bool]
 	go ready.set(true)
 	n.steps(60)
 	return !ready.get()
 }
 
 func earlyResponse(n *noise) bool {
-	var pending cell[bool]
+	var pending guarded[bool]
 	requests, responses := make(chan int, 1), make(chan int, 1)
 	go func() {
 		n.wait()
@@ -110,7 +110,7 @@ func earlyResponse(n *noise) bool {
 }
 
 func lostUpdate(n *noise) bool {
-	var x cell[int]
+	var x guarded[int]
 	var wg sync.WaitGroup
 	for range 2 {
 		wg.Go(func() {
@@ -125,7 +125,7 @@ func lostUpdate(n *noise) bool {
 }
 
 func checkThenAct(n *noise) bool {
-	var balance cell[int]
+	var balance guarded[int]
 	balance.set(1)
 	var wg sync.WaitGroup
 	for i := range 2 {
@@ -147,7 +147,7 @@ func checkThenAct(n *noise) bool {
 func lockOrder(n *noise) bool {
 	var a, b sync.Mutex
 	var wg sync.WaitGroup
-	both := func(first, second *sync.Mutex) {
+	lockBoth := func(first, second *sync.Mutex) {
 		n.steps(15)
 		first.Lock()
 		second.Lock()
@@ -156,14 +156,14 @@ func lockOrder(n *noise) bool {
 		first.Unlock()
 		n.steps(15)
 	}
-	wg.Go(func() { both(&a, &b) })
-	wg.Go(func() { both(&b, &a) })
+	wg.Go(func() { lockBoth(&a, &b) })
+	wg.Go(func() { lockBoth(&b, &a) })
 	wg.Wait()
 	return false
 }
 
 func missedWakeup(n *noise) bool {
-	var ready cell[bool]
+	var ready guarded[bool]
 	signal := make(chan bool)
 	go func() {
 		n.steps(15)
@@ -182,7 +182,7 @@ func missedWakeup(n *noise) bool {
 
 func closing(n *noise) bool {
 	type state struct{ closing, closed bool }
-	var conn cell[state]
+	var conn guarded[state]
 	var wg sync.WaitGroup
 	bug := false
 	wg.Go(func() {
@@ -218,19 +218,19 @@ func aba(n *noise) bool {
 		defer mu.Unlock()
 		return head, next[head]
 	}
-	swap := func(old, now int) bool {
+	swap := func(old, replacement int) bool {
 		mu.Lock()
 		defer mu.Unlock()
 		if head != old {
 			return false
 		}
-		head = now
+		head = replacement
 		return true
 	}
 	pop := func() int {
 		for {
-			h, after := read()
-			if swap(h, after) {
+			h, successor := read()
+			if swap(h, successor) {
 				mu.Lock()
 				free[h] = true
 				mu.Unlock()
@@ -259,9 +259,9 @@ func aba(n *noise) bool {
 }
 
 // lease has a former lock holder write under an expired lease, between the read and the write of the new holder.
-// The bug is the loss of the first write.
+// The bug is the loss of the former holder's write.
 func lease(n *noise) bool {
-	var holder, x cell[int]
+	var holder, x guarded[int]
 	var wg sync.WaitGroup
 	wrote := false
 	wg.Go(func() {

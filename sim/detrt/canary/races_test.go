@@ -51,12 +51,12 @@ func TestSchedulesFindRaces(t *testing.T) {
 		table += fmt.Sprintf(" | %d", orders[s])
 	}
 	t.Logf("trials of 200 that found the bug:\n%s |", table)
-	for _, hit := range []string{
+	for _, key := range []string{
 		"starved-start pct:1", "early-response pct:2", "lost-update pct:2", "check-then-act pct:2", "lock-order pct:2",
 		"missed-wakeup pct:2", "closing pct:3", "lease pct:3", "lost-update walk", "lease walk",
 	} {
-		if n, ok := found[hit]; !ok || n == 0 {
-			t.Errorf("%s: the bug appeared in 0 of 200 trials, want at least 1", hit)
+		if n, ok := found[key]; !ok || n == 0 {
+			t.Errorf("%s: the bug appeared in 0 of 200 trials, want at least 1", key)
 		}
 	}
 	if n := found["lost-update shuffle"]; n != 0 {
@@ -70,8 +70,8 @@ func TestSchedulesFindRaces(t *testing.T) {
 	}
 }
 
-// TestTurnsAreLostAtEveryPoint tests that each operation that other goroutines can notice is a
-// scheduling point under walk and pct, but not under shuffle.
+// TestTurnsAreLostAtEveryPoint tests that a goroutine can be preempted at each kind of scheduling
+// point under walk and pct, but not under shuffle.
 func TestTurnsAreLostAtEveryPoint(t *testing.T) {
 	binary := build(t)
 	for _, c := range pointCanaries() {
@@ -91,9 +91,9 @@ func TestTurnsAreLostAtEveryPoint(t *testing.T) {
 					changes++
 				}
 			}
-			if len(line) != 3*pointTurns || (kind == "shuffle") != (changes == 2) {
+			if len(line) != 3*pointRepeats || (kind == "shuffle") != (changes == 2) {
 				t.Errorf("%s, %s: order = %s, want %d steps, interleaved unless the schedule is shuffle",
-					c.name, kind, line, 3*pointTurns)
+					c.name, kind, line, 3*pointRepeats)
 			}
 		}
 	}
