@@ -37,7 +37,7 @@ func (w *World) reseed(seed uint64) {
 	}
 }
 
-// source is the source of a World.Stream. The world does not keep its streams, so each source detects a new seed
+// source is the source of a World.Stream. The world keeps no list of its streams, so each source detects a new seed
 // itself.
 type source struct {
 	world  *World

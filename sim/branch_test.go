@@ -51,7 +51,7 @@ func probes() map[string]probe {
 			}
 		}},
 		"link": {start: latencies},
-		"rule of a link": {start: func(s *fixture) func() any {
+		"link rule": {start: func(s *fixture) func() any {
 			var value uint64
 			s.Net().Add(simnet.Rule{Name: "probe", Start: func() simnet.Decide {
 				return func(_ *simnet.Packet, _ time.Duration, r *rand.Rand) simnet.Verdict {
@@ -72,7 +72,7 @@ func probes() map[string]probe {
 				return s.Now() - begin
 			}
 		}},
-		"rule of a disk": {start: func(s *fixture) func() any {
+		"disk rule": {start: func(s *fixture) func() any {
 			d := s.node("n").Disk()
 			d.Fail(simdisk.FailRule{Name: "probe", Probability: 0.5})
 			return func() any { return d.SyncDir("/") == nil }
@@ -141,7 +141,7 @@ type probeInput struct {
 
 const samples = 60 // one per second
 
-// branched is a child process that prints the samples of a probe, one per line.
+// branched is the main function of a child process. It prints the samples of a probe, one per line.
 func branched(in []byte, out io.Writer) {
 	var o probeInput
 	if err := json.Unmarshal(in, &o); err != nil {
@@ -162,7 +162,7 @@ func branched(in []byte, out io.Writer) {
 	}
 }
 
-func TestBranchChangesEveryStreamFromItsMomentOn(t *testing.T) {
+func TestBranchReseedsEveryStream(t *testing.T) {
 	for name := range probes() {
 		t.Run(name, func(t *testing.T) {
 			run := func(branches ...sim.Branch) []string {

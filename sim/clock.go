@@ -43,7 +43,7 @@ type Clock struct {
 	Num, Den int64         // rate relative to true time; 0/0 means 1/1
 }
 
-// ClockAt returns a clock with a rate relative to true time, rounded to 5 decimal places.
+// ClockAt returns a clock that runs at the given rate relative to true time, rounded to 5 decimal places.
 func ClockAt(rate float64) Clock {
 	const unit, coarse = 100_000, 1000 // most rates are multiples of 1/coarse
 	c := Clock{Num: int64(math.Round(rate * unit)), Den: unit}
@@ -56,7 +56,7 @@ func ClockAt(rate float64) Clock {
 // HasDrift reports whether the clock runs faster or slower than true time.
 func (c Clock) HasDrift() bool { return c.Num != c.Den }
 
-// Rate formats the clock's rate relative to true time.
+// Rate formats the clock's rate relative to true time. Den must not be 0.
 func (c Clock) Rate() string {
 	return strings.TrimSuffix(fmt.Sprintf("%.5f", float64(c.Num)/float64(c.Den)), "00")
 }
@@ -64,16 +64,16 @@ func (c Clock) Rate() string {
 // clock is the state of a Clock at one moment of true time.
 type clock struct {
 	Clock
-	at time.Duration
+	asOf time.Duration
 }
 
-// skew returns the offset of the wall clock at true time now, including the drift since c.at. A new process starts
+// skew returns the offset of the wall clock at true time now, including the drift since c.asOf. A new process starts
 // with this offset; while it runs, the runtime tracks its clock.
 func (c clock) skew(now time.Duration) time.Duration {
 	if c.Num <= 0 || c.Den <= 0 {
 		return c.Skew
 	}
-	elapsed := int64(now - c.at)
+	elapsed := int64(now - c.asOf)
 	drift := c.Num - c.Den
 	return c.Skew + time.Duration(elapsed/c.Den*drift+elapsed%c.Den*drift/c.Den)
 }

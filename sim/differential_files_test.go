@@ -35,21 +35,21 @@ func (s *sequence) path() string {
 	return name()
 }
 
-// at is a directory and a path, the arguments of calls such as openat.
-type at struct {
+// pathAt is a directory descriptor and a path, the arguments of calls such as openat.
+type pathAt struct {
 	slot, fd int
 	path     string
 }
 
-func (s *sequence) at() at {
-	a := at{-1, unix.AT_FDCWD, s.path()}
+func (s *sequence) pathAt() pathAt {
+	a := pathAt{-1, unix.AT_FDCWD, s.path()}
 	if s.IntN(4) == 0 && a.path != "" && len(a.path) < unix.PathMax { // the precedence of two errors is unspecified
 		a.slot, a.fd = s.slot()
 	}
 	return a
 }
 
-func (a at) String() string {
+func (a pathAt) String() string {
 	if a.slot < 0 {
 		return fmt.Sprintf("%.12q(%d)", a.path, len(a.path))
 	}
@@ -69,12 +69,12 @@ func (s *sequence) mode() uint32 {
 	return 0o700 | s.Uint32N(0o100) | pick[uint32](s, 0, 0, unix.S_ISVTX)
 }
 
-func (s *sequence) open(a at, flags int) {
+func (s *sequence) open(a pathAt, flags int) {
 	slot, mode := s.IntN(len(s.fds)), s.mode()
 	fd, err := unix.Openat(a.fd, a.path, flags, mode)
 	s.logf("#%d = openat(%v, %#x, %o): %v", slot, a, flags, mode, err)
 	if err == nil {
-		s.keep(slot, fd)
+		s.setSlot(slot, fd)
 	}
 }
 
@@ -90,7 +90,7 @@ func (s *sequence) dup() {
 	fd, err := unix.Dup(fd)
 	s.logf("#%d = dup(#%d): %v", to, from, err)
 	if err == nil {
-		s.keep(to, fd)
+		s.setSlot(to, fd)
 	}
 }
 
@@ -105,15 +105,16 @@ func nameCalls(s *sequence) {
 	root, err := os.Getwd()
 	mustDo(err)
 	open := func() {
-		s.open(s.at(), pick(s, 0, 0, unix.O_NOFOLLOW)|pick(s, unix.O_RDONLY, unix.O_RDWR, unix.O_DIRECTORY, unix.O_DIRECTORY,
+		s.open(s.pathAt(), pick(s, 0, 0, unix.O_NOFOLLOW)|pick(s, unix.O_RDONLY, unix.O_RDWR,
+			unix.O_DIRECTORY, unix.O_DIRECTORY,
 			unix.O_CREAT, unix.O_CREAT|unix.O_RDWR, unix.O_CREAT|unix.O_EXCL, unix.O_WRONLY|unix.O_TRUNC))
 	}
 	mkdir := func() {
-		a, mode := s.at(), s.mode()
+		a, mode := s.pathAt(), s.mode()
 		s.logf("mkdirat(%v, %o): %v", a, mode, unix.Mkdirat(a.fd, a.path, mode))
 	}
 	rename := func() {
-		from, to, flags := s.at(), s.at(), pick[uint](s, 0, 0, unix.RENAME_NOREPLACE)
+		from, to, flags := s.pathAt(), s.pathAt(), pick[uint](s, 0, 0, unix.RENAME_NOREPLACE)
 		if len(to.path) == 0 || len(to.path) >= unix.PathMax {
 			return
 		}
@@ -127,37 +128,37 @@ func nameCalls(s *sequence) {
 		s.logf("renameat2(%v, %v, %d): %v", from, to, flags, err)
 	}
 	unlink := func() {
-		a, flags := s.at(), pick(s, 0, unix.AT_REMOVEDIR)
+		a, flags := s.pathAt(), pick(s, 0, unix.AT_REMOVEDIR)
 		s.logf("unlinkat(%v, %#x): %v", a, flags, unix.Unlinkat(a.fd, a.path, flags))
 	}
 	s.repeat(200, open, open, mkdir, mkdir, rename, rename, unlink, unlink, s.fstat, s.list, func() {
-		from, to, flags := s.at(), s.at(), pick(s, 0, unix.AT_SYMLINK_FOLLOW)
+		from, to, flags := s.pathAt(), s.pathAt(), pick(s, 0, unix.AT_SYMLINK_FOLLOW)
 		if len(to.path) > 0 && len(to.path) < unix.PathMax {
 			s.logf("linkat(%v, %v, %#x): %v", from, to, flags, unix.Linkat(from.fd, from.path, to.fd, to.path, flags))
 		}
 	}, func() {
-		target, a := pick(s, "a", "b", "c", "a/b", "d/"), s.at()
+		target, a := pick(s, "a", "b", "c", "a/b", "d/"), s.pathAt()
 		s.logf("symlinkat(%q, %v): %v", target, a, unix.Symlinkat(target, a.fd, a.path))
 	}, func() {
-		a, b := s.at(), make([]byte, pick(s, 1, 10))
+		a, b := s.pathAt(), make([]byte, pick(s, 1, 10))
 		if a.path != "" {
 			n, err := unix.Readlinkat(a.fd, a.path, b)
 			s.logf("readlinkat(%v): %q, %v", a, b[:max(n, 0)], err)
 		}
 	}, func() {
-		a, flags := s.at(), pick(s, 0, unix.AT_SYMLINK_NOFOLLOW)
+		a, flags := s.pathAt(), pick(s, 0, unix.AT_SYMLINK_NOFOLLOW)
 		var st unix.Stat_t
 		err := unix.Fstatat(a.fd, a.path, &st, flags)
 		s.logf("fstatat(%v, %#x): %s, %v", a, flags, describeStat(st), err)
 	}, func() {
-		a, mode := s.at(), s.mode()
+		a, mode := s.pathAt(), s.mode()
 		s.logf("fchmodat(%v, %o): %v", a, mode, unix.Fchmodat(a.fd, a.path, mode, 0))
 	}, func() {
 		slot, fd := s.slot()
 		mode := s.mode()
 		s.logf("fchmod(#%d, %o): %v; fsync: %v", slot, mode, unix.Fchmod(fd, mode), s.sometimesSync(fd))
 	}, func() {
-		a, flags := s.at(), pick(s, 0, unix.AT_SYMLINK_NOFOLLOW)
+		a, flags := s.pathAt(), pick(s, 0, unix.AT_SYMLINK_NOFOLLOW)
 		times := []unix.Timespec{{Sec: s.Int64N(1e9)}, {Sec: s.Int64N(1e9)}}
 		var st unix.Stat_t
 		err := unix.UtimesNanoAt(a.fd, a.path, times, flags)
@@ -173,11 +174,11 @@ func nameCalls(s *sequence) {
 		if s.IntN(2) == 0 {
 			s.logf("fchdir(#%d): %v", slot, unix.Fchdir(fd))
 		} else {
-			s.logf("chdir to the top: %v", unix.Chdir(root))
+			s.logf("chdir to the initial directory: %v", unix.Chdir(root))
 		}
 		dir, err := unix.Getwd()
-		_, below, _ := strings.Cut(dir+"/", "/"+path.Base(path.Dir(root))+"/"+path.Base(root)+"/")
-		s.logf("getcwd: %.20q, %v", below, err)
+		_, relative, _ := strings.Cut(dir+"/", "/"+path.Base(path.Dir(root))+"/"+path.Base(root)+"/")
+		s.logf("getcwd: %.20q, %v", relative, err)
 	})
 }
 
@@ -215,16 +216,16 @@ func (s *sequence) offset() int64 {
 
 func (s *sequence) pread() {
 	slot, fd := s.slot()
-	b, at := make([]byte, max(s.offset(), 0)), s.offset()
-	n, err := unix.Pread(fd, b, at)
-	s.logf("pread(#%d, %d, %d): %d, %x, %v", slot, len(b), at, n, crc32.ChecksumIEEE(b), err)
+	b, offset := make([]byte, max(s.offset(), 0)), s.offset()
+	n, err := unix.Pread(fd, b, offset)
+	s.logf("pread(#%d, %d, %d): %d, %x, %v", slot, len(b), offset, n, crc32.ChecksumIEEE(b), err)
 }
 
 func (s *sequence) pwrite() {
 	slot, fd := s.slot()
-	b, at := s.payload(pick(s, 0, 1, 100, 5000)), s.offset()
-	n, err := unix.Pwrite(fd, b, at)
-	s.logf("pwrite(#%d, %d, %d): %d, %v", slot, len(b), at, n, err)
+	b, offset := s.payload(pick(s, 0, 1, 100, 5000)), s.offset()
+	n, err := unix.Pwrite(fd, b, offset)
+	s.logf("pwrite(#%d, %d, %d): %d, %v", slot, len(b), offset, n, err)
 }
 
 func (s *sequence) ftruncate() {
@@ -236,14 +237,14 @@ func (s *sequence) ftruncate() {
 // openFile opens one of two files, or the directory.
 func (s *sequence) openFile(flags int) {
 	if s.IntN(10) == 0 {
-		s.open(at{-1, unix.AT_FDCWD, "."}, unix.O_RDONLY)
+		s.open(pathAt{-1, unix.AT_FDCWD, "."}, unix.O_RDONLY)
 		return
 	}
 	access := pick(s, unix.O_RDONLY, unix.O_WRONLY, unix.O_RDWR, unix.O_RDWR, unix.O_RDWR)
 	if access == unix.O_RDONLY {
 		flags &^= unix.O_TRUNC // O_TRUNC with O_RDONLY is unspecified
 	}
-	s.open(at{-1, unix.AT_FDCWD, pick(s, "f", "f", "g")}, unix.O_CREAT|access|flags)
+	s.open(pathAt{-1, unix.AT_FDCWD, pick(s, "f", "f", "g")}, unix.O_CREAT|access|flags)
 }
 
 func statOf(fd int) (st unix.Stat_t) {
@@ -272,19 +273,19 @@ func dataCalls(s *sequence) {
 		slot, fd := s.slot()
 		offset, whence := pick(s, 0, s.offset(), -s.offset()), pick(s, io.SeekStart, io.SeekCurrent, io.SeekEnd, 9)
 		if !isDir(fd) {
-			at, err := unix.Seek(fd, offset, whence)
-			s.logf("lseek(#%d, %d, %d): %d, %v", slot, offset, whence, at, err)
+			position, err := unix.Seek(fd, offset, whence)
+			s.logf("lseek(#%d, %d, %d): %d, %v", slot, offset, whence, position, err)
 		}
 	}, func() {
 		slot, fd := s.slot()
-		mode, at, size := pick[uint32](s, 0, unix.FALLOC_FL_KEEP_SIZE), s.offset(), s.offset()
-		err := unix.Fallocate(fd, mode, at, size)
+		mode, offset, size := pick[uint32](s, 0, unix.FALLOC_FL_KEEP_SIZE), s.offset(), s.offset()
+		err := unix.Fallocate(fd, mode, offset, size)
 		if err == unix.EOPNOTSUPP && s.world != nil { // the real file system lacks fallocate
 			if err = nil; mode == 0 {
-				err = unix.Ftruncate(fd, max(statOf(fd).Size, at+size))
+				err = unix.Ftruncate(fd, max(statOf(fd).Size, offset+size))
 			}
 		}
-		s.logf("fallocate(#%d, %d, %d, %d): %v", slot, mode, at, size, err)
+		s.logf("fallocate(#%d, %d, %d, %d): %v", slot, mode, offset, size, err)
 	}, func() {
 		slot, fd := s.slot()
 		flags := pick(s, 0, unix.O_APPEND, unix.O_NONBLOCK, unix.O_RDWR|unix.O_TRUNC)
@@ -313,7 +314,7 @@ func (s *sequence) seekExtent() {
 	}
 	size := int64(len(content))
 	zeros := func(from, to int64) bool { return len(bytes.Trim(content[from:min(to, size)], "\x00")) == 0 }
-	at, err := unix.Seek(fd, from, whence)
+	position, err := unix.Seek(fd, from, whence)
 	var valid bool
 	switch {
 	case from >= size:
@@ -321,9 +322,9 @@ func (s *sequence) seekExtent() {
 	case err != nil:
 		valid = err == unix.ENXIO && whence == unix.SEEK_DATA && zeros(from, size)
 	case whence == unix.SEEK_DATA:
-		valid = from <= at && at < size && zeros(from, at)
+		valid = from <= position && position < size && zeros(from, position)
 	default:
-		valid = from <= at && at <= size && zeros(at, at+1)
+		valid = from <= position && position <= size && zeros(position, position+1)
 	}
 	_, err = unix.Seek(fd, from, io.SeekStart)
 	s.logf("lseek(#%d, %d, %d) is valid: %t, %v", slot, from, whence, valid, err)
@@ -360,42 +361,43 @@ func lockCalls(s *sequence) {
 		s.logf("fcntl(#%d, %d, %v): free %t, %v", slot, command, request, l.Type == unix.F_UNLCK, err)
 	}
 	s.repeat(5, open)
-	s.repeat(150, open, open, s.close, s.dup, flock, flock, flock, fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, func() {
-		slot, fd := s.slot()
-		size := s.Int64N(6)
-		s.logf("ftruncate(#%d, %d): %v", slot, size, unix.Ftruncate(fd, size))
-	})
+	s.repeat(150, open, open, s.close, s.dup, flock, flock, flock,
+		fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, func() {
+			slot, fd := s.slot()
+			size := s.Int64N(6)
+			s.logf("ftruncate(#%d, %d): %v", slot, size, unix.Ftruncate(fd, size))
+		})
 }
 
-// view is a memory mapping of a file. It keeps a descriptor to query the file's size.
-type view struct {
+// mapping is a memory mapping of a file. It keeps a descriptor to query the file's size.
+type mapping struct {
 	address, size uintptr
 	offset        int64
 	fd            int
 }
 
-// touch writes store at offset at, unless store is zero, and returns the byte there, or -1 if the access faults.
-func (v view) touch(at uintptr, store byte) (loaded int) {
+// touch writes store at an offset, unless store is zero, and returns the byte there, or -1 if the access faults.
+func (m mapping) touch(offset uintptr, store byte) (loaded int) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if recover() != nil {
 			loaded = -1
 		}
 	}()
-	at += v.address
-	b := *(**byte)(unsafe.Pointer(&at))
+	offset += m.address
+	b := *(**byte)(unsafe.Pointer(&offset))
 	if store != 0 {
 		*b = store
 	}
 	return int(*b)
 }
 
-func mapCalls(s *sequence) {
+func mmapCalls(s *sequence) {
 	const page = 4096
 	if os.Getpagesize() != page {
 		return
 	}
-	var views []view
+	var mappings []mapping
 	call := func(number uintptr, args ...uintptr) (uintptr, error) {
 		args = append(args, 0, 0, 0, 0)
 		r, second, errno := unix.Syscall6(number, args[0], args[1], args[2], args[3], args[4], args[5])
@@ -406,81 +408,81 @@ func mapCalls(s *sequence) {
 		return r, nil
 	}
 	protection := func() uintptr { return pick[uintptr](s, unix.PROT_READ, 3, 3, 3, 3, unix.PROT_NONE) }
-	add := func(v view) {
+	add := func(m mapping) {
 		var err error
-		v.fd, err = unix.Dup(v.fd)
+		m.fd, err = unix.Dup(m.fd)
 		mustDo(err)
-		views = append(views, v)
+		mappings = append(mappings, m)
 	}
 	mmap := func() {
 		slot, fd := s.slot()
 		size, offset := uintptr(s.IntN(4*page)), pick[int64](s, 0, 0, 0, page, 2*page, 1)
-		how, flags := protection(), pick[uintptr](s, unix.MAP_SHARED, unix.MAP_SHARED, unix.MAP_PRIVATE)
-		address, err := call(unix.SYS_MMAP, 0, size, how, flags, uintptr(fd), uintptr(offset))
-		s.logf("map %d = mmap(%d, %d, %d, #%d, %d): %v", len(views), size, how, flags, slot, offset, err)
+		prot, flags := protection(), pick[uintptr](s, unix.MAP_SHARED, unix.MAP_SHARED, unix.MAP_PRIVATE)
+		address, err := call(unix.SYS_MMAP, 0, size, prot, flags, uintptr(fd), uintptr(offset))
+		s.logf("map %d = mmap(%d, %d, %d, #%d, %d): %v", len(mappings), size, prot, flags, slot, offset, err)
 		if err == nil {
-			add(view{address, (size + page - 1) &^ (page - 1), offset, fd})
+			add(mapping{address, (size + page - 1) &^ (page - 1), offset, fd})
 		}
 	}
-	on := func(step func(i int, v view)) func() {
+	onMapping := func(step func(i int, m mapping)) func() {
 		return func() {
-			if len(views) > 0 {
-				i := s.IntN(len(views))
-				step(i, views[i])
+			if len(mappings) > 0 {
+				i := s.IntN(len(mappings))
+				step(i, mappings[i])
 			}
 		}
 	}
-	touch := on(func(i int, v view) {
-		at := uintptr(s.IntN(int(v.size/page))*page + pick(s, 0, 50, page-1))
+	touch := onMapping(func(i int, m mapping) {
+		offset := uintptr(s.IntN(int(m.size/page))*page + pick(s, 0, 50, page-1))
 		store := pick(s, 0, s.payload(1)[0])
-		if size, in := statOf(v.fd).Size, v.offset+int64(at); in >= size && in/page == size/page && size%page != 0 {
+		if size, pos := statOf(m.fd).Size, m.offset+int64(offset); pos >= size && pos/page == size/page && size%page != 0 {
 			store = 0 // the effect of a store between the end of the file and the end of its page is unspecified
 		}
-		s.logf("map %d at %d, store %d: %d", i, at, store, v.touch(at, store))
+		s.logf("map %d at %d, store %d: %d", i, offset, store, m.touch(offset, store))
 	})
-	unmap := func(i int, v view, from, to uintptr) {
-		_, err := call(unix.SYS_MUNMAP, v.address+from, to-from)
+	unmap := func(i int, m mapping, from, to uintptr) {
+		_, err := call(unix.SYS_MUNMAP, m.address+from, to-from)
 		s.logf("munmap(map %d, %d to %d): %v", i, from, to, err)
-		views = slices.Delete(views, i, i+1)
+		mappings = slices.Delete(mappings, i, i+1)
 		if from > 0 {
-			add(view{v.address, from, v.offset, v.fd})
+			add(mapping{m.address, from, m.offset, m.fd})
 		}
-		if to < v.size {
-			add(view{v.address + to, v.size - to, v.offset + int64(to), v.fd})
+		if to < m.size {
+			add(mapping{m.address + to, m.size - to, m.offset + int64(to), m.fd})
 		}
-		mustDo(unix.Close(v.fd))
+		mustDo(unix.Close(m.fd))
 	}
 	open := func() { s.openFile(pick(s, 0, 0, 0, 0, unix.O_TRUNC)) }
 	s.repeat(3, open)
 	s.repeat(200, open, s.close, mmap, mmap, touch, touch, touch, touch, touch, touch, touch, touch,
-		s.pread, s.pread, s.pwrite, s.pwrite, s.ftruncate, s.seekExtent, on(func(i int, v view) {
-			from := uintptr(s.IntN(int(v.size/page))) * page
-			unmap(i, v, from, pick(s, from+page, v.size))
-		}), on(func(i int, v view) {
+		s.pread, s.pread, s.pwrite, s.pwrite, s.ftruncate, s.seekExtent, onMapping(func(i int, m mapping) {
+			from := uintptr(s.IntN(int(m.size/page))) * page
+			unmap(i, m, from, pick(s, from+page, m.size))
+		}), onMapping(func(i int, m mapping) {
 			size := uintptr(s.IntN(6)) * page
-			address, err := call(unix.SYS_MREMAP, v.address, v.size, size, unix.MREMAP_MAYMOVE)
+			address, err := call(unix.SYS_MREMAP, m.address, m.size, size, unix.MREMAP_MAYMOVE)
 			s.logf("mremap(map %d, %d): %v", i, size, err)
 			if err == nil {
-				views[i].address, views[i].size = address, size
+				mappings[i].address, mappings[i].size = address, size
 			}
-		}), on(func(i int, v view) {
+		}), onMapping(func(i int, m mapping) {
 			switch s.IntN(3) {
 			case 0:
-				how := protection()
-				_, err := call(unix.SYS_MPROTECT, v.address, v.size, how)
-				s.logf("mprotect(map %d, %d): %v", i, how, err)
+				prot := protection()
+				_, err := call(unix.SYS_MPROTECT, m.address, m.size, prot)
+				s.logf("mprotect(map %d, %d): %v", i, prot, err)
 			case 1:
 				flags := pick[uintptr](s, unix.MS_ASYNC, unix.MS_INVALIDATE, unix.MS_SYNC, unix.MS_SYNC|unix.MS_ASYNC, 64)
-				_, err := call(unix.SYS_MSYNC, v.address+pick[uintptr](s, 0, 0, 1), v.size, flags)
+				_, err := call(unix.SYS_MSYNC, m.address+pick[uintptr](s, 0, 0, 1), m.size, flags)
 				s.logf("msync(map %d, %d): %v", i, flags, err)
 			default:
 				advice := pick[uintptr](s, unix.MADV_DONTNEED, unix.MADV_RANDOM)
-				_, err := call(unix.SYS_MADVISE, v.address, v.size, advice)
+				_, err := call(unix.SYS_MADVISE, m.address, m.size, advice)
 				s.logf("madvise(map %d, %d): %v", i, advice, err)
 			}
 		}))
-	for len(views) > 0 {
-		unmap(0, views[0], 0, views[0].size)
+	for len(mappings) > 0 {
+		unmap(0, mappings[0], 0, mappings[0].size)
 	}
 	for _, name := range []string{"f", "g"} {
 		content, err := os.ReadFile(name)

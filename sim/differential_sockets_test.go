@@ -37,8 +37,8 @@ func (s *sequence) receive() {
 	slot, fd := s.slot()
 	b := make([]byte, pick(s, 1, 4, 100))
 	if flags := pick(s, -1, 0, unix.MSG_PEEK); flags >= 0 {
-		n, _, got, _, err := unix.Recvmsg(fd, b, nil, flags)
-		s.logf("recvmsg(#%d, %d, %#x): %q, %#x, %v", slot, len(b), flags, b[:max(n, 0)], got, err)
+		n, _, recvFlags, _, err := unix.Recvmsg(fd, b, nil, flags)
+		s.logf("recvmsg(#%d, %d, %#x): %q, %#x, %v", slot, len(b), flags, b[:max(n, 0)], recvFlags, err)
 		return
 	}
 	n, err := unix.Read(fd, b)
@@ -69,8 +69,8 @@ func (s *sequence) unread() string {
 	return b.String()
 }
 
-// streams describes the state of the TCP sockets in the slots, as far as arriving packets can change it.
-func (s *sequence) streams() string {
+// tcpStates describes the state of the TCP sockets in the slots, as far as arriving packets can change it.
+func (s *sequence) tcpStates() string {
 	var b strings.Builder
 	for slot, fd := range s.fds {
 		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
@@ -97,17 +97,17 @@ func tcpCalls(s *sequence) {
 	server := newSocket(unix.SOCK_STREAM)
 	mustDo(unix.SetsockoptInt(server, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1))
 	mustDo(unix.Bind(server, anyPort()))
-	s.keep(0, server)
+	s.setSlot(0, server)
 	settled := func(step func()) func() {
 		return func() {
 			step()
-			s.await(s.streams)
+			s.await(s.tcpStates)
 		}
 	}
-	vacate := func() int {
+	freeSlot := func() int {
 		slot := 1 + s.IntN(len(s.fds)-1)
-		s.keep(slot, -1)
-		s.await(s.streams)
+		s.setSlot(slot, -1)
+		s.await(s.tcpStates)
 		return slot
 	}
 	listen := settled(func() { s.logf("listen(#0): %v", unix.Listen(s.fds[0], 100)) })
@@ -115,17 +115,17 @@ func tcpCalls(s *sequence) {
 		if s.fds[0] < 0 {
 			return
 		}
-		slot := vacate()
-		s.keep(slot, newSocket(unix.SOCK_STREAM))
+		slot := freeSlot()
+		s.setSlot(slot, newSocket(unix.SOCK_STREAM))
 		mustDo(unix.SetsockoptInt(s.fds[slot], unix.IPPROTO_TCP, unix.TCP_NODELAY, 1))
 		s.logf("connect(#%d): %v", slot, unix.Connect(s.fds[slot], addressOf(server)))
 	})
 	accept := settled(func() {
-		slot := vacate()
+		slot := freeSlot()
 		fd, _, err := unix.Accept4(s.fds[0], unix.SOCK_NONBLOCK)
 		s.logf("#%d = accept: %v", slot, err)
 		if err == nil {
-			s.keep(slot, fd)
+			s.setSlot(slot, fd)
 		}
 	})
 	send, receive := settled(s.send), settled(s.receive)
@@ -136,7 +136,7 @@ func tcpCalls(s *sequence) {
 			s.logf("shutdown(#%d, %d): %v", slot, how, unix.Shutdown(fd, how))
 		}
 	})
-	closing := settled(func() {
+	closeSocket := settled(func() {
 		slot, fd := s.slot()
 		if s.IntN(3) == 0 {
 			err := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
@@ -144,7 +144,7 @@ func tcpCalls(s *sequence) {
 		}
 		if slot > 0 || s.IntN(4) == 0 {
 			s.logf("close(#%d)", slot)
-			s.keep(slot, -1)
+			s.setSlot(slot, -1)
 		}
 	})
 	s.repeat(2, connect, send, receive, accept, s.socketError)
@@ -152,13 +152,13 @@ func tcpCalls(s *sequence) {
 	for range 4 {
 		connect()
 		s.repeat(1, accept, accept, accept, send)
-		s.repeat(12, send, send, send, receive, receive, receive, shutdown, closing, s.socketError)
+		s.repeat(12, send, send, send, receive, receive, receive, shutdown, closeSocket, s.socketError)
 	}
 }
 
 func udpCalls(s *sequence) {
 	for slot := range s.fds {
-		s.keep(slot, newSocket(unix.SOCK_DGRAM))
+		s.setSlot(slot, newSocket(unix.SOCK_DGRAM))
 		mustDo(unix.Bind(s.fds[slot], anyPort()))
 	}
 	peers := map[int]int{}
@@ -231,13 +231,13 @@ func pairCalls(s *sequence) {
 	}
 }
 
-// bindCalls binds several sockets to the port of the first one.
+// bindCalls binds two sockets to the same port, with random reuse options.
 func bindCalls(s *sequence) {
 	kind := pick(s, unix.SOCK_STREAM, unix.SOCK_DGRAM)
 	address := unix.Sockaddr(anyPort())
 	for slot := range 2 {
 		fd := newSocket(kind)
-		s.keep(slot, fd)
+		s.setSlot(slot, fd)
 		if slot == 0 { // bind first: with the reuse options set, Linux could choose another program's port
 			mustDo(unix.Bind(fd, address))
 			address = addressOf(fd)
@@ -262,9 +262,9 @@ func bindCalls(s *sequence) {
 // optionCalls sets socket options and reads them back. It does not compare defaults or buffer size limits, which depend
 // on the machine's configuration.
 func optionCalls(s *sequence) {
-	local, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM, 0)
+	unixSocket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	mustDo(err)
-	s.fds = []int{newSocket(unix.SOCK_STREAM), newSocket(unix.SOCK_DGRAM), local}
+	s.fds = []int{newSocket(unix.SOCK_STREAM), newSocket(unix.SOCK_DGRAM), unixSocket}
 	s.repeat(40, func() {
 		slot, fd := s.slot()
 		o := pick(s, [][2]int{
@@ -292,7 +292,8 @@ func optionCalls(s *sequence) {
 		s.logf("option %d of #%d: %d, %v", name, slot, got, err)
 	}, func() {
 		slot, fd := s.slot()
-		name, value := pick(s, unix.SO_RCVTIMEO, unix.SO_SNDTIMEO), unix.Timeval{Sec: s.Int64N(3), Usec: pick[int64](s, 0, 1e6)}
+		name, value := pick(s, unix.SO_RCVTIMEO, unix.SO_SNDTIMEO),
+			unix.Timeval{Sec: s.Int64N(3), Usec: pick[int64](s, 0, 1e6)}
 		err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, name, &value)
 		got, _ := unix.GetsockoptTimeval(fd, unix.SOL_SOCKET, name) // fails with the same error
 		s.logf("timeout %d of #%d = %v: %v, %v", name, slot, value, got, err)

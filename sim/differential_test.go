@@ -31,7 +31,7 @@ var firstSequence = flag.Uint64("first-sequence", 1, "the seed of the first sequ
 // families returns the generators of call sequences, keyed by name.
 func families() map[string]func(*sequence) {
 	return map[string]func(*sequence){
-		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "maps": mapCalls,
+		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "maps": mmapCalls,
 		"tcp": tcpCalls, "udp": udpCalls, "pairs": pairCalls, "bind": bindCalls, "options": optionCalls,
 	}
 }
@@ -48,7 +48,7 @@ func TestLongRandomCallsEqualLinux(t *testing.T) {
 // batch is the input of a child process that runs sequences.
 type batch struct {
 	Family       string
-	First, Count uint64   // seeds
+	First, Count uint64   // the first seed and the number of seeds
 	Dir          string   // an empty directory
 	World        []string // transcript of the simulated run, which the run on Linux must match; nil in the simulation
 }
@@ -63,7 +63,7 @@ func compareWithLinux(t *testing.T, first, count uint64) {
 				t.Logf("%d results are equal", len(world)-int(count))
 				return
 			}
-			last := len(linux) - 1 // Linux stops at the first difference
+			last := len(linux) - 1 // the run on Linux stops at the first difference
 			begin := last
 			for begin > 0 && !strings.HasPrefix(linux[begin], "sequence ") {
 				begin--
@@ -121,7 +121,7 @@ func runBatch(in []byte) string {
 		s.logf("sequence %d", seed)
 		families()[b.Family](s)
 		for slot := range s.fds {
-			s.keep(slot, -1)
+			s.setSlot(slot, -1)
 		}
 	}
 	return strings.Join(s.lines, "\n")
@@ -156,15 +156,15 @@ func (s *sequence) slot() (slot, fd int) {
 	return slot, s.fds[slot]
 }
 
-// keep stores a descriptor in a slot, and closes the slot's previous descriptor.
-func (s *sequence) keep(slot, fd int) {
+// setSlot stores a descriptor in a slot, and closes the slot's previous descriptor.
+func (s *sequence) setSlot(slot, fd int) {
 	if old := s.fds[slot]; old >= 0 {
 		mustDo(unix.Close(old))
 	}
 	s.fds[slot] = fd
 }
 
-// payload returns n bytes that are not zero.
+// payload returns n non-zero bytes.
 func (s *sequence) payload(n int) []byte {
 	b, first := make([]byte, n), s.IntN(26)
 	for i := range b {
@@ -173,7 +173,7 @@ func (s *sequence) payload(n int) []byte {
 	return b
 }
 
-func (s *sequence) expected(line string) bool {
+func (s *sequence) matchesWorld(line string) bool {
 	return s.world == nil || len(s.lines) < len(s.world) && s.world[len(s.lines)] == line
 }
 
@@ -185,7 +185,7 @@ func (s *sequence) logf(format string, args ...any) {
 		}
 	}
 	if line := fmt.Sprintf(format, args...); !s.differs {
-		s.differs = !s.expected(line)
+		s.differs = !s.matchesWorld(line)
 		s.lines = append(s.lines, line)
 	}
 }
@@ -198,7 +198,8 @@ func (s *sequence) await(state func() string) {
 		time.Sleep(time.Millisecond)
 	}
 	line := state()
-	for limit := time.Now().Add(time.Minute); !s.differs && !s.expected(line) && time.Now().Before(limit); line = state() {
+	deadline := time.Now().Add(time.Minute)
+	for ; !s.differs && !s.matchesWorld(line) && time.Now().Before(deadline); line = state() {
 		time.Sleep(time.Millisecond)
 	}
 	s.logf("%s", line)

@@ -39,7 +39,7 @@ func (s *fixture) booted(name string) *sim.Node {
 	return n
 }
 
-// failedSyncs tests that every call which syncs reports a failure.
+// failedSyncs tests that synchronous writes and msync return EIO if the sync fails.
 func failedSyncs(s *fixture) {
 	n := s.booted("n")
 	n.Disk().Fail(simdisk.FailRule{Op: "sync"})
@@ -54,8 +54,8 @@ func failedSyncs(s *fixture) {
 			expectError(s, "pwrite", err, unix.EIO)
 			_, err = unix.Writev(fd, [][]byte{b, b})
 			expectError(s, "writev", err, unix.EIO)
-			at, _ := unix.Seek(fd, 0, io.SeekCurrent)
-			expect(s, "the position after failed writes", at, 0)
+			position, _ := unix.Seek(fd, 0, io.SeekCurrent)
+			expect(s, "the position after failed writes", position, 0)
 			memory, err := unix.Mmap(fd, 0, 4, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 			s.must(err)
 			expectError(s, "msync", unix.Msync(memory, unix.MS_SYNC), unix.EIO)
@@ -295,11 +295,11 @@ func miscFlags(s *fixture) {
 		expectError(s, "a read with SO_RCVTIMEO", err, unix.EAGAIN)
 		expect(s, "the duration of a read with SO_RCVTIMEO", time.Since(start), 3*time.Second)
 
-		const open = 7 // three standard descriptors and the four opened above
-		s.must(unix.Prlimit(0, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: open + 1, Max: open + 1}, nil))
+		const openFDs = 7 // three standard descriptors and the four opened above
+		s.must(unix.Prlimit(0, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: openFDs + 1, Max: openFDs + 1}, nil))
 		for _, want := range []error{nil, unix.EMFILE} {
 			_, err = unix.Dup(fd)
-			expectError(s, "dup with one descriptor left", err, want)
+			expectError(s, "dup near RLIMIT_NOFILE", err, want)
 		}
 	})
 }

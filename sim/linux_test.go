@@ -57,7 +57,8 @@ func inTheWorld(in []byte, out io.Writer) {
 	o := sim.Options{Seed: 1, Model: netmodel.LAN(), Mains: true,
 		Log: func(_ time.Duration, _, line string) { fmt.Fprintln(out, line) }}
 	err := sim.Run(o, func(w *sim.World) {
-		n := w.AddNode(sim.NodeConfig{Name: "n", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}, Commands: fakeCommands})
+		n := w.AddNode(sim.NodeConfig{Name: "n", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")},
+			Commands: fakeCommands})
 		n.Exec(sim.Main{Func: programs()[string(in)], Dir: "/work"})
 		n.Wait()
 		if err := n.Err(); err != nil {
@@ -85,7 +86,7 @@ func fakeCommands(ctx context.Context, c host.Command) (int, error) {
 	return 1, nil
 }
 
-func TestProgramsPrintSameInWorldAndOnLinux(t *testing.T) {
+func TestProgramOutputMatchesLinux(t *testing.T) {
 	for name := range programs() {
 		t.Run(name, func(t *testing.T) {
 			if l, err := net.Listen("tcp6", "[::1]:0"); err == nil {

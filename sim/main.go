@@ -38,7 +38,7 @@ type Main struct {
 	Files map[string]string
 }
 
-// ExitError is the error of a process that ended with a status other than 0.
+// ExitError is the error of a process that exited with a non-zero status.
 type ExitError struct {
 	Status int
 	Said   string // last line that the process printed

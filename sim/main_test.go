@@ -33,7 +33,7 @@ func (s *fixture) errorf(format string, args ...any) {
 	fmt.Fprintf(s.out, "%v: %s\n", s.Now(), fmt.Sprintf(format, args...))
 }
 
-// must ends the test case if there is an error.
+// must panics if err is not nil.
 func (s *fixture) must(err error) {
 	if err != nil {
 		panic(err)
@@ -86,7 +86,7 @@ func childMain(test testCase) launch.Main {
 
 func testCases() map[string]testCase {
 	return map[string]testCase{
-		"exit": exit, "stop": stop, "kill": kill, "power": power, "pause": pause, "panic": panics,
+		"exit": exit, "stop": stop, "kill": kill, "power failure": powerFailure, "pause": pause, "panic": panics,
 		"panic at kill": panicAtKill, "clocks": clocks, "stop signal": stopSignal,
 		"log": logs, "violations": violations, "streams": streams, "event order": eventOrder, "many restarts": manyRestarts,
 		"memory released": memoryReleased, "signals": signals, "machine info": machineInfo, "mains": mains,
@@ -152,7 +152,8 @@ func TestRunDependsOnlyOnItsSeed(t *testing.T) {
 	}
 }
 
-// TestMainsAreDeterministic runs programs that have no code for the simulation.
+// TestMainsAreDeterministic tests that a run of ordinary programs (sim.Main) has the same fingerprint under every
+// perturbation.
 func TestMainsAreDeterministic(t *testing.T) {
 	want := runCase(t, "mains", 1, launch.Perturb{})
 	for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {

@@ -58,9 +58,9 @@ func mains(s *fixture) {
 	expectResponse := func(want string) {
 		output := s.run(client, func() {
 			for _, node := range []string{"a", "b", "a"} {
-				var wait sync.WaitGroup
+				var wg sync.WaitGroup
 				for range 3 {
-					wait.Go(func() {
+					wg.Go(func() {
 						if r, err := http.Get("http://" + node); err != nil {
 							fmt.Println(err)
 						} else {
@@ -68,7 +68,7 @@ func mains(s *fixture) {
 						}
 					})
 				}
-				wait.Wait()
+				wg.Wait()
 			}
 			for _, node := range []string{"a", "b"} {
 				r, err := http.Get("http://" + node)
@@ -208,8 +208,8 @@ func linkedPrograms(s *fixture) {
 
 // ipVersions tests nodes with IPv4 addresses, with IPv6 addresses, and with both.
 func ipVersions(s *fixture) {
-	four, six := netip.MustParseAddr("10.0.1.1"), netip.MustParseAddr("fd00::1")
-	both := s.AddNode(sim.NodeConfig{Name: "both", Addrs: []netip.Addr{four, six}})
+	ipv4, ipv6 := netip.MustParseAddr("10.0.1.1"), netip.MustParseAddr("fd00::1")
+	both := s.AddNode(sim.NodeConfig{Name: "both", Addrs: []netip.Addr{ipv4, ipv6}})
 	both.Exec(sim.Main{Func: func() {
 		addrs, err := net.InterfaceAddrs()
 		fmt.Println(addrs, err)
@@ -219,7 +219,7 @@ func ipVersions(s *fixture) {
 	}})
 	time.Sleep(time.Second)
 	if output := s.lines(trace.Log); !strings.Contains(output, "[127.0.0.1/8 ::1/128 10.0.1.1/16 fd00::1/64] <nil>") {
-		s.errorf("InterfaceAddrs() printed %q, want both loopback addresses, %v and %v", output, four, six)
+		s.errorf("InterfaceAddrs() printed %q, want both loopback addresses, %v and %v", output, ipv4, ipv6)
 	}
 	expectResponse := func(n *sim.Node, url, want string) {
 		output := s.run(n, func() {

@@ -54,7 +54,7 @@ func exit(s *fixture) {
 	}
 	n.Wait()
 	if s.Now() != 5*time.Second+time.Millisecond || n.Running() || !errors.Is(n.Err(), errBroken) {
-		s.errorf("Running(), Err() = %t, %v; want false and the program's error", n.Running(), n.Err())
+		s.errorf("Running(), Err() = %t, %v; want false and the program's error at 5.001s", n.Running(), n.Err())
 	}
 	time.Sleep(10 * time.Second)
 	if count != 5 {
@@ -104,7 +104,8 @@ func stopSignal(s *fixture) {
 	for i, signal := range []syscall.Signal{syscall.SIGCONT, syscall.SIGSTOP, syscall.SIGSTOP, syscall.SIGCONT} {
 		n.Signal(signal)
 		if want := signal == syscall.SIGSTOP; !n.Running() || n.Paused() != want {
-			s.errorf("after signal %d (%v): Running(), Paused() = %t, %t; want true, %t", i, signal, n.Running(), n.Paused(), want)
+			s.errorf("after signal %d (%v): Running(), Paused() = %t, %t; want true, %t",
+				i, signal, n.Running(), n.Paused(), want)
 		}
 	}
 }
@@ -135,8 +136,8 @@ func startWriter(s *fixture, n *sim.Node) {
 	<-done
 }
 
-// kill tests that written files remain, that peers see the connection end, and that the lock is
-// free.
+// kill tests that written files remain, that peers see the connection end, and that file locks are
+// released.
 func kill(s *fixture) {
 	n, peer := s.node("n"), s.node("peer")
 	ended := connect(s, n, peer)
@@ -158,8 +159,8 @@ func kill(s *fixture) {
 	}
 }
 
-// power tests that synced files remain, that others may be lost, and that peers receive nothing.
-func power(s *fixture) {
+// powerFailure tests that synced files remain, that others may be lost, and that peers receive nothing.
+func powerFailure(s *fixture) {
 	n, peer := s.node("n"), s.node("peer")
 	ended := connect(s, n, peer)
 	n.Crash()
@@ -246,25 +247,25 @@ func pause(s *fixture) {
 	})
 	m.Start(counting(&other))
 	time.Sleep(10*time.Second + time.Millisecond)
-	first, second := n.Pause(), n.Pause()
-	time.AfterFunc(20*time.Second, first) // the second pause is still active
+	resumeFirst, resumeSecond := n.Pause(), n.Pause()
+	time.AfterFunc(20*time.Second, resumeFirst) // the second pause is still active
 	time.Sleep(30 * time.Second)
 	if count != 10 || other != 40 || firedAt != 0 || !n.Running() {
 		s.errorf("during the pause: count = %d, other process = %d, timer fired at %v; want 10, 40 and no timer",
 			count, other, firedAt)
 	}
-	first() // has no effect
+	resumeFirst() // has no effect
 	if !n.Paused() {
 		s.errorf("Paused() = false after resuming one of two pauses twice, want true")
 	}
-	second()
+	resumeSecond()
 	time.Sleep(10 * time.Second)
 	// A ticker drops ticks that are not received: at most one was delivered and one buffered.
 	if count < 20 || count > 22 || other != 50 || firedAt != 40*time.Second+time.Millisecond {
 		s.errorf("after the pause: count = %d, other process = %d, timer fired at %v; want 20 to 22, 50 and 40.001s",
 			count, other, firedAt)
 	}
-	old := n.Pause()
+	resumeOld := n.Pause()
 	if n.Kill(); n.Running() {
 		s.errorf("Running() = true after Kill() of a paused process, want false")
 	}
@@ -276,7 +277,7 @@ func pause(s *fixture) {
 		s.errorf("the next process counted to %d, want 5", count)
 	}
 	n.Pause()
-	if old(); !n.Paused() {
+	if resumeOld(); !n.Paused() {
 		s.errorf("Paused() = false after resuming a pause of the previous process, want true")
 	}
 }
@@ -314,7 +315,7 @@ func panics(s *fixture) {
 func panicAtKill(s *fixture) {
 	n := s.node("n")
 	for _, value := range []any{"test panic", "", errors.New("")} {
-		for how, end := range map[string]func(){"kill": n.Kill, "power failure": n.Crash, "": s.Reap} {
+		for event, end := range map[string]func(){"kill": n.Kill, "power failure": n.Crash, "": s.Reap} {
 			n.Start(forever)
 			n.Go(func() { panic(value) })
 			for range 100 {
@@ -323,14 +324,14 @@ func panicAtKill(s *fixture) {
 			end()
 			want := fmt.Sprint("n panic: ", value, "\n")
 			lifecycle := s.lines(trace.Life)
-			if how != "" {
-				want += fmt.Sprintf("%v n %s\n", s.Now(), how)
+			if event != "" {
+				want += fmt.Sprintf("%v n %s\n", s.Now(), event)
 			}
 			var panicked *sim.PanicError
 			if n.Running() || !errors.As(n.Err(), &panicked) || panicked.Text != fmt.Sprint(value) ||
 				!strings.HasSuffix(lifecycle, want) {
 				s.errorf("panic %q, then %q: Running(), Err() = %t, %v; want false, the panic and the events %q:\n%s",
-					value, how, n.Running(), n.Err(), want, lifecycle)
+					value, event, n.Running(), n.Err(), want, lifecycle)
 			}
 			n.Kill()
 		}

@@ -43,7 +43,7 @@ func unixSockets() {
 	c, err := net.Dial("unix", "s")
 	check("dial", err)
 	fmt.Printf("%q %q\n", c.RemoteAddr(), c.LocalAddr())
-	fmt.Println(unixPeer(c.(*net.UnixConn)))
+	fmt.Println(peerIsSelf(c.(*net.UnixConn)))
 	sent := make(chan error)
 	go func() {
 		_, err := c.Write(make([]byte, 3<<20))
@@ -56,7 +56,7 @@ func unixSockets() {
 	check("close", c.Close())
 	c, err = net.Dial("unix", "s")
 	check("dial", err)
-	check("deadline", c.SetReadDeadline(time.Now().Add(soon)))
+	check("deadline", c.SetReadDeadline(time.Now().Add(shortDelay)))
 	_, err = c.Read(make([]byte, 1))
 	fmt.Println(describeError(err))
 
@@ -77,8 +77,8 @@ func unixSockets() {
 	httpOverUnixSocket()
 }
 
-// unixPeer reports whether the other end belongs to this process and its user.
-func unixPeer(c *net.UnixConn) (same bool, err error) {
+// peerIsSelf reports whether the other end belongs to this process and its user.
+func peerIsSelf(c *net.UnixConn) (same bool, err error) {
 	raw, err := c.SyscallConn()
 	check("raw", err)
 	check("control", raw.Control(func(fd uintptr) {
@@ -136,7 +136,7 @@ func unixDatagrams() {
 	fmt.Println(describeError(err))
 	_, err = net.Dial("unix", "server")
 	fmt.Println(describeError(err))
-	check("deadline", server.SetReadDeadline(time.Now().Add(soon)))
+	check("deadline", server.SetReadDeadline(time.Now().Add(shortDelay)))
 	_, _, err = server.ReadFrom(b)
 	fmt.Println(describeError(err))
 	check("close", server.Close())
@@ -227,20 +227,21 @@ func dualStack() {
 	for _, to := range []string{"127.0.0.1", "::1"} {
 		c, err := net.Dial("tcp", net.JoinHostPort(to, fmt.Sprint(port)))
 		check("dial", err)
-		got, err := both.Accept()
+		peer, err := both.Accept()
 		check("accept", err)
-		fmt.Println(c.LocalAddr().(*net.TCPAddr).IP, got.RemoteAddr().(*net.TCPAddr).IP, got.LocalAddr().(*net.TCPAddr).IP)
-		fmt.Println(got.RemoteAddr().String() == c.LocalAddr().String(), c.Close(), got.Close())
+		fmt.Println(c.LocalAddr().(*net.TCPAddr).IP, peer.RemoteAddr().(*net.TCPAddr).IP,
+			peer.LocalAddr().(*net.TCPAddr).IP)
+		fmt.Println(peer.RemoteAddr().String() == c.LocalAddr().String(), c.Close(), peer.Close())
 	}
 	for range 10 { // another program may use the port with IPv4
-		six, err := net.Listen("tcp6", "[::]:0")
+		v6, err := net.Listen("tcp6", "[::]:0")
 		check("listen", err)
-		port = six.Addr().(*net.TCPAddr).Port
-		four, err := net.Listen("tcp4", fmt.Sprintf(":%d", port))
+		port = v6.Addr().(*net.TCPAddr).Port
+		v4, err := net.Listen("tcp4", fmt.Sprintf(":%d", port))
 		if err != nil {
 			continue
 		}
-		check("close", four.Close())
+		check("close", v4.Close())
 		_, err = net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		fmt.Println(describeError(err))
 		break
@@ -301,7 +302,7 @@ func inotifyEvents() {
 	fmt.Println(unix.InotifyAddWatch(fd, "none", mask))
 	fmt.Println(unix.InotifyRmWatch(fd, 9))
 	f := os.NewFile(uintptr(fd), "inotify")
-	check("deadline", f.SetReadDeadline(time.Now().Add(soon)))
+	check("deadline", f.SetReadDeadline(time.Now().Add(shortDelay)))
 	_, err = f.Read(make([]byte, 4096))
 	fmt.Println("nothing:", errors.Is(err, os.ErrDeadlineExceeded))
 	check("deadline", f.SetReadDeadline(time.Time{}))

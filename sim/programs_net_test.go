@@ -21,11 +21,11 @@ func describeError(err error) string {
 	return fmt.Sprintf("%s %s: %v, timeout %v", op.Op, op.Net, op.Err, op.Timeout())
 }
 
-// soon is a short delay, long enough for other goroutines to start waiting.
-const soon = 20 * time.Millisecond
+// shortDelay is long enough for other goroutines to start waiting.
+const shortDelay = 20 * time.Millisecond
 
-// listener listens on a free local port and calls f for each connection.
-func listener(f func(net.Conn)) net.Listener {
+// serveTCP listens on a free local port and calls f for each connection.
+func serveTCP(f func(net.Conn)) net.Listener {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check("listen", err)
 	go func() {
@@ -40,19 +40,19 @@ func listener(f func(net.Conn)) net.Listener {
 	return l
 }
 
-func dialed(l net.Listener) *net.TCPConn {
+func dial(l net.Listener) *net.TCPConn {
 	c, err := net.Dial("tcp", l.Addr().String())
 	check("dial", err)
 	return c.(*net.TCPConn)
 }
 
 func tcp() {
-	echo := listener(func(c net.Conn) {
+	echo := serveTCP(func(c net.Conn) {
 		_, err := io.Copy(c, c)
 		check("echo", err)
 		check("close", c.Close())
 	})
-	c := dialed(echo)
+	c := dial(echo)
 	fmt.Println(c.RemoteAddr().String() == echo.Addr().String(), c.LocalAddr().(*net.TCPAddr).IP)
 	_, err := c.Write([]byte("hello"))
 	check("write", err)
@@ -74,43 +74,43 @@ func tcp() {
 	fmt.Println(describeError(err), errors.Is(err, net.ErrClosed))
 
 	check("write", os.WriteFile("page", []byte("from a file"), 0o600))
-	c = dialed(echo)
+	c = dial(echo)
 	f, err := os.Open("page")
 	check("open", err)
 	copied, err := io.Copy(c, f)
 	fmt.Println(copied, err)
 	check("half close", c.CloseWrite())
-	other, err := c.File()
+	dup, err := c.File()
 	check("file", err)
-	all, err = io.ReadAll(other)
+	all, err = io.ReadAll(dup)
 	fmt.Printf("%q %v\n", all, err)
 	check("options", errors.Join(c.SetNoDelay(false), c.SetKeepAlive(true), c.SetReadBuffer(1<<16), c.SetLinger(0)))
 }
 
 func tcpErrors() {
-	kept := make(chan net.Conn, 2) // the garbage collector closes connections without references
-	silent := listener(func(c net.Conn) { kept <- c })
-	c := dialed(silent)
-	check("deadline", c.SetReadDeadline(time.Now().Add(soon)))
+	accepted := make(chan net.Conn, 2) // the garbage collector closes connections without references
+	silent := serveTCP(func(c net.Conn) { accepted <- c })
+	c := dial(silent)
+	check("deadline", c.SetReadDeadline(time.Now().Add(shortDelay)))
 	_, err := c.Read(make([]byte, 1))
 	fmt.Println(describeError(err), errors.Is(err, os.ErrDeadlineExceeded))
 	check("deadline", c.SetReadDeadline(time.Time{}))
-	time.AfterFunc(soon, func() { check("close", c.Close()) })
+	time.AfterFunc(shortDelay, func() { check("close", c.Close()) })
 	_, err = c.Read(make([]byte, 1))
 	fmt.Println(describeError(err))
 	_, err = net.Listen("tcp", silent.Addr().String())
 	fmt.Println(describeError(err), errors.Is(err, syscall.EADDRINUSE))
-	c = dialed(silent)
-	check("deadline", c.SetWriteDeadline(time.Now().Add(soon)))
+	c = dial(silent)
+	check("deadline", c.SetWriteDeadline(time.Now().Add(shortDelay)))
 	n, err := c.Write(make([]byte, 50<<20))
 	fmt.Println(n < 50<<20, describeError(err))
-	for range cap(kept) {
-		check("close", (<-kept).Close())
+	for range cap(accepted) {
+		check("close", (<-accepted).Close())
 	}
 
 	check("deadline", silent.(*net.TCPListener).SetDeadline(time.Now()))
-	closed := listener(func(c net.Conn) { check("close", c.Close()) })
-	c = dialed(closed)
+	closed := serveTCP(func(c net.Conn) { check("close", c.Close()) })
+	c = dial(closed)
 	_, err = c.Read(make([]byte, 1))
 	fmt.Println(err)
 	check("close", closed.Close())
@@ -119,13 +119,13 @@ func tcpErrors() {
 	_, err = closed.Accept()
 	fmt.Println(describeError(err))
 
-	reset := listener(func(c net.Conn) {
+	reset := serveTCP(func(c net.Conn) {
 		_, err := c.Read(make([]byte, 1))
 		check("read", err)
 		check("linger", c.(*net.TCPConn).SetLinger(0))
 		check("close", c.Close())
 	})
-	c = dialed(reset)
+	c = dial(reset)
 	_, err = c.Write([]byte{0})
 	check("write", err)
 	_, err = c.Read(make([]byte, 1))
@@ -170,7 +170,7 @@ func udp() {
 	b := make([]byte, 100)
 	n, _, _, from, err := unconnected.ReadMsgUDP(b, nil)
 	fmt.Printf("%q %v %v\n", b[:n], from.String() == server.LocalAddr().String(), err)
-	check("deadline", unconnected.SetReadDeadline(time.Now().Add(soon)))
+	check("deadline", unconnected.SetReadDeadline(time.Now().Add(shortDelay)))
 	_, err = unconnected.Read(b)
 	fmt.Println(describeError(err))
 	_, err = unconnected.WriteTo(make([]byte, 70000), server.LocalAddr())
@@ -186,8 +186,7 @@ func udp() {
 
 func httpServer() {
 	mux := http.NewServeMux()
-	mux.HandleFunc("/hello", func(w http.ResponseWriter,
-		r *http.Request) {
+	mux.HandleFunc("/hello", func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "hello", r.URL.Query().Get("name"))
 	})
 	mux.HandleFunc("/slow", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
@@ -212,7 +211,7 @@ func httpServer() {
 	get("/hello?name=you")
 	get("/files/page.txt")
 	get("/none")
-	client.Timeout = soon
+	client.Timeout = shortDelay
 	get("/slow")
 	check("shutdown", s.Shutdown(context.Background()))
 	fmt.Println(<-served)

@@ -45,9 +45,11 @@ func unsupportedPrograms() map[string]struct {
 		"unknown flag": {func() { _, _ = syscall.Open("/tmp", 1<<30, 0) }, []string{"the flag 0x40000000"}},
 		"unknown option": {func() { _ = syscall.SetsockoptInt(newSocket(syscall.SOCK_STREAM), syscall.SOL_SOCKET, 999, 1) },
 			[]string{"the socket option 999 of level 1"}},
-		"limit": {func() { _ = syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{}) }, []string{"the limit RLIMIT_FSIZE"}},
-		"stop":  {func() { _ = syscall.Kill(syscall.Getpid(), syscall.SIGSTOP) }, []string{"by syscall.Kill", "SIGSTOP from a process"}},
-		"exec":  {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
+		"limit": {func() { _ = syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{}) },
+			[]string{"the limit RLIMIT_FSIZE"}},
+		"stop": {func() { _ = syscall.Kill(syscall.Getpid(), syscall.SIGSTOP) },
+			[]string{"by syscall.Kill", "SIGSTOP from a process"}},
+		"exec": {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
 		"poll": {func() { _, _ = unix.EpollCreate1(0) }, []string{"epoll_create1, by syscall.RawSyscall",
 			"in golang.org/x/sys/unix.EpollCreate1"}},
 		"unknown": {func() { _, _, _ = syscall.Syscall(unix.SYS_ACCT, 0, 0, 0) }, []string{"system call 163", "such a call"}},
@@ -72,7 +74,7 @@ func refused(in []byte, out io.Writer) {
 	_, _ = io.WriteString(out, s)
 }
 
-func TestCallThatIsNotSimulatedEndsRun(t *testing.T) {
+func TestUnsupportedCallEndsRun(t *testing.T) {
 	for name, program := range unsupportedPrograms() {
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{Main: "refused", Input: []byte(name), Stderr: &stderr})

@@ -15,7 +15,7 @@ import (
 
 var errSignaled = errors.New("received a signal")
 
-// notified returns errSignaled a second after it receives SIGTERM or SIGINT.
+// notified returns errSignaled a second after it receives SIGTERM or SIGINT, or ctx.Err() if ctx ends first.
 func notified(ctx context.Context) error {
 	c := make(chan os.Signal, 1)
 	signal.Notify(c, syscall.SIGTERM, os.Interrupt)
@@ -35,7 +35,7 @@ func interrupted(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// signals stops processes that treat SIGTERM in different ways.
+// signals tests Node.Stop on processes that handle SIGTERM, ignore it, or do neither.
 func signals(s *fixture) {
 	program := func(run func(context.Context) error) sim.Program {
 		return func(ctx context.Context, _ host.Host, _ *slog.Logger) error { return run(ctx) }

@@ -30,8 +30,8 @@ func (s *fixture) output(n *sim.Node, m sim.Main) string {
 func initializers(s *fixture) {
 	for _, name := range []string{"a", "b"} {
 		got := s.output(s.node(name), sim.Main{
-			Package: "tribune/sim/testdata/internal/early", Args: []string{"-x"}, Env: []string{"ID=" + name + "=1"}, Dir: "/data",
-			Files: map[string]string{"config": "of " + name},
+			Package: "tribune/sim/testdata/internal/early", Args: []string{"-x"}, Env: []string{"ID=" + name + "=1"},
+			Dir: "/data", Files: map[string]string{"config": "of " + name},
 		})
 		if want := fmt.Sprintf(`["early" "-x"] early %s=1 "" /data of %[1]s`, name); got != want {
 			s.errorf("the initializers on %s see %s, want %s", name, got, want)

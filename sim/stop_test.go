@@ -71,12 +71,13 @@ func TestStopDoesNotChangeRunBeforeIt(t *testing.T) {
 		}
 		for i := range 12 {
 			event, after := i*len(events)/13, time.Duration(i%2)*time.Millisecond
-			at := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(input, uint64(event)), uint64(after))
-			out, err := launch.Output(t.Context(), launch.Spec{Main: "stopped", Input: at})
+			stopInput := binary.BigEndian.AppendUint64(
+				binary.BigEndian.AppendUint64(input, uint64(event)), uint64(after))
+			out, err := launch.Output(t.Context(), launch.Spec{Main: "stopped", Input: stopInput})
 			var now time.Duration
 			var count int
 			var fingerprint string
-			if _, serr := fmt.Sscan(string(out), &now, &count, &fingerprint); err != nil || serr != nil {
+			if _, scanErr := fmt.Sscan(string(out), &now, &count, &fingerprint); err != nil || scanErr != nil {
 				t.Fatalf("stop at event %d: error %v, output %q; want a time, a count and a fingerprint", event, err, out)
 			}
 			if want := events[event].At + after; now < want || now > want+10 {

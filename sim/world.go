@@ -68,7 +68,8 @@ type Options struct {
 	// Pulse is the interval at which an idle world checks for panicked processes; 0 means 100 ms. A
 	// longer one lets hours without events pass faster.
 	Pulse time.Duration
-	// Sample, if not nil, is called after each Pulse. It does not change the run, and must not block.
+	// Sample, if not nil, is called at the start of the run and after each Pulse. It does not change the run, and
+	// must not block.
 	Sample func(now time.Duration)
 }
 
@@ -110,7 +111,7 @@ func (w *World) Settle() {
 // host's page faults cost more time than the skipped collections would.
 const gcInterval = 10_000
 
-// In a world of more than largeWorld nodes, a collection takes longer, but an event makes no more
+// In a world of more than largeWorld nodes, a collection takes longer, but each event produces no more
 // garbage. So the number of events between two collections grows with the number of nodes. Members of
 // a large gossip pool also exchange long member lists, so bytes on the network trigger a collection as well.
 const (
@@ -135,9 +136,9 @@ func (w *World) WaitIdle() {
 	<-idle
 }
 
-// Live collects garbage and returns the number of bytes in use, for all nodes and the world
-// together. It counts objects of the sizes that runtime.MemStats lists (up to 18 KiB); larger
-// objects are buffers. No virtual time passes. Call it on a goroutine of the world, before any
+// Live collects garbage and returns the live heap in bytes, for all nodes and the world together.
+// It counts only the size classes that runtime.MemStats lists (up to 18 KiB), and so omits large
+// buffers. No virtual time passes. Call it on a goroutine of the world, before any
 // Settle.
 func (w *World) Live() (bytes uint64) {
 	done := make(chan struct{})
@@ -373,7 +374,7 @@ func (w *World) Fingerprint() string {
 // DeliveredBytes returns the number of bytes that the network has delivered, not counting TCP acknowledgements.
 func (w *World) DeliveredBytes() uint64 { return w.deliveredBytes.Load() }
 
-// Events returns the number of events in the world's event queue that have run.
+// Events returns the number of events that the world's event queue has run.
 func (w *World) Events() uint64 { return w.loop.Ran() }
 
 // Turns summarizes the turns that the nodes' goroutines have taken so far.
@@ -411,7 +412,7 @@ func hash(parts ...string) uint64 {
 	return h.Sum64()
 }
 
-// Node returns the node with a name, or nil.
+// Node returns the node with the given name, or nil.
 func (w *World) Node(name string) *Node {
 	w.mu.Lock()
 	defer w.mu.Unlock()

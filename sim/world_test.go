@@ -48,14 +48,14 @@ func clocks(s *fixture) {
 	expect("after a jump", time.Minute)
 
 	// A changed rate affects the durations that a process measures; a jump affects only the date.
-	var took, wall, slept time.Duration
+	var monotonic, wall, slept time.Duration
 	n.Start(func(context.Context, host.Host, *slog.Logger) error {
-		start, at := time.Now(), s.Now()
+		start, trueStart := time.Now(), s.Now()
 		time.Sleep(time.Hour)
 		end := time.Now()
-		took = end.Sub(start)
+		monotonic = end.Sub(start)
 		wall = end.Round(0).Sub(start.Round(0))
-		slept = s.Now() - at
+		slept = s.Now() - trueStart
 		return nil
 	})
 	time.Sleep(time.Minute)
@@ -67,9 +67,10 @@ func clocks(s *fixture) {
 	expectRates(s, n, 1, 1)
 	undoReset()
 	expectRates(s, n, 5, 4)
-	if (took-time.Hour).Abs() > time.Microsecond || (wall-30*time.Minute).Abs() > time.Microsecond ||
+	if (monotonic-time.Hour).Abs() > time.Microsecond || (wall-30*time.Minute).Abs() > time.Microsecond ||
 		(slept-75*time.Minute).Abs() > time.Microsecond {
-		s.errorf("an hour took %v, %v by the wall clock, and %v of true time; want 1h, 30m and 1h15m", took, wall, slept)
+		s.errorf("Sleep(1h) took %v of monotonic, %v of wall and %v of true time; want 1h, 30m and 1h15m",
+			monotonic, wall, slept)
 	}
 }
 
@@ -105,10 +106,10 @@ func logs(s *fixture) {
 	if got := s.lines(trace.Log); got != want {
 		s.errorf("the trace has\n%s, want\n%s", got, want)
 	}
-	all := []string{"start 1", "DEBUG not this one", "WARN hello a=1 g.b=x y g.c=broken g.h=[d=true]",
+	wantObserved := []string{"start 1", "DEBUG not this one", "WARN hello a=1 g.b=x y g.c=broken g.h=[d=true]",
 		"INFO two\nlines e=three\\nfour", "exit"}
-	if !slices.Equal(observed, all) {
-		s.errorf("an observer received\n%q, want\n%q", observed, all)
+	if !slices.Equal(observed, wantObserved) {
+		s.errorf("an observer received\n%q, want\n%q", observed, wantObserved)
 	}
 }
 
@@ -134,24 +135,24 @@ func streams(s *fixture) {
 		return [4]uint64{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()}
 	}
 	one := sample("one")
-	if two, again := sample("two"), sample("one"); two == one || again != one {
+	if two, repeated := sample("two"), sample("one"); two == one || repeated != one {
 		s.errorf("Stream(one), Stream(two), Stream(one) gave %v, %v, %v; want only the first and last equal",
-			one, two, again)
+			one, two, repeated)
 	}
 }
 
 // eventOrder tests that events of the world run in the order of their times.
 func eventOrder(s *fixture) {
 	var order []string
-	note := func(what string) { order = append(order, fmt.Sprint(s.Now(), " ", what)) }
-	s.After(2*time.Second, func() { note("b") })
+	record := func(what string) { order = append(order, fmt.Sprint(s.Now(), " ", what)) }
+	s.After(2*time.Second, func() { record("b") })
 	s.After(time.Second, func() {
-		note("a")
-		s.After(time.Second, func() { note("c") })
+		record("a")
+		s.After(time.Second, func() { record("c") })
 	})
 	s.Go(func() {
 		time.Sleep(3 * time.Second)
-		note("d")
+		record("d")
 	})
 	time.Sleep(4 * time.Second)
 	if got, want := strings.Join(order, ", "), "1s a, 2s b, 2s c, 3s d"; got != want {
@@ -201,11 +202,11 @@ func manyRestarts(s *fixture) {
 	}
 }
 
-// memoryReleased tests that the memory of a process is free as soon as the process has ended, even if its
+// memoryReleased tests that the memory of a process can be collected as soon as the process has ended, even if its
 // goroutines or timers still refer to it.
 func memoryReleased(s *fixture) {
 	const size, objects = 1 << 10, 2000
-	hold := func() (held [][]byte) {
+	allocate := func() (held [][]byte) {
 		for range objects {
 			held = append(held, make([]byte, size))
 		}
@@ -213,20 +214,20 @@ func memoryReleased(s *fixture) {
 	}
 	n := s.node("n")
 	n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
-		onStack, onTimer := hold(), hold()
+		onStack, onTimer := allocate(), allocate()
 		time.AfterFunc(time.Hour, func() { runtime.KeepAlive(onTimer) })
 		<-ctx.Done()
 		runtime.KeepAlive(onStack)
 		return nil
 	})
 	time.Sleep(time.Second)
-	before, at := s.Live(), s.Now()
+	before, start := s.Live(), s.Now()
 	n.Kill()
-	if free := before - s.Live(); free < 2*objects*size || free > 3*objects*size {
-		s.errorf("Live() fell by %d bytes after Kill(), want %d to %d", free, 2*objects*size, 3*objects*size)
+	if freed := before - s.Live(); freed < 2*objects*size || freed > 3*objects*size {
+		s.errorf("Live() fell by %d bytes after Kill(), want %d to %d", freed, 2*objects*size, 3*objects*size)
 	}
-	if s.Now() != at {
-		s.errorf("Live() took %v of virtual time, want 0", s.Now()-at)
+	if s.Now() != start {
+		s.errorf("Live() took %v of virtual time, want 0", s.Now()-start)
 	}
 }
 
@@ -297,7 +298,7 @@ func noisyProgram(names []string) sim.Program {
 			peers[name] = true
 		}
 		for {
-			for name := range peers { // in any order
+			for name := range peers { // in random map order
 				one <- name
 				two <- name
 				text := rand.Text()[:4]

@@ -80,7 +80,7 @@ func genFile(t *rapid.T) file {
 	}
 }
 
-func TestWrittenFileReadsBack(t *testing.T) {
+func TestWriteReadRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := genFile(t)
 		written := casefile.Write(want, defaults(), "What this is,\nin two lines.")
@@ -176,7 +176,7 @@ func TestInvalidFiles(t *testing.T) {
 	}
 }
 
-// aliasBomb is a file with aliases for 2^40 empty maps.
+// aliasBomb returns a file whose aliases expand to more than 2^40 empty maps.
 func aliasBomb() string {
 	var b strings.Builder
 	b.WriteString("many: [&a0 {}")
@@ -193,9 +193,9 @@ func TestRead(t *testing.T) {
 		"byte order mark":       "\ufeff" + plain,
 		"UTF-16, little endian": utf16Text("\ufeff"+plain, binary.LittleEndian),
 		"UTF-16, big endian":    utf16Text("\ufeff"+plain, binary.BigEndian),
-		"UTF-16, no mark":       utf16Text(plain, binary.LittleEndian),
-		"Windows line ends":     strings.ReplaceAll(plain, "\n", "\r\n"),
-		"old Mac line ends":     strings.ReplaceAll(plain, "\n", "\r"),
+		"UTF-16, no BOM":        utf16Text(plain, binary.LittleEndian),
+		"Windows line endings":  strings.ReplaceAll(plain, "\n", "\r\n"),
+		"old Mac line endings":  strings.ReplaceAll(plain, "\n", "\r"),
 		"no-break spaces":       strings.ReplaceAll(plain, " ", "\u00a0"),
 		"typographic quotes": strings.NewReplacer("a café\nwait", "“a café”\nwait", "kill", "’kill’").
 			Replace(plain),
@@ -203,7 +203,7 @@ func TestRead(t *testing.T) {
 			Replace(plain),
 		"other spellings": strings.NewReplacer("10s", "10 S", "true", "Yes", "0.05", "5%", "{get: 1}", `{get: "1"}`).
 			Replace(plain),
-		"document marks": "---\n" + plain + "...\n# the end\n",
+		"document markers": "---\n" + plain + "...\n# the end\n",
 		"anchors and merge keys": "one: &one {kind: kill}\n" +
 			strings.Replace(plain, "one: {kind: kill}\n", "many: [{<<: *one, at: 1s}]\n", 1),
 		"keys without a value": plain + "many:\npair:\n",
@@ -262,7 +262,7 @@ func TestLinesOfPaths(t *testing.T) {
 	}
 }
 
-// FuzzRead checks that invalid bytes give an error of one line with the file's name.
+// FuzzRead checks that every error is one line that begins with the file's name.
 // The fuzzer itself reports an input that takes ten seconds.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{

@@ -16,15 +16,15 @@ const (
 	positive = "positive"
 )
 
-// name returns the name of a value for messages, such as workload.rate. For faults[2].rate it is
+// displayName returns the name of a value for messages, such as workload.rate. For faults[2].rate it is
 // rate, since the line number already identifies the entry.
-func name(path string) string {
+func displayName(path string) string {
 	path = strings.TrimPrefix(path[strings.LastIndex(path, "].")+1:], ".")
-	list, _, entry := strings.Cut(path, "[")
+	list, _, isEntry := strings.Cut(path, "[")
 	switch {
 	case path == "":
 		return "a file"
-	case entry:
+	case isEntry:
 		return "an entry of " + list
 	}
 	return path
@@ -61,8 +61,8 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 	if takes == positive {
 		what = "a positive " + strings.TrimPrefix(what, "a ")
 	}
-	if given := tag.Get("example"); given != "" && t != reflect.TypeFor[Duration]() {
-		return what + ", such as " + given
+	if tagged := tag.Get("example"); tagged != "" && t != reflect.TypeFor[Duration]() {
+		return what + ", such as " + tagged
 	}
 	return what + ", such as " + example(t, takes)
 }

@@ -23,7 +23,7 @@ type decoder struct {
 	signed  map[string]bool // by path: the number is a percentage with a sign
 }
 
-// anchors finds the values of aliases. A document may define an anchor more than once.
+// anchors resolves aliases to their values. A document may define an anchor more than once.
 type anchors struct {
 	last    map[string]ast.Node         // by name: the value of the last definition that was visited
 	aliased map[*ast.AliasNode]ast.Node // the value of the last definition before the alias
@@ -61,20 +61,21 @@ func (a anchors) value(alias *ast.AliasNode) ast.Node {
 // value reads a node into the field at a path. The field's tag lists the values that it accepts.
 func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect.StructTag) error {
 	takes := tag.Get("takes")
-	written := n
+	unresolved := n
 	n, err := d.enter(n)
 	if err != nil {
 		return err
 	}
 	defer d.leave()
-	if path != "" && written != nil && written.GetToken() != nil {
-		d.lines[path] = written.GetToken().Position.Line
+	if path != "" && unresolved != nil && unresolved.GetToken() != nil {
+		d.lines[path] = unresolved.GetToken().Position.Line
 	}
 	if _, null := n.(*ast.NullNode); (null || n == nil) && path != "" {
 		return nil // a key without a value keeps the default
 	}
 	invalid := func() error {
-		return errorAt(written, fmt.Sprintf("%s takes %s, not %s", name(path), accepted(into.Type(), tag), describeNode(n)))
+		return errorAt(unresolved,
+			fmt.Sprintf("%s takes %s, not %s", displayName(path), accepted(into.Type(), tag), describeNode(n)))
 	}
 	if custom, ok := into.Addr().Interface().(yaml.NodeUnmarshaler); ok {
 		if custom.UnmarshalYAML(n) != nil || takes == positive && !isPositive(into) {
@@ -176,15 +177,15 @@ func (d *decoder) leave() { d.depth-- }
 
 func (d *decoder) resolve(n ast.Node) (ast.Node, error) {
 	for range maxDepth {
-		switch at := n.(type) {
+		switch node := n.(type) {
 		case *ast.AnchorNode:
-			n = at.Value
+			n = node.Value
 		case *ast.TagNode:
-			n = at.Value
+			n = node.Value
 		case *ast.AliasNode:
-			value := d.anchors.value(at)
+			value := d.anchors.value(node)
 			if value == nil {
-				return nil, errorAt(at, fmt.Sprintf("no anchor is called &%s", at.Value.GetToken().Value))
+				return nil, errorAt(node, fmt.Sprintf("no anchor is called &%s", node.Value.GetToken().Value))
 			}
 			n = value
 		default:
@@ -196,7 +197,7 @@ func (d *decoder) resolve(n ast.Node) (ast.Node, error) {
 
 // fields reads a map into a struct. The map's own keys override merged ones (<<).
 func (d *decoder) fields(path string, m ast.MapNode, into reflect.Value) error {
-	given := map[string]int{} // the line of each key
+	keyLines := map[string]int{} // the line of each key
 	for entries := m.MapRange(); entries.Next(); {
 		if entries.Key().IsMergeKey() {
 			if err := d.merge(path, entries.Value(), into); err != nil {
@@ -211,12 +212,12 @@ func (d *decoder) fields(path string, m ast.MapNode, into reflect.Value) error {
 		key := nodeText(entries.Key())
 		f, ok := fieldOf(into, key)
 		if !ok {
-			return errorAt(entries.Key(), unknown(key, into, d.known))
+			return errorAt(entries.Key(), unknownKeyMessage(key, into, d.known))
 		}
-		if first := given[f.key]; first > 0 {
+		if first := keyLines[f.key]; first > 0 {
 			return errorAt(entries.Key(), fmt.Sprintf("the key %q is given twice, first in line %d", f.key, first))
 		}
-		given[f.key] = entries.Key().GetToken().Position.Line
+		keyLines[f.key] = entries.Key().GetToken().Position.Line
 		if err := d.value(strings.TrimPrefix(path+"."+f.key, "."), entries.Value(), f.value, f.tag); err != nil {
 			return err
 		}
@@ -297,16 +298,16 @@ func keyOf(f reflect.StructField) string {
 
 // entries reads a map with arbitrary keys.
 func (d *decoder) entries(path string, m ast.MapNode, into reflect.Value) error {
-	all := reflect.MakeMap(into.Type())
+	result := reflect.MakeMap(into.Type())
 	for entries := m.MapRange(); entries.Next(); {
 		key := strings.ToLower(nodeText(entries.Key()))
 		value := reflect.New(into.Type().Elem()).Elem()
 		if err := d.value(path+"."+key, entries.Value(), value, ""); err != nil {
 			return err
 		}
-		all.SetMapIndex(reflect.ValueOf(key), value)
+		result.SetMapIndex(reflect.ValueOf(key), value)
 	}
-	into.Set(all)
+	into.Set(result)
 	return nil
 }
 
@@ -317,16 +318,16 @@ func entryTag(takes string) reflect.StructTag {
 }
 
 func (d *decoder) elements(path string, list *ast.SequenceNode, into reflect.Value, tag reflect.StructTag) error {
-	all := reflect.New(into.Type()).Elem()
+	result := reflect.New(into.Type()).Elem()
 	if into.Kind() == reflect.Slice {
-		all = reflect.MakeSlice(into.Type(), len(list.Values), len(list.Values))
+		result = reflect.MakeSlice(into.Type(), len(list.Values), len(list.Values))
 	}
 	for i, n := range list.Values {
-		if err := d.value(fmt.Sprintf("%s[%d]", path, i), n, all.Index(i), tag); err != nil {
+		if err := d.value(fmt.Sprintf("%s[%d]", path, i), n, result.Index(i), tag); err != nil {
 			return err
 		}
 	}
-	into.Set(all)
+	into.Set(result)
 	return nil
 }
 
@@ -398,7 +399,7 @@ func nodeText(n ast.Node) string {
 		return n.Value.Value
 	case *ast.StringNode:
 		if n.Token.Type == token.StringType {
-			return unquoted(n.Value)
+			return trimTypographicQuotes(n.Value)
 		}
 		return n.Value
 	case *ast.MappingKeyNode:
@@ -407,7 +408,7 @@ func nodeText(n ast.Node) string {
 	return n.GetToken().Value
 }
 
-func unquoted(s string) string {
+func trimTypographicQuotes(s string) string {
 	for _, pair := range [][2]string{
 		{"“", "”"}, {"„", "“"}, {"”", "”"}, {"‘", "’"}, {"’", "’"}, {"«", "»"},
 	} {

@@ -1,9 +1,9 @@
 // Package casefile reads and writes scenario and case files: YAML with the fields of a struct as
 // its keys.
 //
-//   - text.go: encodings and line ends.
+//   - text.go: encodings and line endings.
 //   - syntax.go: syntax errors and the limits of a file.
-//   - decode.go, constraints.go: reading YAML into a struct, and the values that keys accept.
+//   - decode.go, constraints.go, duration.go: reading YAML into a struct, and the values that keys accept.
 //   - suggest.go: "did you mean" suggestions for misspelled words and keys.
 //   - write.go: writing.
 //
@@ -24,8 +24,8 @@ import (
 // values:
 //
 //   - word: a word in any letter case; it is converted to lower case
-//   - share: a number, or a percentage such as 5%
-//   - factor: the same, but a percentage with a sign is a change: +10% is 1.1
+//   - share: a fraction, written as a number or as a percentage such as 5%
+//   - factor: the same, but a signed percentage is relative to 1: +10% is 1.1
 //   - positive: above zero, if the key is present
 //
 // A share field with the tag factor:"KEY=VALUE" is read as a factor if the struct's key KEY has the value VALUE. The
@@ -100,7 +100,7 @@ func keys(parent string, v reflect.Value) []string {
 		case key != "":
 			all = append(all, keys(add(key), inner)...)
 		case inline == "inline" && inner.Kind() == reflect.Map:
-			for _, known := range sorted(inner) {
+			for _, known := range sortedKeys(inner) {
 				add(known.String())
 			}
 		default:

@@ -38,11 +38,11 @@ func parse(text string) (ast.Node, error) {
 		switch {
 		case d.Body == nil:
 		case i > 0:
-			begins := d.Body.GetToken()
+			start := d.Body.GetToken()
 			if d.Start != nil {
-				begins = d.Start
+				start = d.Start
 			}
-			return nil, &lineError{begins.Position.Line, "a second document begins here; a file has one"}
+			return nil, &lineError{start.Position.Line, "a second document begins here; a file has one"}
 		default:
 			document = d.Body
 		}
@@ -60,7 +60,7 @@ func parse(text string) (ast.Node, error) {
 // The depth of indentation is limited by maxBytes.
 func checkNesting(tokens token.Tokens) error {
 	brackets := 0 // open brackets
-	marks := 0    // consecutive markers, as in "- - -"
+	markers := 0  // consecutive markers, as in "- - -"
 	for _, t := range tokens {
 		switch t.Type {
 		case token.SequenceStartType, token.MappingStartType:
@@ -68,13 +68,13 @@ func checkNesting(tokens token.Tokens) error {
 		case token.SequenceEndType, token.MappingEndType:
 			brackets--
 		case token.SequenceEntryType, token.MappingKeyType, token.AnchorType, token.TagType:
-			marks++
+			markers++
 		default:
 			if t.Prev == nil || t.Prev.Type != token.AnchorType { // an anchor's name is not a value
-				marks = 0
+				markers = 0
 			}
 		}
-		if brackets+marks > maxDepth {
+		if brackets+markers > maxDepth {
 			return &lineError{t.Position.Line, fmt.Sprintf("lists and maps are nested more than %d deep here", maxDepth)}
 		}
 	}
@@ -87,18 +87,19 @@ func syntaxError(err error, text string) error {
 	if !errors.As(err, &e) || e.GetToken() == nil || e.GetToken().Position == nil {
 		return &lineError{0, "it is not YAML: check indentation, quotation marks and brackets"}
 	}
-	at := e.GetToken().Position.Line
+	lineNumber := e.GetToken().Position.Line
 	lines := strings.Split(text, "\n")
-	line := lines[min(max(at, 1), len(lines))-1]
+	line := lines[min(max(lineNumber, 1), len(lines))-1]
 	for _, c := range causes() {
 		pattern := regexp.MustCompile(c.pattern)
 		if found := pattern.FindStringSubmatchIndex(e.GetMessage()); found != nil &&
 			regexp.MustCompile(c.line).MatchString(line) {
-			return &lineError{at, string(pattern.ExpandString(nil, c.explanation, e.GetMessage(), found))}
+			return &lineError{lineNumber, string(pattern.ExpandString(nil, c.explanation, e.GetMessage(), found))}
 		}
 	}
 	return &lineError{
-		at, fmt.Sprintf("this is not YAML: check indentation, quotation marks and brackets around %q", excerpt(line)),
+		lineNumber,
+		fmt.Sprintf("this is not YAML: check indentation, quotation marks and brackets around %q", excerpt(line)),
 	}
 }
 

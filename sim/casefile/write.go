@@ -21,12 +21,12 @@ func Write(value, defaults any, comment string) []byte {
 	}
 	eachField(reflect.ValueOf(value), reflect.ValueOf(defaults), func(key string, v, defaults reflect.Value) {
 		if v.Kind() != reflect.Slice || v.Type().Elem().Kind() != reflect.Struct || v.Len() == 0 {
-			fmt.Fprintf(&b, "%s: %s\n", key, flow(v, defaults))
+			fmt.Fprintf(&b, "%s: %s\n", key, flowStyle(v, defaults))
 			return
 		}
 		b.WriteString(key + ":\n")
 		for i := range v.Len() {
-			fmt.Fprintf(&b, "  - %s\n", flow(v.Index(i), reflect.Zero(v.Index(i).Type())))
+			fmt.Fprintf(&b, "  - %s\n", flowStyle(v.Index(i), reflect.Zero(v.Index(i).Type())))
 		}
 	})
 	return []byte(b.String())
@@ -36,7 +36,7 @@ func Write(value, defaults any, comment string) []byte {
 // structs, and with the key of each non-zero entry of an inlined map.
 func eachField(value, defaults reflect.Value, f func(key string, v, defaults reflect.Value)) {
 	if value.Kind() == reflect.Map {
-		for _, key := range sorted(value) {
+		for _, key := range sortedKeys(value) {
 			if v := value.MapIndex(key); !v.IsZero() {
 				f(key.String(), v, reflect.Zero(v.Type()))
 			}
@@ -56,15 +56,15 @@ func eachField(value, defaults reflect.Value, f func(key string, v, defaults ref
 	}
 }
 
-// sorted returns the sorted keys of a map.
-func sorted(m reflect.Value) []reflect.Value {
+// sortedKeys returns the sorted keys of a map.
+func sortedKeys(m reflect.Value) []reflect.Value {
 	keys := m.MapKeys()
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
 	return keys
 }
 
-// flow formats a value on one line. For a struct it leaves out the default values.
-func flow(v, defaults reflect.Value) string {
+// flowStyle formats a value on one line, in YAML's flow style. For a struct it leaves out the default values.
+func flowStyle(v, defaults reflect.Value) string {
 	if d, ok := v.Interface().(Duration); ok {
 		text := d.String()
 		for _, zero := range []string{"m0s", "h0m"} {
@@ -78,18 +78,18 @@ func flow(v, defaults reflect.Value) string {
 	switch v.Kind() {
 	case reflect.Struct:
 		eachField(v, defaults, func(key string, v, defaults reflect.Value) {
-			parts = append(parts, key+": "+flow(v, defaults))
+			parts = append(parts, key+": "+flowStyle(v, defaults))
 		})
 		return "{" + strings.Join(parts, ", ") + "}"
 	case reflect.Map:
 		for _, key := range v.MapKeys() {
-			parts = append(parts, key.String()+": "+flow(v.MapIndex(key), v.MapIndex(key)))
+			parts = append(parts, key.String()+": "+flowStyle(v.MapIndex(key), v.MapIndex(key)))
 		}
 		slices.Sort(parts)
 		return "{" + strings.Join(parts, ", ") + "}"
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			parts = append(parts, flow(v.Index(i), reflect.Zero(v.Type().Elem())))
+			parts = append(parts, flowStyle(v.Index(i), reflect.Zero(v.Type().Elem())))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case reflect.String:
@@ -98,11 +98,11 @@ func flow(v, defaults reflect.Value) string {
 	return fmt.Sprint(v.Interface())
 }
 
-// quoted quotes a string unless YAML reads it unchanged without quotes.
+// quoted quotes a string unless it is a simple word or path that YAML reads as a string.
 func quoted(s string) string {
 	plain := regexp.MustCompile(`^[A-Za-z/_][\w/.-]*$`)
-	word := regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n|nan|inf)$`)
-	if plain.MatchString(s) && !word.MatchString(s) {
+	keyword := regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n|nan|inf)$`)
+	if plain.MatchString(s) && !keyword.MatchString(s) {
 		return s
 	}
 	return strconv.Quote(s)

@@ -2,7 +2,7 @@
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
 // that dies writes no counters. [Measure] returns the counters of one run, for a search; a [Collector] merges any
-// number of runs into a coverage profile. Outside both, the binary prints a warning unless GOCOVERDIR is set.
+// number of runs into a coverage profile. With neither, the binary prints a warning unless GOCOVERDIR is set.
 package coverage
 
 import (
@@ -17,7 +17,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// A Collector keeps the coverage data of runs in a temporary folder.
+// A Collector keeps the coverage data of runs in a temporary directory.
 type Collector struct{ dir string }
 
 // NewCollector returns a collector without data. The caller must close it.
@@ -37,7 +37,7 @@ func (c *Collector) Context(ctx context.Context) context.Context {
 	return launch.WithInstruments(ctx, launch.Instruments{Env: []string{"GOCOVERDIR=" + c.dir}})
 }
 
-// counterFiles returns a file for each process that has exited.
+// counterFiles returns the path of the counter file of each process that has exited.
 func (c *Collector) counterFiles() ([]string, error) {
 	entries, err := os.ReadDir(c.dir)
 	var files []string

@@ -13,8 +13,8 @@ import (
 	"tribune/sim/overlay"
 )
 
-// file returns a counter file with one function of three blocks, the second of which never ran.
-func file(t testing.TB) []byte {
+// counterFile returns a counter file with one function of three blocks, the second of which never ran.
+func counterFile(t testing.TB) []byte {
 	h := header{Magic: [4]byte([]byte(magic)), Version: version, Flavor: flavorULEB128, Funcs: 1, Strings: 2, Args: 1}
 	data, err := binary.Append(nil, binary.LittleEndian, h)
 	if err != nil {
@@ -28,7 +28,7 @@ func file(t testing.TB) []byte {
 }
 
 func TestDecode(t *testing.T) {
-	data := file(t)
+	data := counterFile(t)
 	want := []Counter{{Block{7, 9, 0}, 1}, {Block{7, 9, 2}, 300}}
 	if got, err := decode(data); err != nil || !slices.Equal(got, want) {
 		t.Errorf("decode() = %v, %v; want %v", got, err, want)
@@ -45,7 +45,7 @@ func TestDecode(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(file(f))
+	f.Add(counterFile(f))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if counters, _ := decode(data); len(counters) > len(data) {
 			t.Errorf("decode(%d bytes) returned %d counters, want at most one per byte", len(data), len(counters))

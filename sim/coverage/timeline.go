@@ -11,9 +11,9 @@ import (
 	"tribune/sim/explore"
 )
 
-// A Timeline records when each block of the running program first ran. It ignores how often: most rare counts are of
-// no interest, and would divert a search from new code. It reads the counters in memory, since package
-// runtime/coverage encodes all of them at each call, which is too slow to do ten times in each second of a run.
+// A Timeline records when each block of the running program first ran. It ignores execution counts: a new count is
+// rarely of interest, and would divert a search from new code. It reads the counters in memory, since package
+// runtime/coverage encodes all of them at each call, which is too slow to do ten times per second of virtual time.
 type Timeline struct {
 	counters []uint32
 	seen     []bool // for each counter, whether its block is recorded
@@ -30,7 +30,7 @@ func NewTimeline() (*Timeline, error) {
 	return &Timeline{counters: counters, seen: make([]bool, len(counters))}, nil
 }
 
-// counterSection returns the addresses between which the linker has put all counters of a program.
+// counterSection returns the address range of a program's coverage counters.
 func counterSection(file string) (from, to uint64, err error) {
 	f, err := elf.Open(file)
 	if err != nil {
