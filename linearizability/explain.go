@@ -56,7 +56,7 @@ func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 		}
 		found := newExplainer(key, history, ops).anomalies()
 		if len(found) == 0 {
-			found = contradiction(history, ops, key, limit)
+			found = findContradiction(history, ops, key, limit)
 		}
 		all = append(all, found...)
 	}
@@ -66,55 +66,55 @@ func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 // explainer finds impossible results in a key's history. Values are unique, so a replaced value
 // never returns.
 type explainer struct {
-	key     string
-	history []Op
-	ops     []int          // indexes in history of the operations on the key
-	writers map[string]int // the write of each value
-	refused map[string]int // writes that certainly had no effect, by value
-	first   map[string]int // the earliest read to return each value
-	writes  evidence       // writes that certainly took effect
-	reads   evidence
-	deletes []int // deletes that may have taken effect
+	key       string
+	history   []Op
+	ops       []int          // indexes in history of the operations on the key
+	writers   map[string]int // the write of each value
+	refused   map[string]int // writes that certainly had no effect, by value
+	firstRead map[string]int // the earliest read to return each value
+	writes    evidence       // writes that certainly took effect
+	reads     evidence
+	deletes   []int // deletes that may have taken effect
 }
 
 func newExplainer(key string, history []Op, ops []int) *explainer {
-	r := &explainer{
-		key:     key,
-		history: history,
-		ops:     ops,
-		writers: map[string]int{},
-		refused: map[string]int{},
-		first:   map[string]int{},
+	e := &explainer{
+		key:       key,
+		history:   history,
+		ops:       ops,
+		writers:   map[string]int{},
+		refused:   map[string]int{},
+		firstRead: map[string]int{},
 	}
 	for i, o := range history {
 		if o.Key == key && o.Value != "" && (o.Outcome == Failed || o.Kind == CAS && o.Outcome == OK && !o.Done) {
-			r.refused[o.Value] = i
+			e.refused[o.Value] = i
 		}
 	}
 	for _, i := range ops {
 		o := history[i]
 		switch {
 		case o.Kind == Get:
-			r.reads = append(r.reads, observation{i, o.Call, o.Return, value(o)})
-			if earlier, ok := r.first[o.Seen]; o.Found && (!ok || o.Return < history[earlier].Return) {
-				r.first[o.Seen] = i
+			e.reads = append(e.reads, observation{i, o.Call, o.Return, contentAfter(o)})
+			if earlier, ok := e.firstRead[o.Seen]; o.Found && (!ok || o.Return < history[earlier].Return) {
+				e.firstRead[o.Seen] = i
 			}
 		case o.refused():
 		default:
 			if o.Kind == Delete || o.Kind == DeleteCAS {
-				r.deletes = append(r.deletes, i)
+				e.deletes = append(e.deletes, i)
 			} else {
-				r.writers[o.Value] = i
+				e.writers[o.Value] = i
 			}
 			// A delete-cas of a missing entry also reports success.
 			if o.Outcome == OK && o.Kind != DeleteCAS {
-				r.writes = append(r.writes, observation{i, o.Call, o.Return, value(o)})
+				e.writes = append(e.writes, observation{i, o.Call, o.Return, contentAfter(o)})
 			}
 		}
 	}
-	r.writes.sort()
-	r.reads.sort()
-	return r
+	e.writes.sort()
+	e.reads.sort()
+	return e
 }
 
 // refused reports whether o is a conditional change that was refused.
@@ -122,8 +122,8 @@ func (o Op) refused() bool {
 	return (o.Kind == CAS || o.Kind == DeleteCAS) && o.Outcome == OK && !o.Done
 }
 
-// value returns the key's content right after an operation: "=" followed by the value, or "" for no entry.
-func value(o Op) string {
+// contentAfter returns the key's content right after an operation: "=" and the value, or "" for no entry.
+func contentAfter(o Op) string {
 	if o.Kind == Get && o.Found {
 		return "=" + o.Seen
 	}
@@ -134,42 +134,42 @@ func value(o Op) string {
 }
 
 // anomalies lists the contradictions in time order. Reads contradicted by acknowledged
-// writes are no evidence against other reads: otherwise one stale read would make the later
+// writes are not evidence against other reads: otherwise one stale read would make the later
 // correct ones look wrong.
-func (r *explainer) anomalies() []Anomaly {
-	againstWrites := r.readAnomalies(func(i int) *Anomaly {
-		if r.history[i].Found {
-			return r.checkValue(i, r.writes)
+func (e *explainer) anomalies() []Anomaly {
+	againstWrites := e.readAnomalies(func(i int) *Anomaly {
+		if e.history[i].Found {
+			return e.checkValue(i, e.writes)
 		}
-		return r.checkNotFound(i, r.writes)
+		return e.checkNotFound(i, e.writes)
 	})
 	wrong := map[int]bool{} // by ID
 	for _, a := range againstWrites {
 		wrong[a.Ops[0]] = true
 	}
-	r.reads = slices.DeleteFunc(r.reads, func(p observation) bool { return wrong[r.history[p.op].ID] })
-	againstReads := r.readAnomalies(func(i int) *Anomaly {
+	e.reads = slices.DeleteFunc(e.reads, func(p observation) bool { return wrong[e.history[p.op].ID] })
+	againstReads := e.readAnomalies(func(i int) *Anomaly {
 		switch {
-		case wrong[r.history[i].ID]:
+		case wrong[e.history[i].ID]:
 			return nil
-		case r.history[i].Found:
-			return r.checkValue(i, r.reads)
+		case e.history[i].Found:
+			return e.checkValue(i, e.reads)
 		}
-		return r.checkNotFound(i, r.reads)
+		return e.checkNotFound(i, e.reads)
 	})
 	for _, a := range againstReads {
 		wrong[a.Ops[0]] = true
 	}
-	all := slices.Concat(againstWrites, againstReads, r.checkIndexes(wrong), r.checkConditions())
+	all := slices.Concat(againstWrites, againstReads, e.checkIndexes(wrong), e.checkConditions())
 	slices.SortStableFunc(all, func(a, b Anomaly) int { return cmp.Compare(a.At, b.At) })
 	return all[:min(len(all), maxAnomalies)]
 }
 
 // readAnomalies calls check for each read, and collects the anomalies.
-func (r *explainer) readAnomalies(check func(i int) *Anomaly) []Anomaly {
+func (e *explainer) readAnomalies(check func(i int) *Anomaly) []Anomaly {
 	var all []Anomaly
-	for _, i := range r.ops {
-		if r.history[i].Kind != Get {
+	for _, i := range e.ops {
+		if e.history[i].Kind != Get {
 			continue
 		}
 		if a := check(i); a != nil {
@@ -180,37 +180,38 @@ func (r *explainer) readAnomalies(check func(i int) *Anomaly) []Anomaly {
 }
 
 // anomaly returns an anomaly of operations, given by their indexes in the history.
-func (r *explainer) anomaly(kind AnomalyKind, ops []int, format string, args ...any) *Anomaly {
-	a := &Anomaly{Kind: kind, Key: r.key, At: r.history[ops[0]].Call, Text: fmt.Sprintf(format, args...)}
+func (e *explainer) anomaly(kind AnomalyKind, ops []int, format string, args ...any) *Anomaly {
+	a := &Anomaly{Kind: kind, Key: e.key, At: e.history[ops[0]].Call, Text: fmt.Sprintf(format, args...)}
 	for _, i := range ops {
-		a.Ops = append(a.Ops, r.history[i].ID)
+		a.Ops = append(a.Ops, e.history[i].ID)
 	}
 	return a
 }
 
 // checkValue checks a read that returned a value, against writes or against other reads.
-func (r *explainer) checkValue(i int, by evidence) *Anomaly {
-	o := r.history[i]
-	w, written := r.writers[o.Seen]
+func (e *explainer) checkValue(i int, against evidence) *Anomaly {
+	o := e.history[i]
+	w, written := e.writers[o.Seen]
 	if !written {
-		if f, ok := r.refused[o.Seen]; ok {
-			return r.anomaly(NeverWritten, []int{i, f}, "%s, though the %s that wrote it was refused", r.describeRead(i),
-				r.history[f].Kind)
+		if f, ok := e.refused[o.Seen]; ok {
+			return e.anomaly(NeverWritten, []int{i, f}, "%s, though the %s that wrote it was refused",
+				e.describeRead(i),
+				e.history[f].Kind)
 		}
-		return r.anomaly(NeverWritten, []int{i}, "%s; no client ever wrote that value", r.describeRead(i))
+		return e.anomaly(NeverWritten, []int{i}, "%s; no client ever wrote that value", e.describeRead(i))
 	}
-	if write := r.history[w]; write.Call > o.Return {
-		return r.anomaly(TooEarly, []int{i, w}, "%s; client %d began to write it only at %s", r.describeRead(i),
+	if write := e.history[w]; write.Call > o.Return {
+		return e.anomaly(TooEarly, []int{i, w}, "%s; client %d began to write it only at %s", e.describeRead(i),
 			write.Client, seconds(write.Call))
 	}
 	// The value existed once its writer, or the first read of it, had returned. A different
 	// value after that proves that it was replaced.
-	for _, witness := range []int{w, r.first[o.Seen]} {
-		if r.history[witness].Outcome != OK {
+	for _, witness := range []int{w, e.firstRead[o.Seen]} {
+		if e.history[witness].Outcome != OK {
 			continue
 		}
-		if x := by.between(r.history[witness].Return, o.Call, value(o)); x >= 0 {
-			return r.staleRead(i, witness, x)
+		if x := against.between(e.history[witness].Return, o.Call, contentAfter(o)); x >= 0 {
+			return e.staleRead(i, witness, x)
 		}
 	}
 	return nil
@@ -218,73 +219,74 @@ func (r *explainer) checkValue(i int, by evidence) *Anomaly {
 
 // staleRead returns the anomaly of a read that returned a replaced value: operation witness proves that
 // the value existed, and the later operation x that it was replaced.
-func (r *explainer) staleRead(i, witness, x int) *Anomaly {
-	o := r.history[i]
-	before := r.history[witness]
-	after := r.history[x]
+func (e *explainer) staleRead(i, witness, x int) *Anomaly {
+	o := e.history[i]
+	earlier := e.history[witness]
+	later := e.history[x]
 	ops := []int{i, x}
 	readBy := ""
-	if before.Kind == Get {
+	if earlier.Kind == Get {
 		ops = append(ops, witness)
-		readBy = fmt.Sprintf(", which client %d had read by %s,", before.Client, seconds(before.Return))
+		readBy = fmt.Sprintf(", which client %d had read by %s,", earlier.Client, seconds(earlier.Return))
 	}
-	if after.Kind == Get {
-		return r.anomaly(StaleRead, ops, "%s; %s%s was gone by then: %s by %s", r.describeRead(i), o.Seen, readBy,
-			r.describeEvidence(x), seconds(after.Return))
+	if later.Kind == Get {
+		return e.anomaly(StaleRead, ops, "%s; %s%s was gone by then: %s by %s", e.describeRead(i), o.Seen, readBy,
+			e.describeEvidence(x), seconds(later.Return))
 	}
 	kind := StaleRead
 	note := ""
-	if after.Kind != Delete && r.unread(x, o.Return) {
+	if later.Kind != Delete && e.neverRead(x, o.Return) {
 		kind = LostWrite
 		note = ", and was never seen"
 	}
-	return r.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", r.describeRead(i), o.Seen, readBy,
-		r.describeOverwrite(x), seconds(after.Return), note)
+	return e.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", e.describeRead(i), o.Seen, readBy,
+		e.describeOverwrite(x), seconds(later.Return), note)
 }
 
 // checkNotFound checks a read that found no entry. It is wrong if there is an earlier value and no delete since.
-func (r *explainer) checkNotFound(i int, by evidence) *Anomaly {
-	o := r.history[i]
-	var last time.Duration = -1 // the return of the last delete that may have taken effect
-	for _, d := range r.deletes {
-		del := r.history[d]
+func (e *explainer) checkNotFound(i int, against evidence) *Anomaly {
+	o := e.history[i]
+	var lastDelete time.Duration = -1 // the return of the last delete that may have taken effect
+	for _, d := range e.deletes {
+		del := e.history[d]
 		if del.Call > o.Return {
 			continue
 		}
 		if del.Outcome == Unknown || del.Return >= o.Call {
 			return nil
 		}
-		last = max(last, del.Return)
+		lastDelete = max(lastDelete, del.Return)
 	}
-	x := by.between(last, o.Call, "")
+	x := against.between(lastDelete, o.Call, "")
 	if x < 0 {
 		return nil
 	}
-	shown := r.history[x]
-	if shown.Kind == Get {
-		return r.anomaly(StaleRead, []int{i, x}, "%s; by %s %s, and no client deleted it since", r.describeRead(i),
-			seconds(shown.Return), r.describeEvidence(x))
+	witness := e.history[x]
+	if witness.Kind == Get {
+		return e.anomaly(StaleRead, []int{i, x}, "%s; by %s %s, and no client deleted it since", e.describeRead(i),
+			seconds(witness.Return), e.describeEvidence(x))
 	}
 	kind := StaleRead
-	if r.unread(x, o.Return) {
+	if e.neverRead(x, o.Return) {
 		kind = LostWrite
 	}
-	return r.anomaly(kind, []int{i, x}, "%s; client %d had written %s, acknowledged at %s, and no client deleted it since",
-		r.describeRead(i), shown.Client, shown.Value, seconds(shown.Return))
+	return e.anomaly(kind, []int{i, x},
+		"%s; client %d had written %s, acknowledged at %s, and no client deleted it since",
+		e.describeRead(i), witness.Client, witness.Value, seconds(witness.Return))
 }
 
-// unread reports whether no read ever returned the write's value, and none returned a later value by the given time.
-func (r *explainer) unread(write int, by time.Duration) bool {
-	start := r.history[write].Call
-	for _, p := range r.reads {
-		o := r.history[p.op]
+// neverRead reports whether no read ever returned the write's value, and none returned a later value by deadline.
+func (e *explainer) neverRead(write int, deadline time.Duration) bool {
+	start := e.history[write].Call
+	for _, p := range e.reads {
+		o := e.history[p.op]
 		if !o.Found {
 			continue
 		}
-		if o.Seen == r.history[write].Value {
+		if o.Seen == e.history[write].Value {
 			return false
 		}
-		if w, ok := r.writers[o.Seen]; ok && o.Return <= by && r.history[w].Call > start {
+		if w, ok := e.writers[o.Seen]; ok && o.Return <= deadline && e.history[w].Call > start {
 			return false
 		}
 	}
@@ -292,8 +294,8 @@ func (r *explainer) unread(write int, by time.Duration) bool {
 }
 
 // describeRead describes a read and its result.
-func (r *explainer) describeRead(i int) string {
-	o := r.history[i]
+func (e *explainer) describeRead(i int) string {
+	o := e.history[i]
 	from := ""
 	if o.ServedBy != "" {
 		from = " from " + o.ServedBy
@@ -305,8 +307,8 @@ func (r *explainer) describeRead(i int) string {
 }
 
 // describeEvidence describes an earlier read as evidence.
-func (r *explainer) describeEvidence(i int) string {
-	o := r.history[i]
+func (e *explainer) describeEvidence(i int) string {
+	o := e.history[i]
 	seen := o.Seen
 	if !o.Found {
 		seen = "nothing"
@@ -318,8 +320,8 @@ func (r *explainer) describeEvidence(i int) string {
 }
 
 // describeOverwrite describes how a write replaced the previous value.
-func (r *explainer) describeOverwrite(i int) string {
-	o := r.history[i]
+func (e *explainer) describeOverwrite(i int) string {
+	o := e.history[i]
 	if o.Kind == Delete {
 		return fmt.Sprintf("deleted by client %d", o.Client)
 	}

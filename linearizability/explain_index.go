@@ -20,22 +20,22 @@ func (e evidence) sort() {
 	slices.SortStableFunc(e, func(a, b observation) int { return cmp.Compare(a.call, b.call) })
 }
 
-// between considers the observations that lie strictly within the interval (after, before) and whose value differs
-// from other. It returns the history index of the one that ended first, or -1 if there is none.
-func (e evidence) between(after, before time.Duration, other string) int {
-	first, _ := slices.BinarySearchFunc(e, after, func(p observation, t time.Duration) int {
+// between considers the observations that lie strictly within the interval (from, to) and whose value is not
+// except. It returns the history index of the one that ended first, or -1 if there is none.
+func (e evidence) between(from, to time.Duration, except string) int {
+	first, _ := slices.BinarySearchFunc(e, from, func(p observation, t time.Duration) int {
 		if p.call <= t {
 			return -1
 		}
 		return 1
 	})
 	best := -1
-	for i := first; i < len(e) && e[i].call < before; i++ {
+	for i := first; i < len(e) && e[i].call < to; i++ {
 		// Operations that begin after the end of the best one cannot end before it.
 		if best >= 0 && e[i].call > e[best].end {
 			break
 		}
-		if e[i].end < before && e[i].value != other && (best < 0 || e[i].end < e[best].end) {
+		if e[i].end < to && e[i].value != except && (best < 0 || e[i].end < e[best].end) {
 			best = i
 		}
 	}
@@ -47,18 +47,18 @@ func (e evidence) between(after, before time.Duration, other string) int {
 
 // checkIndexes checks the indexes that reads returned: they grow with time, and each belongs to one
 // value. It does not report IndexWentBack for reads that are already known to be wrong, given by their IDs.
-func (r *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
+func (e *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}
 	byValue := map[string]int{}
-	sorted := slices.Clone(r.reads)
+	sorted := slices.Clone(e.reads)
 	slices.SortStableFunc(sorted, func(a, b observation) int { return cmp.Compare(a.end, b.end) })
 	// highest[i] is the read with the highest index among the first i+1 of sorted.
 	var highest []int
 	for _, p := range sorted {
-		o := r.history[p.op]
+		o := e.history[p.op]
 		top := p.op
-		if n := len(highest); n > 0 && r.history[highest[n-1]].SeenAt >= o.SeenAt {
+		if n := len(highest); n > 0 && e.history[highest[n-1]].SeenAt >= o.SeenAt {
 			top = highest[n-1]
 		}
 		highest = append(highest, top)
@@ -67,21 +67,23 @@ func (r *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 		}
 		if other, ok := byIndex[o.SeenAt]; !ok {
 			byIndex[o.SeenAt] = p.op
-		} else if r.history[other].Seen != o.Seen && len(all) < maxAnomalies {
+		} else if e.history[other].Seen != o.Seen && len(all) < maxAnomalies {
 			all = append(all,
-				*r.anomaly(IndexShared, []int{p.op, other}, "%s with index %d; with that index %s", r.describeRead(p.op), o.SeenAt,
-					r.describeEvidence(other)))
+				*e.anomaly(IndexShared, []int{p.op, other}, "%s with index %d; with that index %s",
+					e.describeRead(p.op), o.SeenAt,
+					e.describeEvidence(other)))
 		}
 		if other, ok := byValue[o.Seen]; !ok {
 			byValue[o.Seen] = p.op
-		} else if r.history[other].SeenAt != o.SeenAt && len(all) < maxAnomalies {
+		} else if e.history[other].SeenAt != o.SeenAt && len(all) < maxAnomalies {
 			all = append(all,
-				*r.anomaly(IndexChanged, []int{p.op, other}, "%s with index %d; %s with index %d", r.describeRead(p.op), o.SeenAt,
-					r.describeEvidence(other), r.history[other].SeenAt))
+				*e.anomaly(IndexChanged, []int{p.op, other}, "%s with index %d; %s with index %d", e.describeRead(p.op),
+					o.SeenAt,
+					e.describeEvidence(other), e.history[other].SeenAt))
 		}
 	}
-	for _, p := range r.reads {
-		o := r.history[p.op]
+	for _, p := range e.reads {
+		o := e.history[p.op]
 		n, _ := slices.BinarySearchFunc(sorted, p.call, func(s observation, t time.Duration) int {
 			if s.end < t {
 				return -1
@@ -91,56 +93,59 @@ func (r *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 		if n == 0 || !o.Found || o.SeenAt == 0 || len(all) >= maxAnomalies || wrong[o.ID] {
 			continue
 		}
-		if before := r.history[highest[n-1]]; before.SeenAt > o.SeenAt {
+		if earlier := e.history[highest[n-1]]; earlier.SeenAt > o.SeenAt {
 			all = append(all,
-				*r.anomaly(IndexWentBack, []int{p.op, highest[n-1]}, "%s with index %d; before that, by %s, %s with index %d",
-					r.describeRead(p.op), o.SeenAt, seconds(before.Return), r.describeEvidence(highest[n-1]), before.SeenAt))
+				*e.anomaly(IndexWentBack, []int{p.op, highest[n-1]},
+					"%s with index %d; before that, by %s, %s with index %d",
+					e.describeRead(p.op), o.SeenAt, seconds(earlier.Return), e.describeEvidence(highest[n-1]),
+					earlier.SeenAt))
 		}
 	}
 	return all
 }
 
 // checkConditions finds conditional changes that took effect though their condition was false.
-func (r *explainer) checkConditions() []Anomaly {
+func (e *explainer) checkConditions() []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}
-	for _, i := range r.ops {
-		o := r.history[i]
+	for _, i := range e.ops {
+		o := e.history[i]
 		if !o.Done || o.Outcome != OK || o.Kind != CAS && o.Kind != DeleteCAS || len(all) >= maxAnomalies {
 			continue
 		}
-		if o.Kind == DeleteCAS && len(r.deletes) > 1 {
+		if o.Kind == DeleteCAS && len(e.deletes) > 1 {
 			continue // the key may have been deleted already, which counts as success
 		}
-		other, twice := byIndex[o.Index]
+		other, repeated := byIndex[o.Index]
 		byIndex[o.Index] = i
 		switch {
-		case twice && o.Index != 0:
-			all = append(all, *r.anomaly(TwoSuccesses, []int{i, other},
+		case repeated && o.Index != 0:
+			all = append(all, *e.anomaly(TwoSuccesses, []int{i, other},
 				"both client %d, at %s, and client %d, at %s, changed %s on the condition that its index is %d",
-				r.history[other].Client, seconds(r.history[other].Call), o.Client, seconds(o.Call), r.key, o.Index))
-		case twice && len(r.deletes) == 0:
-			all = append(all, *r.anomaly(TwoSuccesses, []int{i, other},
+				e.history[other].Client, seconds(e.history[other].Call), o.Client, seconds(o.Call), e.key, o.Index))
+		case repeated && len(e.deletes) == 0:
+			all = append(all, *e.anomaly(TwoSuccesses, []int{i, other},
 				"both client %d, at %s, and client %d, at %s, created %s on the condition that it does not exist, "+
 					"and no client deleted it",
-				r.history[other].Client, seconds(r.history[other].Call), o.Client, seconds(o.Call), r.key))
+				e.history[other].Client, seconds(e.history[other].Call), o.Client, seconds(o.Call), e.key))
 		case o.Index != 0:
-			if x := r.newer(o); x >= 0 {
+			if x := e.newerRead(o); x >= 0 {
 				all = append(all,
-					*r.anomaly(StaleCAS, []int{i, x},
+					*e.anomaly(StaleCAS, []int{i, x},
 						"client %d changed %s at %s on the condition that its index is %d; before that, by %s, %s with index %d",
-						o.Client, r.key, seconds(o.Call), o.Index, seconds(r.history[x].Return), r.describeEvidence(x), r.history[x].SeenAt))
+						o.Client, e.key, seconds(o.Call), o.Index, seconds(e.history[x].Return), e.describeEvidence(x),
+						e.history[x].SeenAt))
 			}
 		}
 	}
 	return all
 }
 
-// newer returns a read that ended before an operation began and returned a later index than
+// newerRead returns a read that ended before an operation began and returned a later index than
 // the operation requires; -1 if there is none.
-func (r *explainer) newer(o Op) int {
-	for _, p := range r.reads {
-		if s := r.history[p.op]; s.Return < o.Call && s.SeenAt > o.Index {
+func (e *explainer) newerRead(o Op) int {
+	for _, p := range e.reads {
+		if s := e.history[p.op]; s.Return < o.Call && s.SeenAt > o.Index {
 			return p.op
 		}
 	}

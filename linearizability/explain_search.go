@@ -27,22 +27,22 @@ type reduction struct {
 
 // reduce returns a small set of operations without a valid order, and the operation that
 // completes the contradiction. At the timeout it returns the smallest set so far, or false
-// if even the whole set could not be checked.
-func (p reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
+// if it has not found one yet.
+func (r reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
 	deadline := time.Now().Add(limit)
 	impossible := func(ops []int, at time.Duration) bool {
-		left := time.Until(deadline)
-		return left > 0 && p.check(ops, at, left) == porcupine.Illegal
+		remaining := time.Until(deadline)
+		return remaining > 0 && r.check(ops, at, remaining) == porcupine.Illegal
 	}
 	var ends []int
-	for _, i := range p.ops {
-		if _, returned := p.end(i); returned {
+	for _, i := range r.ops {
+		if _, returned := r.end(i); returned {
 			ends = append(ends, i)
 		}
 	}
 	slices.SortFunc(ends, func(a, b int) int {
-		ea, _ := p.end(a)
-		eb, _ := p.end(b)
+		ea, _ := r.end(a)
+		eb, _ := r.end(b)
 		return int(ea - eb)
 	})
 	// Binary search for the first return after which no order is valid.
@@ -50,8 +50,8 @@ func (p reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
 	high := len(ends)
 	for low < high {
 		middle := (low + high) / 2
-		at, _ := p.end(ends[middle])
-		if impossible(p.known(at), at) {
+		at, _ := r.end(ends[middle])
+		if impossible(r.calledBy(at), at) {
 			high = middle
 		} else {
 			low = middle + 1
@@ -61,10 +61,10 @@ func (p reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
 		return nil, 0, false
 	}
 	last = ends[low]
-	at, _ := p.end(last)
-	set = p.known(at)
+	at, _ := r.end(last)
+	set = r.calledBy(at)
 	for _, size := range []int{len(set) / 2, len(set) / 4, len(set) / 8, len(set) / 16, len(set) / 32, 1} {
-		removable := slices.DeleteFunc(p.removable(set), func(i int) bool { return i == last })
+		removable := slices.DeleteFunc(r.removable(set), func(i int) bool { return i == last })
 		for chunk := range slices.Chunk(removable, max(size, 1)) {
 			smaller := slices.DeleteFunc(slices.Clone(set), func(i int) bool { return slices.Contains(chunk, i) })
 			if impossible(smaller, at) {
@@ -75,11 +75,11 @@ func (p reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
 	return set, last, true
 }
 
-// known returns the operations called by a time.
-func (p reduction) known(at time.Duration) []int {
+// calledBy returns the operations called by a time.
+func (r reduction) calledBy(at time.Duration) []int {
 	var ops []int
-	for _, i := range p.ops {
-		if p.call(i) <= at {
+	for _, i := range r.ops {
+		if r.call(i) <= at {
 			ops = append(ops, i)
 		}
 	}
@@ -87,8 +87,8 @@ func (p reduction) known(at time.Duration) []int {
 }
 
 // anomalies returns the anomaly of a reduced set.
-func (p reduction) anomalies(key string, limit time.Duration, describe func(i int) string) []Anomaly {
-	set, last, ok := p.reduce(limit)
+func (r reduction) anomalies(key string, limit time.Duration, describe func(i int) string) []Anomaly {
+	set, last, ok := r.reduce(limit)
 	if !ok {
 		return []Anomaly{{
 			Kind: NoOrder,
@@ -98,11 +98,11 @@ func (p reduction) anomalies(key string, limit time.Duration, describe func(i in
 		}}
 	}
 	ops := append([]int{last}, slices.DeleteFunc(slices.Clone(set), func(i int) bool { return i == last })...)
-	const shown = 6
+	const maxShown = 6
 	var texts []string
 	for _, i := range ops[1:] {
-		if len(texts) == shown {
-			texts = append(texts, fmt.Sprintf("and %d more", len(ops)-1-shown))
+		if len(texts) == maxShown {
+			texts = append(texts, fmt.Sprintf("and %d more", len(ops)-1-maxShown))
 			break
 		}
 		texts = append(texts, describe(i))
@@ -111,9 +111,9 @@ func (p reduction) anomalies(key string, limit time.Duration, describe func(i in
 	if len(texts) > 0 {
 		text += "; with " + strings.Join(texts, "; ")
 	}
-	a := Anomaly{Kind: NoOrder, Key: key, At: p.call(last), Text: text}
+	a := Anomaly{Kind: NoOrder, Key: key, At: r.call(last), Text: text}
 	for _, i := range ops {
-		a.Ops = append(a.Ops, p.id(i))
+		a.Ops = append(a.Ops, r.id(i))
 	}
 	return []Anomaly{a}
 }
@@ -126,9 +126,9 @@ func describeCall(client int, what string, call, end time.Duration, outcome Outc
 	return fmt.Sprintf("client %d: %s, %s to %s", client, what, seconds(call), seconds(end))
 }
 
-// contradiction finds a small set of operations on a key that has no valid order.
-func contradiction(history []Op, ops []int, key string, limit time.Duration) []Anomaly {
-	model := register()
+// findContradiction finds a small set of operations on a key that has no valid order.
+func findContradiction(history []Op, ops []int, key string, limit time.Duration) []Anomaly {
+	model := registerModel()
 	p := reduction{
 		ops:  ops,
 		id:   func(i int) int { return history[i].ID },
@@ -145,23 +145,23 @@ func contradiction(history []Op, ops []int, key string, limit time.Duration) []A
 	})
 }
 
-// removableOps returns the reads, the refused changes, and the writes of values that none of the
-// operations read and that cannot have caused a refusal. If a change that may have taken effect depends on an index,
-// every write may matter.
+// removableOps returns the reads, the refused changes, and the puts and deletes that no read can have observed
+// and that cannot have caused a refusal. If a conditional change may have taken effect, every write may matter, so
+// no put or delete is removable.
 func removableOps(history []Op, ops []int) []int {
 	var removable []int
 	seen := map[string]bool{}
-	conditions := false
-	absent := false
+	hasConditional := false
+	sawNoEntry := false
 	for _, i := range ops {
 		o := history[i]
 		switch {
 		case o.Kind == Get && o.Found:
 			seen[o.Seen] = true
 		case o.Kind == Get:
-			absent = true
+			sawNoEntry = true
 		case o.Kind != Put && o.Kind != Delete && !o.refused():
-			conditions = true
+			hasConditional = true
 		}
 	}
 	causes := causesOfRefusals(history, ops)
@@ -169,8 +169,8 @@ func removableOps(history []Op, ops []int) []int {
 		switch o := history[i]; {
 		case o.Kind == Get, o.refused():
 			removable = append(removable, i)
-		case conditions, causes[i]:
-		case o.Kind == Put && !seen[o.Value], o.Kind == Delete && !absent:
+		case hasConditional, causes[i]:
+		case o.Kind == Put && !seen[o.Value], o.Kind == Delete && !sawNoEntry:
 			removable = append(removable, i)
 		}
 	}
@@ -206,7 +206,7 @@ func causesOfRefusals(history []Op, ops []int) map[int]bool {
 // ExplainTxns is Explain for transactions and the result of CheckTxns.
 func ExplainTxns(history []Txn, r Result, limit time.Duration) []Anomaly {
 	var all []Anomaly
-	groups := group(history)
+	groups := groupTxns(history)
 	for _, name := range r.Keys {
 		ops := groups[name]
 		var found []Anomaly
@@ -295,7 +295,7 @@ func reduceTxns(history []Txn, ops []int) reduction {
 					known = append(known, t)
 				}
 			}
-			return porcupine.CheckOperationsTimeout(model, calls(known), limit)
+			return porcupine.CheckOperationsTimeout(model, txnOperations(known), limit)
 		},
 		removable: func(ops []int) []int {
 			return slices.DeleteFunc(slices.Clone(ops), func(i int) bool {
@@ -338,8 +338,8 @@ func ExplainLock(history []LockOp, r Result, limit time.Duration) []Anomaly {
 				}
 				known = append(known, o)
 			}
-			all, w := lockCalls(known)
-			return porcupine.CheckOperationsTimeout(lockModel(w), withEndOfHistory(all), limit)
+			all, facts := lockCalls(known)
+			return porcupine.CheckOperationsTimeout(lockModel(facts), withEndOfHistory(all), limit)
 		},
 		removable: func(ops []int) []int {
 			return slices.DeleteFunc(slices.Clone(ops), func(i int) bool {
@@ -370,8 +370,8 @@ func lockAnomalies(history []LockOp) []Anomaly {
 		}
 	}
 	owner := map[uint64]int{}
-	dead := map[string]int{}
-	highest := -1 // the completed read with the highest token
+	endProof := map[string]int{} // by session: the first operation that proves its end
+	highest := -1                // the completed read with the highest token
 	order := make([]int, len(history))
 	for i := range order {
 		order[i] = i
@@ -397,23 +397,23 @@ func lockAnomalies(history []LockOp) []Anomaly {
 			} else if o.Holder != "" && history[j].Holder != o.Holder {
 				add(TwoHolders, i, j, "client %d saw at %s that session %s holds the lock with token %d, "+
 					"and client %d had seen at %s that session %s does",
-					o.Client, seconds(o.Call), abbreviated(o.Holder), o.Token,
-					history[j].Client, seconds(history[j].Call), abbreviated(history[j].Holder))
+					o.Client, seconds(o.Call), shortID(o.Holder), o.Token,
+					history[j].Client, seconds(history[j].Call), shortID(history[j].Holder))
 			}
 		}
 		alive := o.Kind == LockRead && o.Holder != "" || o.Done && (o.Kind == LockRenew || o.Kind == LockAcquire)
 		ended := o.Gone || o.Kind == LockDestroy || o.Kind == LockRenew && !o.Done
-		if j, ok := dead[session]; ok && alive && history[j].Return < o.Call {
+		if j, ok := endProof[session]; ok && alive && history[j].Return < o.Call {
 			add(DeadSession, i, j, "client %d saw at %s that session %s is alive (%s); it had ended by %s, as client %d saw",
-				o.Client, seconds(o.Call), abbreviated(session), o.Kind, seconds(history[j].Return), history[j].Client)
+				o.Client, seconds(o.Call), shortID(session), o.Kind, seconds(history[j].Return), history[j].Client)
 		} else if !ok && ended {
-			dead[session] = i
+			endProof[session] = i
 		}
 	}
 	return all
 }
 
-func abbreviated(session string) string { return session[:min(len(session), 8)] }
+func shortID(session string) string { return session[:min(len(session), 8)] }
 
 // Limits that keep the visualization readable.
 const (
@@ -422,9 +422,9 @@ const (
 )
 
 // Focus returns a result with a smaller visualization. Its history ends where the anomalies prove the
-// contradiction and, if it is still long, omits reads long before that. Focus checks the smaller history
-// again, for up to limit of real time. It returns the original result if that search finds no violation, or if
-// there are no anomalies.
+// contradiction and, if it is still long, omits reads and unobserved writes from long before that. Focus checks
+// the smaller history again, for up to limit of real time. It returns the original result if that search finds no
+// violation, if there are no anomalies, or if the first one names no operations.
 func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Result {
 	if len(anomalies) == 0 || len(anomalies[0].Ops) == 0 {
 		return r
@@ -437,7 +437,7 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 		}
 	}
 	named := map[int]bool{} // by ID
-	at := time.Duration(math.MaxInt64)
+	cutoff := time.Duration(math.MaxInt64)
 	for _, a := range anomalies {
 		var provenAt time.Duration
 		for _, id := range a.Ops {
@@ -445,12 +445,12 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 			provenAt = max(provenAt, returned[id])
 		}
 		if a.Key == key && provenAt > 0 {
-			at = min(at, provenAt)
+			cutoff = min(cutoff, provenAt)
 		}
 	}
 	var ops []int
 	for i, o := range history {
-		if o.Key == key && o.Outcome != Failed && o.Call <= at {
+		if o.Key == key && o.Outcome != Failed && o.Call <= cutoff {
 			ops = append(ops, i)
 		}
 	}
@@ -459,16 +459,16 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 		removable := removableOps(history, ops)
 		ops = slices.DeleteFunc(ops, func(i int) bool {
 			_, isRemovable := slices.BinarySearch(removable, i)
-			return isRemovable && !named[history[i].ID] && history[i].Return < at-visualizedWindow
+			return isRemovable && !named[history[i].ID] && history[i].Return < cutoff-visualizedWindow
 		})
 	}
-	model := register()
-	result, info := porcupine.CheckOperationsVerbose(model, operations(prune(knownAt(history, ops, at))), limit)
+	model := registerModel()
+	result, info := porcupine.CheckOperationsVerbose(model, operations(prune(knownAt(history, ops, cutoff))), limit)
 	if result != porcupine.Illegal {
 		return r
 	}
-	f := Result{Verdict: Violated, Ops: len(ops), Keys: []string{key}, checked: map[string]checked{}}
-	f.checked[key] = checked{model, info}
+	f := Result{Verdict: Violated, Ops: len(ops), Keys: []string{key}, checked: map[string]searchResult{}}
+	f.checked[key] = searchResult{model, info}
 	return f
 }
 

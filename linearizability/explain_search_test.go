@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Without the second put, the history would not be linearizable: nothing else explains the refusal.
+// TestRefusedCASKeepsWrites checks that the second put is not removable, although no read returns its value:
+// nothing else explains the refusal.
 func TestRefusedCASKeepsWrites(t *testing.T) {
 	history := []Op{
 		{Kind: Put, Value: "a", Outcome: OK, Call: 0, Return: 1},

@@ -205,7 +205,7 @@ func TestAnomaliesAreContradictions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := numbered(history(t))
 		for range rapid.IntRange(1, 3).Draw(t, "corruptions") {
-			i := rapid.IntRange(0, len(h)-1).Draw(t, "at")
+			i := rapid.IntRange(0, len(h)-1).Draw(t, "index")
 			o := &h[i]
 			switch {
 			case o.Kind == linearizability.Get:
@@ -323,48 +323,50 @@ func TestExplainTxns(t *testing.T) {
 }
 
 func TestExplainLock(t *testing.T) {
-	type lop = linearizability.LockOp
-	at := func(o lop, client int, call, ret time.Duration) lop {
+	completed := func(o lockOp, client int, call, ret time.Duration) lockOp {
 		o.Client = client
 		o.Outcome = ok
 		o.Call = call * ms
 		o.Return = ret * ms
 		return o
 	}
-	acquire := func(s string) lop { return lop{Kind: linearizability.LockAcquire, Session: s, Done: true} }
-	readLock := func(s string, token uint64) lop {
-		return lop{Kind: linearizability.LockRead, Holder: s, Token: token}
+	acquire := func(s string) lockOp { return lockOp{Kind: linearizability.LockAcquire, Session: s, Done: true} }
+	readLock := func(s string, token uint64) lockOp {
+		return lockOp{Kind: linearizability.LockRead, Holder: s, Token: token}
 	}
 	for _, c := range []struct {
 		name    string
-		history []lop
+		history []lockOp
 		text    string
 		ops     []int
 	}{
 		{
 			"two holders",
-			[]lop{at(acquire("one"), 1, 0, 10), at(readLock("one", 1), 1, 20, 30), at(readLock("two", 1), 2, 40, 50)},
+			[]lockOp{completed(acquire("one"), 1, 0, 10), completed(readLock("one", 1), 1, 20, 30),
+				completed(readLock("two", 1), 2, 40, 50)},
 			"client 2 saw at 0.040 s that session two holds the lock with token 1, and client 1 had seen at 0.020 s that " +
 				"session one does",
 			[]int{2, 1},
 		},
 		{
 			"a token that decreases",
-			[]lop{at(acquire("one"), 1, 0, 10), at(readLock("one", 2), 1, 20, 30), at(readLock("", 1), 2, 40, 50)},
+			[]lockOp{completed(acquire("one"), 1, 0, 10), completed(readLock("one", 2), 1, 20, 30),
+				completed(readLock("", 1), 2, 40, 50)},
 			"client 2 saw the lock at 0.040 s with token 1; client 1 had seen token 2 by 0.030 s", []int{2, 1},
 		},
 		{
-			"an ended session that is alive", []lop{
-				at(lop{Kind: linearizability.LockDestroy, Session: "one", Done: true}, 1, 0, 10),
-				at(lop{Kind: linearizability.LockRenew, Session: "one", Done: true}, 2, 20, 30),
+			"an ended session that is alive", []lockOp{
+				completed(lockOp{Kind: linearizability.LockDestroy, Session: "one", Done: true}, 1, 0, 10),
+				completed(lockOp{Kind: linearizability.LockRenew, Session: "one", Done: true}, 2, 20, 30),
 			},
 			"client 2 saw at 0.020 s that session one is alive (renew); it had ended by 0.010 s, as client 1 saw", []int{1, 0},
 		},
 		{
 			"a refused acquisition of a free lock",
-			[]lop{
-				at(acquire("one"), 1, 0, 10), at(lop{Kind: linearizability.LockRelease, Session: "one", Done: true}, 1, 20, 30),
-				at(lop{Kind: linearizability.LockAcquire, Session: "two"}, 2, 40, 50),
+			[]lockOp{
+				completed(acquire("one"), 1, 0, 10), completed(lockOp{Kind: linearizability.LockRelease, Session: "one",
+					Done: true}, 1, 20, 30),
+				completed(lockOp{Kind: linearizability.LockAcquire, Session: "two"}, 2, 40, 50),
 			},
 			"no valid order exists for this: client 2: acquire two → false, 0.040 s to 0.050 s; with client 1: acquire one " +
 				"→ true, 0.000 " +

@@ -47,7 +47,7 @@ type Op struct {
 	Kind    Kind          `json:"kind"`
 	Mode    string        `json:"mode,omitempty"` // a get's consistency mode: consistent, default or stale
 	Value   string        `json:"value,omitempty"`
-	Index   uint64        `json:"index,omitempty"` // the index that a CAS requires
+	Index   uint64        `json:"index,omitempty"` // the index that a CAS or DeleteCAS requires
 	Outcome Outcome       `json:"outcome"`
 	Call    time.Duration `json:"call"`
 	Return  time.Duration `json:"return"`
@@ -80,22 +80,24 @@ const (
 // Result is a verdict and its details.
 type Result struct {
 	Verdict Verdict
-	Ops     int                // number of operations checked
-	Keys    []string           // the keys with a history that is not linearizable
-	Relaxed []string           // keys checked without refused operations, since the full search exceeded its budget
-	checked map[string]checked // the search of each key in Keys, for Visualization
+	Ops     int                     // number of operations checked
+	Keys    []string                // the keys with a history that is not linearizable
+	Relaxed []string                // keys checked without refused operations, as the full search exceeded its budget
+	checked map[string]searchResult // the search of each key in Keys, for Visualization
 }
 
-type checked struct {
+// searchResult is what porcupine needs to visualize a search.
+type searchResult struct {
 	model porcupine.Model
 	info  porcupine.LinearizationInfo
 }
 
 // Check checks a history, key by key: linearizability is local, so a history is linearizable if
 // each key's history is. It skips reads without a response and writes that failed, since they constrain
-// nothing. The budget is for each key.
+// nothing. The budget is for each search. If a key's search exceeds it, Check searches again without the key's
+// refused operations, if any, and lists the key in Result.Relaxed.
 func Check(history []Op, budget Budget) Result {
-	r := Result{Verdict: Holds, checked: map[string]checked{}}
+	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
 	byKey := map[string][]Op{}
 	for _, o := range history {
 		if o.Outcome == Failed || o.Kind == Get && o.Outcome != OK {
@@ -104,7 +106,7 @@ func Check(history []Op, budget Budget) Result {
 		byKey[o.Key] = append(byKey[o.Key], o)
 		r.Ops++
 	}
-	model := register()
+	model := registerModel()
 	for _, key := range sortedKeys(byKey) {
 		history := prune(byKey[key])
 		result, info := budget.search(model, operations(history))
@@ -114,7 +116,7 @@ func Check(history []Op, budget Budget) Result {
 				result, info = budget.search(model, operations(relaxed))
 			}
 		}
-		r.add(key, checked{model, info}, result)
+		r.add(key, searchResult{model, info}, result)
 	}
 	return r
 }
@@ -122,11 +124,11 @@ func Check(history []Op, budget Budget) Result {
 // check checks the operations on one object.
 func (r *Result) check(name string, model porcupine.Model, operations []porcupine.Operation, budget Budget) {
 	result, info := budget.search(model, operations)
-	r.add(name, checked{model, info}, result)
+	r.add(name, searchResult{model, info}, result)
 }
 
 // add merges the verdict for one object into the result.
-func (r *Result) add(name string, c checked, verdict porcupine.CheckResult) {
+func (r *Result) add(name string, c searchResult, verdict porcupine.CheckResult) {
 	switch verdict {
 	case porcupine.Illegal:
 		r.Verdict = Violated
@@ -170,9 +172,8 @@ func sortedKeys[V any](m map[string]V) []string {
 // prune removes writes with an unknown outcome and a value that was never read. Each could
 // take effect at any later moment, so many of them make the search long. A valid order stays
 // valid without such a write, since there was no read between it and the next write. The
-// exception is a CAS that depends on it: one refused because the write changed the index, or
-// one that may have taken effect with an index that was never read. A history with such a CAS stays
-// unchanged.
+// exception is a CAS or DeleteCAS that may depend on it: one that was refused, or one that
+// requires an index that was never read. A history with such an operation stays unchanged.
 func prune(history []Op) []Op {
 	seen := map[string]bool{}
 	indexes := map[uint64]bool{0: true}
@@ -196,7 +197,7 @@ func prune(history []Op) []Op {
 	return kept
 }
 
-// withoutRefusals removes each CAS that did not take effect.
+// withoutRefusals removes each CAS and DeleteCAS that was refused.
 func withoutRefusals(history []Op) []Op {
 	var kept []Op
 	for _, o := range history {
@@ -211,21 +212,21 @@ func withoutRefusals(history []Op) []Op {
 // outcome may take effect at any later time. Its client continues under a new client ID,
 // since porcupine's visualization draws the operations of a client in one row.
 func operations(history []Op) []porcupine.Operation {
-	number := map[int]int{}
+	newID := map[int]int{}
 	next := 0
 	for _, o := range history {
 		next = max(next, o.Client+1)
 	}
 	var all []porcupine.Operation
 	for _, o := range history {
-		client, renamed := number[o.Client]
+		client, renamed := newID[o.Client]
 		if !renamed {
 			client = o.Client
 		}
 		p := porcupine.Operation{ClientId: client, Input: o, Call: int64(o.Call), Output: o, Return: int64(o.Return)}
 		if o.Outcome == Unknown {
 			p.Return = math.MaxInt64
-			number[o.Client] = next
+			newID[o.Client] = next
 			next++
 		}
 		all = append(all, p)
@@ -242,8 +243,8 @@ type entry struct {
 	latest uint64 // the highest known index; later writes have higher ones
 }
 
-// register is the model of one key.
-func register() porcupine.Model {
+// registerModel is the model of one key.
+func registerModel() porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{entry{}} },
 		Step: func(state, input, _ any) []any {

@@ -44,11 +44,14 @@ type LockOp struct {
 // token is 0 and all sessions are alive.
 //
 // A session may expire at any moment. It then stays ended, and its lock becomes free. Any
-// live session can acquire a free lock. It may be refused only during a lock-delay, that is, if the
-// last holder's session ended and the lock has not been acquired since. Each acquisition
+// live session can acquire a free lock. A free lock may be refused only during a lock-delay, that is, if the
+// last holder's session ended and the lock has not been acquired since. Each acquisition of a free lock
 // increments the token.
+//
+// If the search exceeds its budget, CheckLock searches again without the acquisitions that were refused to
+// live sessions, and sets Result.Relaxed.
 func CheckLock(history []LockOp, budget Budget) Result {
-	r := Result{Verdict: Holds, checked: map[string]checked{}}
+	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
 	all, facts := lockCalls(history)
 	r.Ops = len(all)
 	if r.check("lock", lockModel(facts), withEndOfHistory(all), budget); r.Verdict != Undecided {
@@ -58,7 +61,7 @@ func CheckLock(history []LockOp, budget Budget) Result {
 		o := c.input.(LockOp)
 		return o.Kind == LockAcquire && o.Outcome == OK && !o.Done && !o.Gone
 	})
-	r = Result{Verdict: Holds, Ops: r.Ops, Relaxed: []string{"lock"}, checked: map[string]checked{}}
+	r = Result{Verdict: Holds, Ops: r.Ops, Relaxed: []string{"lock"}, checked: map[string]searchResult{}}
 	r.check("lock", lockModel(facts), withEndOfHistory(all), budget)
 	return r
 }
@@ -116,8 +119,8 @@ type sessionFacts struct {
 	proofs map[int]int
 }
 
-// earlier returns the number of reads with a token below the given one.
-func (facts sessionFacts) earlier(token uint64) int {
+// readsBelow returns the number of reads with a token below the given one.
+func (facts sessionFacts) readsBelow(token uint64) int {
 	n, _ := slices.BinarySearch(facts.reads, token)
 	return n
 }
@@ -128,26 +131,26 @@ type lock struct {
 	token    uint64
 	delayed  bool   // the lock-delay may still last
 	reads    int    // number of reads so far
-	sessions string // per session, perSession bytes: the number of remaining proofs that it is alive, or sessionEnded
+	sessions string // per session, statusSize bytes: the number of remaining proofs that it is alive, or sessionEnded
 	closed   bool   // endOfHistory was applied: the remaining operations with an unknown outcome have no effect
 }
 
 const (
-	perSession   = 4
+	statusSize   = 4
 	sessionEnded = "\xff\xff\xff\xff" // the session has ended
 )
 
-// proofs encodes a number of remaining proofs.
-func proofs(n int) string { return string(binary.BigEndian.AppendUint32(nil, uint32(n))) }
+// encodeProofs encodes a number of remaining proofs.
+func encodeProofs(n int) string { return string(binary.BigEndian.AppendUint32(nil, uint32(n))) }
 
 // statusOf returns a session's entry in l.sessions.
 func (l lock) statusOf(session int) string {
-	return l.sessions[session*perSession : (session+1)*perSession]
+	return l.sessions[session*statusSize : (session+1)*statusSize]
 }
 
 // withStatus replaces a session's entry in l.sessions.
 func (l lock) withStatus(session int, status string) lock {
-	l.sessions = l.sessions[:session*perSession] + status + l.sessions[(session+1)*perSession:]
+	l.sessions = l.sessions[:session*statusSize] + status + l.sessions[(session+1)*statusSize:]
 	return l
 }
 
@@ -158,12 +161,12 @@ func (l lock) prove(session int) (lock, bool) {
 	if status == sessionEnded {
 		return l, false
 	}
-	return l.withStatus(session, proofs(int(binary.BigEndian.Uint32([]byte(status)))-1)), true
+	return l.withStatus(session, encodeProofs(int(binary.BigEndian.Uint32([]byte(status)))-1)), true
 }
 
 // end ends a session, and reports whether it can: no later response proves it alive.
 func (l lock) end(session int) (lock, bool) {
-	if status := l.statusOf(session); status != sessionEnded && status != proofs(0) {
+	if status := l.statusOf(session); status != sessionEnded && status != encodeProofs(0) {
 		return l, false
 	}
 	l = l.withStatus(session, sessionEnded)
@@ -177,9 +180,9 @@ func (l lock) end(session int) (lock, bool) {
 func lockModel(facts sessionFacts) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any {
-			l := lock{sessions: strings.Repeat(proofs(0), len(facts.number)+1)}
+			l := lock{sessions: strings.Repeat(encodeProofs(0), len(facts.number)+1)}
 			for session, n := range facts.proofs {
-				l = l.withStatus(session, proofs(n))
+				l = l.withStatus(session, encodeProofs(n))
 			}
 			return []any{l}
 		},
@@ -202,8 +205,8 @@ func lockModel(facts sessionFacts) porcupine.Model {
 	return m.ToModel()
 }
 
-// step returns the possible states after an operation. Sessions end as late as possible: when
-// the operation is impossible while the holder, or the operation's own session, is alive. Any
+// step returns the possible states after an operation. Sessions end as late as possible: the holder's
+// session, or the operation's own, ends only if the result is impossible otherwise. Any
 // valid order with an earlier end remains valid with the later one.
 func (l lock) step(o LockOp, facts sessionFacts) []any {
 	if o.Outcome == Unknown && l.closed {
@@ -267,7 +270,7 @@ func (l lock) acquire(session int, facts sessionFacts) (lock, bool) {
 	l.token++
 	l.delayed = false
 	owner := facts.owner[l.token]
-	return l, (owner == 0 || owner == session) && l.reads == facts.earlier(l.token)
+	return l, (owner == 0 || owner == session) && l.reads == facts.readsBelow(l.token)
 }
 
 func describeLockOp(input any) string {

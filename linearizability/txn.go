@@ -57,22 +57,22 @@ type Txn struct {
 // groups should be small. Result.Keys names a group by its keys, joined by "+". The budget is
 // for each group.
 func CheckTxns(history []Txn, budget Budget) Result {
-	r := Result{Verdict: Holds, checked: map[string]checked{}}
-	groups := group(history)
+	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
+	groups := groupTxns(history)
 	for _, name := range sortedKeys(groups) {
 		var txns []Txn
 		for _, i := range groups[name] {
 			txns = append(txns, history[i])
 		}
 		r.Ops += len(txns)
-		r.check(name, txnModel(keysOf(history, groups[name])), calls(txns), budget)
+		r.check(name, txnModel(keysOf(history, groups[name])), txnOperations(txns), budget)
 	}
 	return r
 }
 
-// group groups transactions by connected keys, and returns their indexes by the name of the group. It skips empty
-// and Failed transactions, and reads without a response, since they constrain nothing.
-func group(history []Txn) map[string][]int {
+// groupTxns groups transactions by connected keys, and returns their indexes by the name of the group. It skips
+// empty and Failed transactions, and reads without a response, since they constrain nothing.
+func groupTxns(history []Txn) map[string][]int {
 	root := map[string]string{} // union-find over keys
 	var find func(string) string
 	find = func(key string) string {
@@ -127,8 +127,8 @@ func (t Txn) writes() bool {
 // the search from trying every position for operations that had no effect.
 type endOfHistory struct{}
 
-// calls converts a group's history to porcupine's form, followed by endOfHistory.
-func calls(history []Txn) []porcupine.Operation {
+// txnOperations converts a group's history to porcupine's form, followed by endOfHistory.
+func txnOperations(history []Txn) []porcupine.Operation {
 	var all []call
 	for _, t := range history {
 		all = append(all, call{t.Client, t.Call, t.Return, t.Outcome, t})
@@ -138,10 +138,10 @@ func calls(history []Txn) []porcupine.Operation {
 
 // call is an operation of any model.
 type call struct {
-	client  int
-	at, end time.Duration
-	outcome Outcome
-	input   any
+	client     int
+	start, end time.Duration
+	outcome    Outcome
+	input      any
 }
 
 // withEndOfHistory converts a history to porcupine's form and appends endOfHistory. Each operation with an unknown
@@ -151,11 +151,13 @@ func withEndOfHistory(history []call) []porcupine.Operation {
 	last := time.Duration(0)
 	for _, c := range history {
 		next = max(next, c.client+1)
-		last = max(last, c.at, c.end)
+		last = max(last, c.start, c.end)
 	}
 	var all []porcupine.Operation
 	for _, c := range history {
-		p := porcupine.Operation{ClientId: c.client, Input: c.input, Output: c.input, Call: int64(c.at), Return: int64(c.end)}
+		p := porcupine.Operation{
+			ClientId: c.client, Input: c.input, Output: c.input, Call: int64(c.start), Return: int64(c.end),
+		}
 		if c.outcome == Unknown {
 			p.ClientId = next
 			p.Return = math.MaxInt64
@@ -180,26 +182,26 @@ type txnState struct {
 	closed  bool       // endOfHistory was applied
 }
 
-// keyState is the state of a key in a txnState. An unknown index is known to be greater than the
-// field latest and, unless the field before is 0, less than before. All writes of a transaction have the same index.
+// keyState is the state of a key in a txnState. An unknown index is greater than latest and,
+// unless upperBound is 0, less than upperBound. All writes of a transaction have the same index.
 type keyState struct {
 	entry
-	before uint64
-	writer int // while the index is unknown: the sequence number of the transaction that wrote the entry
+	upperBound uint64
+	writer     int // while the index is unknown: the sequence number of the transaction that wrote the entry
 }
 
 func txnModel(keys []string) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{txnState{keys: keys, entries: make([]keyState, len(keys))}} },
 		Step: func(state, input, _ any) []any {
-			l := state.(txnState)
+			ts := state.(txnState)
 			t, ok := input.(Txn)
 			if !ok {
-				l.closed = true
-				return []any{l}
+				ts.closed = true
+				return []any{ts}
 			}
 			var next []any
-			for _, n := range l.step(t) {
+			for _, n := range ts.step(t) {
 				next = append(next, n)
 			}
 			return next
@@ -211,14 +213,14 @@ func txnModel(keys []string) porcupine.Model {
 	return m.ToModel()
 }
 
-func (l txnState) equal(o txnState) bool {
-	return l.closed == o.closed && l.latest == o.latest && slices.Equal(l.entries, o.entries)
+func (ts txnState) equal(o txnState) bool {
+	return ts.closed == o.closed && ts.latest == o.latest && slices.Equal(ts.entries, o.entries)
 }
 
-func (l txnState) String() string {
+func (ts txnState) String() string {
 	var b strings.Builder
-	for i, key := range l.keys {
-		if e := l.entries[i]; e.exists {
+	for i, key := range ts.keys {
+		if e := ts.entries[i]; e.exists {
 			fmt.Fprintf(&b, "%s=%s@%d ", key, e.value, e.index)
 		}
 	}
@@ -226,28 +228,28 @@ func (l txnState) String() string {
 }
 
 // step returns the possible states after a transaction; none if its result is impossible.
-func (l txnState) step(t Txn) []txnState {
-	if t.Outcome == Unknown && l.closed {
-		return []txnState{l}
+func (ts txnState) step(t Txn) []txnState {
+	if t.Outcome == Unknown && ts.closed {
+		return []txnState{ts}
 	}
-	done, refused := l.attempt(t)
+	committed, refused := ts.attempt(t)
 	switch {
 	case t.Outcome == Unknown || t.Done:
-		return done
+		return committed
 	case refused:
-		return []txnState{l}
+		return []txnState{ts}
 	}
 	return nil
 }
 
 // attempt runs all steps. It returns the possible states if no step fails, and true if a step
 // can fail. While an entry's index is unknown, a condition on it can both hold and fail.
-func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
-	next := l
-	next.entries = slices.Clone(l.entries)
+func (ts txnState) attempt(t Txn) (committed []txnState, refused bool) {
+	next := ts
+	next.entries = slices.Clone(ts.entries)
 	written := map[int]uint64{} // for each written key, the index in the response; 0 if unknown
 	for _, s := range t.Steps {
-		i, _ := slices.BinarySearch(l.keys, s.Key)
+		i, _ := slices.BinarySearch(ts.keys, s.Key)
 		_, ownWrite := written[i]
 		canSucceed, canFail := next.apply(i, s, t, ownWrite)
 		refused = refused || canFail
@@ -260,11 +262,11 @@ func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 	}
 	// All writes of a transaction have one index, above all earlier ones.
 	var index uint64
-	for _, at := range written {
-		if at != 0 && (at <= next.latest || index != 0 && at != index) {
+	for _, seenAt := range written {
+		if seenAt != 0 && (seenAt <= next.latest || index != 0 && seenAt != index) {
 			return nil, refused
 		}
-		index = cmp.Or(index, at)
+		index = cmp.Or(index, seenAt)
 	}
 	next.stampWrites(written, index)
 	return []txnState{next}, refused
@@ -272,44 +274,44 @@ func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 
 // stampWrites marks the entries that a transaction wrote with its index if that is known, and
 // otherwise with a common writer number, so that learning the index of one entry resolves all of them.
-func (l *txnState) stampWrites(written map[int]uint64, index uint64) {
+func (ts *txnState) stampWrites(written map[int]uint64, index uint64) {
 	writer := 1
-	for _, e := range l.entries {
+	for _, e := range ts.entries {
 		writer = max(writer, e.writer+1)
 	}
 	for i := range written {
-		if e := &l.entries[i]; e.exists {
-			e.latest = l.latest
+		if e := &ts.entries[i]; e.exists {
+			e.latest = ts.latest
 			e.writer = writer
 		}
 	}
-	l.resolveIndex(writer, index)
+	ts.resolveIndex(writer, index)
 }
 
 // resolveIndex sets the index of a writer's entries, and the bounds that follow for other writers'
 // entries. Index 0 changes nothing.
-func (l *txnState) resolveIndex(writer int, index uint64) {
+func (ts *txnState) resolveIndex(writer int, index uint64) {
 	if index == 0 {
 		return
 	}
-	for i := range l.entries {
-		switch e := &l.entries[i]; {
+	for i := range ts.entries {
+		switch e := &ts.entries[i]; {
 		case e.writer == 0: // no entry, or its index is known
 		case e.writer == writer:
 			*e = keyState{entry: entry{exists: true, value: e.value, index: index, latest: index}}
 		case e.writer > writer:
 			e.latest = max(e.latest, index)
-		case e.before == 0 || e.before > index:
-			e.before = index
+		case e.upperBound == 0 || e.upperBound > index:
+			e.upperBound = index
 		}
 	}
-	l.latest = max(l.latest, index)
+	ts.latest = max(ts.latest, index)
 }
 
 // apply runs one step on the i-th key, and reports whether it can succeed and whether it can fail.
 // written indicates that the transaction already wrote the key.
-func (l *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFail bool) {
-	e := &l.entries[i]
+func (ts *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFail bool) {
+	e := &ts.entries[i]
 	switch s.Verb {
 	case StepSet:
 		*e = keyState{entry: entry{exists: true, value: s.Value}}
@@ -322,11 +324,11 @@ func (l *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFai
 			empty := s.Verb == StepGetOrEmpty
 			return empty && (!t.Done || !s.Found), !empty
 		}
-		return !t.Done || s.Found && s.Seen == e.value && (written || l.observeIndex(i, s.SeenAt)), false
+		return !t.Done || s.Found && s.Seen == e.value && (written || ts.observeIndex(i, s.SeenAt)), false
 	case StepCheckNotExists:
 		return !e.exists, e.exists
 	}
-	canSucceed, canFail = l.matches(i, s, written)
+	canSucceed, canFail = ts.matches(i, s, written)
 	if canSucceed && s.Verb == StepCAS {
 		*e = keyState{entry: entry{exists: true, value: s.Value}}
 	} else if canSucceed && s.Verb == StepDeleteCAS {
@@ -337,8 +339,8 @@ func (l *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFai
 
 // matches reports whether a step's condition on an index can hold, in which case it records the
 // index, and whether it can fail.
-func (l *txnState) matches(i int, s Step, written bool) (canHold, canFail bool) {
-	e := &l.entries[i]
+func (ts *txnState) matches(i int, s Step, written bool) (canHold, canFail bool) {
+	e := &ts.entries[i]
 	switch {
 	case s.Verb == StepDeleteCAS && !e.exists: // a missing entry counts as deleted
 		return true, false
@@ -350,19 +352,19 @@ func (l *txnState) matches(i int, s Step, written bool) (canHold, canFail bool) 
 		return false, true
 	}
 	known := e.index != 0
-	return l.observeIndex(i, s.Index), !known || e.index != s.Index
+	return ts.observeIndex(i, s.Index), !known || e.index != s.Index
 }
 
 // observeIndex records an entry's index, and reports whether that index is possible.
-func (l *txnState) observeIndex(i int, index uint64) bool {
-	e := l.entries[i]
+func (ts *txnState) observeIndex(i int, index uint64) bool {
+	e := ts.entries[i]
 	switch {
 	case e.index != 0 || index == 0:
 		return index == 0 || index == e.index
-	case index <= e.latest || e.before != 0 && index >= e.before:
+	case index <= e.latest || e.upperBound != 0 && index >= e.upperBound:
 		return false
 	}
-	l.resolveIndex(e.writer, index)
+	ts.resolveIndex(e.writer, index)
 	return true
 }
 
@@ -385,9 +387,9 @@ func describeTxn(input any) string {
 		}
 		steps = append(steps, text)
 	}
-	end := map[bool]string{true: "done", false: "refused"}[t.Done]
+	result := map[bool]string{true: "done", false: "refused"}[t.Done]
 	if t.Outcome == Unknown {
-		end = "?"
+		result = "?"
 	}
-	return strings.Join(steps, ", ") + " → " + end
+	return strings.Join(steps, ", ") + " → " + result
 }

@@ -24,16 +24,16 @@ func refused(t txn) txn {
 	return t
 }
 
-func set(key, value string, at uint64) step {
-	return step{Verb: linearizability.StepSet, Key: key, Value: value, SeenAt: at}
+func set(key, value string, seenAt uint64) step {
+	return step{Verb: linearizability.StepSet, Key: key, Value: value, SeenAt: seenAt}
 }
 
-func get(key, value string, at uint64) step {
-	return step{Verb: linearizability.StepGetOrEmpty, Key: key, Found: value != "", Seen: value, SeenAt: at}
+func get(key, value string, seenAt uint64) step {
+	return step{Verb: linearizability.StepGetOrEmpty, Key: key, Found: value != "", Seen: value, SeenAt: seenAt}
 }
 
-func casStep(key, value string, index, at uint64) step {
-	return step{Verb: linearizability.StepCAS, Key: key, Value: value, Index: index, SeenAt: at}
+func casStep(key, value string, index, seenAt uint64) step {
+	return step{Verb: linearizability.StepCAS, Key: key, Value: value, Index: index, SeenAt: seenAt}
 }
 
 func checkIndex(key string, index uint64) step {
@@ -59,40 +59,43 @@ func checkTxns(t *testing.T, cases []txnCase) {
 func TestTxnVerdicts(t *testing.T) {
 	absent := func(key string) step { return step{Verb: linearizability.StepCheckNotExists, Key: key} }
 	remove := func(key string) step { return step{Verb: linearizability.StepDelete, Key: key} }
-	removeAtZero := func(key string) step { return step{Verb: linearizability.StepDeleteCAS, Key: key} }
-	both := done(1, 0, 1, set("x", "x1", 5), set("y", "y1", 5))
+	deleteCASZero := func(key string) step { return step{Verb: linearizability.StepDeleteCAS, Key: key} }
+	setXY := done(1, 0, 1, set("x", "x1", 5), set("y", "y1", 5))
 	checkTxns(t, []txnCase{
-		{"both writes are read", holds, []txn{both, done(2, 2, 3, get("x", "x1", 5), get("y", "y1", 5))}},
+		{"both writes are read", holds, []txn{setXY, done(2, 2, 3, get("x", "x1", 5), get("y", "y1", 5))}},
 		{"only one of two writes is read", violated,
 			[]txn{done(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)), done(2, 2, 3, get("x", "x1", 5), get("y", "", 0))}},
 		{"one write is read and later the other is missing", violated,
-			[]txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "", 0))}},
+			[]txn{setXY, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "", 0))}},
 		{"keys that are only linearizable one by one", violated, []txn{
 			done(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)), done(2, 0, 9, set("x", "x2", 6), set("y", "y2", 6)),
 			done(3, 10, 11, get("x", "x1", 5), get("y", "y2", 6)),
 		}},
 		{"refused transaction has no effect", holds,
-			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))), done(2, 4, 5, get("x", "x1", 5))}},
+			[]txn{setXY, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))),
+				done(2, 4, 5, get("x", "x1", 5))}},
 		{"first step of a refused transaction takes effect", violated,
-			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))), done(2, 4, 5, get("x", "x2", 6))}},
+			[]txn{setXY, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))),
+				done(2, 4, 5, get("x", "x2", 6))}},
 		{"refused though its conditions hold", violated,
-			[]txn{both, refused(done(2, 2, 3, checkIndex("x", 5), casStep("y", "y2", 5, 0)))}},
-		{"done though a condition fails", violated, []txn{both, done(2, 2, 3, checkIndex("x", 4), set("y", "y2", 6))}},
+			[]txn{setXY, refused(done(2, 2, 3, checkIndex("x", 5), casStep("y", "y2", 5, 0)))}},
+		{"committed though a condition fails", violated, []txn{setXY,
+			done(2, 2, 3, checkIndex("x", 4), set("y", "y2", 6))}},
 		{"two successful CAS from one index", violated, []txn{
-			both, done(1, 2, 9, casStep("x", "x2", 5, 6), set("y", "y2", 6)),
+			setXY, done(1, 2, 9, casStep("x", "x2", 5, 6), set("y", "y2", 6)),
 			done(2, 2, 9, casStep("x", "x3", 5, 7), set("y", "y3", 7)),
 		}},
-		{"transfer over a deleted account", holds, []txn{
-			both, done(1, 2, 3, remove("x"), casStep("y", "y2", 5, 6)), done(1, 4, 5, absent("x"), set("x", "x2", 7)),
+		{"key is deleted and created again", holds, []txn{
+			setXY, done(1, 2, 3, remove("x"), casStep("y", "y2", 5, 6)), done(1, 4, 5, absent("x"), set("x", "x2", 7)),
 		}},
 		{"deleted key still exists", violated,
-			[]txn{both, done(1, 2, 3, remove("x"), set("y", "y2", 6)), refused(done(1, 4, 5, absent("x")))}},
+			[]txn{setXY, done(1, 2, 3, remove("x"), set("y", "y2", 6)), refused(done(1, 4, 5, absent("x")))}},
 		{"key with a plus sign", holds, []txn{done(1, 0, 1, set("z+a", "1", 5)), done(2, 2, 3, get("z+a", "1", 5))}},
-		{"check-index 0 of an existing key", violated, []txn{both, done(2, 2, 3, checkIndex("x", 0))}},
-		{"refused check-index 0", holds, []txn{both, refused(done(2, 2, 3, checkIndex("x", 0)))}},
-		{"delete-cas 0 of an existing key", violated, []txn{both, done(2, 2, 3, removeAtZero("x"))}},
-		{"delete-cas 0 of a missing key", holds, []txn{both, done(2, 2, 3, removeAtZero("z"))}},
-		{"index that decreases", violated, []txn{both, done(1, 2, 3, set("x", "x2", 4))}},
+		{"check-index 0 of an existing key", violated, []txn{setXY, done(2, 2, 3, checkIndex("x", 0))}},
+		{"refused check-index 0", holds, []txn{setXY, refused(done(2, 2, 3, checkIndex("x", 0)))}},
+		{"delete-cas 0 of an existing key", violated, []txn{setXY, done(2, 2, 3, deleteCASZero("x"))}},
+		{"delete-cas 0 of a missing key", holds, []txn{setXY, done(2, 2, 3, deleteCASZero("z"))}},
+		{"index that decreases", violated, []txn{setXY, done(1, 2, 3, set("x", "x2", 4))}},
 	})
 }
 
@@ -101,26 +104,27 @@ func TestTxnVerdictsWithUnknownOutcomes(t *testing.T) {
 		t.Outcome, t.Done = unknown, false
 		return t
 	}
-	both := lost(done(1, 0, 1, set("x", "x1", 0), set("y", "y1", 0)))
+	setXY := lost(done(1, 0, 1, set("x", "x1", 0), set("y", "y1", 0)))
 	checkTxns(t, []txnCase{
 		{"takes effect late", holds,
-			[]txn{both, done(2, 2, 3, get("x", "", 0)), done(2, 4, 5, get("x", "x1", 5), get("y", "y1", 5))}},
-		{"never takes effect", holds, []txn{both, done(2, 2, 3, get("x", "", 0))}},
-		{"takes effect in part", violated, []txn{both, done(2, 4, 5, get("x", "x1", 5), get("y", "", 0))}},
+			[]txn{setXY, done(2, 2, 3, get("x", "", 0)), done(2, 4, 5, get("x", "x1", 5), get("y", "y1", 5))}},
+		{"never takes effect", holds, []txn{setXY, done(2, 2, 3, get("x", "", 0))}},
+		{"takes effect in part", violated, []txn{setXY, done(2, 4, 5, get("x", "x1", 5), get("y", "", 0))}},
 		{"two indexes in one transaction", violated,
-			[]txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "y1", 6))}},
-		{"one index in one transaction", holds, []txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, checkIndex("y", 5))}},
-		{"CAS gets an index below the required one", violated, []txn{both, done(2, 2, 3, casStep("x", "x2", 9, 8))}},
-		{"CAS gets the next index", holds, []txn{both, done(2, 2, 3, casStep("x", "x2", 8, 9))}},
+			[]txn{setXY, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "y1", 6))}},
+		{"one index in one transaction", holds, []txn{setXY, done(2, 2, 3, get("x", "x1", 5)),
+			done(2, 4, 5, checkIndex("y", 5))}},
+		{"CAS gets an index below the required one", violated, []txn{setXY, done(2, 2, 3, casStep("x", "x2", 9, 8))}},
+		{"CAS gets the next index", holds, []txn{setXY, done(2, 2, 3, casStep("x", "x2", 8, 9))}},
 		{"earlier write has the higher index", violated, []txn{
-			both, done(2, 2, 3, get("x", "x1", 0)), done(2, 4, 5, set("y", "y2", 7)), done(2, 6, 7, get("x", "x1", 8)),
+			setXY, done(2, 2, 3, get("x", "x1", 0)), done(2, 4, 5, set("y", "y2", 7)), done(2, 6, 7, get("x", "x1", 8)),
 		}},
 		{"later write has the lower index", violated, []txn{
 			lost(done(1, 0, 1, set("x", "x1", 0))), done(2, 2, 3, get("x", "x1", 0)),
 			lost(done(3, 4, 5, set("y", "y2", 0), checkIndex("x", 7))), done(2, 6, 7, get("y", "y2", 6)),
 		}},
-		{"writes below an index that it read", violated,
-			[]txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("x", "x1", 5), set("z", "z1", 4))}},
+		{"write index below an index that was read", violated,
+			[]txn{setXY, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("x", "x1", 5), set("z", "z1", 4))}},
 	})
 }
 
@@ -131,15 +135,15 @@ type serialStore map[string]struct {
 }
 
 // apply runs a transaction with all of its steps or none, and fills in the result.
-func (b serialStore) apply(t *txn, index uint64) {
-	after := serialStore{}
-	for k, v := range b {
-		after[k] = v
+func (store serialStore) apply(t *txn, index uint64) {
+	staged := serialStore{}
+	for k, v := range store {
+		staged[k] = v
 	}
 	t.Done = true
 	for i := range t.Steps {
 		s := &t.Steps[i]
-		e, exists := after[s.Key]
+		e, exists := staged[s.Key]
 		switch s.Verb {
 		case linearizability.StepGet, linearizability.StepGetOrEmpty:
 			s.Found = exists
@@ -151,28 +155,28 @@ func (b serialStore) apply(t *txn, index uint64) {
 		case linearizability.StepCheckNotExists:
 			t.Done = t.Done && !exists
 		case linearizability.StepDelete:
-			delete(after, s.Key)
+			delete(staged, s.Key)
 		case linearizability.StepCAS:
 			t.Done = t.Done && exists == (s.Index != 0) && e.index == s.Index
 			fallthrough
 		case linearizability.StepSet:
 			s.SeenAt, e.value, e.index = index, s.Value, index
-			after[s.Key] = e
+			staged[s.Key] = e
 		}
 	}
 	if !t.Done {
 		return
 	}
-	clear(b)
-	for k, v := range after {
-		b[k] = v
+	clear(store)
+	for k, v := range staged {
+		store[k] = v
 	}
 }
 
-// transactions generates a history of a correct store: each transaction takes effect at a random moment
+// txnHistory generates a history of a correct store: each transaction takes effect at a random moment
 // between its call and its return.
-func transactions(t *rapid.T) []txn {
-	b := serialStore{}
+func txnHistory(t *rapid.T) []txn {
+	store := serialStore{}
 	var all []txn
 	var now time.Duration
 	verbs := []linearizability.Verb{
@@ -194,13 +198,13 @@ func transactions(t *rapid.T) []txn {
 				s.Value = fmt.Sprint("v", i)
 			}
 			if s.Verb == linearizability.StepCAS || s.Verb == linearizability.StepCheckIndex {
-				if s.Index = b[key].index; rapid.IntRange(0, 4).Draw(t, "wrong") == 0 {
+				if s.Index = store[key].index; rapid.IntRange(0, 4).Draw(t, "wrong") == 0 {
 					s.Index += 1000
 				}
 			}
 			o.Steps = append(o.Steps, s)
 		}
-		b.apply(&o, uint64(i+10))
+		store.apply(&o, uint64(i+10))
 		if rapid.IntRange(0, 9).Draw(t, "lost") == 0 {
 			o.Outcome, o.Done = unknown, false
 		}
@@ -218,7 +222,7 @@ func transactions(t *rapid.T) []txn {
 
 func TestTxnStoreIsLinearizable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := transactions(t)
+		h := txnHistory(t)
 		if r := linearizability.CheckTxns(h, linearizability.DefaultBudget); r.Verdict != linearizability.Holds {
 			t.Fatalf("CheckTxns() of a correct history: groups %v are %s, want holds\n%+v", r.Keys, r.Verdict, h)
 		}

@@ -64,13 +64,13 @@ func Empirical(measured []time.Duration) Dist {
 	sorted := slices.Sorted(slices.Values(measured))
 	return DistFunc(func(r *rand.Rand) time.Duration {
 		// Consume a random number even without measurements, so that each packet consumes exactly one.
-		at := r.Float64() * float64(max(len(sorted)-1, 0))
+		position := r.Float64() * float64(max(len(sorted)-1, 0))
 		if len(sorted) == 0 {
 			return 0
 		}
-		low := int(at)
+		low := int(position)
 		high := min(low+1, len(sorted)-1)
-		return max(sorted[low]+time.Duration((at-float64(low))*float64(sorted[high]-sorted[low])), 0)
+		return max(sorted[low]+time.Duration((position-float64(low))*float64(sorted[high]-sorted[low])), 0)
 	})
 }
 

@@ -9,7 +9,7 @@ import "time"
 type Link struct {
 	// Latency of a packet, one way.
 	Latency Dist
-	// Loss of packets.
+	// Loss of packets; nil is none.
 	Loss Loss
 	// Bandwidth in bits per second; 0 is unlimited.
 	Bandwidth int64
@@ -45,7 +45,7 @@ type Altered struct {
 func (a Altered) Link(from, to string) Link { return a.Change(a.Model.Link(from, to)) }
 
 // LAN is a datacenter's network: a quarter of a millisecond one way in the
-// median, and 0.9 ms or more for one packet in a thousand.
+// median, and more than 0.86 ms for one packet in a thousand.
 func LAN() Model {
 	return Uniform{"lan", Link{Latency: LogNormal(250*time.Microsecond, 0.4), Bandwidth: 10e9}}
 }

@@ -22,15 +22,15 @@ var (
 )
 
 // Matrix is a model with measured round-trip times between regions. The number at the end of a host's name selects
-// its region; without a number it is the first one.
+// its region from the sorted list, starting at 1 and wrapping around; without a number it is the first one.
 type Matrix struct {
 	name    string
 	regions []string
-	pairs   map[[2]string]pair
+	pairs   map[[2]string]rttStats
 }
 
-// pair holds the round-trip statistics of a pair of regions.
-type pair struct{ shortest, average, deviation time.Duration }
+// rttStats holds the round-trip statistics of a pair of regions.
+type rttStats struct{ shortest, average, deviation time.Duration }
 
 // Named returns the model with a name used in scenarios: "lan", "wan", "geo:aws" or "geo:gcp".
 func Named(name string) (Model, error) {
@@ -47,13 +47,13 @@ func Named(name string) (Model, error) {
 	return nil, fmt.Errorf("no network model is called %q; there are lan, wan, geo:aws and geo:gcp", name)
 }
 
-// ReadMatrix reads a matrix: comma-separated values with the columns from, to, min_ms, avg_ms,
-// max_ms and mdev_ms of the round trip, in any order. Only from, to and avg_ms are required. Lines
+// ReadMatrix reads a matrix: comma-separated values with the columns from, to, min_ms, avg_ms and
+// mdev_ms of the round trip, in any order. Only from, to and avg_ms are required; other columns are ignored. Lines
 // that begin with # are comments. A pair that is listed in one direction has the same latency in both; a pair that
-// is not listed has none.
-func ReadMatrix(name string, from io.Reader) (*Matrix, error) {
-	m := &Matrix{name: name, pairs: map[[2]string]pair{}}
-	r := csv.NewReader(from)
+// is not listed has zero latency.
+func ReadMatrix(name string, src io.Reader) (*Matrix, error) {
+	m := &Matrix{name: name, pairs: map[[2]string]rttStats{}}
+	r := csv.NewReader(src)
 	r.Comment = '#'
 	header, err := r.Read()
 	if err != nil {
@@ -78,7 +78,7 @@ func ReadMatrix(name string, from io.Reader) (*Matrix, error) {
 		if err != nil {
 			return nil, fmt.Errorf("matrix %s, line %d: avg_ms: %w", name, line, err)
 		}
-		p := pair{shortest: average, average: average}
+		p := rttStats{shortest: average, average: average}
 		if text := column(row, "min_ms"); text != "" {
 			if p.shortest, err = milliseconds(text); err != nil {
 				return nil, fmt.Errorf("matrix %s, line %d: min_ms: %w", name, line, err)
@@ -112,10 +112,10 @@ func milliseconds(text string) (time.Duration, error) {
 	return time.Duration(ms * float64(time.Millisecond)), nil
 }
 
-func (m *Matrix) region(host string) string { return m.regions[(number(host)-1)%len(m.regions)] }
+func (m *Matrix) region(host string) string { return m.regions[(hostNumber(host)-1)%len(m.regions)] }
 
-// number returns the number at the end of a host's name; 1 if there is none.
-func number(host string) int {
+// hostNumber returns the number at the end of a host's name; 1 if there is none, or if it is 0.
+func hostNumber(host string) int {
 	digits := host[len(strings.TrimRight(host, "0123456789")):]
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 1 {
@@ -128,4 +128,4 @@ func number(host string) int {
 func (m *Matrix) Name() string { return m.name }
 
 // Link implements Model.
-func (m *Matrix) Link(from, to string) Link { return m.between(m.region(from), m.region(to)) }
+func (m *Matrix) Link(from, to string) Link { return m.regionLink(m.region(from), m.region(to)) }

@@ -46,13 +46,13 @@ func TestMomentsOfDistributions(t *testing.T) {
 }
 
 func TestDistributionsAreNotNegative(t *testing.T) {
-	for _, d := range []netmodel.Dist{
+	for i, d := range []netmodel.Dist{
 		netmodel.Normal(0, time.Second), netmodel.Constant(-1), netmodel.Between(-time.Second, time.Second),
 		netmodel.Empirical(nil), netmodel.Empirical([]time.Duration{-1}),
 	} {
 		for _, x := range samples(d, 10_000) {
 			if x < 0 {
-				t.Fatalf("%v.Draw() = %v, want >= 0", d, x)
+				t.Fatalf("distribution %d: Draw() = %v, want >= 0", i, x)
 			}
 		}
 	}
@@ -65,16 +65,16 @@ func TestLossRatesAndBursts(t *testing.T) {
 		chain := l.Start()
 		lost := 0
 		bursts := 0
-		before := false
+		prevLost := false
 		for range n {
-			now := chain.Lost(r)
-			if now {
+			isLost := chain.Lost(r)
+			if isLost {
 				lost++
-				if !before {
+				if !prevLost {
 					bursts++
 				}
 			}
-			before = now
+			prevLost = isLost
 		}
 		return float64(lost) / n, float64(lost) / float64(bursts)
 	}

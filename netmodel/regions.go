@@ -14,16 +14,16 @@ func (m *Matrix) RoundTrip(a, b string) time.Duration {
 	return (m.measured(a, b).average + m.measured(b, a).average) / 2
 }
 
-func (m *Matrix) measured(from, to string) pair {
+func (m *Matrix) measured(from, to string) rttStats {
 	if p, ok := m.pairs[[2]string{from, to}]; ok {
 		return p
 	}
 	return m.pairs[[2]string{to, from}]
 }
 
-// between returns the link between two regions. Its latency is half of a round trip with the
+// regionLink returns the link between two regions. Its latency is half of a round trip with the
 // measured deviation, and at least half of the shortest measured one.
-func (m *Matrix) between(from, to string) Link {
+func (m *Matrix) regionLink(from, to string) Link {
 	p := m.measured(from, to)
 	return Link{Bandwidth: 1e9, Latency: DistFunc(func(r *rand.Rand) time.Duration {
 		d := p.average + time.Duration(r.NormFloat64()*float64(p.deviation))
@@ -45,5 +45,5 @@ func (s Sites) Link(from, to string) Link {
 	if a == b {
 		return s.Model.Link(from, to)
 	}
-	return s.Matrix.between(s.Regions[a], s.Regions[b])
+	return s.Matrix.regionLink(s.Regions[a], s.Regions[b])
 }

@@ -24,7 +24,7 @@ var (
 
 // RoundTrips are measured round-trip times between all pairs of hosts, in seconds. They are
 // symmetric; 0 is a pair that was not measured. Used as a Model, it selects a host's row by the
-// number at the end of its name, starting at 1.
+// number at the end of its name, starting at 1 and wrapping around.
 type RoundTrips struct {
 	Called  string // the model's name
 	Seconds [][]float64
@@ -120,4 +120,4 @@ func (r *RoundTrips) Link(from, to string) Link {
 	return Link{Bandwidth: 1e9, Latency: DistFunc(func(*rand.Rand) time.Duration { return half })}
 }
 
-func (r *RoundTrips) row(host string) int { return (number(host) - 1) % len(r.Seconds) }
+func (r *RoundTrips) row(host string) int { return (hostNumber(host) - 1) % len(r.Seconds) }

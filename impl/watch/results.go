@@ -58,13 +58,13 @@ func (r *resultStore) put(id string, s Seen) error {
 func (r *resultStore) forget(keep map[string]bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	before := len(r.seen)
+	oldLen := len(r.seen)
 	for id := range r.seen {
 		if !keep[id] {
 			delete(r.seen, id)
 		}
 	}
-	if len(r.seen) == before {
+	if len(r.seen) == oldLen {
 		return nil
 	}
 	return r.save()

@@ -57,10 +57,10 @@ type Monitor struct {
 	leaders      map[uint64]string       // the leader of each term
 	votes        map[ballot]string       // the address of the candidate that got each vote
 	entries      map[uint64]Entry        // committed entries, by index
-	sums         map[uint64]uint64       // hashes of the committed entries' data, by index
+	hashes       map[uint64]uint64       // hashes of the committed entries' data, by index
 	commits      []commit                // sorted by index
 	incarnations map[string]*incarnation // by server
-	disks        map[string]disk         // by server ID
+	hardStates   map[string]hardState    // by server ID
 }
 
 // commit records that the log was committed up to an index in a term or before it.
@@ -81,11 +81,11 @@ type incarnation struct {
 	lastLedTerm uint64 // the last term in which it was leader
 	shortLogs   int    // number of observations in a row with a log that ends before the applied index
 	// deferred are checks that wait until the log can be read.
-	deferred []func(now Observation)
+	deferred []func(current Observation)
 }
 
-// disk is the state that must survive a restart: the current term, and the term of the last vote.
-type disk struct{ term, vote uint64 }
+// hardState is the state that must survive a restart: the current term, and the term of the last vote.
+type hardState struct{ term, vote uint64 }
 
 // New returns a monitor without observations.
 func New(reporter Reporter) *Monitor {
@@ -94,9 +94,9 @@ func New(reporter Reporter) *Monitor {
 		leaders:      map[uint64]string{},
 		votes:        map[ballot]string{},
 		entries:      map[uint64]Entry{},
-		sums:         map[uint64]uint64{},
+		hashes:       map[uint64]uint64{},
 		incarnations: map[string]*incarnation{},
-		disks:        map[string]disk{},
+		hardStates:   map[string]hardState{},
 	}
 }
 
@@ -164,15 +164,16 @@ func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 // checkPersistence checks that a server's term and votes survive restarts, and that it votes once per
 // term. A server may forget term 1, in which it bootstrapped, since no other server knew of that term.
 func (m *Monitor) checkPersistence(o Observation) {
-	d := m.disks[o.ID]
-	if o.Term < d.term && d.term > 1 {
-		m.reporter.Violate("monotonic term", "%s: from %d to %d", o.Server, d.term, o.Term)
+	prev := m.hardStates[o.ID]
+	if o.Term < prev.term && prev.term > 1 {
+		m.reporter.Violate("monotonic term", "%s: from %d to %d", o.Server, prev.term, o.Term)
 	}
-	if o.VoteTerm < d.vote {
-		m.reporter.Violate("monotonic vote", "%s voted in term %d, but its last vote is now in term %d", o.Server, d.vote,
+	if o.VoteTerm < prev.vote {
+		m.reporter.Violate("monotonic vote", "%s voted in term %d, but its last vote is now in term %d", o.Server,
+			prev.vote,
 			o.VoteTerm)
 	}
-	m.disks[o.ID] = disk{o.Term, max(d.vote, o.VoteTerm)}
+	m.hardStates[o.ID] = hardState{o.Term, max(prev.vote, o.VoteTerm)}
 	if o.VoteTerm == 0 {
 		return
 	}
@@ -202,9 +203,9 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 			o.Term, o.End, committed)
 	}
 	// Committed entries stay in its log, so this check can wait until the log can be read.
-	inc.deferred = append(inc.deferred, func(now Observation) {
-		for i := max(now.First, 1); i <= min(committed, now.Last); i++ {
-			if e, ok := now.Entry(i); ok && !m.same(i, e) {
+	inc.deferred = append(inc.deferred, func(current Observation) {
+		for i := max(current.First, 1); i <= min(committed, current.Last); i++ {
+			if e, ok := current.Entry(i); ok && !m.matchesCommitted(i, e) {
 				m.reporter.Violate("leader completeness",
 					"%s leads in term %d and has a different entry at index %d: of term %d, not %d", o.Server, o.Term, i, e.Term,
 					m.entries[i].Term)
@@ -241,12 +242,12 @@ func (m *Monitor) committedBy(term uint64) uint64 {
 }
 
 // checkElection checks that a majority can have voted for a leader. It skips leaders that changed
-// the group since their election, since another group elected them. It also skips a leader if its
-// log can be read only after its term, since the log may have lost the change of the group.
+// the membership in their term, because other voters elected them. It also skips a leader if its
+// log can be read only after its term, because the log may have lost the membership change.
 func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observation) {
-	inc.deferred = append(inc.deferred, func(now Observation) {
-		for i := now.Last; i >= max(now.First, 1); i-- {
-			e, ok := now.Entry(i)
+	inc.deferred = append(inc.deferred, func(current Observation) {
+		for i := current.Last; i >= max(current.First, 1); i-- {
+			e, ok := current.Entry(i)
 			if !ok || e.Term != o.Term {
 				break
 			}
@@ -254,25 +255,25 @@ func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observati
 				return
 			}
 		}
-		if now.Term == o.Term {
+		if current.Term == o.Term {
 			m.checkMajority(o, all)
 		}
 	})
 }
 
-// checkMajority reports a leader if too many voters did not vote for it. A voter that is down or
+// checkMajority reports a violation if too many voters did not vote for a leader. A voter that is down or
 // has voted in a later term may have voted for it.
 func (m *Monitor) checkMajority(o Observation, all []Observation) {
-	var nonVoters []string
+	var withheld []string // voters that certainly did not vote for o
 	for _, v := range all {
 		if slices.Contains(o.Voters, v.ID) && (v.VoteTerm < o.Term || v.VoteTerm == o.Term && v.VotedFor != o.Address) {
-			nonVoters = append(nonVoters, v.Server)
+			withheld = append(withheld, v.Server)
 		}
 	}
-	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(nonVoters) < majority {
+	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(withheld) < majority {
 		m.reporter.Violate("votes of a majority",
 			"%s is the leader in term %d, but of %d servers, %v did not vote for it", o.Server,
-			o.Term, len(o.Voters), nonVoters)
+			o.Term, len(o.Voters), withheld)
 	}
 }
 
@@ -284,27 +285,27 @@ func (m *Monitor) checkCommitted(o Observation, i uint64) {
 	}
 	if _, known := m.entries[i]; !known {
 		m.entries[i] = e
-		m.sums[i] = sum(e)
-	} else if !m.same(i, e) {
+		m.hashes[i] = hashData(e)
+	} else if !m.matchesCommitted(i, e) {
 		m.reporter.Violate("state machine safety", "%s has committed a different entry at index %d: of term %d, not %d",
 			o.Server, i, e.Term, m.entries[i].Term)
 	}
 }
 
-// same reports whether an entry equals the committed one at its index, if that is known.
-func (m *Monitor) same(i uint64, e Entry) bool {
+// matchesCommitted reports whether an entry equals the committed one at its index, if that is known.
+func (m *Monitor) matchesCommitted(i uint64, e Entry) bool {
 	known, ok := m.entries[i]
-	return !ok || known.Term == e.Term && m.sums[i] == sum(e)
+	return !ok || known.Term == e.Term && m.hashes[i] == hashData(e)
 }
 
-func sum(e Entry) uint64 {
+func hashData(e Entry) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(e.Data) // never fails
 	return h.Sum64()
 }
 
 // Committed returns the committed entries from index 1 to the given one. It returns an error if an
-// entry was compacted before it was observed.
+// entry was never observed as committed, for example because it was compacted first.
 func (m *Monitor) Committed(to uint64) ([]Entry, error) {
 	all := make([]Entry, 0, to)
 	for i := uint64(1); i <= to; i++ {

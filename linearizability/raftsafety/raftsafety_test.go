@@ -44,17 +44,17 @@ func asLeader(o raftsafety.Observation) raftsafety.Observation {
 }
 
 // withConfigChange marks the entry at an index as a membership change.
-func withConfigChange(o raftsafety.Observation, at uint64) raftsafety.Observation {
+func withConfigChange(o raftsafety.Observation, index uint64) raftsafety.Observation {
 	entry := o.Entry
 	o.Entry = func(i uint64) (raftsafety.Entry, bool) {
 		e, ok := entry(i)
-		e.Group = i == at
+		e.Group = i == index
 		return e, ok
 	}
 	return o
 }
 
-// unresponsive makes a server's disk unresponsive: a read of the log fails the test.
+// unresponsive makes a server's disk unresponsive: a read of the log panics.
 func unresponsive(o raftsafety.Observation) raftsafety.Observation {
 	o.Silent = true
 	o.Entry = func(i uint64) (raftsafety.Entry, bool) { panic(fmt.Sprintf("entry %d of %s is read", i, o.Server)) }
@@ -99,9 +99,9 @@ func TestElectionRules(t *testing.T) {
 		{"a leader without votes",
 			[]observation{{asLeader(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
 			"votes of a majority"},
-		{"a leader that has changed the group already",
+		{"a leader that has changed the membership",
 			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
-		{"a leader of a group that was changed before",
+		{"a leader without votes after a membership change in an earlier term",
 			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}},
 			"votes of a majority"},
 		{"a leader with voters that have forgotten their votes",
@@ -166,7 +166,7 @@ func TestLogRules(t *testing.T) {
 		}, "log covers applied state"},
 		{"a log that ends early while a snapshot is installed",
 			[]observation{{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })}, {server(1, 3, 2, 2)}}, ""},
-		{"both indexes decrease in a new process",
+		{"both indexes decrease after a restart",
 			[]observation{
 				{server(1, 3, 2, 2)},
 				{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Life, o.Committed, o.Applied = 2, 0, 0 })},
@@ -184,15 +184,15 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	follower := func(log ...uint64) raftsafety.Observation {
 		return with(voted(server(2, 4, log...), 3, 2), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })
 	}
-	before := server(1, 3, 2, 2)
+	initial := server(1, 3, 2, 2)
 	voter := voted(server(1, 3, 2, 2), 3, 2)
-	against := voted(server(1, 3, 2, 2), 3, 3)
-	other := voted(server(3, 3), 3, 3)
+	opponent1 := voted(server(1, 3, 2, 2), 3, 3)
+	opponent3 := voted(server(3, 3), 3, 3)
 	for _, c := range []struct {
-		name       string
-		first      observation            // observed while the disk is unresponsive
-		now, later string                 // the violations expected while the disk is unresponsive, and afterwards
-		then       raftsafety.Observation // observed once the log can be read
+		name                  string
+		during                observation            // observed while the disk is unresponsive
+		wantDuring, wantAfter string                 // violations while the disk is unresponsive, and afterwards
+		after                 raftsafety.Observation // observed once the log can be read
 	}{
 		{"a leader", observation{unresponsive(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
 		{"a second leader", observation{unresponsive(leader(2, 2)), asLeader(server(1, 3, 2, 2))},
@@ -203,31 +203,34 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 			leader(2, 3)},
 		{"a former leader with a different committed entry", observation{unresponsive(leader(2, 3)), voter},
 			"", "leader completeness", follower(2, 3)},
-		{"a leader without votes", observation{unresponsive(leader(2, 2)), against, other},
+		{"a leader without votes", observation{unresponsive(leader(2, 2)), opponent1, opponent3},
 			"", "votes of a majority", leader(2, 2, 3)},
-		{"a leader that has changed the group", observation{unresponsive(leader(2, 2)), against, other}, "", "",
+		{"a leader that has changed the membership", observation{unresponsive(leader(2, 2)), opponent1, opponent3}, "",
+			"",
 			withConfigChange(leader(2, 2, 3), 3)},
-		{"a former leader that may have changed the group", observation{unresponsive(leader(2, 2)), against, other}, "", "",
+		{"a former leader that may have changed the membership",
+			observation{unresponsive(leader(2, 2)), opponent1, opponent3}, "", "",
 			follower(2, 2, 4)},
 		{"a different entry at one index", observation{unresponsive(server(2, 3, 2, 3))},
 			"", "state machine safety", server(2, 3, 2, 3)},
-		{"a different entry in the next process", observation{unresponsive(leader(2, 3)), voter}, "", "",
+		{"a different entry after a restart", observation{unresponsive(leader(2, 3)), voter}, "", "",
 			with(follower(2, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := &violations{}
 			m := raftsafety.New(got)
-			m.Observe(observation{before})
-			if elected := m.Observe(c.first); (len(elected) > 0) != c.first[0].Leader {
-				t.Errorf("Observe() reported %d new leaders, want any: %t", len(elected), c.first[0].Leader)
+			m.Observe(observation{initial})
+			if elected := m.Observe(c.during); (len(elected) > 0) != c.during[0].Leader {
+				t.Errorf("Observe() reported %d new leaders, want any: %t", len(elected), c.during[0].Leader)
 			}
-			if names := strings.Join(slices.Compact(got.names), ", "); names != c.now {
-				t.Errorf("Observe() reported the violations %q while the disk is unresponsive, want %q", names, c.now)
+			if names := strings.Join(slices.Compact(got.names), ", "); names != c.wantDuring {
+				t.Errorf("Observe() reported the violations %q while the disk is unresponsive, want %q", names,
+					c.wantDuring)
 			}
-			m.Observe(observation{c.then})
-			m.Observe(observation{c.then})
-			if names := strings.Join(slices.Compact(got.names), ", "); names != c.later {
-				t.Errorf("Observe() reported the violations %q once the log can be read, want %q", names, c.later)
+			m.Observe(observation{c.after})
+			m.Observe(observation{c.after})
+			if names := strings.Join(slices.Compact(got.names), ", "); names != c.wantAfter {
+				t.Errorf("Observe() reported the violations %q once the log can be read, want %q", names, c.wantAfter)
 			}
 		})
 	}

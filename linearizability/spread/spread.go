@@ -1,6 +1,7 @@
 // Package spread summarizes durations: their number and common quantiles. A quantile is the
 // smallest value that is at least as large as the given share of the values (Hyndman and Fan,
 // Sample Quantiles in Statistical Packages, 1996, definition 1), so it is a measured value.
+// The package also computes confidence intervals for rates ([Wilson]).
 package spread
 
 import (
@@ -30,8 +31,11 @@ func Of(all []time.Duration) Spread {
 		sorted[i] = float64(d)
 	}
 	slices.Sort(sorted)
-	at := func(p float64) time.Duration { return time.Duration(stat.Quantile(p, stat.Empirical, sorted, nil)) }
-	return Spread{Count: len(all), P50: at(0.5), P90: at(0.9), P99: at(0.99), Max: time.Duration(sorted[len(sorted)-1])}
+	quantile := func(p float64) time.Duration { return time.Duration(stat.Quantile(p, stat.Empirical, sorted, nil)) }
+	return Spread{
+		Count: len(all), P50: quantile(0.5), P90: quantile(0.9), P99: quantile(0.99),
+		Max: time.Duration(sorted[len(sorted)-1]),
+	}
 }
 
 // String returns the median, the 90 % quantile and the maximum, rounded by Short.

@@ -8,7 +8,7 @@ import (
 
 // Durability summarizes what happened to acknowledged writes.
 type Durability struct {
-	Acknowledged int      // number of writes
+	Acknowledged int      // number of acknowledged writes, without refused ones
 	Keys         int      // number of keys with a consistent read
 	Lost         []string // descriptions of lost writes
 }
@@ -33,19 +33,20 @@ func Durable(history []linearizability.Op) Durability {
 		}
 	}
 	d.Keys = len(names)
-	all := keys(history)
+	all := groupByKey(history)
 	for _, name := range names {
 		read := last[name]
-		if age, by := all[name].age(read); age > 0 {
+		if age, write := all[name].age(read); age > 0 {
 			d.Lost = append(d.Lost, fmt.Sprintf("%s, acknowledged at %v, is lost: at %v there is %s, which is older",
-				describeWrite(by), by.Return, read.Call, describeRead(read)))
+				describeWrite(write), write.Return, read.Call, describeRead(read)))
 		}
 	}
 	return d
 }
 
 // OfTransactions splits transactions into operations on single keys, to be checked with other
-// operations. It leaves out reads of a transaction's own writes.
+// operations. It keeps only a transaction's last write to each key. It leaves out failed and refused
+// transactions, check steps, reads without a response, and reads of a transaction's own writes.
 func OfTransactions(history []linearizability.Txn) []linearizability.Op {
 	var all []linearizability.Op
 	for _, t := range history {

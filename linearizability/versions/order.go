@@ -12,17 +12,18 @@ import (
 //
 //   - Stale reads from one process of a server, by any clients, are monotonic: a read that
 //     begins after another has ended returns no earlier version. A running server keeps all
-//     that it has applied. A client that changes servers, or uses a restarted one, may go back.
+//     that it has applied. A client that changes servers, or uses a restarted one, may read
+//     an earlier version.
 //   - Default reads from one process of a server are monotonic too. The server forwards them to
 //     the leader of the latest term that it knows, and a new leader first applies all entries
 //     that an earlier leader can have read. (Consul's documentation promises less: these reads
-//     may go back after a change of the leader.)
+//     may return an earlier version after a leader change.)
 //   - Consistent reads are monotonic over all servers.
 //   - In all reads, a version of a key has one value, and a value has one version.
 //
 // Operations whose incarnation (Op.Life) is 0 are left out of the checks per server.
 func Order(history []linearizability.Op) []string {
-	violations := unique(history)
+	violations := checkUnique(history)
 	groups := map[string][]linearizability.Op{}
 	var names []string
 	for _, o := range history {
@@ -44,7 +45,7 @@ func Order(history []linearizability.Op) []string {
 		groups[name] = append(groups[name], o)
 	}
 	for _, name := range names {
-		violations = append(violations, backwards(name, groups[name])...)
+		violations = append(violations, checkMonotonic(name, groups[name])...)
 	}
 	return violations
 }
@@ -54,12 +55,12 @@ func Order(history []linearizability.Op) []string {
 type lowerBound struct {
 	version uint64
 	deleted bool
-	by      linearizability.Op
+	read    linearizability.Op // the read that set the bound
 }
 
-// backwards visits reads in the order of their calls, and compares each with the reads that had
+// checkMonotonic visits reads in the order of their calls, and compares each with the reads that had
 // ended before it.
-func backwards(name string, reads []linearizability.Op) []string {
+func checkMonotonic(name string, reads []linearizability.Op) []string {
 	started := slices.Clone(reads)
 	ended := slices.Clone(reads)
 	slices.SortStableFunc(started, func(a, b linearizability.Op) int { return cmp.Compare(a.Call, b.Call) })
@@ -70,36 +71,37 @@ func backwards(name string, reads []linearizability.Op) []string {
 	absent := map[linearizability.Op]uint64{} // the lower bound at the call of a read that found nothing
 	for _, o := range started {
 		for ; next < len(ended) && ended[next].Return < o.Call; next++ {
-			bound = bound.after(ended[next], absent)
+			bound = bound.advance(ended[next], absent)
 		}
 		switch {
 		case !o.Found:
 			absent[o] = bound.version
 		case o.SeenAt < bound.version, o.SeenAt == bound.version && bound.deleted:
 			violations = append(violations, fmt.Sprintf("%s went back: client %d read %s at %v, and client %d had read %s at %v",
-				name, o.Client, describeRead(o), o.Call, bound.by.Client, describeRead(bound.by), bound.by.Return))
+				name, o.Client, describeRead(o), o.Call, bound.read.Client, describeRead(bound.read),
+				bound.read.Return))
 		}
 	}
 	return violations
 }
 
-// after returns the lower bound after a read has ended.
-func (f lowerBound) after(o linearizability.Op, absent map[linearizability.Op]uint64) lowerBound {
+// advance returns the lower bound after a read has ended.
+func (b lowerBound) advance(o linearizability.Op, absent map[linearizability.Op]uint64) lowerBound {
 	version := o.SeenAt
 	if !o.Found {
 		version = absent[o]
 	}
-	if version > f.version || version == f.version && !o.Found && !f.deleted {
+	if version > b.version || version == b.version && !o.Found && !b.deleted {
 		return lowerBound{version, !o.Found, o}
 	}
-	return f
+	return b
 }
 
-// unique reports versions with two values, and values with two versions.
-func unique(history []linearizability.Op) []string {
+// checkUnique reports versions with two values, and values with two versions.
+func checkUnique(history []linearizability.Op) []string {
 	type version struct {
-		key string
-		at  uint64
+		key   string
+		index uint64
 	}
 	type value struct{ key, text string }
 	values := map[version]string{}

@@ -31,7 +31,7 @@ func (s Staleness) String() string {
 
 // Measure returns the staleness of the reads of a history by their mode.
 func Measure(history []linearizability.Op) map[string]Staleness {
-	all := keys(history)
+	all := groupByKey(history)
 	ages := map[string][]time.Duration{}
 	for _, o := range history {
 		if o.Kind == linearizability.Get && o.Outcome == linearizability.OK {
@@ -39,7 +39,7 @@ func Measure(history []linearizability.Op) map[string]Staleness {
 			ages[o.Mode] = append(ages[o.Mode], age)
 		}
 	}
-	found := map[string]Staleness{}
+	byMode := map[string]Staleness{}
 	for mode, a := range ages {
 		s := Staleness{Reads: len(a), Age: spread.Of(a)}
 		for _, d := range a {
@@ -47,18 +47,18 @@ func Measure(history []linearizability.Op) map[string]Staleness {
 				s.Fresh++
 			}
 		}
-		found[mode] = s
+		byMode[mode] = s
 	}
-	return found
+	return byMode
 }
 
 // age returns the age of a read, and the write that replaced the returned value.
-func (k *key) age(read linearizability.Op) (time.Duration, linearizability.Op) {
+func (k *keyHistory) age(read linearizability.Op) (time.Duration, linearizability.Op) {
 	c := k.overwritten(read)
-	if c.at >= read.Call {
+	if c.ackedAt >= read.Call {
 		return 0, linearizability.Op{}
 	}
-	return read.Call - c.at, c.by
+	return read.Call - c.ackedAt, c.write
 }
 
 // Beyond is the former name of [TooOld].
@@ -75,7 +75,7 @@ func Behind(history []linearizability.Op, mode string, limit time.Duration) []st
 
 // TooOld reports reads that were too old. A consistent read must be fresh. A stale read may be as old as
 // the time since the server's last contact with the leader (X-Consul-LastContact), capped by
-// max_stale if that is set, plus lag.
+// max_stale if that is set, plus lag. Default reads have no limit.
 func TooOld(history []linearizability.Op, lag time.Duration) []string {
 	return checkAges(history, func(o linearizability.Op) time.Duration {
 		switch {
@@ -102,17 +102,17 @@ func OlderThan(history []linearizability.Op, mode string, limit time.Duration) [
 
 // checkAges reports each read whose age exceeds allowed(read).
 func checkAges(history []linearizability.Op, allowed func(linearizability.Op) time.Duration) []string {
-	all := keys(history)
+	all := groupByKey(history)
 	var violations []string
 	for _, o := range history {
 		if o.Kind != linearizability.Get || o.Outcome != linearizability.OK {
 			continue
 		}
 		limit := allowed(o)
-		if age, by := all[o.Key].age(o); age > limit {
+		if age, write := all[o.Key].age(o); age > limit {
 			violations = append(violations, fmt.Sprintf(
 				"client %d read %s from %s at %v (%s), %v after %s was acknowledged; the limit is %v",
-				o.Client, describeRead(o), o.ServedBy, o.Call, o.Mode, age, describeWrite(by), limit))
+				o.Client, describeRead(o), o.ServedBy, o.Call, o.Mode, age, describeWrite(write), limit))
 		}
 	}
 	return violations

@@ -22,29 +22,33 @@ import (
 	"tribune/linearizability"
 )
 
+// never is later than any time in a history. As a limit, it allows any age.
 const never = time.Duration(math.MaxInt64)
 
-// key is the known history of writes to one key.
-type key struct {
+// keyHistory is the known history of writes to one key.
+type keyHistory struct {
 	writes        []linearizability.Op     // writes that may have taken effect
 	version       map[string]uint64        // the version of each value, as reads returned it
-	known         map[string]time.Duration // for each value, a time by which it had certainly been written
-	overwrittenBy map[string]*change       // caches the result of overwritten for each value
+	writtenAt     map[string]time.Duration // for each value, a time by which it had certainly been written
+	overwrittenBy map[string]*overwrite    // caches the result of overwritten for each value
 }
 
-// change is the acknowledged write that replaced a value.
-type change struct {
-	at time.Duration // when it was acknowledged; never if there is no such write
-	by linearizability.Op
+// overwrite is the acknowledged write that replaced a value.
+type overwrite struct {
+	ackedAt time.Duration // when it was acknowledged; never if there is no such write
+	write   linearizability.Op
 }
 
-// keys groups a history by key.
-func keys(history []linearizability.Op) map[string]*key {
-	all := map[string]*key{}
+// groupByKey groups a history by key.
+func groupByKey(history []linearizability.Op) map[string]*keyHistory {
+	all := map[string]*keyHistory{}
 	for _, o := range history {
 		k := all[o.Key]
 		if k == nil {
-			k = &key{version: map[string]uint64{}, known: map[string]time.Duration{}, overwrittenBy: map[string]*change{}}
+			k = &keyHistory{
+				version: map[string]uint64{}, writtenAt: map[string]time.Duration{},
+				overwrittenBy: map[string]*overwrite{},
+			}
 			all[o.Key] = k
 		}
 		switch {
@@ -61,9 +65,9 @@ func keys(history []linearizability.Op) map[string]*key {
 	return all
 }
 
-func (k *key) markWritten(value string, at time.Duration) {
-	if before, ok := k.known[value]; !ok || at < before {
-		k.known[value] = at
+func (k *keyHistory) markWritten(value string, at time.Duration) {
+	if prev, ok := k.writtenAt[value]; !ok || at < prev {
+		k.writtenAt[value] = at
 	}
 }
 
@@ -79,38 +83,38 @@ func isPut(o linearizability.Op) bool {
 
 // overwritten returns the first acknowledged write that certainly came after the one that a read
 // returned.
-func (k *key) overwritten(read linearizability.Op) change {
+func (k *keyHistory) overwritten(read linearizability.Op) overwrite {
 	if !read.Found {
 		return k.firstWriteAfterDelete(read)
 	}
 	if c := k.overwrittenBy[read.Seen]; c != nil {
 		return *c
 	}
-	first := change{at: never}
+	first := overwrite{ackedAt: never}
 	version := k.version[read.Seen]
-	known := k.known[read.Seen]
+	writtenAt := k.writtenAt[read.Seen]
 	for i := range k.writes {
 		w := &k.writes[i] // avoid copies: operations are large, and there are many
-		if w.Outcome != linearizability.OK || w.Return >= first.at || isPut(*w) && w.Value == read.Seen {
+		if w.Outcome != linearizability.OK || w.Return >= first.ackedAt || isPut(*w) && w.Value == read.Seen {
 			continue
 		}
-		later := w.Call > known
+		later := w.Call > writtenAt
 		if version != 0 && isPut(*w) {
 			if v := k.version[w.Value]; v != 0 {
 				later = v > version
 			}
 		}
 		if later {
-			first = change{w.Return, *w}
+			first = overwrite{w.Return, *w}
 		}
 	}
 	k.overwrittenBy[read.Seen] = &first
 	return first
 }
 
-// firstWriteAfterDelete is like overwritten, for a read that found no entry: it returns the first write after the last
-// deletion that the read may have seen.
-func (k *key) firstWriteAfterDelete(read linearizability.Op) change {
+// firstWriteAfterDelete is like overwritten, for a read that found no entry: it returns the first acknowledged
+// put after the last deletion that the read may have seen, or none if such a deletion has an unknown outcome.
+func (k *keyHistory) firstWriteAfterDelete(read linearizability.Op) overwrite {
 	deletedAt := time.Duration(-1)
 	for i := range k.writes {
 		w := &k.writes[i]
@@ -118,14 +122,14 @@ func (k *key) firstWriteAfterDelete(read linearizability.Op) change {
 			continue
 		}
 		if deletedAt = max(deletedAt, w.Return); w.Outcome != linearizability.OK {
-			return change{at: never}
+			return overwrite{ackedAt: never}
 		}
 	}
-	first := change{at: never}
+	first := overwrite{ackedAt: never}
 	for i := range k.writes {
 		w := &k.writes[i]
-		if w.Outcome == linearizability.OK && w.Call > deletedAt && w.Return < first.at && isPut(*w) {
-			first = change{w.Return, *w}
+		if w.Outcome == linearizability.OK && w.Call > deletedAt && w.Return < first.ackedAt && isPut(*w) {
+			first = overwrite{w.Return, *w}
 		}
 	}
 	return first

@@ -41,9 +41,9 @@ func get(mode, value string, version uint64, call, ret time.Duration) op {
 	}
 }
 
-// from marks a read as served by one process of a server, with the time since its last contact
+// servedBy marks a read as served by one process of a server, with the time since its last contact
 // with the leader.
-func from(server string, incarnation int, contact time.Duration, o op) op {
+func servedBy(server string, incarnation int, contact time.Duration, o op) op {
 	o.ServedBy = server
 	o.Life = incarnation
 	o.Contact = contact
@@ -51,8 +51,8 @@ func from(server string, incarnation int, contact time.Duration, o op) op {
 	return o
 }
 
-// within sets the max_stale of a read.
-func within(limit time.Duration, o op) op {
+// withMaxStale sets the max_stale of a read.
+func withMaxStale(limit time.Duration, o op) op {
 	o.MaxStale = limit
 	return o
 }
@@ -141,15 +141,15 @@ func TestTooOld(t *testing.T) {
 		history []op
 		want    int
 	}{
-		{"within the last contact", history(from("s1", 1, 40, get("stale", "a", 5, 140, 141))), 0},
-		{"within the last contact and the lag", history(from("s1", 1, 40, get("stale", "a", 5, 149, 150))), 0},
-		{"beyond the last contact and the lag", history(from("s1", 1, 40, get("stale", "a", 5, 151, 152))), 1},
+		{"within the last contact", history(servedBy("s1", 1, 40, get("stale", "a", 5, 140, 141))), 0},
+		{"within the last contact and the lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 149, 150))), 0},
+		{"beyond the last contact and the lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 151, 152))), 1},
 		{"from a server without a leader", history(get("stale", "a", 5, 999, 1000)), 1},
-		{"within max_stale", history(within(30, from("s1", 1, 40, get("stale", "a", 5, 139, 140)))), 0},
-		{"beyond max_stale", history(within(30, from("s1", 1, 40, get("stale", "a", 5, 141, 142)))), 1},
+		{"within max_stale", history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 139, 140)))), 0},
+		{"beyond max_stale", history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 141, 142)))), 1},
 		{
 			"within max_stale and beyond the last contact",
-			history(within(60, from("s1", 1, 40, get("stale", "a", 5, 151, 152)))),
+			history(withMaxStale(60, servedBy("s1", 1, 40, get("stale", "a", 5, 151, 152)))),
 			1,
 		},
 		{"a default read", history(get("default", "a", 5, 999, 1000)), 0},
@@ -165,19 +165,19 @@ func TestTooOld(t *testing.T) {
 
 func TestOrderReportsReadsThatWentBack(t *testing.T) {
 	s1 := func(value string, version uint64, call, ret time.Duration) op {
-		return from("s1", 1, 0, get("stale", value, version, call, ret))
+		return servedBy("s1", 1, 0, get("stale", value, version, call, ret))
 	}
 	for _, c := range []struct {
 		name    string
 		history []op
 		want    string
 	}{
-		{"forward", []op{s1("a", 5, 0, 1), s1("b", 6, 2, 3), s1("b", 6, 4, 5)}, ""},
-		{"back", []op{s1("b", 6, 0, 1), s1("a", 5, 2, 3)}, "went back"},
+		{"increasing versions", []op{s1("a", 5, 0, 1), s1("b", 6, 2, 3), s1("b", 6, 4, 5)}, ""},
+		{"decreasing versions", []op{s1("b", 6, 0, 1), s1("a", 5, 2, 3)}, "went back"},
 		{"concurrent reads in any order", []op{s1("b", 6, 0, 9), s1("a", 5, 2, 3)}, ""},
-		{"on another server", []op{s1("b", 6, 0, 1), from("s2", 1, 0, get("stale", "a", 5, 2, 3))}, ""},
-		{"after the server restarted", []op{s1("b", 6, 0, 1), from("s1", 2, 0, get("stale", "a", 5, 2, 3))}, ""},
-		{"deleted and back", []op{s1("a", 5, 0, 1), s1("", 0, 2, 3), s1("a", 5, 4, 5)}, "went back"},
+		{"on another server", []op{s1("b", 6, 0, 1), servedBy("s2", 1, 0, get("stale", "a", 5, 2, 3))}, ""},
+		{"after the server restarted", []op{s1("b", 6, 0, 1), servedBy("s1", 2, 0, get("stale", "a", 5, 2, 3))}, ""},
+		{"deleted value reappears", []op{s1("a", 5, 0, 1), s1("", 0, 2, 3), s1("a", 5, 4, 5)}, "went back"},
 		{"deleted and written again", []op{s1("a", 5, 0, 1), s1("", 0, 2, 3), s1("b", 8, 4, 5)}, ""},
 		{"absent while it is first read", []op{s1("", 0, 0, 9), s1("a", 5, 0, 9), s1("a", 5, 10, 11)}, ""},
 		{
@@ -187,12 +187,14 @@ func TestOrderReportsReadsThatWentBack(t *testing.T) {
 		},
 		{
 			"default reads of one server",
-			[]op{from("s1", 1, 0, get("default", "b", 6, 0, 1)), from("s1", 1, 0, get("default", "a", 5, 2, 3))},
+			[]op{servedBy("s1", 1, 0, get("default", "b", 6, 0, 1)),
+				servedBy("s1", 1, 0, get("default", "a", 5, 2, 3))},
 			"went back",
 		},
 		{
 			"default reads of a restarted server",
-			[]op{from("s1", 1, 0, get("default", "b", 6, 0, 1)), from("s1", 2, 0, get("default", "a", 5, 2, 3))},
+			[]op{servedBy("s1", 1, 0, get("default", "b", 6, 0, 1)),
+				servedBy("s1", 2, 0, get("default", "a", 5, 2, 3))},
 			"",
 		},
 		{"default reads on two servers", []op{get("default", "b", 6, 0, 1), get("default", "a", 5, 2, 3)}, ""},
@@ -222,7 +224,7 @@ func TestDurableReportsLostWrites(t *testing.T) {
 			[]op{lost(put("a", 0, 1)), put("b", 2, 3), last("a", 6)},
 			false,
 		},
-		{"the value before it is read", []op{put("a", 0, 1), put("b", 2, 3), last("a", 5)}, true},
+		{"overwritten value is read", []op{put("a", 0, 1), put("b", 2, 3), last("a", 5)}, true},
 		{"no entry", []op{put("a", 0, 1), last("", 0)}, true},
 		{"deleted", []op{put("a", 0, 1), remove(2, 3), last("", 0)}, false},
 		{"lost delete", []op{put("a", 0, 1), remove(2, 3), last("a", 5)}, true},
@@ -261,9 +263,9 @@ func TestOfTransactions(t *testing.T) {
 	}
 }
 
-// replica generates a history of a store with a replica: writes take effect at a random moment between
-// call and return, and stale reads lag by the duration behind.
-func replica(t *rapid.T, behind time.Duration) []op {
+// replicaHistory generates a history of a store with a replica: writes take effect at a random moment between
+// call and return, and stale reads are served with a replication delay of lag.
+func replicaHistory(t *rapid.T, lag time.Duration) []op {
 	type written struct {
 		at    time.Duration
 		value string
@@ -284,9 +286,9 @@ func replica(t *rapid.T, behind time.Duration) []op {
 			log = append(log, written{now, "", 0})
 			all = append(all, remove(call, ret))
 		default:
-			o := from("s1", 1, 0, get("stale", "", 0, now, now))
+			o := servedBy("s1", 1, 0, get("stale", "", 0, now, now))
 			for _, w := range log {
-				if w.at <= now-behind {
+				if w.at <= now-lag {
 					o.Found = w.value != ""
 					o.Seen = w.value
 					o.SeenAt = w.index
@@ -300,10 +302,10 @@ func replica(t *rapid.T, behind time.Duration) []op {
 
 func TestNoFalsePositivesForReplica(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		behind := time.Duration(rapid.IntRange(0, 30).Draw(t, "behind"))
-		h := replica(t, behind)
-		if got := versions.TooOld(h, behind); len(got) > 0 {
-			t.Fatalf("TooOld() for a replica that is %v behind = %q, want none\n%+v", behind, got, h)
+		lag := time.Duration(rapid.IntRange(0, 30).Draw(t, "lag"))
+		h := replicaHistory(t, lag)
+		if got := versions.TooOld(h, lag); len(got) > 0 {
+			t.Fatalf("TooOld() for a replica that is %v behind = %q, want none\n%+v", lag, got, h)
 		}
 		if got := versions.Order(h); len(got) > 0 {
 			t.Fatalf("Order() for a monotonic replica = %q, want none\n%+v", got, h)

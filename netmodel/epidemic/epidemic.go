@@ -13,7 +13,7 @@ import (
 	"math/rand/v2"
 )
 
-// Direction is the way an update travels in a contact.
+// Direction specifies which side of a contact sends the update.
 type Direction uint8
 
 // The directions.
@@ -31,12 +31,12 @@ func (d Direction) String() string {
 // and no member ever stops spreading the update. It returns the number of informed members after each
 // round, beginning with 1 for the source. A contact fails with probability loss, which
 // must be below 1.
-func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (known []int) {
+func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (counts []int) {
 	informed := make([]bool, n)
 	informed[0] = true
-	known = []int{1}
-	for known[len(known)-1] < n {
-		var learned []int
+	counts = []int{1}
+	for counts[len(counts)-1] < n {
+		var reached []int
 		for call := range n * fanout {
 			caller := call / fanout
 			callee := randomPeer(r, n, caller)
@@ -45,21 +45,21 @@ func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (known []int
 			}
 			switch {
 			case informed[caller] && d&Push != 0:
-				learned = append(learned, callee)
+				reached = append(reached, callee)
 			case informed[callee] && d&Pull != 0:
-				learned = append(learned, caller)
+				reached = append(reached, caller)
 			}
 		}
-		count := known[len(known)-1]
-		for _, i := range learned {
+		count := counts[len(counts)-1]
+		for _, i := range reached {
 			if !informed[i] {
 				informed[i] = true
 				count++
 			}
 		}
-		known = append(known, count)
+		counts = append(counts, count)
 	}
-	return known
+	return counts
 }
 
 // randomPeer returns a random one of n members other than i.
@@ -71,8 +71,8 @@ func randomPeer(r *rand.Rand, n, i int) int {
 	return k
 }
 
-// Rounds returns the expected number of rounds until n members are informed, without the terms that stay
-// bounded: log2 n + ln n for push, log2 n + log2 ln n for pull, log3 n + log2 ln n for both.
+// Rounds returns the expected number of rounds until n members are informed, up to an additive
+// constant: log2 n + ln n for push, log2 n + log2 ln n for pull, log3 n + log2 ln n for both.
 func Rounds(n int, d Direction) float64 {
 	x := float64(n)
 	switch d {
@@ -84,8 +84,8 @@ func Rounds(n int, d Direction) float64 {
 	return math.Log(x)/math.Log(3) + math.Log2(math.Log(x))
 }
 
-// Next returns the expected share of uninformed members after a round of push or
-// pull, if the share was p before: p (1-1/n)^(n(1-p)) and p² (Demers et al., section 1.3).
+// Next returns the expected share of uninformed members after a round, if the share was p before:
+// p (1-1/n)^(n(1-p)) for push and p² for pull (Demers et al., section 1.3), and p² (1-1/n)^(n(1-p)) for both.
 func Next(p float64, n int, d Direction) float64 {
 	pushed := math.Pow(1-1/float64(n), float64(n)*(1-p))
 	switch d {

@@ -8,13 +8,13 @@ import (
 	"tribune/netmodel/epidemic"
 )
 
-func generator(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 1)) }
+func newRand(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 1)) }
 
 func TestSpreadTakesTheExpectedRounds(t *testing.T) {
 	const runs = 60
 	for _, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
 		for _, n := range []int{100, 1000} {
-			r, sum := generator(uint64(n)), 0
+			r, sum := newRand(uint64(n)), 0
 			for range runs {
 				sum += len(epidemic.Spread(r, n, 1, d, 0)) - 1
 			}
@@ -30,26 +30,26 @@ func TestSpreadTakesTheExpectedRounds(t *testing.T) {
 func TestSpreadFollowsItsRecurrence(t *testing.T) {
 	const n = 20_000
 	for _, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
-		known := epidemic.Spread(generator(7), n, 1, d, 0)
+		known := epidemic.Spread(newRand(7), n, 1, d, 0)
 		for i := 1; i < len(known); i++ {
-			before, now := 1-float64(known[i-1])/n, 1-float64(known[i])/n
-			want := epidemic.Next(before, n, d)
-			if slack := 5 * math.Sqrt(want*(1-want)/n+1e-9); math.Abs(now-want) > slack+1e-4 {
-				t.Errorf("Spread(%v), round %d: uninformed share = %.4f, want %.4f", d, i, now, want)
+			previous, got := 1-float64(known[i-1])/n, 1-float64(known[i])/n
+			want := epidemic.Next(previous, n, d)
+			if slack := 5 * math.Sqrt(want*(1-want)/n+1e-9); math.Abs(got-want) > slack+1e-4 {
+				t.Errorf("Spread(%v), round %d: uninformed share = %.4f, want %.4f", d, i, got, want)
 			}
 		}
 	}
 }
 
 func TestLossSlowsSpreading(t *testing.T) {
-	all := func(loss float64) (sum int) {
-		r := generator(3)
+	totalRounds := func(loss float64) (sum int) {
+		r := newRand(3)
 		for range 30 {
 			sum += len(epidemic.Spread(r, 500, 1, epidemic.Push, loss))
 		}
 		return sum
 	}
-	if a, b := all(0), all(.25); b <= a {
+	if a, b := totalRounds(0), totalRounds(.25); b <= a {
 		t.Errorf("Spread() took %d rounds without loss and %d with it, want more with loss", a, b)
 	}
 }
@@ -70,18 +70,18 @@ func TestRumours(t *testing.T) {
 		{"pull, feedback, counter, k=1", pull(1), .031, 2.7},
 		{"pull, feedback, counter, k=2", pull(2), 5.8e-4, 4.5},
 	} {
-		r, residue, traffic, died := generator(9), 0.0, 0.0, 0
+		r, residue, traffic, diedOut := newRand(9), 0.0, 0.0, 0
 		for range runs {
 			o := c.rumour.Run(r, n)
 			if o.Residue > .9 { // it died out at once, which the tables leave out
-				died++
+				diedOut++
 				continue
 			}
 			residue += o.Residue
 			traffic += o.Traffic
 		}
-		residue, traffic = residue/float64(runs-died), traffic/float64(runs-died)
-		t.Logf("%s: residue %.4f, traffic %.2f, %d died", c.name, residue, traffic, died)
+		residue, traffic = residue/float64(runs-diedOut), traffic/float64(runs-diedOut)
+		t.Logf("%s: residue %.4f, traffic %.2f, %d runs died out", c.name, residue, traffic, diedOut)
 		if math.Abs(traffic-c.traffic) > .15 || math.Abs(residue-c.residue) > .12*c.residue+.0006 {
 			t.Errorf("%s: Run() = mean residue %.4f, traffic %.2f; want the published %.4f and %.2f",
 				c.name, residue, traffic, c.residue, c.traffic)

@@ -31,23 +31,23 @@ func Limit(multiplier, n int) int { return multiplier * int(math.Ceil(math.Log10
 func (g Gossip) Run(r *rand.Rand) (times []float64) {
 	live := g.Members - g.Failed
 	informed := make([]bool, live)
-	left := make([]int, live) // messages that a member may still send
-	active := 0               // members with messages left
-	var next eventQueue
+	remaining := make([]int, live) // messages that a member may still send
+	active := 0                    // members with messages left
+	var queue eventQueue
 	learn := func(i int, at float64) {
 		if i < live && !informed[i] {
-			informed[i], left[i] = true, g.Limit
+			informed[i], remaining[i] = true, g.Limit
 			active++
 			times = append(times, at)
-			heap.Push(&next, sendEvent{at: at + r.Float64(), member: i})
+			heap.Push(&queue, sendEvent{at: at + r.Float64(), member: i})
 		}
 	}
 	send := func(from, to int, at float64) (arrived bool) {
 		arrived = r.Float64() >= g.Loss
-		if left[from] == 0 {
+		if remaining[from] == 0 {
 			return arrived
 		}
-		if left[from]--; left[from] == 0 {
+		if remaining[from]--; remaining[from] == 0 {
 			active--
 		}
 		if arrived {
@@ -72,24 +72,24 @@ func (g Gossip) Run(r *rand.Rand) (times []float64) {
 	}
 	if g.Probes > 0 {
 		for i := range live {
-			heap.Push(&next, sendEvent{at: r.Float64() / g.Probes, member: i, probe: true})
+			heap.Push(&queue, sendEvent{at: r.Float64() / g.Probes, member: i, probe: true})
 		}
 	}
 	learn(0, 0)
 	for active > 0 && len(times) < live {
-		t := heap.Pop(&next).(sendEvent)
+		t := heap.Pop(&queue).(sendEvent)
 		if t.probe {
 			probe(t.member, t.at)
 			t.at += 1 / g.Probes
-			heap.Push(&next, t)
+			heap.Push(&queue, t)
 			continue
 		}
-		for _, to := range randomPeers(r, g.Members, min(g.Fanout, left[t.member]), t.member) {
+		for _, to := range randomPeers(r, g.Members, min(g.Fanout, remaining[t.member]), t.member) {
 			send(t.member, to, t.at)
 		}
-		if left[t.member] > 0 {
+		if remaining[t.member] > 0 {
 			t.at++
-			heap.Push(&next, t)
+			heap.Push(&queue, t)
 		}
 	}
 	return times
@@ -116,13 +116,13 @@ type sendEvent struct {
 // eventQueue is a heap of sendEvents, ordered by time.
 type eventQueue []sendEvent
 
-func (a eventQueue) Len() int           { return len(a) }
-func (a eventQueue) Less(i, k int) bool { return a[i].at < a[k].at }
-func (a eventQueue) Swap(i, k int)      { a[i], a[k] = a[k], a[i] }
-func (a *eventQueue) Push(x any)        { *a = append(*a, x.(sendEvent)) }
-func (a *eventQueue) Pop() any {
-	last := len(*a) - 1
-	x := (*a)[last]
-	*a = (*a)[:last]
+func (q eventQueue) Len() int           { return len(q) }
+func (q eventQueue) Less(i, j int) bool { return q[i].at < q[j].at }
+func (q eventQueue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
+func (q *eventQueue) Push(x any)        { *q = append(*q, x.(sendEvent)) }
+func (q *eventQueue) Pop() any {
+	last := len(*q) - 1
+	x := (*q)[last]
+	*q = (*q)[:last]
 	return x
 }

@@ -26,7 +26,7 @@ func TestGossipTakesTheExpectedTime(t *testing.T) {
 		n := float64(c.members)
 		want := 2 * harmonic * (n - 1) / n / c.rate
 		g := epidemic.Gossip{Members: c.members, Fanout: c.fanout, Limit: 100, Loss: c.loss, Probes: c.probes, Helpers: 3}
-		r, got := generator(5), 0.0
+		r, got := newRand(5), 0.0
 		for range runs {
 			times := g.Run(r)
 			got += times[len(times)-1] / runs
@@ -44,14 +44,14 @@ func TestGossipStops(t *testing.T) {
 	const members, failed, runs = 1000, 200, 50
 	for _, limit := range []int{3, 4, 6} {
 		g := epidemic.Gossip{Members: members, Fanout: 3, Limit: limit, Failed: failed}
-		r, reached, started := generator(6), 0.0, 0.0
+		r, reached, counted := newRand(6), 0.0, 0.0
 		for range runs {
 			if times := g.Run(r); len(times) > members/2 { // skip events that died out among the first few members
 				reached += float64(len(times)) / (members - failed)
-				started++
+				counted++
 			}
 		}
-		reached /= started
+		reached /= counted
 		want := 1.0
 		for range 100 {
 			want = 1 - math.Exp(-float64(limit)*want*(members-failed)/members)
@@ -68,7 +68,7 @@ func TestGossipStops(t *testing.T) {
 func TestGossipPicksDistinctMembers(t *testing.T) {
 	const runs = 20_000
 	g := epidemic.Gossip{Members: 30, Fanout: 3, Limit: 8, Loss: .25}
-	r, missed := generator(8), 0.0
+	r, missed := newRand(8), 0.0
 	for range runs {
 		missed += float64(g.Members-len(g.Run(r))) / runs / 30
 	}

@@ -30,24 +30,24 @@ const (
 )
 
 // Run spreads a rumour among n members until no member is interested any more.
-func (k Rumour) Run(r *rand.Rand, n int) Outcome {
+func (m Rumour) Run(r *rand.Rand, n int) Outcome {
 	state := make([]int, n)
 	count := make([]int, n) // rounds that count towards the loss of interest
 	state[0] = infective
 	active, informed, sent, sum, last := 1, 1, 0, 0, 0
 	for round := 1; active > 0; round++ {
-		before := append([]int(nil), state...)
+		previous := append([]int(nil), state...)
 		useful, useless := make([]int, n), make([]int, n) // contacts of each infective member
 		for caller := range n {
 			sender, receiver := caller, randomPeer(r, n, caller)
-			if k.Direction == Pull {
+			if m.Direction == Pull {
 				sender, receiver = receiver, sender
 			}
-			if before[sender] != infective {
+			if previous[sender] != infective {
 				continue
 			}
 			sent++
-			if before[receiver] != susceptible {
+			if previous[receiver] != susceptible {
 				useless[sender]++
 				continue
 			}
@@ -61,7 +61,7 @@ func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 			}
 		}
 		for i := range n {
-			if before[i] == infective && k.losesInterest(r, &count[i], useful[i], useless[i]) {
+			if previous[i] == infective && m.losesInterest(r, &count[i], useful[i], useless[i]) {
 				state[i] = removed
 				active--
 			}
@@ -75,24 +75,24 @@ func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 }
 
 // losesInterest decides after a round whether a member loses interest.
-func (k Rumour) losesInterest(r *rand.Rand, count *int, useful, useless int) bool {
+func (m Rumour) losesInterest(r *rand.Rand, count *int, useful, useless int) bool {
 	contacts := useless
-	if !k.Feedback {
+	if !m.Feedback {
 		contacts += useful
 	}
-	if k.Coin {
+	if m.Coin {
 		for range contacts {
-			if r.IntN(k.K) == 0 {
+			if r.IntN(m.K) == 0 {
 				return true
 			}
 		}
 		return false
 	}
 	switch {
-	case k.Direction == Pull && k.Feedback && useful > 0:
+	case m.Direction == Pull && m.Feedback && useful > 0:
 		*count = 0 // of several callers in one round, any that needed the update resets the counter
 	case contacts > 0:
 		*count++
 	}
-	return *count >= k.K
+	return *count >= m.K
 }
