@@ -1,6 +1,6 @@
 about: >
-  Tokens are revoked while the primary datacenter is cut off. The secondary must keep serving its
-  replicas and revoking its local tokens, and must replicate the other revocations when the link
+  Tokens are revoked while the primary datacenter is cut off. The secondary must keep accepting
+  replicated tokens and revoking its local ones, and must replicate the other revocations when the link
   recovers.
 topology: {servers: 3, clients: 1}
 datacenters:

@@ -1,5 +1,5 @@
 about: >
-  A lock holder is paused until its session has expired, and wakes before the end of the lock-delay.
+  A lock holder is paused until its session has expired, and resumes before the end of the lock-delay.
   Until then no other client gets the lock, so two holders never write at the same time.
 topology: {servers: 3, clients: 1}
 workload: {rate: 5, contenders: 5}

@@ -1,6 +1,6 @@
 about: >
   Programs use Consul's Go client: a lock, a semaphore, watch plans, and services with TTL checks.
-  Leaders are killed and client agents restart. Afterwards a free lock wakes the next program at once.
+  Leaders are killed and client agents restart. Afterwards a waiting program gets a released lock at once.
 topology: {servers: 3, agents: 3, clients: 1}
 workload: {rate: 5, programs: 4}
 duration: 60s

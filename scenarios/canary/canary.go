@@ -45,14 +45,14 @@ func World[T any](out io.Writer, program func(w *sim.World) T) {
 	}
 }
 
-// Plant injects canaries one after the other, and returns the violations of each.
+// Plant waits for PlantedAt, injects the canaries one at a time in no fixed order, and returns the violations of each.
 func Plant(w *sim.World, canaries map[string]func()) map[string][]string {
 	time.Sleep(PlantedAt)
 	found := map[string][]string{}
-	for name, plant := range canaries {
+	for name, inject := range canaries {
 		before := len(w.Violations())
 		found[name] = []string{}
-		plant()
+		inject()
 		for _, v := range w.Violations()[before:] {
 			found[name] = append(found[name], v.Invariant+": "+v.Text)
 		}
@@ -73,8 +73,8 @@ func Result[T any](ctx context.Context, program string) (result T, err error) {
 // Call is a call site that reports a failed check: the check's name, the format string, and the source position.
 type Call struct{ Check, Format, Where string }
 
-// Calls finds calls with the literal name of a check as their first argument, in all packages under the
-// folders. A literal second argument is the format of the report.
+// Calls finds the calls x.F(...) in the non-test files under dirs in which F is one of functions and the first
+// argument is a string literal, the name of a check. A literal second argument is the format of the report.
 func Calls(dirs []string, functions ...string) ([]Call, error) {
 	var all []Call
 	for _, dir := range dirs {
@@ -82,14 +82,14 @@ func Calls(dirs []string, functions ...string) ([]Call, error) {
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 				return err
 			}
-			set := token.NewFileSet()
-			tree, err := parser.ParseFile(set, file, nil, 0)
+			fset := token.NewFileSet()
+			tree, err := parser.ParseFile(fset, file, nil, 0)
 			if err != nil {
 				return err
 			}
 			ast.Inspect(tree, func(n ast.Node) bool {
 				if call, ok := n.(*ast.CallExpr); ok && isCallTo(call, functions) {
-					c := Call{Check: literal(call.Args[0]), Where: set.Position(call.Pos()).String()}
+					c := Call{Check: literal(call.Args[0]), Where: fset.Position(call.Pos()).String()}
 					if len(call.Args) > 1 {
 						c.Format = literal(call.Args[1])
 					}
@@ -156,8 +156,9 @@ func Missing(calls []Call, found map[string][]string) []string {
 			})
 		}
 		if !covered {
-			missing = append(missing, fmt.Sprintf("%s: no canary of %q leads to %q: %q; plant one in the tests of its package", c.Where, c.Check, c.Format,
-				found[c.Check]))
+			missing = append(missing, fmt.Sprintf(
+				"%s: no canary of %q reports %q (got %q); add one to the tests of its package",
+				c.Where, c.Check, c.Format, found[c.Check]))
 		}
 	}
 	return missing

@@ -70,7 +70,7 @@ func TestDetectionTime(t *testing.T) {
 // deaths returns the detection statistics for a member whose death is detected after 4 s, and which then dies again
 // before it was seen alive. The second death must not count.
 func deaths(w *sim.World) verdict.Detection {
-	m := newMembers(idle(w))
+	m := newMembers(idleCluster(w))
 	s1 := &member{dead: true, died: w.Now()}
 	m.observe(s1, gossip.StatusAlive)
 	time.Sleep(4 * time.Second)
@@ -81,16 +81,16 @@ func deaths(w *sim.World) verdict.Detection {
 	return m.result()
 }
 
-// idle returns a cluster of three servers that do not run.
-func idle(w *sim.World) *Cluster {
+// idleCluster returns a cluster of three servers that do not run.
+func idleCluster(w *sim.World) *Cluster {
 	s := spec.Defaults()
 	s.Topology = spec.Topology{Servers: 3, Clients: 1}
 	return New(w, spec.NewPlan(s, 1))
 }
 
 func canaries(w *sim.World) map[string]func() {
-	c := idle(w)
-	m := func() *Monitor { return NewMonitor(c) }
+	c := idleCluster(w)
+	newMonitor := func() *Monitor { return NewMonitor(c) }
 	nodes := 0
 	run := func(program sim.Program) *sim.Node {
 		nodes++
@@ -101,17 +101,19 @@ func canaries(w *sim.World) map[string]func() {
 	panics := func(context.Context, host.Host, *slog.Logger) error { panic("canary") }
 	all := map[string]func(){
 		"undisturbed leader": func() {
-			m := m()
+			m := newMonitor()
 			m.cluster.Plan.Scenario.Checks.Reigns = spec.Holds
 			m.leaders = []verdict.Leader{{Term: 1, Server: "s1"}}
 			m.checkDeposed(verdict.Leader{Term: 2, Server: "s2"})
 		},
 		"size of the raft group": func() {
-			m().checkQuorum(raftsafety.Observation{Server: "s1", Leader: true, Voters: []string{"id1"}})
+			newMonitor().checkQuorum(raftsafety.Observation{Server: "s1", Leader: true, Voters: []string{"id1"}})
 		},
-		"coordinates": func() { m().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)}) },
+		"coordinates": func() {
+			newMonitor().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)})
+		},
 		"exactly-once application": func() {
-			_ = m().replay(func() (uint64, string, error) { return 0, "another digest", nil })
+			_ = newMonitor().replay(func() (uint64, string, error) { return 0, "another digest", nil })
 		},
 		"equal replicas": func() {
 			r := newReplicas(c, []string{"s1", "s2", "s3"})
@@ -131,7 +133,7 @@ func canaries(w *sim.World) map[string]func() {
 			for range 100 {
 				runtime.Gosched() // until it has panicked; no event follows
 			}
-			m().Report(&verdict.Result{})
+			newMonitor().Report(&verdict.Result{})
 		},
 		"clients keep running": func() {
 			n := run(func(context.Context, host.Host, *slog.Logger) error { return nil })
@@ -173,26 +175,28 @@ func raftCanaries(w *sim.World) map[string]func() {
 			change(o)
 		}
 	}
-	same := func(o *raftsafety.Observation) {}
-	short := func(o *raftsafety.Observation) { o.End = 2 }
+	unchanged := func(o *raftsafety.Observation) {}
+	shortLog := func(o *raftsafety.Observation) { o.End = 2 }
 	otherEntry := func(i uint64) (raftsafety.Entry, bool) { return raftsafety.Entry{Term: 3}, true }
 	all := map[string]func(){}
 	for name, states := range map[string][]raftsafety.Observation{
-		"log covers applied state": {state(1, short), state(1, short)},
-		"monotonic term":           {state(1, same), state(1, func(o *raftsafety.Observation) { o.Term = 4 })},
-		"monotonic commit index":   {state(1, same), state(1, func(o *raftsafety.Observation) { o.Committed = 2 })},
-		"monotonic applied index":  {state(1, same), state(1, func(o *raftsafety.Observation) { o.Applied = 2 })},
-		"monotonic vote":           {state(1, voted(5, "")), state(1, voted(4, ""))},
-		"one vote per term":        {state(1, voted(5, "10.0.0.2")), state(1, voted(5, "10.0.0.3"))},
-		"votes of a majority":      {state(1, leads(func(o *raftsafety.Observation) { o.Voters = []string{"id1"} }))},
-		"election safety":          {state(1, leads(same)), state(2, leads(same))},
-		"state machine safety":     {state(1, same), state(2, func(o *raftsafety.Observation) { o.Entry = otherEntry })},
-		"leader completeness, a shorter log": {state(1, same), state(2, leads(func(o *raftsafety.Observation) {
+		"log covers applied state": {state(1, shortLog), state(1, shortLog)},
+		"monotonic term":           {state(1, unchanged), state(1, func(o *raftsafety.Observation) { o.Term = 4 })},
+		"monotonic commit index": {state(1, unchanged),
+			state(1, func(o *raftsafety.Observation) { o.Committed = 2 })},
+		"monotonic applied index": {state(1, unchanged), state(1, func(o *raftsafety.Observation) { o.Applied = 2 })},
+		"monotonic vote":          {state(1, voted(5, "")), state(1, voted(4, ""))},
+		"one vote per term":       {state(1, voted(5, "10.0.0.2")), state(1, voted(5, "10.0.0.3"))},
+		"votes of a majority":     {state(1, leads(func(o *raftsafety.Observation) { o.Voters = []string{"id1"} }))},
+		"election safety":         {state(1, leads(unchanged)), state(2, leads(unchanged))},
+		"state machine safety": {state(1, unchanged),
+			state(2, func(o *raftsafety.Observation) { o.Entry = otherEntry })},
+		"leader completeness, a shorter log": {state(1, unchanged), state(2, leads(func(o *raftsafety.Observation) {
 			o.Committed = 0
 			o.Last = 2
 			o.End = 2
 		}))},
-		"leader completeness": {state(1, same), state(2, leads(func(o *raftsafety.Observation) {
+		"leader completeness": {state(1, unchanged), state(2, leads(func(o *raftsafety.Observation) {
 			o.Committed = 0
 			o.Entry = otherEntry
 		}))},
@@ -228,12 +232,12 @@ func TestSnapshotSettings(t *testing.T) {
 }
 
 func TestCommitsBy(t *testing.T) {
-	seen := Commits{{1 * time.Second, 10}, {2 * time.Second, 20}, {3 * time.Second, 30}}
-	times := map[time.Duration]uint64{0: 0, time.Second - 1: 0, time.Second: 10, time.Second + 1: 10,
+	commits := Commits{{1 * time.Second, 10}, {2 * time.Second, 20}, {3 * time.Second, 30}}
+	want := map[time.Duration]uint64{0: 0, time.Second - 1: 0, time.Second: 10, time.Second + 1: 10,
 		2500 * time.Millisecond: 20, time.Hour: 30}
-	for _, at := range slices.Sorted(maps.Keys(times)) {
-		if got := seen.By(at); got != times[at] {
-			t.Errorf("By(%v) = %d, want %d", at, got, times[at])
+	for _, at := range slices.Sorted(maps.Keys(want)) {
+		if got := commits.By(at); got != want[at] {
+			t.Errorf("By(%v) = %d, want %d", at, got, want[at])
 		}
 	}
 }

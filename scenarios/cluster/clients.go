@@ -33,7 +33,7 @@ func (c *Cluster) StopClients(nodes []*sim.Node) {
 	}
 }
 
-// StopClient cancels the operation of a client and waits for it to exit.
+// StopClient cancels the operation of a client and waits for it to exit. It kills the client after twice the timeout.
 func (c *Cluster) StopClient(n *sim.Node) {
 	if err := n.Stop(2 * c.Timeout()); errors.Is(err, sim.ErrStopTimeout) {
 		n.Kill()
@@ -41,7 +41,7 @@ func (c *Cluster) StopClient(n *sim.Node) {
 	c.panicked(n.Name(), n.Err())
 }
 
-// panicked reports whether a process ended by a panic, which is a violation.
+// panicked reports whether a process ended with a panic, and if so records a violation.
 func (c *Cluster) panicked(name string, err error) bool {
 	var p *sim.PanicError
 	if !errors.As(err, &p) {

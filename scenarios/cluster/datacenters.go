@@ -50,12 +50,12 @@ func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 func (m *Monitor) Separated() time.Duration { return m.separated }
 
 func (m *Monitor) pollFederation() {
-	if len(m.remote) == 0 || m.met {
+	if len(m.remote) == 0 || m.connected {
 		return
 	}
 	m.separated = m.cluster.World.Now()
 	if ok, _ := m.members.agree(m.servers); ok {
-		m.met, _ = m.federated()
+		m.connected, _ = m.federated()
 	}
 }
 

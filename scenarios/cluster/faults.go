@@ -19,18 +19,18 @@ var (
 
 // Who implements nemesis.Cluster. It also resolves raft IDs and addresses in the first datacenter, because log lines
 // name servers by them.
-func (c *Cluster) Who(word string) string {
+func (c *Cluster) Who(ref string) string {
 	switch {
-	case word == faults.Leader:
+	case ref == faults.Leader:
 		return c.Leader()
-	case word == faults.Holder && c.Lock != nil:
+	case ref == faults.Holder && c.Lock != nil:
 		return c.Lock.Holder()
 	}
 	for i, name := range c.Plan.ServerNames() {
-		if host, _, err := net.SplitHostPort(word); err == nil && host == Address(0, i+1)[0].String() {
+		if host, _, err := net.SplitHostPort(ref); err == nil && host == Address(0, i+1)[0].String() {
 			return name
 		}
-		if a := c.agents[name]; a != nil && a.Server().Raft().Status().ID == word {
+		if a := c.agents[name]; a != nil && a.Server().Raft().Status().ID == ref {
 			return name
 		}
 	}
@@ -52,9 +52,9 @@ func (c *Cluster) Up(name string) {
 }
 
 // Begin implements nemesis.Cluster.
-func (c *Cluster) Begin(s nemesis.Injection, nodes []string) (end func()) {
+func (c *Cluster) Begin(injection nemesis.Injection, nodes []string) (end func()) {
 	for _, k := range faults.Kinds() {
-		if k.Name == s.Kind {
+		if k.Name == injection.Kind {
 			return k.Begin(c, nodes)
 		}
 	}
@@ -100,9 +100,9 @@ func (c *Cluster) Repair(node *sim.Node) {
 // Injected reports whether a fault of the given kind was injected into one of the nodes and lasted at least until the
 // given time.
 func (c *Cluster) Injected(kind string, until time.Duration, nodes ...string) bool {
-	return slices.ContainsFunc(c.Nemesis.Log(), func(s nemesis.FaultRecord) bool {
-		lasted := s.Until == 0 || s.Until >= until
-		return s.Kind == kind && lasted && slices.ContainsFunc(s.Nodes,
+	return slices.ContainsFunc(c.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
+		lasted := f.Until == 0 || f.Until >= until
+		return f.Kind == kind && lasted && slices.ContainsFunc(f.Nodes,
 			func(n string) bool { return slices.Contains(nodes, n) })
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"tribune/sim"
 )
 
-// members compares the running agents with those that gossip sees as alive, and measures the
+// members compares the running agents with those that gossip reports as alive, and measures the
 // time until a dead member is detected.
 type members struct {
 	cluster      *Cluster
@@ -90,7 +90,7 @@ func (m *members) suspected(name string) bool {
 	return ok && m.cluster.World.Now()-at <= suspicionPeriod
 }
 
-// observe records the status that a live server gives a member. A member that left gracefully needs no
+// observe records the status that a live server reports for a member. A member that left gracefully needs no
 // detection. A member that is already marked as failed at the moment of its death is not measured, since that mark
 // is from an earlier death.
 func (m *members) observe(x *member, status int) {
@@ -103,7 +103,7 @@ func (m *members) observe(x *member, status int) {
 	x.dead = false
 }
 
-// statuses returns the members as an agent sees them.
+// statuses returns the gossip status of each member, as an agent sees it.
 func statuses(a *agent.Agent) map[string]int {
 	all := map[string]int{}
 	for _, m := range a.Members() {
@@ -112,8 +112,8 @@ func statuses(a *agent.Agent) map[string]int {
 	return all
 }
 
-// agree reports whether every agent sees every other one as alive. The agent that disagreed last time is queried
-// first, since querying all agents of a large cluster is slow.
+// agree reports whether the named agents run and see each other as alive, and if not, why. The agent that disagreed
+// last time is queried first, since querying all agents of a large cluster is slow.
 func (m *members) agree(names []string) (bool, string) {
 	if slices.Contains(names, m.lastMismatch) {
 		names = append([]string{m.lastMismatch}, names...)

@@ -39,12 +39,12 @@ type Monitor struct {
 	replica  *fsm.FSM // the state after all committed entries; nil before the replay
 	shrunk   bool     // checkQuorum has reported a violation
 
-	met       bool          // the servers of all datacenters have seen each other once
-	separated time.Duration // the last poll before met was set
+	connected bool          // the servers of all datacenters have seen each other once
+	separated time.Duration // the last poll before connected was set
 
-	leaderless []outage.Span
-	since      time.Duration // the start of the current period without a leader
-	hasLeader  bool          // there was a leader at the last poll
+	leaderless      []outage.Span
+	leaderlessSince time.Duration // the start of the current period without a leader
+	hasLeader       bool          // there was a leader at the last poll
 }
 
 // NewMonitor returns the monitor of a cluster.
@@ -62,8 +62,8 @@ func NewMonitor(c *Cluster) *Monitor {
 // Start polls the servers until the cluster is closed.
 func (m *Monitor) Start() { m.cluster.Every(PollInterval, m.Poll) }
 
-// StartLevels begins to measure the resources of all agents. Their nodes must exist. It also checks network
-// coordinates.
+// StartLevels starts to sample the resource usage of all agents (see package levels). Their nodes must exist. It also
+// starts the periodic check of network coordinates.
 func (m *Monitor) StartLevels() {
 	servers, agents := m.cluster.Plan.ServerNames(), m.cluster.Plan.AgentNames()
 	remote := m.cluster.Plan.RemoteServers()
@@ -83,16 +83,17 @@ func (m *Monitor) StartLevels() {
 	m.cluster.Every(CheckEvery, m.checkCoordinates)
 }
 
-// Levels waits until all agents have released their resources, or for levels.Limit. It polls once a second, and less
-// often with 100 client agents or more: counting the goroutines of all nodes takes quadratic time.
+// Levels returns the agents' resource usage once they have released their resources, or after levels.Limit. It polls
+// once a second, and less often with 100 client agents or more: counting the goroutines of all nodes takes quadratic
+// time.
 func (m *Monitor) Levels() (l levels.Levels) {
-	pause := time.Second * time.Duration(1+len(m.cluster.Plan.AgentNames())/100)
+	interval := time.Second * time.Duration(1+len(m.cluster.Plan.AgentNames())/100)
 	started := m.cluster.World.Now()
 	for {
 		if ok, _ := m.levels.Released(&l); ok || m.cluster.World.Now()-started >= levels.Limit {
 			return l
 		}
-		time.Sleep(pause)
+		time.Sleep(interval)
 	}
 }
 
@@ -264,14 +265,14 @@ func hostOf(address string) string {
 	return a.Addr().String()
 }
 
-// recordLeadership records the times without a leader.
+// recordLeadership records the periods without a leader.
 func (m *Monitor) recordLeadership(hasLeader bool) {
 	now := m.cluster.World.Now()
 	if hasLeader && !m.hasLeader {
-		m.leaderless = append(m.leaderless, outage.Span{From: m.since, To: now})
+		m.leaderless = append(m.leaderless, outage.Span{From: m.leaderlessSince, To: now})
 	}
 	if !hasLeader && m.hasLeader {
-		m.since = now
+		m.leaderlessSince = now
 	}
 	m.hasLeader = hasLeader
 }

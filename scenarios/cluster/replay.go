@@ -15,8 +15,8 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// replayLimit is the time for which the servers may keep applying committed entries while their
-// state is compared with the replay.
+// replayLimit is how long the comparison with the replay is retried, since the servers may still be applying
+// committed entries.
 const replayLimit = 5 * time.Second
 
 // Replay checks that each committed command was applied exactly once: after any snapshots and
@@ -64,8 +64,8 @@ func (m *Monitor) replay(applied func() (index uint64, digest string, err error)
 }
 
 // Replay returns a state machine that has applied entries, the first of which has index 1. It calls
-// each, if not nil, after every command.
-func Replay(entries []raftsafety.Entry, each func(index uint64, f *fsm.FSM) error) (*fsm.FSM, error) {
+// onCommand, if not nil, after every command.
+func Replay(entries []raftsafety.Entry, onCommand func(index uint64, f *fsm.FSM) error) (*fsm.FSM, error) {
 	f, err := fsm.New(slog.New(slog.DiscardHandler), func(string, time.Duration) {})
 	if err != nil {
 		return nil, err
@@ -73,8 +73,8 @@ func Replay(entries []raftsafety.Entry, each func(index uint64, f *fsm.FSM) erro
 	for i, e := range entries {
 		if e.Command {
 			f.Apply(&raft.Log{Index: uint64(i + 1), Term: e.Term, Type: raft.LogCommand, Data: e.Data})
-			if each != nil {
-				err = errors.Join(err, each(uint64(i+1), f))
+			if onCommand != nil {
+				err = errors.Join(err, onCommand(uint64(i+1), f))
 			}
 		}
 	}

@@ -25,8 +25,8 @@ type replica struct {
 	digest  string
 }
 
-// catchingUp is a lag in log entries. A server that is this far behind is compared as soon as it has caught up.
-const catchingUp = 20
+// catchUpLag is a lag in log entries. A server that is this far behind is compared as soon as it has caught up.
+const catchUpLag = 20
 
 func newReplicas(c *Cluster, servers []string) *replicas {
 	s := c.Plan.Scenario
@@ -104,7 +104,7 @@ func (r *replicas) suspects() (first, second string) {
 		return states[i].digest
 	}
 	for i := range states {
-		if states[i].applied == 0 || states[i].applied+catchingUp <= newest {
+		if states[i].applied == 0 || states[i].applied+catchUpLag <= newest {
 			r.due[i], r.compared[i] = now, 0
 			continue
 		}

@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// recorded returns a run in which the leader is paused, and then a disk stalls.
-func recorded(t *testing.T) Recorded {
+// recordRun returns a run in which the leader is paused, and then a disk stalls.
+func recordRun(t *testing.T) Recorded {
 	t.Helper()
 	s, err := format.Parse("short.yaml", []byte(`
 about: A run for the debugger.
@@ -60,7 +60,7 @@ func commandOutput(t *testing.T, s *debugger.Session, out *bytes.Buffer, command
 
 // TestInspection steps through a run. A replay that diverged would print a warning.
 func TestInspection(t *testing.T) {
-	r := recorded(t)
+	r := recordRun(t)
 	var out bytes.Buffer
 	s := New(r, &out)
 	run := func(command string) string { return commandOutput(t, s, &out, command) }
@@ -69,7 +69,8 @@ func TestInspection(t *testing.T) {
 		o.Passages = 0
 		o.Trace = false
 		plain, err := runner.Run(t.Context(), "", o, launch.Perturb{}, runner.Listener{})
-		if err != nil || plain.Fingerprint != r.Result.Fingerprint || len(r.Result.Passages) == 0 || len(plain.Passages) > 0 {
+		if err != nil || plain.Fingerprint != r.Result.Fingerprint || len(r.Result.Passages) == 0 ||
+			len(plain.Passages) > 0 {
 			t.Errorf("Run() = fingerprint %s, %d trigger hits, %v; want the recorded %s, and hits only in the recording (%d)",
 				plain.Fingerprint, len(plain.Passages), err, r.Result.Fingerprint, len(r.Result.Passages))
 		}
@@ -81,16 +82,16 @@ func TestInspection(t *testing.T) {
 	t.Run("state before and after an election", func(t *testing.T) {
 		first, second := terms[0], terms[1]
 		run("goto " + first.At.String())
-		before, paused := run("raft "+first.Server), run("nodes")
-		if !strings.HasPrefix(before, "leads in term") || strings.Contains(paused, "paused") {
-			t.Errorf("before the pause: raft and nodes printed\n%s%swant a leader and no paused node", before, paused)
+		before, nodes := run("raft "+first.Server), run("nodes")
+		if !strings.HasPrefix(before, "leads in term") || strings.Contains(nodes, "paused") {
+			t.Errorf("before the pause: raft and nodes printed\n%s%swant a leader and no paused node", before, nodes)
 		}
 		run("goto " + second.At.String())
-		after, paused := run("raft "+second.Server), run("nodes")
+		after, nodes := run("raft "+second.Server), run("nodes")
 		if !strings.HasPrefix(after, "leads in term") ||
-			!regexp.MustCompile(first.Server+" +paused +leader").MatchString(paused) {
+			!regexp.MustCompile(first.Server+" +paused +leader").MatchString(nodes) {
 			t.Errorf("during the pause: raft and nodes printed\n%s%swant a new leader and the old one paused",
-				after, paused)
+				after, nodes)
 		}
 		if log := run("log " + second.Server + " 5"); !strings.Contains(log, "kv ") && !strings.Contains(log, "noop") {
 			t.Errorf("log printed %q, want a kv or noop entry", log)

@@ -45,7 +45,7 @@ func Record(ctx context.Context, binary string, o runner.Order, l runner.Listene
 
 // Open reads the run and the trace of a report.
 func Open(dir string) (Recorded, error) {
-	made, r, err := report.Read(dir)
+	origin, r, err := report.Read(dir)
 	if err != nil {
 		return Recorded{}, err
 	}
@@ -59,20 +59,20 @@ func Open(dir string) (Recorded, error) {
 	if err != nil {
 		return Recorded{}, fmt.Errorf("%s: %w", name, err)
 	}
-	return Recorded{Made: made, Result: r, Events: events}, nil
+	return Recorded{Made: origin, Result: r, Events: events}, nil
 }
 
 // New begins a session at the first event of a run. It writes to out.
 func New(r Recorded, out io.Writer) *debugger.Session { return debugger.New(r.run(), agents(), out) }
 
-// run returns the run for the debugger, which repeats it to inspect a moment.
+// run returns the run for the debugger, which replays it to inspect a moment.
 func (r Recorded) run() debugger.Run {
 	run := debugger.Run{
 		Events:   r.Events,
 		Faults:   r.Result.Faults,
 		Passages: r.Result.Passages,
-		Look: func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
-			return runner.LookAt(ctx, r.Binary, r.Order, at, nil)
+		Look: func(ctx context.Context, stop look.Stop) (look.Snapshot, error) {
+			return runner.LookAt(ctx, r.Binary, r.Order, stop, nil)
 		},
 	}
 	for _, l := range r.Result.Leaders {

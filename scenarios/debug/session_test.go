@@ -29,27 +29,27 @@ import (
 
 // fakeRun returns a synthetic run: three servers, with a leader that pauses.
 func fakeRun() Recorded {
-	at := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+	sec := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 	return Recorded{
 		Events: []trace.Event{
 			{At: 0, Node: "s1", Kind: trace.Life, Text: "start 1"},
 			{At: 0, Node: "s2", Kind: trace.Life, Text: "start 1"},
 			{At: 0, Node: "s10", Kind: trace.Life, Text: "start 1"},
-			{At: at(1), Node: "s1", Peer: "s2", Kind: trace.NetDeliver, Text: "tcp", Size: 120, Sum: 0xabc},
-			{At: at(1.5), Node: "s1", Kind: trace.Log, Text: "INFO election won term=2"},
-			{At: at(1.5), Node: "s1", Peer: "/data/raft/wal", Kind: trace.DiskSync, Size: 4096},
-			{At: at(2), Node: "c1", Kind: trace.Op, Text: "put k1"},
-			{At: at(5), Kind: trace.Fault, Text: "pause s1"},
-			{At: at(5), Node: "s1", Kind: trace.Life, Text: "pause"},
-			{At: at(7), Node: "s2", Kind: trace.Log, Text: "INFO election won term=3"},
-			{At: at(9), Kind: trace.Fault, Text: "over: pause s1"},
-			{At: at(9), Kind: trace.Check, Text: "election safety: s1 and s2 both lead"},
+			{At: sec(1), Node: "s1", Peer: "s2", Kind: trace.NetDeliver, Text: "tcp", Size: 120, Sum: 0xabc},
+			{At: sec(1.5), Node: "s1", Kind: trace.Log, Text: "INFO election won term=2"},
+			{At: sec(1.5), Node: "s1", Peer: "/data/raft/wal", Kind: trace.DiskSync, Size: 4096},
+			{At: sec(2), Node: "c1", Kind: trace.Op, Text: "put k1"},
+			{At: sec(5), Kind: trace.Fault, Text: "pause s1"},
+			{At: sec(5), Node: "s1", Kind: trace.Life, Text: "pause"},
+			{At: sec(7), Node: "s2", Kind: trace.Log, Text: "INFO election won term=3"},
+			{At: sec(9), Kind: trace.Fault, Text: "over: pause s1"},
+			{At: sec(9), Kind: trace.Check, Text: "election safety: s1 and s2 both lead"},
 		},
 		Result: verdict.Result{
-			Leaders: []verdict.Leader{{At: at(1.55), Term: 2, Server: "s1"}, {At: at(7.05), Term: 3, Server: "s2"}},
-			Passages: []nemesis.Hit{{At: at(1.5), Point: "elected", Node: "s1"},
-				{At: at(3), Point: "candidate", Node: "s2"}, {At: at(7), Point: "elected", Node: "s2"}},
-			Faults: []verdict.Fault{{At: at(5), Until: at(9), Text: "pause s1"}},
+			Leaders: []verdict.Leader{{At: sec(1.55), Term: 2, Server: "s1"}, {At: sec(7.05), Term: 3, Server: "s2"}},
+			Passages: []nemesis.Hit{{At: sec(1.5), Point: "elected", Node: "s1"},
+				{At: sec(3), Point: "candidate", Node: "s2"}, {At: sec(7), Point: "elected", Node: "s2"}},
+			Faults: []verdict.Fault{{At: sec(5), Until: sec(9), Text: "pause s1"}},
 		},
 	}
 }
@@ -88,15 +88,15 @@ sync.(*Mutex).Lock(...)
 // parts encodes the parts of an agent's state as JSON.
 func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 	t.Helper()
-	texts := map[string]json.RawMessage{}
+	encoded := map[string]json.RawMessage{}
 	for part, v := range all {
 		text, err := json.Marshal(v)
 		if err != nil {
 			t.Fatal(err)
 		}
-		texts[part] = text
+		encoded[part] = text
 	}
-	return texts
+	return encoded
 }
 
 // fakeState returns the snapshot of the run after 7 s.
@@ -180,14 +180,14 @@ func TestSessionMatchesItsGoldenFile(t *testing.T) {
 	}
 	var out bytes.Buffer
 	run := fakeRun().run()
-	run.Look = func(_ context.Context, at look.Stop) (look.Snapshot, error) {
-		if at.Event < 9 {
+	run.Look = func(_ context.Context, stop look.Stop) (look.Snapshot, error) {
+		if stop.Event < 9 {
 			return look.Snapshot{}, errors.New("there is nothing to see there")
 		}
-		now := fakeState(t)
-		now.Events = at.Event + 1
-		now.Fingerprint = fingerprint(run.Events[:now.Events])
-		return now, nil
+		snapshot := fakeState(t)
+		snapshot.Events = stop.Event + 1
+		snapshot.Fingerprint = fingerprint(run.Events[:snapshot.Events])
+		return snapshot, nil
 	}
 	s := debugger.New(run, agents(), &out)
 	got := play(t, s, &out, string(golden))

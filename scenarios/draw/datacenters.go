@@ -12,7 +12,7 @@ import (
 // one, three scenarios in four have only one.
 func (d *generator) datacenters() {
 	bounds, r := d.bounds.Datacenters, d.stream("datacenters")
-	if len(bounds) != 2 || len(d.from.Datacenters) > 0 && len(d.from.Explore.Datacenters) == 0 {
+	if len(bounds) != 2 || len(d.base.Datacenters) > 0 && len(d.base.Explore.Datacenters) == 0 {
 		return
 	}
 	d.s.Datacenters = nil
@@ -28,7 +28,7 @@ func (d *generator) datacenters() {
 		}
 		d.s.Datacenters = append(d.s.Datacenters, dc)
 	}
-	if len(d.from.Explore.Network) == 0 {
+	if len(d.base.Explore.Network) == 0 {
 		d.bounds.Network = nil // keep the network inside a datacenter; the WAN links already add latency
 	}
 }

@@ -35,8 +35,8 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
 		s = storm(s, seed)
 	} else {
-		d := generator{seed: seed, from: s, s: s, bounds: bounds(s)}
-		s = d.all()
+		d := generator{seed: seed, base: s, s: s, bounds: bounds(s)}
+		s = d.generate()
 	}
 	s.Storm = false
 	s.Seed = seed
@@ -44,14 +44,14 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	return s
 }
 
-// storm generates a scenario: the times of faults and the settings themselves, such as the kinds of
-// faults, their number and strength, the number of servers, and the work of the clients (Groce et
-// al., Swarm Testing, 2012: runs that each omit some features find more bugs than runs that all use every feature).
+// storm generates a whole scenario: the number of servers, the workload, and the kinds, number, strength and times of
+// faults (Groce et al., Swarm Testing, 2012: runs that each omit some features find more bugs than runs that all use
+// every feature).
 func storm(s spec.Scenario, seed uint64) spec.Scenario {
-	d := generator{seed: seed, from: s, s: s, bounds: bounds(s)}
+	d := generator{seed: seed, base: s, s: s, bounds: bounds(s)}
 	d.s.Explore = spec.Explore{}
 	d.stormSettings()
-	return d.all()
+	return d.generate()
 }
 
 // bounds returns the bounds of the file, completed by defaults.
@@ -94,7 +94,7 @@ func kinds(s spec.Scenario) []string {
 
 // stormBounds returns the default bounds of a storm.
 func stormBounds() spec.Explore {
-	times := func(low, high time.Duration) []spec.Duration {
+	durations := func(low, high time.Duration) []spec.Duration {
 		return []spec.Duration{{Duration: low}, {Duration: high}}
 	}
 	e := spec.Explore{
@@ -105,8 +105,8 @@ func stormBounds() spec.Explore {
 		Keys:    []int{1, 8},
 		Reads:   []string{"consistent", "consistent", "consistent", "consistent", "default", "stale"},
 		Network: []string{"lan", "lan", "wan", "geo:aws"},
-		Sync:    times(100*time.Microsecond, 20*time.Millisecond),
-		Skew:    times(time.Second, 10*time.Minute),
+		Sync:    durations(100*time.Microsecond, 20*time.Millisecond),
+		Skew:    durations(time.Second, 10*time.Minute),
 		Kinds:   survivable(),
 
 		Datacenters: []int{1, 3},
@@ -118,12 +118,13 @@ func stormBounds() spec.Explore {
 }
 
 // nearbyBounds returns the default bounds of a scenario that is not a storm: up to two servers more or fewer, about
-// half to twice the other numbers, and no clients of groups that it does not have. A sensitive scenario has none.
+// half to twice the other numbers, no clients of groups that it does not have, and its own kinds of faults (see
+// kinds). A sensitive scenario has no default bounds.
 func nearbyBounds(s spec.Scenario) spec.Explore {
 	if Sensitive(s) {
 		return spec.Explore{}
 	}
-	half := func(n, minimum int) []int {
+	around := func(n, minimum int) []int {
 		if n == 0 {
 			return nil
 		}
@@ -131,14 +132,14 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 	}
 	t, w := s.Topology, s.Workload
 	e := spec.Explore{
-		Clients: half(t.Clients, 2),
-		Agents:  half(t.Agents, 1),
-		Keys:    half(w.Keys, 1),
+		Clients: around(t.Clients, 2),
+		Agents:  around(t.Agents, 1),
+		Keys:    around(w.Keys, 1),
 		Rate:    []float64{w.Rate / 2, min(2*w.Rate, 10000)},
 		Kinds:   kinds(s),
 	}
 	for group, n := range w.Groups {
-		e.Groups = e.Groups.With(group, half(n, 1))
+		e.Groups = e.Groups.With(group, around(n, 1))
 	}
 	if t.Servers >= 3 {
 		e.Servers = []int{max(3, t.Servers-2), min(t.Servers+2, 21)}
@@ -182,13 +183,13 @@ func withDefaults(e, defaults spec.Explore) spec.Explore {
 	return e
 }
 
-// fill copies each list that is empty in the struct set from defaults, also in nested structs.
-func fill(set, defaults reflect.Value) {
-	for i := range set.NumField() {
-		if set.Field(i).Kind() == reflect.Struct {
-			fill(set.Field(i), defaults.Field(i))
-		} else if set.Field(i).Len() == 0 {
-			set.Field(i).Set(defaults.Field(i))
+// fill copies each list that is empty in the struct dst from defaults, also in nested structs.
+func fill(dst, defaults reflect.Value) {
+	for i := range dst.NumField() {
+		if dst.Field(i).Kind() == reflect.Struct {
+			fill(dst.Field(i), defaults.Field(i))
+		} else if dst.Field(i).Len() == 0 {
+			dst.Field(i).Set(defaults.Field(i))
 		}
 	}
 }
@@ -197,15 +198,15 @@ func fill(set, defaults reflect.Value) {
 // random numbers of other values unchanged.
 type generator struct {
 	seed   uint64
-	from   spec.Scenario // the input, as read from the file
+	base   spec.Scenario // the input, as read from the file
 	s      spec.Scenario // the result
 	bounds spec.Explore
 }
 
-// stream returns the random numbers for one value.
-func (d *generator) stream(value string) *rand.Rand { return sim.Stream(d.seed, "draw "+value) }
+// stream returns the random stream for the named value.
+func (d *generator) stream(name string) *rand.Rand { return sim.Stream(d.seed, "draw "+name) }
 
-func (d *generator) all() spec.Scenario {
+func (d *generator) generate() spec.Scenario {
 	d.datacenters()
 	d.encryption()
 	e, t, w := d.bounds, &d.s.Topology, &d.s.Workload
@@ -235,14 +236,14 @@ func (d *generator) all() spec.Scenario {
 			d.setMultiplier(max(d.s.Agent.RaftMultiplier, 2))
 		}
 	}
-	d.span("sync", e.Sync, &d.s.Disk.Sync)
+	d.duration("sync", e.Sync, &d.s.Disk.Sync)
 	if len(e.Skew) == 2 && d.stream("whether clocks agree").IntN(2) == 0 {
-		d.span("skew", e.Skew, &d.s.Clocks.Skew)
+		d.duration("skew", e.Skew, &d.s.Clocks.Skew)
 	}
 	if t.Agents == 0 {
 		d.s = WithoutAgents(d.s)
 	}
-	if d.s.Schedule.Kind == "" && (d.s.Storm || !Sensitive(d.from)) {
+	if d.s.Schedule.Kind == "" && (d.s.Storm || !Sensitive(d.base)) {
 		d.s.Schedule = randomSchedule(d.seed)
 	}
 	d.acls()
@@ -253,9 +254,10 @@ func (d *generator) all() spec.Scenario {
 }
 
 // checks removes expectations about clients that were not generated, and the expectation that default reads are
-// linearizable: they may be stale if a leader is paused or its clock is slow.
+// linearizable: they may be stale if a leader is paused or its clock is slow. It also adjusts a default
+// recovery.members to the generated topology.
 func (d *generator) checks() {
-	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.from.Topology) {
+	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.base.Topology) {
 		*limit = spec.DefaultMembers(d.s.Topology)
 	}
 	c, w := &d.s.Checks, d.s.Workload
@@ -274,11 +276,11 @@ func (d *generator) checks() {
 }
 
 // setMultiplier sets the raft multiplier, and the default lag that depends on it.
-func (d *generator) setMultiplier(by int) {
+func (d *generator) setMultiplier(multiplier int) {
 	if d.s.Checks.Lag.Duration == spec.DefaultLag(d.s.Agent.RaftMultiplier) {
-		d.s.Checks.Lag.Duration = spec.DefaultLag(by)
+		d.s.Checks.Lag.Duration = spec.DefaultLag(multiplier)
 	}
-	d.s.Agent.RaftMultiplier = by
+	d.s.Agent.RaftMultiplier = multiplier
 }
 
 // servers chooses the number of servers: an odd one if possible, since an even number tolerates no more failures.
@@ -298,15 +300,15 @@ func (d *generator) servers() {
 	d.s.Topology.Servers = odd[d.stream("servers").IntN(len(odd))]
 }
 
-func (d *generator) number(value string, limits []int, into *int) {
+func (d *generator) number(name string, limits []int, dst *int) {
 	if len(limits) == 2 {
-		*into = nemesis.Uniform(d.stream(value), limits[0], limits[1])
+		*dst = nemesis.Uniform(d.stream(name), limits[0], limits[1])
 	}
 }
 
-func (d *generator) span(value string, limits []spec.Duration, into *spec.Duration) {
+func (d *generator) duration(name string, limits []spec.Duration, dst *spec.Duration) {
 	if len(limits) == 2 {
-		into.Duration = nemesis.LogUniform(d.stream(value), limits[0].Duration, limits[1].Duration)
+		dst.Duration = nemesis.LogUniform(d.stream(name), limits[0].Duration, limits[1].Duration)
 	}
 }
 
@@ -335,12 +337,13 @@ func (d *generator) stormSettings() {
 		d.s.Workload.Sessions = spec.SessionsHealth
 	}
 	if r := d.stream("max stale"); r.IntN(2) == 0 {
-		// d.all resets this unless it chooses stale reads.
+		// d.generate resets this unless it chooses stale reads.
 		d.s.Workload.MaxStale.Duration = nemesis.LogUniform(r, time.Second, 10*time.Second)
 	}
 }
 
-// WithoutAgents returns the scenario without client agents and without the clients that need one.
+// WithoutAgents returns the scenario without client agents, and without the clients, settings and faults that
+// need one.
 func WithoutAgents(s spec.Scenario) spec.Scenario {
 	defaults := spec.Defaults().Workload
 	s.Topology.Agents = 0
@@ -357,7 +360,7 @@ func WithoutAgents(s spec.Scenario) spec.Scenario {
 }
 
 // faults generates the faults of the kinds in the bounds. The scenario's own faults of other kinds are kept; a storm
-// keeps all of its own.
+// keeps all of its own. Faults that are invalid in the generated scenario are dropped.
 func (d *generator) faults() {
 	kept := slices.DeleteFunc(format.ValidFaults(d.s, d.s.Faults), func(f spec.Fault) bool {
 		return !d.s.Storm && slices.Contains(d.bounds.Kinds, f.Kind)
@@ -385,10 +388,11 @@ type candidate struct {
 	selected bool    // decides the selection if the number of faults is not bounded
 }
 
-// pool generates candidates: one of each kind, or as many of each as the chosen number needs.
+// pool generates candidates for servers, datacenters and client agents: one of each kind, or as many of each as the
+// upper bound on the number of faults needs.
 func (d *generator) pool() []candidate {
 	var all []candidate
-	m := Mix(d.s, d.from)
+	m := Mix(d.s, d.base)
 	rounds := 1
 	if len(d.bounds.Faults) == 2 && len(m.Kinds) > 0 {
 		rounds = (d.bounds.Faults[1] + len(m.Kinds) - 1) / len(m.Kinds)
@@ -439,25 +443,25 @@ func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []
 	return nil
 }
 
-// Mix describes the faults that may be generated or varied for s. The argument from is the scenario that s was
+// Mix describes the faults that may be generated or varied for s. base is the scenario that s was
 // generated from; it supplies the bounds. The mix has no kinds if the faults must not change.
-func Mix(s, from spec.Scenario) nemesis.Mix {
-	m, e := nemesis.DefaultMix(), bounds(from)
+func Mix(s, base spec.Scenario) nemesis.Mix {
+	m, e := nemesis.DefaultMix(), bounds(base)
 	m.Kinds = e.Kinds
 	m.Points = s.FaultTopology().AllTriggers()
 	m.Aimed = 40
 	m.Together = 10
 	if len(e.On) > 0 {
-		m.Points = slices.DeleteFunc(m.Points, func(p nemesis.Trigger) bool { return !slices.Contains(e.On, p.Name) })
+		m.Points = slices.DeleteFunc(m.Points, func(t nemesis.Trigger) bool { return !slices.Contains(e.On, t.Name) })
 	}
-	if !from.Storm {
+	if !base.Storm {
 		m.Percent = 70
 	}
 	switch {
 	case len(e.Targets) > 0:
-		nodes := slices.DeleteFunc(slices.Clone(e.Targets), func(word string) bool { return word == format.Link })
+		nodes := slices.DeleteFunc(slices.Clone(e.Targets), func(target string) bool { return target == format.Link })
 		m.Links = 100 * (len(e.Targets) - len(nodes)) / len(e.Targets)
-		m.Targets = slices.DeleteFunc(slices.Clone(nodes), func(word string) bool { return word == faults.Agent })
+		m.Targets = slices.DeleteFunc(slices.Clone(nodes), func(target string) bool { return target == faults.Agent })
 		switch {
 		case len(nodes) == 0:
 			m.Targets = []string{"random"}
@@ -465,7 +469,7 @@ func Mix(s, from spec.Scenario) nemesis.Mix {
 			m.Targets = []string{faults.Agent}
 			m.Shapes = []string{"isolate"}
 		}
-	case slices.ContainsFunc(from.Faults, func(f spec.Fault) bool { return f.Target == faults.Holder }):
+	case slices.ContainsFunc(base.Faults, func(f spec.Fault) bool { return f.Target == faults.Holder }):
 		m.Targets = append(m.Targets, faults.Holder)
 	}
 	return m

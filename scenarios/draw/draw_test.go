@@ -28,7 +28,7 @@ func TestDefaultLag(t *testing.T) {
 		}
 		generated := draw.Scenario(*s, 1)
 		if s.Agent.RaftMultiplier == 1 {
-			want = 1100 * time.Millisecond // a WAN doubles the raft multiplier
+			want = 1100 * time.Millisecond // a WAN raises the raft multiplier to 2
 		}
 		if got := generated.Checks.Lag.Duration; got != want {
 			t.Errorf("with %q and a raft multiplier of %d the generated lag = %v, want %v", text,
@@ -37,7 +37,7 @@ func TestDefaultLag(t *testing.T) {
 	}
 }
 
-func TestDefaultTimeForMembers(t *testing.T) {
+func TestDefaultMembersRecoveryLimit(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"seeds: 1": 2 * time.Minute, "topology: {agents: 27}": 2 * time.Minute, "topology: {agents: 28}": 4 * time.Minute,
 		"topology: {agents: 200}": 8 * time.Minute, "topology: {agents: 200}\nrecovery: {members: 9s}": 9 * time.Second,
@@ -92,8 +92,8 @@ explore:
 	return *s
 }
 
-// parts returns, for each bound, a function that clears the parts of a scenario that may change with the bound.
-func parts() map[string]func(*spec.Scenario) {
+// clearFuncs returns, for each bound, a function that clears the parts of a scenario that may change with the bound.
+func clearFuncs() map[string]func(*spec.Scenario) {
 	all := map[string]func(*spec.Scenario){
 		"Servers": func(s *spec.Scenario) { s.Topology.Servers = 0 },
 		"Agents": func(s *spec.Scenario) {
@@ -159,8 +159,10 @@ func TestRestorersRunAlone(t *testing.T) {
 	s.Explore.Groups[spec.Restorers] = []int{1, 1}
 	for seed := range uint64(20) {
 		got := draw.Scenario(s, seed)
-		if !reflect.DeepEqual(got.Workload.Groups.With(spec.Fuzzers, 0), spec.Sizes{spec.Restorers: 1}) || got.Topology.Agents+len(got.Datacenters) > 0 {
-			t.Errorf("Scenario(seed %d) =\n%swant a restorer, and no other group but fuzzers, no client agent or datacenter", seed, format.Write(got, ""))
+		if !reflect.DeepEqual(got.Workload.Groups.With(spec.Fuzzers, 0), spec.Sizes{spec.Restorers: 1}) ||
+			got.Topology.Agents+len(got.Datacenters) > 0 {
+			t.Errorf("Scenario(seed %d) =\n%swant a restorer, no other group but fuzzers, no agents, one datacenter",
+				seed, format.Write(got, ""))
 		}
 	}
 }
@@ -171,7 +173,7 @@ func TestWithoutAgentsIsValid(t *testing.T) {
 	}
 }
 
-func TestGeneratedScenarioWithoutClientsIsValid(t *testing.T) {
+func TestGeneratedScenarioDropsChecksOfAbsentGroups(t *testing.T) {
 	s, err := format.Parse("x.yaml", []byte(`
 workload: {contenders: 1, tellers: 1, reads: default}
 checks: {exclusive: violated, locks: violated, transactions: violated, behind: 1s}
@@ -210,23 +212,23 @@ func TestGeneratedDefaultReadsNeedNotBeLinearizable(t *testing.T) {
 
 func TestRemovingABoundKeepsOtherValues(t *testing.T) {
 	for bound, remove := range removals() {
-		blank := parts()[bound]
-		if blank == nil {
-			t.Fatalf("the function parts has no entry for the bound %s", bound)
+		clearAffected := clearFuncs()[bound]
+		if clearAffected == nil {
+			t.Fatalf("clearFuncs() has no entry for the bound %s", bound)
 		}
 		differs := false
 		for seed := range uint64(60) {
-			with := bounded(t)
-			with.Storm = seed%2 == 0
-			without := with
-			remove(&without.Explore)
-			a, b := draw.Scenario(with, seed), draw.Scenario(without, seed)
-			if n := len(a.Faults); n < 1 || n > 9+len(with.Faults) {
-				t.Errorf("Scenario(seed %d) has %d faults, want 1 to %d", seed, n, 9+len(with.Faults))
+			withBound := bounded(t)
+			withBound.Storm = seed%2 == 0
+			withoutBound := withBound
+			remove(&withoutBound.Explore)
+			a, b := draw.Scenario(withBound, seed), draw.Scenario(withoutBound, seed)
+			if n := len(a.Faults); n < 1 || n > 9+len(withBound.Faults) {
+				t.Errorf("Scenario(seed %d) has %d faults, want 1 to %d", seed, n, 9+len(withBound.Faults))
 			}
 			differs = differs || !reflect.DeepEqual(a, b)
-			blank(&a)
-			blank(&b)
+			clearAffected(&a)
+			clearAffected(&b)
 			if !reflect.DeepEqual(a, b) {
 				t.Fatalf("Scenario(seed %d) without the bound %s =\n%s\nwant the other values unchanged from\n%s",
 					seed, bound, format.Write(b, ""), format.Write(a, ""))
@@ -238,14 +240,14 @@ func TestRemovingABoundKeepsOtherValues(t *testing.T) {
 	}
 }
 
-func TestRemovedKindLeavesOtherFaults(t *testing.T) {
+func TestRemovingAKindKeepsOtherFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s spec.Scenario
 		s.Storm = true
 		s.Duration.Duration = time.Minute
 		s.Explore.Kinds = []string{"partition", "loss", "kill", "power", "pause", "disk-full", "clock-jump"}
 		seed := rapid.Uint64().Draw(t, "seed")
-		removed := rapid.SampledFrom(s.Explore.Kinds).Draw(t, "gone")
+		removed := rapid.SampledFrom(s.Explore.Kinds).Draw(t, "removed")
 		var want []spec.Fault
 		for _, f := range draw.Scenario(s, seed).Faults {
 			if f.Kind != removed {
@@ -260,14 +262,14 @@ func TestRemovedKindLeavesOtherFaults(t *testing.T) {
 	})
 }
 
-// If a scenario expects an anomaly or a short outage, only the parts that have explicit bounds may vary.
+// In a sensitive scenario (see draw.Sensitive), only the parts that have explicit bounds may vary.
 func TestSensitiveScenariosKeepTheirFaults(t *testing.T) {
 	for _, file := range []string{"stale-lease.yaml", "disk-stalled.yaml", "service-dies.yaml",
 		"returning-follower.yaml", "default-reads.yaml", "bit-rot.yaml", "renames.yaml"} {
 		s := load(t, file)
 		generated := draw.Scenario(s, 5)
 		s.Seed = 5
-		s.Allow.MissedFaults = true // another seed may not fire a trigger
+		s.Allow.MissedFaults = true // set in every generated scenario
 		if !reflect.DeepEqual(generated, s) {
 			t.Errorf("Scenario(%s) =\n%swant it unchanged", file, format.Write(generated, ""))
 		}

@@ -2,8 +2,8 @@ package draw
 
 import "slices"
 
-// encryption gives one storm in three encrypted gossip and TLS. It runs after the datacenters are generated, which
-// may rule out the value in the file.
+// encryption enables gossip encryption and TLS in one storm in three. It must run after datacenters, and replaces a
+// value from the file that the generated datacenters rule out.
 func (d *generator) encryption() {
 	r, allowed, value := d.stream("encryption"), d.s.Encryptions(), &d.s.Agent.Encryption
 	wanted := *value != "" || d.s.Storm && r.IntN(3) == 0

@@ -29,15 +29,15 @@ func TestScheduleChangesNothingElse(t *testing.T) {
 	generated := map[string]bool{}
 	for seed := range uint64(40) {
 		s := load(t, "storm.yaml")
-		with := draw.Plan(s, seed)
-		generated[with.Scenario.Schedule.String()] = true
+		plan := draw.Plan(s, seed)
+		generated[plan.Scenario.Schedule.String()] = true
 		s.Schedule = spec.Schedule{Kind: "pct", Depth: 9}
 		explicit := draw.Plan(s, seed)
 		if explicit.Scenario.Schedule != s.Schedule {
 			t.Errorf("seed %d: schedule = %v, want %v from the file", seed, explicit.Scenario.Schedule, s.Schedule)
 		}
-		explicit.Scenario.Schedule = with.Scenario.Schedule
-		if !reflect.DeepEqual(with, explicit) {
+		explicit.Scenario.Schedule = plan.Scenario.Schedule
+		if !reflect.DeepEqual(plan, explicit) {
 			t.Errorf("seed %d: Plan() with an explicit schedule differs in more than the schedule", seed)
 		}
 	}
@@ -49,7 +49,7 @@ func TestScheduleChangesNothingElse(t *testing.T) {
 }
 
 func TestRemovingAFaultKeepsOtherInjections(t *testing.T) {
-	kinds := []spec.Fault{
+	samples := []spec.Fault{
 		{Kind: "kill", Target: "random"}, {Kind: "pause", Target: "majority"}, {Kind: "partition", Shape: "halves"},
 		{Kind: "loss", Rate: 0.1}, {Kind: "clock-jump", Target: "s2"}, {Kind: "disk-error", Target: "leader",
 			Rate: 0.5},
@@ -58,15 +58,15 @@ func TestRemovingAFaultKeepsOtherInjections(t *testing.T) {
 		s := spec.Scenario{Topology: spec.Topology{Servers: rapid.IntRange(1, 9).Draw(t, "servers")}}
 		s.Duration.Duration = time.Minute
 		for range rapid.IntRange(1, 8).Draw(t, "faults") {
-			f := rapid.SampledFrom(kinds).Draw(t, "fault")
+			f := rapid.SampledFrom(samples).Draw(t, "fault")
 			f.At.Duration = time.Duration(rapid.IntRange(0, 3).Draw(t, "at")) * time.Second
 			f.Every.Duration = time.Duration(rapid.IntRange(0, 20).Draw(t, "every")) * time.Second
 			f.Jitter.Duration = time.Duration(rapid.IntRange(0, 5).Draw(t, "jitter")) * time.Second
 			s.Faults = append(s.Faults, f)
 		}
 		seed := rapid.Uint64().Draw(t, "seed")
-		with := draw.Plan(s, seed)
-		removed := rapid.IntRange(0, len(s.Faults)-1).Draw(t, "out")
+		full := draw.Plan(s, seed)
+		removed := rapid.IntRange(0, len(s.Faults)-1).Draw(t, "removed")
 		// Faults with the same kind and time get their IDs by position, so remove the last of them.
 		for i := removed + 1; i < len(s.Faults); i++ {
 			if f, o := s.Faults[i], s.Faults[removed]; f.Kind == o.Kind && f.At == o.At {
@@ -76,9 +76,9 @@ func TestRemovingAFaultKeepsOtherInjections(t *testing.T) {
 		reduced := s
 		reduced.Faults = slices.Concat(s.Faults[:removed], s.Faults[removed+1:])
 		var kept []spec.Injection
-		for _, st := range with.Strikes {
-			if st.ID != nemesis.IDs(s.Faults)[removed] {
-				kept = append(kept, st)
+		for _, injection := range full.Strikes {
+			if injection.ID != nemesis.IDs(s.Faults)[removed] {
+				kept = append(kept, injection)
 			}
 		}
 		if got := draw.Plan(reduced, seed).Strikes; !reflect.DeepEqual(got, kept) {

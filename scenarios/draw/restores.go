@@ -7,16 +7,17 @@ import (
 )
 
 // restores resolves the conflict between restorers and the clients whose writes they would undo. Unless the
-// file requests restorers, most scenarios have none; those with restorers have no other groups except fuzzers.
+// file requests restorers, most scenarios have none. Those with restorers have one datacenter, no client agents, and
+// no other group except fuzzers.
 func (d *generator) restores() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]
 	if n == 0 {
 		return
 	}
-	requested := d.from.Workload.Groups[spec.Restorers] > 0 || len(d.from.Explore.Groups[spec.Restorers]) > 0
+	requested := d.base.Workload.Groups[spec.Restorers] > 0 || len(d.base.Explore.Groups[spec.Restorers]) > 0
 	// A storm with bounds or faults of its own needs the clients and agents that restorers would exclude.
-	generic := len(d.from.Faults)+len(d.from.Datacenters) == 0 && reflect.ValueOf(d.from.Explore).IsZero()
+	generic := len(d.base.Faults)+len(d.base.Datacenters) == 0 && reflect.ValueOf(d.base.Explore).IsZero()
 	if !requested && (!generic || d.stream("restores").IntN(5) > 0) {
 		w.Groups = w.Groups.With(spec.Restorers, 0)
 		return

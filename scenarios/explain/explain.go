@@ -21,7 +21,8 @@ func Plan(p spec.Plan) string {
 		fmt.Fprintf(&b, ": %s", strings.TrimSpace(s.About))
 	}
 	fmt.Fprintf(&b, "\n\n%s and %s on the network %q, raft multiplier %d.\n",
-		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Clients, "client"), s.Network.Model, s.Agent.RaftMultiplier)
+		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Clients, "client"),
+		s.Network.Model, s.Agent.RaftMultiplier)
 	b.WriteString(settings(s))
 	b.WriteString(clocks(p))
 	b.WriteString(workload.Describe(s))

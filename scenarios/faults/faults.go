@@ -36,7 +36,7 @@ type Cluster interface {
 	DestroySession()
 }
 
-// Kinds lists the kinds of faults.
+// Kinds lists the kinds of faults that are specific to Tribune's agents.
 func Kinds() []Kind {
 	return []Kind{
 		{

@@ -18,9 +18,9 @@ func logLine(name, about, text string) nemesis.Trigger {
 }
 
 func debugLine(name, about, text string) nemesis.Trigger {
-	p := logLine(name, about, text)
-	p.Event.Debug = true
-	return p
+	t := logLine(name, about, text)
+	t.Event.Debug = true
+	return t
 }
 
 // before returns a trigger that fires just before a disk operation on a matching file.
@@ -30,9 +30,9 @@ func before(name, about, op, file string) nemesis.Trigger {
 
 // after returns a trigger that fires just after a disk operation on a matching file.
 func after(name, about, op, file string) nemesis.Trigger {
-	p := before(name, about, op, file)
-	p.Disk.After = true
-	return p
+	t := before(name, about, op, file)
+	t.Disk.After = true
+	return t
 }
 
 // Regular expressions that capture the peer in a log line of raft or serf.
@@ -45,10 +45,10 @@ const (
 
 func electionTriggers() []nemesis.Trigger {
 	const term, vote = `"CurrentTerm": "([^"]*)"`, `"LastVoteCand": "([^"]*)"`
-	changed := func(p nemesis.Trigger, what, in string) nemesis.Trigger {
-		p.Disk.Changed = what
-		p.Disk.In = in
-		return p
+	changed := func(t nemesis.Trigger, pattern, file string) nemesis.Trigger {
+		t.Disk.Changed = pattern
+		t.Disk.In = file
+		return t
 	}
 	return []nemesis.Trigger{
 		logLine("heartbeat-timeout", "misses the leader's heartbeats",

@@ -37,13 +37,13 @@ func (c *checker) audits() {
 	if s.End() < needed {
 		c.fail("duration", "duration: %v is too short for the audits, which may take %v", s.End(), needed)
 	}
-	if obstacle := auditObstacle(*s); obstacle != "" {
-		c.fail(key, "%s: audits check exact times and results, so a scenario cannot also have %s", key, obstacle)
+	if conflict := auditConflict(*s); conflict != "" {
+		c.fail(key, "%s: audits check exact times and results, so a scenario cannot also have %s", key, conflict)
 	}
 }
 
-// auditObstacle returns a part of the scenario that could disturb an audit or be disturbed by it, or "".
-func auditObstacle(s spec.Scenario) string {
+// auditConflict returns a part of the scenario that could disturb an audit or be disturbed by it, or "".
+func auditConflict(s spec.Scenario) string {
 	for _, f := range s.AllFaults() {
 		if f.Kind != "clock-jump" || f.By.Abs() > time.Hour {
 			return "faults other than clock jumps of up to 1h"

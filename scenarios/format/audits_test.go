@@ -31,7 +31,7 @@ func TestInvalidAudits(t *testing.T) {
 }
 
 func TestDocsListEachAudit(t *testing.T) {
-	text := manual(t)
+	text := scenarioReference(t)
 	for _, a := range workload.Audits() {
 		row := fmt.Sprintf("| `%s` | %s | %s | %.0f s |\n", a.Name, a.Checks, a.Needs.Text, a.Takes.Seconds())
 		if row = strings.ReplaceAll(row, "|  |", "| |"); !strings.Contains(text, row) {

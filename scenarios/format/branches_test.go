@@ -7,12 +7,14 @@ import (
 	"tribune/scenarios/format"
 )
 
-func invalidBranches() []invalid {
-	return []invalid{
+func invalidBranches() []invalidCase {
+	return []invalidCase{
 		{"a branch without a time", "branches:\n  - {seed: 1}\n", "x.yaml:2: a branch needs at"},
 		{"branches out of order", "branches:\n  - {at: 2s}\n  - {at: 2s}\n", "x.yaml:3: at: 2s is not after the previous"},
-		{"a branch that extends the faults", "branches:\n  - {at: 50s, for: 11s}\n", "x.yaml:2: for: 11s after 50s is beyond"},
-		{"faults after their phase", "branches:\n  - {at: 5s, for: 1s}\n  - {at: 6s, faults: [{kind: kill}]}\n",
+		{"a branch that extends the fault phase", "branches:\n  - {at: 50s, for: 11s}\n",
+			"x.yaml:2: for: 11s after 50s is beyond"},
+		{"faults after the fault phase",
+			"branches:\n  - {at: 5s, for: 1s}\n  - {at: 6s, faults: [{kind: kill}]}\n",
 			"x.yaml:3: at: the fault phase has ended at 6s"},
 		{"an invalid fault of a branch", "branches:\n  - at: 5s\n    faults:\n      - {kind: kill, target: s9}\n",
 			`x.yaml:4: target: there is no server "s9"`},

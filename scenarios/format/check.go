@@ -61,10 +61,10 @@ func (c *checker) between(path string, n, low, high int) {
 	}
 }
 
-func (c *checker) oneOf(path, word string, known []string) {
-	if !slices.Contains(known, word) {
-		c.fail(path, "%s: %q is not one of %s%s", path, word, strings.Join(known, ", "),
-			casefile.DidYouMean(word, known))
+func (c *checker) oneOf(path, value string, known []string) {
+	if !slices.Contains(known, value) {
+		c.fail(path, "%s: %q is not one of %s%s", path, value, strings.Join(known, ", "),
+			casefile.DidYouMean(value, known))
 	}
 }
 
@@ -164,7 +164,8 @@ func (c *checker) groups() {
 		}
 	}
 	others := w.Groups.With(spec.Restorers, 0).With(spec.Fuzzers, 0)
-	if w.Groups[spec.Restorers] > 0 && (len(others) > 0 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
+	if w.Groups[spec.Restorers] > 0 &&
+		(len(others) > 0 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
 		c.fail("workload.restorers", "workload.restorers: a restore undoes the work of other groups of clients, "+
 			"client agents and further datacenters; remove those")
 	}
@@ -183,7 +184,7 @@ func (c *checker) needsAgents(key, value string) {
 	}
 }
 
-// Limits of durations, far above those of real runs.
+// Upper limits of durations, far above the values that scenarios need.
 const (
 	maxDelay = time.Hour           // for packet latencies, disk latencies and client timeouts
 	maxPhase = 30 * 24 * time.Hour // for the fault phase and the recovery limits
@@ -237,20 +238,20 @@ func (c *checker) clocks() {
 
 func (c *checker) checks() {
 	e := c.scenario.Checks
-	either := []string{spec.Holds, spec.Violated}
+	holdsOrViolated := []string{spec.Holds, spec.Violated}
 	for _, check := range []struct {
 		name, expected string
 		known          []string
 	}{
-		{"sequential", e.Sequential, either},
-		{"staleness", e.Staleness, either},
-		{"durable", e.Durable, either},
-		{"leaks", e.Leaks, either},
-		{"transactions", e.Transactions, either},
-		{"locks", e.Locks, either},
-		{"invariants", e.Invariants, either},
-		{"recovery", e.Recovery, either},
-		{"exclusive", e.Exclusive, either},
+		{"sequential", e.Sequential, holdsOrViolated},
+		{"staleness", e.Staleness, holdsOrViolated},
+		{"durable", e.Durable, holdsOrViolated},
+		{"leaks", e.Leaks, holdsOrViolated},
+		{"transactions", e.Transactions, holdsOrViolated},
+		{"locks", e.Locks, holdsOrViolated},
+		{"invariants", e.Invariants, holdsOrViolated},
+		{"recovery", e.Recovery, holdsOrViolated},
+		{"exclusive", e.Exclusive, holdsOrViolated},
 		{"linearizable", e.Linearizable, []string{spec.Holds, spec.Violated, spec.Either}},
 		{"bounds", e.Bounds, []string{spec.Holds}},
 		{"stable_leader", e.Reigns, []string{spec.Holds}},
@@ -271,7 +272,7 @@ func (c *checker) checks() {
 	c.requiredClients()
 }
 
-// allow validates the list of things that a run need not exercise.
+// allow checks the section allow, which lists the gaps that a run is expected to have.
 func (c *checker) allow() {
 	a := c.scenario.Allow
 	known := verdict.OperationKinds()
@@ -347,17 +348,17 @@ func (c *checker) explore() {
 		return // FaultTopology lists every node, so it needs valid node counts
 	}
 	topology := c.scenario.FaultTopology()
-	for _, words := range []struct {
-		key          string
-		value, known []string
+	for _, list := range []struct {
+		key           string
+		values, known []string
 	}{
 		{"reads", e.Reads, readModes()},
 		{"kinds", e.Kinds, topology.KindNames()},
 		{"targets", e.Targets, c.targets()},
 		{"on", e.On, topology.NotableTriggers()},
 	} {
-		for _, word := range words.value {
-			c.oneOf("explore."+words.key, word, words.known)
+		for _, value := range list.values {
+			c.oneOf("explore."+list.key, value, list.known)
 		}
 	}
 }
@@ -365,15 +366,15 @@ func (c *checker) explore() {
 // Link is the value of explore.targets that selects one link between two servers.
 const Link = "link"
 
-// targets returns the words that explore.targets may have.
+// targets returns the valid values of explore.targets.
 func (c *checker) targets() []string {
 	largest := *c.scenario
 	for _, n := range largest.Explore.Servers {
 		largest.Topology.Servers = max(largest.Topology.Servers, n)
 	}
-	words := []string{"random", faults.Leader, nemesis.Follower().Name, "minority", "majority", "all", faults.Holder,
+	targets := []string{"random", faults.Leader, nemesis.Follower().Name, "minority", "majority", "all", faults.Holder,
 		faults.Agent, Link}
-	return append(words, largest.FaultTopology().Servers...)
+	return append(targets, largest.FaultTopology().Servers...)
 }
 
 // bounds checks a pair of a minimum and a maximum.

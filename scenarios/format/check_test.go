@@ -8,11 +8,11 @@ import (
 	"tribune/scenarios/format"
 )
 
-// invalid is a test case: a scenario text that Parse must reject with an error that contains want.
-type invalid struct{ name, text, want string }
+// invalidCase is a test case: a scenario text that Parse must reject with an error that contains want.
+type invalidCase struct{ name, text, want string }
 
-func TestErrorsNameTheLine(t *testing.T) {
-	for _, c := range slices.Concat(invalidFiles(), invalidFaults(), invalidBounds(), invalidBranches()) {
+func TestParseRejectsInvalidScenarios(t *testing.T) {
+	for _, c := range slices.Concat(invalidFiles(), invalidFaultsAndChecks(), invalidBounds(), invalidBranches()) {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := format.Parse("x.yaml", []byte(c.text))
 			if err == nil {
@@ -25,14 +25,14 @@ func TestErrorsNameTheLine(t *testing.T) {
 	}
 }
 
-func invalidFiles() []invalid {
-	return []invalid{
+func invalidFiles() []invalidCase {
+	return []invalidCase{
 		{"an unknown key", "topology:\n  server: 3\n", `x.yaml:2: unknown key "server"; did you mean "servers"?`},
-		{"a wrong unit", "duration: 60\n",
+		{"a duration without a unit", "duration: 60\n",
 			`x.yaml:1: duration takes a duration with a unit, such as 300ms, 10s or 5m, not "60"`},
 		{"a node that does not exist", "faults:\n  - kind: kill\n    target: s9\n",
 			`x.yaml:3: target: there is no server "s9"`},
-		{"an empty topology", "topology:\n  servers: 0\n", "x.yaml:2: topology.servers"},
+		{"no servers", "topology:\n  servers: 0\n", "x.yaml:2: topology.servers"},
 		{"too many servers", "topology: {servers: 100000000000}\nfaults: [{kind: kill}]\n", "x.yaml:1: topology.servers"},
 		{"too many agents", "topology: {agents: 100000000000}\n", "x.yaml:1: topology.agents"},
 		{"too many servers to explore", "explore: {servers: [1, 100000000000]}\n", "x.yaml:1: explore.servers"},
@@ -52,13 +52,13 @@ func invalidFiles() []invalid {
 	}
 }
 
-func invalidFaults() []invalid {
-	return []invalid{
+func invalidFaultsAndChecks() []invalidCase {
+	return []invalidCase{
 		{"a kind of fault that does not exist", "faults:\n  - kind: kil\n", `did you mean "kill"?`},
 		{"a loss rate above 1", "faults:\n  - {kind: loss, rate: 2}\n", "x.yaml:2: rate: 2 is not a probability"},
 		{"a fault that does nothing", "faults:\n  - {kind: loss}\n", `needs rate, duplicate or reorder`},
 		{"a link that is never up", "faults:\n  - {kind: flap, target: s1, by: 2s, period: 1s}\n", "never up"},
-		{"a clock that stands still", "faults:\n  - {kind: clock-drift, target: s1, rate: 0.01}\n",
+		{"a clock rate below the minimum", "faults:\n  - {kind: clock-drift, target: s1, rate: 0.01}\n",
 			"x.yaml:2: rate: 0.01 of true time"},
 		{"a drift that is too small", "faults:\n  - {kind: clock-drift, target: s1, rate: 1.000001}\n",
 			"x.yaml:2: rate: 1.000001 of true time rounds to 1"},
@@ -66,28 +66,28 @@ func invalidFaults() []invalid {
 		{"a parameter of another kind", "faults:\n  - {kind: kill, target: s1, size: 3}\n",
 			`a fault of kind "kill" takes no size`},
 		{"a parameter that is missing", "faults:\n  - {kind: gray, target: s1}\n", `a fault of kind "gray" needs size`},
-		{"sessions without client agents", "workload: {contenders: 2, sessions: health}\n",
+		{"health sessions without client agents", "workload: {contenders: 2, sessions: health}\n",
 			`x.yaml:1: workload.sessions: health requires client agents`},
-		{"sessions of another kind", "workload: {sessions: healt}\n", `did you mean "health"?`},
+		{"an unknown kind of session", "workload: {sessions: healt}\n", `did you mean "health"?`},
 		{"an unknown trigger", "faults:\n  - kind: kill\n    target: here\n    on: electd\n",
 			"x.yaml:4: on: there is no trigger \"electd\""},
 		{"a trigger with an interval", "faults:\n  - {kind: kill, target: here, on: elected, every: 2s}\n",
 			"x.yaml:2: every: "},
 		{"the target here without a trigger", "faults:\n  - {kind: kill, target: here}\n",
 			"x.yaml:2: target: \"here\""},
-		{"a lock without contenders", "faults:\n  - {kind: expel}\n",
+		{"expel without contenders", "faults:\n  - {kind: expel}\n",
 			`x.yaml:2: a fault that targets the lock holder requires contenders, and workload.contenders is 0`},
 		{"a holder whose clock jumps", "workload: {contenders: 2}\nfaults:\n  - {kind: clock-jump, by: 1s, target: holder}\n",
 			`x.yaml:3: target: the holder of the lock can only be paused`},
 		{"checks.behind without default reads", "workload: {reads: stale}\nchecks: {behind: 2s}\n",
 			`x.yaml:2: checks.behind requires default reads, and workload.reads is stale`},
-		{"a violated lock without contenders", "checks: {locks: violated}\n",
+		{"checks.locks violated without contenders", "checks: {locks: violated}\n",
 			`x.yaml:1: checks.locks: violated requires clients, and workload.contenders is 0`},
-		{"a violated resource without contenders", "checks:\n  exclusive: violated\n",
+		{"checks.exclusive violated without contenders", "checks:\n  exclusive: violated\n",
 			`x.yaml:2: checks.exclusive: violated requires clients, and workload.contenders is 0`},
-		{"violated transactions without bank clients", "checks: {transactions: violated}\n",
+		{"checks.transactions violated without bank clients", "checks: {transactions: violated}\n",
 			`x.yaml:1: checks.transactions: violated requires clients, and workload.bank_clients is 0`},
-		{"bounds without client agents", "checks: {bounds: holds}\n",
+		{"checks.bounds without client agents", "checks: {bounds: holds}\n",
 			`x.yaml:1: checks.bounds: holds requires client agents`},
 		{"a negative outage", "checks: {outage: -1s}\n", "x.yaml:1: checks.outage: -1s is negative"},
 		{"a negative checks.behind", "workload: {reads: default}\nchecks: {behind: -1s}\n",
@@ -99,8 +99,8 @@ func invalidFaults() []invalid {
 	}
 }
 
-func invalidBounds() []invalid {
-	return []invalid{
+func invalidBounds() []invalidCase {
+	return []invalidCase{
 		{"reversed bounds", "name: x\nexplore:\n  servers: [7, 3]\n",
 			"x.yaml:3: explore.servers: [7 3] is not a minimum and a maximum, between 1 and 21, such as [2, 5]"},
 		{"bounds that are one number", "explore: {rate: [5]}\n",

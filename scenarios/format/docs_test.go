@@ -13,13 +13,13 @@ import (
 	"tribune/scenarios/workload"
 )
 
-// documented returns the example file in the documentation of scenarios.
-func documented(t *testing.T) string {
+// documentedExample returns the example file in the documentation of scenarios.
+func documentedExample(t *testing.T) string {
 	t.Helper()
-	text := manual(t)
-	_, format, _ := strings.Cut(text, "\n## File format\n")
+	text := scenarioReference(t)
+	_, section, _ := strings.Cut(text, "\n## File format\n")
 	var block strings.Builder
-	for line := range strings.Lines(format) {
+	for line := range strings.Lines(section) {
 		content, indented := strings.CutPrefix(line, "    ")
 		switch {
 		case indented:
@@ -32,11 +32,11 @@ func documented(t *testing.T) string {
 	return ""
 }
 
-// keysOf lists the keys of a struct of a scenario, and of the structs within it. The keys of
-// faults and of groups of clients are in other tables.
-func keysOf(of reflect.Type) []string {
+// keysOf lists the keys of a struct of a scenario, and of the structs within it. It omits the keys of
+// faults and of client groups, which the reference lists in tables.
+func keysOf(typ reflect.Type) []string {
 	var all []string
-	for f := range of.Fields() {
+	for f := range typ.Fields() {
 		key, inline, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 		if inline != "" && f.Type.Kind() == reflect.Struct {
 			all = append(all, keysOf(f.Type)...)
@@ -53,7 +53,7 @@ func keysOf(of reflect.Type) []string {
 }
 
 func TestDocumentedFileHasAllKeys(t *testing.T) {
-	text := documented(t)
+	text := documentedExample(t)
 	s, err := format.Parse("docs.yaml", []byte(text))
 	if err != nil {
 		t.Fatalf("Parse() of the documented example failed: %v\n%s", err, text)
@@ -70,16 +70,16 @@ func TestDocumentedFileHasAllKeys(t *testing.T) {
 }
 
 func TestDocsListEachTrigger(t *testing.T) {
-	text := manual(t)
-	for _, p := range spec.Triggers() {
-		if row := fmt.Sprintf("\n| `%s` | %s |", p.Name, p.About); !strings.Contains(text, row) {
+	text := scenarioReference(t)
+	for _, trigger := range spec.Triggers() {
+		if row := fmt.Sprintf("\n| `%s` | %s |", trigger.Name, trigger.About); !strings.Contains(text, row) {
 			t.Errorf("docs/scenario-reference.md lacks%s", row)
 		}
 	}
 }
 
 func TestDocsListEachGroupOfClients(t *testing.T) {
-	text := manual(t)
+	text := scenarioReference(t)
 	nodes := map[string]string{"c": "clients", "s": "servers", "a": "agents"}
 	for _, g := range workload.Groups() {
 		if other := nodes[g.Nodes]; other != "" {
@@ -94,7 +94,7 @@ func TestDocsListEachGroupOfClients(t *testing.T) {
 }
 
 func TestDocsListEachKindOfFault(t *testing.T) {
-	text := manual(t)
+	text := scenarioReference(t)
 	for _, k := range spec.Kinds() {
 		_, row, found := strings.Cut(text, fmt.Sprintf("\n| `%s` | ", k.Name))
 		if !found {
@@ -103,15 +103,15 @@ func TestDocsListEachKindOfFault(t *testing.T) {
 		}
 		row, _, _ = strings.Cut(row, "\n")
 		for _, key := range k.Takes {
-			if key, needed := strings.CutSuffix(key, "!"); needed && !strings.Contains(row, "`"+key+"`") {
+			if key, required := strings.CutSuffix(key, "!"); required && !strings.Contains(row, "`"+key+"`") {
 				t.Errorf("docs/scenario-reference.md: the row of the fault %s lacks its key %s", k.Name, key)
 			}
 		}
 	}
 }
 
-// manual returns the scenario reference.
-func manual(t *testing.T) string {
+// scenarioReference returns the scenario reference.
+func scenarioReference(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/scenario-reference.md")
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"tribune/scenarios/format"
 )
 
-func TestHints(t *testing.T) {
+func TestErrorsIncludeHints(t *testing.T) {
 	for text, want := range map[string]string{
 		"faults: [{type: kill}]":                 `unknown key "type"; did you mean "kind"? (valid here: kind, at, for, `,
 		"faults: [{kind: kill, until: 5s}]":      `unknown key "until"; did you mean "for"?`,
@@ -54,7 +54,7 @@ func TestSignedClockRatesAreRelative(t *testing.T) {
 	}
 }
 
-func TestGroupsAndStartSurviveWriting(t *testing.T) {
+func TestPartitionGroupsAndClockStartRoundTrip(t *testing.T) {
 	s, err := format.Parse("x.yaml", []byte(`
 clocks: {start: 2038-01-19T03:14:00Z}
 allow: {failing: [cas]}

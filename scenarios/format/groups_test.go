@@ -10,7 +10,8 @@ import (
 
 func TestOlderKeys(t *testing.T) {
 	current := []string{
-		"workload: {bank_clients: 2, event_senders: 3}\n", "explore: {bank_clients: [1, 4]}\n", "checks: {stable_leader: holds}\n",
+		"workload: {bank_clients: 2, event_senders: 3}\n", "explore: {bank_clients: [1, 4]}\n",
+		"checks: {stable_leader: holds}\n",
 	}
 	for _, text := range []string{
 		strings.Join(current, ""),

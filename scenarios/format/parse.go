@@ -1,7 +1,9 @@
 // Package format reads, checks and writes scenario files.
 //
 //   - parse.go: reading and writing.
-//   - check.go: the rules for values and the times of faults, with errors that name the line.
+//   - groups.go: the current and older keys of client groups.
+//   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go and datacenters.go
+//     validate those parts of a scenario.
 package format
 
 import (
@@ -65,8 +67,8 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 // lowerNodes converts the node names in faults to lower case, since all nodes of a scenario have lower-case names.
 func lowerNodes(faults []spec.Fault) {
 	for i := range faults {
-		for _, word := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
-			*word = strings.ToLower(*word)
+		for _, node := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
+			*node = strings.ToLower(*node)
 		}
 		faults[i].Groups = nemesis.Groups(strings.ToLower(string(faults[i].Groups)))
 	}

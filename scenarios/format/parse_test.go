@@ -47,8 +47,8 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 	}
 }
 
-// TestSpelling checks that letter case, spaces and quotation marks do not change the meaning.
-func TestSpelling(t *testing.T) {
+// TestEquivalentSpellings checks that letter case, spaces and quotation marks do not change the meaning.
+func TestEquivalentSpellings(t *testing.T) {
 	const clean = "storm: true\nnetwork: {loss: 0.05}\nfaults: [{kind: kill, target: s1, for: 5s}]\nexplore: " +
 		"{targets: [leader]}\n"
 	want, err := format.Parse("x.yaml", []byte(clean))

@@ -12,7 +12,7 @@ type Version struct {
 	Exists bool
 	Rules  Rules
 
-	Called       time.Duration
+	Called       time.Duration // when the change was requested
 	Acknowledged time.Duration // 0: never
 	Index        uint64        // the change is in the log at or before this index; 0: unknown
 }
@@ -44,7 +44,7 @@ type Response struct {
 
 	Horizon time.Duration // the response must reflect the changes acknowledged before this time
 	Index   uint64        // the response must reflect the changes up to this log index
-	Return  time.Duration
+	Return  time.Duration // when the response arrived
 }
 
 // Verdict is the result of checking a response.
@@ -58,9 +58,9 @@ const (
 	Missing                    // the token was not found although it existed
 )
 
-// History is the versions of a token, starting with its creation.
+// History holds the versions of a token, starting with its creation.
 type History struct {
-	DefaultAllow bool
+	DefaultAllow bool // the default policy, which decides if no rule applies
 	Versions     []Version
 }
 

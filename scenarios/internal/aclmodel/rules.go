@@ -37,12 +37,12 @@ type Rule struct {
 }
 
 // specificity returns how closely the rule matches a right, or -1 if it does not apply.
-func (r Rule) specificity(to Right) int {
+func (r Rule) specificity(right Right) int {
 	switch {
-	case r.Resource != to.Resource:
-	case r.Prefix && strings.HasPrefix(to.Name, r.Name):
+	case r.Resource != right.Resource:
+	case r.Prefix && strings.HasPrefix(right.Name, r.Name):
 		return len(r.Name)
-	case r.Name == to.Name:
+	case r.Name == right.Name:
 		return len(r.Name) + 1
 	}
 	return -1
