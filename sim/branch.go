@@ -25,7 +25,7 @@ func (w *World) scheduleBranches() {
 
 // reseed reseeds all random streams. Streams that are created later derive from the new seed too.
 func (w *World) reseed(seed uint64) {
-	w.Recordf(trace.Fault, "", "", "branch: other random numbers from here on")
+	w.Recordf(trace.Fault, "", "", "branch: random streams reseeded")
 	w.seed.Store(seed)
 	detrt.Reseed(seed)
 	w.net.Reseed(seed)

@@ -56,8 +56,11 @@ func ClockAt(rate float64) Clock {
 // HasDrift reports whether the clock runs faster or slower than true time.
 func (c Clock) HasDrift() bool { return c.Num != c.Den }
 
-// Rate formats the clock's rate relative to true time. Den must not be 0.
+// Rate formats the clock's rate relative to true time.
 func (c Clock) Rate() string {
+	if c.Den == 0 {
+		c.Num, c.Den = 1, 1
+	}
 	return strings.TrimSuffix(fmt.Sprintf("%.5f", float64(c.Num)/float64(c.Den)), "00")
 }
 
@@ -150,6 +153,6 @@ func (n *Node) setRate() {
 	}
 	n.mu.Unlock()
 	if changed {
-		n.world.Recordf(trace.Fault, n.name, "", "clock goes %d/%d", num, den)
+		n.world.Recordf(trace.Fault, n.name, "", "clock rate %d/%d", num, den)
 	}
 }

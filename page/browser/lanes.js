@@ -39,8 +39,3 @@ function packFaults(faults) {
   }
   return rowEnds.length;
 }
-
-// laneAt returns the lane at a y coordinate.
-function laneAt(layout, y) {
-  return layout.lanes.find((l) => y >= l.y && y < l.y + l.height);
-}

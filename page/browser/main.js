@@ -168,9 +168,8 @@ function drag(app, down) {
   });
 }
 
-// brush selects a window by dragging; a click centres the window there. time converts an x coordinate to a time.
-function brush(app, canvas, down, time) {
-  const scale = time;
+// brush selects a window by dragging; a click centres the window there. scale converts an x coordinate to a time.
+function brush(app, canvas, down, scale) {
   const from = scale(down.offsetX);
   let to = from;
   trackPointer(canvas, down, (e) => { to = scale(down.offsetX + e.clientX - down.clientX); }, (e) => {

@@ -24,7 +24,7 @@ function writeSummary(app) {
     ["faults", String(run.faults.length)],
     ["elections", run.terms.some((r) => r.term > 0) ? String(run.terms.length) : ""],
     ["faults ended at", r.healed > 0 ? formatSeconds(r.healed, 1) : ""],
-    ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MB` : ""],
+    ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MiB` : ""],
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],
   ];
   document.getElementById("facts").append(...pairs.filter(([, v]) => v !== "").map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));

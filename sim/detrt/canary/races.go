@@ -22,7 +22,7 @@ type race struct {
 
 func races() []race {
 	return []race{
-		{"starved-start", "a helper is used before its initialisation, which takes 60 steps (depth 1)", starvedStart},
+		{"starved-start", "a helper has not been initialized after 60 steps of its caller (depth 1)", starvedStart},
 		{"early-response", "a response arrives before its request is registered (depth 1)", earlyResponse},
 		{"lost-update", "a counter is read and written in two critical sections (depth 2)", lostUpdate},
 		{"check-then-act", "two goroutines withdraw from one account, with a wait between check and withdrawal (depth 2)",
