@@ -1,7 +1,7 @@
 // Package image finds the package-level variables of a Go program in its ELF executable.
 //
 // The linker sorts variables by size, so variables of different packages are interleaved. Most variables
-// have a name in the symbol table. File unnamed.go finds the packages of the rest.
+// have a name in the symbol table. The others are assigned to packages by reachability (see unnamed.go).
 package image
 
 import (
@@ -22,21 +22,22 @@ var ErrStripped = errors.New("the program has no symbol table, which is needed t
 
 // symbol is a variable with a name.
 type symbol struct {
-	at, size   uintptr
+	addr, size uintptr
 	perProcess bool
 }
 
-// task is the runtime's initTask of a package.
-type task struct {
-	pkg string
-	at  uintptr
+// initTask is the runtime's initTask of a package.
+type initTask struct {
+	pkg  string
+	addr uintptr
 }
 
 // Variables returns the variables of which each simulated process has a copy, with their initial values.
 // file is the path of the running executable, and perProcess reports whether a package's variables are copied.
 // Each function in programs describes one simulated program, and reports whether that program initializes a package.
 // If programs is empty, there is a single program, which initializes all per-process packages.
-func Variables(file string, perProcess func(pkg string) bool, programs ...func(pkg string) bool) (detrt.Variables, error) {
+func Variables(file string, perProcess func(pkg string) bool,
+	programs ...func(pkg string) bool) (detrt.Variables, error) {
 	var v detrt.Variables
 	f, err := elf.Open(file)
 	if err != nil {
@@ -46,7 +47,7 @@ func Variables(file string, perProcess func(pkg string) bool, programs ...func(p
 	if f.Type != elf.ET_EXEC {
 		return v, fmt.Errorf("%s is of type %v: build it with -buildmode=exe", file, f.Type)
 	}
-	all, parts, inits, err := symbols(f, perProcess)
+	symbols, sections, inits, err := readSymbols(f, perProcess)
 	if err != nil {
 		return v, err
 	}
@@ -57,34 +58,36 @@ func Variables(file string, perProcess func(pkg string) bool, programs ...func(p
 		var tasks []uintptr
 		for _, t := range inits {
 			if program(t.pkg) {
-				tasks = append(tasks, t.at)
+				tasks = append(tasks, t.addr)
 			}
 		}
 		v.Inits = append(v.Inits, tasks)
 	}
-	contents, err := read(f)
+	contents, err := readContents(f)
 	if err != nil {
 		return v, err
 	}
-	shared, unknown := unnamed(contents, parts, all)
-	all = append(all, shared...)
-	slices.SortFunc(all, byAddress)
-	for _, part := range parts {
-		v.Pieces = append(v.Pieces, between(part, all)...)
+	shared, unknown := classifyUnnamed(contents, sections, symbols)
+	symbols = append(symbols, shared...)
+	slices.SortFunc(symbols, byAddress)
+	for _, r := range sections {
+		v.Pieces = append(v.Pieces, perProcessPieces(r, symbols)...)
 	}
-	fill(v.Pieces, contents)
+	setInitialValues(v.Pieces, contents)
 	setCurrentValues(v.Pieces, unknown)
 	return v, nil
 }
 
-func byAddress(a, b symbol) int { return cmp.Compare(a.at, b.at) }
+func byAddress(a, b symbol) int { return cmp.Compare(a.addr, b.addr) }
 
-// part is a range of memory that contains variables.
-type part struct{ from, to uintptr }
+// addrRange is a range of memory that contains variables.
+type addrRange struct{ from, to uintptr }
 
-// symbols returns all variables by address, the parts that contain them, and the tasks that
+// readSymbols returns all variables by address, the address ranges of their sections, and the tasks that
 // initialize the per-process packages.
-func symbols(f *elf.File, perProcess func(string) bool) (all []symbol, parts []part, inits []task, err error) {
+func readSymbols(f *elf.File, perProcess func(string) bool) (
+	symbols []symbol, sections []addrRange, inits []initTask, err error,
+) {
 	table, names := f.Section(".symtab"), f.Section(".strtab")
 	if table == nil || names == nil {
 		return nil, nil, nil, ErrStripped
@@ -93,7 +96,7 @@ func symbols(f *elf.File, perProcess func(string) bool) (all []symbol, parts []p
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	text, err := names.Data()
+	strtab, err := names.Data()
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -103,34 +106,34 @@ func symbols(f *elf.File, perProcess func(string) bool) (all []symbol, parts []p
 		writable[i] = slices.Contains([]string{".data", ".noptrdata", ".bss", ".noptrbss"}, s.Name)
 	}
 	for ; len(entries) >= elf.Sym64Size; entries = entries[elf.Sym64Size:] {
-		e := f.ByteOrder
-		name := text[e.Uint32(entries):]
-		section := int(e.Uint16(entries[6:]))
-		s := symbol{at: uintptr(e.Uint64(entries[8:])), size: uintptr(e.Uint64(entries[16:]))}
+		order := f.ByteOrder
+		name := strtab[order.Uint32(entries):]
+		section := int(order.Uint16(entries[6:]))
+		s := symbol{addr: uintptr(order.Uint64(entries[8:])), size: uintptr(order.Uint64(entries[16:]))}
 		name = name[:max(bytes.IndexByte(name, 0), 0)]
 		if bytes.HasPrefix(name, []byte("runtime.")) && s.size == 0 {
-			bounds[string(name)] = s.at
+			bounds[string(name)] = s.addr
 		}
 		if !writable[section] || s.size == 0 {
 			continue
 		}
 		pkg := packageOf(string(name))
 		if s.perProcess = pkg != "" && perProcess(pkg); s.perProcess && bytes.HasSuffix(name, []byte("..inittask")) {
-			inits = append(inits, task{pkg, s.at})
+			inits = append(inits, initTask{pkg, s.addr})
 		}
-		all = append(all, s)
+		symbols = append(symbols, s)
 	}
 	for _, name := range []string{"noptrdata", "data", "bss", "noptrbss"} {
-		parts = append(parts, part{bounds["runtime."+name], bounds["runtime.e"+name]})
+		sections = append(sections, addrRange{bounds["runtime."+name], bounds["runtime.e"+name]})
 	}
 	from := bounds["runtime.covctrs"]
 	to := bounds["runtime.ecovctrs"]
 	if from < to { // the counters of -cover have no names
-		all = append(all, symbol{at: from, size: to - from})
+		symbols = append(symbols, symbol{addr: from, size: to - from})
 	}
-	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.from, b.from) })
-	slices.SortFunc(all, byAddress)
-	return all, parts, inits, nil
+	slices.SortFunc(sections, func(a, b addrRange) int { return cmp.Compare(a.from, b.from) })
+	slices.SortFunc(symbols, byAddress)
+	return symbols, sections, inits, nil
 }
 
 // packageOf returns the import path of a symbol's package, with %2e for dots in its last element. It is "" for
@@ -148,41 +151,43 @@ func packageOf(name string) string {
 // wordSize is the size of a pointer.
 const wordSize = 8
 
-// between returns the ranges of a part that contain no shared variable.
-func between(p part, all []symbol) (pieces []detrt.Piece) {
+// perProcessPieces returns the ranges of a section that contain no shared variable.
+func perProcessPieces(p addrRange, symbols []symbol) (pieces []detrt.Piece) {
 	from := p.from
-	named := false
-	end := func(at uintptr) {
+	hasSymbol := false
+	endPiece := func(addr uintptr) {
 		// An unnamed gap smaller than a word is padding.
-		if at > from && (named || at-from >= wordSize) {
-			pieces = append(pieces, detrt.Piece{At: from, Size: at - from})
+		if addr > from && (hasSymbol || addr-from >= wordSize) {
+			pieces = append(pieces, detrt.Piece{At: from, Size: addr - from})
 		}
-		named = false
+		hasSymbol = false
 	}
-	first, _ := slices.BinarySearchFunc(all, p.from, func(s symbol, at uintptr) int { return cmp.Compare(s.at, at) })
-	for _, s := range all[first:] {
-		if s.at >= p.to {
+	first, _ := slices.BinarySearchFunc(symbols, p.from, func(s symbol, addr uintptr) int {
+		return cmp.Compare(s.addr, addr)
+	})
+	for _, s := range symbols[first:] {
+		if s.addr >= p.to {
 			break
 		}
 		if s.perProcess {
-			named = true
+			hasSymbol = true
 			continue
 		}
-		end(s.at)
-		from = max(from, s.at+s.size)
+		endPiece(s.addr)
+		from = max(from, s.addr+s.size)
 	}
-	end(p.to)
+	endPiece(p.to)
 	return pieces
 }
 
 // content is the initial content of a section with variables.
 type content struct {
-	at    uintptr
+	addr  uintptr
 	bytes []byte
 }
 
-// read returns the content of all writable sections that are stored in the file.
-func read(f *elf.File) (all []content, err error) {
+// readContents returns the content of all writable sections that are stored in the file.
+func readContents(f *elf.File) (contents []content, err error) {
 	for _, s := range f.Sections {
 		if s.Type != elf.SHT_PROGBITS || s.Flags&elf.SHF_WRITE == 0 {
 			continue
@@ -191,17 +196,17 @@ func read(f *elf.File) (all []content, err error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, content{uintptr(s.Addr), b})
+		contents = append(contents, content{uintptr(s.Addr), b})
 	}
-	return all, nil
+	return contents, nil
 }
 
-// fill sets the initial values of the pieces.
-func fill(pieces []detrt.Piece, contents []content) {
+// setInitialValues sets the initial values of the pieces.
+func setInitialValues(pieces []detrt.Piece, contents []content) {
 	for _, c := range contents {
 		for i, p := range pieces {
-			if at := p.At - c.at; p.At >= c.at && at+p.Size <= uintptr(len(c.bytes)) {
-				pieces[i].Initial = c.bytes[at : at+p.Size]
+			if offset := p.At - c.addr; p.At >= c.addr && offset+p.Size <= uintptr(len(c.bytes)) {
+				pieces[i].Initial = c.bytes[offset : offset+p.Size]
 			}
 		}
 	}

@@ -11,25 +11,27 @@ import (
 // object is a variable without a name, such as the target of var x = &T{} or the array behind
 // var s = []T{...}.
 type object struct {
-	part
+	addrRange
 	perProcess, shared bool // whether it is reachable from a per-process variable, and from a shared one
 }
 
 // objects are sorted by address.
 type objects []object
 
-// unnamed finds the packages of variables without a name. Such a variable belongs to the package
+// classifyUnnamed finds the packages of variables without a name. Such a variable belongs to the package
 // whose variables point to it in the program's file. The results are the variables of
 // shared packages, and the variables of unknown packages, to which only machine
 // code refers.
-func unnamed(contents []content, parts []part, all []symbol) (shared []symbol, unknown []part) {
-	found := gaps(parts, all)
-	links := found.links(contents)
-	found = found.split(links)
+func classifyUnnamed(contents []content, sections []addrRange, symbols []symbol) (
+	shared []symbol, unknown []addrRange,
+) {
+	found := gaps(sections, symbols)
+	pointers := found.pointers(contents)
+	found = found.split(pointers)
 	for _, perProcess := range []bool{true, false} {
-		for _, s := range all {
+		for _, s := range symbols {
 			if s.perProcess == perProcess {
-				found.follow(links, part{s.at, s.at + s.size}, perProcess)
+				found.markReachable(pointers, addrRange{s.addr, s.addr + s.size}, perProcess)
 			}
 		}
 	}
@@ -37,114 +39,120 @@ func unnamed(contents []content, parts []part, all []symbol) (shared []symbol, u
 		switch {
 		case o.perProcess:
 		case o.shared:
-			shared = append(shared, symbol{at: o.from, size: o.to - o.from})
+			shared = append(shared, symbol{addr: o.from, size: o.to - o.from})
 		default:
-			unknown = append(unknown, o.part)
+			unknown = append(unknown, o.addrRange)
 		}
 	}
 	return shared, unknown
 }
 
 // gaps returns the ranges without a name. Ranges shorter than a word are padding.
-func gaps(parts []part, all []symbol) (list objects) {
-	for _, p := range parts {
+func gaps(sections []addrRange, symbols []symbol) (list objects) {
+	for _, p := range sections {
 		from := p.from
-		first, _ := slices.BinarySearchFunc(all, p.from, func(s symbol, at uintptr) int { return cmp.Compare(s.at, at) })
-		for _, s := range append(all[first:len(all):len(all)], symbol{at: p.to}) {
-			to := min(s.at, p.to)
+		first, _ := slices.BinarySearchFunc(symbols, p.from, func(s symbol, addr uintptr) int {
+			return cmp.Compare(s.addr, addr)
+		})
+		for _, s := range append(symbols[first:len(symbols):len(symbols)], symbol{addr: p.to}) {
+			to := min(s.addr, p.to)
 			if to >= from+wordSize {
-				list = append(list, object{part: part{from, to}})
+				list = append(list, object{addrRange: addrRange{from, to}})
 			}
-			if s.at >= p.to {
+			if s.addr >= p.to {
 				break
 			}
-			from = max(from, s.at+s.size)
+			from = max(from, s.addr+s.size)
 		}
 	}
 	return list
 }
 
-// at returns the index of the object that contains an address, or -1.
-func (all objects) at(address uintptr) int {
-	i, exact := slices.BinarySearchFunc(all, address, func(o object, at uintptr) int { return cmp.Compare(o.from, at) })
+// indexOf returns the index of the object that contains an address, or -1.
+func (objs objects) indexOf(address uintptr) int {
+	i, exact := slices.BinarySearchFunc(objs, address, func(o object, addr uintptr) int {
+		return cmp.Compare(o.from, addr)
+	})
 	if !exact {
 		i--
 	}
-	if i < 0 || address >= all[i].to {
+	if i < 0 || address >= objs[i].to {
 		return -1
 	}
 	return i
 }
 
-// link is a pointer: its own address, and the address to which it points.
-type link struct{ at, to uintptr }
+// pointer is a word at addr that holds the address target.
+type pointer struct{ addr, target uintptr }
 
-// links returns all words in the program's file that may point to an object, by address.
-func (all objects) links(contents []content) (list []link) {
-	if len(all) == 0 {
+// pointers returns all words in the program's file that may point to an object, sorted by their own address.
+func (objs objects) pointers(contents []content) (list []pointer) {
+	if len(objs) == 0 {
 		return nil
 	}
-	first, last := all[0].from, all[len(all)-1].to
+	first, last := objs[0].from, objs[len(objs)-1].to
 	for _, c := range contents {
-		skip := -c.at & (wordSize - 1)
+		skip := -c.addr & (wordSize - 1)
 		if len(c.bytes) < int(skip)+wordSize {
 			continue
 		}
 		words := unsafe.Slice((*uintptr)(unsafe.Pointer(&c.bytes[skip])), (len(c.bytes)-int(skip))/wordSize)
-		for i, to := range words {
-			if to >= first && to < last && all.at(to) >= 0 {
-				list = append(list, link{c.at + skip + uintptr(i)*wordSize, to})
+		for i, target := range words {
+			if target >= first && target < last && objs.indexOf(target) >= 0 {
+				list = append(list, pointer{c.addr + skip + uintptr(i)*wordSize, target})
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b link) int { return cmp.Compare(a.at, b.at) })
+	slices.SortFunc(list, func(a, b pointer) int { return cmp.Compare(a.addr, b.addr) })
 	return list
 }
 
-// split divides objects at the targets of links, each of which may be the start of a separate variable.
-func (all objects) split(links []link) (parts objects) {
+// split divides objects at the targets of pointers, each of which may be the start of a separate variable.
+func (objs objects) split(pointers []pointer) (result objects) {
 	var targets []uintptr
-	for _, l := range links {
-		targets = append(targets, l.to)
+	for _, p := range pointers {
+		targets = append(targets, p.target)
 	}
 	slices.Sort(targets)
-	for _, o := range all {
+	for _, o := range objs {
 		for len(targets) > 0 && targets[0] < o.to {
 			if targets[0] > o.from {
-				parts = append(parts, object{part: part{o.from, targets[0]}})
+				result = append(result, object{addrRange: addrRange{o.from, targets[0]}})
 				o.from = targets[0]
 			}
 			targets = targets[1:]
 		}
-		parts = append(parts, o)
+		result = append(result, o)
 	}
-	return parts
+	return result
 }
 
-// follow marks all objects that links in a range reach, directly or through other objects.
-func (all objects) follow(links []link, from part, perProcess bool) {
-	first, _ := slices.BinarySearchFunc(links, from.from, func(l link, at uintptr) int { return cmp.Compare(l.at, at) })
-	for _, l := range links[first:] {
-		if l.at >= from.to {
+// markReachable marks all objects that the pointers in r reach, directly or through other objects.
+func (objs objects) markReachable(pointers []pointer, r addrRange, perProcess bool) {
+	first, _ := slices.BinarySearchFunc(pointers, r.from, func(p pointer, addr uintptr) int {
+		return cmp.Compare(p.addr, addr)
+	})
+	for _, p := range pointers[first:] {
+		if p.addr >= r.to {
 			return
 		}
-		o := &all[all.at(l.to)]
+		o := &objs[objs.indexOf(p.target)]
 		if perProcess && o.perProcess || !perProcess && o.shared {
 			continue
 		}
 		o.perProcess = o.perProcess || perProcess
 		o.shared = o.shared || !perProcess
-		all.follow(links, o.part, perProcess)
+		objs.markReachable(pointers, o.addrRange, perProcess)
 	}
 }
 
 // setCurrentValues sets the initial values of variables of unknown packages to their current values.
 // Package initialization has written to some of them. If it runs again in each process, it writes
 // the same values again.
-func setCurrentValues(pieces []detrt.Piece, unknown []part) {
+func setCurrentValues(pieces []detrt.Piece, unknown []addrRange) {
 	for _, u := range unknown {
-		i, exact := slices.BinarySearchFunc(pieces, u.from, func(p detrt.Piece, at uintptr) int {
-			return cmp.Compare(p.At, at)
+		i, exact := slices.BinarySearchFunc(pieces, u.from, func(p detrt.Piece, addr uintptr) int {
+			return cmp.Compare(p.At, addr)
 		})
 		if !exact {
 			i--
@@ -153,12 +161,12 @@ func setCurrentValues(pieces []detrt.Piece, unknown []part) {
 			continue // padding
 		}
 		p := &pieces[i]
-		now := unsafe.Slice(*(**byte)(unsafe.Pointer(&u.from)), u.to-u.from)
-		if p.Initial == nil && slices.ContainsFunc(now, func(b byte) bool { return b != 0 }) {
+		current := unsafe.Slice(*(**byte)(unsafe.Pointer(&u.from)), u.to-u.from)
+		if p.Initial == nil && slices.ContainsFunc(current, func(b byte) bool { return b != 0 }) {
 			p.Initial = make([]byte, p.Size)
 		}
 		if p.Initial != nil {
-			copy(p.Initial[u.from-p.At:], now)
+			copy(p.Initial[u.from-p.At:], current)
 		}
 	}
 }

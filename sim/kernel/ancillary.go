@@ -13,24 +13,25 @@ import (
 )
 
 // controlMessages returns the control messages that recvmsg reports for a datagram with destination to, see cmsg(3).
-func controlMessages(d *descriptor, to netip.Addr) (all [][]byte) {
+func controlMessages(d *descriptor, to netip.Addr) (messages [][]byte) {
 	index := int32(2) // eth0
 	if to.IsLoopback() {
 		index = 1
 	}
 	if to.IsValid() && d.settings.value(ipv6(unix.IPV6_RECVPKTINFO), 0) != 0 {
-		all = append(all, unix.PktInfo6(&unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(index)}))
+		messages = append(messages, unix.PktInfo6(&unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(index)}))
 	}
 	if to.Is4() && d.settings.value(ip(unix.IP_PKTINFO), 0) != 0 {
-		all = append(all, unix.PktInfo4(&unix.Inet4Pktinfo{Ifindex: index, Spec_dst: to.As4(), Addr: to.As4()}))
+		messages = append(messages,
+			unix.PktInfo4(&unix.Inet4Pktinfo{Ifindex: index, Spec_dst: to.As4(), Addr: to.As4()}))
 	}
-	return all
+	return messages
 }
 
 // putControl writes the control messages of recvmsg to the caller's buffer, as many as fit.
-func putControl(h *unix.Msghdr, all [][]byte) {
+func putControl(h *unix.Msghdr, messages [][]byte) {
 	buf, n := unsafe.Slice(h.Control, h.Controllen), 0
-	for _, m := range all {
+	for _, m := range messages {
 		if len(m) > len(buf)-n {
 			h.Flags |= unix.MSG_CTRUNC
 			break
@@ -40,17 +41,18 @@ func putControl(h *unix.Msghdr, all [][]byte) {
 	h.SetControllen(n)
 }
 
-// source returns the source address in the control messages of sendmsg, if there is one. It refuses other messages.
-func (p *Process) source(c detrt.Call) (from netip.Addr, _ syscall.Errno) {
-	h := header(c)
+// sourceAddress returns the source address in the control messages of sendmsg, if there is one. It refuses other
+// messages.
+func (p *Process) sourceAddress(c detrt.Call) (from netip.Addr, _ syscall.Errno) {
+	h := messageHeader(c)
 	if h.Controllen == 0 {
 		return from, 0
 	}
-	all, err := unix.ParseSocketControlMessage(slices.Clone(unsafe.Slice(h.Control, h.Controllen)))
+	messages, err := unix.ParseSocketControlMessage(slices.Clone(unsafe.Slice(h.Control, h.Controllen)))
 	if err != nil {
 		return from, unix.EINVAL
 	}
-	for _, m := range all {
+	for _, m := range messages {
 		switch id := (optionID{m.Header.Level, m.Header.Type}); {
 		case id == ip(unix.IP_PKTINFO) && len(m.Data) >= unix.SizeofInet4Pktinfo:
 			from = netip.AddrFrom4([4]byte(m.Data[4:]))

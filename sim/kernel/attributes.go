@@ -51,7 +51,7 @@ func (p *Process) setAttributes(f *simdisk.File, set func()) syscall.Errno {
 	}
 	set()
 	if name, named := f.Path(); named {
-		p.changed(name, unix.IN_ATTRIB)
+		p.notifyWatches(name, unix.IN_ATTRIB)
 	}
 	return 0
 }
@@ -96,7 +96,7 @@ func fchown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // checkChown returns EPERM for a change to another user or group, which only root may make.
 func checkChown(id uintptr) syscall.Errno {
-	if int32(id) != -1 && int32(id) != user {
+	if int32(id) != -1 && int32(id) != userID {
 		return unix.EPERM
 	}
 	return 0

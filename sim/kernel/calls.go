@@ -18,8 +18,8 @@ type call struct {
 	feature   string                  // the missing feature, unless the handler names it; "": the call itself
 }
 
-// calls describes the calls that are refused, always or with some arguments. Their numbers depend
-// on the architecture.
+// calls describes calls that are refused, always or with some arguments. A call that is missing here is printed by
+// its number, which depends on the architecture.
 var calls = map[uintptr]call{
 	unix.SYS_OPENAT:            {"openat", text1, ""},
 	unix.SYS_LINKAT:            {"linkat", text1, ""},
@@ -45,10 +45,10 @@ var calls = map[uintptr]call{
 	unix.SYS_MMAP:              {"mmap", nil, ""},
 	unix.SYS_MREMAP:            {"mremap", nil, ""},
 	unix.SYS_FCNTL:             {"fcntl", number1, "this command of fcntl"},
-	unix.SYS_SOCKET:            {"socket", family, "sockets of this kind, only TCP, UDP and Unix sockets"},
+	unix.SYS_SOCKET:            {"socket", socketArgs, "sockets of this kind, only TCP, UDP and Unix sockets"},
 	unix.SYS_SETSOCKOPT:        {"setsockopt", number2, ""},
 	unix.SYS_GETSOCKOPT:        {"getsockopt", number2, ""},
-	unix.SYS_SENDTO:            {"sendto", address, ""},
+	unix.SYS_SENDTO:            {"sendto", destination, ""},
 	unix.SYS_RECVFROM:          {"recvfrom", nil, ""},
 	unix.SYS_SENDMSG:           {"sendmsg", nil, ""},
 	unix.SYS_RECVMSG:           {"recvmsg", nil, ""},
@@ -71,10 +71,11 @@ func number0(c detrt.Call) string { return fmt.Sprint(c.Args[0]) }
 func number1(c detrt.Call) string { return fmt.Sprint(c.Args[1]) }
 func number2(c detrt.Call) string { return fmt.Sprintf("%d %d", c.Args[1], c.Args[2]) }
 
-func family(c detrt.Call) string { return fmt.Sprintf("%d %d %d", c.Args[0], c.Args[1], c.Args[2]) }
+// socketArgs formats the domain, type and protocol of a socket call.
+func socketArgs(c detrt.Call) string { return fmt.Sprintf("%d %d %d", c.Args[0], c.Args[1], c.Args[2]) }
 
-// address formats the destination of a message.
-func address(c detrt.Call) string {
+// destination formats the destination address of sendto. It returns "" unless that is an IPv4 address.
+func destination(c detrt.Call) string {
 	b := c.Bytes(4, min(c.Args[5], unix.SizeofSockaddrAny))
 	if len(b) < unix.SizeofSockaddrInet4 || binary.NativeEndian.Uint16(b) != unix.AF_INET {
 		return ""

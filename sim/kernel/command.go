@@ -17,11 +17,11 @@ import (
 type command struct {
 	cancel context.CancelFunc // called for each signal
 	kill   func()             // called for SIGKILL
-	ended  chan struct{}
-	wait   syscall.WaitStatus
+	done   chan struct{}
+	status syscall.WaitStatus
 }
 
-// spawn starts a command. Its context ends with the first signal, and host.Command.Hurry is closed by SIGKILL.
+// spawn starts a command. The first signal cancels its context, and SIGKILL closes host.Command.Hurry.
 func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if p.Commands == nil {
 		return 0, unix.ENOENT
@@ -44,27 +44,27 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			stdio[i].d = &descriptor{description: d.description}
 		}
 	}
-	ctx, signal := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(context.Background())
 	killed := make(chan struct{})
-	x := &command{cancel: signal, kill: sync.OnceFunc(func() { close(killed) }), ended: make(chan struct{})}
-	number := pid + 1 + len(p.commands)
-	p.commands[number] = x
+	cmd := &command{cancel: cancel, kill: sync.OnceFunc(func() { close(killed) }), done: make(chan struct{})}
+	childPID := pid + 1 + len(p.commands)
+	p.commands[childPID] = cmd
 	h := host.Command{Args: slices.Clone(args), Env: slices.Clone(attr.Env), Stdin: stdio[0], Stdout: stdio[1],
 		Stderr: stdio[2], Hurry: killed}
 	go func() {
 		status, err := p.Commands(ctx, h)
-		x.wait = syscall.WaitStatus(status << 8)
+		cmd.status = syscall.WaitStatus(status << 8)
 		if err != nil {
-			x.wait = syscall.WaitStatus(unix.SIGKILL)
+			cmd.status = syscall.WaitStatus(unix.SIGKILL)
 		}
 		for _, s := range stdio {
 			if s.d != nil {
 				_ = p.release(s.d.description) // the command has ended
 			}
 		}
-		close(x.ended)
+		close(cmd.done)
 	}()
-	return uintptr(number), 0
+	return uintptr(childPID), 0
 }
 
 // stream is the standard input, output or error of a command: a copy of a descriptor.
@@ -105,28 +105,28 @@ func (s stream) blocking() *descriptor {
 }
 
 func wait4(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	number := int(int32(c.Args[0]))
-	if number <= 0 && len(p.commands) > 0 {
+	childPID := int(int32(c.Args[0]))
+	if childPID <= 0 && len(p.commands) > 0 {
 		return 0, p.refuseFeature(c, "waiting for any of several commands")
 	}
-	x := p.commands[number]
-	if x == nil {
+	cmd := p.commands[childPID]
+	if cmd == nil {
 		return 0, unix.ECHILD
 	}
 	if c.Args[2]&unix.WNOHANG != 0 {
 		select {
-		case <-x.ended:
+		case <-cmd.done:
 		default:
 			return 0, 0
 		}
 	}
-	<-x.ended
+	<-cmd.done
 	if c.Args[1] != 0 {
-		put(c, 1, uint32(x.wait))
+		put(c, 1, uint32(cmd.status))
 	}
 	if c.Args[3] != 0 {
 		put(c, 3, unix.Rusage{})
 	}
-	p.commands[number] = nil // a process can wait for a command only once
-	return uintptr(number), 0
+	p.commands[childPID] = nil // a process can wait for a command only once
+	return uintptr(childPID), 0
 }

@@ -11,13 +11,13 @@ import (
 )
 
 // retryBlocking repeats a call on a descriptor in blocking mode until the call does not need to wait, or until the
-// timeout of a socket.
+// socket's timeout (SO_RCVTIMEO or SO_SNDTIMEO) expires.
 func (d *descriptor) retryBlocking(write, dontWait bool, call func() syscall.Errno) syscall.Errno {
 	var expired <-chan time.Time
 	for {
 		err := call()
-		w, waits := d.object.(waiter)
-		if err != unix.EAGAIN || dontWait || !waits || d.flags&unix.O_NONBLOCK != 0 {
+		w, canBlock := d.object.(waiter)
+		if err != unix.EAGAIN || dontWait || !canBlock || d.flags&unix.O_NONBLOCK != 0 {
 			return err
 		}
 		if timeout := d.settings.timeouts[direction(write)]; timeout != 0 && expired == nil {
@@ -59,10 +59,10 @@ func (d *descriptor) writeTo(b []byte) (n int, err syscall.Errno) {
 // writeAll writes once, or in blocking mode until all of b is written.
 func (d *descriptor) writeAll(b []byte, dontWait bool,
 	write func([]byte) (int, syscall.Errno)) (n int, err syscall.Errno) {
-	_, waits := d.object.(waiter)
+	_, canBlock := d.object.(waiter)
 	err = d.retryBlocking(true, dontWait, func() syscall.Errno {
 		done, e := write(b[n:])
-		if n += done; e == 0 && n < len(b) && waits {
+		if n += done; e == 0 && n < len(b) && canBlock {
 			return unix.EAGAIN
 		}
 		return e
@@ -70,8 +70,8 @@ func (d *descriptor) writeAll(b []byte, dontWait bool,
 	return n, err
 }
 
-// written returns the result of a call that writes. After a partial write, the next call returns the error.
-func written(n int, err syscall.Errno) (uintptr, syscall.Errno) {
+// writeResult returns the result of a call that writes. As on Linux, a partial write reports no error.
+func writeResult(n int, err syscall.Errno) (uintptr, syscall.Errno) {
 	if n > 0 {
 		return uintptr(n), 0
 	}
@@ -94,7 +94,7 @@ func write(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	return written(d.writeTo(c.Bytes(1, c.Args[2])))
+	return writeResult(d.writeTo(c.Bytes(1, c.Args[2])))
 }
 
 func readv(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -113,7 +113,7 @@ func writev(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	return written(d.writeTo(gather(vectors(c, 1, c.Args[2]))))
+	return writeResult(d.writeTo(gather(vectors(c, 1, c.Args[2]))))
 }
 
 // vectors returns the caller's I/O vectors. They must not outlive the call or be stored on the
@@ -125,25 +125,25 @@ func vectors(c detrt.Call, arg int, n uintptr) []unix.Iovec {
 	return unsafe.Slice((*unix.Iovec)(c.Pointer(arg)), n)
 }
 
-func totalLen(all []unix.Iovec) (n int) {
-	for _, v := range all {
+func totalLen(iovecs []unix.Iovec) (n int) {
+	for _, v := range iovecs {
 		n += int(v.Len)
 	}
 	return n
 }
 
 // gather returns a copy of the content of all vectors.
-func gather(all []unix.Iovec) []byte {
-	b := make([]byte, 0, totalLen(all))
-	for _, v := range all {
+func gather(iovecs []unix.Iovec) []byte {
+	b := make([]byte, 0, totalLen(iovecs))
+	for _, v := range iovecs {
 		b = append(b, unsafe.Slice(v.Base, v.Len)...)
 	}
 	return b
 }
 
 // scatter copies b into the vectors.
-func scatter(all []unix.Iovec, b []byte) {
-	for _, v := range all {
+func scatter(iovecs []unix.Iovec, b []byte) {
+	for _, v := range iovecs {
 		b = b[copy(unsafe.Slice(v.Base, v.Len), b):]
 	}
 }

@@ -51,67 +51,67 @@ type descriptor struct {
 // descriptors are the descriptors of a process, by number. They are not in a map, because the race
 // detector would attribute accesses to the map to the program.
 type descriptors struct {
-	standard [3]*descriptor
-	first    int           // lowest number apart from the standard descriptors
-	later    []*descriptor // later[i] has the number first+i; nil if closed
-	open     int           // number of open descriptors
-	reused   int           // index of the last number that was reused
+	standard   [3]*descriptor
+	first      int           // lowest number apart from the standard descriptors
+	slots      []*descriptor // slots[i] has the number first+i; nil if closed
+	numOpen    int           // number of open descriptors
+	lastReused int           // index in slots of the last number that was reused
 }
 
 // maxDescriptors is the largest number of descriptors that a process allocates before it reuses numbers.
 // It is half of a machine's range of numbers, so that a process can start after the numbers of earlier processes.
 const maxDescriptors = detrt.FirstDescriptor / 2
 
-// begin sets the first descriptor number: next if the machine's earlier processes have left enough numbers, and
-// otherwise machine, the start of the machine's range.
-func (d *descriptors) begin(next, machine int) {
-	if d.first = machine; next > machine && next < machine+maxDescriptors-1 {
+// setFirst sets the first descriptor number: next if the machine's earlier processes have left enough numbers, and
+// otherwise rangeStart, the start of the machine's range.
+func (d *descriptors) setFirst(next, rangeStart int) {
+	if d.first = rangeStart; next > rangeStart && next < rangeStart+maxDescriptors-1 {
 		d.first = next
 	}
 }
 
-// at returns the slot of a descriptor, or nil for a number that was never used.
-func (d *descriptors) at(fd int) **descriptor {
-	switch later := fd - d.first; {
+// slot returns the table entry of a descriptor, or nil for a number that was never used.
+func (d *descriptors) slot(fd int) **descriptor {
+	switch i := fd - d.first; {
 	case fd >= 0 && fd < len(d.standard):
 		return &d.standard[fd]
-	case later >= 0 && later < len(d.later):
-		return &d.later[later]
+	case i >= 0 && i < len(d.slots):
+		return &d.slots[i]
 	}
 	return nil
 }
 
 // get returns a descriptor, or nil if the number is not open.
 func (d *descriptors) get(fd int) *descriptor {
-	if at := d.at(fd); at != nil {
-		return *at
+	if slot := d.slot(fd); slot != nil {
+		return *slot
 	}
 	return nil
 }
 
-// add returns the number of a new descriptor. Numbers are reused as late as possible, so that the finalizer of a
+// add stores x and returns its number. Numbers are reused as late as possible, so that the finalizer of a
 // stale os.File does not close an unrelated file.
 func (d *descriptors) add(x *descriptor) int {
-	d.open++
-	if len(d.later) < maxDescriptors {
-		d.later = append(d.later, x)
+	d.numOpen++
+	if len(d.slots) < maxDescriptors {
+		d.slots = append(d.slots, x)
 		return d.next() - 1
 	}
 	for range maxDescriptors {
-		d.reused = (d.reused + 1) % maxDescriptors
-		if d.later[d.reused] == nil {
-			d.later[d.reused] = x
-			return d.first + d.reused
+		d.lastReused = (d.lastReused + 1) % maxDescriptors
+		if d.slots[d.lastReused] == nil {
+			d.slots[d.lastReused] = x
+			return d.first + d.lastReused
 		}
 	}
 	panic(fmt.Sprintf("%d descriptors are open", maxDescriptors)) // Syscall aborts the run
 }
 
-// next returns the number of the next descriptor.
-func (d *descriptors) next() int { return d.first + len(d.later) }
+// next returns the number that follows the highest one allocated so far, or first if there is none.
+func (d *descriptors) next() int { return d.first + len(d.slots) }
 
-// open returns a new descriptor for an object.
-func open(o object, flags int) *descriptor {
+// newDescriptor returns a new descriptor for an object.
+func newDescriptor(o object, flags int) *descriptor {
 	const creationFlags = unix.O_CLOEXEC | unix.O_CREAT | unix.O_EXCL | unix.O_NOCTTY | unix.O_TRUNC
 	d := &description{object: o, flags: flags &^ creationFlags, refs: 1}
 	return &descriptor{description: d, closeOnExec: flags&unix.O_CLOEXEC != 0}
@@ -119,7 +119,7 @@ func open(o object, flags int) *descriptor {
 
 // add returns the number of a new descriptor for an object.
 func (p *Process) add(o object, flags int) uintptr {
-	return uintptr(p.descriptors.add(open(o, flags)))
+	return uintptr(p.descriptors.add(newDescriptor(o, flags)))
 }
 
 // find returns the descriptor for an argument of a call.
@@ -132,8 +132,8 @@ func (p *Process) find(c detrt.Call, arg int) (*descriptor, syscall.Errno) {
 
 // drop removes a descriptor, and closes its object if there are no more copies.
 func (p *Process) drop(fd int, d *descriptor) syscall.Errno {
-	*p.descriptors.at(fd) = nil
-	p.descriptors.open--
+	*p.descriptors.slot(fd) = nil
+	p.descriptors.numOpen--
 	if len(p.locks) > 0 { // closing any descriptor of a file releases the locks of the process
 		p.unlock(wholeLock(d.description, nil, false))
 	}
@@ -142,13 +142,14 @@ func (p *Process) drop(fd int, d *descriptor) syscall.Errno {
 	return p.release(d.description)
 }
 
+// release drops a reference to d. Dropping the last one releases the locks that d owns and closes its object.
 func (p *Process) release(d *description) syscall.Errno {
 	if d.refs--; d.refs > 0 {
 		return 0
 	}
-	if f, ok := d.object.(*regular); ok && d.allows(true) && len(p.watching) > 0 {
+	if f, ok := d.object.(*regular); ok && d.allows(true) && len(p.inotifies) > 0 {
 		name, _ := f.file.Path()
-		p.changed(name, unix.IN_CLOSE_WRITE)
+		p.notifyWatches(name, unix.IN_CLOSE_WRITE)
 	}
 	if len(p.locks) > 0 {
 		p.unlock(wholeLock(d, d, false))

@@ -52,13 +52,13 @@ func (p *Process) list(d *directory) syscall.Errno {
 	if !named {
 		return unix.ENOENT
 	}
-	all, err := p.Disk.ReadDir(name)
+	entries, err := p.Disk.ReadDir(name)
 	if err != nil {
 		return errno(err)
 	}
 	parent, _ := p.peek(path.Dir(name)) // exists, since the directory does
 	d.entries = []dirent{{".", d.stat().inode, unix.DT_DIR}, {"..", parent.inode, unix.DT_DIR}}
-	for _, e := range all {
+	for _, e := range entries {
 		info, _ := e.Info() // never fails: the entry holds its FileInfo
 		x := dirent{e.Name(), inodeOf(info), unix.DT_REG}
 		switch e.Type() {
@@ -77,7 +77,7 @@ func (p *Process) list(d *directory) syscall.Errno {
 // getdents lists a directory. Each entry has the inode, the position of the next entry, the size of the entry in two
 // bytes, the type in one byte, and the name with a zero byte.
 func getdents(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	const header, kind = 19, 18
+	const nameOffset, typeOffset = 19, 18
 	d, err := p.find(c, 0)
 	if err != 0 {
 		return 0, err
@@ -95,17 +95,17 @@ func getdents(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	n := 0
 	for ; dir.next < len(dir.entries); dir.next++ {
 		e := dir.entries[dir.next]
-		size := (header + len(e.name) + 1 + 7) &^ 7
+		size := (nameOffset + len(e.name) + 1 + 7) &^ 7
 		if n+size > len(b) {
 			break
 		}
-		at := b[n : n+size]
-		clear(at)
-		binary.NativeEndian.PutUint64(at, e.inode+1)
-		binary.NativeEndian.PutUint64(at[8:], uint64(dir.next+1))
-		binary.NativeEndian.PutUint16(at[16:], uint16(size))
-		at[kind] = e.kind
-		copy(at[header:], e.name)
+		record := b[n : n+size]
+		clear(record)
+		binary.NativeEndian.PutUint64(record, e.inode+1)
+		binary.NativeEndian.PutUint64(record[8:], uint64(dir.next+1))
+		binary.NativeEndian.PutUint16(record[16:], uint16(size))
+		record[typeOffset] = e.kind
+		copy(record[nameOffset:], e.name)
 		n += size
 	}
 	if n == 0 && dir.next < len(dir.entries) {

@@ -89,7 +89,7 @@ func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		d.closeOnExec = request == fioclex
 		return 0, 0
 	case request == fionread:
-		if t, ok := d.object.(socketObject); ok && t.listening() {
+		if sock, ok := d.object.(socketObject); ok && sock.listening() {
 			return 0, unix.EINVAL
 		}
 		if o, ok := d.object.(interface{ unread() int }); ok {

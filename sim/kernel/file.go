@@ -19,14 +19,14 @@ type regular struct {
 
 // position returns the offset of the next read or write.
 func (r *regular) position() int64 {
-	at, _ := r.file.Seek(0, io.SeekCurrent) // cannot fail on an open file
-	return at
+	pos, _ := r.file.Seek(0, io.SeekCurrent) // cannot fail on an open file
+	return pos
 }
 
 // misaligned reports whether a transfer violates the rule of O_DIRECT: whole sectors only.
-func (r *regular) misaligned(size int, at int64) bool {
+func (r *regular) misaligned(size int, offset int64) bool {
 	const sector = 512
-	return r.flags&unix.O_DIRECT != 0 && size > 0 && (int64(size)|at)%sector != 0
+	return r.flags&unix.O_DIRECT != 0 && size > 0 && (int64(size)|offset)%sector != 0
 }
 
 func (r *regular) read(b []byte) (int, syscall.Errno) {
@@ -37,11 +37,11 @@ func (r *regular) read(b []byte) (int, syscall.Errno) {
 	return n, errno(err)
 }
 
-func (r *regular) readAt(b []byte, at int64) (int, syscall.Errno) {
-	if r.misaligned(len(b), at) {
+func (r *regular) readAt(b []byte, offset int64) (int, syscall.Errno) {
+	if r.misaligned(len(b), offset) {
 		return 0, unix.EINVAL
 	}
-	n, err := r.file.ReadAt(b, at)
+	n, err := r.file.ReadAt(b, offset)
 	return n, errno(err)
 }
 
@@ -50,60 +50,60 @@ func (r *regular) write(b []byte) (int, syscall.Errno) {
 		n, err := r.file.Write(b)
 		return n, errno(err)
 	}
-	before := r.position()
-	if r.misaligned(len(b), r.start(before)) {
+	oldPos := r.position()
+	if r.misaligned(len(b), r.writeOffset(oldPos)) {
 		return 0, unix.EINVAL
 	}
 	n, err := r.file.Write(b)
 	if e := r.syncWrite(r.position()-int64(n), n); e != 0 {
-		_, _ = r.file.Seek(before, io.SeekStart) // a failed write leaves the position alone
+		_, _ = r.file.Seek(oldPos, io.SeekStart) // a failed write leaves the position alone
 		return 0, e
 	}
 	return n, errno(err)
 }
 
-func (r *regular) writeAt(b []byte, at int64) (n int, _ syscall.Errno) {
-	if r.misaligned(len(b), r.start(at)) {
+func (r *regular) writeAt(b []byte, offset int64) (n int, _ syscall.Errno) {
+	if r.misaligned(len(b), r.writeOffset(offset)) {
 		return 0, unix.EINVAL
 	}
 	var err error
 	if r.flags&unix.O_APPEND != 0 { // as on Linux, contrary to POSIX
 		n, err = r.file.Append(b)
-		at = r.stat().size - int64(n)
+		offset = r.stat().size - int64(n)
 	} else {
-		n, err = r.file.WriteAt(b, at)
+		n, err = r.file.WriteAt(b, offset)
 	}
-	if e := r.syncWrite(at, n); e != 0 {
+	if e := r.syncWrite(offset, n); e != 0 {
 		return 0, e
 	}
 	return n, errno(err)
 }
 
-// start returns the offset at which a write begins: at, or the end of the file with O_APPEND.
-func (r *regular) start(at int64) int64 {
+// writeOffset returns the offset at which a write begins: offset, or the end of the file with O_APPEND.
+func (r *regular) writeOffset(offset int64) int64 {
 	if r.flags&unix.O_APPEND != 0 {
 		return r.stat().size
 	}
-	return at
+	return offset
 }
 
 // syncWrite syncs written bytes if the file has O_SYNC or O_DSYNC. If that fails, the write fails as a whole, although
 // its bytes are in the page cache.
-func (r *regular) syncWrite(at int64, n int) syscall.Errno {
+func (r *regular) syncWrite(offset int64, n int) syscall.Errno {
 	if n == 0 || r.flags&unix.O_DSYNC == 0 {
 		return 0
 	}
-	return errno(r.file.SyncRange(at, int64(n)))
+	return errno(r.file.SyncRange(offset, int64(n)))
 }
 
-func (r *regular) seek(offset int64, whence int) (at int64, _ syscall.Errno) {
+func (r *regular) seek(offset int64, whence int) (pos int64, _ syscall.Errno) {
 	var err error
 	if whence == unix.SEEK_DATA || whence == unix.SEEK_HOLE {
-		at, err = r.file.SeekExtent(offset, whence == unix.SEEK_DATA)
+		pos, err = r.file.SeekExtent(offset, whence == unix.SEEK_DATA)
 	} else {
-		at, err = r.file.Seek(offset, whence)
+		pos, err = r.file.Seek(offset, whence)
 	}
-	return at, errno(err)
+	return pos, errno(err)
 }
 
 func (r *regular) unread() int          { return int(r.stat().size - r.position()) }
@@ -128,10 +128,10 @@ func (p *Process) regularFile(c detrt.Call) (*regular, syscall.Errno) {
 	return r, 0
 }
 
-// positioned returns the descriptor and the offset of pread or pwrite.
-func (p *Process) positioned(c detrt.Call, write bool) (*descriptor, int64, syscall.Errno) {
-	at := int64(c.Args[3])
-	if at < 0 {
+// descriptorAndOffset returns the descriptor and the offset of pread or pwrite.
+func (p *Process) descriptorAndOffset(c detrt.Call, write bool) (*descriptor, int64, syscall.Errno) {
+	offset := int64(c.Args[3])
+	if offset < 0 {
 		return nil, 0, unix.EINVAL
 	}
 	d, err := p.find(c, 0)
@@ -144,11 +144,11 @@ func (p *Process) positioned(c detrt.Call, write bool) (*descriptor, int64, sysc
 	if !d.allows(write) {
 		return nil, 0, unix.EBADF
 	}
-	return d, at, 0
+	return d, offset, 0
 }
 
 func pread(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	d, at, err := p.positioned(c, false)
+	d, offset, err := p.descriptorAndOffset(c, false)
 	if err != 0 {
 		return 0, err
 	}
@@ -156,9 +156,9 @@ func pread(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	var n int
 	switch o := d.object.(type) {
 	case *regular:
-		n, err = o.readAt(b, at)
+		n, err = o.readAt(b, offset)
 	case *staticFile:
-		n, _ = o.content.ReadAt(b, at) // fails only at the end
+		n, _ = o.content.ReadAt(b, offset) // fails only at the end
 	default:
 		n, err = o.read(b)
 	}
@@ -167,14 +167,14 @@ func pread(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func pwrite(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	d, at, err := p.positioned(c, true)
+	d, offset, err := p.descriptorAndOffset(c, true)
 	if err != 0 {
 		return 0, err
 	}
 	if r, ok := d.object.(*regular); ok {
-		return written(r.writeAt(c.Bytes(1, c.Args[2]), at))
+		return writeResult(r.writeAt(c.Bytes(1, c.Args[2]), offset))
 	}
-	return written(d.write(c.Bytes(1, c.Args[2])))
+	return writeResult(d.write(c.Bytes(1, c.Args[2])))
 }
 
 // seek handles lseek.
@@ -190,8 +190,8 @@ func seek(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case !ok:
 		return 0, unix.ESPIPE
 	}
-	at, err := o.seek(int64(c.Args[1]), int(int32(c.Args[2])))
-	return uintptr(at), err
+	pos, err := o.seek(int64(c.Args[1]), int(int32(c.Args[2])))
+	return uintptr(pos), err
 }
 
 // fsync handles fsync and fdatasync.
@@ -238,10 +238,10 @@ func fallocate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	mode, at, size := c.Args[1], int64(c.Args[2]), int64(c.Args[3])
+	mode, offset, size := c.Args[1], int64(c.Args[2]), int64(c.Args[3])
 	r, ok := d.object.(*regular)
 	switch {
-	case at < 0 || size <= 0:
+	case offset < 0 || size <= 0:
 		return 0, unix.EINVAL
 	case mode&^unix.FALLOC_FL_KEEP_SIZE != 0:
 		return 0, unix.EOPNOTSUPP
@@ -250,5 +250,5 @@ func fallocate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case !ok:
 		return 0, unix.ENODEV
 	}
-	return 0, errno(r.file.Allocate(at, size, mode == 0))
+	return 0, errno(r.file.Allocate(offset, size, mode == 0))
 }

@@ -15,7 +15,8 @@ func TestDocsListWhatIsNotSimulated(t *testing.T) {
 		t.Fatal(err)
 	}
 	headings := map[support]string{
-		simulated: "Sockets", inert: "Accepted without an effect", unavailable: "Reported as unsupported", refused: "Refused",
+		simulated: "Sockets", inert: "Accepted without an effect",
+		unavailable: "Reported as unsupported", refused: "Refused",
 	}
 	check := func(name string, s support) {
 		_, section, _ := strings.Cut(string(page), "\n## "+headings[s]+"\n")
@@ -38,6 +39,7 @@ func TestDocsListWhatIsNotSimulated(t *testing.T) {
 	}
 }
 
+// TestFlagsOfCallDoNotOverlap also checks that each call with flags has a handler.
 func TestFlagsOfCallDoNotOverlap(t *testing.T) {
 	for number, a := range flagArguments {
 		if a == nil {
@@ -49,7 +51,8 @@ func TestFlagsOfCallDoNotOverlap(t *testing.T) {
 		var seen uintptr
 		for _, f := range a.flags {
 			if f.bits == 0 || seen&f.bits != 0 {
-				t.Errorf("%s of system call %d is %#x, want nonzero bits disjoint from %#x", f.name, number, f.bits, seen)
+				t.Errorf("%s of system call %d is %#x, want nonzero bits disjoint from %#x",
+					f.name, number, f.bits, seen)
 			}
 			seen |= f.bits
 		}

@@ -23,7 +23,7 @@ func (s *inet) ready(write bool) <-chan struct{}    { return s.Ready(write) }
 func (s *inet) stat() fileStat                      { return fileStat{mode: unix.S_IFSOCK | 0o777} }
 func (s *inet) close() syscall.Errno                { return s.Close() }
 func (s *inet) localAddr() []byte                   { return s.encode(s.Local()) }
-func (s *inet) failure() syscall.Errno              { return s.Failure() }
+func (s *inet) takeError() syscall.Errno            { return s.Failure() }
 
 func (s *inet) shutdown(receiving, sending bool) syscall.Errno { return s.Shutdown(receiving, sending) }
 

@@ -14,16 +14,16 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// inotify reports changes on the disk to a program, see inotify(7). The program itself or the world
-// may make the changes.
+// inotify reports changes on the disk to a program, see inotify(7). This includes changes that the
+// simulation makes from outside the process.
 type inotify struct {
-	process *Process
-	watches []*watch
-	last    int32    // watch descriptor of the newest watch
-	cookies uint32   // last cookie, which pairs the two events of a rename
-	events  [][]byte // encoded
-	change  deadline.Signal
-	closed  bool
+	process    *Process
+	watches    []*watch
+	lastWatch  int32    // watch descriptor of the newest watch
+	lastCookie uint32   // last cookie, which pairs the two events of a rename
+	events     [][]byte // encoded
+	change     deadline.Signal
+	closed     bool
 }
 
 // watch is a watched file or directory.
@@ -52,11 +52,11 @@ func inotifyInit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			info := p.view.Peek(changed)
 			dir = info != nil && info.IsDir()
 		case o.Err == nil:
-			n.operation(o.Op, name, path.Join("/", o.From), dir)
+			n.reportOperation(o.Op, name, path.Join("/", o.From), dir)
 		}
 		return nil
 	})
-	p.watching = append(p.watching, n)
+	p.inotifies = append(p.inotifies, n)
 	return p.add(n, unix.O_RDONLY|int(int32(c.Args[0]))), 0
 }
 
@@ -83,9 +83,9 @@ func inotifyAdd(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	i := slices.IndexFunc(n.watches, func(w *watch) bool { return w.name == name })
 	switch {
 	case i < 0:
-		n.last++
-		n.watches = append(n.watches, &watch{n.last, name, mask})
-		return uintptr(n.last), 0
+		n.lastWatch++
+		n.watches = append(n.watches, &watch{n.lastWatch, name, mask})
+		return uintptr(n.lastWatch), 0
 	case mask&unix.IN_MASK_CREATE != 0:
 		return 0, unix.EEXIST
 	case mask&unix.IN_MASK_ADD != 0:
@@ -121,48 +121,48 @@ func (p *Process) inotify(c detrt.Call) (*inotify, syscall.Errno) {
 	return n, 0
 }
 
-// changed reports a change that disk observers do not see, such as a chmod, to all inotify instances.
-func (p *Process) changed(name string, mask uint32) {
-	for _, n := range p.watching {
+// notifyWatches reports a change that disk observers do not see, such as a chmod, to all inotify instances.
+func (p *Process) notifyWatches(name string, mask uint32) {
+	for _, n := range p.inotifies {
 		info := p.view.Peek(name)
 		n.report(name, mask, 0, info != nil && info.IsDir())
 	}
 }
 
-// operation translates a completed disk operation into events.
-func (n *inotify) operation(op, name, from string, dir bool) {
+// reportOperation translates a completed disk operation into events.
+func (n *inotify) reportOperation(op, name, from string, dir bool) {
 	switch op {
 	case "create", "mkdir":
 		n.report(name, unix.IN_CREATE, 0, dir || op == "mkdir")
 	case "write", "truncate":
 		n.report(name, unix.IN_MODIFY, 0, false)
 	case "remove":
-		n.removed(name, dir)
+		n.reportRemoval(name, dir)
 		n.report(name, unix.IN_DELETE, 0, dir)
 	case "rename":
-		n.cookies++
-		n.report(from, unix.IN_MOVED_FROM, n.cookies, dir)
-		n.report(name, unix.IN_MOVED_TO, n.cookies, dir)
-		n.removed(name, dir) // the file that the rename has replaced
+		n.lastCookie++
+		n.report(from, unix.IN_MOVED_FROM, n.lastCookie, dir)
+		n.report(name, unix.IN_MOVED_TO, n.lastCookie, dir)
+		n.reportRemoval(name, dir) // the file that the rename has replaced
 		for _, w := range slices.Clone(n.watches) {
 			if w.name == from {
-				n.event(w, unix.IN_MOVE_SELF, 0, "")
+				n.enqueue(w, unix.IN_MOVE_SELF, 0, "")
 				w.name = name
-			} else if rest, below := strings.CutPrefix(w.name, from+"/"); below {
+			} else if rest, ok := strings.CutPrefix(w.name, from+"/"); ok {
 				w.name = path.Join(name, rest)
 			}
 		}
 	}
 }
 
-// removed reports the removal of a name to the watches of its file, and ends them.
-func (n *inotify) removed(name string, dir bool) {
+// reportRemoval reports the removal of a name to the watches of its file, and removes those watches.
+func (n *inotify) reportRemoval(name string, dir bool) {
 	for _, w := range slices.Clone(n.watches) {
 		if w.name == name {
 			if !dir {
-				n.event(w, unix.IN_ATTRIB, 0, "") // its link count has changed
+				n.enqueue(w, unix.IN_ATTRIB, 0, "") // its link count has changed
 			}
-			n.event(w, unix.IN_DELETE_SELF, 0, "")
+			n.enqueue(w, unix.IN_DELETE_SELF, 0, "")
 			n.removeWatch(w)
 		}
 	}
@@ -172,11 +172,12 @@ func (n *inotify) removeWatch(w *watch) {
 	if i := slices.Index(n.watches, w); i >= 0 {
 		n.watches = slices.Delete(n.watches, i, i+1)
 		w.mask = unix.IN_IGNORED
-		n.event(w, unix.IN_IGNORED, 0, "")
+		n.enqueue(w, unix.IN_IGNORED, 0, "")
 	}
 }
 
-// report reports an event to the watches of the directory, and of the file itself.
+// report queues an event for the watches of name's directory. IN_MODIFY, IN_ATTRIB and IN_CLOSE_WRITE also go to the
+// watches of name itself.
 func (n *inotify) report(name string, mask, cookie uint32, dir bool) {
 	isDir := uint32(0)
 	if dir {
@@ -184,16 +185,16 @@ func (n *inotify) report(name string, mask, cookie uint32, dir bool) {
 	}
 	for _, w := range slices.Clone(n.watches) {
 		if w.name == path.Dir(name) && name != "/" {
-			n.event(w, mask|isDir, cookie, path.Base(name))
+			n.enqueue(w, mask|isDir, cookie, path.Base(name))
 		}
 		if w.name == name && mask&(unix.IN_MODIFY|unix.IN_ATTRIB|unix.IN_CLOSE_WRITE) != 0 {
-			n.event(w, mask|isDir, cookie, "")
+			n.enqueue(w, mask|isDir, cookie, "")
 		}
 	}
 }
 
-// event adds an event to the queue if the watch selects it, unless it equals the last event.
-func (n *inotify) event(w *watch, mask, cookie uint32, name string) {
+// enqueue adds an event to the queue if the watch selects it, unless it equals the last event.
+func (n *inotify) enqueue(w *watch, mask, cookie uint32, name string) {
 	if w.mask&mask&^unix.IN_ISDIR == 0 {
 		return
 	}
@@ -252,6 +253,6 @@ func (n *inotify) stat() fileStat                    { return fileStat{mode: 0o6
 func (n *inotify) close() syscall.Errno {
 	n.closed = true
 	n.change.Broadcast()
-	n.process.watching = slices.DeleteFunc(n.process.watching, func(x *inotify) bool { return x == n })
+	n.process.inotifies = slices.DeleteFunc(n.process.inotifies, func(x *inotify) bool { return x == n })
 	return 0
 }

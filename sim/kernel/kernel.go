@@ -8,12 +8,13 @@
 // machine instead would make runs nondeterministic and bypass the injected faults.
 //
 //   - table.go: the function that handles each call; flags.go: the flags that it takes.
-//   - descriptor.go, data.go, fcntl.go: descriptors, reads and writes; poll.go: waiting.
+//   - refusal.go, calls.go: the error for a call that is not simulated.
+//   - descriptor.go, data.go, fcntl.go, stat.go: descriptors, reads, writes and metadata; poll.go: waiting.
 //   - path.go, names.go, attributes.go, file.go, directory.go, lock.go: the disk.
-//   - memory.go, pagecache.go: memory maps.
+//   - memory.go, pagecache.go: memory mappings.
 //   - inotify.go: notifications about changes on the disk.
-//   - etc.go: files that the kernel generates.
-//   - socket.go, message.go, ancillary.go, options.go: sockets; inet.go, local.go, netlink.go: their kinds.
+//   - synthetic.go: files that the kernel generates.
+//   - socket.go, message.go, ancillary.go, options.go: sockets; inet.go, local.go, netlink.go: their address families.
 //   - process.go, clock.go, limits.go, pipe.go, command.go: the process, and the commands that it starts.
 //
 // docs/kernel.md lists what is simulated.
@@ -50,7 +51,7 @@ type Machine struct {
 	Hosts func() ([]string, []netip.Addr)
 	// Commands simulates a command; nil: the machine has no commands.
 	Commands func(context.Context, host.Command) (status int, err error)
-	// Uptime returns the monotonic clock, which never jumps; nil: true time.
+	// Uptime returns the monotonic clock, which never jumps; nil: the world's virtual time.
 	Uptime func() time.Duration
 }
 
@@ -76,18 +77,18 @@ type Process struct {
 	dir     *simdisk.File // working directory
 	program string        // path of the executable
 
-	descriptors descriptors
-	locks       []lock
-	unlocked    deadline.Signal
-	regions     []region // sorted by address
-	caches      []*pageCache
-	scratch     []byte        // for pageCache.Scan
-	noSpace     *simdisk.File // a file for which an mmap write has found the disk full, or nil
-	limits      [resources]unix.Rlimit
-	commands    map[int]*command
-	locals      map[any]*local // Unix sockets by inode or abstract name
-	watching    []*inotify
-	mask        uint32 // umask
+	descriptors  descriptors
+	locks        []lock
+	lockReleased deadline.Signal
+	regions      []region // sorted by address
+	caches       []*pageCache
+	scratch      []byte        // for pageCache.Scan
+	noSpace      *simdisk.File // a file for which an mmap write has found the disk full, or nil
+	limits       [numResources]unix.Rlimit
+	commands     map[int]*command
+	locals       map[any]*local // Unix sockets by inode or abstract name
+	inotifies    []*inotify
+	umask        uint32
 }
 
 // New returns a process with standard input, output and error, and with the working directory /.
@@ -97,20 +98,21 @@ func New(m Machine, e Effects, next int) *Process {
 	p := &Process{
 		Machine: m, Effects: e, view: simdisk.ViewOf(m.Disk), program: "/bin/program",
 		limits: initialLimits(), commands: map[int]*command{}, locals: map[any]*local{},
-		mask: 0o22,
+		umask: 0o22,
 	}
 	p.dir, _ = p.view.Open("/") // always exists
-	p.descriptors.open = len(p.descriptors.standard)
-	p.descriptors.begin(next, (m.Number+1)*detrt.FirstDescriptor+1)
+	p.descriptors.numOpen = len(p.descriptors.standard)
+	p.descriptors.setFirst(next, (m.Number+1)*detrt.FirstDescriptor+1)
 	p.descriptors.standard = [3]*descriptor{
-		open(textFile("/dev/stdin", ""), unix.O_RDONLY),
-		open(&console{process: p, fd: 1}, unix.O_WRONLY),
-		open(&console{process: p, fd: 2}, unix.O_WRONLY),
+		newDescriptor(textFile("/dev/stdin", ""), unix.O_RDONLY),
+		newDescriptor(&console{process: p, fd: 1}, unix.O_WRONLY),
+		newDescriptor(&console{process: p, fd: 2}, unix.O_WRONLY),
 	}
 	return p
 }
 
-// Enter sets the working directory, which must exist, and the program file of the process.
+// Enter sets the working directory to dir, if that exists, and the path of the executable to the base name of program
+// in /bin.
 func (p *Process) Enter(dir, program string) {
 	if f, err := p.view.Open(path.Join("/", dir)); err == nil {
 		p.dir = f
@@ -144,10 +146,10 @@ func (p *Process) Syscall(c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	if len(p.caches) > 0 && c.Number < detrt.PollOpen {
 		p.view.CollectIfLowOnSpace()
-		p.checkStores()
+		p.exitIfMmapWriteFailed()
 	}
 	n, err := handle(p, c)
-	p.checkStores()
+	p.exitIfMmapWriteFailed()
 	if err != 0 {
 		return failedResult, err
 	}
@@ -166,7 +168,7 @@ func handlerOf(c detrt.Call) handler {
 
 // End ends the process: it writes changes in mapped memory to the files, and frees the memory.
 func (p *Process) End() {
-	for _, n := range p.watching {
+	for _, n := range p.inotifies {
 		n.closed = true
 	}
 	p.unmapAll()

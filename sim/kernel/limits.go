@@ -8,23 +8,23 @@ import (
 	"tribune/sim/detrt"
 )
 
-// resources is the number of resource limits, see getrlimit(2).
-const resources = unix.RLIMIT_RTTIME + 1
+// numResources is the number of resource limits, see getrlimit(2).
+const numResources = unix.RLIMIT_RTTIME + 1
 
 // maxOpenFiles is the initial limit of open descriptors.
 const maxOpenFiles = 1 << 20
 
-func initialLimits() (all [resources]unix.Rlimit) {
-	for i := range all {
-		all[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+func initialLimits() (limits [numResources]unix.Rlimit) {
+	for i := range limits {
+		limits[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 	}
-	all[unix.RLIMIT_NOFILE] = unix.Rlimit{Cur: maxOpenFiles, Max: maxOpenFiles}
-	all[unix.RLIMIT_STACK].Cur = 8 << 20
-	return all
+	limits[unix.RLIMIT_NOFILE] = unix.Rlimit{Cur: maxOpenFiles, Max: maxOpenFiles}
+	limits[unix.RLIMIT_STACK].Cur = 8 << 20
+	return limits
 }
 
-// unenforced returns the name of a limit that would have an effect, but is not simulated; "" for the others.
-func unenforced(resource uint32) string {
+// unenforcedLimit returns the name of a limit that would have an effect, but is not simulated; "" for the others.
+func unenforcedLimit(resource uint32) string {
 	switch resource {
 	case unix.RLIMIT_AS:
 		return "RLIMIT_AS"
@@ -38,7 +38,7 @@ func unenforced(resource uint32) string {
 
 func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	resource := uint32(c.Args[1])
-	if resource >= resources {
+	if resource >= numResources {
 		return 0, unix.EINVAL
 	}
 	if target := int32(c.Args[0]); target != 0 && target != pid {
@@ -51,8 +51,8 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			return 0, unix.EINVAL
 		case l.Max > old.Max:
 			return 0, unix.EPERM
-		case l.Cur != unix.RLIM_INFINITY && unenforced(resource) != "":
-			return 0, p.refuseFeature(c, "the limit "+unenforced(resource))
+		case l.Cur != unix.RLIM_INFINITY && unenforcedLimit(resource) != "":
+			return 0, p.refuseFeature(c, "the limit "+unenforcedLimit(resource))
 		default:
 			p.limits[resource] = l
 		}
@@ -66,11 +66,11 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 // checkOpenFiles returns EMFILE if a call needs more descriptors than RLIMIT_NOFILE leaves. The limit counts open
 // descriptors. On Linux it bounds their numbers, but simulated numbers start at detrt.FirstDescriptor or higher.
 func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
-	needs := 1
+	needed := 1
 	switch c.Number {
 	case unix.SYS_OPENAT, unix.SYS_SOCKET, unix.SYS_ACCEPT4, unix.SYS_DUP, unix.SYS_INOTIFY_INIT1:
 	case unix.SYS_PIPE2, unix.SYS_SOCKETPAIR:
-		needs = 2
+		needed = 2
 	case unix.SYS_FCNTL:
 		if c.Args[1] != unix.F_DUPFD && c.Args[1] != unix.F_DUPFD_CLOEXEC {
 			return 0
@@ -78,7 +78,7 @@ func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
 	default:
 		return 0
 	}
-	if uint64(p.descriptors.open+needs) > p.limits[unix.RLIMIT_NOFILE].Cur {
+	if uint64(p.descriptors.numOpen+needed) > p.limits[unix.RLIMIT_NOFILE].Cur {
 		return unix.EMFILE
 	}
 	return 0

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	localBuffer  = 208 << 10 // bytes that a socket holds; Linux's default
-	localWaiting = 4096      // maximum backlog of a listener, and maximum number of queued messages
+	localBuffer   = 208 << 10 // capacity of a socket's receive queue, in bytes; Linux's default
+	maxLocalQueue = 4096      // maximum backlog of a listener, and maximum number of queued messages
 )
 
-// local is a Unix socket (AF_UNIX), which reaches only sockets of the same process. It ends with its
-// process, but its name on the disk remains.
+// local is a Unix socket (AF_UNIX, also called AF_LOCAL), which reaches only sockets of the same process. It ends with
+// its process, but its name on the disk remains.
 type local struct {
 	process  *Process
 	sockType int32  // SOCK_STREAM, SOCK_DGRAM or SOCK_SEQPACKET
@@ -29,17 +29,17 @@ type local struct {
 	key      any    // key in Process.locals
 	remote   *local // the other end
 
-	listens bool
-	backlog int           // argument of listen; as on Linux, one more connection may wait
-	waiting []*local      // streams not yet accepted
-	queue   []unixMessage // not yet received
-	size    int           // bytes in queue
-	change  deadline.Signal
+	listens     bool
+	backlog     int           // argument of listen; as on Linux, one more connection may wait
+	acceptQueue []*local      // streams not yet accepted
+	queue       []unixMessage // not yet received
+	size        int           // bytes in queue
+	change      deadline.Signal
 
 	readClosed, writeClosed bool // the receiving or the sending half is shut down
 	closed                  bool
 	err                     syscall.Errno // pending error, which the next call returns
-	full                    *local        // the receiver whose full queue blocked the last call
+	blockedOn               *local        // the receiver whose full queue blocked the last call
 }
 
 // unixMessage is a datagram, or a part of a stream.
@@ -48,13 +48,13 @@ type unixMessage struct {
 	from string
 }
 
-// localKind reports whether a socket type is supported for Unix sockets.
-func localKind(kind uintptr) bool {
+// isLocalType reports whether a socket type is supported for Unix sockets.
+func isLocalType(kind uintptr) bool {
 	return kind == unix.SOCK_STREAM || kind == unix.SOCK_DGRAM || kind == unix.SOCK_SEQPACKET
 }
 
 func socketpair(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if c.Args[0] != unix.AF_UNIX || !localKind(c.Args[1]&socketType) {
+	if c.Args[0] != unix.AF_UNIX || !isLocalType(c.Args[1]&socketType) {
 		return 0, unix.EOPNOTSUPP
 	}
 	one := &local{process: p, sockType: int32(c.Args[1] & socketType)}
@@ -92,7 +92,7 @@ func (s *local) peer() []byte {
 	return encodeLocal(s.remote.name)
 }
 
-func (s *local) failure() syscall.Errno {
+func (s *local) takeError() syscall.Errno {
 	err := s.err
 	s.err = 0
 	return err
@@ -145,7 +145,7 @@ func (s *local) bind(address []byte) syscall.Errno {
 		} else if err != 0 {
 			return err
 		}
-		p.view.SetMode(file, 0o777&^fs.FileMode(p.mask))
+		p.view.SetMode(file, 0o777&^fs.FileMode(p.umask))
 		key = inodeOf(p.view.Peek(file))
 	}
 	if p.locals[key] != nil {
@@ -199,7 +199,7 @@ func (s *local) listen(backlog int) syscall.Errno {
 	case s.name == "" || s.remote != nil:
 		return unix.EINVAL
 	}
-	s.listens, s.backlog = true, int(min(uint(backlog), localWaiting))
+	s.listens, s.backlog = true, int(min(uint(backlog), maxLocalQueue))
 	return 0
 }
 
@@ -209,11 +209,11 @@ func (s *local) accept() (socketObject, syscall.Errno) {
 		return nil, unix.EOPNOTSUPP
 	case !s.listens || s.readClosed:
 		return nil, unix.EINVAL
-	case len(s.waiting) == 0:
+	case len(s.acceptQueue) == 0:
 		return nil, unix.EAGAIN
 	}
-	next := s.waiting[0]
-	s.waiting = s.waiting[1:]
+	next := s.acceptQueue[0]
+	s.acceptQueue = s.acceptQueue[1:]
 	s.change.Broadcast()
 	return next, 0
 }
@@ -236,33 +236,33 @@ func (s *local) connect(to []byte) syscall.Errno {
 		return 0
 	case !other.listens || other.readClosed:
 		return unix.ECONNREFUSED
-	case len(other.waiting) > other.backlog:
-		s.full = other
+	case len(other.acceptQueue) > other.backlog:
+		s.blockedOn = other
 		return unix.EAGAIN
 	}
 	s.remote = &local{process: s.process, sockType: s.sockType, name: other.name, remote: s}
-	other.waiting = append(other.waiting, s.remote)
+	other.acceptQueue = append(other.acceptQueue, s.remote)
 	other.change.Broadcast()
 	return 0
 }
 
 // hasSpace reports whether the socket can receive more.
 func (s *local) hasSpace() bool {
-	return len(s.waiting) <= s.backlog && len(s.queue) < localWaiting && s.size < localBuffer
+	return len(s.acceptQueue) <= s.backlog && len(s.queue) < maxLocalQueue && s.size < localBuffer
 }
 
 func (s *local) ready(write bool) <-chan struct{} {
 	switch {
-	case write && s.full != nil && !s.full.closed && !s.full.readClosed && !s.full.hasSpace():
-		return s.full.change.Wait()
-	case write || len(s.queue) > 0 || len(s.waiting) > 0 || s.ended() || s.err != 0:
+	case write && s.blockedOn != nil && !s.blockedOn.closed && !s.blockedOn.readClosed && !s.blockedOn.hasSpace():
+		return s.blockedOn.change.Wait()
+	case write || len(s.queue) > 0 || len(s.acceptQueue) > 0 || s.atEOF() || s.err != 0:
 		return nil
 	}
 	return s.change.Wait()
 }
 
-// ended reports whether no more data can arrive.
-func (s *local) ended() bool {
+// atEOF reports whether no more data can arrive.
+func (s *local) atEOF() bool {
 	return s.closed || s.readClosed || s.sockType != unix.SOCK_DGRAM && !s.listens &&
 		(s.remote == nil || s.remote.closed || s.remote.writeClosed)
 }
@@ -275,12 +275,12 @@ func (s *local) receive(b []byte, peek bool) (r received, _ syscall.Errno) {
 		return r, unix.ENOTCONN
 	}
 	if len(s.queue) == 0 || s.sockType != unix.SOCK_STREAM {
-		if err := s.failure(); err != 0 {
+		if err := s.takeError(); err != 0 {
 			return r, err
 		}
 	}
 	if len(s.queue) == 0 {
-		if s.ended() {
+		if s.atEOF() {
 			return r, 0
 		}
 		return r, unix.EAGAIN
@@ -336,7 +336,7 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 		}
 	}
 	if s.sockType != unix.SOCK_STREAM && s.err != 0 {
-		return 0, s.failure()
+		return 0, s.takeError()
 	}
 	switch {
 	case s.sockType == unix.SOCK_DGRAM && other.closed:
@@ -346,7 +346,7 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 	case s.sockType != unix.SOCK_STREAM && len(b) > localBuffer:
 		return 0, unix.EMSGSIZE
 	case !other.hasSpace():
-		s.full = other
+		s.blockedOn = other
 		return 0, unix.EAGAIN
 	case s.sockType == unix.SOCK_STREAM:
 		b = b[:min(len(b), localBuffer-other.size)]
@@ -376,7 +376,7 @@ func (s *local) close() syscall.Errno {
 	if s.key != nil {
 		delete(s.process.locals, s.key)
 	}
-	for _, c := range s.waiting {
+	for _, c := range s.acceptQueue {
 		c.remote.err = unix.ECONNRESET
 		c.close()
 	}

@@ -11,8 +11,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// lock is an advisory lock on a range of a file. Most locks belong to an open file description, so two descriptions
-// in one process can conflict.
+// lock is an advisory lock on a range of a file. Locks of flock and F_OFD_SETLK belong to an open file
+// description, so two descriptions in one process can conflict.
 type lock struct {
 	file      lockedFile
 	owner     *description // nil: the process, for F_SETLK
@@ -51,8 +51,8 @@ func (l lock) conflicts(other lock) bool {
 }
 
 func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	how := uint32(c.Args[1]) &^ unix.LOCK_NB
-	if how != unix.LOCK_SH && how != unix.LOCK_EX && how != unix.LOCK_UN {
+	op := uint32(c.Args[1]) &^ unix.LOCK_NB
+	if op != unix.LOCK_SH && op != unix.LOCK_EX && op != unix.LOCK_UN {
 		return 0, unix.EINVAL
 	}
 	d, err := p.find(c, 0)
@@ -60,9 +60,9 @@ func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	l := wholeLock(d.description, d.description, true)
-	l.exclusive = how == unix.LOCK_EX
+	l.exclusive = op == unix.LOCK_EX
 	p.unlock(l) // as on Linux, converting a lock releases the old one first
-	if how == unix.LOCK_UN {
+	if op == unix.LOCK_UN {
 		return 0, 0
 	}
 	return 0, p.lock(l, c.Args[1]&unix.LOCK_NB == 0)
@@ -70,30 +70,30 @@ func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // rangeLock handles fcntl for the locks of the process and of open file descriptions.
 func rangeLock(p *Process, c detrt.Call, d *descriptor) syscall.Errno {
-	command, how := c.Args[1], *(*unix.Flock_t)(c.Pointer(2))
+	command, request := c.Args[1], *(*unix.Flock_t)(c.Pointer(2))
 	l := wholeLock(d.description, nil, false)
-	l.exclusive = how.Type == unix.F_WRLCK
+	l.exclusive = request.Type == unix.F_WRLCK
 	if command == unix.F_OFD_GETLK || command == unix.F_OFD_SETLK || command == unix.F_OFD_SETLKW {
 		l.owner = d.description
 	}
 	isQuery := command == unix.F_GETLK || command == unix.F_OFD_GETLK
-	switch err := l.setRange(how, d.object); {
+	switch err := l.setRange(request, d.object); {
 	case err != 0:
 		return err
-	case how.Type != unix.F_RDLCK && how.Type != unix.F_WRLCK && (how.Type != unix.F_UNLCK || isQuery):
+	case request.Type != unix.F_RDLCK && request.Type != unix.F_WRLCK && (request.Type != unix.F_UNLCK || isQuery):
 		return unix.EINVAL
-	case !isQuery && how.Type != unix.F_UNLCK && !d.allows(l.exclusive):
+	case !isQuery && request.Type != unix.F_UNLCK && !d.allows(l.exclusive):
 		return unix.EBADF
-	case l.owner != nil && how.Pid != 0:
+	case l.owner != nil && request.Pid != 0:
 		return unix.EINVAL
 	case isQuery:
-		how.Type = unix.F_UNLCK
+		request.Type = unix.F_UNLCK
 		if i := slices.IndexFunc(p.locks, l.conflicts); i >= 0 {
-			how = p.locks[i].linux()
+			request = p.locks[i].linux()
 		}
-		put(c, 2, how)
+		put(c, 2, request)
 		return 0
-	case how.Type == unix.F_UNLCK:
+	case request.Type == unix.F_UNLCK:
 		p.unlock(l)
 		return 0
 	}
@@ -101,9 +101,9 @@ func rangeLock(p *Process, c detrt.Call, d *descriptor) syscall.Errno {
 }
 
 // setRange sets the range from a struct flock.
-func (l *lock) setRange(how unix.Flock_t, o object) syscall.Errno {
+func (l *lock) setRange(request unix.Flock_t, o object) syscall.Errno {
 	var base int64
-	switch how.Whence {
+	switch request.Whence {
 	case io.SeekStart:
 	case io.SeekCurrent:
 		if s, ok := o.(seeker); ok {
@@ -114,18 +114,18 @@ func (l *lock) setRange(how unix.Flock_t, o object) syscall.Errno {
 	default:
 		return unix.EINVAL
 	}
-	if how.Start > math.MaxInt64-base {
+	if request.Start > math.MaxInt64-base {
 		return unix.EOVERFLOW
 	}
-	switch l.from = base + how.Start; {
-	case l.from < 0 || l.from+min(how.Len, 0) < 0:
+	switch l.from = base + request.Start; {
+	case l.from < 0 || l.from+min(request.Len, 0) < 0:
 		return unix.EINVAL
-	case how.Len > 0 && how.Len-1 > math.MaxInt64-l.from:
+	case request.Len > 0 && request.Len-1 > math.MaxInt64-l.from:
 		return unix.EOVERFLOW
-	case how.Len > 0:
-		l.to = l.from + how.Len - 1
-	case how.Len < 0:
-		l.from, l.to = l.from+how.Len, l.from-1
+	case request.Len > 0:
+		l.to = l.from + request.Len - 1
+	case request.Len < 0:
+		l.from, l.to = l.from+request.Len, l.from-1
 	}
 	return 0
 }
@@ -151,11 +151,12 @@ func (p *Process) lock(l lock, wait bool) syscall.Errno {
 		if !wait {
 			return unix.EWOULDBLOCK
 		}
-		<-p.unlocked.Wait()
+		<-p.lockReleased.Wait()
 	}
 	p.unlock(l)
 	p.locks = slices.DeleteFunc(p.locks, func(x lock) bool {
-		merges := x.file == l.file && x.owner == l.owner && x.exclusive == l.exclusive && (x.to == l.from-1 || l.to == x.from-1)
+		merges := x.file == l.file && x.owner == l.owner && x.exclusive == l.exclusive &&
+			(x.to == l.from-1 || l.to == x.from-1)
 		if merges {
 			l.from, l.to = min(l.from, x.from), max(l.to, x.to)
 		}
@@ -179,7 +180,7 @@ func (p *Process) unlock(l lock) {
 		if x.to > l.to {
 			rest = append(rest, lock{x.file, x.owner, l.to + 1, x.to, x.exclusive})
 		}
-		p.unlocked.Broadcast()
+		p.lockReleased.Broadcast()
 	}
 	p.locks = rest
 }

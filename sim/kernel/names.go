@@ -30,7 +30,7 @@ func errno(err error) syscall.Errno {
 
 func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	flags := int(int32(c.Args[2]))
-	how := followUnless(c.Args[2], unix.O_NOFOLLOW)
+	policy := followUnless(c.Args[2], unix.O_NOFOLLOW)
 	switch {
 	case flags&unix.O_TMPFILE == unix.O_TMPFILE:
 		return 0, unix.EOPNOTSUPP
@@ -38,18 +38,18 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case flags&unix.O_DIRECTORY != 0:
 		return 0, unix.EINVAL
 	case flags&(unix.O_EXCL|unix.O_NOFOLLOW) != 0:
-		how = entry
+		policy = entry
 	default:
-		how = create
+		policy = create
 	}
-	l, err := p.locate(c, 0, 1, how)
-	if how == entry && err == unix.ENOENT && p.syntheticFile(c.Text(1)) != nil { // its directory is not on the disk
+	l, err := p.locate(c, 0, 1, policy)
+	if policy == entry && err == unix.ENOENT && p.syntheticFile(c.Text(1)) != nil { // its directory is not on the disk
 		l, err = location{name: c.Text(1)}, 0
 	}
 	switch {
 	case err != 0:
 		return 0, err
-	case how == entry && l.slash && !l.dots():
+	case policy == entry && l.slash && !l.isDotOrRoot():
 		return 0, unix.EISDIR
 	}
 	if o := p.syntheticFile(l.name); o != nil {
@@ -69,7 +69,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, errno(e)
 	}
 	if old == nil {
-		f.SetMode(fileMode(c.Args[3] &^ uintptr(p.mask)))
+		f.SetMode(fileMode(c.Args[3] &^ uintptr(p.umask)))
 	}
 	return p.add(&regular{file: f, inode: statOf(f).inode, flags: flags}, flags), 0
 }
@@ -160,7 +160,7 @@ func mkdirat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	mode := fileMode(c.Args[2] &^ uintptr(p.mask|unix.S_ISUID|unix.S_ISGID))
+	mode := fileMode(c.Args[2] &^ uintptr(p.umask|unix.S_ISUID|unix.S_ISGID))
 	if err := p.Disk.MkdirAll(name, mode); err != nil {
 		return 0, errno(err)
 	}
@@ -209,9 +209,9 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	info, fromErr := p.peek(from.name)
 	switch _, toErr := p.peek(to.name); {
-	case from.dots(), to.dots() && !noReplace:
+	case from.isDotOrRoot(), to.isDotOrRoot() && !noReplace:
 		return 0, unix.EBUSY
-	case to.dots():
+	case to.isDotOrRoot():
 		return 0, unix.EEXIST
 	case fromErr != 0:
 		return 0, fromErr
@@ -275,7 +275,7 @@ func getcwd(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func umask(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	old := p.mask
-	p.mask = uint32(c.Args[0]) & 0o777
+	old := p.umask
+	p.umask = uint32(c.Args[0]) & 0o777
 	return uintptr(old), 0
 }

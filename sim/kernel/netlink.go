@@ -49,64 +49,64 @@ func (n *netlink) send(b, _ []byte) (int, syscall.Errno) {
 	if len(b) < unix.SizeofNlMsghdr {
 		return 0, unix.EINVAL
 	}
-	a := netlinkReply{sequence: binary.NativeEndian.Uint32(b[8:])}
+	reply := netlinkReply{sequence: binary.NativeEndian.Uint32(b[8:])}
 	addrs, _ := n.process.Net.Addrs() // never fails
 	loopback := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
 	switch binary.NativeEndian.Uint16(b[4:]) {
 	case unix.RTM_GETLINK:
 		const up = unix.IFF_UP | unix.IFF_RUNNING
-		a.link(1, "lo", up|unix.IFF_LOOPBACK)
-		a.link(2, "eth0", up|unix.IFF_BROADCAST|unix.IFF_MULTICAST)
+		reply.link(1, "lo", up|unix.IFF_LOOPBACK)
+		reply.link(2, "eth0", up|unix.IFF_BROADCAST|unix.IFF_MULTICAST)
 	case unix.RTM_GETADDR:
-		a.addresses(1, loopback)
-		a.addresses(2, addrs)
+		reply.addresses(1, loopback)
+		reply.addresses(2, addrs)
 	}
-	a.message(unix.NLMSG_DONE, make([]byte, 4))
-	n.reply = a.all
+	reply.message(unix.NLMSG_DONE, make([]byte, 4))
+	n.reply = reply.buf
 	return len(b), 0
 }
 
 // netlinkReply builds the response to a request, see rtnetlink(7).
 type netlinkReply struct {
 	sequence uint32
-	all      []byte
+	buf      []byte
 }
 
-func (a *netlinkReply) message(kind uint16, body []byte) {
-	a.all = binary.NativeEndian.AppendUint32(a.all, uint32(unix.SizeofNlMsghdr+len(body)))
-	a.all = binary.NativeEndian.AppendUint16(a.all, kind)
-	a.all = binary.NativeEndian.AppendUint16(a.all, unix.NLM_F_MULTI)
-	a.all = binary.NativeEndian.AppendUint32(a.all, a.sequence)
-	a.all = binary.NativeEndian.AppendUint32(a.all, pid)
-	a.all = append(a.all, body...)
+func (r *netlinkReply) message(kind uint16, body []byte) {
+	r.buf = binary.NativeEndian.AppendUint32(r.buf, uint32(unix.SizeofNlMsghdr+len(body)))
+	r.buf = binary.NativeEndian.AppendUint16(r.buf, kind)
+	r.buf = binary.NativeEndian.AppendUint16(r.buf, unix.NLM_F_MULTI)
+	r.buf = binary.NativeEndian.AppendUint32(r.buf, r.sequence)
+	r.buf = binary.NativeEndian.AppendUint32(r.buf, pid)
+	r.buf = append(r.buf, body...)
 }
 
-func attribute(to []byte, kind uint16, value []byte) []byte {
+func appendAttribute(b []byte, kind uint16, value []byte) []byte {
 	const header = 4
-	to = binary.NativeEndian.AppendUint16(to, uint16(header+len(value)))
-	to = binary.NativeEndian.AppendUint16(to, kind)
-	to = append(to, value...)
-	for len(to)%4 != 0 {
-		to = append(to, 0)
+	b = binary.NativeEndian.AppendUint16(b, uint16(header+len(value)))
+	b = binary.NativeEndian.AppendUint16(b, kind)
+	b = append(b, value...)
+	for len(b)%4 != 0 {
+		b = append(b, 0)
 	}
-	return to
+	return b
 }
 
-func (a *netlinkReply) link(index uint32, name string, flags uint32) {
+func (r *netlinkReply) link(index uint32, name string, flags uint32) {
 	b := make([]byte, unix.SizeofIfInfomsg)
 	binary.NativeEndian.PutUint32(b[4:], index)
 	binary.NativeEndian.PutUint32(b[8:], flags)
-	b = attribute(b, unix.IFLA_IFNAME, []byte(name+"\x00"))
+	b = appendAttribute(b, unix.IFLA_IFNAME, []byte(name+"\x00"))
 	const mtu = 1500
-	b = attribute(b, unix.IFLA_MTU, binary.NativeEndian.AppendUint32(nil, mtu))
+	b = appendAttribute(b, unix.IFLA_MTU, binary.NativeEndian.AppendUint32(nil, mtu))
 	if name != "lo" {
-		b = attribute(b, unix.IFLA_ADDRESS, []byte{2, 0, 0, 0, 0, byte(index)})
+		b = appendAttribute(b, unix.IFLA_ADDRESS, []byte{2, 0, 0, 0, 0, byte(index)})
 	}
-	a.message(unix.RTM_NEWLINK, b)
+	r.message(unix.RTM_NEWLINK, b)
 }
 
-func (a *netlinkReply) addresses(index uint32, all []netip.Addr) {
-	for _, ip := range all {
+func (r *netlinkReply) addresses(index uint32, addrs []netip.Addr) {
+	for _, ip := range addrs {
 		family, bits := byte(unix.AF_INET), byte(16)
 		switch {
 		case ip == netip.IPv6Loopback():
@@ -117,11 +117,11 @@ func (a *netlinkReply) addresses(index uint32, all []netip.Addr) {
 			bits = 8
 		}
 		b := binary.NativeEndian.AppendUint32([]byte{family, bits, 0, 0}, index)
-		b = attribute(b, unix.IFA_ADDRESS, ip.AsSlice())
+		b = appendAttribute(b, unix.IFA_ADDRESS, ip.AsSlice())
 		if ip.Is4() {
-			b = attribute(b, unix.IFA_LOCAL, ip.AsSlice())
+			b = appendAttribute(b, unix.IFA_LOCAL, ip.AsSlice())
 		}
-		a.message(unix.RTM_NEWADDR, b)
+		r.message(unix.RTM_NEWADDR, b)
 	}
 }
 
@@ -134,4 +134,4 @@ func (connectionless) accept() (socketObject, syscall.Errno) { return nil, unix.
 func (connectionless) connect([]byte) syscall.Errno          { return 0 }
 func (connectionless) shutdown(bool, bool) syscall.Errno     { return unix.EOPNOTSUPP }
 func (connectionless) peer() []byte                          { return nil }
-func (connectionless) failure() syscall.Errno                { return 0 }
+func (connectionless) takeError() syscall.Errno              { return 0 }

@@ -30,7 +30,8 @@ type option struct {
 	initial int32
 	// accept validates a value and returns the value to store. If accept is nil, any value is stored unchanged.
 	accept func(int32) (int32, bool)
-	apply  func(o *simnet.Options, value int) // passes the value to simnet for IP sockets; nil if simnet does not need it
+	// apply passes the value to simnet for IP sockets. It is nil if simnet does not need the value.
+	apply func(o *simnet.Options, value int)
 }
 
 func boolean(v int32) (int32, bool) { return int32(min(uint32(v), 1)), true }
@@ -134,8 +135,8 @@ func (s *socketSettings) set(id optionID, value int32) {
 }
 
 // hasLevel reports whether a socket supports the options of a protocol level, such as IPPROTO_TCP.
-func hasLevel(t socketObject, level int32) bool {
-	s, ok := t.(*inet)
+func hasLevel(sock socketObject, level int32) bool {
+	s, ok := sock.(*inet)
 	switch level {
 	case unix.IPPROTO_IP:
 		return ok
@@ -147,7 +148,8 @@ func hasLevel(t socketObject, level int32) bool {
 	return true
 }
 
-// option returns the description of an option, and refuses the call if the option is not simulated.
+// option returns the description of an option, and refuses the call if the option is unknown or marked as
+// refused.
 func (p *Process) option(c detrt.Call, id optionID) (*option, syscall.Errno) {
 	for i := range options {
 		switch o := &options[i]; {
@@ -170,15 +172,15 @@ func optionValue[T int32 | unix.Linger | unix.Timeval](c detrt.Call) (value T, e
 }
 
 func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.socketObject(c)
+	sock, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	s, isInet := t.(*inet)
+	s, isInet := sock.(*inet)
 	switch id := (optionID{int32(c.Args[1]), int32(c.Args[2])}); {
-	case !hasLevel(t, id.level) && isInet:
+	case !hasLevel(sock, id.level) && isInet:
 		return 0, unix.ENOPROTOOPT
-	case !hasLevel(t, id.level):
+	case !hasLevel(sock, id.level):
 		return 0, unix.EOPNOTSUPP
 	case id == solSocket(unix.SO_LINGER):
 		l, err := optionValue[unix.Linger](c)
@@ -229,9 +231,9 @@ func (p *Process) setInteger(c detrt.Call, d *descriptor, id optionID) syscall.E
 	case id == ipv6(unix.IPV6_V6ONLY):
 		s.v6only = value != 0
 	case isInet && o.apply != nil:
-		all := s.Options()
-		o.apply(&all, int(value))
-		s.SetOptions(all)
+		opts := s.Options()
+		o.apply(&opts, int(value))
+		s.SetOptions(opts)
 	}
 	return 0
 }
@@ -244,37 +246,37 @@ func putOption[T any](c detrt.Call, value T) {
 }
 
 func getsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.socketObject(c)
+	sock, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
 	id := optionID{int32(c.Args[1]), int32(c.Args[2])}
-	if !hasLevel(t, id.level) {
+	if !hasLevel(sock, id.level) {
 		return 0, unix.EOPNOTSUPP
 	}
 	switch id {
 	case solSocket(unix.SO_ERROR):
-		putOption(c, int32(t.failure()))
+		putOption(c, int32(sock.takeError()))
 	case solSocket(unix.SO_TYPE):
-		putOption(c, t.kind())
+		putOption(c, sock.kind())
 	case solSocket(unix.SO_DOMAIN):
-		putOption(c, int32(addressFamily(t.localAddr())))
+		putOption(c, int32(addressFamily(sock.localAddr())))
 	case solSocket(unix.SO_PROTOCOL):
-		putOption(c, protocolOf(t))
+		putOption(c, protocolOf(sock))
 	case solSocket(unix.SO_ACCEPTCONN):
 		var listens int32
-		if t.listening() {
+		if sock.listening() {
 			listens = 1
 		}
 		putOption(c, listens)
 	case solSocket(unix.SO_PEERCRED):
-		putOption(c, unix.Ucred{Pid: pid, Uid: user, Gid: user})
+		putOption(c, unix.Ucred{Pid: pid, Uid: userID, Gid: userID})
 	case solSocket(unix.SO_LINGER):
 		putOption(c, d.settings.linger)
 	case solSocket(unix.SO_RCVTIMEO), solSocket(unix.SO_SNDTIMEO):
 		putOption(c, unix.NsecToTimeval(int64(d.settings.timeouts[direction(id.number == unix.SO_SNDTIMEO)])))
 	case tcp(unix.TCP_INFO):
-		putOption(c, tcpInfo(t.(*inet).Status()))
+		putOption(c, tcpInfo(sock.(*inet).Status()))
 	default:
 		o, err := p.option(c, id)
 		if err != 0 {
@@ -285,8 +287,8 @@ func getsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
-func protocolOf(t socketObject) int32 {
-	switch s, ok := t.(*inet); {
+func protocolOf(sock socketObject) int32 {
+	switch s, ok := sock.(*inet); {
 	case !ok:
 		return 0
 	case s.Datagram():

@@ -10,8 +10,8 @@ import (
 )
 
 // pageCache is the simdisk.Mapping of a mapped file: a copy of it in an anonymous file of the real machine. The
-// program's maps are real maps of that copy. So the real kernel keeps them coherent, copies private pages, and raises
-// SIGSEGV and SIGBUS.
+// program's mappings are real mappings of that copy, so the real kernel keeps them coherent, copies private pages, and
+// raises SIGSEGV and SIGBUS.
 type pageCache struct {
 	process  *Process
 	file     *simdisk.File
@@ -54,31 +54,31 @@ func must(err error) {
 // Resize implements simdisk.Mapping.
 func (c *pageCache) Resize(from, to int64) {
 	must(unix.Ftruncate(c.fd, to))
-	if end := min(to, (from+page-1)&^(page-1)); end > from && c.writable {
+	if end := min(to, (from+pageSize-1)&^(pageSize-1)); end > from && c.writable {
 		c.Update(make([]byte, end-from), from) // discard mmap writes beyond the old end of the file
 	}
 }
 
 // Update implements simdisk.Mapping.
-func (c *pageCache) Update(b []byte, at int64) {
+func (c *pageCache) Update(b []byte, offset int64) {
 	for len(b) > 0 {
-		n, err := unix.Pwrite(c.fd, b, at)
+		n, err := unix.Pwrite(c.fd, b, offset)
 		must(err)
-		b, at = b[n:], at+int64(n)
+		b, offset = b[n:], offset+int64(n)
 	}
 }
 
 // Scan implements simdisk.Mapping. It skips the holes of the copy, which the program has never touched.
-func (c *pageCache) Scan(at, size int64, visit func(page []byte, at int64)) {
+func (c *pageCache) Scan(offset, size int64, visit func(page []byte, offset int64)) {
 	if !c.writable {
 		return
 	}
-	const batch = 16 * page
+	const batch = 16 * pageSize
 	if c.process.scratch == nil {
 		c.process.scratch = make([]byte, batch)
 	}
-	for end := at + size; at < end; {
-		data, err := unix.Seek(c.fd, at, unix.SEEK_DATA)
+	for end := offset + size; offset < end; {
+		data, err := unix.Seek(c.fd, offset, unix.SEEK_DATA)
 		if err == unix.ENXIO || err == nil && data >= end {
 			return
 		}
@@ -86,9 +86,9 @@ func (c *pageCache) Scan(at, size int64, visit func(page []byte, at int64)) {
 		b := c.process.scratch[:min(batch, end-data)]
 		_, err = unix.Pread(c.fd, b, data)
 		must(err)
-		for at = data; len(b) > 0; at += page {
-			n := min(len(b), page)
-			visit(b[:n], at)
+		for offset = data; len(b) > 0; offset += pageSize {
+			n := min(len(b), pageSize)
+			visit(b[:n], offset)
 			b = b[n:]
 		}
 	}
@@ -97,10 +97,10 @@ func (c *pageCache) Scan(at, size int64, visit func(page []byte, at int64)) {
 // NoSpace implements simdisk.Mapping.
 func (c *pageCache) NoSpace() { c.process.noSpace = c.file }
 
-// checkStores ends the process if an mmap write has found the disk full. Linux raises SIGBUS at the write, and a Go
-// program then exits with status 2. Here the process exits at its next system call, which is the first moment at
-// which it could have a visible effect.
-func (p *Process) checkStores() {
+// exitIfMmapWriteFailed ends the process if an mmap write has found the disk full. Linux raises SIGBUS at the write,
+// and a Go program then exits with status 2. Here the process exits at its next system call, which is the first moment
+// at which it could have a visible effect.
+func (p *Process) exitIfMmapWriteFailed() {
 	if p.noSpace == nil {
 		return
 	}

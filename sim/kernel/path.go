@@ -19,18 +19,18 @@ const cwd = ^uintptr(-unix.AT_FDCWD - 1)
 // succeeds.
 const removedDir = "/\x00"
 
-// lastPart specifies how to resolve the last part of a path, see path_resolution(7).
-type lastPart uint8
+// followPolicy specifies how to resolve the last component of a path, see path_resolution(7).
+type followPolicy uint8
 
 const (
-	follow   lastPart = iota // follow a symbolic link
-	noFollow                 // follow a symbolic link only if the path ends with a slash
-	create                   // follow a symbolic link, and reject a slash at the end
-	entry                    // never follow: the call changes the entry of a directory
+	follow   followPolicy = iota // follow a symbolic link
+	noFollow                     // follow a symbolic link only if the path ends with a slash
+	create                       // follow a symbolic link, and reject a slash at the end
+	entry                        // never follow: the call changes the entry of a directory
 )
 
 // followUnless returns noFollow if bit is set in flags, and follow otherwise.
-func followUnless(flags, bit uintptr) lastPart {
+func followUnless(flags, bit uintptr) followPolicy {
 	if flags&bit != 0 {
 		return noFollow
 	}
@@ -39,29 +39,30 @@ func followUnless(flags, bit uintptr) lastPart {
 
 // location is a resolved path.
 type location struct {
-	name  string // absolute, and without symbolic links before the last part
-	last  string // the last part as it was written, which may be "." or ".."
+	name  string // absolute, and without symbolic links before the last component
+	last  string // the last component as it was written, which may be "." or ".."
 	slash bool   // the path ends with a slash
 }
 
-// dots reports whether the path is "/" or ends in "." or "..", so that its last part is not an ordinary entry.
-func (l location) dots() bool { return l.last == "." || l.last == ".." || l.last == "" }
+// isDotOrRoot reports whether the path is "/" or ends in "." or "..", so that its last component is not an
+// ordinary entry.
+func (l location) isDotOrRoot() bool { return l.last == "." || l.last == ".." || l.last == "" }
 
-// locate resolves the name in argument name of a call, relative to the directory in argument dir.
-func (p *Process) locate(c detrt.Call, dir, name int, how lastPart) (location, syscall.Errno) {
+// locate resolves the path in c.Args[name], relative to the directory descriptor in c.Args[dir].
+func (p *Process) locate(c detrt.Call, dir, name int, policy followPolicy) (location, syscall.Errno) {
 	text := c.Text(name)
 	if text == "" {
 		return location{}, unix.ENOENT
 	}
 	if path.IsAbs(text) || int32(c.Args[dir]) == unix.AT_FDCWD {
-		return p.resolve(p.dir, text, how)
+		return p.resolve(p.dir, text, policy)
 	}
 	d, err := p.find(c, dir)
 	if err != 0 {
 		return location{}, err
 	}
-	if at, ok := d.object.(*directory); ok {
-		return p.resolve(at.file, text, how)
+	if base, ok := d.object.(*directory); ok {
+		return p.resolve(base.file, text, policy)
 	}
 	return location{}, unix.ENOTDIR
 }
@@ -69,7 +70,7 @@ func (p *Process) locate(c detrt.Call, dir, name int, how lastPart) (location, s
 // resolve resolves name relative to the directory base. The result need not exist. Its parent directory is checked
 // only if the call creates or changes an entry. Otherwise the later disk operation reports a missing parent, which
 // lets synthetic files such as /etc/hosts exist without their directories.
-func (p *Process) resolve(base *simdisk.File, name string, how lastPart) (location, syscall.Errno) {
+func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) (location, syscall.Errno) {
 	const maxLinks = 40
 	if len(name) >= unix.PathMax {
 		return location{}, unix.ENAMETOOLONG
@@ -85,16 +86,16 @@ func (p *Process) resolve(base *simdisk.File, name string, how lastPart) (locati
 	for parts, links := split(name), 0; len(parts) > 0; {
 		l.last, parts = parts[0], parts[1:]
 		final := len(parts) == 0
-		if l.dots() || final && (how == entry || how == create && l.slash) && l.name != removedDir {
+		if l.isDotOrRoot() || final && (policy == entry || policy == create && l.slash) && l.name != removedDir {
 			if err := p.checkDirectory(l.name); err != 0 {
 				return l, err
 			}
 		}
-		if final && how == create && l.slash && !l.dots() {
+		if final && policy == create && l.slash && !l.isDotOrRoot() {
 			return l, unix.EISDIR
 		}
 		next, target := path.Join(l.name, l.last), ""
-		if symlinks && (!final || how == follow || how == create || how == noFollow && l.slash) {
+		if symlinks && (!final || policy == follow || policy == create || policy == noFollow && l.slash) {
 			target = p.view.Readlink(next)
 		}
 		if target == "" {
@@ -110,7 +111,7 @@ func (p *Process) resolve(base *simdisk.File, name string, how lastPart) (locati
 		l.slash = l.slash || final && strings.HasSuffix(target, "/")
 		parts = slices.Concat(split(target), parts)
 	}
-	if l.slash && how != entry {
+	if l.slash && policy != entry {
 		return l, p.checkDirectory(l.name)
 	}
 	return l, 0

@@ -20,7 +20,7 @@ const (
 type pipe struct {
 	data             []byte
 	size             int // capacity
-	needs            int // size of the last atomic write that did not fit
+	blockedSize      int // size of the last atomic write that did not fit
 	readers, writers int
 	change           deadline.Signal
 }
@@ -28,14 +28,14 @@ type pipe struct {
 // pipeEnd is one end of a pipe.
 type pipeEnd struct {
 	*pipe
-	writes bool
+	isWriteEnd bool
 }
 
 func pipe2(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	shared := &pipe{size: pipeSize, readers: 1, writers: 1}
 	flags := int(int32(c.Args[1]))
-	from, to := p.add(&pipeEnd{shared, false}, unix.O_RDONLY|flags), p.add(&pipeEnd{shared, true}, unix.O_WRONLY|flags)
-	put(c, 0, [2]int32{int32(from), int32(to)})
+	r, w := p.add(&pipeEnd{shared, false}, unix.O_RDONLY|flags), p.add(&pipeEnd{shared, true}, unix.O_WRONLY|flags)
+	put(c, 0, [2]int32{int32(r), int32(w)})
 	return 0, 0
 }
 
@@ -59,20 +59,21 @@ func (e *pipeEnd) write(b []byte) (int, syscall.Errno) {
 		return 0, 0
 	case e.readers == 0:
 		return 0, unix.EPIPE
-	case n < len(b) && len(b) <= page: // such writes are atomic (PIPE_BUF)
-		e.needs = len(b)
+	case n < len(b) && len(b) <= pageSize: // such writes are atomic (PIPE_BUF)
+		e.blockedSize = len(b)
 		return 0, unix.EAGAIN
 	case n == 0:
 		return 0, unix.EAGAIN
 	}
-	e.needs = 0
+	e.blockedSize = 0
 	e.data = append(e.data, b[:n]...)
 	e.change.Broadcast()
 	return n, 0
 }
 
 func (e *pipeEnd) ready(write bool) <-chan struct{} {
-	if write && (e.readers == 0 || e.size-len(e.data) >= max(e.needs, 1)) || !write && (e.writers == 0 || len(e.data) > 0) {
+	if write && (e.readers == 0 || e.size-len(e.data) >= max(e.blockedSize, 1)) ||
+		!write && (e.writers == 0 || len(e.data) > 0) {
 		return nil
 	}
 	return e.change.Wait()
@@ -80,7 +81,7 @@ func (e *pipeEnd) ready(write bool) <-chan struct{} {
 
 // resize sets the capacity to wanted, rounded up to a power of two and to at least a page.
 func (p *pipe) resize(wanted uint32) syscall.Errno {
-	size := 1 << bits.Len32(max(wanted, page)-1)
+	size := 1 << bits.Len32(max(wanted, pageSize)-1)
 	switch {
 	case size > maxPipeSize:
 		return unix.EPERM
@@ -96,7 +97,7 @@ func (e *pipeEnd) unread() int    { return len(e.data) }
 func (e *pipeEnd) stat() fileStat { return fileStat{mode: unix.S_IFIFO | 0o600} }
 
 func (e *pipeEnd) close() syscall.Errno {
-	if e.writes {
+	if e.isWriteEnd {
 		e.writers--
 	} else {
 		e.readers--

@@ -30,7 +30,7 @@ func handlePoll(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			d.deadlines[i].In(-1) // ends all waits
 		}
 	case detrt.PollReset:
-		return d.state(write), 0
+		return d.pollState(write), 0
 	case detrt.PollWait:
 		return d.wait(write), 0
 	case detrt.PollDeadline:
@@ -51,8 +51,8 @@ func direction(write bool) int {
 	return 0
 }
 
-// state returns PollClosing or PollTimeout if a read or a write would fail.
-func (d *descriptor) state(write bool) uintptr {
+// pollState returns PollClosing or PollTimeout if a read or a write would fail.
+func (d *descriptor) pollState(write bool) uintptr {
 	if d.closing {
 		return detrt.PollClosing
 	}
@@ -65,7 +65,7 @@ func (d *descriptor) state(write bool) uintptr {
 // wait waits until a read or a write would return at once, with or without an error.
 func (d *descriptor) wait(write bool) uintptr {
 	for {
-		if s := d.state(write); s != detrt.PollReady {
+		if s := d.pollState(write); s != detrt.PollReady {
 			return s
 		}
 		wait := d.object.(waiter).ready(write)

@@ -13,9 +13,9 @@ import (
 // Process IDs, and the user and group ID. A node has one process. ppid stands for the process that started it;
 // commands have higher numbers.
 const (
-	pid  = 2
-	ppid = 1
-	user = 1000
+	pid    = 2
+	ppid   = 1
+	userID = 1000
 )
 
 // uname returns the names of the system and the machine.

@@ -22,7 +22,7 @@ type Refusal struct {
 	Call    string  // such as openat /etc/passwd
 	Through string  // the function of the standard library that the program called, such as os.ReadFile
 	Callers []Frame // innermost first, without the standard library and the simulator
-	Instead string  // a sentence that names the feature that the simulated machine lacks
+	Instead string  // the reason: a sentence that names the feature that the simulated machine lacks
 }
 
 // Frame is a call site in the program or in one of its libraries.
@@ -93,19 +93,19 @@ const maxCallers = 4
 func callers(dump string, modules []string) (through string, program []Frame) {
 	_, dump, _ = strings.Cut(dump, "\nsyscall.simSyscall") // skips the simulator's own functions
 	goroutine, _, _ := strings.Cut(dump, "\n\n")
-	_, library, _ := strings.Cut(goroutine, "\n\t")
-	library, _, _ = strings.Cut(library, "syscall/") // the directory of the standard library, if the dump has it
+	_, stdlibDir, _ := strings.Cut(goroutine, "\n\t")
+	stdlibDir, _, _ = strings.Cut(stdlibDir, "syscall/") // the directory of the standard library, if the dump has it
 	for len(program) == 0 && goroutine != "" {
 		for _, f := range frames(goroutine) {
-			f.inlined(library, modules)
+			f.restoreInlinedName(stdlibDir, modules)
 			switch pkg := packageOf(f.Function); {
-			case standard(pkg, modules):
+			case isStandard(pkg, modules):
 				if len(program) == 0 {
 					through = f.Function
 				}
 			case pkg == "tribune/sim" || strings.HasPrefix(pkg, "tribune/sim/") || pkg == "tribune/harness":
 			case len(program) < maxCallers:
-				program = append(program, Frame{strings.ReplaceAll(f.Function, dot, "."), f.Place})
+				program = append(program, Frame{strings.ReplaceAll(f.Function, escapedDot, "."), f.Place})
 			}
 		}
 		goroutine = creator(dump, goroutine)
@@ -113,12 +113,12 @@ func callers(dump string, modules []string) (through string, program []Frame) {
 	return through, program
 }
 
-// standard reports whether a package belongs to the standard library: the first element of its path
+// isStandard reports whether a package belongs to the standard library: the first element of its path
 // has no dot, and no module contains it. The list of modules in a test program may be incomplete.
-func standard(pkg string, modules []string) bool {
+func isStandard(pkg string, modules []string) bool {
 	first, _, _ := strings.Cut(pkg, "/")
 	return !strings.Contains(first, ".") && pkg != "main" &&
-		!slices.ContainsFunc(modules, func(module string) bool { return within(pkg, module) })
+		!slices.ContainsFunc(modules, func(module string) bool { return inModule(pkg, module) })
 }
 
 // creator returns the part of a dump for the goroutine that started another one.
@@ -143,13 +143,13 @@ func frames(goroutine string) (list []Frame) {
 	return list
 }
 
-// inlined restores the name of an inlined function of the standard library. A closure in an inlined
+// restoreInlinedName restores the name of an inlined function of the standard library. A closure in an inlined
 // function is named after the caller: main.run.ReadFile.1 in os/file.go is os.ReadFile. With
 // -trimpath, files of the library have no directory before their import path.
-func (f *Frame) inlined(library string, modules []string) {
-	file, ok := strings.CutPrefix(f.Place, library)
+func (f *Frame) restoreInlinedName(stdlibDir string, modules []string) {
+	file, ok := strings.CutPrefix(f.Place, stdlibDir)
 	pkg := path.Dir(file)
-	if !ok || path.IsAbs(file) || !standard(pkg, modules) || packageOf(f.Function) == pkg {
+	if !ok || path.IsAbs(file) || !isStandard(pkg, modules) || packageOf(f.Function) == pkg {
 		return
 	}
 	parts := strings.Split(f.Function, ".")
@@ -159,17 +159,17 @@ func (f *Frame) inlined(library string, modules []string) {
 	f.Function = pkg + "." + parts[len(parts)-1]
 }
 
-// dot is how a goroutine dump escapes a dot in the last element of an import path.
-const dot = "%2e"
+// escapedDot is how a goroutine dump escapes a dot in the last element of an import path.
+const escapedDot = "%2e"
 
 // packageOf returns the import path of a function's package.
 func packageOf(function string) string {
 	dir, last := path.Split(function)
 	name, _, _ := strings.Cut(last, ".")
-	return dir + strings.ReplaceAll(name, dot, ".")
+	return dir + strings.ReplaceAll(name, escapedDot, ".")
 }
 
-// within reports whether a package has the path root, is below it, or is its test.
-func within(pkg, root string) bool {
+// inModule reports whether a package has the path root, is below it, or is its test.
+func inModule(pkg, root string) bool {
 	return pkg == root || pkg == root+"_test" || strings.HasPrefix(pkg, root+"/")
 }

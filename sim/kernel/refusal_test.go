@@ -20,7 +20,7 @@ syscall.Syscall6(...)
 		through string
 		program []Frame
 	}{
-		"library": {prefix + `os.OpenFile({0xc000012345, 0x4}, 0x0)
+		"a third-party library": {prefix + `os.OpenFile({0xc000012345, 0x4}, 0x0)
 	/go/src/os/file.go:410 +0x3e
 gopkg.in/yaml%2ev3.(*parser).read(0xc000012345, {0x1, 0x2})
 	/mod/gopkg.in/yaml.v3@v3.0.1/a folder/yaml.go:12 +0x3e

@@ -18,7 +18,7 @@ type socketObject interface {
 	listen(backlog int) syscall.Errno
 	listening() bool
 	// accept and connect never wait. If connect returns EINPROGRESS, the socket becomes ready for
-	// writing when the result is known, and failure returns it.
+	// writing when the result is known, and takeError returns it.
 	accept() (socketObject, syscall.Errno)
 	connect(to []byte) syscall.Errno
 	shutdown(receiving, sending bool) syscall.Errno
@@ -27,7 +27,7 @@ type socketObject interface {
 	send(b, to []byte) (int, syscall.Errno)
 	receive(b []byte, peek bool) (received, syscall.Errno) // peek leaves the data in the queue
 	kind() int32                                           // such as SOCK_STREAM
-	failure() syscall.Errno                                // SO_ERROR
+	takeError() syscall.Errno                              // the pending error (SO_ERROR)
 }
 
 // received describes the data that a socket has received.
@@ -54,7 +54,7 @@ func socket(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EPROTONOSUPPORT // package net works without it
 	case domain == unix.AF_NETLINK && protocol == unix.NETLINK_ROUTE:
 		return p.add(&netlink{process: p}, flags), 0
-	case domain == unix.AF_UNIX && localKind(kind):
+	case domain == unix.AF_UNIX && isLocalType(kind):
 		return p.add(&local{process: p, sockType: int32(kind)}, flags), 0
 	case internet && kind == unix.SOCK_STREAM && (protocol == 0 || protocol == unix.IPPROTO_TCP):
 		return p.add(&inet{Endpoint: p.Net.NewEndpoint(false), ipv6: domain == unix.AF_INET6}, flags), 0
@@ -72,15 +72,15 @@ func (p *Process) socketObject(c detrt.Call) (socketObject, *descriptor, syscall
 	if err != 0 {
 		return nil, nil, err
 	}
-	t, ok := d.object.(socketObject)
+	sock, ok := d.object.(socketObject)
 	if !ok {
 		return nil, nil, unix.ENOTSOCK
 	}
-	return t, d, 0
+	return sock, d, 0
 }
 
-// writeAddress copies the socket address a to the buffer in argument arg, and its size to the pointer in argument
-// length.
+// writeAddress copies the socket address a to the buffer at c.Args[arg], truncated to the capacity at c.Args[length],
+// and replaces that capacity with the full size of a.
 func writeAddress(c detrt.Call, arg, length int, a []byte) {
 	if c.Args[arg] == 0 || c.Args[length] == 0 {
 		return
@@ -91,36 +91,36 @@ func writeAddress(c detrt.Call, arg, length int, a []byte) {
 }
 
 func bind(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.socketObject(c)
+	sock, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	return 0, t.bind(c.Bytes(1, c.Args[2]))
+	return 0, sock.bind(c.Bytes(1, c.Args[2]))
 }
 
 func listen(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.socketObject(c)
+	sock, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	return 0, t.listen(int(int32(c.Args[1])))
+	return 0, sock.listen(int(int32(c.Args[1])))
 }
 
 func accept(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.socketObject(c)
+	sock, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
 	var accepted socketObject
 	err = d.retryBlocking(false, false, func() (e syscall.Errno) {
-		accepted, e = t.accept()
+		accepted, e = sock.accept()
 		return e
 	})
 	if err != 0 {
 		return 0, err
 	}
 	peer := accepted.peer()
-	a := open(accepted, unix.O_RDWR|int(int32(c.Args[3])))
+	a := newDescriptor(accepted, unix.O_RDWR|int(int32(c.Args[3])))
 	if s, ok := accepted.(*inet); ok { // TCP streams inherit the options of their listener
 		a.settings = d.settings
 		a.settings.values = slices.Clone(d.settings.values)
@@ -131,12 +131,12 @@ func accept(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.socketObject(c)
+	sock, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
 	to := c.Bytes(1, c.Args[2])
-	err = d.retryBlocking(true, false, func() syscall.Errno { return t.connect(to) })
+	err = d.retryBlocking(true, false, func() syscall.Errno { return sock.connect(to) })
 	if err != unix.EINPROGRESS || d.flags&unix.O_NONBLOCK != 0 {
 		return 0, err
 	}
@@ -148,23 +148,23 @@ func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}); err != 0 {
 		return 0, unix.EINPROGRESS // after SO_SNDTIMEO
 	}
-	return 0, t.failure()
+	return 0, sock.takeError()
 }
 
 func getsockname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.socketObject(c)
+	sock, _, err := p.socketObject(c)
 	if err == 0 {
-		writeAddress(c, 1, 2, t.localAddr())
+		writeAddress(c, 1, 2, sock.localAddr())
 	}
 	return 0, err
 }
 
 func getpeername(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.socketObject(c)
+	sock, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	peer := t.peer()
+	peer := sock.peer()
 	if peer == nil {
 		return 0, unix.ENOTCONN
 	}
@@ -173,7 +173,7 @@ func getpeername(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func shutdown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.socketObject(c)
+	sock, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -181,5 +181,5 @@ func shutdown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if how > unix.SHUT_RDWR {
 		return 0, unix.EINVAL
 	}
-	return 0, t.shutdown(how == unix.SHUT_RD || how == unix.SHUT_RDWR, how == unix.SHUT_WR || how == unix.SHUT_RDWR)
+	return 0, sock.shutdown(how == unix.SHUT_RD || how == unix.SHUT_RDWR, how == unix.SHUT_WR || how == unix.SHUT_RDWR)
 }

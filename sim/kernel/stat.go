@@ -11,11 +11,11 @@ import (
 
 // fileStat holds the result of stat.
 type fileStat struct {
-	mode  uint32 // including the type
-	size  int64
-	space int64 // bytes on the disk
-	inode uint64
-	links int // number of additional names; -1 for a removed file
+	mode       uint32 // including the type
+	size       int64
+	space      int64 // bytes on the disk
+	inode      uint64
+	extraLinks int // number of additional names; -1 for a removed file
 
 	modified, changed, accessed time.Time
 }
@@ -28,7 +28,7 @@ var specialBits = [...]struct {
 	fs    fs.FileMode
 }{{unix.S_ISUID, fs.ModeSetuid}, {unix.S_ISGID, fs.ModeSetgid}, {unix.S_ISVTX, fs.ModeSticky}}
 
-// fileMode converts the mode in an argument.
+// fileMode converts the mode argument of a system call to an fs.FileMode.
 func fileMode(arg uintptr) fs.FileMode {
 	mode := fs.FileMode(arg).Perm()
 	for _, bit := range specialBits {
@@ -47,7 +47,7 @@ func statOf(file *simdisk.File) fileStat {
 	}
 	a, _ := info.Sys().(simdisk.Attributes)
 	f := fileStat{
-		mode: uint32(a.Mode.Perm()), size: info.Size(), space: file.Space(), inode: a.Inode, links: a.Links - 1,
+		mode: uint32(a.Mode.Perm()), size: info.Size(), space: file.Space(), inode: a.Inode, extraLinks: a.Links - 1,
 		modified: a.Modified, changed: a.Changed, accessed: a.Accessed,
 	}
 	if !a.HasMode {
@@ -61,9 +61,9 @@ func statOf(file *simdisk.File) fileStat {
 	switch {
 	case info.IsDir():
 		f.mode |= unix.S_IFDIR
-		f.size, f.space = page, page
+		f.size, f.space = pageSize, pageSize
 		if a.Inode == 0 { // the root has no name
-			f.links = 0
+			f.extraLinks = 0
 		}
 	case a.Kind == fs.ModeSymlink:
 		f.mode = unix.S_IFLNK | 0o777
@@ -79,10 +79,11 @@ func statOf(file *simdisk.File) fileStat {
 func (f fileStat) linux() unix.Stat_t {
 	const block = 512
 	s := unix.Stat_t{
-		Dev: 1, Ino: f.inode + 1, Mode: f.mode, Uid: user, Gid: user, Size: f.size, Blksize: page, Blocks: f.space / block,
+		Dev: 1, Ino: f.inode + 1, Mode: f.mode, Uid: userID, Gid: userID,
+		Size: f.size, Blksize: pageSize, Blocks: f.space / block,
 		Atim: timespec(f.accessed), Mtim: timespec(f.modified), Ctim: timespec(f.changed),
 	}
-	setCount(&s.Nlink, 1+f.links)
+	setCount(&s.Nlink, 1+f.extraLinks)
 	return s
 }
 

@@ -23,16 +23,16 @@ func textFile(name, content string) *staticFile {
 }
 
 func (f *staticFile) read(b []byte) (int, syscall.Errno) {
-	n, _ := f.content.Read(b) // at the end of the text n is 0
+	n, _ := f.content.Read(b) // n is 0 at the end of the file
 	return n, 0
 }
 
 func (f *staticFile) seek(offset int64, whence int) (int64, syscall.Errno) {
-	at, err := f.content.Seek(offset, whence)
+	pos, err := f.content.Seek(offset, whence)
 	if err != nil {
 		return 0, unix.EINVAL
 	}
-	return at, 0
+	return pos, 0
 }
 
 func (f *staticFile) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
@@ -42,7 +42,7 @@ func (f *staticFile) stat() fileStat {
 	return fileStat{mode: unix.S_IFREG | f.mode, size: f.content.Size()}
 }
 
-// syntheticFile returns the file for a name that exists on every machine, such as /etc/hosts. It returns
+// syntheticFile returns the file for a name that the kernel provides, such as /etc/hosts. It returns
 // nil if there is no such file, or if the disk has a file of that name. It does not wait for the disk, because
 // package net holds a lock while it reads these files.
 func (p *Process) syntheticFile(name string) object {
@@ -70,9 +70,9 @@ func (p *Process) synthesize(name string) object {
 	case "/etc/hostname":
 		return textFile(name, p.Name+"\n")
 	case "/etc/passwd":
-		return textFile(name, fmt.Sprintf("root:x:0:0::/:/bin/sh\nuser:x:%d:%d::/:/bin/sh\n", user, user))
+		return textFile(name, fmt.Sprintf("root:x:0:0::/:/bin/sh\nuser:x:%d:%d::/:/bin/sh\n", userID, userID))
 	case "/etc/group":
-		return textFile(name, fmt.Sprintf("root:x:0:\nuser:x:%d:\n", user))
+		return textFile(name, fmt.Sprintf("root:x:0:\nuser:x:%d:\n", userID))
 	case p.program:
 		return &staticFile{name, 0o755, strings.NewReader("")}
 	}
@@ -103,13 +103,13 @@ func realFile(name string) string {
 		return ""
 	}
 	defer func() { _ = syscall.Close(fd) }() // the file was only read
-	var all []byte
+	var content []byte
 	for b := make([]byte, 1<<16); ; {
 		n, err := syscall.Read(fd, b)
 		if n <= 0 || err != nil {
-			return string(all)
+			return string(content)
 		}
-		all = append(all, b[:n]...)
+		content = append(content, b[:n]...)
 	}
 }
 
