@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// aclMutants are bugs of access control.
+// aclMutants returns the bugs of access control.
 func aclMutants() []Mutant {
 	const authorize = "		if err := s.authorize(ctx, c, tx, ws); err != nil {\n"
 	mutant := func(name, scenario, origin, bug string, p overlay.Patch) Mutant {
@@ -20,7 +20,7 @@ func aclMutants() []Mutant {
 				New:  "Filter: r.Filter,",
 			}),
 		mutant("write-checked-once", "acl-revocation.yaml", "",
-			"only the leader checks a write, so it can follow the revocation of its right in the log", overlay.Patch{
+			"only the leader authorizes a transaction, so it can commit after its right was revoked", overlay.Patch{
 				File: "tribune/impl/server/authorize.go",
 				Old:  "	if c.stored == nil {\n",
 				New:  "	if c.stored == nil || t == fsm.TxnType {\n",

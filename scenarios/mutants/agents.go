@@ -40,7 +40,7 @@ func greedyAntiEntropy() Mutant {
 	return Mutant{
 		Name:     "greedy-anti-entropy",
 		Area:     "anti-entropy",
-		Bug:      "anti-entropy deletes the leader's serfHealth check",
+		Bug:      "anti-entropy deletes the serfHealth check, which the leader maintains",
 		Scenario: "services.yaml",
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
@@ -62,13 +62,13 @@ func orphanedService() Mutant {
 		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "orphaned-service",
-			Why:  "it is never deregistered",
+			Why:  "the service is never deregistered",
 			File: "tribune/impl/local/diff.go",
 			Old:  "			s.services[r.ID] = &service{NodeService: r, syncState: syncState{deleted: true}}\n",
 			New:  "",
 		}, {
 			Name: "orphaned-service-of-a-check",
-			Why:  "a removed check does not remove it either",
+			Why:  "deregistering its check does not remove the service either",
 			File: "tribune/impl/local/push.go",
 			Old:  "		r.ServiceID = c.ServiceID\n",
 			New:  "",
@@ -87,7 +87,7 @@ func serviceWithoutChecks() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "service-without-checks",
-			Why:  "it counts as passing whatever its health",
+			Why:  "the service counts as passing whatever its health",
 			File: "tribune/impl/local/push.go",
 			Old:  "!c.deleted && c.definition.Token == token",
 			New:  "!c.deleted && !c.synced && c.definition.Token == token",

@@ -25,7 +25,7 @@ func auditMutants() []Mutant {
 		},
 		{ // A storm found this one in the agent.
 			"resurrected-node", "catalog", "audit-absent-nodes.yaml",
-			"the leader registers a node again that was deregistered while it marked the node as failed",
+			"by marking a node as failed, the leader undoes the node's concurrent deregistration",
 			"leader/catalog.go", "d.commit(ctx, fsm.TxnType, r)",
 			"d.commit(ctx, fsm.RegisterType, api.RegisterRequest{Node: c.Node, Check: &r.Ops[0].Check.Check, SkipNodeUpdate: true})",
 		},

@@ -11,7 +11,7 @@ func earlyGossipEncryption() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "early-gossip-encryption",
-			Why:  "agents that have no key yet cannot read it",
+			Why:  "agents that have no key yet cannot read its messages",
 			File: "tribune/impl/gossip/encryption.go",
 			Old:  "	c.GossipVerifyOutgoing = !e.SendPlaintext\n",
 			New:  "	c.GossipVerifyOutgoing = true\n",
@@ -40,7 +40,7 @@ func unsyncedKeyring() Mutant {
 	return Mutant{
 		Name:     "unsynced-keyring",
 		Area:     "encryption",
-		Bug:      "the keyring file is rewritten in place and not synced, as by serf's key manager",
+		Bug:      "the keyring file is rewritten in place without an fsync, as serf's key manager does",
 		Scenario: "key-rotation.yaml",
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{

@@ -31,7 +31,7 @@ type Score struct {
 	Machine    string `json:"machine"`
 	Population int    `json:"population"` // number of mutants from which the sample was drawn
 	Runs       int    `json:"runs"`       // number of candidate runs, which all pass without a mutant
-	// Mutants are the results of the sample.
+	// Mutants holds the result of each sampled mutant.
 	Mutants []Generated `json:"mutants"`
 }
 
@@ -42,13 +42,13 @@ type Generated struct {
 	Outcome  Outcome `json:"outcome"`
 }
 
-// Outcome describes whether a generated mutant was caught, or how close the runs came.
+// Outcome describes whether a generated mutant was caught, and if not, how close the runs came.
 type Outcome string
 
-// The outcomes.
+// The outcomes of a generated mutant.
 const (
 	Caught    Outcome = "caught"    // a check failed, or the run's process died
-	Hung      Outcome = "hung"      // caught, since a run exceeded its processor time
+	Hung      Outcome = "hung"      // caught, since a run exceeded its CPU limit or its virtual time stalled
 	Missed    Outcome = "missed"    // the mutation changed a value or a branch in some runs; those tried passed
 	Unchanged Outcome = "unchanged" // runs reached its code, but never with values for which it makes a difference
 	Unreached Outcome = "unreached" // no run reached its code
@@ -78,6 +78,7 @@ type tally struct {
 	outcomes                map[Outcome]int
 }
 
+// newTally counts the results of one operator, or all results if operator is empty.
 func newTally(results []Generated, operator string, equivalent map[string]string) tally {
 	t := tally{outcomes: map[Outcome]int{}}
 	for _, r := range results {
@@ -95,14 +96,14 @@ func newTally(results []Generated, operator string, equivalent map[string]string
 	return t
 }
 
-// share formats a score with its confidence interval.
-func share(caught, of int) string {
-	if of == 0 {
+// formatScore formats a score with its confidence interval.
+func formatScore(caught, total int) string {
+	if total == 0 {
 		return "0 of 0"
 	}
-	low, high := Wilson(caught, of)
-	return fmt.Sprintf("%d of %d, %.1f %% (95 %% interval: %.0f to %.0f %%)", caught, of, 100*float64(caught)/float64(of),
-		100*low, 100*high)
+	low, high := Wilson(caught, total)
+	return fmt.Sprintf("%d of %d, %.1f %% (95 %% interval: %.0f to %.0f %%)", caught, total,
+		100*float64(caught)/float64(total), 100*low, 100*high)
 }
 
 // Summary returns the score as Markdown that also reads well in a terminal: a table by operator, the raw score, and the
@@ -125,7 +126,7 @@ func (s Score) Summary(equivalent map[string]string) string {
 	}
 	t := newTally(s.Mutants, "", equivalent)
 	row("all", t)
-	fmt.Fprintf(&b, "\n- Raw score: %s\n- Without equivalent mutants (model-labelled): %s\n", share(t.caught, t.all),
-		share(t.caught, t.all-t.equivalent))
+	fmt.Fprintf(&b, "\n- Raw score: %s\n- Without equivalent mutants (model-labelled): %s\n",
+		formatScore(t.caught, t.all), formatScore(t.caught, t.all-t.equivalent))
 	return b.String()
 }

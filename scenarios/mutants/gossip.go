@@ -58,7 +58,7 @@ func meekRefutation() Mutant {
 	return Mutant{
 		Name:     "meek-refutation",
 		Area:     "gossip",
-		Bug:      "a restarted member does not exceed the incarnation in which it was declared dead",
+		Bug:      "a restarted member does not raise its incarnation above the one that was declared dead",
 		Origin:   "hashicorp/memberlist#311",
 		Scenario: "old-incarnation.yaml",
 		MaxSeeds: 3,
@@ -100,7 +100,7 @@ func nowhere() Mutant {
 			Old:  "	if c.coord.Error > c.config.VivaldiErrorMax {\n		c.coord.Error = c.config.VivaldiErrorMax\n	}\n",
 			New:  "",
 		}, {
-			Name: "nowhere-taken",
+			Name: "nowhere-accepted",
 			Why:  "a received NaN coordinate spreads to the receiver",
 			File: file,
 			Old:  "	if err := c.checkCoordinate(other); err != nil {\n		return nil, err\n	}\n",

@@ -41,7 +41,7 @@ func oldVersionsKept() Mutant {
 			Old:  "func (s *Store) Write() *Txn {\n",
 			New:  "func (s *Store) Write() *Txn {\n	s.old = append(s.old, s.Read())\n",
 		}, {
-			Name: "old-versions-kept-there",
+			Name: "old-versions-kept-field",
 			Why:  "the patch needs a field for the versions",
 			File: "tribune/impl/store/store.go",
 			Old:  "	watched atomic.Int64\n",

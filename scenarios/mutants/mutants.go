@@ -1,4 +1,4 @@
-// Package mutants defines deliberate bugs, which measure the harness's ability to find bugs. A mutant
+// Package mutants defines deliberate bugs, which measure the simulator's ability to find bugs. A mutant
 // is a set of source patches (package overlay) for the agent or one of its libraries, with a
 // scenario that must catch it. `simctl mutants` builds each mutant and runs its scenario until a
 // check fails. The same seeds must pass with the correct agent.
@@ -22,7 +22,8 @@
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.
 //
-// generated.go has the population and the score of generated mutants. table.go writes docs/mutants.md.
+// generated.go has the population and the score of generated mutants. rates.go has the detection rates of written
+// mutants. table.go writes docs/mutants.md.
 package mutants
 
 import (
@@ -48,7 +49,7 @@ type Mutant struct {
 	Scenario string
 	// MaxSeeds is the number of seeds after which the mutant counts as missed.
 	MaxSeeds int
-	// Escapes is the reason why the scenario misses the mutant; empty for the mutants of All.
+	// Escapes is the reason why the scenario misses the mutant; empty for the mutants that All returns.
 	Escapes string
 }
 

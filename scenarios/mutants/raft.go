@@ -41,7 +41,7 @@ func forgottenVote() Mutant {
 		MaxSeeds: 100,
 		Patches: []overlay.Patch{{
 			Name: "forgotten-vote",
-			Why:  "a server that forgets its vote can elect two leaders in one term",
+			Why:  "a server that forgets its vote can help elect two leaders in one term",
 			File: "github.com/hashicorp/raft/raft.go",
 			Old: `	if err := r.stable.SetUint64(keyLastVoteTerm, term); err != nil {
 		return err
@@ -68,7 +68,7 @@ func unstoredVote() Mutant {
 		MaxSeeds: 300,
 		Patches: []overlay.Patch{{
 			Name: "unstored-vote",
-			Why:  "a server that has not stored its vote can elect two leaders in one term",
+			Why:  "a server that has not stored its vote can help elect two leaders in one term",
 			File: "tribune/impl/consensus/guard.go",
 			Old:  "func (g *guard) writeStable(write func() error) error {\n",
 			New: `func (g *guard) writeStable(write func() error) (err error) {
@@ -111,7 +111,7 @@ func stalledLeader() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "stalled-leader",
-			Why:  "no other server can lead until it is restarted",
+			Why:  "no other server can lead until the stalled one is restarted",
 			File: "tribune/impl/server/disk.go",
 			Old:  "		if s.Raft().Status().Last > lastIndex {\n",
 			New:  "		if s.Raft().Status().Last >= lastIndex {\n",

@@ -46,7 +46,7 @@ type Rate struct {
 	Guided *Found `json:"guided,omitempty"`
 }
 
-// Found is the result of a search by runs that are not designed for a mutant.
+// Found is the result of searching for a mutant with storms instead of its own scenario.
 type Found struct {
 	Runs    int    `json:"runs"`              // maximum number of runs
 	Run     int    `json:"run"`               // number of the run that caught the mutant, from 1; 0: none
@@ -82,8 +82,8 @@ func NewRate(m Mutant, trials []Trial) Rate {
 			r.Check = c
 		}
 	}
-	if after, caught := TimeToCatch(trials); caught {
-		r.ToCatch = after.Round(time.Second).String()
+	if d, caught := TimeToCatch(trials); caught {
+		r.ToCatch = d.Round(time.Second).String()
 	}
 	low, high := Wilson(r.Caught, r.Seeds)
 	r.Rate = thousandths(float64(r.Caught) / float64(max(r.Seeds, 1)))
@@ -102,12 +102,12 @@ func Wilson(caught, runs int) (low, high float64) { return spread.Wilson(caught,
 func TimeToCatch(trials []Trial) (time.Duration, bool) {
 	var all []time.Duration
 	for begin := range trials {
-		var after time.Duration
+		var elapsed time.Duration
 		for i := range trials {
 			t := trials[(begin+i)%len(trials)]
-			after += t.Virtual
+			elapsed += t.Virtual
 			if len(t.Checks) > 0 {
-				all = append(all, after)
+				all = append(all, elapsed)
 				break
 			}
 		}
@@ -127,14 +127,14 @@ func Median(caught []time.Duration, total int) (time.Duration, bool) {
 }
 
 // Halved reports whether a rate is at most half of an earlier one, and significantly lower: with
-// equal rates, such a difference would occur in less than one of twenty cases.
-func Halved(baseline, now Rate) bool {
-	if baseline.Seeds == 0 || now.Seeds == 0 {
+// equal rates, such a difference would occur in fewer than one in twenty cases.
+func Halved(baseline, current Rate) bool {
+	if baseline.Seeds == 0 || current.Seeds == 0 {
 		return false
 	}
-	before := float64(baseline.Caught) / float64(baseline.Seeds)
-	after := float64(now.Caught) / float64(now.Seeds)
-	return after <= before/2 && lowerTail(now, baseline) < 0.05
+	baselineRate := float64(baseline.Caught) / float64(baseline.Seeds)
+	currentRate := float64(current.Caught) / float64(current.Seeds)
+	return currentRate <= baselineRate/2 && lowerTail(current, baseline) < 0.05
 }
 
 // lowerTail returns the probability that at most first.Caught of all catches are in the first
@@ -152,7 +152,7 @@ func lowerTail(first, second Rate) float64 {
 	return p
 }
 
-// First is the first seed that caught a mutant, counted from 1.
+// First describes the first catch of a mutant when seeds are tried in order, starting at 1.
 type First struct {
 	Mutant   string   `json:"mutant"`
 	Scenario string   `json:"scenario"`
@@ -223,15 +223,15 @@ func (r Rates) Of(mutant string) (Rate, bool) {
 	return r.Rates[i], true
 }
 
-// With returns the rates with new ones added or replaced. It keeps the results of storms if there
-// are no new ones.
-func (r Rates) With(others ...Rate) Rates {
+// With returns the rates with new ones added or replaced. A replacement whose Plain or Guided is nil
+// keeps the old value.
+func (r Rates) With(updates ...Rate) Rates {
 	var all []Rate
 	replaced := map[string]bool{}
-	for _, o := range others {
+	for _, o := range updates {
 		replaced[o.Mutant] = true
-		if before, known := r.Of(o.Mutant); known {
-			o.Plain, o.Guided = cmp.Or(o.Plain, before.Plain), cmp.Or(o.Guided, before.Guided)
+		if old, known := r.Of(o.Mutant); known {
+			o.Plain, o.Guided = cmp.Or(o.Plain, old.Plain), cmp.Or(o.Guided, old.Guided)
 		}
 		all = append(all, o)
 	}
@@ -255,10 +255,11 @@ func (r Rates) FirstOf(mutant string) (First, bool) {
 }
 
 // WithFirst returns the rates with the first catch of a mutant in these trials added or replaced.
-// If the trials have no catch, it removes the stored one, unless they ended before its seed.
+// If the trials have no catch, it removes the stored one, unless that is of the same scenario and they ended
+// before its seed.
 func (r Rates) WithFirst(m Mutant, trials []Trial) Rates {
 	first, caught := NewFirst(m, trials)
-	if before, known := r.FirstOf(m.Name); known && !caught && before.Scenario == m.Scenario && before.Seed > len(trials) {
+	if old, known := r.FirstOf(m.Name); known && !caught && old.Scenario == m.Scenario && old.Seed > len(trials) {
 		return r
 	}
 	r.First = slices.DeleteFunc(slices.Clone(r.First), func(f First) bool { return f.Mutant == m.Name })

@@ -16,7 +16,7 @@ import (
 
 // The values are from Newcombe, Two-sided confidence intervals for the single
 // proportion (Statistics in Medicine 17, 1998), table I, method 3, and from the
-// formula solved by hand at the ends.
+// formula, solved by hand for the extreme cases.
 func TestWilson(t *testing.T) {
 	for _, c := range []struct {
 		caught, runs int
@@ -38,6 +38,7 @@ func TestWilson(t *testing.T) {
 	}
 }
 
+// rate returns the rate of a mutant that was caught with the given number of seeds.
 func rate(caught, seeds int) mutants.Rate {
 	trials := make([]mutants.Trial, seeds)
 	for i := range caught {
@@ -48,30 +49,30 @@ func rate(caught, seeds int) mutants.Rate {
 
 func TestHalvedNeedsSignificance(t *testing.T) {
 	for _, c := range []struct {
-		what                   string
+		name                   string
 		baseline, baselineRuns int
-		now, nowRuns           int
+		current, currentRuns   int
 		halved                 bool
 	}{
-		{what: "the same", baseline: 15, baselineRuns: 15, now: 15, nowRuns: 15},
-		{what: "all, then none", baseline: 15, baselineRuns: 15, now: 0, nowRuns: 15, halved: true},
-		{what: "all, then half", baseline: 10, baselineRuns: 10, now: 5, nowRuns: 10, halved: true},
-		{what: "all, then more than half", baseline: 10, baselineRuns: 10, now: 6, nowRuns: 10},
-		{what: "half of 8, by chance in one of 12 cases", baseline: 8, baselineRuns: 10, now: 4, nowRuns: 10},
-		{what: "less than half of 8", baseline: 8, baselineRuns: 10, now: 3, nowRuns: 10, halved: true},
-		{what: "half, then none", baseline: 5, baselineRuns: 10, now: 0, nowRuns: 10, halved: true},
-		{what: "half, then few", baseline: 5, baselineRuns: 10, now: 2, nowRuns: 10},
-		{what: "half, then few of many", baseline: 20, baselineRuns: 40, now: 8, nowRuns: 40, halved: true},
-		{what: "lower, and not half", baseline: 100, baselineRuns: 100, now: 60, nowRuns: 100},
-		{what: "one seed is not significant", baseline: 15, baselineRuns: 15, now: 0, nowRuns: 1},
-		{what: "rarely caught, then never in as many", baseline: 3, baselineRuns: 15, now: 0, nowRuns: 15},
-		{what: "rarely caught, then never in many", baseline: 3, baselineRuns: 15, now: 0, nowRuns: 50, halved: true},
-		{what: "never caught cannot halve", baseline: 0, baselineRuns: 15, now: 0, nowRuns: 1000},
-		{what: "never run", now: 0, nowRuns: 15},
-		{what: "grown", baseline: 3, baselineRuns: 15, now: 15, nowRuns: 15},
+		{name: "the same", baseline: 15, baselineRuns: 15, current: 15, currentRuns: 15},
+		{name: "all, then none", baseline: 15, baselineRuns: 15, current: 0, currentRuns: 15, halved: true},
+		{name: "all, then half", baseline: 10, baselineRuns: 10, current: 5, currentRuns: 10, halved: true},
+		{name: "all, then more than half", baseline: 10, baselineRuns: 10, current: 6, currentRuns: 10},
+		{name: "half of 8, not significant (p = 0.085)", baseline: 8, baselineRuns: 10, current: 4, currentRuns: 10},
+		{name: "less than half of 8", baseline: 8, baselineRuns: 10, current: 3, currentRuns: 10, halved: true},
+		{name: "half, then none", baseline: 5, baselineRuns: 10, current: 0, currentRuns: 10, halved: true},
+		{name: "half, then few", baseline: 5, baselineRuns: 10, current: 2, currentRuns: 10},
+		{name: "half, then few of many", baseline: 20, baselineRuns: 40, current: 8, currentRuns: 40, halved: true},
+		{name: "lower, and not half", baseline: 100, baselineRuns: 100, current: 60, currentRuns: 100},
+		{name: "one seed is not significant", baseline: 15, baselineRuns: 15, current: 0, currentRuns: 1},
+		{name: "rare, then never in as many", baseline: 3, baselineRuns: 15, current: 0, currentRuns: 15},
+		{name: "rare, then never in many", baseline: 3, baselineRuns: 15, current: 0, currentRuns: 50, halved: true},
+		{name: "never caught cannot halve", baseline: 0, baselineRuns: 15, current: 0, currentRuns: 1000},
+		{name: "never run", current: 0, currentRuns: 15},
+		{name: "increased", baseline: 3, baselineRuns: 15, current: 15, currentRuns: 15},
 	} {
-		if got := mutants.Halved(rate(c.baseline, c.baselineRuns), rate(c.now, c.nowRuns)); got != c.halved {
-			t.Errorf("%s: Halved() = %v, want %v", c.what, got, c.halved)
+		if got := mutants.Halved(rate(c.baseline, c.baselineRuns), rate(c.current, c.currentRuns)); got != c.halved {
+			t.Errorf("%s: Halved() = %v, want %v", c.name, got, c.halved)
 		}
 	}
 }
@@ -100,10 +101,10 @@ func TestTimeToCatch(t *testing.T) {
 	}
 }
 
-func TestMissedMutantsCountAsLatest(t *testing.T) {
+func TestMedianCountsMissedMutantsAsInfinite(t *testing.T) {
 	for _, c := range []struct {
 		caught []time.Duration
-		of     int
+		total  int
 		want   time.Duration
 		ok     bool
 	}{
@@ -113,8 +114,8 @@ func TestMissedMutantsCountAsLatest(t *testing.T) {
 		{[]time.Duration{3, 1, 2}, 6, 3, true},
 		{[]time.Duration{3, 1, 2}, 7, 0, false},
 	} {
-		if got, ok := mutants.Median(c.caught, c.of); got != c.want || ok != c.ok {
-			t.Errorf("Median(%v, %d) = %d, %v; want %d, %v", c.caught, c.of, got, ok, c.want, c.ok)
+		if got, ok := mutants.Median(c.caught, c.total); got != c.want || ok != c.ok {
+			t.Errorf("Median(%v, %d) = %d, %v; want %d, %v", c.caught, c.total, got, ok, c.want, c.ok)
 		}
 	}
 }
@@ -162,20 +163,20 @@ func TestRatesFile(t *testing.T) {
 		trials[4].Checks = []string{"leaks"}
 		got = got.WithFirst(mutants.Mutant{Name: "c"}, trials[4:]).WithFirst(mutants.Mutant{Name: "b"}, trials)
 	}
-	if one, _ := got.FirstOf("b"); one.Seed != 2 || !slices.Equal(one.Checks, []string{"recovery"}) ||
+	if first, _ := got.FirstOf("b"); first.Seed != 2 || !slices.Equal(first.Checks, []string{"recovery"}) ||
 		len(got.First) != 2 || got.First[0].Mutant != "b" {
 		t.Errorf("First = %+v, want two entries, the first for b at seed 2 with the check recovery", got.First)
 	}
-	if _, still := got.WithFirst(mutants.Mutant{Name: "b"}, make([]mutants.Trial, 1)).FirstOf("b"); !still {
+	if _, ok := got.WithFirst(mutants.Mutant{Name: "b"}, make([]mutants.Trial, 1)).FirstOf("b"); !ok {
 		t.Error("WithFirst(b, a miss at seed 1) removed the catch at seed 2, want it kept")
 	}
-	if one, still := got.WithFirst(mutants.Mutant{Name: "b"}, make([]mutants.Trial, 2)).FirstOf("b"); still {
-		t.Errorf("WithFirst(b, misses at seeds 1 and 2) kept %+v, want it removed", one)
+	if first, ok := got.WithFirst(mutants.Mutant{Name: "b"}, make([]mutants.Trial, 2)).FirstOf("b"); ok {
+		t.Errorf("WithFirst(b, misses at seeds 1 and 2) kept %+v, want it removed", first)
 	}
-	again := rate(6, 15)
-	again.Mutant = "b"
-	got = got.With(again)
-	if one, _ := got.Of("b"); one.Caught != 6 || one.Plain == nil || len(got.Rates) != 2 {
+	remeasured := rate(6, 15)
+	remeasured.Mutant = "b"
+	got = got.With(remeasured)
+	if r, _ := got.Of("b"); r.Caught != 6 || r.Plain == nil || len(got.Rates) != 2 {
 		t.Errorf("rates = %+v, want two, with b caught 6 times and its plain rate kept", got)
 	}
 }

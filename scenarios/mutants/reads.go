@@ -38,7 +38,7 @@ func serveBeforeBarrier() Mutant {
 	}
 }
 
-// trustedVerifyLeader confirms consistent reads with raft's own VerifyLeader.
+// trustedVerifyLeader confirms leadership for consistent reads with raft's own VerifyLeader.
 func trustedVerifyLeader() Mutant {
 	return Mutant{
 		Name:     "trusted-verify-leader",
@@ -67,7 +67,7 @@ func endlessLease() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "endless-lease",
-			Why:  "it returns stale data for default reads as long as it is isolated",
+			Why:  "the leader returns stale data for default reads as long as it is isolated",
 			File: "github.com/hashicorp/raft/raft.go",
 			Old:  "	if contacted < quorum {\n		r.logger.Warn(\"failed to contact quorum of nodes, stepping down\")\n",
 			New:  "	if contacted < 1 && quorum > 0 {\n		r.logger.Warn(\"failed to contact quorum of nodes, stepping down\")\n",
@@ -176,7 +176,7 @@ func missedFlip() Mutant {
 	return Mutant{
 		Name:     "missed-flip",
 		Area:     "blocking queries",
-		Bug:      "a blocking query on a service misses that a check passes again",
+		Bug:      "a blocking query on a service misses a check's return to passing",
 		Origin:   "hashicorp/consul#2814",
 		Scenario: "service-dies.yaml",
 		MaxSeeds: 3,
@@ -258,7 +258,7 @@ func dnsOfAnyAge() Mutant {
 			Old:  "o := api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale}\n",
 			New:  "o := api.QueryOptions{AllowStale: r.AllowStale}\n",
 		}, {
-			Name: "dns-of-any-age-after-all",
+			Name: "dns-of-any-age-retry",
 			Why:  "the agent does not ask the leader instead",
 			File: "tribune/impl/dns/lookup.go",
 			Old:  "	if err == nil && r.AllowStale && meta.LastContact > r.MaxStale {\n",

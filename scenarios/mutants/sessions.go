@@ -27,7 +27,7 @@ func expiredWithoutDelay() Mutant {
 		Scenario: "lock-holder-sleeps.yaml",
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
-			Name: "expired-without-delay-said",
+			Name: "expired-without-delay-mark",
 			Why:  "the state machine needs to distinguish expired from destroyed sessions",
 			File: "tribune/impl/leader/sessions.go",
 			Old:  "Session: api.Session{ID: id}}",
@@ -81,7 +81,7 @@ func ttlNotReset() Mutant {
 	return Mutant{
 		Name:     "ttl-not-reset",
 		Area:     "sessions",
-		Bug:      "a new leader ignores renewals under the previous leader when it expires sessions",
+		Bug:      "a new leader expires all sessions with a TTL at once, instead of restarting their TTLs",
 		Scenario: "locks.yaml",
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{

@@ -104,7 +104,7 @@ func restoreLosesIndex() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "restore-loses-index",
-			Why:  "servers that restored a snapshot differ from the other ones, and blocking queries wait for another index",
+			Why:  "servers that restored a snapshot differ from the others, and blocking queries wait for another index",
 			File: "tribune/impl/catalog/persist.go",
 			Old:  "	for i := range d.Nodes {\n",
 			New:  "	for i := range d.Nodes {\n		d.Nodes[i].CreateIndex = d.Nodes[i].ModifyIndex\n",

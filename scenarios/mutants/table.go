@@ -12,10 +12,10 @@ func Table(measured Rates) string {
 	var b strings.Builder
 	b.WriteString("# Mutants\n\n" +
 		"A mutant is a deliberate bug. `simctl mutants NAME` builds an agent with one and runs its\n" +
-		"scenario until a check fails, to show that the checks detect it. A mutant with an origin repeats a bug\n" +
-		"that really happened there, in the agent or in the same library.\n" +
+		"scenario until a check fails, to show that the checks detect it. A mutant with an origin repeats a real\n" +
+		"bug of Consul, etcd or a library; the origin links to its issue.\n" +
 		"`simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md` writes this page.\n\n")
-	generated(&b, measured.Generated)
+	writeGenerated(&b, measured.Generated)
 	b.WriteString("\n## Written mutants\n\n")
 	all := All()
 	withOrigin := 0
@@ -41,7 +41,7 @@ func Table(measured Rates) string {
 	}
 	b.WriteString("\n## Missed\n\nNo scenario catches these mutants within reasonable time.\n\n")
 	b.WriteString(Rows(measured, Escaped()))
-	detectionRates(&b, measured)
+	writeDetectionRates(&b, measured)
 	return b.String()
 }
 
@@ -81,8 +81,8 @@ func Rows(measured Rates, list []Mutant) string {
 //go:embed generated.md.txt
 var generatedMethod string
 
-// generated writes the section on generated mutants. The score may be nil.
-func generated(b *strings.Builder, score *Score) {
+// writeGenerated writes the section on generated mutants. The score may be nil.
+func writeGenerated(b *strings.Builder, score *Score) {
 	b.WriteString("## Generated mutants\n\n" +
 		"The [written mutants](#written-mutants) come with the scenarios that catch them. `simctl mutants -generate` measures\n" +
 		"the checks with bugs that nobody chose: it draws a random sample of mechanical changes to the agent, and runs scenarios\n" +
@@ -96,13 +96,13 @@ func generated(b *strings.Builder, score *Score) {
 		Replace(generatedMethod))
 }
 
-// detectionRates writes the section on detection rates.
-func detectionRates(b *strings.Builder, measured Rates) {
+// writeDetectionRates writes the section on detection rates.
+func writeDetectionRates(b *strings.Builder, measured Rates) {
 	if len(measured.Rates) == 0 {
 		return
 	}
-	fmt.Fprintf(b, "\n## Detection rates\n\n    %s\n\nOn %s, each mutant's scenario ran with all seeds from 1 on.\n\n",
-		measured.Command, measured.Machine)
+	fmt.Fprintf(b, "\n## Detection rates\n\n    %s\n\nOn %s, each mutant's scenario ran with consecutive "+
+		"seeds from 1.\n\n", measured.Command, measured.Machine)
 	b.WriteString("- **caught**: seeds with which a check fails with the mutant, and none without it.\n" +
 		"- **interval**: Wilson's interval for the rate, 95 %.\n" +
 		"- **time to catch**: median virtual time until the first catch, over all seeds as starting points.\n" +

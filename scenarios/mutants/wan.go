@@ -2,16 +2,18 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// wanMutants are bugs of requests between datacenters.
+// wanMutants returns the bugs of requests between datacenters.
 func wanMutants() []Mutant {
 	const forward = "	s.metrics.crossDC.Inc()\n"
 	mutant := func(name, scenario, bug string, p overlay.Patch) Mutant {
 		p.Name, p.Why = name, bug
-		return Mutant{Name: name, Area: "datacenters", Bug: bug, Scenario: scenario, MaxSeeds: 20, Patches: []overlay.Patch{p}}
+		return Mutant{
+			Name: name, Area: "datacenters", Bug: bug, Scenario: scenario, MaxSeeds: 20, Patches: []overlay.Patch{p},
+		}
 	}
 	return []Mutant{
 		mutant("local-fallback", "wan-partition.yaml",
-			"a server handles a request itself if the datacenter that it names is unreachable", overlay.Patch{
+			"a server handles a request itself if the target datacenter is unreachable", overlay.Patch{
 				File: "tribune/impl/server/wan.go",
 				Old:  forward,
 				New: forward + `	for _, dc := range s.otherDatacenters() {
@@ -52,7 +54,7 @@ func wanMutants() []Mutant {
 				New:  "cmp.Compare(a.Name, b.Name)",
 			}),
 		mutant("failover-waits", "wan-failover.yaml",
-			"a prepared query waits for a silent datacenter although a later one has answered", overlay.Patch{
+			"a prepared query waits for an unresponsive datacenter although a later one has responded", overlay.Patch{
 				File: "tribune/impl/internal/wan/failover.go",
 				Old:  "			skipUnresponsive = true\n",
 				New:  "",

@@ -38,7 +38,7 @@ type Outage struct {
 // All is the kind of the Outage that summarizes all injections.
 const All = "all"
 
-// Between splits the time from 0 to end at the given moments.
+// Between splits the time from 0 to end at the given moments. A moment after end yields a span beyond end.
 func Between(moments []time.Duration, end time.Duration) []Span {
 	sorted := slices.Sorted(slices.Values(moments))
 	var spans []Span
@@ -53,16 +53,16 @@ func Between(moments []time.Duration, end time.Duration) []Span {
 }
 
 // Longest returns the longest outage after the first successful write, or after the start if there is none. An
-// attempt lasts from the call of a write to its return, with any outcome. An outage begins as soon as one is in
-// progress, and lasts until the next success, even if clients pause in between. Times after the end do not count.
+// attempt lasts from the call of a write to its return, with any outcome. An outage begins as soon as an attempt is in
+// progress, and lasts until the next success, even if clients pause in between. Times after end do not count.
 func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span {
-	early := slices.DeleteFunc(slices.Clone(successes), func(at time.Duration) bool { return at >= end })
+	beforeEnd := slices.DeleteFunc(slices.Clone(successes), func(at time.Duration) bool { return at >= end })
 	var first time.Duration
-	if len(early) > 0 {
-		first = slices.Min(early)
+	if len(beforeEnd) > 0 {
+		first = slices.Min(beforeEnd)
 	}
 	worst := Span{first, first}
-	for _, s := range Between(early, end) {
+	for _, s := range Between(beforeEnd, end) {
 		if s.From < first || s.To-s.From <= worst.To-worst.From {
 			continue
 		}
@@ -80,14 +80,14 @@ func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span
 }
 
 // ByKind returns the outages by kind of fault, sorted by kind, preceded by the total; nil if no fault was injected.
-// The spans in leaderless and in writeless must be sorted and must not overlap. An injection that no span overlaps
-// counts as zero.
+// The spans in leaderless and in writeless must be sorted and must not overlap. An injection counts as zero if no span
+// overlaps it or the period of length After that follows it.
 func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {
 	type times struct{ leader, write []time.Duration }
 	kinds := map[string]*times{}
-	for _, s := range injections {
-		window := Span{s.From, max(s.From, s.To) + After}
-		for _, kind := range []string{All, s.Kind} {
+	for _, injection := range injections {
+		window := Span{injection.From, max(injection.From, injection.To) + After}
+		for _, kind := range []string{All, injection.Kind} {
 			if kinds[kind] == nil {
 				kinds[kind] = &times{}
 			}
@@ -97,14 +97,15 @@ func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {
 	}
 	var all []Outage
 	for _, kind := range slices.SortedFunc(maps.Keys(kinds), func(a, b string) int {
-		return cmp.Or(cmp.Compare(order(a), order(b)), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(sortRank(a), sortRank(b)), cmp.Compare(a, b))
 	}) {
 		all = append(all, Outage{kind, spread.Of(kinds[kind].leader), spread.Of(kinds[kind].write)})
 	}
 	return all
 }
 
-func order(kind string) int {
+// sortRank sorts All before the other kinds.
+func sortRank(kind string) int {
 	if kind == All {
 		return 0
 	}

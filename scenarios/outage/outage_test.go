@@ -23,12 +23,14 @@ func TestOutageByKind(t *testing.T) {
 	if len(got) != 3 || got[0].Kind != outage.All || got[1].Kind != "kill" || got[2].Kind != "pause" {
 		t.Fatalf("ByKind() = %+v, want the total, kill and pause", got)
 	}
-	for i, want := range []struct{ count, leader, write time.Duration }{{3, 5 * s, 8 * s}, {2, 1 * s, 7 * s},
-		{1, 5 * s, 8 * s}} {
+	for i, want := range []struct {
+		count         int
+		leader, write time.Duration
+	}{{3, 5 * s, 8 * s}, {2, 1 * s, 7 * s}, {1, 5 * s, 8 * s}} {
 		o := got[i]
-		if o.Leaderless.Count != int(want.count) || o.Leaderless.Max != want.leader || o.Writeless.Max != want.write {
-			t.Errorf("ByKind()[%d] = %+v, want %d injections, at most %v without a leader and %v without a write",
-				i, o, int(want.count), want.leader, want.write)
+		if o.Leaderless.Count != want.count || o.Leaderless.Max != want.leader || o.Writeless.Max != want.write {
+			t.Errorf("ByKind()[%d] = %+v, want %d injections, a maximum of %v without a leader and %v without a write",
+				i, o, want.count, want.leader, want.write)
 		}
 	}
 	if got := outage.ByKind(nil, leaderless, writes); got != nil {
@@ -47,7 +49,7 @@ func TestBetween(t *testing.T) {
 	}
 }
 
-func TestLongestOutage(t *testing.T) {
+func TestFindsLongestOutage(t *testing.T) {
 	always := []outage.Span{{From: 0, To: 300}}
 	for name, c := range map[string]struct {
 		attempts  []outage.Span
@@ -62,9 +64,9 @@ func TestLongestOutage(t *testing.T) {
 		"not before the first": {always, []time.Duration{60, 62}, 65, outage.Span{From: 62, To: 65}},
 		"nothing counts after the end": {always, []time.Duration{60, 62, 80}, 65,
 			outage.Span{From: 62, To: 65}},
-		"one at the end": {always, []time.Duration{90}, 90, outage.Span{To: 90}},
-		"no success":     {always, nil, 90, outage.Span{To: 90}},
-		"no attempt":     {nil, nil, 90, outage.Span{}},
+		"a success at the end": {always, []time.Duration{90}, 90, outage.Span{To: 90}},
+		"no success":           {always, nil, 90, outage.Span{To: 90}},
+		"no attempt":           {nil, nil, 90, outage.Span{}},
 		"a late attempt": {[]outage.Span{{From: 5, To: 10}, {From: 55, To: 60}},
 			[]time.Duration{10, 60}, 61, outage.Span{From: 55, To: 60}},
 		"a failure, then a success": {[]outage.Span{{From: 5, To: 10}, {From: 20, To: 21},

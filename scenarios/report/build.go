@@ -18,11 +18,11 @@ import (
 
 // Build returns the data of a page for a run and its trace. dir is the report's folder, which the commands on
 // the page refer to.
-func Build(r Run, dir string, from io.Reader) (page.Data, error) {
-	x := r.Result
+func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
+	result := r.Result
 	p := page.Run{
-		Facts: facts(r), Verdicts: verdicts(x), Ops: ops(r), Role: r.Plan.Role,
-		Settings: settings(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: x.Picture,
+		Facts: facts(r), Verdicts: verdicts(result), Ops: ops(r), Role: r.Plan.Role,
+		Settings: settings(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: result.Picture,
 		Likelihood: r.Likelihood,
 	}
 	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
@@ -31,11 +31,11 @@ func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 			return spec.DatacenterName(dc) + " · " + all[dc].Region
 		}
 	}
-	for _, f := range x.Faults {
+	for _, f := range result.Faults {
 		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
 			Text: f.Description()})
 	}
-	for _, l := range x.Leaders {
+	for _, l := range result.Leaders {
 		p.Reigns = append(p.Reigns, page.Lead{Node: l.Server, Role: "leader", At: l.At, Until: l.Until, Term: l.Term})
 	}
 	for _, s := range r.Plan.Servers {
@@ -45,7 +45,7 @@ func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 	if d := r.Died; d != nil {
 		p.Died = &page.Death{Cause: d.Cause(), End: d.Err.Error(), Output: headAndTail(d.Output)}
 	}
-	return page.Build(p, from)
+	return page.Build(p, recording)
 }
 
 func facts(run Run) page.Facts {
@@ -72,7 +72,7 @@ func commands(r Run, dir string) []page.Command {
 	all := []page.Command{
 		{Line: simctl("replay", dir), About: "replay this run exactly and compare the fingerprints"},
 		{Line: r.rerunCommand("-report", "runs"), About: "run the current version of the scenario file with this seed"},
-		{Line: r.explain(), About: "describe the plan generated from the seed"},
+		{Line: r.explainCommand(), About: "describe the plan generated from the seed"},
 		{Line: simctl("debug", dir), About: "step through the run and inspect its nodes"},
 		{Line: simctl("trace", dir),
 			About: "print every event; filter with -node, -kind, -from and -to; -json prints JSON Lines"},
@@ -90,13 +90,13 @@ func (r Run) rerunCommand(extra ...string) string {
 	if r.Mutant != "" {
 		words = append(words, "-mutant", r.Mutant)
 	}
-	return simctl(slices.Concat(words, r.seed(), r.Flags, extra, []string{r.File})...)
+	return simctl(slices.Concat(words, r.seedFlag(), r.Flags, extra, []string{r.File})...)
 }
 
-// explain returns the command that describes the generated plan. The log level does not change it.
-func (r Run) explain() string {
+// explainCommand returns the command that describes the generated plan. The log level does not change it.
+func (r Run) explainCommand() string {
 	flags := slices.DeleteFunc(slices.Clone(r.Flags), func(flag string) bool { return flag == "-v" })
-	return simctl(slices.Concat([]string{"explain"}, r.seed(), flags, []string{r.File})...)
+	return simctl(slices.Concat([]string{"explain"}, r.seedFlag(), flags, []string{r.File})...)
 }
 
 // simctl returns the shell command that runs simctl with the arguments.
@@ -108,7 +108,7 @@ func simctl(args ...string) string {
 	return strings.Join(words, " ")
 }
 
-func (r Run) seed() []string { return []string{"-seed", strconv.FormatUint(r.Plan.Seed, 10)} }
+func (r Run) seedFlag() []string { return []string{"-seed", strconv.FormatUint(r.Plan.Seed, 10)} }
 
 // ops returns the operations of all histories, concatenated.
 func ops(run Run) []page.Op {
@@ -139,9 +139,9 @@ func ops(run Run) []page.Op {
 	for _, o := range r.Lock.History {
 		request, response := describeLock(o)
 		all = append(all, page.Op{
-			ID: o.ID, Client: name(o.Client), Kind: string(o.Kind), Key: "lock", Outcome: page.Outcome(o.Outcome,
-				o.Done || o.Kind == linearizability.LockRead),
-			Call: o.Call, Return: o.Return, What: request, Answer: response, Error: o.Error,
+			ID: o.ID, Client: name(o.Client), Kind: string(o.Kind), Key: "lock",
+			Outcome: page.Outcome(o.Outcome, o.Done || o.Kind == linearizability.LockRead),
+			Call:    o.Call, Return: o.Return, What: request, Answer: response, Error: o.Error,
 		})
 	}
 	return all

@@ -18,9 +18,9 @@ import (
 
 // resultFromTrace returns the part of the result that the trace of a crashed run contains. The result has no
 // fingerprint.
-func resultFromTrace(r Run, from io.Reader) (verdict.Result, error) {
+func resultFromTrace(r Run, recording io.Reader) (verdict.Result, error) {
 	s := newTraceParser(r.Plan)
-	events := trace.NewReader(from)
+	events := trace.NewReader(recording)
 	for {
 		e, err := events.Next()
 		if errors.Is(err, io.EOF) {
@@ -51,6 +51,7 @@ const (
 	lastLines  = 100
 )
 
+// headAndTail shortens text to its first firstLines and last lastLines lines.
 func headAndTail(text string) string {
 	lines := strings.Split(text, "\n")
 	if omitted := len(lines) - firstLines - lastLines; omitted > 0 {
@@ -63,11 +64,11 @@ func headAndTail(text string) string {
 
 // traceParser reads the parts of a result from a trace.
 type traceParser struct {
-	plan        spec.Plan
-	result      verdict.Result
-	open        map[int]int       // by client: the index in result.History of its unfinished operation
-	leaderTerms map[string]int    // by current leader: its index in result.Leaders
-	terms       map[string]uint64 // by server: the term of the last election that it won
+	plan    spec.Plan
+	result  verdict.Result
+	open    map[int]int       // by client: the index in result.History of its unfinished operation
+	leading map[string]int    // by current leader: its index in result.Leaders
+	terms   map[string]uint64 // by server: the term of the last election that it won
 
 	begins, returns *regexp.Regexp // match the trace lines of operations
 }
@@ -75,7 +76,7 @@ type traceParser struct {
 func newTraceParser(p spec.Plan) *traceParser {
 	const op = `^(get|put|cas|delete|delete-cas) (\S+) `
 	return &traceParser{
-		plan: p, open: map[int]int{}, leaderTerms: map[string]int{}, terms: map[string]uint64{},
+		plan: p, open: map[int]int{}, leading: map[string]int{}, terms: map[string]uint64{},
 		begins:  regexp.MustCompile(op + `(.*)$`),
 		returns: regexp.MustCompile(op + `returns (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
 	}
@@ -91,7 +92,7 @@ func (s *traceParser) parse(e trace.Event) {
 		s.log(e)
 	case trace.Life:
 		if page.StateAfter(e.Text) == "down" {
-			delete(s.leaderTerms, e.Node)
+			delete(s.leading, e.Node)
 		}
 	case trace.Op:
 		s.op(e)
@@ -99,21 +100,22 @@ func (s *traceParser) parse(e trace.Event) {
 		invariant, text, _ := strings.Cut(e.Text, ": ")
 		r.Violations = append(r.Violations, verdict.Violation{At: e.At, Invariant: invariant, Text: text})
 	}
-	for _, i := range s.leaderTerms {
+	for _, i := range s.leading {
 		r.Leaders[i].Until = e.At
 	}
 }
 
+// fault records the start or end of a fault, or the end of the fault phase. It ignores the events of single nodes.
 func (s *traceParser) fault(e trace.Event) {
 	r := &s.result
-	over, isOver := strings.CutPrefix(e.Text, "over: ")
+	endedFault, isEnd := strings.CutPrefix(e.Text, "over: ")
 	switch {
 	case e.Node != "":
 	case e.Text == "healed":
 		r.Healed = e.At
-	case isOver:
+	case isEnd:
 		for i := range r.Faults {
-			if r.Faults[i].Text == over && r.Faults[i].Until == 0 {
+			if r.Faults[i].Text == endedFault && r.Faults[i].Until == 0 {
 				r.Faults[i].Until = e.At
 				return
 			}
@@ -135,24 +137,25 @@ func (s *traceParser) fault(e trace.Event) {
 // kindOf returns the kind of the planned injection that a fault's event announces, or "" if there is none. Several
 // injections may share a time or a trigger, so it also compares their descriptions.
 func (s *traceParser) kindOf(f verdict.Fault) string {
-	for _, st := range s.plan.Strikes {
-		text, matches := f.Text, st.Begin == f.At
-		if st.On != "" {
-			text, matches = strings.CutSuffix(f.Text, ", on "+st.On)
+	for _, injection := range s.plan.Strikes {
+		text, matches := f.Text, injection.Begin == f.At
+		if injection.On != "" {
+			text, matches = strings.CutSuffix(f.Text, ", on "+injection.On)
 		}
-		if matches && s.describes(text, st, f.Nodes) {
-			return st.Kind
+		if matches && s.describes(text, injection, f.Nodes) {
+			return injection.Kind
 		}
 	}
 	return ""
 }
 
 // describes reports whether text, which names the given servers and agents, is the description of an injection. The
-// plan does not say which node had a role, and it may be a client, so describes tries each word as a target.
-func (s *traceParser) describes(text string, st spec.Injection, nodes []string) bool {
-	candidates := [][]string{st.Hits}
-	names := slices.Concat(st.Hits, regexp.MustCompile(`[\w-]+`).FindAllString(text, -1))
-	switch len(st.Hits) {
+// plan names roles, such as the leader, rather than nodes, and a role may resolve to a client, so describes tries each
+// word of the text as a target.
+func (s *traceParser) describes(text string, injection spec.Injection, nodes []string) bool {
+	candidates := [][]string{injection.Hits}
+	names := slices.Concat(injection.Hits, regexp.MustCompile(`[\w-]+`).FindAllString(text, -1))
+	switch len(injection.Hits) {
 	case 1:
 		candidates = slices.Collect(slices.Chunk(names, 1))
 	case 2:
@@ -165,7 +168,9 @@ func (s *traceParser) describes(text string, st spec.Injection, nodes []string) 
 		candidates = append(candidates, nodes)
 	}
 	topology := s.plan.Scenario.FaultTopology()
-	return slices.ContainsFunc(candidates, func(targets []string) bool { return topology.Describe(st, targets) == text })
+	return slices.ContainsFunc(candidates, func(targets []string) bool {
+		return topology.Describe(injection, targets) == text
+	})
 }
 
 // log records changes of the leader.
@@ -178,17 +183,17 @@ func (s *traceParser) log(e trace.Event) {
 	}
 	switch {
 	case strings.HasPrefix(e.Text, "INFO entering leader state"):
-		s.leaderTerms[e.Node] = len(s.result.Leaders)
+		s.leading[e.Node] = len(s.result.Leaders)
 		s.result.Leaders = append(s.result.Leaders,
 			verdict.Leader{At: e.At, Until: e.At, Term: s.terms[e.Node], Server: e.Node})
 	case strings.HasPrefix(e.Text, "INFO entering follower state"):
-		delete(s.leaderTerms, e.Node)
+		delete(s.leading, e.Node)
 	}
 }
 
 // op records operations on keys. The trace has only free text about other operations.
 func (s *traceParser) op(e trace.Event) {
-	client := s.number(e.Node)
+	client := s.clientNumber(e.Node)
 	if client == 0 {
 		return
 	}
@@ -219,8 +224,8 @@ func (s *traceParser) op(e trace.Event) {
 	}
 }
 
-// number returns the history number of a KV client, the probe or the reader, and 0 for any other name.
-func (s *traceParser) number(name string) int {
+// clientNumber returns the history number of a KV client, the probe or the reader, and 0 for any other name.
+func (s *traceParser) clientNumber(name string) int {
 	const extraClients = 2 // the probe and the reader
 	for n := 1; n <= s.plan.Scenario.Topology.Clients+extraClients; n++ {
 		if s.plan.ClientName(n) == name {
@@ -230,7 +235,7 @@ func (s *traceParser) number(name string) int {
 	return 0
 }
 
-// end completes the operations that the end of the run interrupted.
+// end records the operations that the end of the run interrupted as having an unknown outcome.
 func (s *traceParser) end() {
 	r := &s.result
 	for _, i := range s.open {

@@ -46,16 +46,16 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	case v.Check == verdict.Run:
 		all = append(all, crashFinding(r, v))
 	case v.Check == "invariants":
-		for _, x := range r.Violations {
-			text := x.Text
-			if p := workload.Meaning(x.Invariant); p != "" {
-				text += " (" + p + ")"
+		for _, violation := range r.Violations {
+			text := violation.Text
+			if meaning := workload.Meaning(violation.Invariant); meaning != "" {
+				text += " (" + meaning + ")"
 			}
-			all = append(all, page.Finding{Kind: x.Invariant, Text: fmt.Sprintf("at %.3f s %s", x.At.Seconds(), text),
-				At: int64(x.At)})
+			all = append(all, page.Finding{Kind: violation.Invariant,
+				Text: fmt.Sprintf("at %.3f s %s", violation.At.Seconds(), text), At: int64(violation.At)})
 		}
 	case v.Check == "recovery":
-		all = append(all, unrecovered(r)...)
+		all = append(all, recoveryFindings(r)...)
 	case v.Check == "exclusive" && r.Lock != nil:
 		for _, text := range r.Lock.Late {
 			at, writer, _ := strings.Cut(strings.TrimPrefix(text, "at "), " ")
@@ -71,8 +71,8 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	return all
 }
 
-// unrecovered lists the parts of the recovery that were not reached in time.
-func unrecovered(r verdict.Result) []page.Finding {
+// recoveryFindings lists the parts of the recovery that were not reached in time.
+func recoveryFindings(r verdict.Result) []page.Finding {
 	var all []page.Finding
 	for _, p := range r.Recovery.Parts() {
 		if !p.Asked || p.OK {

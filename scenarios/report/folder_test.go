@@ -13,9 +13,9 @@ import (
 )
 
 func TestReportReplacesAnEarlierOne(t *testing.T) {
-	died, torn := crashed(t)
+	died, torn := crashedRun(t)
 	dir := writeReport(t, died, torn)
-	r, events := tiny()
+	r, events := tinyRun()
 	if err := report.Write(dir, r, recorded(t, events)); err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func TestReportReplacesAnEarlierOne(t *testing.T) {
 }
 
 func TestReportOfAnotherVersionIsRefused(t *testing.T) {
-	r, events := tiny()
+	r, events := tinyRun()
 	dir := writeReport(t, r, recorded(t, events).Bytes())
 	name := filepath.Join(dir, report.OrderFile)
 	text, err := os.ReadFile(name)

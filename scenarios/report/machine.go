@@ -23,15 +23,15 @@ type Summary struct {
 	Error       string         `json:"error,omitempty"` // why the run has no result
 	Verdicts    []page.Verdict `json:"verdicts"`
 	Warnings    []string       `json:"warnings,omitempty"` // what the run did not exercise
-	Done        int            `json:"done"`               // completed operations
-	Refused     int            `json:"refused"`
-	Unknown     int            `json:"unknown"`
+	Done        int            `json:"done"`               // number of successful operations
+	Refused     int            `json:"refused"`            // number of operations that failed without effect
+	Unknown     int            `json:"unknown"`            // number of operations with an unknown outcome
 	Faults      int            `json:"faults"`
 	Elections   int            `json:"elections"`
-	Virtual     time.Duration  `json:"virtual"` // nanoseconds
-	Took        time.Duration  `json:"took"`    // nanoseconds of real time
-	Happened    uint64         `json:"happened"`
-	Memory      uint64         `json:"memory"` // bytes
+	Virtual     time.Duration  `json:"virtual"`  // nanoseconds
+	Took        time.Duration  `json:"took"`     // nanoseconds of real time
+	Happened    uint64         `json:"happened"` // number of events
+	Memory      uint64         `json:"memory"`   // peak memory, in bytes
 	Fingerprint string         `json:"fingerprint"`
 	Report      string         `json:"report,omitempty"`     // the report's folder
 	Unreported  string         `json:"unreported,omitempty"` // the error if the report could not be written
@@ -42,26 +42,27 @@ type Summary struct {
 // why there is no result.
 func Summarize(r Run, dir string, err error) Summary {
 	p := r.Plan
-	x := r.Result
-	j := Summary{
-		Scenario: p.Scenario.Name, File: r.File, Seed: p.Seed, OK: x.OK() && err == nil, Verdicts: verdicts(x),
-		Done: x.Ops.OK, Refused: x.Ops.Failed, Unknown: x.Ops.Unknown, Faults: len(x.Faults), Elections: len(x.Leaders),
-		Virtual: x.Virtual, Took: r.Took, Happened: x.Events, Memory: x.PeakMemory, Fingerprint: x.Fingerprint,
-		Report: dir, Warnings: x.Exercised.Texts(exercise.Warning),
+	result := r.Result
+	s := Summary{
+		Scenario: p.Scenario.Name, File: r.File, Seed: p.Seed, OK: result.OK() && err == nil,
+		Verdicts: verdicts(result), Done: result.Ops.OK, Refused: result.Ops.Failed, Unknown: result.Ops.Unknown,
+		Faults: len(result.Faults), Elections: len(result.Leaders),
+		Virtual: result.Virtual, Took: r.Took, Happened: result.Events, Memory: result.PeakMemory,
+		Fingerprint: result.Fingerprint, Report: dir, Warnings: result.Exercised.Texts(exercise.Warning),
 		Replay: r.rerunCommand(),
 	}
 	if err != nil {
-		j.Error = err.Error()
+		s.Error = err.Error()
 	}
 	if died := (*runner.Death)(nil); errors.As(err, &died) {
-		j.Error = fmt.Sprintf("%v: %s", died.Err, died.Cause())
+		s.Error = fmt.Sprintf("%v: %s", died.Err, died.Cause())
 	}
-	return j
+	return s
 }
 
 // WriteJSON writes runs as JSON Lines, with an object for each run.
-func WriteJSON(to io.Writer, runs []Summary) error {
-	e := json.NewEncoder(to)
+func WriteJSON(w io.Writer, runs []Summary) error {
+	e := json.NewEncoder(w)
 	for _, r := range runs {
 		if err := e.Encode(r); err != nil {
 			return err
@@ -108,7 +109,7 @@ type (
 // WriteJUnit writes runs as JUnit XML, with a testsuite for each scenario, and a testcase for each check
 // and seed. A run's wall-clock time is attributed to its first testcase.
 // The text of a failure ends with the command that repeats the run.
-func WriteJUnit(to io.Writer, runs []Summary) error {
+func WriteJUnit(w io.Writer, runs []Summary) error {
 	var all testSuites
 	suites := map[string]int{}
 	var total time.Duration
@@ -138,15 +139,15 @@ func WriteJUnit(to io.Writer, runs []Summary) error {
 		total += r.Took
 	}
 	all.Time = inSeconds(total)
-	if _, err := io.WriteString(to, xml.Header); err != nil {
+	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}
-	e := xml.NewEncoder(to)
+	e := xml.NewEncoder(w)
 	e.Indent("", "  ")
 	if err := e.Encode(all); err != nil {
 		return err
 	}
-	_, err := io.WriteString(to, "\n")
+	_, err := io.WriteString(w, "\n")
 	return err
 }
 

@@ -15,9 +15,12 @@ import (
 
 // summaries returns two runs: one with failed checks, and one without a result.
 func summaries() []report.Summary {
-	r, _ := tiny()
+	r, _ := tinyRun()
 	broken := report.Run{File: "scenarios/other.yaml", Plan: draw.Plan(spec.Scenario{Name: "other"}, 1<<63)}
-	return []report.Summary{report.Summarize(r, "runs/tiny-7", nil), report.Summarize(broken, "", errors.New("a panic <&>"))}
+	return []report.Summary{
+		report.Summarize(r, "runs/tiny-7", nil),
+		report.Summarize(broken, "", errors.New("a panic <&>")),
+	}
 }
 
 func TestVerdictsAsJSON(t *testing.T) {

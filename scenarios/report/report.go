@@ -53,11 +53,11 @@ func Write(dir string, r Run, recording io.Reader) error {
 	if err != nil {
 		return err
 	}
-	bare := r.Result
-	bare.Picture = ""
-	bare.Figures.Turns.Pairs = nil
-	bare.Figures.Turns.Windows = nil
-	result, err := json.MarshalIndent(bare, "", "\t")
+	stripped := r.Result
+	stripped.Picture = ""
+	stripped.Figures.Turns.Pairs = nil
+	stripped.Figures.Turns.Windows = nil
+	result, err := json.MarshalIndent(stripped, "", "\t")
 	if err != nil {
 		return err
 	}
@@ -81,22 +81,22 @@ func Write(dir string, r Run, recording io.Reader) error {
 
 // writeTrace copies a trace. If torn is set, it copies only the complete events, since a crashed process may
 // have written only part of the last one.
-func writeTrace(to string, from io.Reader, torn bool) error {
-	out, err := os.Create(to)
+func writeTrace(file string, in io.Reader, torn bool) error {
+	out, err := os.Create(file)
 	if err != nil {
 		return err
 	}
 	if torn {
-		err = copyCompleteEvents(out, from)
+		err = copyCompleteEvents(out, in)
 	} else {
-		_, err = io.Copy(out, from)
+		_, err = io.Copy(out, in)
 	}
 	return errors.Join(err, out.Close())
 }
 
-func copyCompleteEvents(out io.Writer, from io.Reader) error {
+func copyCompleteEvents(out io.Writer, in io.Reader) error {
 	recording := trace.NewRecording(out, 0)
-	r := trace.NewReader(from)
+	r := trace.NewReader(in)
 	for {
 		e, err := r.Next()
 		if err != nil {

@@ -29,7 +29,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "update the golden files")
 
-// tinyHistory returns a history with a stale read.
+// tinyHistory returns a history in which a read returns an overwritten value.
 func tinyHistory() []linearizability.Op {
 	const ms = time.Millisecond
 	history := []linearizability.Op{
@@ -52,8 +52,8 @@ func tinyHistory() []linearizability.Op {
 	return history
 }
 
-// tiny returns a two-second run and its trace, with an example of each thing that a report shows.
-func tiny() (report.Run, []trace.Event) {
+// tinyRun returns a two-second run and its trace, with an example of each thing that a report shows.
+func tinyRun() (report.Run, []trace.Event) {
 	s := spec.Scenario{Name: "tiny", About: "A run of <two> seconds."}
 	s.Topology.Servers, s.Topology.Clients = 2, 2
 	s.Workload.Groups = spec.Sizes{spec.Contenders: 1, spec.BankClients: 1}
@@ -62,14 +62,14 @@ func tiny() (report.Run, []trace.Event) {
 	plan := draw.Plan(s, 7)
 	plan.Servers[0].Skew, plan.Servers[1].Rate = 300*ms, 1.05
 	history := tinyHistory()
-	stale := linearizability.Check(history, linearizability.DefaultBudget)
+	checked := linearizability.Check(history, linearizability.DefaultBudget)
 	r := verdict.Result{
 		Facts: verdict.Facts{Scenario: "tiny", Seed: 7, Fingerprint: "f00d", Virtual: 2 * time.Second, Events: 99,
 			PeakMemory: 1 << 20, Healed: time.Second},
 		Ops: verdict.Counts{OK: 4, Failed: 1, Unknown: 1},
 		Verdicts: []verdict.Verdict{
 			{Check: "linearizable", Expected: "holds", Got: "violated", Text: "5 operations",
-				Anomalies: linearizability.Explain(history, stale, time.Minute)},
+				Anomalies: linearizability.Explain(history, checked, time.Minute)},
 			{Check: "invariants", Expected: "holds", Got: "violated", Text: "one"},
 			{Check: "recovery", Expected: "holds", Got: "violated"},
 			{Check: "exclusive", Expected: "violated", Got: "violated", OK: true, Text: "as known"},
@@ -140,7 +140,7 @@ func build(t *testing.T, r report.Run, events []trace.Event) page.Data {
 	return d
 }
 
-func html(t *testing.T, d page.Data) []byte {
+func renderPage(t *testing.T, d page.Data) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := page.Write(&b, d); err != nil {
@@ -150,7 +150,7 @@ func html(t *testing.T, d page.Data) []byte {
 }
 
 func TestBuild(t *testing.T) {
-	r, events := tiny()
+	r, events := tinyRun()
 	d := build(t, r, events)
 	if !strings.Contains(d.Settings, "seed: 7") || !strings.Contains(d.Plan, "tiny, seed 7") {
 		t.Errorf("Build(): settings =\n%s\nplan =\n%s\nwant seed 7 in both", d.Settings, d.Plan)
@@ -178,14 +178,14 @@ func TestBuild(t *testing.T) {
 
 func TestHostileTextInThePage(t *testing.T) {
 	const hostile = `</script><script>alert("x")</script><!-- & '`
-	r, events := tiny()
+	r, events := tinyRun()
 	r.Plan.Scenario.About, r.Result.Scenario, r.Result.Picture = hostile, hostile, hostile
 	for i := range r.Result.History {
 		r.Result.History[i].Key = hostile
 	}
 	events = append(events, trace.Event{At: 3e9, Node: "s1", Kind: trace.Log, Text: "INFO " + hostile})
 	d := build(t, r, events)
-	document := string(html(t, d))
+	document := string(renderPage(t, d))
 	if strings.Contains(document, `alert("x")`) || strings.Contains(document, "<script>alert") {
 		t.Errorf("the page contains the script of %q verbatim, want it escaped", hostile)
 	}
@@ -201,19 +201,19 @@ func TestHostileTextInThePage(t *testing.T) {
 	if diff := cmp.Diff(d, got); diff != "" {
 		t.Errorf("data embedded in the page differ (-want +got):\n%s", diff)
 	}
-	for _, outside := range []string{"http://", "https://", "src=\"", "@import", "url("} {
+	for _, reference := range []string{"http://", "https://", "src=\"", "@import", "url("} {
 		for line := range strings.Lines(document) {
-			if strings.Contains(line, outside) && !strings.Contains(line, "www.w3.org/2000/svg") {
+			if strings.Contains(line, reference) && !strings.Contains(line, "www.w3.org/2000/svg") {
 				t.Errorf("the page refers to an external resource: %s", strings.TrimSpace(line))
 			}
 		}
 	}
 }
 
-// long returns the page data of a ten-minute run with 30,000 operations, and with more messages and log lines than
-// fit on a page.
-func long() page.Data {
-	r, _ := tiny()
+// longRunData returns the page data of a ten-minute run with 30,000 operations, and with more messages and log lines
+// than fit on a page.
+func longRunData() page.Data {
+	r, _ := tinyRun()
 	r.Result.Virtual = 10 * time.Minute
 	r.Result.History, r.Result.Transactions, r.Result.Lock = nil, nil, nil
 	r.Plan.Scenario.Topology.Clients = 10
@@ -263,9 +263,9 @@ func long() page.Data {
 }
 
 func TestPageOfALongRun(t *testing.T) {
-	d := long()
-	written := html(t, d)
-	// The tests of impl/interop/browser open this artifact, and that of writeReport.
+	d := longRunData()
+	written := renderPage(t, d)
+	// The tests of impl/interop/browser open this page, and the one that writeReport writes.
 	if err := os.WriteFile(filepath.Join(t.ArtifactDir(), report.PageFile), written, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -308,8 +308,8 @@ func TestPageOfALongRun(t *testing.T) {
 	}
 }
 
-func TestCommandsMakeTheSameRun(t *testing.T) {
-	r, events := tiny()
+func TestCommandsIncludeMutantSeedAndFlags(t *testing.T) {
+	r, events := tinyRun()
 	r.Mutant, r.Flags = "blind-cas", []string{"-duration", "20s"}
 	d, err := report.Build(r, "runs/tiny-7", recorded(t, events))
 	if err != nil {
@@ -334,7 +334,7 @@ func TestCommandsMakeTheSameRun(t *testing.T) {
 }
 
 func TestCommandsQuotePaths(t *testing.T) {
-	r, events := tiny()
+	r, events := tinyRun()
 	r.File = "my files/tiny.yaml"
 	d, err := report.Build(r, "my runs/tiny-7", recorded(t, events))
 	if err != nil {
@@ -348,7 +348,7 @@ func TestCommandsQuotePaths(t *testing.T) {
 }
 
 func TestFolderWithoutAReportIsRefused(t *testing.T) {
-	r, events := tiny()
+	r, events := tinyRun()
 	dir := writeReport(t, r, recorded(t, events).Bytes())
 	if _, _, err := report.Read(filepath.Dir(dir)); err == nil ||
 		!strings.Contains(err.Error(), "use one of the reports in it: "+dir) {
@@ -361,14 +361,14 @@ func TestFolderWithoutAReportIsRefused(t *testing.T) {
 }
 
 func TestWriteAndRead(t *testing.T) {
-	r, events := tiny()
+	r, events := tinyRun()
 	dir := writeReport(t, r, recorded(t, events).Bytes())
-	made, result, err := report.Read(dir)
+	inputs, result, err := report.Read(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Result.Picture = "" // it is in the page
-	if diff := cmp.Diff(r.Made, made) + cmp.Diff(r.Result, result); diff != "" {
+	if diff := cmp.Diff(r.Made, inputs) + cmp.Diff(r.Result, result); diff != "" {
 		t.Errorf("Read() differs from what was written (-want +got):\n%s", diff)
 	}
 	text, err := os.ReadFile(filepath.Join(dir, report.TextFile))
@@ -396,15 +396,16 @@ func TestFindingsOfTheRecovery(t *testing.T) {
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(verdict.Reached{Asked: true, Text: "not there"}))
 		found := report.Findings(r, verdict.Verdict{Check: "recovery", Got: "violated"})
 		if len(found) != 1 || !strings.Contains(found[0].Text, "in time: not there") {
-			t.Errorf("Findings() without %s = %+v, want one about the recovery", parts.Field(i).Name, found)
+			t.Errorf("Findings() with Recovery.%s not reached = %+v, want one about the recovery",
+				parts.Field(i).Name, found)
 		}
 	}
 }
 
-// crashed returns the tiny run, ended by a panic. Its trace ends within an event.
-func crashed(t *testing.T) (r report.Run, recording []byte) {
+// crashedRun returns the tiny run, ended by a panic. Its trace ends in the middle of an event.
+func crashedRun(t *testing.T) (r report.Run, recording []byte) {
 	t.Helper()
-	r, events := tiny()
+	r, events := tinyRun()
 	r.Result = verdict.Result{}
 	r.Died = &runner.Death{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"),
 		Output: "panic: <no> lock\n\ngoroutine 1:\n" + strings.Repeat("more\n", 900) + "the last line"}
@@ -450,8 +451,8 @@ func writeReport(t *testing.T, r report.Run, recording []byte) string {
 }
 
 func TestReportFromTheTraceOfACrash(t *testing.T) {
-	r, events := crashed(t)
-	dir := writeReport(t, r, events)
+	r, recording := crashedRun(t)
+	dir := writeReport(t, r, recording)
 	_, result, err := report.Read(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -501,7 +502,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 			t.Errorf("the text has %d lines of the process's output, want at most 500", lines)
 		}
 	}
-	if j := report.Summarize(r, dir, r.Died); j.OK || j.Error != "exit status 2: panic: <no> lock" {
-		t.Errorf("Summarize() = %+v, want a failure with the exit status and the panic", j)
+	if s := report.Summarize(r, dir, r.Died); s.OK || s.Error != "exit status 2: panic: <no> lock" {
+		t.Errorf("Summarize() = %+v, want a failure with the exit status and the panic", s)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"tribune/sim/likelihood"
 )
 
-// Made records how a run was executed, for a replay.
+// Made holds the inputs of a run, which a replay needs.
 type Made struct {
 	runner.Order
 	Mutant  string `json:",omitempty"` // the deliberate bug that the agents had, if any
@@ -21,7 +21,7 @@ type Run struct {
 	Made
 	Plan   spec.Plan
 	Result verdict.Result
-	Took   time.Duration // real time
+	Took   time.Duration // wall-clock time
 	File   string        // path of the scenario file, for the suggested commands
 	Flags  []string      // other flags that simctl run needs to repeat the run
 	// Died is the error of a run that ended without a result. The report then uses the trace alone.

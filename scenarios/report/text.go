@@ -39,7 +39,7 @@ func Text(run Run, d page.Data) string {
 		r.Ops.Unknown)
 	fmt.Fprintf(&b, "%v of virtual time in %v of real time.\n", r.Virtual, run.Took.Round(time.Millisecond))
 	if d.Died == nil {
-		b.WriteString(measured(run))
+		b.WriteString(statistics(run))
 	}
 	b.WriteString("\nFaults\n")
 	for _, f := range r.Faults {
@@ -65,8 +65,8 @@ func Text(run Run, d page.Data) string {
 	return b.String()
 }
 
-// measured returns the part of a report that only a complete run has.
-func measured(run Run) string {
+// statistics returns the fingerprint and the metrics, which only a complete run has.
+func statistics(run Run) string {
 	r := run.Result
 	return fmt.Sprintf("Fingerprint %s\nSchedule %v: %d turns of goroutines, %d of them preempted; about %.0f "+
 		"different pairs and %.0f\nsequences of four.\n\n%s",

@@ -122,7 +122,8 @@ func (r *run) Recover(healed time.Duration) {
 	r.monitor.Report(&r.result)
 }
 
-// Result implements runs.System. It measures the memory of the agents, which kills them.
+// Result implements runs.System. Unless the order is Unchecked, it measures the memory of the agents, which
+// kills them.
 func (r *run) Result() any {
 	if !r.order.Unchecked {
 		r.monitor.MeasureMemory(&r.result)

@@ -23,10 +23,10 @@ type Order struct {
 	Seed      uint64
 	Trace     bool // send the whole trace
 	Verbose   bool // send debug logs, which changes the run's fingerprint
-	Unchecked bool `json:"Unjudged"` // only the fingerprint is needed
-	// Passages limits the hits that are recorded of each notable trigger on each server and client agent.
+	Unchecked bool `json:"Unjudged"` // skip the checks, for callers that need no verdicts
+	// Passages is the maximum number of hits to record for each notable trigger on each server and client agent.
 	Passages int
-	// Blocks records when blocks of code ran. The program must have coverage counters.
+	// Blocks enables recording when blocks of code ran. The program must have coverage counters.
 	Blocks bool `json:",omitempty"`
 
 	// Deprecated: Use Unchecked.
@@ -55,8 +55,8 @@ const child = "scenario"
 // Children returns the table for launch.ChildMain of a program that runs scenarios.
 func Children() map[string]launch.Main { return map[string]launch.Main{child: runs.Child(plan)} }
 
-// run converts the order to a runs.Spec. binary is the executable for the run, or "" for the current one.
-func (o Order) run(binary string) runs.Spec {
+// runSpec converts the order to a runs.Spec. binary is the executable for the run, or "" for the current one.
+func (o Order) runSpec(binary string) runs.Spec {
 	return runs.Spec{
 		Name:    o.Scenario.Name,
 		Seed:    o.Seed,
@@ -73,9 +73,9 @@ func (o Order) run(binary string) runs.Spec {
 func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l Listener) (verdict.Result, error) {
 	o.Unchecked = o.Unchecked || o.Unjudged
 	var r verdict.Result
-	order := o.run(binary)
-	order.Perturb = perturb
-	facts, err := runs.Run(ctx, order, l, &r)
+	runSpec := o.runSpec(binary)
+	runSpec.Perturb = perturb
+	facts, err := runs.Run(ctx, runSpec, l, &r)
 	if err != nil {
 		return r, err
 	}
@@ -106,7 +106,7 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 // there.
 func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Snapshot, error) {
 	o.Unchecked = true
-	order := o.run(binary)
-	order.Trace = false
-	return runs.LookAt(ctx, order, at, Listener{Progress: progress})
+	runSpec := o.runSpec(binary)
+	runSpec.Trace = false
+	return runs.LookAt(ctx, runSpec, at, Listener{Progress: progress})
 }

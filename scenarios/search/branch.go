@@ -18,7 +18,7 @@ import (
 var _ explore.Brancher[spec.Scenario] = Subject{}
 
 // Branch implements explore.Brancher. If the expectations of a scenario depend on its faults, only its random
-// numbers change.
+// numbers change. If the branched scenario is invalid, Branch returns a Fresh case.
 func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) spec.Scenario {
 	s = s.withOrigin(parent)
 	c := parent

@@ -15,7 +15,7 @@ import (
 	"tribune/sim/trace"
 )
 
-const trunk = `
+const unbranched = `
 topology: {servers: 3, clients: 2}
 workload: {rate: 10}
 disk: {sync: 1ms}
@@ -27,7 +27,8 @@ faults:
   - {kind: reset, target: random, on: elected, times: 3}
 `
 
-// TestBranchedRunIsTheSameUpToItsBranch compares the traces of agents, with branches that add, cancel and end faults.
+// TestBranchedRunIsTheSameUpToItsBranch compares the traces of real runs, with branches that add, cancel and end
+// faults.
 func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 	run := func(text string) (events []byte, faults string) {
 		s, err := format.Parse("branched", []byte(text))
@@ -53,7 +54,7 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
     replace: true
     faults: [{kind: kill, target: leader, at: 10ms}, {kind: disk-slow, target: here, on: elected, by: 1ms}]
 `
-	parent, _ := run(trunk)
+	parent, _ := run(unbranched)
 	for _, c := range []struct {
 		branches string
 		at       time.Duration
@@ -62,7 +63,7 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 		{first, 6500 * time.Millisecond, "pause pause pause "},
 		{first + second, 8 * time.Second, "kill disk-slow "},
 	} {
-		events, faults := run(trunk + c.branches)
+		events, faults := run(unbranched + c.branches)
 		_, parentEvent, branchEvent, err := trace.Diff(trace.NewReader(bytes.NewReader(parent)),
 			trace.NewReader(bytes.NewReader(events)))
 		if err != nil || branchEvent == nil || branchEvent.At != c.at || !strings.HasPrefix(branchEvent.Text, "branch") {

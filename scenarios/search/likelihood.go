@@ -17,9 +17,9 @@ import (
 func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64,
 	o likelihood.Options) (likelihood.Curve, error) {
 	s.Seed = seed
-	var reached time.Duration // known even if the run crashes
+	var lastProgress time.Duration // known even if the run crashes
 	r, err := runner.Run(ctx, binary, runner.Order{Scenario: s, Seed: seed}, launch.Perturb{}, runner.Listener{
-		Progress: func(p runner.Progress) { reached = p.At },
+		Progress: func(p runner.Progress) { lastProgress = p.At },
 	})
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -31,7 +31,7 @@ func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64
 	if len(wanted) == 0 {
 		return nil, ErrPasses
 	}
-	o.End = firstFinding(r, reached) + time.Second
+	o.End = firstFinding(r, lastProgress) + time.Second
 	o.Fails = func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
 		future := s
 		future.Branches = nemesis.Reseeded(s.Branches, at, seed)

@@ -50,16 +50,16 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	var found *spec.Scenario
-	e := explore.New(search.Subject{From: *from}, explore.Options{First: 1, Last: 20,
-		Parallel: 2}, func(r explore.Run[spec.Scenario]) {
-		if r.Outcome.Failure != "" && found == nil {
-			found = &r.Case
-		}
-	})
+	e := explore.New(search.Subject{From: *from}, explore.Options{First: 1, Last: 20, Parallel: 2},
+		func(r explore.Run[spec.Scenario]) {
+			if r.Outcome.Failure != "" && found == nil {
+				found = &r.Case
+			}
+		})
 	if err := e.Explore(ctx); err != nil || found == nil {
 		t.Fatalf("Explore() = %v, want a failure within 20 cases", err)
 	}
-	read := func(s spec.Scenario, summary string) spec.Scenario {
+	roundTrip := func(s spec.Scenario, summary string) spec.Scenario {
 		t.Helper()
 		text := format.Write(s, summary)
 		parsed, err := format.Parse("late-write", text)
@@ -68,21 +68,21 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		}
 		return *parsed
 	}
-	kept := read(*found, "")
+	original := roundTrip(*found, "")
 	tries := 0
-	smallest, r, err := search.Shrinking{Parallel: 2, Tried: func(string, bool) { tries++ }}.Shrink(ctx, kept)
+	smallest, r, err := search.Shrinking{Parallel: 2, Tried: func(string, bool) { tries++ }}.Shrink(ctx, original)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d faults became %d in %d runs", len(kept.Faults), len(smallest.Faults), tries)
+	t.Logf("%d faults became %d in %d runs", len(original.Faults), len(smallest.Faults), tries)
 	if !slices.ContainsFunc(smallest.Faults, func(f spec.Fault) bool { return f.Kind == "expel" }) {
 		t.Errorf("Shrink() =\n%swant it to keep the expel fault", format.Write(smallest, ""))
 	}
-	if smallest.Duration.Duration > kept.Duration.Duration || smallest.Workload.Rate > kept.Workload.Rate {
-		t.Errorf("Shrink() =\n%swant no longer duration and no higher rate than before", format.Write(smallest, ""))
+	if smallest.Duration.Duration > original.Duration.Duration || smallest.Workload.Rate > original.Workload.Rate {
+		t.Errorf("Shrink() =\n%swant at most the original duration and rate", format.Write(smallest, ""))
 	}
-	last := read(smallest, search.Describe(r))
-	rerun, err := runner.Run(ctx, "", runner.Order{Scenario: last, Seed: last.Seed}, launch.Perturb{},
+	reloaded := roundTrip(smallest, search.Describe(r))
+	rerun, err := runner.Run(ctx, "", runner.Order{Scenario: reloaded, Seed: reloaded.Seed}, launch.Perturb{},
 		runner.Listener{})
 	if err != nil {
 		t.Fatal(err)
@@ -92,21 +92,21 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		t.Errorf("signature of the shrunk file = %q, want %q; same fingerprint = %t, want true",
 			search.Signature(rerun), want, rerun.Fingerprint == r.Fingerprint)
 	}
-	needsEachFault(t, last, want)
+	checkEachFaultIsNeeded(t, reloaded, want)
 }
 
-// needsEachFault checks that a scenario does not fail in the same way without one of its faults.
-func needsEachFault(t *testing.T, s spec.Scenario, signature []string) {
+// checkEachFaultIsNeeded checks that a scenario does not fail in the same way without one of its faults.
+func checkEachFaultIsNeeded(t *testing.T, s spec.Scenario, signature []string) {
 	t.Helper()
 	for i, f := range s.Faults {
 		reduced := s
 		reduced.Faults = slices.Delete(slices.Clone(s.Faults), i, i+1)
-		without, err := runner.Run(t.Context(), "", runner.Order{Scenario: reduced, Seed: reduced.Seed}, launch.Perturb{},
+		result, err := runner.Run(t.Context(), "", runner.Order{Scenario: reduced, Seed: reduced.Seed}, launch.Perturb{},
 			runner.Listener{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slices.Equal(search.Signature(without), signature) {
+		if slices.Equal(search.Signature(result), signature) {
 			t.Errorf("the shrunk scenario also fails without its %s fault, want every fault to be necessary:\n%s",
 				f.Kind, format.Write(s, ""))
 		}
@@ -120,8 +120,8 @@ func TestStoppedShrinkingReturnsErrStopped(t *testing.T) {
 	}
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, _, err := (search.Shrinking{}).Shrink(interrupted, *s); !errors.Is(err,
-		context.Canceled) || errors.Is(err, search.ErrPasses) {
+	if _, _, err := (search.Shrinking{}).Shrink(interrupted, *s); !errors.Is(err, context.Canceled) ||
+		errors.Is(err, search.ErrPasses) {
 		t.Errorf("Shrink() with a cancelled context = %v, want context.Canceled", err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 0)

@@ -17,7 +17,7 @@ import (
 	"tribune/sim/shrink"
 )
 
-// ErrPasses is the error of shrinking a scenario that does not fail.
+// ErrPasses is returned by Shrink and Likelihood for a run that does not fail.
 var ErrPasses = errors.New("nothing fails in this run")
 
 // ErrStopped means that shrinking stopped before it found the smallest scenario.
@@ -26,7 +26,7 @@ var ErrStopped = errors.New("the scenario may not be minimal")
 // Shrinking configures the search for a smaller scenario.
 type Shrinking struct {
 	Binary   string // the executable for the runs, or "" for the current one
-	Parallel int
+	Parallel int    // maximum number of concurrent runs
 	// Tried is called with the outcome of each candidate that influenced the search; it may be nil.
 	Tried func(what string, fails bool)
 }
@@ -34,16 +34,16 @@ type Shrinking struct {
 // Shrink makes a scenario smaller as long as its run with its seed still fails in the same way. It returns the
 // smallest scenario with the result of its run. After the first run, it stops early with ErrStopped and the smallest
 // scenario so far if the context ends, if three quarters of the time until its deadline have passed, or if a run cannot
-// be started. If the context is cancelled, the result has only the kind of the failure.
+// be started. If the context is cancelled, the result has only the signature of the failure.
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
 	s.Storm = false
 	s.About = "" // the description may not fit the smaller scenario
-	first, done := untilInterrupted(ctx)
-	defer done()
-	r, err := o.run(first, s, 0)
-	if first.Err() != nil { // the run was stopped, so its result means nothing
-		return s, r, first.Err()
+	firstCtx, cancelFirst := untilInterrupted(ctx)
+	defer cancelFirst()
+	r, err := o.run(firstCtx, s, 0)
+	if firstCtx.Err() != nil { // the run was stopped, so its result means nothing
+		return s, r, firstCtx.Err()
 	}
 	wanted, err := signatureOf(r, err)
 	if err != nil {
@@ -82,9 +82,9 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	case err != nil:
 		stopped = fmt.Errorf("%w: %w", ErrStopped, err)
 	}
-	last, end := untilInterrupted(ctx)
-	defer end()
-	if r, err = o.run(last, smallest, 0); last.Err() != nil {
+	lastCtx, cancelLast := untilInterrupted(ctx)
+	defer cancelLast()
+	if r, err = o.run(lastCtx, smallest, 0); lastCtx.Err() != nil {
 		r.Verdicts = []verdict.Verdict{{Check: verdict.Run, Text: "It fails with: " + formatSignature(wanted)}}
 	} else if err != nil {
 		r.Verdicts = append(r.Verdicts, verdict.Verdict{Check: verdict.Run, Expected: "a result", Got: "no result",
@@ -107,30 +107,31 @@ func untilInterrupted(ctx context.Context) (context.Context, context.CancelFunc)
 
 // anchor gives the faults of a scenario triggers instead of times, if the run still fails in the same way.
 func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string) (spec.Scenario, error) {
-	with := func(faults []spec.Fault) spec.Scenario {
+	withFaults := func(faults []spec.Fault) spec.Scenario {
 		reduced := s
 		reduced.Faults = faults
 		return reduced
 	}
 	faults, err := nemesis.Anchoring{
 		Passages: func(ctx context.Context, faults []spec.Fault) ([]nemesis.Hit, bool) {
-			r, err := o.run(ctx, with(faults), maxHits)
+			r, err := o.run(ctx, withFaults(faults), maxHits)
 			return r.Passages, err == nil
 		},
 		Fails: func(ctx context.Context, faults []spec.Fault) (bool, error) {
-			if format.Check(with(faults)) != nil {
+			if format.Check(withFaults(faults)) != nil {
 				return false, nil
 			}
-			return o.fails(ctx, with(faults), wanted)
+			return o.fails(ctx, withFaults(faults), wanted)
 		},
 		Tried: o.Tried,
 	}.Anchor(ctx, s.Faults)
-	return with(faults), err
+	return withFaults(faults), err
 }
 
 // truncate ends the fault phase soon after the first violation or anomaly, if the
 // scenario still fails then.
-func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Result, wanted []string) (spec.Scenario, error) {
+func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Result,
+	wanted []string) (spec.Scenario, error) {
 	first := s.Duration.Duration
 	for _, v := range r.Violations {
 		first = min(first, v.At)
@@ -159,16 +160,16 @@ func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Resu
 	return reduced, nil
 }
 
-// fails reports whether a scenario fails in one of the wanted ways. The run ends as soon as that is known. An error
-// means that the run could not start.
+// fails reports whether a scenario fails with a signature that overlaps wanted. The run ends as soon as that is
+// known. An error means that the run could not start.
 func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) (bool, error) {
-	running, stop := context.WithCancel(ctx)
+	runCtx, stop := context.WithCancel(ctx)
 	defer stop()
-	known := false
-	r, err := runner.Run(running, o.Binary, runner.Order{Scenario: s, Seed: s.Seed}, launch.Perturb{}, runner.Listener{
+	failedEarly := false
+	r, err := runner.Run(runCtx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed}, launch.Perturb{}, runner.Listener{
 		Progress: func(p runner.Progress) {
-			if !known && (overlap(p.Violated, wanted) || overlap(missing(p.Missing), wanted)) {
-				known = true
+			if !failedEarly && (overlap(p.Violated, wanted) || overlap(missing(p.Missing), wanted)) {
+				failedEarly = true
 				stop()
 			}
 		},
@@ -177,14 +178,14 @@ func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) 
 	switch {
 	case ctx.Err() != nil:
 		return false, nil
-	case known:
+	case failedEarly:
 		return true, nil
 	}
 	return err == nil && overlap(failed, wanted), err
 }
 
-func (o Shrinking) run(ctx context.Context, s spec.Scenario, limit int) (verdict.Result, error) {
-	return runner.Run(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed, Passages: limit}, launch.Perturb{},
+func (o Shrinking) run(ctx context.Context, s spec.Scenario, hitLimit int) (verdict.Result, error) {
+	return runner.Run(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed, Passages: hitLimit}, launch.Perturb{},
 		runner.Listener{})
 }
 
@@ -207,15 +208,15 @@ func Describe(r verdict.Result) string {
 		}
 	}
 	b.WriteString("\n")
-	terms := r.Leaders
+	leaders := r.Leaders
 	for _, f := range r.Faults {
-		for len(terms) > 0 && terms[0].At < f.At {
-			fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", terms[0].At.Seconds(), terms[0].Server, terms[0].Term)
-			terms = terms[1:]
+		for len(leaders) > 0 && leaders[0].At < f.At {
+			fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", leaders[0].At.Seconds(), leaders[0].Server, leaders[0].Term)
+			leaders = leaders[1:]
 		}
 		fmt.Fprintf(&b, "%9.3fs  %s, until %.3fs\n", f.At.Seconds(), f.Text, f.Until.Seconds())
 	}
-	for _, l := range terms {
+	for _, l := range leaders {
 		fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", l.At.Seconds(), l.Server, l.Term)
 	}
 	return b.String()

@@ -40,8 +40,8 @@ func Signature(r verdict.Result) []string {
 // missing returns the parts of a signature for conditions that a healed cluster did not reach.
 func missing(conditions []string) []string {
 	var parts []string
-	for _, w := range conditions {
-		parts = append(parts, "no "+w)
+	for _, condition := range conditions {
+		parts = append(parts, "no "+condition)
 	}
 	return parts
 }

@@ -26,9 +26,9 @@ func TestSignature(t *testing.T) {
 		r           verdict.Result
 		want        []string
 	}{
-		{"nothing", verdict.Result{Verdicts: []verdict.Verdict{{Check: "durable", Expected: "violated",
+		{"an expected violation", verdict.Result{Verdicts: []verdict.Verdict{{Check: "durable", Expected: "violated",
 			Got: "violated", OK: true}}}, nil},
-		{"a check", verdict.Result{Verdicts: []verdict.Verdict{failed("durable"), failed("linearizable")}},
+		{"failed checks", verdict.Result{Verdicts: []verdict.Verdict{failed("durable"), failed("linearizable")}},
 			[]string{"durable violated", "linearizable violated"}},
 		{"anomalies, once per kind",
 			verdict.Result{Verdicts: []verdict.Verdict{{Check: "linearizable", Anomalies: []linearizability.Anomaly{
@@ -63,12 +63,13 @@ func TestSignature(t *testing.T) {
 
 // A machine that cannot start another process must not look like a bug of the agent.
 func TestRunThatCannotStartIsAnError(t *testing.T) {
-	s := plain(t)
-	const nowhere = "/does/not/exist"
-	if got, err := (search.Subject{From: s, Binary: nowhere}).Run(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
+	s := defaultScenario(t)
+	const missingBinary = "/does/not/exist"
+	subject := search.Subject{From: s, Binary: missingBinary}
+	if got, err := subject.Run(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Run() with a missing binary = %q, %v; want fs.ErrNotExist", got.Failure, err)
 	}
-	if _, _, err := (search.Shrinking{Binary: nowhere}).Shrink(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
+	if _, _, err := (search.Shrinking{Binary: missingBinary}).Shrink(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Shrink() without a binary = %v, want fs.ErrNotExist", err)
 	}
 }

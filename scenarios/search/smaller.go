@@ -22,7 +22,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l := list{shrink.List[spec.Scenario]{From: s, Valid: valid,
 		Seed: func(s *spec.Scenario) *uint64 { return &s.Seed }}}
 	l.branches()
-	if len(s.Faults) >= chaoticFaults {
+	if len(s.Faults) >= manyFaults {
 		l.Seeds = largeStepSeeds
 	}
 	l.faults(nemesis.FewerKinds(s.Faults))
@@ -41,7 +41,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 
 const (
 	largeStepSeeds = 5 // number of seeds for a large step
-	chaoticFaults  = 4 // with this many faults, any change reshuffles the run, so more seeds are tried
+	manyFaults     = 4 // with at least this many faults, any change reshuffles the run, so more seeds are tried
 )
 
 // minDuration is the shortest fault phase that shrinking tries. It leaves the agents time to start.
@@ -61,7 +61,7 @@ type list struct {
 	shrink.List[spec.Scenario]
 }
 
-// faults adds the scenario with other lists of faults. The more faults a list removes, the more seeds are tried.
+// faults adds a candidate for each list of faults. The more faults a list removes, the more seeds are tried.
 func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
 	limit := l.Seeds
 	defer func() { l.Seeds = limit }()
@@ -145,14 +145,14 @@ func resize(s *spec.Scenario, g workload.Group, n int) {
 }
 
 // retarget replaces removed servers as targets of faults by remaining ones.
-func retarget(faults []spec.Fault, before, after int) []spec.Fault {
+func retarget(faults []spec.Fault, oldServers, newServers int) []spec.Fault {
 	faults = slices.Clone(faults)
 	for i := range faults {
-		for n := after + 1; n <= before; n++ {
-			removed, replacement := fmt.Sprintf("s%d", n), fmt.Sprintf("s%d", (n-1)%after+1)
-			for _, word := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
-				if *word == removed {
-					*word = replacement
+		for n := newServers + 1; n <= oldServers; n++ {
+			removed, replacement := fmt.Sprintf("s%d", n), fmt.Sprintf("s%d", (n-1)%newServers+1)
+			for _, target := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
+				if *target == removed {
+					*target = replacement
 				}
 			}
 		}
@@ -167,14 +167,14 @@ func (l *list) lessWork() {
 		l.Add(fmt.Sprintf("%.0f operations per second", half), func(s *spec.Scenario) { s.Workload.Rate = half })
 	}
 	l.Halves("keys", 1, func(s *spec.Scenario) *int { return &s.Workload.Keys })
-	even := map[string]int{}
+	equalWeights := map[string]int{}
 	for kind, weight := range w.Mix {
 		if weight > 0 {
-			even[kind] = 1
+			equalWeights[kind] = 1
 		}
 	}
-	if !maps.Equal(even, w.Mix) {
-		l.Add("equal weights for all operations", func(s *spec.Scenario) { s.Workload.Mix = even })
+	if !maps.Equal(equalWeights, w.Mix) {
+		l.Add("equal weights for all operations", func(s *spec.Scenario) { s.Workload.Mix = equalWeights })
 	}
 	for _, kind := range slices.Sorted(maps.Keys(w.Mix)) {
 		if w.Mix[kind] > 0 {

@@ -21,8 +21,8 @@ import (
 	"tribune/sim/shrink"
 )
 
-// plain returns the scenario of a file that sets nothing.
-func plain(t interface{ Fatal(...any) }) spec.Scenario {
+// defaultScenario returns the scenario of a file that sets nothing.
+func defaultScenario(t interface{ Fatal(...any) }) spec.Scenario {
 	s, err := format.Parse("plain.yaml", []byte("name: plain"))
 	if err != nil {
 		t.Fatal(err)
@@ -30,9 +30,10 @@ func plain(t interface{ Fatal(...any) }) spec.Scenario {
 	return *s
 }
 
-// anyScenario generates a valid scenario with one datacenter, the default checks, and random values for most other keys.
+// anyScenario generates a valid scenario with one datacenter, the default checks, and random values for most other
+// keys.
 func anyScenario(t *rapid.T) spec.Scenario {
-	s := plain(t)
+	s := defaultScenario(t)
 	number := func(what string, low, high int) int { return rapid.IntRange(low, high).Draw(t, what) }
 	span := func(what string, d *spec.Duration, low, high time.Duration) {
 		d.Duration = time.Duration(rapid.Int64Range(int64(low), int64(high)).Draw(t, what))
@@ -69,7 +70,7 @@ func anyScenario(t *rapid.T) spec.Scenario {
 			w.Groups = w.Groups.With(g.Key, number(g.String(), 0, 4))
 		}
 	}
-	if s.Topology.Agents == 0 && rapid.Bool().Draw(t, "restores") { // restorers allow no other group
+	if s.Topology.Agents == 0 && rapid.Bool().Draw(t, "restores") { // restorers exclude client agents and most groups
 		w.Groups = spec.Sizes{spec.Restorers: number("restorers", 1, 4)}
 	}
 	if s.Topology.Agents > 0 {
@@ -158,17 +159,17 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 	for _, n := range w.Mix {
 		weights += n
 	}
-	defaults := plain(t)
+	defaults := defaultScenario(t)
 	nonDefault := 0
 	for _, part := range [][2]any{{s.Network, defaults.Network}, {s.Agent, defaults.Agent}, {s.Disk, defaults.Disk},
 		{s.Clocks, defaults.Clocks}, {s.Schedule, defaults.Schedule}} {
 		nonDefault += countChanged(reflect.ValueOf(part[0]), reflect.ValueOf(part[1]))
 	}
-	u := defaults.Workload
-	u.Rate = w.Rate
-	u.Keys = w.Keys
-	u.Mix = w.Mix
-	nonDefault += countChanged(reflect.ValueOf(w), reflect.ValueOf(u))
+	base := defaults.Workload
+	base.Rate = w.Rate
+	base.Keys = w.Keys
+	base.Mix = w.Mix
+	nonDefault += countChanged(reflect.ValueOf(w), reflect.ValueOf(base))
 	return []float64{repeated, float64(len(s.Faults)), float64(nodes), s.Duration.Seconds(), w.Rate, float64(w.Keys),
 		float64(weights), float64(nonDefault), triggered, links, length}
 }
@@ -203,8 +204,8 @@ func checkSmaller(t rapid.TB, s spec.Scenario) {
 			t.Fatalf("size of candidate %q = %v, want less than %v\n%s", c.What, after, before, format.Write(s, ""))
 		}
 	}
-	if now := fmt.Sprintf("%+v", s); now != original {
-		t.Fatalf("Smaller() modified its argument to\n%s\nwant\n%s", now, original)
+	if got := fmt.Sprintf("%+v", s); got != original {
+		t.Fatalf("Smaller() modified its argument to\n%s\nwant\n%s", got, original)
 	}
 }
 
@@ -218,7 +219,7 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := plain(t)
+	want := defaultScenario(t)
 	want.Seed = s.Seed
 	want.Duration = smallest.Duration
 	want.Faults = smallest.Faults
@@ -237,28 +238,28 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 
 // TestEachPartOfAWorkloadCanBeRemovedAlone also checks that its scenarios cover every field of a workload.
 func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
-	defaults := plain(t).Workload
+	defaults := defaultScenario(t).Workload
 	generated := map[string]bool{}
 	check := func(t rapid.TB, s spec.Scenario) {
-		alone := map[string]bool{}
+		changedAlone := map[string]bool{}
 		for _, c := range search.Smaller(s) {
-			if changed := changedFields(c.Case.Workload,
-				s.Workload); len(changed) == 1 && c.Case.Topology == s.Topology {
-				alone[changed[0]] = true
+			if changed := changedFields(c.Case.Workload, s.Workload); len(changed) == 1 &&
+				c.Case.Topology == s.Topology {
+				changedAlone[changed[0]] = true
 			}
 		}
 		for _, field := range changedFields(s.Workload, defaults) {
 			generated[field] = true
-			needed := field == "Reads" && s.Workload.MaxStale.Duration > 0
+			neededByMaxStale := field == "Reads" && s.Workload.MaxStale.Duration > 0
 			minimal := field == "Keys" && s.Workload.Keys == 1 || field == "Rate" && s.Workload.Rate < 2
-			only := field == "Mix" && len(s.Workload.Mix) == 1
-			if !alone[field] && !needed && !minimal && !only {
+			singleKind := field == "Mix" && len(s.Workload.Mix) == 1
+			if !changedAlone[field] && !neededByMaxStale && !minimal && !singleKind {
 				t.Fatalf("no candidate of Smaller() changes only %s in\n%s", field, format.Write(s, ""))
 			}
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) { check(t, anyScenario(t)) })
-	audited := plain(t) // audits rule out most other keys
+	audited := defaultScenario(t) // audits rule out most other keys
 	audited.Workload.Audits, audited.Duration.Duration = []string{"members", "sessions"}, 5*time.Minute
 	check(t, audited)
 	for _, field := range workloadFields() {
@@ -271,14 +272,14 @@ func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 // With many faults, removing half of them is tried with several seeds, starting with the scenario's seed, while
 // removing a single fault is tried only with the scenario's seed. With few faults, each removal gets several seeds.
 func TestSeedsOfLargeSteps(t *testing.T) {
-	seeds := func(faults, left int) (all []uint64) {
-		s := plain(t)
+	seeds := func(faults, remaining int) (all []uint64) {
+		s := defaultScenario(t)
 		s.Seed = 9
 		for range faults {
 			s.Faults = append(s.Faults, spec.Fault{Kind: "kill", Target: "leader"})
 		}
 		for _, c := range search.Smaller(s) {
-			if len(c.Case.Faults) == left {
+			if len(c.Case.Faults) == remaining {
 				all = append(all, c.Case.Seed)
 			}
 		}

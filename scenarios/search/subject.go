@@ -39,12 +39,12 @@ var _ explore.Subject[spec.Scenario] = Subject{}
 
 // Fresh implements explore.Subject with draw.Scenario.
 func (s Subject) Fresh(number uint64) spec.Scenario {
-	s.From.Branches = nil // branches make sense only for the run that they were made for
+	s.From.Branches = nil // branches make sense only for the run that they were generated for
 	return draw.Scenario(s.From, number)
 }
 
 // Vary implements explore.Subject. It varies the faults of parent, and sometimes also replaces one part of the
-// scenario (see exchange) or the seed. With Related, it returns a Fresh case if parent's file is draw.Sensitive.
+// scenario (see replacePart) or the seed. With Related, it returns a Fresh case if parent's file is draw.Sensitive.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
 	if s = s.withOrigin(parent); len(s.Related) > 0 && draw.Sensitive(s.From) {
 		return s.Fresh(number)
@@ -52,10 +52,10 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 	r := sim.Stream(number, "vary")
 	fresh := s.Fresh(number)
 	parent.Branches = nil // a variation changes the run from its start, so the branches no longer apply
-	for range variations {
+	for range maxVaryAttempts {
 		c := parent
 		if r.IntN(3) == 0 {
-			exchange(r.IntN(parts), &c, fresh)
+			replacePart(r.IntN(numParts), &c, fresh)
 		}
 		c.Faults = s.faults(r, c, other, fresh)
 		if r.IntN(4) == 0 {
@@ -70,12 +70,12 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 	return parent
 }
 
-// parts is the number of parts that exchange can take.
-const parts = 4
+// numParts is the number of parts that replacePart can replace.
+const numParts = 4
 
-// exchange takes a part from another scenario: the topology and workload, the clients of the KV store, the
-// environment, or the schedule. The expectations about a part go with it.
-func exchange(part int, c *spec.Scenario, from spec.Scenario) {
+// replacePart copies a part of another scenario into c: the topology and workload, the KV workload, the environment
+// (network, agent settings, disks and clocks), or the schedule. The checks that depend on the part are copied too.
+func replacePart(part int, c *spec.Scenario, from spec.Scenario) {
 	switch part {
 	case 0:
 		lag := c.Checks.Lag
@@ -132,8 +132,8 @@ func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Faul
 // maxHits limits the recorded hits of each trigger on each node.
 const maxHits = 64
 
-// variations is the number of attempts to generate a valid variation.
-const variations = 10
+// maxVaryAttempts is the number of attempts to generate a valid variation.
+const maxVaryAttempts = 10
 
 // Run implements explore.Subject. A run that ends without a result has failed. A run
 // that could not start is an error.

@@ -16,7 +16,7 @@ import (
 )
 
 // checkWithinBounds checks that c is within the bounds of from. Groups that need client agents may be
-// smaller, since there may be no client agent. Restorers displace client agents and all other groups.
+// smaller, since there may be no client agent. Restorers displace client agents and most other groups.
 func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 	e, w := from.Explore, c.Workload
 	noAgents := c.Topology.Agents == 0
@@ -51,8 +51,8 @@ func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 			t.Fatalf("generated scenario has a fault of kind %s, want one of %v", f.Kind, e.Kinds)
 		}
 	}
-	if len(e.Network) > 0 && !slices.Contains(e.Network,
-		c.Network.Model) || len(e.Reads) > 0 && !slices.Contains(e.Reads, w.Reads) {
+	if len(e.Network) > 0 && !slices.Contains(e.Network, c.Network.Model) ||
+		len(e.Reads) > 0 && !slices.Contains(e.Reads, w.Reads) {
 		t.Fatalf("generated scenario has network %s and reads %s, want values from %+v", c.Network.Model, w.Reads, e)
 	}
 	checkExpectations(t, c, from)
@@ -60,14 +60,15 @@ func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 
 // checkExpectations checks that c expects only what the agent guarantees.
 func checkExpectations(t *rapid.T, c, from spec.Scenario) {
-	defaults := func(s spec.Scenario) time.Duration {
-		read, err := format.Parse("usual.yaml", fmt.Appendf(nil, "agent: {raft_multiplier: %d}", s.Agent.RaftMultiplier))
+	defaultLag := func(s spec.Scenario) time.Duration {
+		parsed, err := format.Parse("usual.yaml",
+			fmt.Appendf(nil, "agent: {raft_multiplier: %d}", s.Agent.RaftMultiplier))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return read.Checks.Lag.Duration
+		return parsed.Checks.Lag.Duration
 	}
-	if from.Checks.Lag.Duration == defaults(from) && c.Checks.Lag.Duration != defaults(c) {
+	if from.Checks.Lag.Duration == defaultLag(from) && c.Checks.Lag.Duration != defaultLag(c) {
 		t.Fatalf("lag = %v, want the default for raft_multiplier %d", c.Checks.Lag, c.Agent.RaftMultiplier)
 	}
 	switch got, want := c.Checks.Linearizable, from.Checks.Linearizable; {
@@ -80,26 +81,26 @@ func checkExpectations(t *rapid.T, c, from spec.Scenario) {
 	}
 }
 
-// anyBounds generates bounds.
+// anyBounds generates the bounds of a scenario's explore section.
 func anyBounds(t *rapid.T) spec.Explore {
 	pair := func(what string, low, high int) []int {
 		if rapid.Bool().Draw(t, "no "+what) {
 			return nil
 		}
-		a, b := rapid.IntRange(low, high).Draw(t, "least "+what), rapid.IntRange(low, high).Draw(t, "most "+what)
+		a, b := rapid.IntRange(low, high).Draw(t, "min "+what), rapid.IntRange(low, high).Draw(t, "max "+what)
 		return []int{min(a, b), max(a, b)}
 	}
-	subset := func(what string, of ...string) []string {
-		return rapid.SliceOfN(rapid.SampledFrom(of), 0, 5).Draw(t, what)
+	subset := func(what string, values ...string) []string {
+		return rapid.SliceOfN(rapid.SampledFrom(values), 0, 5).Draw(t, what)
 	}
 	e := spec.Explore{
-		Servers: pair("servers", 1, 9), Agents: pair("agents", 0, 4), Clients: pair("clients", 1,
-			9), Keys: pair("keys", 1, 30),
+		Servers: pair("servers", 1, 9), Agents: pair("agents", 0, 4), Clients: pair("clients", 1, 9),
+		Keys:  pair("keys", 1, 30),
 		Reads: subset("reads", "consistent", "default", "stale"), Network: subset("network", "lan", "wan", "geo:aws"),
 		Faults: pair("faults", 0, 9), Kinds: subset("kinds", "partition", "kill", "loss", "bit-rot", "leave", "expel",
 			"disk-error"),
-		Targets: subset("targets", "leader", "random", "majority", "agent", "holder",
-			"s1"), On: subset("on", "elected", "snapshot-sent", "log-written"),
+		Targets: subset("targets", "leader", "random", "majority", "agent", "holder", "s1"),
+		On:      subset("on", "elected", "snapshot-sent", "log-written"),
 	}
 	for _, g := range workload.Groups() {
 		e.Groups = e.Groups.With(g.Key, pair(g.String(), 0, 9))
