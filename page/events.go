@@ -95,13 +95,14 @@ func (b *builder) clocks() []Clock {
 		c.Offset += int64(float64(int64(e.At)-c.At) * (c.Rate - 1))
 		c.At = int64(e.At)
 		var num, den int64
+		text := strings.Replace(e.Text, "clock goes", "clock rate", 1) // the wording in traces of 0.1.0
 		if jump, found := strings.CutPrefix(e.Text, "clock jumps by "); found {
 			delta, err := time.ParseDuration(jump)
 			if err != nil {
 				continue
 			}
 			c.Offset += int64(delta)
-		} else if _, err := fmt.Sscanf(e.Text, "clock goes %d/%d", &num, &den); err == nil && den > 0 {
+		} else if _, err := fmt.Sscanf(text, "clock rate %d/%d", &num, &den); err == nil && den > 0 {
 			c.Rate = float64(num) / float64(den)
 		} else {
 			continue

@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -93,7 +94,7 @@ func mapsOnFullDisk(s *fixture) {
 	}})
 	n.Wait()
 	expect(s, "the error of the process", fmt.Sprint(n.Err()),
-		"exit status 2, after: fatal error: fault (SIGBUS): no space on the disk for a store to the map of /sparse")
+		"exit status 2, after: fatal error: fault (SIGBUS): no space on the disk for a write to the mapping of /sparse")
 	expect(s, "the log contains the acknowledgement", strings.Contains(s.lines(trace.Log), "acknowledged"), false)
 	n.Crash()
 	expect(s, "byte 4096 of the allocated file", n.Disk().Content("allocated")[4096], 2)
@@ -301,5 +302,45 @@ func miscFlags(s *fixture) {
 			_, err = unix.Dup(fd)
 			expectError(s, "dup near RLIMIT_NOFILE", err, want)
 		}
+	})
+}
+
+// interleavedEvents tests that the removal of a directory has IN_ISDIR, although another operation ran meanwhile.
+func interleavedEvents(s *fixture) {
+	n := s.booted("n")
+	n.Do(func() {
+		watcher, err := unix.InotifyInit1(unix.IN_NONBLOCK)
+		s.must(errors.Join(err, os.Mkdir("d", 0o700)))
+		_, err = unix.InotifyAddWatch(watcher, ".", unix.IN_DELETE)
+		s.must(err)
+		written := make(chan struct{})
+		n.Disk().Observe(func(o simdisk.Operation) <-chan struct{} {
+			if o.Op == "remove" && !o.After {
+				return written
+			}
+			return nil
+		})
+		go func() {
+			defer close(written)
+			time.Sleep(time.Second)
+			s.must(os.WriteFile("f", nil, 0o600))
+		}()
+		s.must(unix.Rmdir("d"))
+		event := make([]byte, 100)
+		_, err = unix.Read(watcher, event)
+		s.must(err)
+		expect(s, "the mask of the event", binary.NativeEndian.Uint32(event[4:]), unix.IN_DELETE|unix.IN_ISDIR)
+	})
+}
+
+// fullDescriptorTable tests that a process which leaks descriptors gets EMFILE.
+func fullDescriptorTable(s *fixture) {
+	s.booted("n").Do(func() {
+		fd, err := unix.Open("f", unix.O_CREAT|unix.O_RDWR, 0o600)
+		s.must(err)
+		for err == nil {
+			_, err = unix.Dup(fd)
+		}
+		expectError(s, "dup with a full table", err, unix.EMFILE)
 	})
 }

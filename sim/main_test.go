@@ -93,6 +93,7 @@ func testCases() map[string]testCase {
 		"process exits": processExits, "plain files": plainFiles, "leaks": leaks,
 		"programs": linkedPrograms, "initializers": initializers, "provided files": providedFiles,
 		"ipv6": ipVersions, "names persist": namesPersist,
+		"interleaved inotify events": interleavedEvents, "full descriptor table": fullDescriptorTable,
 		"failed syncs": failedSyncs, "maps on a full disk": mapsOnFullDisk, "maps in a crash": mapsInCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "misc flags": miscFlags,
 		"map faults": mapFaults,

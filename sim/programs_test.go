@@ -329,6 +329,7 @@ func startedCommands() {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 	defer cancel()
 	fmt.Println(exec.CommandContext(ctx, "sleep", "5").Run())
+	fmt.Println(syscall.Wait4(-1, nil, 0, nil))
 }
 
 func environment() {

@@ -104,9 +104,19 @@ func (s stream) blocking() *descriptor {
 	return &descriptor{description: &d}
 }
 
+// hasChildren reports whether the process has started a command that it has not yet waited for.
+func (p *Process) hasChildren() bool {
+	for child := range len(p.commands) {
+		if p.commands[pid+1+child] != nil {
+			return true
+		}
+	}
+	return false
+}
+
 func wait4(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	childPID := int(int32(c.Args[0]))
-	if childPID <= 0 && len(p.commands) > 0 {
+	if childPID <= 0 && p.hasChildren() {
 		return 0, p.refuseFeature(c, "waiting for any of several commands")
 	}
 	cmd := p.commands[childPID]

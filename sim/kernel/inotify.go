@@ -39,20 +39,25 @@ const reportedEvents = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.I
 
 func inotifyInit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	n := &inotify{process: p}
-	var dir bool // the changed name is a directory
+	dirs := map[string]bool{} // the directories that operations in progress change; a slow disk interleaves these
 	p.Disk.Observe(func(o simdisk.Operation) <-chan struct{} {
 		name := path.Join("/", o.Name)
+		changed := name
+		if o.Op == "rename" {
+			changed = path.Join("/", o.From)
+		}
+		key := o.Op + " " + changed
 		switch {
 		case n.closed:
 		case !o.After:
-			changed := name
-			if o.Op == "rename" {
-				changed = path.Join("/", o.From)
+			if info := p.view.Peek(changed); info != nil && info.IsDir() {
+				dirs[key] = true
 			}
-			info := p.view.Peek(changed)
-			dir = info != nil && info.IsDir()
-		case o.Err == nil:
-			n.reportOperation(o.Op, name, path.Join("/", o.From), dir)
+		default:
+			if o.Err == nil {
+				n.reportOperation(o.Op, name, path.Join("/", o.From), dirs[key])
+			}
+			delete(dirs, key)
 		}
 		return nil
 	})

@@ -63,8 +63,9 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
-// checkOpenFiles returns EMFILE if a call needs more descriptors than RLIMIT_NOFILE leaves. The limit counts open
-// descriptors. On Linux it bounds their numbers, but simulated numbers start at detrt.FirstDescriptor or higher.
+// checkOpenFiles returns EMFILE if a call needs more descriptors than RLIMIT_NOFILE or the descriptor table
+// leaves. The limit counts open descriptors. On Linux it bounds their numbers, but simulated numbers start at
+// detrt.FirstDescriptor or higher.
 func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
 	needed := 1
 	switch c.Number {
@@ -78,7 +79,7 @@ func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
 	default:
 		return 0
 	}
-	if uint64(p.descriptors.numOpen+needed) > p.limits[unix.RLIMIT_NOFILE].Cur {
+	if uint64(p.descriptors.numOpen+needed) > min(p.limits[unix.RLIMIT_NOFILE].Cur, maxDescriptors) {
 		return unix.EMFILE
 	}
 	return 0

@@ -107,7 +107,7 @@ func (p *Process) exitIfMmapWriteFailed() {
 	name, _ := p.noSpace.Path()
 	p.noSpace = nil
 	if stderr := p.descriptors.get(2); stderr != nil {
-		line := "fatal error: fault (SIGBUS): no space on the disk for a store to the map of " + name + "\n"
+		line := "fatal error: fault (SIGBUS): no space on the disk for a write to the mapping of " + name + "\n"
 		_, _ = stderr.write([]byte(line)) // the process ends in any case
 	}
 	p.Exit(2)
