@@ -10,7 +10,7 @@ import (
 const (
 	// maxAnchorDelay is the longest time between a trigger's hit and the injection that is tied to it.
 	maxAnchorDelay = 3 * time.Second
-	// maxAnchors is the number of triggers that are tried for a fault.
+	// maxAnchors is the maximum number of hits that are tried for a fault.
 	maxAnchors = 6
 )
 
@@ -21,7 +21,7 @@ type Anchoring struct {
 	Passages func(context.Context, []Fault) ([]Hit, bool)
 	// Fails reports whether the run still fails with these faults. It must report false for invalid faults.
 	Fails func(context.Context, []Fault) (bool, error)
-	// Tried is called for each trigger that was tried; it may be nil.
+	// Tried is called for each variant of a fault that was tried; it may be nil.
 	Tried func(what string, fails bool)
 }
 
@@ -39,9 +39,9 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 			if ctx.Err() != nil {
 				return faults, nil
 			}
-			tried := slices.Clone(faults)
-			tried[i] = f
-			fails, err := a.Fails(ctx, tried)
+			candidate := slices.Clone(faults)
+			candidate[i] = f
+			fails, err := a.Fails(ctx, candidate)
 			if err != nil {
 				return faults, err
 			}
@@ -49,7 +49,7 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 				a.Tried(fmt.Sprintf("%s %v after %s of %s", f.Kind, f.After, f.On, f.Of), fails)
 			}
 			if fails {
-				faults = tried
+				faults = candidate
 				break
 			}
 		}
@@ -57,7 +57,7 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 	return faults, nil
 }
 
-// anchored lists ways to tie a fault that fires once to a trigger that was hit before.
+// anchored returns up to maxAnchors variants of a fault that fires once, each tied to an earlier hit.
 func anchored(f Fault, hits []Hit) []Fault {
 	all := Anchors(f, f.At.Duration, f.Target, hits, maxAnchorDelay)
 	for i := range all {
@@ -70,9 +70,9 @@ func anchored(f Fault, hits []Hit) []Fault {
 // rest is reserved for Anchoring, since a case with faults at fixed times, however small, breaks with the
 // next change of the program.
 func WithoutAnchoring(ctx context.Context) (context.Context, context.CancelFunc) {
-	end, limited := ctx.Deadline()
-	if !limited {
+	deadline, ok := ctx.Deadline()
+	if !ok {
 		return context.WithCancel(ctx)
 	}
-	return context.WithDeadline(ctx, end.Add(-time.Until(end)/4))
+	return context.WithDeadline(ctx, deadline.Add(-time.Until(deadline)/4))
 }

@@ -18,7 +18,7 @@ type Branch struct {
 	At      Duration `yaml:"at" takes:"positive" example:"12s"`
 	Seed    uint64   `yaml:"seed" example:"7"`     // selects one of the futures
 	For     Duration `yaml:"for" takes:"positive"` // the remaining length of the fault phase; 0: unchanged
-	Replace bool     `yaml:"replace"`              // the earlier faults are not injected any more
+	Replace bool     `yaml:"replace"`              // cancels the pending injections of earlier faults
 	Faults  []Fault  `yaml:"faults"`               // further faults; their times count from At
 }
 
@@ -34,7 +34,7 @@ func (b Branch) shifted() []Fault {
 	return faults
 }
 
-// faultID distinguishes the ID of one of the branch's faults from those of all other faults.
+// faultID qualifies the ID of one of the branch's faults, so that it is unique within the case.
 func (b Branch) faultID(id string) string { return fmt.Sprintf("%s of the branch at %v", id, b.At) }
 
 // AllFaults returns the faults of a case and of its branches, with times that count from the beginning of the run.
@@ -70,10 +70,10 @@ func Reseeds(seed uint64, branches []Branch) []sim.Branch {
 // must not be 0, selects one of the futures.
 func Reseeded(branches []Branch, at time.Duration, seed uint64) []Branch {
 	branches = slices.Clone(branches)
-	i, taken := slices.BinarySearchFunc(branches, at, func(b Branch, at time.Duration) int {
+	i, found := slices.BinarySearchFunc(branches, at, func(b Branch, at time.Duration) int {
 		return cmp.Compare(b.At.Duration, at)
 	})
-	if taken {
+	if found {
 		branches[i].Seed += seed
 		return branches
 	}
@@ -160,8 +160,8 @@ func (s Injection) armedAt(now time.Duration) bool {
 	return now >= max(s.Begin, s.From) && (s.Until == 0 || now < s.Until)
 }
 
-// between describes the branches between which a triggered injection is armed.
-func (s Injection) between() string {
+// branchSuffix describes the branches between which a triggered injection is armed.
+func (s Injection) branchSuffix() string {
 	switch {
 	case s.From > 0 && s.Until > 0:
 		return fmt.Sprintf(", between the branches at %v and %v", s.From, s.Until)

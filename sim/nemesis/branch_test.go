@@ -23,7 +23,7 @@ func scheduledIn(all []nemesis.Injection, from, until time.Duration) []nemesis.I
 	})
 }
 
-func TestBranchKeepsEarlierInjectionsAndMakesEachLaterOneOnce(t *testing.T) {
+func TestBranchKeepsEarlierInjectionsAndNumberOfLaterOnes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const end = time.Minute
 		c, seed := topology(), rapid.Uint64().Draw(t, "seed")
@@ -50,7 +50,7 @@ func TestBranchKeepsEarlierInjectionsAndMakesEachLaterOneOnce(t *testing.T) {
 	})
 }
 
-func TestBranchChoosesNewTargets(t *testing.T) {
+func TestBranchChoosesNewTargetsAndTimes(t *testing.T) {
 	faults := []nemesis.Fault{{Kind: "kill", Target: "random", At: seconds(10), Jitter: seconds(4)}}
 	targets, times := map[string]bool{}, map[time.Duration]bool{}
 	for seed := range uint64(50) {
@@ -78,6 +78,6 @@ func TestUnbranched(t *testing.T) {
 		{Kind: "pause", Target: node, At: seconds(8)},
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("Unbranched = %v, want %v", got, want)
+		t.Errorf("Unbranched() = %v, want %v", got, want)
 	}
 }

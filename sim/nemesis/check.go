@@ -33,7 +33,7 @@ func (c Topology) Check(f Fault, end time.Duration) error {
 	return ch.found
 }
 
-// checker keeps the first problem.
+// checker validates one fault, and keeps the first problem that it finds.
 type checker struct {
 	topology Topology
 	fault    Fault
@@ -46,9 +46,10 @@ func (c *checker) fail(field, format string, args ...any) {
 	}
 }
 
-func (c *checker) oneOf(field, what, word string, known []string) {
-	if !slices.Contains(known, word) {
-		c.fail(field, "%s: %q is not one of %s%s", what, word, strings.Join(known, ", "), casefile.DidYouMean(word, known))
+func (c *checker) oneOf(field, what, value string, known []string) {
+	if !slices.Contains(known, value) {
+		c.fail(field, "%s: %q is not one of %s%s", what, value, strings.Join(known, ", "),
+			casefile.DidYouMean(value, known))
 	}
 }
 
@@ -101,14 +102,13 @@ func (c *checker) all(end time.Duration) {
 	c.times(end)
 }
 
-// Limits of faults. They keep runs finite, and rule out faults without an effect.
+// Limits on faults, which keep runs finite.
 const (
 	maxInjections = 10_000
 	maxDelay      = time.Hour // of a packet or an fsync
 )
 
-// times checks the times of a fault. A fault that would last longer than the fault phase ends
-// with it.
+// times checks the times of a fault. Its duration has no upper limit, since all faults end with the fault phase.
 func (c *checker) times(end time.Duration) {
 	f := c.fault
 	for _, t := range []struct {
@@ -137,15 +137,15 @@ func (c *checker) fields(kind Kind) {
 	f := c.fault
 	given := f.kindFields()
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		needed := slices.Contains(kind.Takes, name+"!") && !(name == "shape" && (f.otherEnd() != "" || f.Groups != ""))
+		required := slices.Contains(kind.Takes, name+"!") && !(name == "shape" && (f.otherEnd() != "" || f.Groups != ""))
 		switch {
-		case given[name] && !needed && !slices.Contains(kind.Takes, name) && !slices.Contains(kind.Takes, name+"!") &&
+		case given[name] && !required && !slices.Contains(kind.Takes, name) && !slices.Contains(kind.Takes, name+"!") &&
 			!(name == "file" && f.On != ""):
 			c.fail(name, "%s: a fault of kind %q takes no %s", name, f.Kind, name)
-		case !given[name] && needed && name == "shape":
+		case !given[name] && required && name == "shape":
 			c.fail("", "a fault of kind %q needs shape (%s), or groups such as [[a, b], [c]]", f.Kind,
 				strings.Join(Shapes(), ", "))
-		case !given[name] && needed:
+		case !given[name] && required:
 			c.fail("", "a fault of kind %q needs %s", f.Kind, name)
 		}
 	}
@@ -171,23 +171,24 @@ func (c *checker) target() {
 	if target == "" {
 		return
 	}
-	var words []string
+	var keywords []string
 	for _, r := range c.topology.Roles {
 		if !r.Outside {
-			words = append(words, r.Name)
+			keywords = append(keywords, r.Name)
 		}
 	}
 	for _, s := range c.topology.Sites {
-		words = append(words, s.Name)
+		keywords = append(keywords, s.Name)
 	}
 	if n := len(c.topology.Servers); c.topology.isMinority(target) && n < 3 {
 		c.fail("target", "target: a minority needs at least 3 servers, not %d", n)
 	}
-	words = append(words, "random", minority, "majority")
-	all := slices.DeleteFunc(c.topology.words(), func(w string) bool { return w == servers })
+	keywords = append(keywords, "random", minority, "majority")
+	all := slices.DeleteFunc(c.topology.targetNames(), func(w string) bool { return w == servers })
 	if !slices.Contains(all, target) {
 		c.fail("target", "target: there is no server %q; there are %s, and %s and all%s",
-			target, strings.Join(c.topology.Servers, ", "), strings.Join(words, ", "), casefile.DidYouMean(target, all))
+			target, strings.Join(c.topology.Servers, ", "), strings.Join(keywords, ", "),
+			casefile.DidYouMean(target, all))
 	}
 }
 

@@ -17,14 +17,14 @@ type invalidFault struct {
 	fault nemesis.Fault
 }
 
-func checkInvalid(t *testing.T, errs []invalidFault) {
+func checkInvalid(t *testing.T, tests []invalidFault) {
 	t.Helper()
-	for _, m := range errs {
-		var bad *nemesis.Problem
-		err := topology().Check(m.fault, time.Minute)
-		if !errors.As(err, &bad) || bad.Text != strings.TrimPrefix(m.want, ": ") ||
-			!strings.HasPrefix(m.want, bad.Field+":") {
-			t.Errorf("Check(%+v) = %#v\nwant %s", m.fault, err, m.want)
+	for _, tt := range tests {
+		var problem *nemesis.Problem
+		err := topology().Check(tt.fault, time.Minute)
+		if !errors.As(err, &problem) || problem.Text != strings.TrimPrefix(tt.want, ": ") ||
+			!strings.HasPrefix(tt.want, problem.Field+":") {
+			t.Errorf("Check(%+v) = %#v\nwant %s", tt.fault, err, tt.want)
 		}
 	}
 }
@@ -54,14 +54,14 @@ func TestCheckLinks(t *testing.T) {
 
 func TestCheckTimesAndAmounts(t *testing.T) {
 	late := timed("kill", "n1", time.Minute, 0)
-	often := timed("kill", "n1", 0, 0)
-	often.Every.Duration = time.Microsecond
+	frequent := timed("kill", "n1", 0, 0)
+	frequent.Every.Duration = time.Microsecond
 	jittery := timed("kill", "n1", 0, 0)
 	jittery.Jitter.Duration = 2 * time.Minute
 	checkInvalid(t, []invalidFault{
 		{`for: -1s is negative`, timed("kill", "n1", 0, -time.Second)},
 		{`at: 1m0s is not before the end of the fault phase, 1m0s`, late},
-		{`every: 1µs is too frequent: a fault fires at most every millisecond and 10000 times in a run`, often},
+		{`every: 1µs is too frequent: a fault fires at most every millisecond and 10000 times in a run`, frequent},
 		{`jitter: 2m0s is longer than the fault phase, 1m0s`, jittery},
 		{`rate: NaN is not a probability between 0 and 1`, timed("disk-error", "n1", 0, 0, rate(math.NaN()))},
 		{`rate: NaN of true time is not between 0.1 and 10`, timed("clock-drift", "n1", 0, 0, rate(math.NaN()))},
@@ -93,7 +93,7 @@ func TestCheckTriggers(t *testing.T) {
 			fault("kill", "here", "greets", 0, of("n4"))},
 		{`on: fault-begins belongs to no node, so the fault cannot have 'of' or the target "here"`,
 			fault("kill", "here", "fault-begins", 0)},
-		{`after: -1ms is negative`, fault("kill", "here", "greets", 0, later(-ms))},
+		{`after: -1ms is negative`, fault("kill", "here", "greets", 0, delay(-ms))},
 		{`target: there is no server "n5"; there are n1, n2, n3, and first, rest, random, minority, majority and all; ` +
 			`did you mean "n1"?`,
 			fault("kill", "n5", "greets", 0)},
@@ -144,7 +144,7 @@ func TestDescriptions(t *testing.T) {
 	for want, f := range map[string]nemesis.Fault{
 		"when a node greets another: kill -9 of the node on the other side": fault("kill", "peer", "greets", 0),
 		"20ms after n1 logs a line (counted), for the 3rd time, from 1s on: kill -9 of n3": fault("kill", "n3", "logged", 0,
-			line("counted"), of("n1"), at(time.Second), nth(3), later(20*ms)),
+			line("counted"), of("n1"), at(time.Second), nth(3), delay(20*ms)),
 		"when the first that runs has written to a file count: power failure of that node": fault("power", "here",
 			"file-write-after", 0, file("count"), of("first")),
 		"when another fault begins (n1): n2 is paused": fault("pause", "n2",

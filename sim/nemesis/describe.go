@@ -14,14 +14,14 @@ func (c Topology) Plan(injections []Injection, end time.Duration) string {
 			continue
 		}
 		text := c.Describe(s, s.Hits)
-		if lasts := c.HowLong(s, end); lasts != "" {
-			text += ", " + lasts
+		if duration := c.HowLong(s, end); duration != "" {
+			text += ", " + duration
 		}
 		if role := c.roleAtStart(s); role != "" {
 			text += fmt.Sprintf(" (not injected: there is no %s at 0s)", role)
 		}
 		if s.On != "" {
-			fmt.Fprintf(&triggered, "  %s:\n    %s\n", c.When(s)+s.between(), text)
+			fmt.Fprintf(&triggered, "  %s:\n    %s\n", c.When(s)+s.branchSuffix(), text)
 			continue
 		}
 		fmt.Fprintf(&timed, "  %9.3fs  %s\n", s.Begin.Seconds(), text)
@@ -35,9 +35,9 @@ func (c Topology) Plan(injections []Injection, end time.Duration) string {
 
 // roleAtStart returns the role that an injection needs before any node has started; "" for none.
 func (c Topology) roleAtStart(s Injection) string {
-	for _, word := range s.Hits {
-		if _, role := c.role(word); role && s.On == "" && s.Begin == 0 {
-			return word
+	for _, name := range s.Hits {
+		if _, role := c.role(name); role && s.On == "" && s.Begin == 0 {
+			return name
 		}
 	}
 	return ""
@@ -59,34 +59,34 @@ func (c Topology) HowLong(s Injection, end time.Duration) string {
 }
 
 // targetName describes a target.
-func (c Topology) targetName(word string) string {
-	if r, ok := c.role(word); ok {
+func (c Topology) targetName(name string) string {
+	if r, ok := c.role(name); ok {
 		return r.Words
 	}
-	switch word {
+	switch name {
 	case here:
 		return "that node"
 	case peer:
 		return "the node on the other side"
 	}
-	return word
+	return name
 }
 
 // location holds the phrases that describe where an injection happens.
 type location struct {
 	targets []string
-	target  string // describes all targets in one phrase
+	target  string // all targets in one phrase
 	single  bool   // a single link is affected, not all links of the target
 	links   string // "the links of n1", "the link between n1 and n2"
 	packets string // "to and from n1", "between n1 and n2"
 }
 
-// verb returns the singular or the plural form of a verb, to agree with p.links.
-func (p location) verb(one, many string) string {
-	if p.single {
-		return one
+// verb returns the singular or the plural form of a verb, to agree with loc.links.
+func (loc location) verb(singular, plural string) string {
+	if loc.single {
+		return singular
 	}
-	return many
+	return plural
 }
 
 // Describe describes an injection on the given nodes.
@@ -95,29 +95,29 @@ func (c Topology) Describe(s Injection, targets []string) string {
 		return c.describeSides(s.Groups) + s.protocolSuffix()
 	}
 	kind, _ := c.kind(s.Kind)
-	at := c.location(s, targets)
+	loc := c.location(s, targets)
 	if kind.describe == nil {
-		return fmt.Sprintf(kind.Words, at.target)
+		return fmt.Sprintf(kind.Words, loc.target)
 	}
-	return kind.describe(s, at)
+	return kind.describe(s, loc)
 }
 
 func (c Topology) location(s Injection, targets []string) location {
-	at := location{targets: targets, target: c.targetName(strings.Join(targets, ", "))}
+	loc := location{targets: targets, target: c.targetName(strings.Join(targets, ", "))}
 	if s.otherEnd() == "" {
-		at.links = "the links of " + at.target
-		at.packets = "to and from " + at.target
-		return at
+		loc.links = "the links of " + loc.target
+		loc.packets = "to and from " + loc.target
+		return loc
 	}
 	one := c.targetName(targets[0])
 	other := c.targetName(targets[1])
-	at.single = true
-	at.packets = fmt.Sprintf("between %s and %s", one, other)
+	loc.single = true
+	loc.packets = fmt.Sprintf("between %s and %s", one, other)
 	if s.To != "" {
-		at.packets = fmt.Sprintf("from %s to %s", one, other)
+		loc.packets = fmt.Sprintf("from %s to %s", one, other)
 	}
-	at.links = "the link " + at.packets
-	return at
+	loc.links = "the link " + loc.packets
+	return loc
 }
 
 // protocolSuffix names the protocol to which an injection is limited.

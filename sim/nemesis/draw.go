@@ -16,9 +16,9 @@ import (
 type Injection struct {
 	Fault
 	Begin time.Duration // its time; for a triggered fault, hits before it do not count
-	For   time.Duration // without a duration: untilHealed, or 0 if Kind.Instant or Kind.Restarts
+	For   time.Duration // Fault.For if set; otherwise untilHealed, or 0 if Kind.Instant or Kind.Restarts
 	Later time.Duration // delay after the trigger's hit
-	Hits  []string      // the nodes; a role, "here" or "peer" is resolved at the time of the injection
+	Hits  []string      // the target nodes; a role, "here" or "peer" is resolved when the fault fires
 	Spare string        // replaces the randomly chosen end of a link if both ends resolve to the same node
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
@@ -134,8 +134,8 @@ func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
 
 // pickNodes chooses the nodes of an injection.
 func (c Topology) pickNodes(s *Injection, r *rand.Rand) {
-	for _, word := range s.nodeWords() {
-		if role, _ := c.role(word); role.Unless != "" {
+	for _, name := range s.nodeFields() {
+		if role, _ := c.role(name); role.Unless != "" {
 			s.Candidates = shuffle(c.Servers, r)
 		}
 	}
@@ -147,7 +147,7 @@ func (c Topology) pickNodes(s *Injection, r *rand.Rand) {
 	s.Order = c.order(s.Fault, r)
 }
 
-// order chooses the halves of a bridge partition.
+// order returns the value of Injection.Order, which determines the halves of a bridge partition.
 func (c Topology) order(f Fault, r *rand.Rand) (order [2][]string) {
 	if f.Shape == "bridge" {
 		order = [2][]string{shuffle(c.Servers, r), shuffle(c.Others, r)}

@@ -34,7 +34,7 @@ func TestRandomFaultsAreValid(t *testing.T) {
 			}
 		}
 		for _, s := range c.Draw(faults, seed, end) {
-			if all := s.Shape == "halves" || s.Shape == "ring"; all && len(s.Hits) != len(c.Servers) {
+			if dividesAll := s.Shape == "halves" || s.Shape == "ring"; dividesAll && len(s.Hits) != len(c.Servers) {
 				t.Errorf("Draw(): partition %+v has the nodes %v, want all servers", s, s.Hits)
 			}
 			if s.Begin >= end || len(s.Hits) == 0 || strings.Contains(c.Describe(s, s.Hits), "%!") {
@@ -48,7 +48,7 @@ func TestRandomFaultsAreValid(t *testing.T) {
 func TestDrawWithLongestDurations(t *testing.T) {
 	repeated := timed("kill", "n1", time.Second, 0)
 	repeated.Every.Duration = math.MaxInt64
-	delayed := fault("kill", "here", "greets", 0, later(math.MaxInt64))
+	delayed := fault("kill", "here", "greets", 0, delay(math.MaxInt64))
 	delayed.Jitter.Duration = time.Second
 	for _, f := range []nemesis.Fault{repeated, delayed} {
 		got := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)
@@ -72,18 +72,18 @@ func TestShortPhaseHasFaults(t *testing.T) {
 // A failure may depend on state that builds up before the fault, so Simpler tries several earlier times.
 func TestSimplerMovesFaultsEarlierInSteps(t *testing.T) {
 	late := nemesis.Fault{Kind: "kill", Target: "n1", At: nemesis.Duration{Duration: 40 * time.Second}}
-	var sooner []string
+	var earlier []string
 	for _, c := range nemesis.Simpler([]nemesis.Fault{late}) {
 		if strings.HasPrefix(c.What, "kill at ") {
-			sooner = append(sooner, c.What)
+			earlier = append(earlier, c.What)
 		}
 	}
-	if want := []string{"kill at 5s", "kill at 20s", "kill at 30s"}; !slices.Equal(sooner, want) {
-		t.Errorf("Simpler() lists %q, want %q", sooner, want)
+	if want := []string{"kill at 5s", "kill at 20s", "kill at 30s"}; !slices.Equal(earlier, want) {
+		t.Errorf("Simpler() lists %q, want %q", earlier, want)
 	}
 }
 
-// TestVariedFaultsAreValid varies handwritten and random faults.
+// TestVariedFaultsAreValid applies Vary repeatedly to handwritten and random faults.
 func TestVariedFaultsAreValid(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := topology()
@@ -126,11 +126,11 @@ func TestOnceRepeatsInjection(t *testing.T) {
 		if err := topology().Check(once, time.Minute); err != nil {
 			t.Errorf("Check(%+v) = %v, want nil", once, err)
 		}
-		alone := topology().Draw([]nemesis.Fault{once}, 1, time.Minute)
+		single := topology().Draw([]nemesis.Fault{once}, 1, time.Minute)
 		want := topology().Describe(s, s.Hits)
-		got := topology().Describe(alone[0], alone[0].Hits)
-		if len(alone) != 1 || alone[0].Begin != s.Begin || got != want {
-			t.Errorf("Once() fires at %v: %s\nwant %v: %s", alone[0].Begin, got, s.Begin, want)
+		got := topology().Describe(single[0], single[0].Hits)
+		if len(single) != 1 || single[0].Begin != s.Begin || got != want {
+			t.Errorf("Once() fires at %v: %s\nwant %v: %s", single[0].Begin, got, s.Begin, want)
 		}
 	}
 }

@@ -14,7 +14,8 @@ type Duration = casefile.Duration
 type Fault struct {
 	Kind string   `yaml:"kind" takes:"word" example:"kill" hint:"type,fault,action"`
 	At   Duration `yaml:"at" example:"10s" hint:"start,from,time,when"` // time of the first injection
-	// For is the duration; 0: see Topology.HowLong.
+	// For is the duration. If it is 0, the fault lasts until the fault phase ends, unless its kind is Instant or
+	// Restarts (see Kind).
 	For    Duration `yaml:"for" takes:"positive" example:"5s" hint:"duration,until,end,length"`
 	Every  Duration `yaml:"every" hint:"interval,repeat"` // time between injections; 0: one injection
 	Jitter Duration `yaml:"jitter"`                       // maximum random delay of each injection

@@ -15,17 +15,18 @@ func Before(branches []Branch, at time.Duration) []Branch {
 }
 
 // Future generates a short branch that starts at the time at, within a fault phase of the given duration. Most
-// branches get up to limit faults from the mix, which begin soon after the branch.
+// branches get up to min(limit, maxFutureFaults) faults from the mix, which begin soon after the branch, but not
+// while the cluster is still starting.
 func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 	b := Branch{At: Duration{Duration: at}, Seed: uint64(r.Uint32()), Replace: r.IntN(2) == 0}
-	starting := max(min(earliestFault, duration/2)-at, 0)
+	startup := max(min(earliestFault, duration/2)-at, 0)
 	span := max(LogUniform(r, duration/10, duration/3), 2*time.Millisecond)
-	b.For.Duration = min((starting + span).Truncate(time.Millisecond), duration-at)
+	b.For.Duration = min((startup + span).Truncate(time.Millisecond), duration-at)
 	if len(m.Kinds) == 0 || limit <= 0 || r.IntN(5) == 0 {
 		return b
 	}
 	for _, f := range RandomN(r, 1+r.IntN(min(limit, maxFutureFaults)), duration, m) {
-		f.At.Duration, f.Every.Duration, f.Jitter.Duration = starting, 0, 0
+		f.At.Duration, f.Every.Duration, f.Jitter.Duration = startup, 0, 0
 		switch {
 		case f.On != "":
 			f.Nth = 1

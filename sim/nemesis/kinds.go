@@ -11,8 +11,7 @@ import "time"
 type Kind struct {
 	Name string
 	// Takes lists the fields of a Fault that this kind accepts, besides kind, at, for, every, jitter, optional and
-	// the fields of a trigger.
-	// Required ones end in "!". Check rejects all other fields, including any added to Fault later.
+	// the fields of a trigger. Required ones end in "!". Topology.Check rejects all other fields.
 	Takes []string
 	// Role is the default target of a custom kind (Topology.Kinds).
 	Role string
@@ -28,7 +27,7 @@ type Kind struct {
 	// kind, which Cluster.Begin injects.
 	begin func(n *Nemesis, s Injection, targets []string) (end func())
 	// describe replaces Words if the description depends on the fault's fields.
-	describe func(s Injection, at location) string
+	describe func(s Injection, loc location) string
 	// check reports wrong values of the fields; may be nil.
 	check func(c *checker)
 	// randomize sets the fields of a random fault; may be nil.
@@ -40,7 +39,7 @@ type Kind struct {
 type randomParams struct {
 	strength float64 // between 0 and 1
 	shape    string  // of a partition
-	back     bool    // a clock jumps back
+	backward bool    // a clock jumps back
 }
 
 // between interpolates between two durations by the fault's strength.

@@ -16,8 +16,8 @@ func clockJump() Kind {
 			node.Jump(s.By.Duration)
 			return func() {}
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("the clock of %s jumps by %v", at.target, s.By.Round(time.Millisecond))
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("the clock of %s jumps by %v", loc.target, s.By.Round(time.Millisecond))
 		},
 		check: func(c *checker) {
 			if c.fault.By.Abs() > maxJump {
@@ -26,7 +26,7 @@ func clockJump() Kind {
 		},
 		randomize: func(f *Fault, d randomParams) {
 			f.By = d.between(time.Second, 10*time.Minute)
-			if d.back {
+			if d.backward {
 				f.By.Duration = -f.By.Duration
 			}
 		},
@@ -40,8 +40,8 @@ func clockDrift() Kind {
 			c := sim.ClockAt(s.Rate)
 			return node.Drift(c.Num, c.Den)
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("the clock of %s runs at %s of true time", at.target, sim.ClockAt(s.Rate).Rate())
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("the clock of %s runs at %s of true time", loc.target, sim.ClockAt(s.Rate).Rate())
 		},
 		check: func(c *checker) {
 			rate := c.fault.Rate

@@ -10,7 +10,7 @@ import (
 	"tribune/sim/trace"
 )
 
-const maxBits = 1_000_000 // the most bits that one bit-rot injection may flip
+const maxBits = 1_000_000 // the maximum number of bits that one bit-rot injection may flip
 
 func diskFull() Kind {
 	return Kind{
@@ -27,8 +27,8 @@ func diskSlow() Kind {
 		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			return node.Disk().Slow(netmodel.LogNormal(s.By.Duration, 0.5))
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("the median fsync of %s takes %v", at.target, s.By.Round(time.Millisecond))
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("the median fsync of %s takes %v", loc.target, s.By.Round(time.Millisecond))
 		},
 		check:     (*checker).delay,
 		randomize: func(f *Fault, d randomParams) { f.By = d.between(5*time.Millisecond, 300*time.Millisecond) },
@@ -49,15 +49,15 @@ func diskError() Kind {
 			fail := func(name, op string) func() {
 				return node.Disk().Fail(simdisk.FailRule{Name: name, Op: op, Glob: s.File, Probability: s.Rate})
 			}
-			files := fail(s.name(), "sync")
-			names := fail(s.name()+" names", "syncdir")
+			endFileErrors := fail(s.name(), "sync")
+			endDirErrors := fail(s.name()+" names", "syncdir")
 			return func() {
-				files()
-				names()
+				endFileErrors()
+				endDirErrors()
 			}
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("syncs of %s fail with probability %.3f", at.target, s.Rate)
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("syncs of %s fail with probability %.3f", loc.target, s.Rate)
 		},
 		check:     func(c *checker) { c.probability("rate", c.fault.Rate) },
 		randomize: func(f *Fault, d randomParams) { f.Rate = 0.001 + 0.02*d.strength },
@@ -75,8 +75,8 @@ func bitRot() Kind {
 			n.cluster.Up(node.Name())
 			return func() { n.repair(node) }
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("%d bits flip on the disk of %s, which is killed and starts again", s.Size, at.target)
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("%d bits flip on the disk of %s, which is killed and starts again", s.Size, loc.target)
 		},
 		check: func(c *checker) {
 			switch size := c.fault.Size; {

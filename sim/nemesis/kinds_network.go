@@ -25,9 +25,9 @@ const maxPacketSize = 1 << 16 // bytes
 
 // packets holds the matchers from which a network fault selects the packets it affects.
 type packets struct {
-	links    simnet.Match // packets on the target's links, or on the fault's single link
-	toOthers simnet.Match // like links, but nil (all packets) if the target is empty or "all"
-	cut      simnet.Match // packets that a partition blocks
+	links      simnet.Match // packets on the target's links, or on the fault's single link
+	linksOrAll simnet.Match // like links, but nil (all packets) if the target is empty or "all"
+	cut        simnet.Match // packets that a partition blocks
 }
 
 // onNetwork returns the begin function of a kind that adds rules to the network.
@@ -59,9 +59,9 @@ func (s Injection) packets(c Topology, targets []string) packets {
 		p.cut = p.links
 	}
 	if s.Target != "" && s.Target != "all" {
-		p.toOthers = p.links
+		p.linksOrAll = p.links
 	}
-	for _, m := range []*simnet.Match{&p.links, &p.toOthers, &p.cut} {
+	for _, m := range []*simnet.Match{&p.links, &p.linksOrAll, &p.cut} {
 		switch s.Protocol {
 		case "tcp":
 			*m = simnet.Of(simnet.TCP, *m)
@@ -108,11 +108,11 @@ func partition() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Block(s.name(), p.cut)}
 		}),
-		describe: func(s Injection, at location) string {
-			if at.single {
-				return at.links + " is cut" + s.protocolSuffix()
+		describe: func(s Injection, loc location) string {
+			if loc.single {
+				return loc.links + " is cut" + s.protocolSuffix()
 			}
-			return s.describePartition(at) + s.protocolSuffix()
+			return s.describePartition(loc) + s.protocolSuffix()
 		},
 		randomize: func(f *Fault, d randomParams) {
 			f.Shape = d.shape
@@ -126,23 +126,23 @@ func partition() Kind {
 	}
 }
 
-func (s Injection) describePartition(at location) string {
+func (s Injection) describePartition(loc location) string {
 	switch s.Shape {
 	case "halves":
-		half := len(at.targets) / 2
-		return fmt.Sprintf("a partition between %s and %s", strings.Join(at.targets[:half], ", "),
-			strings.Join(at.targets[half:], ", "))
+		half := len(loc.targets) / 2
+		return fmt.Sprintf("a partition between %s and %s", strings.Join(loc.targets[:half], ", "),
+			strings.Join(loc.targets[half:], ", "))
 	case "ring":
-		return "a partition in which each server sees only its neighbours in the ring " + at.target
+		return "a partition in which each server sees only its neighbours in the ring " + loc.target
 	case "bridge":
-		return "a partition into halves, bridged only by " + at.target
+		return "a partition into halves, bridged only by " + loc.target
 	case "one-way":
 		if s.cuts() == inward {
-			return "a one-way partition drops packets from the other servers to " + at.target
+			return "a one-way partition drops packets from the other servers to " + loc.target
 		}
-		return "a one-way partition drops packets from " + at.target + " to the other servers"
+		return "a one-way partition drops packets from " + loc.target + " to the other servers"
 	}
-	return "the network cuts " + at.target + " off from the other servers"
+	return "the network cuts " + loc.target + " off from the other servers"
 }
 
 func flap() Kind {
@@ -151,9 +151,9 @@ func flap() Kind {
 		begin: onNetwork(func(n *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Flap(s.name(), p.links, n.world.Now(), s.By.Duration, s.Period.Duration)}
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("%s %s for %v of every %v", at.links, at.verb("fails", "fail"), s.By.Round(time.Millisecond),
-				s.Period.Round(time.Millisecond))
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("%s %s for %v of every %v", loc.links, loc.verb("fails", "fail"),
+				s.By.Round(time.Millisecond), s.Period.Round(time.Millisecond))
 		},
 		check: func(c *checker) {
 			c.notNegative()
@@ -174,17 +174,17 @@ func loss() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			spread := max(s.By.Duration, 10*time.Millisecond)
 			return []simnet.Rule{
-				simnet.Lose(s.name()+" loss", p.toOthers, netmodel.Bernoulli(s.Rate)),
-				simnet.Duplicate(s.name()+" duplicate", p.toOthers, s.Duplicate, spread),
-				simnet.Reorder(s.name()+" reorder", p.toOthers, s.Reorder, spread),
+				simnet.Lose(s.name()+" loss", p.linksOrAll, netmodel.Bernoulli(s.Rate)),
+				simnet.Duplicate(s.name()+" duplicate", p.linksOrAll, s.Duplicate, spread),
+				simnet.Reorder(s.name()+" reorder", p.linksOrAll, s.Reorder, spread),
 			}
 		}),
-		describe: func(s Injection, at location) string {
+		describe: func(s Injection, loc location) string {
 			what := "links of %s lose %.1f %%, duplicate %.1f %% and reorder %.1f %% of packets%s"
-			where := at.target
-			if at.single {
+			where := loc.target
+			if loc.single {
 				what = "%s loses %.1f %%, duplicates %.1f %% and reorders %.1f %% of packets%s"
-				where = at.links
+				where = loc.links
 			}
 			return fmt.Sprintf(what, where, 100*s.Rate, 100*s.Duplicate, 100*s.Reorder, s.protocolSuffix())
 		},
@@ -214,8 +214,8 @@ func slowLink() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Slow(s.name(), p.links, netmodel.LogNormal(s.By.Duration, 0.3))}
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("%s %s slower by %v", at.links, at.verb("is", "are"), s.By.Round(time.Millisecond))
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("%s %s slower by %v", loc.links, loc.verb("is", "are"), s.By.Round(time.Millisecond))
 		},
 		check:     (*checker).delay,
 		randomize: func(f *Fault, d randomParams) { f.By = d.between(10*time.Millisecond, 600*time.Millisecond) },
@@ -228,8 +228,8 @@ func gray() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Gray(s.name(), p.links, s.Size)}
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("packets of more than %d bytes %s are lost", s.Size, at.packets)
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("packets of more than %d bytes %s are lost", s.Size, loc.packets)
 		},
 		check: func(c *checker) {
 			switch size := c.fault.Size; {
@@ -252,8 +252,9 @@ func throttle() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Throttle(s.name(), p.links, s.Bandwidth)}
 		}),
-		describe: func(s Injection, at location) string {
-			return fmt.Sprintf("%s %s at most %g kbit/s", at.links, at.verb("carries", "carry"), float64(s.Bandwidth)/1000)
+		describe: func(s Injection, loc location) string {
+			return fmt.Sprintf("%s %s at most %g kbit/s", loc.links, loc.verb("carries", "carry"),
+				float64(s.Bandwidth)/1000)
 		},
 		check: func(c *checker) {
 			if b := c.fault.Bandwidth; b < minBandwidth {

@@ -7,8 +7,8 @@ import (
 	"tribune/sim"
 )
 
-// stopLimit is the timeout for a graceful stop, after which the process is killed.
-const stopLimit = 30 * time.Second
+// stopTimeout is the timeout for a graceful stop, after which the process is killed.
+const stopTimeout = 30 * time.Second
 
 // onEach returns the begin function of a kind that affects each node separately.
 func onEach(begin func(*Nemesis, Injection, *sim.Node) (end func())) func(*Nemesis, Injection, []string) func() {
@@ -54,7 +54,7 @@ func restart() Kind {
 		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.world.Go(func() {
 				n.cluster.Down(node.Name(), func() {
-					if err := node.Stop(stopLimit); errors.Is(err, sim.ErrStopTimeout) {
+					if err := node.Stop(stopTimeout); errors.Is(err, sim.ErrStopTimeout) {
 						node.Kill()
 					}
 				})

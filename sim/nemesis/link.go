@@ -14,16 +14,16 @@ import (
 // otherEnd returns the value of With or To, the other end of a single link; "" for any other fault.
 func (f Fault) otherEnd() string { return f.With + f.To }
 
-// nodeWords yields the fields that name nodes, with their values.
-func (f Fault) nodeWords() iter.Seq2[string, string] {
-	return func(yield func(field, word string) bool) {
+// nodeFields yields the fields that name nodes, with their values.
+func (f Fault) nodeFields() iter.Seq2[string, string] {
+	return func(yield func(field, name string) bool) {
 		_ = yield("target", f.Target) && yield("with", f.With) && yield("to", f.To)
 	}
 }
 
-// isRandom reports whether a word stands for a random node.
-func (c Topology) isRandom(word string) bool {
-	return word == "random" || word != "" && word == c.Other
+// isRandom reports whether a target name stands for a random node.
+func (c Topology) isRandom(name string) bool {
+	return name == "random" || name != "" && name == c.Other
 }
 
 // link checks a fault of a single link.
@@ -39,10 +39,10 @@ func (c *checker) link() {
 	if f.Shape != "" {
 		c.fail("shape", "shape: a partition of a single link takes no shape")
 	}
-	for field, word := range f.nodeWords() {
-		if ends := c.topology.endWords(); word != "" && !slices.Contains(ends, word) {
-			c.fail(field, "%s: %q is not a single node; an end of a link must be one of %s%s", field, word,
-				strings.Join(ends, ", "), casefile.DidYouMean(word, ends))
+	for field, name := range f.nodeFields() {
+		if ends := c.topology.validEnds(); name != "" && !slices.Contains(ends, name) {
+			c.fail(field, "%s: %q is not a single node; an end of a link must be one of %s%s", field, name,
+				strings.Join(ends, ", "), casefile.DidYouMean(name, ends))
 		}
 	}
 	switch {
@@ -55,26 +55,26 @@ func (c *checker) link() {
 	}
 }
 
-// endWords lists the valid ends of a link.
-func (c Topology) endWords() []string {
-	return slices.DeleteFunc(c.words(), func(word string) bool {
-		r, role := c.role(word)
-		return c.isMinority(word) || word == "majority" || word == "all" || word == servers || role && r.Outside
+// validEnds lists the valid ends of a link.
+func (c Topology) validEnds() []string {
+	return slices.DeleteFunc(c.targetNames(), func(name string) bool {
+		r, role := c.role(name)
+		return c.isMinority(name) || name == "majority" || name == "all" || name == servers || role && r.Outside
 	})
 }
 
 // ends chooses the nodes at the ends of a link, and the value of Injection.Spare.
 func (c Topology) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
-	all := map[string][]string{"random": shuffle(c.Servers, r), c.Other: shuffle(c.Others, r)}
-	end := func(word string, excluded ...string) string {
-		if !c.isRandom(word) {
-			return word
+	candidates := map[string][]string{"random": shuffle(c.Servers, r), c.Other: shuffle(c.Others, r)}
+	end := func(name string, excluded ...string) string {
+		if !c.isRandom(name) {
+			return name
 		}
-		i := slices.IndexFunc(all[word], func(node string) bool { return !slices.Contains(excluded, node) })
+		i := slices.IndexFunc(candidates[name], func(node string) bool { return !slices.Contains(excluded, node) })
 		if i < 0 {
 			return ""
 		}
-		return all[word][i]
+		return candidates[name][i]
 	}
 	one := end(f.Target, f.otherEnd())
 	other := end(f.otherEnd(), one)
@@ -126,13 +126,13 @@ func linkKinds() []string {
 	return names
 }
 
-// Narrower lists variations with one fault on fewer links: a single link instead of all links of a
-// node, and one direction of a link instead of both.
+// Narrower lists variations in which one fault affects fewer links: a single link instead of all links of a
+// node, or one direction of a link instead of both.
 func (c Topology) Narrower(faults []Fault) []shrink.Candidate[[]Fault] {
-	s := smaller{faults: faults}
+	s := reductions{faults: faults}
 	for i, f := range faults {
 		switch {
-		case !slices.Contains(linkKinds(), f.Kind) || f.To != "" || !slices.Contains(c.endWords(), f.Target):
+		case !slices.Contains(linkKinds(), f.Kind) || f.To != "" || !slices.Contains(c.validEnds(), f.Target):
 		case f.With != "":
 			one := f
 			other := f

@@ -24,13 +24,12 @@ import (
 	"tribune/sim/trace"
 )
 
-// A testCase is a cluster of three programs that each append to a file, with faults. It runs in its
-// own process.
+// A testCase is a cluster of three nodes that run the same program, with faults. It runs in its own process.
 type testCase struct {
 	faults   []nemesis.Fault
 	recorded bool        // record the hits of triggers
 	program  sim.Program // default: count
-	// check checks the world after ten seconds, and reports errors.
+	// check inspects the world about 2 s after Heal, which is called at 8 s; it may be nil.
 	check func(s *fixture)
 }
 
@@ -56,13 +55,14 @@ func (s *fixture) injected() []string {
 	return all
 }
 
-func (s *fixture) expect(want ...string) {
+// checkLog compares the injections, with their times, with want.
+func (s *fixture) checkLog(want ...string) {
 	if got := strings.Join(s.injected(), "\n"); got != strings.Join(want, "\n") {
 		s.errorf("Nemesis.Log() =\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 	}
 }
 
-// checkQuiet reports an error if a node logs in an interval.
+// checkQuiet reports an error if a node logs a line in [from, to).
 func (s *fixture) checkQuiet(node string, from, to time.Duration) {
 	for _, e := range s.events {
 		if e.Node == node && e.Kind == trace.Log && e.At >= from && e.At < to {
@@ -81,7 +81,7 @@ func (s *fixture) checkDropped(want map[string]int) {
 	}
 	for _, link := range []string{"n1>n2", "n2>n1", "n1>n3", "n3>n1", "n2>n3", "n3>n2"} {
 		if d := lost[link] - want[link]; d < -1 || d > 1 {
-			s.errorf("%d datagrams are lost on the link %s, want %d", lost[link], link, want[link])
+			s.errorf("%d datagrams were dropped on the link %s, want %d ± 1", lost[link], link, want[link])
 		}
 	}
 }
@@ -113,7 +113,7 @@ func (s *fixture) checkLosses(node string) {
 	}
 }
 
-// cluster manages three programs. The first running one has the role "first".
+// cluster implements nemesis.Cluster for three nodes. The first running one has the role "first".
 type cluster struct {
 	world   *sim.World
 	down    map[string]int
@@ -132,9 +132,9 @@ func topology() nemesis.Topology {
 	}
 }
 
-func (c *cluster) Who(word string) string {
+func (c *cluster) Who(id string) string {
 	for _, name := range topology().Servers {
-		if word == "first" && c.world.Node(name).Running() || word == "number-"+name[1:] {
+		if id == "first" && c.world.Node(name).Running() || id == "number-"+name[1:] {
 			return name
 		}
 	}
@@ -167,11 +167,11 @@ func (c *cluster) Begin(s nemesis.Injection, _ []string) func() {
 // busyProgram is a program with eight busy goroutines, most of which are preempted at
 // any time.
 func busyProgram(ctx context.Context, h host.Host, log *slog.Logger) error {
-	ended := make(chan error)
+	errs := make(chan error)
 	for i := range 8 {
-		go func() { ended <- countIn(ctx, fmt.Sprint("/count", i), h, log) }()
+		go func() { errs <- countIn(ctx, fmt.Sprint("/count", i), h, log) }()
 	}
-	return <-ended
+	return <-errs
 }
 
 // count appends to a file every 100 ms, syncs it and logs it. Then it syncs the directory, and logs
@@ -206,7 +206,7 @@ func countIn(ctx context.Context, file string, h host.Host, log *slog.Logger) er
 	}
 }
 
-// sendDatagrams sends a datagram to every other node every 100 ms.
+// sendDatagrams sends a datagram to every node, including its own, every 100 ms.
 func sendDatagrams(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	socket, err := h.Network().ListenPacket(ctx, "udp", ":7")
 	if err != nil {
@@ -227,7 +227,8 @@ func sendDatagrams(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// echoClient runs an echo server, and sends a byte to n1 every 100 ms over TCP. It reconnects after a timeout of 1 s.
+// echoClient runs an echo server, and sends a byte to n1 every 100 ms over TCP. It reconnects after an error,
+// such as a timeout of 1 s.
 func echoClient(ctx context.Context, h host.Host, log *slog.Logger) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":7")
 	if err != nil {
@@ -314,11 +315,11 @@ func childMain(test testCase) launch.Main {
 
 func TestMain(m *testing.M) {
 	mains := map[string]launch.Main{}
-	for name, s := range testCases() {
-		mains[name] = childMain(s)
+	for name, test := range testCases() {
+		mains[name] = childMain(test)
 	}
-	for name, s := range panics() {
-		mains[name] = childMain(s)
+	for name, test := range panics() {
+		mains[name] = childMain(test)
 	}
 	launch.ChildMain(mains)
 	launch.Ensure("tribune/sim/nemesis", true)
@@ -328,10 +329,10 @@ func TestMain(m *testing.M) {
 // runCase runs a test case and returns its fingerprint.
 func runCase(t *testing.T, name string, seed uint64) string {
 	t.Helper()
-	return runCaseIn(t, name, seed, "shuffle")
+	return runCaseWithSchedule(t, name, seed, "shuffle")
 }
 
-func runCaseIn(t *testing.T, name string, seed uint64, schedule string) string {
+func runCaseWithSchedule(t *testing.T, name string, seed uint64, schedule string) string {
 	t.Helper()
 	var stderr bytes.Buffer
 	input := append(binary.BigEndian.AppendUint64(nil, seed), schedule...)

@@ -40,19 +40,19 @@ type Nemesis struct {
 	world    *sim.World
 	topology Topology
 	cluster  Cluster
-	triggers *triggers      // nil before Arm
-	active   map[int]func() // injections in progress, with functions that end them
-	next     int
+	triggers *triggers       // nil before Arm
+	active   map[int]func()  // injections in progress, with functions that end them
+	next     int             // the next key of active
 	repairs  []chan struct{} // closed when done
 	log      []FaultRecord
 	injected []string // for each entry of the log, the ID of its fault
 	skipped  []skip
-	ended    bool
+	ended    bool // Heal was called
 }
 
 const (
 	endedPrefix = "over: " // prefix of the event that ends an injection
-	healed      = "healed" // the event after the end of all injections
+	healed      = "healed" // text of the event that Heal records
 )
 
 // New returns a Nemesis without injections.
@@ -79,8 +79,8 @@ func (n *Nemesis) Schedule(injections []Injection) {
 	}
 }
 
-// Inject starts a fault now and ends it after its duration. It does nothing after Heal, or if no node
-// has the role of its target.
+// Inject starts a fault now and ends it after its duration. It does nothing after Heal. It skips the injection
+// if no node has the role of its target, or if both ends of its link are the same node.
 func (n *Nemesis) Inject(s Injection) {
 	if n.ended {
 		return
@@ -136,13 +136,13 @@ func (n *Nemesis) announce(s Injection, text string) {
 // if no node has the target's role; vacant is then that role.
 func (n *Nemesis) targets(s Injection) (targets []string, vacant string) {
 	targets = slices.Clone(s.Hits)
-	for i, word := range targets {
-		role, ok := n.topology.role(word)
+	for i, name := range targets {
+		role, ok := n.topology.role(name)
 		if !ok {
 			continue
 		}
 		if targets[i] = n.holder(role, except(s.Candidates, targets)); targets[i] == "" {
-			return nil, word
+			return nil, name
 		}
 	}
 	if s.otherEnd() != "" && targets[0] == targets[1] {
@@ -181,7 +181,7 @@ func (n *Nemesis) hasRole(node, name string) bool {
 	return other != "" && other != node && slices.Contains(n.topology.Servers, node)
 }
 
-// repair starts a repair and does not wait for it, so that all faults can end at one time.
+// repair starts a repair and does not wait for it, so that all faults can end at the same time.
 func (n *Nemesis) repair(node *sim.Node) {
 	done := make(chan struct{})
 	n.repairs = append(n.repairs, done)
@@ -237,8 +237,8 @@ func (n *Nemesis) begin(s Injection, targets []string) (end func()) {
 
 // abort ends the run if the code of the injection's kind panics. It must be deferred.
 func (s Injection) abort() {
-	if problem := recover(); problem != nil {
-		detrt.Abort("the fault "+s.Kind, problem)
+	if r := recover(); r != nil {
+		detrt.Abort("the fault "+s.Kind, r)
 	}
 }
 

@@ -15,9 +15,9 @@ import (
 const ms = time.Millisecond
 
 // fault returns a fault with a trigger.
-func fault(kind, target, on string, lasts time.Duration, change ...func(*nemesis.Fault)) nemesis.Fault {
+func fault(kind, target, on string, duration time.Duration, change ...func(*nemesis.Fault)) nemesis.Fault {
 	f := nemesis.Fault{Kind: kind, Target: target}
-	f.On, f.For.Duration = on, lasts
+	f.On, f.For.Duration = on, duration
 	for _, c := range change {
 		c(&f)
 	}
@@ -25,8 +25,8 @@ func fault(kind, target, on string, lasts time.Duration, change ...func(*nemesis
 }
 
 // timed returns a fault that begins at a fixed time.
-func timed(kind, target string, from, lasts time.Duration, change ...func(*nemesis.Fault)) nemesis.Fault {
-	f := fault(kind, target, "", lasts, change...)
+func timed(kind, target string, from, duration time.Duration, change ...func(*nemesis.Fault)) nemesis.Fault {
+	f := fault(kind, target, "", duration, change...)
 	f.At.Duration = from
 	return f
 }
@@ -38,12 +38,12 @@ func file(name string) func(*nemesis.Fault)   { return func(f *nemesis.Fault) { 
 func size(n int) func(*nemesis.Fault)         { return func(f *nemesis.Fault) { f.Size = n } }
 func line(text string) func(*nemesis.Fault)   { return func(f *nemesis.Fault) { f.Line = text } }
 func at(d time.Duration) func(*nemesis.Fault) { return func(f *nemesis.Fault) { f.At.Duration = d } }
-func later(d time.Duration) func(*nemesis.Fault) {
+func delay(d time.Duration) func(*nemesis.Fault) {
 	return func(f *nemesis.Fault) { f.After.Duration = d }
 }
 
 func testCases() map[string]testCase {
-	all := missCases()
+	all := observerCases()
 	maps.Copy(all, linkCases())
 	maps.Copy(all, targetCases())
 	maps.Copy(all, injectionCases())
@@ -52,8 +52,8 @@ func testCases() map[string]testCase {
 	return all
 }
 
-// missCases are the test cases for TestObserversDoNotChangeRun: triggers that never fire, and runs with a recorder.
-func missCases() map[string]testCase {
+// observerCases are the test cases for TestObserversDoNotChangeRun: triggers that never fire, and runs with a recorder.
+func observerCases() map[string]testCase {
 	return map[string]testCase{
 		"observes a disk": {
 			faults: []nemesis.Fault{fault("kill", "here", "file-sync-before", 0, file("other"), of("n1"))},
@@ -85,7 +85,7 @@ func missCases() map[string]testCase {
 func pauses() (all []nemesis.Fault) {
 	for _, node := range topology().Servers {
 		all = append(all,
-			fault("pause", "here", "logged", 100*ms, line("counted"), of(node), nth(3), times(40), later(99*ms)))
+			fault("pause", "here", "logged", 100*ms, line("counted"), of(node), nth(3), times(40), delay(99*ms)))
 	}
 	return all
 }
@@ -95,7 +95,7 @@ func injectionCases() map[string]testCase {
 		"between write and sync": {
 			faults: []nemesis.Fault{fault("power", "here", "file-write-after", 500*ms, file("count"), of("n2"), nth(3))},
 			check: func(s *fixture) {
-				s.expect("300ms power failure of n2, on file-write-after")
+				s.checkLog("300ms power failure of n2, on file-write-after")
 				for _, e := range s.after("", "power failure of n2, on file-write-after") {
 					if e.Node == "n2" && e.Kind == trace.DiskSync && e.At < 800*ms {
 						s.errorf("n2 synced at %v, want no sync before its power returns at 800ms", e.At)
@@ -107,7 +107,7 @@ func injectionCases() map[string]testCase {
 		"before a write": {
 			faults: []nemesis.Fault{fault("kill", "here", "file-write-before", 500*ms, file("/count"), of("n2"), nth(3))},
 			check: func(s *fixture) {
-				s.expect("300ms kill -9 of n2, on file-write-before")
+				s.checkLog("300ms kill -9 of n2, on file-write-before")
 				// Two writes before the kill, and one every 100 ms from 900 ms on.
 				if n := len(s.World.Node("n2").Disk().Content("/count")); n != 2+92 {
 					s.errorf("n2 has written %d times, want 94", n)
@@ -117,7 +117,7 @@ func injectionCases() map[string]testCase {
 		"a pause delays the operation": {
 			faults: []nemesis.Fault{fault("pause", "here", "file-sync-before", 2*time.Second, file("*"), of("n3"))},
 			check: func(s *fixture) {
-				s.expect("100ms n3 is paused, on file-sync-before")
+				s.checkLog("100ms n3 is paused, on file-sync-before")
 				for _, e := range s.after("n3", "pause") {
 					if e.Node == "n3" && e.Kind == trace.DiskSync {
 						if e.At < 2100*ms {
@@ -131,23 +131,24 @@ func injectionCases() map[string]testCase {
 		},
 		"nth, times, at and after": {
 			faults: []nemesis.Fault{fault("kill", "n3", "logged", 50*ms, line("counted"), of("n1"), at(time.Second), nth(3),
-				times(2), later(20*ms))},
-			check: func(s *fixture) { s.expect("1.221s kill -9 of n3, on logged", "1.321s kill -9 of n3, on logged") },
+				times(2), delay(20*ms))},
+			check: func(s *fixture) { s.checkLog("1.221s kill -9 of n3, on logged", "1.321s kill -9 of n3, on logged") },
 		},
 		"of a role, and peer": {
 			faults: []nemesis.Fault{
-				fault("kill", "n1", "process-start", time.Hour, of("n1"), later(time.Second)),
+				fault("kill", "n1", "process-start", time.Hour, of("n1"), delay(time.Second)),
 				fault("pause", "here", "logged", 100*ms, line("counted n=15"), of("first")),
 				fault("kill", "peer", "greets", 100*ms, of("n2")),
 			},
 			check: func(s *fixture) {
-				s.expect("0s kill -9 of n3, on greets", "1s kill -9 of n1, on process-start", "1.501s n2 is paused, on logged")
+				s.checkLog("0s kill -9 of n3, on greets", "1s kill -9 of n1, on process-start",
+					"1.501s n2 is paused, on logged")
 			},
 		},
 	}
 }
 
-// correlatedCases are test cases of related faults.
+// correlatedCases are test cases of faults that trigger or overlap each other, and of bit-rot in selected files.
 func correlatedCases() map[string]testCase {
 	return map[string]testCase{
 		"one after another": {
@@ -156,11 +157,11 @@ func correlatedCases() map[string]testCase {
 					Kind: "pause", Target: "n1", At: nemesis.Duration{Duration: time.Second},
 					For: nemesis.Duration{Duration: time.Second},
 				},
-				fault("pause", "n2", "fault-begins", 100*ms, line("n1"), later(30*ms)),
+				fault("pause", "n2", "fault-begins", 100*ms, line("n1"), delay(30*ms)),
 				fault("pause", "n3", "fault-ends", 100*ms, line("n1")),
 			},
 			check: func(s *fixture) {
-				s.expect("1s n1 is paused", "1.03s n2 is paused, on fault-begins", "2s n3 is paused, on fault-ends")
+				s.checkLog("1s n1 is paused", "1.03s n2 is paused, on fault-begins", "2s n3 is paused, on fault-ends")
 			},
 		},
 		"overlapping faults keep their durations": {
@@ -199,7 +200,7 @@ func correlatedCases() map[string]testCase {
 				fault("pause", "n3", "fault-ends", 100*ms, times(2), nth(2)),
 			},
 			check: func(s *fixture) {
-				s.expect("1s n1 is paused", "1s kill -9 of n2, on fault-begins", "2s n3 is paused, on fault-ends",
+				s.checkLog("1s n1 is paused", "1s kill -9 of n2, on fault-begins", "2s n3 is paused, on fault-ends",
 					"2s kill -9 of n2, on fault-begins", "2.1s n3 is paused, on fault-ends", "2.1s kill -9 of n2, on fault-begins",
 					"4s n1 is paused", "7s n1 is paused")
 			},
@@ -215,12 +216,12 @@ func linkCases() map[string]testCase {
 	}
 	both := link("partition", "n1", func(f *nemesis.Fault) { f.With = "n2" })
 	both.check = func(s *fixture) {
-		s.expect("1s the link between n1 and n2 is cut")
+		s.checkLog("1s the link between n1 and n2 is cut")
 		s.checkDropped(map[string]int{"n2>n1": 10, "n1>n2": 10})
 	}
 	oneWay := link("loss", "n1", func(f *nemesis.Fault) { f.To, f.Rate = "n2", 1 })
 	oneWay.check = func(s *fixture) {
-		s.expect("1s the link from n1 to n2 loses 100.0 %, duplicates 0.0 % and reorders 0.0 % of packets")
+		s.checkLog("1s the link from n1 to n2 loses 100.0 %, duplicates 0.0 % and reorders 0.0 % of packets")
 		s.checkDropped(map[string]int{"n1>n2": 10})
 	}
 	role := link("partition", "first", func(f *nemesis.Fault) { f.With = "random" })
@@ -232,7 +233,7 @@ func linkCases() map[string]testCase {
 	endless := testCase{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}
 	endless.faults[0].At.Duration = time.Second
 	endless.check = func(s *fixture) {
-		s.expect("0s kill -9 of n3", "1s the link from n1 to n2 is cut")
+		s.checkLog("0s kill -9 of n3", "1s the link from n1 to n2 is cut")
 		if log := s.nemesis.Log(); log[0].Until != time.Millisecond || log[1].Until != 8*time.Second {
 			s.errorf("the kill lasts until %v and the partition until %v, want 1ms and 8s", log[0].Until, log[1].Until)
 		}
@@ -242,14 +243,14 @@ func linkCases() map[string]testCase {
 		s.program = sendDatagrams
 	}
 	return map[string]testCase{
-		"a link both ways": both, "a link one way": oneWay, "a link of a role": role, "without for": endless,
+		"both directions": both, "one direction": oneWay, "link of a role": role, "no duration": endless,
 	}
 }
 
 // severityCases are test cases of the strength and the end of faults.
 func severityCases() map[string]testCase {
 	return map[string]testCase{
-		"all faults end at one time, and Heal waits for repairs": {
+		"all faults end at the same time, and Heal waits for repairs": {
 			faults: []nemesis.Fault{
 				timed("bit-rot", "n1", 7*time.Second, time.Minute, size(5)), timed("pause", "n2", 7500*ms, time.Second),
 			},
@@ -270,7 +271,7 @@ func severityCases() map[string]testCase {
 			program: echoClient,
 			faults:  []nemesis.Fault{timed("forget", "n2", 2*time.Second, 5*time.Second)},
 			check: func(s *fixture) {
-				s.expect("2s the network forgets the connections of n2: their packets are lost")
+				s.checkLog("2s the network forgets the connections of n2: their packets are lost")
 				var connected []time.Duration
 				for _, e := range s.events {
 					if e.Node == "n2" && e.Text == "INFO connected" {
@@ -286,9 +287,9 @@ func severityCases() map[string]testCase {
 		"a clock drifts slightly": {
 			faults: []nemesis.Fault{timed("clock-drift", "n1", time.Second, time.Second, rate(1.0004))},
 			check: func(s *fixture) {
-				s.expect("1s the clock of n1 runs at 1.00040 of true time")
-				if s.after("n1", "clock goes 100040/100000") == nil {
-					s.errorf("the trace lacks the event \"clock goes 100040/100000\" of n1")
+				s.checkLog("1s the clock of n1 runs at 1.00040 of true time")
+				if s.after("n1", "clock rate 100040/100000") == nil {
+					s.errorf("the trace lacks the event \"clock rate 100040/100000\" of n1")
 				}
 			},
 		},
@@ -309,6 +310,7 @@ func severityCases() map[string]testCase {
 	}
 }
 
+// TestInjection runs each test case twice with each seed: its check must pass, and the fingerprints must be equal.
 func TestInjection(t *testing.T) {
 	for name := range testCases() {
 		t.Run(name, func(t *testing.T) {
@@ -333,7 +335,8 @@ func TestObserversDoNotChangeRun(t *testing.T) {
 			t.Errorf("seed %d: the fingerprints with and without a recorder differ, want them equal", seed)
 		}
 		for _, schedule := range []string{"shuffle", "walk", "pct:3:64"} {
-			if runCaseIn(t, "is paused, with a recorder", seed, schedule) != runCaseIn(t, "is paused", seed, schedule) {
+			if runCaseWithSchedule(t, "is paused, with a recorder", seed, schedule) !=
+				runCaseWithSchedule(t, "is paused", seed, schedule) {
 				t.Errorf("%s, seed %d, paused nodes: the fingerprints with and without a recorder differ, want them equal",
 					schedule, seed)
 			}
@@ -352,9 +355,9 @@ func TestAnchors(t *testing.T) {
 		{At: ms, Point: "too early", Node: "n2", Nth: 1},
 	}
 	want := []nemesis.Fault{
-		fault("kill", "here", "seldom", 5*time.Second, of("n2"), nth(2), later(100*ms)),
-		fault("kill", "n2", "often", 5*time.Second, of("n1"), nth(40), later(time.Second)),
-		fault("kill", "here", "often", 5*time.Second, of("n2"), nth(41), later(50*ms)),
+		fault("kill", "here", "seldom", 5*time.Second, of("n2"), nth(2), delay(100*ms)),
+		fault("kill", "n2", "often", 5*time.Second, of("n1"), nth(40), delay(time.Second)),
+		fault("kill", "here", "often", 5*time.Second, of("n2"), nth(41), delay(50*ms)),
 	}
 	if got := nemesis.Anchors(f, 2*time.Second, "n2", hits, time.Second); !slices.Equal(got, want) {
 		t.Errorf("Anchors() =\n%+v\nwant\n%+v", got, want)
@@ -384,7 +387,7 @@ func TestSentResetIsNotALostConnection(t *testing.T) {
 	}
 }
 
-// TestNarrower checks that each step affects fewer links, down to one.
+// TestNarrower checks that each step affects fewer links, down to one direction of one link.
 func TestNarrower(t *testing.T) {
 	faults := []nemesis.Fault{
 		timed("partition", "n1", time.Second, time.Second, func(f *nemesis.Fault) { f.Shape = "isolate" }),
@@ -428,11 +431,11 @@ func TestFewerKinds(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("FewerKinds() lists %q, want %q", got, want)
 	}
-	for about, few := range map[string][]nemesis.Fault{
+	for name, few := range map[string][]nemesis.Fault{
 		"few": many[:7], "of one kind": faults("kill", "kill", "kill", "kill", "kill", "kill", "kill", "kill"),
 	} {
 		if got := nemesis.FewerKinds(few); len(got) > 0 {
-			t.Errorf("%s: FewerKinds() = %v, want none", about, got)
+			t.Errorf("%s: FewerKinds() = %v, want none", name, got)
 		}
 	}
 }

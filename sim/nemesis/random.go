@@ -34,7 +34,7 @@ type Mix struct {
 	Points []Trigger
 }
 
-// DefaultMix returns the default mix, which has all kinds of faults that any cluster should survive.
+// DefaultMix returns the default mix, which has all of Kinds except bit-rot.
 func DefaultMix() Mix {
 	// New kinds go last: Random generates them in this order, so the faults before them stay the same.
 	kinds := []string{
@@ -56,13 +56,13 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	var faults []Fault
 	for _, kind := range m.Kinds {
 		f := Fault{Kind: kind}
-		taken := r.IntN(100) < m.Percent
+		included := r.IntN(100) < m.Percent
 		f.At.Duration = min(earliestFault, end/2) + time.Duration(r.Int64N(max(int64(end/3), 1)))
 		f.Every.Duration = LogUniform(r, end/12, end/2)
 		f.For.Duration = LogUniform(r, end/100, end/6)
 		f.Jitter.Duration = f.Every.Duration / 4
 		f.Target = m.Targets[r.IntN(len(m.Targets))]
-		d := randomParams{strength: r.Float64(), shape: m.Shapes[r.IntN(len(m.Shapes))], back: r.IntN(2) == 0}
+		d := randomParams{strength: r.Float64(), shape: m.Shapes[r.IntN(len(m.Shapes))], backward: r.IntN(2) == 0}
 		if known, _ := (Topology{}).kind(kind); known.randomize != nil {
 			known.randomize(&f, d)
 		}
@@ -75,7 +75,7 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 		if f.On == "" {
 			f.maybeCorrelate(m, r)
 		}
-		if taken && f.At.Duration < end {
+		if included && f.At.Duration < end {
 			faults = append(faults, f)
 		}
 	}
@@ -95,8 +95,8 @@ func RandomN(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
 	return all[:min(n, len(all))]
 }
 
-// Within returns between lo and hi faults: it adds faults from spare if there are too few, and removes random
-// ones if there are too many.
+// Within brings the number of faults into [lo, hi]: it adds faults from spare, while any are left, if there are too
+// few, and removes random ones if there are too many. It may modify faults.
 func Within(r *rand.Rand, faults, spare []Fault, lo, hi int) []Fault {
 	for len(faults) < lo && len(spare) > 0 {
 		faults = append(faults, spare[0])
@@ -111,16 +111,16 @@ func Within(r *rand.Rand, faults, spare []Fault, lo, hi int) []Fault {
 
 // Clock generates the initial skew and drift of a node's clock: an offset of up to skew in either direction, and a rate
 // between the two given rates, or 1 without them.
-func Clock(seed uint64, node string, skew time.Duration, rates []float64) (off time.Duration, rate float64) {
+func Clock(seed uint64, node string, skew time.Duration, rates []float64) (offset time.Duration, rate float64) {
 	r := sim.Stream(seed, "clock "+node)
 	if skew > 0 {
-		off = time.Duration(r.Int64N(int64(2*skew))) - skew
+		offset = time.Duration(r.Int64N(int64(2*skew))) - skew
 	}
 	rate = 1
 	if len(rates) == 2 {
 		rate = rates[0] + r.Float64()*(rates[1]-rates[0])
 	}
-	return off, rate
+	return offset, rate
 }
 
 func (m Mix) notable() []Trigger {

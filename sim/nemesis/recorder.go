@@ -100,7 +100,7 @@ func (r *Recorder) record(watch int, at time.Duration, node string) {
 // Anchors returns variants of f that start at a trigger instead of a fixed time. f was injected once, at the time
 // injected, into the node target. There is one variant for each hit that preceded the injection by at most limit.
 // They are sorted by Hit.Nth, so that rare triggers come first, and then by closeness to the injection. If target
-// itself hit the trigger, the variant's target is "here".
+// itself hit the trigger and f has a target, the variant's target is "here".
 func Anchors(f Fault, injected time.Duration, target string, hits []Hit, limit time.Duration) []Fault {
 	var near []Hit
 	for _, p := range hits {

@@ -10,28 +10,28 @@ type Site struct {
 	Nodes []string // may include nodes that are in neither Topology.Servers nor Topology.Others
 }
 
-func (c Topology) isSite(word string) bool {
-	return slices.ContainsFunc(c.Sites, func(s Site) bool { return s.Name == word })
+func (c Topology) isSite(name string) bool {
+	return slices.ContainsFunc(c.Sites, func(s Site) bool { return s.Name == name })
 }
 
 // expand replaces the names of sites by their nodes.
-func (c Topology) expand(words []string) (nodes []string) {
-	for _, word := range words {
-		if i := slices.IndexFunc(c.Sites, func(s Site) bool { return s.Name == word }); i >= 0 {
+func (c Topology) expand(names []string) (nodes []string) {
+	for _, name := range names {
+		if i := slices.IndexFunc(c.Sites, func(s Site) bool { return s.Name == name }); i >= 0 {
 			nodes = append(nodes, c.Sites[i].Nodes...)
 		} else {
-			nodes = append(nodes, word)
+			nodes = append(nodes, name)
 		}
 	}
 	return nodes
 }
 
-// onlySites returns words if all of them are sites, and otherwise nil.
-func (c Topology) onlySites(words []string) []string {
-	if slices.ContainsFunc(words, func(word string) bool { return !c.isSite(word) }) {
+// onlySites returns names if all of them are sites, and otherwise nil.
+func (c Topology) onlySites(names []string) []string {
+	if slices.ContainsFunc(names, func(name string) bool { return !c.isSite(name) }) {
 		return nil
 	}
-	return words
+	return names
 }
 
 // BetweenSites reports whether the fault affects only packets from one site to another.

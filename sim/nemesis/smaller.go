@@ -17,19 +17,19 @@ func (c Topology) Smaller(faults []Fault, seed uint64, end time.Duration) []shri
 }
 
 // FewerKinds lists variations with fewer kinds of faults. Most failures need only one or two kinds,
-// so this reduces many faults quickly. It returns none for fewer than eight faults.
+// so this reduces many faults quickly. It returns none for fewer than eight faults, or for a single kind.
 func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
-	const many = 8 // below it, faults are removed one by one
+	const minFaults = 8 // with fewer, faults are removed one by one
 	var names []string
 	for _, f := range faults {
 		if !slices.Contains(names, f.Kind) {
 			names = append(names, f.Kind)
 		}
 	}
-	if len(faults) < many || len(names) == 1 {
+	if len(faults) < minFaults || len(names) == 1 {
 		return nil
 	}
-	s := smaller{faults: faults}
+	s := reductions{faults: faults}
 	for _, rest := range shrink.Without(names)[1:] { // the first one is empty
 		kept := func(name string) bool { return slices.Contains(rest, name) }
 		removed := func(f Fault) bool { return !kept(f.Kind) }
@@ -45,7 +45,7 @@ func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
 // Fewer lists variations with fewer faults, and variations that split a repeated fault into single
 // ones, each of which can be removed later.
 func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
-	s := smaller{faults: faults}
+	s := reductions{faults: faults}
 	for _, rest := range shrink.Without(faults) {
 		s.add(fmt.Sprintf("%d of %d faults", len(rest), len(faults)), rest)
 	}
@@ -53,35 +53,36 @@ func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink
 	return s.all
 }
 
-// Simpler lists simpler variations with the same number of faults that are weaker, shorter, earlier or have
-// rounder numbers. No number grows, so a search cannot cycle.
+// Simpler lists variations with the same number of faults, one of which has fewer details, is shorter,
+// begins earlier or has rounder numbers. No number grows, so a search cannot cycle.
 func Simpler(faults []Fault) []shrink.Candidate[[]Fault] {
-	s := smaller{faults: faults}
+	s := reductions{faults: faults}
 	s.withoutDetails()
-	s.weaker()
+	s.shorter()
 	s.earlier()
-	s.rounder()
+	s.roundDown()
 	return s.all
 }
 
-type smaller struct {
+// reductions collects smaller variations of a list of faults.
+type reductions struct {
 	faults []Fault
 	all    []shrink.Candidate[[]Fault]
 }
 
-func (s *smaller) add(what string, faults []Fault) {
+func (s *reductions) add(what string, faults []Fault) {
 	s.all = append(s.all, shrink.Candidate[[]Fault]{Case: faults, What: what})
 }
 
 // change adds a variation with the i-th fault replaced.
-func (s *smaller) change(i int, f Fault, what string) {
+func (s *reductions) change(i int, f Fault, what string) {
 	faults := slices.Clone(s.faults)
 	faults[i] = f
 	s.add(f.Kind+" "+what, faults)
 }
 
 // splitRepeated replaces a repeated fault by its injections.
-func (s *smaller) splitRepeated(injections []Injection) {
+func (s *reductions) splitRepeated(injections []Injection) {
 	for i, id := range IDs(s.faults) {
 		if s.faults[i].Every.Duration <= 0 {
 			continue
@@ -124,7 +125,8 @@ func (s Injection) Once() Fault {
 // minDuration is the minimum duration of a shortened fault.
 const minDuration = 10 * time.Millisecond
 
-func (s *smaller) weaker() {
+// shorter reduces the durations of faults.
+func (s *reductions) shorter() {
 	for i, f := range s.faults {
 		original := f.For.Duration
 		for _, length := range []time.Duration{minDuration, original / 4, original / 2} {
@@ -138,7 +140,7 @@ func (s *smaller) weaker() {
 
 // withoutDetails removes details: the number of injections, the number of the hit, delays, and duplicated or
 // reordered packets.
-func (s *smaller) withoutDetails() {
+func (s *reductions) withoutDetails() {
 	for i, f := range s.faults {
 		simple := f
 		if simple.Times = 0; f.Times > 1 {
@@ -160,7 +162,7 @@ func (s *smaller) withoutDetails() {
 }
 
 // earlier moves faults to earlier times, since a shorter run is easier to read.
-func (s *smaller) earlier() {
+func (s *reductions) earlier() {
 	for i, f := range s.faults {
 		original := f.At.Duration
 		for _, at := range []time.Duration{earliestFault, original / 2, original * 3 / 4} {
@@ -172,20 +174,22 @@ func (s *smaller) earlier() {
 	}
 }
 
-// rounder rounds numbers down.
-func (s *smaller) rounder() {
+// roundDown rounds numbers down.
+func (s *reductions) roundDown() {
 	for i, f := range s.faults {
-		for _, to := range []time.Duration{time.Second, 100 * time.Millisecond, 10 * time.Millisecond, time.Millisecond} {
+		for _, unit := range []time.Duration{
+			time.Second, 100 * time.Millisecond, 10 * time.Millisecond, time.Millisecond,
+		} {
 			rounded := f
-			if rounded.At.Duration = f.At.Truncate(to); rounded.At != f.At {
+			if rounded.At.Duration = f.At.Truncate(unit); rounded.At != f.At {
 				s.change(i, rounded, fmt.Sprintf("at %v", rounded.At))
 			}
 			rounded = f
-			if rounded.For.Duration = f.For.Truncate(to); rounded.For != f.For && rounded.For.Duration > 0 {
+			if rounded.For.Duration = f.For.Truncate(unit); rounded.For != f.For && rounded.For.Duration > 0 {
 				s.change(i, rounded, fmt.Sprintf("for %v", rounded.For))
 			}
 			rounded = f
-			if rounded.By.Duration = f.By.Truncate(to); rounded.By != f.By && rounded.By.Duration != 0 {
+			if rounded.By.Duration = f.By.Truncate(unit); rounded.By != f.By && rounded.By.Duration != 0 {
 				s.change(i, rounded, fmt.Sprintf("by %v", rounded.By))
 			}
 		}

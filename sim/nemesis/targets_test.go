@@ -23,28 +23,28 @@ func targetCases() map[string]testCase {
 		timed("pause", "n3", time.Minute, ms),
 		fault("kill", "here", "logged", 0, line("^INFO nothing")),
 		fault("kill", "here", "greets", 0, nth(1000)),
-		fault("kill", "here", "greets", 0, later(time.Minute)),
+		fault("kill", "here", "greets", 0, delay(time.Minute)),
 	}
 	return map[string]testCase{
 		"has three sides": {faults: sides("n1 | n2"), program: sendDatagrams, check: func(s *fixture) {
-			s.expect("1s a partition between {n1} and {n2} and the other nodes")
+			s.checkLog("1s a partition between {n1} and {n2} and the other nodes")
 			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n1>n3": 10, "n3>n1": 10, "n2>n3": 10, "n3>n2": 10})
 		}},
 		"has two sides": {faults: sides("n1, n3 | n2"), program: sendDatagrams, check: func(s *fixture) {
-			s.expect("1s a partition between {n1, n3} and {n2}")
+			s.checkLog("1s a partition between {n1, n3} and {n2}")
 			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n2>n3": 10, "n3>n2": 10})
 		}},
 		"targets followers": {
 			faults: []nemesis.Fault{timed("reset", "rest", time.Second, 0, every)},
-			check:  func(s *fixture) { s.expectTargets("n2", "n3") },
+			check:  func(s *fixture) { s.checkTargets("n2", "n3") },
 		},
 		"targets followers that run": {
 			faults: []nemesis.Fault{timed("kill", "n2", ms, time.Minute), timed("reset", "rest", time.Second, 0, every)},
-			check:  func(s *fixture) { s.expectTargets("n3") },
+			check:  func(s *fixture) { s.checkTargets("n3") },
 		},
 		"waits for followers": {
 			faults: []nemesis.Fault{fault("reset", "here", "file-sync-after", 0, file("count"), of("rest"), times(20))},
-			check:  func(s *fixture) { s.expectTargets("n2", "n3") },
+			check:  func(s *fixture) { s.checkTargets("n2", "n3") },
 		},
 		"misses faults": {faults: missed, check: func(s *fixture) {
 			var got []string
@@ -70,8 +70,8 @@ func targetCases() map[string]testCase {
 	}
 }
 
-// expectTargets checks the set of nodes whose connections were reset.
-func (s *fixture) expectTargets(want ...string) {
+// checkTargets checks the set of nodes whose connections were reset.
+func (s *fixture) checkTargets(want ...string) {
 	var got []string
 	for _, f := range s.nemesis.Log() {
 		if f.Kind == "reset" {

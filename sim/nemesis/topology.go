@@ -9,7 +9,7 @@ import (
 // Topology describes a cluster to the nemesis: its nodes and roles, and its custom kinds of faults and triggers.
 // It is the same for every run of a cluster.
 type Topology struct {
-	Servers []string // the nodes that "random", "majority" and "all" refer to
+	Servers []string // the nodes that "random", "minority", "majority" and "all" refer to
 	Others  []string // further nodes that communicate with each other and the servers
 	Other   string   // the target that stands for a random node of Others, such as "agent"
 	Sites   []Site
@@ -36,10 +36,10 @@ func Follower() Role {
 // Cluster is the program under test, as far as faults involve it. Unless stated otherwise, its
 // methods are called from goroutines of the world.
 type Cluster interface {
-	// Who returns the node with a role, or the node that log lines call by a given word (see
+	// Who returns the node with the named role, or the node that log lines identify by name (see
 	// EventMatch); "" for none. It may be called from goroutines of nodes, with locks of the
 	// world held, so it must not use the network or disks.
-	Who(word string) string
+	Who(name string) string
 	// Down calls end, which ends the node's process and may take some time. It prevents a start
 	// of the node until Up was called as often as Down.
 	Down(node string, end func())
@@ -87,19 +87,19 @@ func (c Topology) isMinority(target string) bool {
 	return target == minority && !role && !slices.Contains(c.members(), target)
 }
 
-// words lists all valid targets, and "servers".
-func (c Topology) words() []string {
-	words := slices.Concat([]string{"random", minority, "majority", "all", here, peer, servers}, c.members())
+// targetNames lists all valid targets, and "servers".
+func (c Topology) targetNames() []string {
+	names := slices.Concat([]string{"random", minority, "majority", "all", here, peer, servers}, c.members())
 	for _, r := range c.Roles {
-		words = append(words, r.Name)
+		names = append(names, r.Name)
 	}
 	for _, s := range c.Sites {
-		words = append(words, s.Name)
+		names = append(names, s.Name)
 	}
 	if len(c.Others) > 0 {
-		words = append(words, c.Other)
+		names = append(names, c.Other)
 	}
-	return words
+	return names
 }
 
 func (c Topology) triggerNames() []string {

@@ -129,7 +129,7 @@ func (t *triggers) event(e trace.Event) {
 	}
 }
 
-// observe handles an event caused by the given fault, or "" for none.
+// observe handles an event. fault is the ID of the fault that caused it, or "" for none.
 func (t *triggers) observe(e trace.Event, fault string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -137,8 +137,8 @@ func (t *triggers) observe(e trace.Event, fault string) {
 		if len(m.waiting) == 0 || m.fault == fault {
 			continue
 		}
-		if word, ok := m.watch.Event(e); ok {
-			if s, ok := t.hit(m, e.Node, word); ok {
+		if peerName, ok := m.watch.Event(e); ok {
+			if s, ok := t.hit(m, e.Node, peerName); ok {
 				t.inject(s.Later, []Injection{s}, nil)
 			}
 		}
@@ -149,11 +149,11 @@ func (t *triggers) observe(e trace.Event, fault string) {
 // nil.
 func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{} {
 	if !node.Running() {
-		return nil // the world cleans up after the process
+		return nil // the process has ended; this is cleanup by the world
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var now []Injection
+	var immediate []Injection
 	for _, m := range t.all {
 		if len(m.waiting) == 0 || !m.watch.Operation(o, node.Disk()) {
 			continue
@@ -162,14 +162,14 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 		case ok && s.Later > 0:
 			t.inject(s.Later, []Injection{s}, nil)
 		case ok:
-			now = append(now, s)
+			immediate = append(immediate, s)
 		}
 	}
-	if len(now) == 0 {
+	if len(immediate) == 0 {
 		return nil
 	}
 	done := make(chan struct{})
-	t.inject(0, now, done)
+	t.inject(0, immediate, done)
 	return done
 }
 
@@ -189,8 +189,8 @@ func (t *triggers) inject(delay time.Duration, injections []Injection, done chan
 	})
 }
 
-// hit counts a hit by a node, and returns the injection that is due.
-func (t *triggers) hit(m *armed, node, word string) (s Injection, due bool) {
+// hit counts a hit by a node, and returns the injection that is due, if any. peerName comes from Watch.Event.
+func (t *triggers) hit(m *armed, node, peerName string) (s Injection, due bool) {
 	n := t.nemesis
 	now := n.world.Now()
 	first := slices.IndexFunc(m.waiting, func(s Injection) bool { return s.armedAt(now) })
@@ -199,13 +199,13 @@ func (t *triggers) hit(m *armed, node, word string) (s Injection, due bool) {
 	}
 	s = m.waiting[first]
 	s.Hits = slices.Clone(s.Hits)
-	for i, hit := range s.Hits {
-		switch hit {
+	for i, target := range s.Hits {
+		switch target {
 		case here:
 			s.Hits[i] = node
 		case peer:
-			if s.Hits[i] = word; !slices.Contains(n.topology.members(), word) {
-				s.Hits[i] = n.cluster.Who(word)
+			if s.Hits[i] = peerName; !slices.Contains(n.topology.members(), peerName) {
+				s.Hits[i] = n.cluster.Who(peerName)
 			}
 			if !slices.Contains(n.topology.members(), s.Hits[i]) {
 				return s, false
@@ -219,6 +219,7 @@ func (t *triggers) hit(m *armed, node, word string) (s Injection, due bool) {
 	return s, true
 }
 
+// counts reports whether the node's hits count for the fault.
 func (m *armed) counts(n *Nemesis, node string) bool {
 	switch {
 	case m.watch.trigger.World:
@@ -245,9 +246,9 @@ func (c *checker) trigger() {
 				c.fail(name, "%s: only a fault with a trigger (on) takes it", name)
 			}
 		}
-		for field, word := range f.nodeWords() {
-			if word == here || word == peer {
-				c.fail(field, "%s: %q needs a trigger (on)", field, word)
+		for field, target := range f.nodeFields() {
+			if target == here || target == peer {
+				c.fail(field, "%s: %q needs a trigger (on)", field, target)
 			}
 		}
 		return
@@ -270,15 +271,15 @@ func (c *checker) trigger() {
 	case p.World && (f.Target == here || f.otherEnd() == here || f.Of != ""):
 		c.fail("on", "on: %s belongs to no node, so the fault cannot have 'of' or the target \"here\"", f.On)
 	}
-	for field, word := range f.nodeWords() {
-		if word == peer && !p.HasPeer() {
+	for field, target := range f.nodeFields() {
+		if target == peer && !p.HasPeer() {
 			c.fail(field, "%s: the trigger %q has no peer", field, f.On)
 		}
 	}
 	nodes, role := c.topology.nodesOf(f.Of)
 	if role == "" && (len(nodes) == 0 || !slices.Contains(c.topology.members(), nodes[0])) {
 		c.fail("of", "of: there is no server %q; there are %s%s", f.Of, strings.Join(c.topology.Servers, ", "),
-			casefile.DidYouMean(f.Of, c.topology.words()))
+			casefile.DidYouMean(f.Of, c.topology.targetNames()))
 	}
 	c.takes("line", f.Line, p)
 	if _, err := regexp.Compile(f.Line); err != nil {

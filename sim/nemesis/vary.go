@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxChanges is the maximum number of changes by Vary.
+// maxChanges is the maximum number of changes in one call of Vary.
 const maxChanges = 4
 
 // Vary generates a variation of faults. It removes faults, adds new ones or ones from others, and
@@ -41,7 +41,7 @@ func Vary(r *rand.Rand, faults, others []Fault, end time.Duration, m Mix) []Faul
 	return varied
 }
 
-// altered returns the fault with one change.
+// altered returns the fault with at most one random change.
 func (f Fault) altered(r *rand.Rand, end time.Duration, m Mix) Fault {
 	if f.On != "" {
 		return f.alterTrigger(r, m)
@@ -73,7 +73,7 @@ func (f Fault) alterTrigger(r *rand.Rand, m Mix) Fault {
 	switch r.IntN(4) {
 	case 0:
 		if candidates := m.notable(); len(candidates) > 0 {
-			f.waitFor(candidates[r.IntN(len(candidates))])
+			f.setTrigger(candidates[r.IntN(len(candidates))])
 		}
 	case 1:
 		f.Nth = 1 + r.IntN(2*max(f.Nth, 1))
@@ -85,9 +85,9 @@ func (f Fault) alterTrigger(r *rand.Rand, m Mix) Fault {
 	return f
 }
 
-// waitFor sets another trigger, and clears fields that only the old one needed. Random triggers
+// setTrigger sets another trigger, and clears fields that only the old one needed. Random triggers
 // take neither line nor file.
-func (f *Fault) waitFor(p Trigger) {
+func (f *Fault) setTrigger(p Trigger) {
 	f.On = p.Name
 	f.Line = ""
 	if !p.HasPeer() && (f.Target == peer || f.otherEnd() == peer) {

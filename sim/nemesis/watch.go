@@ -27,7 +27,7 @@ type Trigger struct {
 type EventMatch struct {
 	Kind trace.Kind // KindNone: matches no event
 	// Text is a regular expression for the event's text; a log line begins with its level. A group
-	// "peer" matches the node on the other side, or a word that Cluster.Who understands.
+	// "peer" matches the node on the other side, or an identifier that Cluster.Who resolves.
 	Text  string
 	Peer  bool // the event's peer is the node on the other side
 	Debug bool // the event is a log line of level debug
@@ -135,9 +135,11 @@ func NewWatch(p Trigger, file, line string) *Watch {
 	if file != "" && strings.TrimSuffix(p.Takes, "!") == "file" {
 		w.file = file
 	}
-	for text, into := range map[string]**regexp.Regexp{p.Event.Text: &w.text, line: &w.line, p.Disk.Changed: &w.changed} {
+	for text, field := range map[string]**regexp.Regexp{
+		p.Event.Text: &w.text, line: &w.line, p.Disk.Changed: &w.changed,
+	} {
 		if text != "" {
-			*into = regexp.MustCompile(text)
+			*field = regexp.MustCompile(text)
 		}
 	}
 	return w
@@ -161,12 +163,12 @@ func (w *Watch) Event(e trace.Event) (peer string, hit bool) {
 	if w.text == nil {
 		return peer, true
 	}
-	found := w.text.FindStringSubmatch(e.Text)
-	if found == nil {
+	match := w.text.FindStringSubmatch(e.Text)
+	if match == nil {
 		return "", false
 	}
 	if i := w.text.SubexpIndex("peer"); i > 0 {
-		peer = found[i]
+		peer = match[i]
 	}
 	return peer, true
 }
@@ -187,10 +189,10 @@ func (w *Watch) Operation(o simdisk.Operation, d *simdisk.Disk) bool {
 	case o.Op != "write":
 		b = d.Content(o.Name)
 	}
-	found := w.changed.FindSubmatch(b)
-	if found == nil || bytes.Equal(found[1], []byte(w.last[o.Disk])) {
+	match := w.changed.FindSubmatch(b)
+	if match == nil || bytes.Equal(match[1], []byte(w.last[o.Disk])) {
 		return false
 	}
-	w.last[o.Disk] = string(found[1])
+	w.last[o.Disk] = string(match[1])
 	return true
 }

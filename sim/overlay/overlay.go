@@ -1,4 +1,4 @@
-// Package overlay applies anchored source patches to a Go build.
+// Package overlay applies search-and-replace source patches to a Go build.
 //
 // A Patch names a file of the standard library, of this module or of a library, and replaces a text
 // in it. The text must occur exactly once, or a given number of times. Otherwise the build fails

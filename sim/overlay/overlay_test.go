@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// sources creates a standard library, a module and a library module.
+// sources creates a standard library, a main module and a library module. It also returns an output directory.
 func sources(t *testing.T) (Roots, string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -41,6 +41,7 @@ func sources(t *testing.T) (Roots, string) {
 	}, filepath.Join(dir, "out")
 }
 
+// replaced returns the new text of each file in the overlay, by the file's original path.
 func replaced(t *testing.T, r Result) map[string]string {
 	t.Helper()
 	b, err := os.ReadFile(r.Overlay)
@@ -115,7 +116,7 @@ func TestPatchLibrary(t *testing.T) {
 	}
 }
 
-// TestPatchLibraryReplacedByRelease tests that the copy takes the place of the replacement.
+// TestPatchLibraryReplacedByRelease checks that the patched copy supersedes the library's replace directives.
 func TestPatchLibraryReplacedByRelease(t *testing.T) {
 	roots, out := sources(t)
 	roots.Modfile = filepath.Join(t.TempDir(), "other.mod")
@@ -137,7 +138,7 @@ func TestPatchLibraryReplacedByRelease(t *testing.T) {
 	}
 }
 
-// TestPatchReplacedLibrary patches a library that go.mod replaces by a folder.
+// TestPatchReplacedLibrary patches a library that go.mod replaces by a directory.
 func TestPatchReplacedLibrary(t *testing.T) {
 	roots, out := sources(t)
 	roots.Cache = filepath.Join(filepath.Dir(out), "cache")
@@ -151,7 +152,7 @@ func TestPatchReplacedLibrary(t *testing.T) {
 	}
 }
 
-func TestPatchThatDoesNotFit(t *testing.T) {
+func TestWriteRejectsPatchThatDoesNotApply(t *testing.T) {
 	for _, c := range []struct {
 		patch Patch
 		want  string
@@ -181,7 +182,7 @@ func TestPatchThatDoesNotFit(t *testing.T) {
 	}
 }
 
-// Another process may build from the folder at the same time.
+// Another process may build from the directory at the same time.
 func TestWriteSkipsUnchangedFiles(t *testing.T) {
 	roots, out := sources(t)
 	patches := []Patch{
@@ -192,7 +193,7 @@ func TestWriteSkipsUnchangedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := time.Now().Add(-time.Hour)
+	past := time.Now().Add(-time.Hour)
 	forEachFile := func(f func(name string) error) (files int) {
 		t.Helper()
 		err := filepath.WalkDir(out, func(name string, d fs.DirEntry, err error) error {
@@ -207,7 +208,7 @@ func TestWriteSkipsUnchangedFiles(t *testing.T) {
 		}
 		return files
 	}
-	written := forEachFile(func(name string) error { return os.Chtimes(name, before, before) })
+	written := forEachFile(func(name string) error { return os.Chtimes(name, past, past) })
 	second, err := Write(out, roots, patches)
 	if err != nil {
 		t.Fatal(err)

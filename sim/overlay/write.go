@@ -24,14 +24,14 @@ type Roots struct {
 	Module, Dir string
 	// Modfile is the go.mod of the build, with its go.sum beside it; "": the one in Dir.
 	Modfile string
-	// Cache is the folder of the module cache. The go tool replaces no files in it. "": all libraries
+	// Cache is the directory of the module cache. The go tool replaces no files in it. "": all libraries
 	// are in it.
 	Cache string
-	// Copies is the folder for the copies of patched libraries; "": the one given to Write. Builds
+	// Copies is the directory for the copies of patched libraries; "": the one given to Write. Builds
 	// with the same patches of libraries can share it, and with it the compiled packages.
 	Copies string
-	// Library returns the folder of a package of another module, and the
-	// path and the root folder of that module.
+	// Library returns the directory of a package of another module, and the
+	// path and the root directory of that module.
 	Library func(pkg string) (dir, module, root string, err error)
 }
 
@@ -44,8 +44,8 @@ type Result struct {
 }
 
 // Write applies patches to the sources in roots. It writes the patched files and the overlay
-// description into the folder dir, which it creates. It fails without a Result if a patch does not
-// fit. Several processes may write the same patches into one folder, and build from it, at the same
+// description into the directory dir, which it creates. It fails without a Result if a patch does not
+// apply. Several processes may write the same patches into one directory, and build from it, at the same
 // time.
 func Write(dir string, roots Roots, patches []Patch) (Result, error) {
 	w := writer{dir: dir, roots: roots, text: map[string]string{}, libraries: map[string]string{}}
@@ -55,7 +55,7 @@ func Write(dir string, roots Roots, patches []Patch) (Result, error) {
 	return w.write()
 }
 
-// Fit returns an error with all patches that do not fit the sources in roots. It writes nothing.
+// Fit checks that the patches apply to the sources in roots. The error lists all that do not. It writes nothing.
 func Fit(roots Roots, patches []Patch) error {
 	w := writer{roots: roots, text: map[string]string{}, libraries: map[string]string{}}
 	return w.applyAll(patches)
@@ -65,7 +65,7 @@ type writer struct {
 	dir       string
 	roots     Roots
 	text      map[string]string // patched text by file
-	libraries map[string]string // root folders of patched libraries, by module
+	libraries map[string]string // root directories of patched libraries, by module
 }
 
 func (w *writer) copies() string { return filepath.Join(cmp.Or(w.roots.Copies, w.dir), "modules") }
@@ -80,7 +80,7 @@ func (w *writer) locate(p Patch) (string, error) {
 	if sub, ok := strings.CutPrefix(pkg, w.roots.Module+"/"); ok {
 		return filepath.Join(w.roots.Dir, filepath.FromSlash(sub), file), nil
 	}
-	if w.standard(pkg) {
+	if w.isStandard(pkg) {
 		return filepath.Join(w.roots.GOROOT, "src", filepath.FromSlash(pkg), file), nil
 	}
 	if w.roots.Library == nil {
@@ -96,8 +96,8 @@ func (w *writer) locate(p Patch) (string, error) {
 	return filepath.Join(dir, file), nil
 }
 
-// standard reports whether pkg is in the standard library: its first path element is a folder of GOROOT/src.
-func (w *writer) standard(pkg string) bool {
+// isStandard reports whether pkg is in the standard library: its first path element is a directory of GOROOT/src.
+func (w *writer) isStandard(pkg string) bool {
 	first, _, _ := strings.Cut(pkg, "/")
 	_, err := os.Stat(filepath.Join(w.roots.GOROOT, "src", first))
 	return err == nil && !strings.Contains(first, ".")
@@ -107,7 +107,7 @@ func (w *writer) patchError(p Patch, what string) error {
 	return fmt.Errorf("patch %q of %s does not fit %s: %s", p.Name, p.File, w.roots.GoVersion, what)
 }
 
-// applyAll applies all patches that fit. The error lists the patches that do not.
+// applyAll applies as many patches as it can. The error lists the others.
 func (w *writer) applyAll(patches []Patch) error {
 	var errs []error
 	for _, p := range patches {

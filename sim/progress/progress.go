@@ -21,7 +21,7 @@ const (
 
 // Line is a line of progress. It is safe for concurrent use.
 type Line struct {
-	to       io.Writer
+	w        io.Writer
 	terminal bool
 	interval time.Duration
 
@@ -31,9 +31,9 @@ type Line struct {
 }
 
 // New returns a line of progress for a terminal or any other writer.
-func New(to io.Writer) *Line {
-	l := &Line{to: to, interval: logInterval, last: time.Now()}
-	if f, ok := to.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+func New(w io.Writer) *Line {
+	l := &Line{w: w, interval: logInterval, last: time.Now()}
+	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		l.terminal = true
 		l.interval = terminalInterval
 	}
@@ -50,10 +50,10 @@ func (l *Line) Show(text func() string) {
 	l.last = time.Now()
 	// Errors are ignored: missing progress must not end the work.
 	if !l.terminal {
-		_, _ = fmt.Fprintln(l.to, text())
+		_, _ = fmt.Fprintln(l.w, text())
 		return
 	}
-	_, _ = fmt.Fprintf(l.to, "\r\x1b[K%s", text())
+	_, _ = fmt.Fprintf(l.w, "\r\x1b[K%s", text())
 	l.shown = true
 }
 
@@ -62,18 +62,18 @@ func (l *Line) Clear() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.shown {
-		_, _ = fmt.Fprint(l.to, "\r\x1b[K")
+		_, _ = fmt.Fprint(l.w, "\r\x1b[K")
 		l.shown = false
 	}
 }
 
 // Left estimates the remaining time from the time taken by the finished part: "about 3 min left".
-// It returns "" before any part is finished.
-func Left(took time.Duration, done, all int) string {
-	if done <= 0 || done > all {
+// It returns "" if done is not between 1 and total.
+func Left(elapsed time.Duration, done, total int) string {
+	if done <= 0 || done > total {
 		return ""
 	}
-	return About(time.Duration(float64(took) / float64(done) * float64(all-done)))
+	return About(time.Duration(float64(elapsed) / float64(done) * float64(total-done)))
 }
 
 // About formats a remaining time: "about 3 min left".

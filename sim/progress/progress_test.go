@@ -9,9 +9,9 @@ import (
 
 func TestLeft(t *testing.T) {
 	for _, c := range []struct {
-		took      time.Duration
-		done, all int
-		want      string
+		elapsed     time.Duration
+		done, total int
+		want        string
 	}{
 		{time.Minute, 0, 10, ""},
 		{10 * time.Second, 5, 10, "about 10 s left"},
@@ -20,8 +20,8 @@ func TestLeft(t *testing.T) {
 		{time.Hour, 6, 6, "about 0 s left"},
 		{time.Hour, 7, 6, ""},
 	} {
-		if got := Left(c.took, c.done, c.all); got != c.want {
-			t.Errorf("Left(%v, %d, %d) = %q, want %q", c.took, c.done, c.all, got, c.want)
+		if got := Left(c.elapsed, c.done, c.total); got != c.want {
+			t.Errorf("Left(%v, %d, %d) = %q, want %q", c.elapsed, c.done, c.total, got, c.want)
 		}
 	}
 }

@@ -33,8 +33,8 @@ const (
 type Output struct{ to io.Writer }
 
 func (o *Output) write(kind byte, b []byte) (int, error) {
-	head := binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(b)))
-	if _, err := o.to.Write(append(head, b...)); err != nil {
+	header := binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(b)))
+	if _, err := o.to.Write(append(header, b...)); err != nil {
 		return 0, err
 	}
 	return len(b), nil
@@ -88,11 +88,11 @@ type Listener[P any] struct {
 }
 
 // receive reads a run's output to its end.
-func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err error) {
+func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error) {
 	complete := false
-	head := make([]byte, 5)
+	header := make([]byte, 5)
 	for {
-		if _, err := io.ReadFull(from, head); errors.Is(err, io.EOF) {
+		if _, err := io.ReadFull(r, header); errors.Is(err, io.EOF) {
 			if !complete {
 				return f, errNoResult
 			}
@@ -100,11 +100,11 @@ func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err err
 		} else if err != nil {
 			return f, fmt.Errorf("%w: %w", errNoResult, err)
 		}
-		b := make([]byte, binary.BigEndian.Uint32(head[1:]))
-		if _, err := io.ReadFull(from, b); err != nil {
+		b := make([]byte, binary.BigEndian.Uint32(header[1:]))
+		if _, err := io.ReadFull(r, b); err != nil {
 			return f, fmt.Errorf("%w: %w", errNoResult, err)
 		}
-		switch head[0] {
+		switch header[0] {
 		case partFacts:
 			err = json.Unmarshal(b, &f)
 		case partResult:
@@ -117,7 +117,7 @@ func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err err
 				l.onSnapshot(s)
 			}
 		default:
-			err = l.dispatch(head[0], b)
+			err = l.dispatch(header[0], b)
 		}
 		if err != nil {
 			return f, err

@@ -76,10 +76,10 @@ func TestReceiveEndsWhenTraceWriteFails(t *testing.T) {
 
 func TestExitErrorNamesItsCause(t *testing.T) {
 	for output, want := range map[string]string{"": "exit status 2", "panic: no lock\n\ngoroutine 1:": "panic: no lock"} {
-		d := &ExitError{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"), Output: output}
-		if d.Cause() != want || !strings.HasPrefix(d.Error(), "tiny, seed 7: exit status 2") {
+		e := &ExitError{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"), Output: output}
+		if e.Cause() != want || !strings.HasPrefix(e.Error(), "tiny, seed 7: exit status 2") {
 			t.Errorf("output %q: Cause() = %q, Error() = %q; want cause %q and an error that names the run",
-				output, d.Cause(), d.Error(), want)
+				output, e.Cause(), e.Error(), want)
 		}
 	}
 }

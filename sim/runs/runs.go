@@ -45,7 +45,7 @@ type Spec struct {
 // Options select data that a run sends besides its result. They do not change the run.
 type Options struct {
 	Trace    bool       // send all events
-	Passages int        // number of hits to record of each notable trigger and node
+	Passages int        // maximum number of hits to record per notable trigger and node
 	Look     *look.Stop `json:",omitempty"` // ends the run at a moment, to take a snapshot
 	Blocks   bool       `json:",omitempty"` // record when blocks of code ran; the binary must have coverage counters
 }
@@ -53,7 +53,7 @@ type Options struct {
 // Facts are the part of a result that all systems have in common.
 type Facts struct {
 	Fingerprint string
-	Virtual     time.Duration
+	Virtual     time.Duration // virtual time at the end of the run
 	Healed      time.Duration // when the fault phase ended and all faults were healed
 	Events      uint64        // number of events that the world's queue ran
 	Carried     uint64        // bytes that the network delivered
@@ -80,41 +80,41 @@ type ExitError struct {
 }
 
 // Error implements error.
-func (d *ExitError) Error() string {
-	return strings.TrimSpace(fmt.Sprintf("%s, seed %d: %v\n%s", d.Name, d.Seed, d.Err, d.Output))
+func (e *ExitError) Error() string {
+	return strings.TrimSpace(fmt.Sprintf("%s, seed %d: %v\n%s", e.Name, e.Seed, e.Err, e.Output))
 }
 
-// Unwrap returns d.Err.
-func (d *ExitError) Unwrap() error { return d.Err }
+// Unwrap returns e.Err.
+func (e *ExitError) Unwrap() error { return e.Err }
 
-// Cause returns the cause in one line: the first line of the output, or else that of d.Err.
-func (d *ExitError) Cause() string {
-	first, _, _ := strings.Cut(d.Output, "\n")
+// Cause returns the cause in one line: the first line of the output, or else that of e.Err.
+func (e *ExitError) Cause() string {
+	first, _, _ := strings.Cut(e.Output, "\n")
 	if first = strings.TrimSpace(first); first == "" {
-		first, _, _ = strings.Cut(d.Err.Error(), "\n")
+		first, _, _ = strings.Cut(e.Err.Error(), "\n")
 	}
 	return first
 }
 
 // Run executes a run, and decodes the system's result into result, a pointer. If the process ends without a result,
 // the error is an *ExitError. An error of the listener, such as a full disk for the trace, also ends the run.
-// A run with o.Look has no result, so Run rejects it; use [LookAt].
-func Run[P any](ctx context.Context, o Spec, l Listener[P], result any) (Facts, error) {
-	if o.Look != nil && l.onSnapshot == nil {
-		return Facts{}, fmt.Errorf("%s, seed %d: a run with Spec.Look has no result; use LookAt", o.Name, o.Seed)
+// A run with spec.Look has no result, so Run rejects it; use [LookAt].
+func Run[P any](ctx context.Context, spec Spec, l Listener[P], result any) (Facts, error) {
+	if spec.Look != nil && l.onSnapshot == nil {
+		return Facts{}, fmt.Errorf("%s, seed %d: a run with Spec.Look has no result; use LookAt", spec.Name, spec.Seed)
 	}
-	in := input{Options: o.Options}
+	in := input{Options: spec.Options}
 	var err error
-	if in.Input, err = json.Marshal(o.Input); err != nil {
+	if in.Input, err = json.Marshal(spec.Input); err != nil {
 		return Facts{}, err
 	}
-	text, err := json.Marshal(in)
+	encoded, err := json.Marshal(in)
 	if err != nil {
 		return Facts{}, err
 	}
 	var stderr bytes.Buffer
-	child, err := launch.Spawn(ctx, launch.Spec{Binary: o.Binary, Main: o.Child, Input: text, Perturb: o.Perturb,
-		Stderr: &stderr, Watch: o.Watch})
+	child, err := launch.Spawn(ctx, launch.Spec{Binary: spec.Binary, Main: spec.Child, Input: encoded,
+		Perturb: spec.Perturb, Stderr: &stderr, Watch: spec.Watch})
 	if err != nil {
 		return Facts{}, err
 	}
@@ -128,22 +128,22 @@ func Run[P any](ctx context.Context, o Spec, l Listener[P], result any) (Facts, 
 	switch {
 	case errors.As(err, &refused):
 	case err != nil && !errors.Is(err, errNoResult): // the reason why the child was killed
-		return facts, fmt.Errorf("%s, seed %d: %w", o.Name, o.Seed, err)
+		return facts, fmt.Errorf("%s, seed %d: %w", spec.Name, spec.Seed, err)
 	case werr != nil:
 		err = werr
 	}
 	if err != nil {
-		return facts, &ExitError{o.Name, o.Seed, err, facts.Stderr}
+		return facts, &ExitError{spec.Name, spec.Seed, err, facts.Stderr}
 	}
 	return facts, nil
 }
 
 // LookAt executes a run up to a moment, and returns a snapshot of the world. Up to that moment the run is the
-// same as a complete one. A moment after the end of the run is its end.
-func LookAt[P any](ctx context.Context, o Spec, at look.Stop, l Listener[P]) (look.Snapshot, error) {
+// same as a complete one. If the run ends earlier, the snapshot shows its end.
+func LookAt[P any](ctx context.Context, spec Spec, stop look.Stop, l Listener[P]) (look.Snapshot, error) {
 	var snapshot look.Snapshot
-	o.Look = &at
+	spec.Look = &stop
 	l.onSnapshot = func(s look.Snapshot) { snapshot = s }
-	_, err := Run(ctx, o, l, nil)
+	_, err := Run(ctx, spec, l, nil)
 	return snapshot, err
 }

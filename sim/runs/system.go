@@ -16,8 +16,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// System is a program under test with its clients, in the process of a run. Its methods are called in the order of
-// the interface, by a goroutine of the world; Questions may be called at any time.
+// System is a program under test with its clients, in the process of a run. A goroutine of the world calls Start,
+// Calm, Recover and Result in that order; Nemesis and Questions may be called at any time.
 type System interface {
 	// Nemesis returns the fault injector of the run.
 	Nemesis() *nemesis.Nemesis
@@ -25,7 +25,7 @@ type System interface {
 	Start()
 	// Calm is a hook that is called at the end of the fault phase, just before the faults end.
 	Calm()
-	// Recover is the phase after all faults have ended. It returns when the clients are done.
+	// Recover runs the phase after all faults have ended. It returns when the clients are done.
 	Recover(healed time.Duration)
 	// Result returns the system's part of the result, which is sent as JSON. The run is over then.
 	Result() any
@@ -49,10 +49,10 @@ type Plan struct {
 // Child returns a function for the table of launch.ChildMain. It executes the run that plan describes for a Spec's
 // Input. The function plan may keep out, to send progress and log lines during the run.
 func Child(plan func(in []byte, out *Output) (Plan, error)) launch.Main {
-	return func(text []byte, to io.Writer) {
-		out := &Output{to}
+	return func(encoded []byte, w io.Writer) {
+		out := &Output{w}
 		var in input
-		err := json.Unmarshal(text, &in)
+		err := json.Unmarshal(encoded, &in)
 		if err == nil {
 			var p Plan
 			if p, err = plan(in.Input, out); err == nil {
@@ -80,16 +80,16 @@ type run struct {
 
 func (r *run) main() error {
 	recorder := nemesis.NewRecorder(r.plan.Cast, r.options.Passages)
-	var stored io.Writer
+	var traceOut io.Writer
 	if r.options.Trace {
-		stored = r.out.part(partTrace)
+		traceOut = r.out.part(partTrace)
 	}
-	r.recording = trace.NewRecording(stored, 0)
+	r.recording = trace.NewRecording(traceOut, 0)
 	options := r.plan.World
 	options.Trace = r.recording
 	options.Refused = r.refused
-	if at := r.options.Look; at != nil {
-		options.Stop = &sim.Stop{Event: at.Event, After: at.After, Do: r.sendSnapshot}
+	if stop := r.options.Look; stop != nil {
+		options.Stop = &sim.Stop{Event: stop.Event, After: stop.After, Do: r.sendSnapshot}
 	}
 	var timeline *coverage.Timeline
 	if r.options.Blocks {
@@ -174,7 +174,8 @@ func (r *run) queries(n *sim.Node) []look.Query {
 	return r.system.Questions(n)
 }
 
-// refused sends the events up to a system call that is not simulated, and the call. Then the process ends.
+// refused handles a system call that is not simulated: it flushes the trace and sends the error. The process ends
+// after it returns.
 func (r *run) refused(err error) {
 	_ = r.recording.Flush() // the error below matters more
 	_, _ = r.out.write(partRefused, []byte(err.Error()))

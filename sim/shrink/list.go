@@ -9,6 +9,7 @@ import (
 
 // List collects smaller cases of one case, the largest reduction first, for Options.Candidates.
 type List[C any] struct {
+	// From is the case to reduce.
 	From C
 	// Seed returns a pointer to a case's seed.
 	Seed func(*C) *uint64
@@ -18,10 +19,11 @@ type List[C any] struct {
 	// Valid reports whether a changed case can run, and may repair it first; nil: every case can run.
 	Valid func(*C) bool
 
+	// All holds the candidates that were added, in order.
 	All []Candidate[C]
 }
 
-// Add adds a changed copy of the case. The change must not write to lists and maps that the copy shares
+// Add adds a changed copy of the case. The change must not write to slices and maps that the copy shares
 // with the original.
 func (l *List[C]) Add(what string, change func(*C)) {
 	c := l.From
@@ -39,7 +41,7 @@ func (l *List[C]) Add(what string, change func(*C)) {
 	}
 }
 
-// Seeds returns n distinct seeds: the seed first, followed by the lowest other seeds from 1 on.
+// Seeds returns max(n, 1) distinct seeds: first, and then the lowest other seeds from 1 on.
 func Seeds(first uint64, n int) []uint64 {
 	all := []uint64{first}
 	for seed := uint64(1); len(all) < n; seed++ {
@@ -54,24 +56,24 @@ func Seeds(first uint64, n int) []uint64 {
 // are below minimum or not below d.
 func Shorter(d, minimum time.Duration) []time.Duration {
 	var all []time.Duration
-	for _, part := range []time.Duration{d / 4, d / 2, d * 3 / 4, d * 9 / 10} {
-		if part = part.Round(time.Second); part >= minimum && part < d {
-			all = append(all, part)
+	for _, length := range []time.Duration{d / 4, d / 2, d * 3 / 4, d * 9 / 10} {
+		if length = length.Round(time.Second); length >= minimum && length < d {
+			all = append(all, length)
 		}
 	}
 	return all
 }
 
 // Shorter adds a case for each [Shorter] duration of the fault phase.
-func (l *List[C]) Shorter(minimum time.Duration, of func(*C) *time.Duration) {
-	for _, part := range Shorter(*of(&l.From), minimum) {
-		l.Add(fmt.Sprintf("faults for %v", part), func(c *C) { *of(c) = part })
+func (l *List[C]) Shorter(minimum time.Duration, field func(*C) *time.Duration) {
+	for _, length := range Shorter(*field(&l.From), minimum) {
+		l.Add(fmt.Sprintf("faults for %v", length), func(c *C) { *field(c) = length })
 	}
 }
 
 // Halves adds a case with half of a number, and a case with the number reduced by 1. It omits values below minimum.
-func (l *List[C]) Halves(what string, minimum int, of func(*C) *int) {
-	l.Fewer(what, minimum, *of(&l.From), func(c *C, n int) { *of(c) = n })
+func (l *List[C]) Halves(what string, minimum int, field func(*C) *int) {
+	l.Fewer(what, minimum, *field(&l.From), func(c *C, n int) { *field(c) = n })
 }
 
 // Fewer is like Halves for a number n that is changed through a setter.

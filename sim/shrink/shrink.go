@@ -1,6 +1,6 @@
 // Package shrink reduces a failing case as long as it still fails.
 //
-// The content of a case is opaque to it. A function lists smaller cases, the largest reduction first. The
+// The content of a case is opaque to it. Options.Candidates lists smaller cases, the largest reduction first. The
 // first one that fails replaces the case, and the search continues from there until none of the
 // list fails. The result is then minimal with respect to the list (Zeller, Hildebrandt: Simplifying
 // and Isolating Failure-Inducing Input, TSE 2002; MacIver, Donaldson: Test-Case Reduction via
@@ -26,7 +26,7 @@ type Options[C any] struct {
 	// Fails reports whether a case fails in the expected way. It is called from several goroutines
 	// at once. An error ends the search.
 	Fails func(context.Context, C) (bool, error)
-	// Key is equal for equal cases, so that none is tried twice.
+	// Key returns the same string for equal cases, so that a rejected case is not tried again.
 	Key func(C) string
 	// Parallel is the number of candidates to try in parallel; 0: one.
 	Parallel int
@@ -41,15 +41,15 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 	tried := map[string]bool{o.Key(start): true}
 	// After a success the search continues at the same position in the list: earlier candidates have
 	// mostly failed to help. At the end of the list it wraps around.
-	at, rejected := 0, 0
+	pos, rejected := 0, 0
 	for ctx.Err() == nil {
 		all := o.Candidates(best)
 		if len(all) == 0 || rejected >= len(all) {
 			return best, nil
 		}
-		at %= len(all)
-		batch, examined := nextBatch(all, at, len(all)-rejected, max(o.Parallel, 1), tried, o.Key)
-		taken, err := firstThatFails(ctx, batch, o)
+		pos %= len(all)
+		batch, examined := nextBatch(all, pos, len(all)-rejected, max(o.Parallel, 1), tried, o.Key)
+		failing, err := firstThatFails(ctx, batch, o)
 		if err != nil || ctx.Err() != nil {
 			if ctx.Err() != nil {
 				err = nil
@@ -57,29 +57,29 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 			return best, err
 		}
 		last := len(batch) - 1
-		if taken >= 0 {
-			last = taken
+		if failing >= 0 {
+			last = failing
 		}
 		for _, p := range batch[:last+1] {
 			tried[o.Key(p.Case)] = true
 			if o.Tried != nil {
-				o.Tried(p.Candidate, taken >= 0 && p.at == batch[taken].at)
+				o.Tried(p.Candidate, failing >= 0 && p.pos == batch[failing].pos)
 			}
 		}
-		if taken >= 0 {
-			best = batch[taken].Case
-			at = batch[taken].at
+		if failing >= 0 {
+			best = batch[failing].Case
+			pos = batch[failing].pos
 			rejected = 0
 			continue
 		}
-		at, rejected = at+examined, rejected+examined
+		pos, rejected = pos+examined, rejected+examined
 	}
 	return best, nil
 }
 
 type indexed[C any] struct {
 	Candidate[C]
-	at int
+	pos int
 }
 
 // nextBatch examines at most limit candidates, starting at index from and wrapping around. It returns up to maximum
@@ -87,16 +87,16 @@ type indexed[C any] struct {
 func nextBatch[C any](all []Candidate[C], from, limit, maximum int, tried map[string]bool,
 	key func(C) string) (batch []indexed[C], examined int) {
 	for examined < limit && len(batch) < maximum {
-		at := (from + examined) % len(all)
+		pos := (from + examined) % len(all)
 		examined++
-		if !tried[key(all[at].Case)] {
-			batch = append(batch, indexed[C]{all[at], at})
+		if !tried[key(all[pos].Case)] {
+			batch = append(batch, indexed[C]{all[pos], pos})
 		}
 	}
 	return batch, examined
 }
 
-// firstThatFails tries candidates in parallel and returns the first one in their order that fails,
+// firstThatFails tries candidates in parallel and returns the lowest index in batch of one that fails,
 // or -1.
 func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]) (int, error) {
 	// A failing candidate makes all later ones superfluous.
@@ -108,9 +108,9 @@ func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]
 	}
 	fails := make([]bool, len(batch))
 	errs := make([]error, len(batch))
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, c := range batch {
-		wait.Go(func() {
+		wg.Go(func() {
 			if fails[i], errs[i] = o.Fails(contexts[i], c.Case); fails[i] {
 				for _, stop := range cancels[i+1:] {
 					stop()
@@ -118,7 +118,7 @@ func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]
 			}
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 	for i := range batch {
 		if errs[i] != nil {
 			return -1, errs[i]
@@ -130,7 +130,7 @@ func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]
 	return -1, nil
 }
 
-// Without returns the list without each of its parts: the whole list, halves, quarters, down to
+// Without returns copies of list, each with one chunk removed: the whole list, each half, each quarter, down to
 // single elements, in the order of Zeller and Hildebrandt's ddmin.
 func Without[E any](list []E) [][]E {
 	var all [][]E

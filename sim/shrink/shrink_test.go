@@ -55,8 +55,8 @@ func TestResultHasOnlyRelevantElements(t *testing.T) {
 	tries := 0
 	o := options(func(list []int) bool {
 		tries++
-		at := slices.IndexFunc(list, func(v int) bool { return v >= 13 })
-		return at >= 0 && slices.IndexFunc(list[at+1:], func(v int) bool { return v >= 57 }) >= 0
+		first := slices.IndexFunc(list, func(v int) bool { return v >= 13 })
+		return first >= 0 && slices.IndexFunc(list[first+1:], func(v int) bool { return v >= 57 }) >= 0
 	})
 	if got := smallest(t, start, o); !slices.Equal(got, []int{13, 57}) {
 		t.Errorf("Smallest() = %v, want [13 57]", got)
@@ -69,17 +69,17 @@ func TestResultHasOnlyRelevantElements(t *testing.T) {
 func TestResultIsMinimal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		start := rapid.SliceOfN(rapid.IntRange(0, 30), 1, 12).Draw(t, "start")
-		a := rapid.IntRange(0, 4).Draw(t, "divisor")
-		b := rapid.IntRange(1, 40).Draw(t, "sum")
+		divisor := rapid.IntRange(0, 4).Draw(t, "divisor")
+		minSum := rapid.IntRange(1, 40).Draw(t, "sum")
 		fails := func(list []int) bool { // deliberately not monotone: a list may pass although a shorter one fails
 			sum := 0
 			for _, v := range list {
 				sum += v
 			}
-			return sum >= b && (a == 0 || len(list)%(a+1) != 0)
+			return sum >= minSum && (divisor == 0 || len(list)%(divisor+1) != 0)
 		}
 		if !fails(start) {
-			t.Skip("it does not fail")
+			t.Skip("the initial case does not fail")
 		}
 		o := options(fails)
 		got := smallest(t, start, o)
@@ -92,8 +92,8 @@ func TestResultIsMinimal(t *testing.T) {
 			}
 		}
 		o.Parallel = 5
-		if many := smallest(t, start, o); !slices.Equal(many, got) {
-			t.Errorf("Smallest() in parallel = %v, want the sequential result %v", many, got)
+		if parallel := smallest(t, start, o); !slices.Equal(parallel, got) {
+			t.Errorf("Smallest() in parallel = %v, want the sequential result %v", parallel, got)
 		}
 	})
 }
@@ -113,17 +113,17 @@ func TestNoCaseRunsTwice(t *testing.T) {
 
 func TestErrorReturnsBestSoFar(t *testing.T) {
 	o := options(nil)
-	broken := errors.New("no process could be started")
+	wantErr := errors.New("no process could be started")
 	tries := 0
 	o.Fails = func(_ context.Context, list []int) (bool, error) {
 		if tries++; tries == 4 {
-			return false, broken
+			return false, wantErr
 		}
 		return len(list) >= 2, nil
 	}
 	got, err := shrink.Smallest(t.Context(), []int{1, 2, 3, 4, 5, 6, 7, 8}, o)
-	if !errors.Is(err, broken) || len(got) >= 8 {
-		t.Errorf("Smallest() = %v, %v; want fewer than 8 items and %v", got, err, broken)
+	if !errors.Is(err, wantErr) || len(got) >= 8 {
+		t.Errorf("Smallest() = %v, %v; want fewer than 8 items and %v", got, err, wantErr)
 	}
 }
 
