@@ -70,8 +70,8 @@ func (a *Agent) openACLs() *httpapi.ACL {
 	}
 	if !c.Server {
 		a.aclCache = aclcache.New(aclcache.Config{
-			Realm: acl.Realm{Datacenter: c.Datacenter, DefaultAllow: c.ACL.DefaultPolicy == "allow"},
-			TTL:   c.ACL.TTL(), DownPolicy: aclcache.DownPolicy(c.ACL.DownPolicy), Fetch: a.fetchIdentity,
+			Env: acl.Environment{Datacenter: c.Datacenter, DefaultAllow: c.ACL.DefaultPolicy == "allow"},
+			TTL: c.ACL.TTL(), DownPolicy: aclcache.DownPolicy(c.ACL.DownPolicy), Fetch: a.fetchIdentity,
 		})
 	}
 	return &httpapi.ACL{

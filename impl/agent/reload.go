@@ -151,7 +151,7 @@ func (r *reloader) reloadOnChange() {
 		if err != nil {
 			return loaded, err.Error()
 		}
-		loadedTLS, currentTLS := r.agent.tls.Bundle().Files()
+		loadedTLS, currentTLS := r.agent.tls.Bundle().FileDigests()
 		return loaded + loadedTLS, current + currentTLS
 	}
 	var previous, rejected string

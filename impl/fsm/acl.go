@@ -35,7 +35,7 @@ func (f *FSM) unguard(tx *store.Txn, body []byte) (command []byte, _ *acl.Author
 	if token == nil || token.CreateIndex != g.CreateIndex {
 		return nil, nil, acl.ErrNotFound
 	}
-	a := token.Authorizer(tx, nil, acl.Realm{Datacenter: g.Datacenter, DefaultAllow: g.DefaultAllow})
+	a := token.Authorizer(tx, nil, acl.Environment{Datacenter: g.Datacenter, DefaultAllow: g.DefaultAllow})
 	if refusal := f.authorize(tx, a, Type(g.Command[0])&^IgnoreUnknown, g.Command[1:]); refusal != nil {
 		return nil, nil, refusal
 	}

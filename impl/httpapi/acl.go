@@ -161,7 +161,7 @@ func (h aclAPI) rightsInDatacenter(r *http.Request) (*acl.Authorizer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return acl.Compile(acl.Realm{Datacenter: dc, DefaultAllow: h.DefaultPolicy == "allow"}, resp.ACLIdentity)
+	return acl.Compile(acl.Environment{Datacenter: dc, DefaultAllow: h.DefaultPolicy == "allow"}, resp.ACLIdentity)
 }
 
 type templateResponse struct {

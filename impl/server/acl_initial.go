@@ -22,13 +22,13 @@ type InitialToken struct {
 // leader calls it again. The state machine creates a token for each secret only once.
 func (s *Server) createInitialTokens(ctx context.Context) error {
 	for _, t := range s.config.ACL.InitialTokens {
-		if aclstate.Seeded(s.fsm.Store().Read(), t.Secret) {
+		if aclstate.InitialTokenCreated(s.fsm.Store().Read(), t.Secret) {
 			continue
 		}
 		if err := s.commitACLBatch(ctx, aclstate.Batch{Policies: t.Policies}); err != nil {
 			return err
 		}
-		command, err := aclstate.PrepareSeed(t.Secret, time.Now())
+		command, err := aclstate.PrepareInitialToken(t.Secret, time.Now())
 		if err != nil {
 			return err
 		}

@@ -72,13 +72,13 @@ func (s *Server) activateACLs(ctx context.Context) error {
 		return err
 	}
 	secret := s.config.ACL.InitialManagement
-	if secret == "" || aclstate.Seeded(tx, secret) {
+	if secret == "" || aclstate.InitialTokenCreated(tx, secret) {
 		return nil
 	}
 	if err := s.createInitialTokens(ctx); err != nil {
 		return err
 	}
-	command, err := aclstate.PrepareSeed(secret, time.Now())
+	command, err := aclstate.PrepareInitialToken(secret, time.Now())
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (s *Server) errNotPrimary() error {
 func (s *Server) openReplication() {
 	c := s.config.ACL
 	s.acl.cache = aclcache.New(aclcache.Config{
-		Realm: s.acl.realm, TTL: c.TTL, DownPolicy: c.DownPolicy, Fetch: s.fetchFromPrimary,
+		Env: s.acl.env, TTL: c.TTL, DownPolicy: c.DownPolicy, Fetch: s.fetchFromPrimary,
 	})
 	s.acl.replicator = aclrepl.New(aclrepl.Config{
 		Primary: c.Primary, Tokens: c.TokenReplication, Secret: c.Tokens.Source(agenttoken.Replication),
@@ -76,7 +76,7 @@ func (s *Server) resolveAtPrimary(ctx context.Context, tx *store.Txn, ws store.W
 		return s.awaitReplica(ctx, ws, secret)
 	}
 	r, err := s.acl.cache.Resolve(ctx, secret)
-	ttl := time.Until(r.Stale)
+	ttl := time.Until(r.Expires)
 	if r.Identity != nil && r.Identity.Token.ExpirationTime != nil {
 		ttl = min(ttl, time.Until(*r.Identity.Token.ExpirationTime))
 	}
@@ -98,14 +98,14 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 	for ctx.Err() == nil {
 		tx, tokenWatch := s.fsm.Store().Read(), store.WatchSet{}
 		if aclstate.BySecret(tx, tokenWatch, secret) != nil {
-			p, err := storedPrincipal(aclstate.Resolve(tx, ws, s.acl.realm, secret))
+			p, err := storedPrincipal(aclstate.Resolve(tx, ws, s.acl.env, secret))
 			p.awaited = tx
 			return p, err
 		}
 		_ = s.fsm.Store().Wait(ctx, tokenWatch) // fails only when ctx ends, which ends the loop
 	}
 	// Replication is stuck, and this may be the token that is needed to repair it.
-	rights, err := acl.Compile(s.acl.realm, id)
+	rights, err := acl.Compile(s.acl.env, id)
 	return principal{rights: rights, fetched: &id, recheck: time.Now().Add(time.Second)}, err
 }
 

@@ -35,7 +35,7 @@ type ACLConfig struct {
 
 // accessControl is a server's ACL state outside the store.
 type accessControl struct {
-	realm        acl.Realm
+	env          acl.Environment
 	unrestricted *acl.Authorizer
 	// unprotected holds the names of the live servers that ignore ACLs, by address.
 	unprotected atomic.Pointer[map[string]string]
@@ -47,7 +47,7 @@ type accessControl struct {
 }
 
 func (s *Server) openACLs() {
-	s.acl.realm = acl.Realm{Datacenter: s.config.Datacenter, DefaultAllow: s.config.ACL.DefaultAllow}
+	s.acl.env = acl.Environment{Datacenter: s.config.Datacenter, DefaultAllow: s.config.ACL.DefaultAllow}
 	s.acl.unrestricted = acl.Unrestricted()
 	s.acl.unprotected.Store(new(map[string]string))
 	if s.secondary() {
@@ -106,13 +106,13 @@ func (s *Server) resolve(ctx context.Context, tx *store.Txn, ws store.WatchSet, 
 	if err := acl.CheckSecret(secret); err != nil {
 		return principal{}, err
 	}
-	switch token, rights := aclstate.Resolve(tx, ws, s.acl.realm, secret); {
+	switch token, rights := aclstate.Resolve(tx, ws, s.acl.env, secret); {
 	case s.secondary() && (token == nil || !token.Local && !s.replicatesTokens()):
 		return s.resolveAtPrimary(ctx, tx, ws, secret)
 	case token != nil:
 		return storedPrincipal(token, rights)
 	case secret == "": // the leader has not created the anonymous token yet
-		return principal{rights: acl.New(s.acl.realm, api.ACLAnonymousID)}, nil
+		return principal{rights: acl.New(s.acl.env, api.ACLAnonymousID)}, nil
 	}
 	if index, err := aclstate.ResetIndex(tx); index == 0 {
 		return principal{}, cmp.Or(err, acl.ErrNotBootstrapped)
@@ -135,7 +135,7 @@ func storedPrincipal(token *aclstate.Token, rights *acl.Authorizer) (principal, 
 func (s *Server) Authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
 	rights, err := s.resolveAnywhere(ctx, secret)
 	if aclcache.IsOutage(err) && ctx.Err() == nil {
-		return s.config.ACL.DownPolicy.Fallback(s.acl.realm, secret), nil
+		return s.config.ACL.DownPolicy.Fallback(s.acl.env, secret), nil
 	}
 	return rights, err
 }
@@ -155,7 +155,7 @@ func (s *Server) resolveAnywhere(ctx context.Context, secret string) (*acl.Autho
 	resp, err := request.ACLResolve().Do(ctx, s, api.ACLResolveRequest{QueryOptions: api.QueryOptions{Token: secret}})
 	switch {
 	case err == nil:
-		return acl.Compile(s.acl.realm, resp.ACLIdentity)
+		return acl.Compile(s.acl.env, resp.ACLIdentity)
 	case extend && aclcache.IsOutage(err) && ctx.Err() == nil:
 		return local.rights, nil
 	}
@@ -188,6 +188,6 @@ func (s *Server) commitAs(ctx context.Context, c *call, t fsm.Type, req any) (ui
 	}
 	return s.commit(ctx, fsm.GuardedType, fsm.Guarded{
 		Accessor: c.stored.AccessorID, CreateIndex: c.stored.CreateIndex,
-		Datacenter: s.acl.realm.Datacenter, DefaultAllow: s.acl.realm.DefaultAllow, Command: command,
+		Datacenter: s.acl.env.Datacenter, DefaultAllow: s.acl.env.DefaultAllow, Command: command,
 	})
 }

@@ -57,7 +57,7 @@ func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (ap
 			case len(resp.Items) == 0:
 				err = errNoQuery()
 			default:
-				err = authz.ShowQuery(c.rights, &resp.Items[0])
+				err = authz.CheckQueryRead(c.rights, &resp.Items[0])
 			}
 			for i := range resp.Items {
 				authz.Redact(c.rights, &resp.Items[i].Token)
@@ -81,7 +81,7 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 			if err == nil {
 				resp.Query = *q
 				authz.Redact(c.rights, &resp.Query.Token)
-				err = authz.ShowQuery(c.rights, q)
+				err = authz.CheckQueryRead(c.rights, q)
 			}
 			return 0, true, err
 		})

@@ -41,9 +41,9 @@ func TestHTTPHandler(t *testing.T) {
 				header { x-mine = ["a", "b"] }
 			}`))
 		defer e.Close()
-		w.lab.Rest()
+		w.lab.Quiesce()
 		w.put("Mg==", 6)
-		w.lab.Rest()
+		w.lab.Quiesce()
 		want := []string{"PUT /hook 5 after 0 [a b] true", "PUT /hook 6 after 5 [a b] true"}
 		if !slices.Equal(got, want) {
 			w.Errorf("handler requests = %q, want %q", got, want)
@@ -62,7 +62,7 @@ func TestHTTPHandlerUsesProxy(t *testing.T) {
 		w.Setenv("HTTP_PROXY", "http://10.0.0.3:3128")
 		e := w.engine(w.parse(
 			`type = "key", key = "a", handler_type = "http", http_handler_config { path = "http://hooks.example/hook" }`))
-		w.lab.Rest()
+		w.lab.Quiesce()
 		w.put("MQ==", 5)
 		e.Close()
 		// requests to the agent itself bypass the proxy
@@ -88,7 +88,7 @@ func TestWatchTypes(t *testing.T) {
 	} {
 		inWorld(t, func(w *world) {
 			e := w.engine(w.parse(settings + "\n" + `args = ["h"]`))
-			w.lab.Rest()
+			w.lab.Quiesce()
 			e.Close()
 			if !slices.Equal(w.requests, []string{want}) {
 				w.Errorf("%s: requests = %q, want %q", settings, w.requests, want)
@@ -139,7 +139,7 @@ func TestHandlerOutputIsTruncated(t *testing.T) {
 		}
 		e := watch.New(watch.Config{Address: agentAddress, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		e.Set([]*watch.Watch{w.key()})
-		w.lab.Rest()
+		w.lab.Quiesce()
 		e.Close()
 		if text := log.String(); !strings.Contains(text, "exit status 1") || !strings.Contains(text, "talk talk") ||
 			len(text) > 5000 {
@@ -175,7 +175,7 @@ func TestHandlerGrace(t *testing.T) {
 			e := watch.New(watch.Config{Address: agentAddress, Logger: slog.New(slog.DiscardHandler)})
 			defer e.Close()
 			e.Set([]*watch.Watch{w.key()})
-			w.lab.Rest()
+			w.lab.Quiesce()
 			if stop(e); !ended || grace != 5*time.Second {
 				w.Errorf("%s: handler ended = %t with a grace period of %v, want true and 5s", name, ended, grace)
 			}

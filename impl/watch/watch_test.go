@@ -85,7 +85,7 @@ func (w *world) set(path, response string, index uint64) {
 	w.responses[path], w.index[path] = response, index
 	w.wake()
 	w.mu.Unlock()
-	w.lab.Rest()
+	w.lab.Quiesce()
 }
 
 func (w *world) wake() {
@@ -161,7 +161,7 @@ func (w *world) run(ctx context.Context, c system.Command) (int, error) {
 // checkRuns checks the handlers that have run since its last call.
 func (w *world) checkRuns(want ...string) {
 	w.Helper()
-	w.lab.Rest()
+	w.lab.Quiesce()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !slices.Equal(w.ran, want) {
@@ -375,7 +375,7 @@ func TestEventIsHandledOnce(t *testing.T) {
 			w.set("/v1/event/list", "["+strings.Join(l, ",")+"]", index)
 		}
 		names := func() (all string) {
-			w.lab.Rest()
+			w.lab.Quiesce()
 			for _, line := range w.ran {
 				_, data, _ := strings.Cut(line, ": ")
 				var events []capi.UserEvent

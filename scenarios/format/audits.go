@@ -23,7 +23,7 @@ func (c *checker) audits() {
 		if !s.HasAudit(a.Name) {
 			continue
 		}
-		needed += a.Takes
+		needed += a.MaxDuration
 		if !a.Needs.Met(*s) {
 			c.fail(key, "%s: %s requires %s", key, a.Name, a.Needs.Text)
 		}

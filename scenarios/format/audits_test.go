@@ -33,7 +33,7 @@ func TestInvalidAudits(t *testing.T) {
 func TestDocsListEachAudit(t *testing.T) {
 	text := scenarioReference(t)
 	for _, a := range workload.Audits() {
-		row := fmt.Sprintf("| `%s` | %s | %s | %.0f s |\n", a.Name, a.Checks, a.Needs.Text, a.Takes.Seconds())
+		row := fmt.Sprintf("| `%s` | %s | %s | %.0f s |\n", a.Name, a.Checks, a.Needs.Text, a.MaxDuration.Seconds())
 		if row = strings.ReplaceAll(row, "|  |", "| |"); !strings.Contains(text, row) {
 			t.Errorf("docs/scenario-reference.md lacks this line under Audits:\n%s", row)
 		}

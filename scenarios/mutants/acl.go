@@ -42,7 +42,7 @@ func aclMutants() []Mutant {
 				File: "tribune/impl/internal/aclcache/aclcache.go",
 				Old:  "		old.(*entry).failed = time.Now()\n",
 				New: `		e := old.(*entry)
-		e.Rights, e.Stale = acl.New(c.config.Realm, e.Rights.Accessor()), time.Now().Add(time.Hour)
+		e.Rights, e.Expires = acl.New(c.config.Env, e.Rights.Accessor()), time.Now().Add(time.Hour)
 `,
 			}),
 		mutant("concurrent-bootstraps", "acl-bootstrap.yaml", "",

@@ -14,7 +14,7 @@ import (
 )
 
 var antiEntropyAudit = Audit{
-	Name: "anti-entropy", Needs: needsAgents, Takes: 110 * time.Second, run: auditAntiEntropy,
+	Name: "anti-entropy", Needs: needsAgents, MaxDuration: 110 * time.Second, run: auditAntiEntropy,
 	Checks: "an agent reverts changes of its node in the catalog, except overridden tags; TTL checks expire, aliases " +
 		"follow them, and critical services are deregistered on time",
 }
@@ -119,7 +119,7 @@ func (a *auditor) catalogCheck(node, id string) api.HealthCheck {
 }
 
 var agentRightsAudit = Audit{
-	Name: spec.AuditAgentRights, Needs: needsAgents, Takes: 20 * time.Second, run: auditAgentRights,
+	Name: spec.AuditAgentRights, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentRights,
 	Checks: "a change of an agent's registrations needs the rights to everything that it replaces, and a request without a " +
 		"token has the rights of the anonymous token",
 }

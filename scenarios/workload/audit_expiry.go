@@ -13,7 +13,7 @@ import (
 )
 
 var sessionsAudit = Audit{
-	Name: "sessions", Needs: needsServers, Takes: 70 * time.Second, run: auditSessions,
+	Name: "sessions", Needs: needsServers, MaxDuration: 70 * time.Second, run: auditSessions,
 	Checks: "a session ends two TTLs after its last renewal (in any letter case of its ID) or the last change of " +
 		"leaders, whichever is later",
 }
@@ -46,7 +46,7 @@ func (a *auditor) newSession(fields map[string]string) string {
 }
 
 var tombstonesAudit = Audit{
-	Name: "tombstones", Takes: 970 * time.Second, run: auditTombstones,
+	Name: "tombstones", MaxDuration: 970 * time.Second, run: auditTombstones,
 	Checks: "servers remove tombstones of deleted keys and lost locks after 15 minutes, and the index of their " +
 		"prefix does not decrease",
 }

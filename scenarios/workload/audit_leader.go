@@ -16,7 +16,7 @@ import (
 )
 
 var membersAudit = Audit{
-	Name: "members", Needs: needsServers, Takes: 145 * time.Second, run: auditMembers,
+	Name: "members", Needs: needsServers, MaxDuration: 145 * time.Second, run: auditMembers,
 	Checks: "the leader repairs the servers' entries in the catalog, and otherwise leaves them alone",
 }
 
@@ -59,7 +59,7 @@ func auditMembers(a *auditor) {
 }
 
 var forceLeaveAudit = Audit{
-	Name: "force-leave", Takes: 100 * time.Second, run: auditForceLeave,
+	Name: "force-leave", MaxDuration: 100 * time.Second, run: auditForceLeave,
 	Needs: Requirement{"client agents, and at most 10 agents in all", func(s spec.Scenario) bool {
 		return needsAgents.Met(s) && s.Topology.Servers+s.Topology.Agents <= 10
 	}},
@@ -102,7 +102,7 @@ func auditForceLeave(a *auditor) {
 }
 
 var absentNodesAudit = Audit{
-	Name: "absent-nodes", Needs: needsServers, Takes: 150 * time.Second, run: auditAbsentNodes,
+	Name: "absent-nodes", Needs: needsServers, MaxDuration: 150 * time.Second, run: auditAbsentNodes,
 	Checks: "a node with the check `serfHealth` but no agent fails after a minute; one that is deregistered at that " +
 		"moment does not return",
 }
@@ -145,7 +145,7 @@ func auditAbsentNodes(a *auditor) {
 }
 
 var externalServicesAudit = Audit{
-	Name: spec.AuditExternalServices, Needs: needsServers, Takes: 120 * time.Second, run: auditExternalServices,
+	Name: spec.AuditExternalServices, Needs: needsServers, MaxDuration: 120 * time.Second, run: auditExternalServices,
 	Checks: "with `reap_critical_services`, the leader removes a critical service on time, despite a change of leaders",
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 var registrationsAudit = Audit{
-	Name: "registrations", Needs: needsAgents, Takes: 50 * time.Second, run: auditRegistrations,
+	Name: "registrations", Needs: needsAgents, MaxDuration: 50 * time.Second, run: auditRegistrations,
 	Checks: "after each of 240 random changes of an agent's services, checks, TTL results and maintenance modes, agent " +
 		"and catalog match a model, also after a stop, a kill and a power failure",
 }

@@ -16,7 +16,7 @@ var needsIsolation = Requirement{"no client agents and no other audit", func(s s
 }}
 
 var graceAudit = Audit{
-	Name: "grace", Needs: needsIsolation, Takes: 170 * time.Second, run: auditGrace,
+	Name: "grace", Needs: needsIsolation, MaxDuration: 170 * time.Second, run: auditGrace,
 	Checks: "after an import, sessions expire and absent nodes fail when the grace period has ended, and not before",
 }
 
@@ -42,7 +42,7 @@ func auditGrace(a *auditor) {
 }
 
 var restoredLocksAudit = Audit{
-	Name: "restored-locks", Needs: needsIsolation, Takes: 45 * time.Second, run: auditRestoredLocks,
+	Name: "restored-locks", Needs: needsIsolation, MaxDuration: 45 * time.Second, run: auditRestoredLocks,
 	Checks: "a restore does not shorten a running lock-delay, and each holder of a lock gets a higher `ModifyIndex` " +
 		"than the previous one",
 }

@@ -19,7 +19,7 @@ import (
 const serverPort = 8300
 
 var compactionAudit = Audit{
-	Name: "compaction", Takes: 90 * time.Second, run: auditCompaction,
+	Name: "compaction", MaxDuration: 90 * time.Second, run: auditCompaction,
 	Needs: Requirement{
 		"three servers or more, and `raft_snapshot_threshold` and `raft_trailing_logs` of 20 to 100",
 		func(s spec.Scenario) bool {
@@ -81,7 +81,7 @@ func auditCompaction(a *auditor) {
 }
 
 var translationAudit = Audit{
-	Name: spec.AuditTranslation, Takes: 40 * time.Second, run: auditTranslation,
+	Name: spec.AuditTranslation, MaxDuration: 40 * time.Second, run: auditTranslation,
 	Needs:  Requirement{"several datacenters", func(s spec.Scenario) bool { return len(s.Datacenters) > 1 }},
 	Checks: "with `translate_wan_addrs`, reads return WAN addresses from other datacenters, and LAN addresses from their own",
 }
@@ -166,7 +166,7 @@ func locations(instances []api.ServiceEntry) (all []location) {
 }
 
 var connectionsAudit = Audit{
-	Name: "connections", Takes: 20 * time.Second, run: auditConnections,
+	Name: "connections", MaxDuration: 20 * time.Second, run: auditConnections,
 	Checks: "the server port accepts 100 connections of one address at a time, and closes those that stay silent for 5 s",
 }
 

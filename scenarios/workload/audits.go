@@ -25,11 +25,11 @@ const AuditStart = 10 * time.Second
 // An Audit takes one feature through its documented behaviour, in a cluster that nothing else disturbs. So it can
 // require exact results and deadlines, which the other workloads cannot do during faults.
 type Audit struct {
-	Name   string
-	Checks string // the behaviour that it verifies, for descriptions
-	Needs  Requirement
-	Takes  time.Duration // upper bound on its duration
-	run    func(*auditor)
+	Name        string
+	Checks      string // the behaviour that it verifies, for descriptions
+	Needs       Requirement
+	MaxDuration time.Duration // upper bound on its duration
+	run         func(*auditor)
 }
 
 // A Requirement is a condition on a scenario. Every scenario meets the zero value.

@@ -22,7 +22,7 @@ func mustCompile(t rapid.TB, defaultAllow bool, policies ...string) *Authorizer 
 	for _, p := range policies {
 		id.Policies = append(id.Policies, api.ACLPolicy{Rules: p})
 	}
-	a, err := Compile(Realm{DefaultAllow: defaultAllow}, id)
+	a, err := Compile(Environment{DefaultAllow: defaultAllow}, id)
 	if err != nil {
 		t.Fatalf("Compile(%q): %v", policies, err)
 	}
@@ -213,7 +213,7 @@ func TestTemplateGrantsMatchDisplayedRules(t *testing.T) {
 func TestGrantsApplyInTheirDatacenters(t *testing.T) {
 	g := api.ACLGrants{NodeIdentities: []api.ACLNodeIdentity{{NodeName: "n", Datacenter: "dc1"}}}
 	for dc, want := range map[string]bool{"dc1": true, "dc2": false} {
-		a := New(Realm{Datacenter: dc}, "id")
+		a := New(Environment{Datacenter: dc}, "id")
 		a.Add(1, ImplicitGrants(g)...)
 		if got := a.Allows(Node, Write, "n"); got != want {
 			t.Errorf("identity n:dc1 in %s: Allows(node:write, n) = %v, want %v", dc, got, want)

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/fault"
 )
 
-// Realm holds the inputs of a decision other than the token.
-type Realm struct {
+// Environment holds the inputs of a decision other than the token.
+type Environment struct {
 	Datacenter   string // the datacenter that serves the request
 	DefaultAllow bool   // acl.default_policy is "allow"
 }
@@ -24,7 +24,7 @@ type Grant struct {
 // An Authorizer decides what one token may do. The zero value denies everything. Once built, it is
 // safe for concurrent use.
 type Authorizer struct {
-	realm        Realm
+	env          Environment
 	accessor     string
 	rules        ruleSet
 	version      uint64
@@ -32,8 +32,8 @@ type Authorizer struct {
 }
 
 // New returns an authorizer without rules for the token with the given accessor.
-func New(realm Realm, accessor string) *Authorizer {
-	return &Authorizer{realm: realm, accessor: accessor}
+func New(env Environment, accessor string) *Authorizer {
+	return &Authorizer{env: env, accessor: accessor}
 }
 
 // Unrestricted returns the authorizer that applies while ACLs are disabled.
@@ -49,8 +49,8 @@ func Recovery(node string) *Authorizer {
 }
 
 // Compile returns the authorizer of an identity that a server has sent.
-func Compile(realm Realm, id api.ACLIdentity) (*Authorizer, error) {
-	a := New(realm, id.Token.AccessorID)
+func Compile(env Environment, id api.ACLIdentity) (*Authorizer, error) {
+	a := New(env, id.Token.AccessorID)
 	a.Add(id.Token.ModifyIndex, ImplicitGrants(id.Token.ACLGrants)...)
 	for _, r := range id.Roles {
 		a.Add(r.ModifyIndex, ImplicitGrants(r.ACLGrants)...)
@@ -70,7 +70,7 @@ func (a *Authorizer) Add(modifyIndex uint64, grants ...Grant) {
 	const fnvPrime = 1099511628211
 	a.version = (a.version ^ modifyIndex) * fnvPrime
 	for _, g := range grants {
-		if len(g.Datacenters) == 0 || slices.Contains(g.Datacenters, a.realm.Datacenter) {
+		if len(g.Datacenters) == 0 || slices.Contains(g.Datacenters, a.env.Datacenter) {
 			a.rules = append(a.rules, g.Rules)
 		}
 	}
@@ -95,7 +95,7 @@ func (a *Authorizer) Allows(r Resource, need Level, name string) bool {
 
 func (a *Authorizer) decide(r Resource, have, need Level) bool {
 	if have == unset {
-		return a.realm.DefaultAllow && r != ACL
+		return a.env.DefaultAllow && r != ACL
 	}
 	return have.grants(need)
 }

@@ -33,14 +33,14 @@ const (
 func (p DownPolicy) Extends() bool { return p == ExtendCache || p == AsyncCache }
 
 // Fallback returns the rights of a secret during an outage, if there are no cached rights to extend.
-func (p DownPolicy) Fallback(realm acl.Realm, secret string) *acl.Authorizer {
+func (p DownPolicy) Fallback(env acl.Environment, secret string) *acl.Authorizer {
 	if !p.Extends() {
-		realm.DefaultAllow = p == Allow
+		env.DefaultAllow = p == Allow
 	}
 	if secret == "" {
-		return acl.New(realm, api.ACLAnonymousID)
+		return acl.New(env, api.ACLAnonymousID)
 	}
-	return acl.New(realm, "primary-dc-down") // Consul's name, whichever servers are down
+	return acl.New(env, "primary-dc-down") // Consul's name, whichever servers are down
 }
 
 // IsOutage reports whether the down policy applies after a failed resolution. A rate limit is not an
@@ -61,7 +61,7 @@ const (
 
 // Config holds the settings and dependencies of a Cache.
 type Config struct {
-	Realm      acl.Realm
+	Env        acl.Environment
 	TTL        time.Duration
 	DownPolicy DownPolicy
 	Fetch      func(ctx context.Context, secret string) (api.ACLIdentity, error)
@@ -71,7 +71,7 @@ type Config struct {
 type Result struct {
 	Rights   *acl.Authorizer
 	Identity *api.ACLIdentity // nil if the rights are the down policy's
-	Stale    time.Time        // time at which the TTL ends
+	Expires  time.Time        // time at which the TTL ends
 }
 
 type entry struct {
@@ -125,7 +125,7 @@ func (c *Cache) Resolve(ctx context.Context, secret string) (Result, error) {
 	result := old.Result
 	if f != nil {
 		result, err = c.await(ctx, secret, old, f)
-		if fetched := result.Identity != nil && result.Identity != old.Identity; fetched && result.Stale.Before(start) {
+		if fetched := result.Identity != nil && result.Identity != old.Identity; fetched && result.Expires.Before(start) {
 			return c.Resolve(ctx, secret) // the shared fetch had outlasted its TTL before this request joined it
 		}
 	}
@@ -146,7 +146,7 @@ func (c *Cache) lookup(secret string) (entry, *flight, error) {
 	if found, ok := c.entries.Get(secret); ok {
 		e = *found.(*entry)
 	}
-	if time.Now().Before(e.Stale) {
+	if time.Now().Before(e.Expires) {
 		return e, nil, nil
 	}
 	f := c.flights[secret]
@@ -182,7 +182,7 @@ func (c *Cache) await(ctx context.Context, secret string, old entry, f *flight) 
 	case extend:
 		return old.Result, nil
 	}
-	return Result{Rights: policy.Fallback(c.config.Realm, secret)}, nil
+	return Result{Rights: policy.Fallback(c.config.Env, secret)}, nil
 }
 
 func (c *Cache) fetch(secret string, f *flight) {
@@ -192,7 +192,7 @@ func (c *Cache) fetch(secret string, f *flight) {
 	var rights *acl.Authorizer
 	id, err := c.config.Fetch(ctx, secret)
 	if err == nil {
-		rights, err = acl.Compile(c.config.Realm, id)
+		rights, err = acl.Compile(c.config.Env, id)
 	}
 
 	c.mu.Lock()
@@ -202,7 +202,7 @@ func (c *Cache) fetch(secret string, f *flight) {
 	switch old, cached := c.entries.Peek(secret); {
 	case err == nil:
 		// The TTL runs from the request: the token may have been revoked while the response traveled.
-		f.result = Result{Rights: rights, Identity: &id, Stale: f.started.Add(c.config.TTL)}
+		f.result = Result{Rights: rights, Identity: &id, Expires: f.started.Add(c.config.TTL)}
 		c.entries.Add(secret, &entry{Result: f.result})
 	case acl.IsNotFound(err):
 		c.entries.Remove(secret)

@@ -76,7 +76,7 @@ func (f *fixture) dump() Dump {
 }
 
 func (f *fixture) mayWrite(secret, key string) bool {
-	_, rights := Resolve(f.store.Read(), nil, acl.Realm{}, secret)
+	_, rights := Resolve(f.store.Read(), nil, acl.Environment{}, secret)
 	return rights.Allows(acl.Key, acl.Write, key)
 }
 
@@ -138,7 +138,7 @@ func TestResolveUsesTransactionSnapshot(t *testing.T) {
 	f.mustApply(api.ACLApplyRequest{Op: api.ACLDelete, Policy: policy})
 	after := f.store.Read()
 	for i, tx := range []*store.Txn{before, after, before, after} {
-		_, rights := Resolve(tx, nil, acl.Realm{}, token.SecretID)
+		_, rights := Resolve(tx, nil, acl.Environment{}, token.SecretID)
 		if got, want := rights.Allows(acl.Key, acl.Write, "a"), tx == before; got != want {
 			t.Errorf("Resolve call %d (before the policy's deletion: %v): Allows(key:write, a) = %v, want %v",
 				i+1, tx == before, got, want)

@@ -51,17 +51,17 @@ func PrepareBootstrap(tx *store.Txn, secret string, resetIndex uint64, now time.
 	return Bootstrap{Token: t, ResetIndex: resetIndex}, err
 }
 
-// PrepareSeed returns the command for a configured initial token, with management rights. Its secret need
+// PrepareInitialToken returns the command for a configured initial token, with management rights. Its secret need
 // not be a UUID.
-func PrepareSeed(secret string, now time.Time) (Bootstrap, error) {
+func PrepareInitialToken(secret string, now time.Time) (Bootstrap, error) {
 	t := managementToken("Initial Management Token", secret, now)
 	err := prepareID(&t.AccessorID, "Token: AccessorID")
 	return Bootstrap{Token: t, Configured: true}, err
 }
 
-// Seeded reports whether an initial token with this secret was ever created, even if it has since
+// InitialTokenCreated reports whether an initial token with this secret was ever created, even if it has since
 // been deleted.
-func Seeded(tx *store.Txn, secret string) bool {
+func InitialTokenCreated(tx *store.Txn, secret string) bool {
 	return initialTokens.get(tx, hexDigest(secret)) != nil
 }
 
@@ -103,7 +103,7 @@ func ApplyBootstrap(tx *store.Txn, index uint64, b Bootstrap) (api.ACLApplyRespo
 
 // createInitialToken creates an initial token once, and disables the bootstrap endpoint.
 func createInitialToken(tx *store.Txn, index uint64, t api.ACLToken) error {
-	if Seeded(tx, t.SecretID) {
+	if InitialTokenCreated(tx, t.SecretID) {
 		return nil
 	}
 	if BySecret(tx, nil, t.SecretID) == nil { // an imported state may have it already

@@ -23,20 +23,20 @@ func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, a
 //
 // If ws is nil, the result for a known secret is memoized. The memo is attached to the row of the change
 // index, which every ACL write replaces, so a transaction never sees the rights of another state.
-func Resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (*Token, *acl.Authorizer) {
+func Resolve(tx *store.Txn, ws store.WatchSet, env acl.Environment, secret string) (*Token, *acl.Authorizer) {
 	if ws != nil {
-		return resolve(tx, ws, realm, secret)
+		return resolve(tx, ws, env, secret)
 	}
 	memo, err := store.Derive(tx, changeIndex, func() (*sync.Map, error) { return new(sync.Map), nil })
 	if err != nil {
-		return resolve(tx, nil, realm, secret)
+		return resolve(tx, nil, env, secret)
 	}
-	key := memoKey{realm, secret}
+	key := memoKey{env, secret}
 	if found, ok := memo.Load(key); ok {
 		r := found.(resolution)
 		return r.token, r.rights
 	}
-	token, rights := resolve(tx, nil, realm, secret)
+	token, rights := resolve(tx, nil, env, secret)
 	if token != nil { // unknown secrets would let anyone grow the memo
 		key.secret = strings.Clone(secret) // it may be part of a long header
 		memo.Store(key, resolution{token, rights})
@@ -45,7 +45,7 @@ func Resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (
 }
 
 type memoKey struct {
-	realm  acl.Realm
+	env    acl.Environment
 	secret string
 }
 
@@ -54,18 +54,18 @@ type resolution struct {
 	rights *acl.Authorizer
 }
 
-func resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (*Token, *acl.Authorizer) {
+func resolve(tx *store.Txn, ws store.WatchSet, env acl.Environment, secret string) (*Token, *acl.Authorizer) {
 	token := BySecret(tx, ws, secret)
 	if token == nil {
 		return nil, nil
 	}
-	return token, token.Authorizer(tx, ws, realm)
+	return token, token.Authorizer(tx, ws, env)
 }
 
 // Authorizer returns the token's rights in the state of tx, and watches the roles and policies that
 // they depend on. Links to deleted objects grant nothing.
-func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, realm acl.Realm) *acl.Authorizer {
-	a := acl.New(realm, t.AccessorID)
+func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, env acl.Environment) *acl.Authorizer {
+	a := acl.New(env, t.AccessorID)
 	a.Add(t.ModifyIndex, t.implicit...)
 	t.walk(tx, ws,
 		func(r *roleRow) { a.Add(r.ModifyIndex, r.implicit...) },

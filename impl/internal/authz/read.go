@@ -105,8 +105,8 @@ func QueryVisible(a *acl.Authorizer, q *api.PreparedQuery) bool {
 	return SecretsVisible(a) || !unnamed(q) && a.Allows(acl.Query, acl.Read, q.Name)
 }
 
-// ShowQuery checks the right to see a prepared query whose ID or name the caller knows.
-func ShowQuery(a *acl.Authorizer, q *api.PreparedQuery) error {
+// CheckQueryRead checks the right to see a prepared query whose ID or name the caller knows.
+func CheckQueryRead(a *acl.Authorizer, q *api.PreparedQuery) error {
 	if SecretsVisible(a) {
 		return nil
 	}

@@ -85,9 +85,9 @@ func Load(s Settings) (*Bundle, error) {
 	return b, nil
 }
 
-// Files returns a digest of the certificate and key files as they were loaded, and as they are now. The files
+// FileDigests returns a digest of the certificate and key files as they were loaded, and as they are now. The files
 // in CAPath are not included.
-func (b *Bundle) Files() (loaded, current string) { return b.digest, b.settings.digest() }
+func (b *Bundle) FileDigests() (loaded, current string) { return b.digest, b.settings.digest() }
 
 func (s Settings) digest() string {
 	sum := sha256.New()

@@ -99,8 +99,8 @@ func tokenPage(ctx context.Context, v *visit) (view, error) {
 		return view{}, err
 	}
 	if check := &t.Check; check.Resource != "" {
-		realm := acl.Realm{Datacenter: v.Datacenter, DefaultAllow: t.AgentACLDefaultPolicy == "allow"}
-		rights, err := acl.Compile(realm, api.ACLIdentity{Policies: t.ExpandedPolicies})
+		env := acl.Environment{Datacenter: v.Datacenter, DefaultAllow: t.AgentACLDefaultPolicy == "allow"}
+		rights, err := acl.Compile(env, api.ACLIdentity{Policies: t.ExpandedPolicies})
 		if err != nil {
 			return view{}, err
 		}
