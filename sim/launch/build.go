@@ -83,7 +83,7 @@ func build(ctx context.Context, o Options) (string, error) {
 
 // build builds the package with the tool's go.mod.
 func (t *tool) build(ctx context.Context, o Options, flags []string) (string, error) {
-	patches, slower, err := t.choose(o)
+	patches, fitErr, err := t.selectPatches(o)
 	if err != nil {
 		return "", err
 	}
@@ -102,16 +102,16 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 			sweep(cache)
 		}
 	}()
-	folder := func(patches []overlay.Patch) string {
+	overlayDir := func(patches []overlay.Patch) string {
 		return filepath.Join(cache, "overlay", key(t.Version, t.GOROOT, t.module.dir, patches))
 	}
-	sources := folder(patches)
+	sources := overlayDir(patches)
 	bin := filepath.Join(cache, "bin", key(t.module.dir, o.Package, o.Test, flags, t.env, sources))
 	// The go command recompiles a library and all its importers when the library's path changes. So builds that
 	// differ only in patches to this module, such as mutants, share one folder of patched library copies.
 	inModule := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
 	roots := t.roots()
-	roots.Copies = folder(slices.DeleteFunc(slices.Clone(patches), inModule))
+	roots.Copies = overlayDir(slices.DeleteFunc(slices.Clone(patches), inModule))
 	release, err := claim(ctx, o.Progress, cache, bin, sources, roots.Copies)
 	if err != nil {
 		return "", err
@@ -132,30 +132,30 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	if o.Test {
 		name += ".test"
 	}
-	building := filepath.Join(bin, name)
-	if err := t.compile(ctx, o, flags, written, building); err != nil {
+	output := filepath.Join(bin, name)
+	if err := t.compile(ctx, o, flags, written, output); err != nil {
 		return "", err
 	}
 	if o.Output != "" {
-		return o.Output, copyFile(o.Output, building)
+		return o.Output, copyFile(o.Output, output)
 	}
-	binary, fresh, err := keep(bin, building)
-	if fresh && slower != nil { // only once per build
+	binary, fresh, err := storeBinary(bin, output)
+	if fresh && fitErr != nil { // warn only once for each binary
 		fmt.Fprintf(os.Stderr,
-			"runs with %s are slower than with other versions of Go, since some patches do not fit it:\n%v\n", t.Version,
-			slower)
+			"runs with %s are slower than with other versions of Go, since some patches do not apply to it:\n%v\n",
+			t.Version, fitErr)
 	}
 	return binary, err
 }
 
-// choose returns the patches of a build in order. If the optional performance patches do not apply to this
-// version of Go, they are left out and slower says why.
-func (t *tool) choose(o Options) (patches []overlay.Patch, slower error, err error) {
+// selectPatches returns the patches of a build in order. If the optional performance patches do not apply to this
+// version of Go, they are left out and fitErr says why.
+func (t *tool) selectPatches(o Options) (patches []overlay.Patch, fitErr error, err error) {
 	all, err := detrt.Patches(t.Version)
 	if err != nil {
 		return nil, nil, err
 	}
-	if slower = overlay.Fit(t.roots(), detrt.Faster()); slower == nil {
+	if fitErr = overlay.Fit(t.roots(), detrt.Faster()); fitErr == nil {
 		all = append(all, detrt.Faster()...)
 	}
 	all = append(all, t.libraries()...)
@@ -170,11 +170,11 @@ func (t *tool) choose(o Options) (patches []overlay.Patch, slower error, err err
 	if len(omit) > 0 {
 		return nil, nil, fmt.Errorf("no such patch: %s", strings.Join(omit, ", "))
 	}
-	return append(patches, o.Patches...), slower, nil
+	return append(patches, o.Patches...), fitErr, nil
 }
 
-// libraries returns the patches of libraries, which only Tribune's agents need. A library in the module cache cannot
-// be patched in a workspace.
+// libraries returns the patches of libraries, which only Tribune's agents need. It returns none for another module,
+// if a patch does not apply, and in a workspace, where a library in the module cache cannot be patched.
 func (t *tool) libraries() []overlay.Patch {
 	patches := libraries.Faster()
 	if t.module.path != tribuneModule || t.GOWORK != "" && t.GOWORK != "off" {

@@ -41,8 +41,8 @@ func TestModuleOf(t *testing.T) {
 	clone := module{"tribune", filepath.Join(dir, "clone")}
 	mine := module{"example.com/mine", filepath.Join(dir, "mine")}
 	for _, c := range []struct {
-		at, pkg string
-		want    module
+		dir, pkg string
+		want     module
 	}{
 		{"clone/cmd", "tribune/cmd/simctl", clone},
 		{"mine/sub", "example.com/mine/sub", mine},
@@ -50,18 +50,17 @@ func TestModuleOf(t *testing.T) {
 		{"none", "tribune/cmd/simctl", tribune},
 		{"none", "example.com/mine", module{}},
 	} {
-		t.Chdir(filepath.Join(dir, c.at))
+		t.Chdir(filepath.Join(dir, c.dir))
 		got, err := moduleOf(c.pkg)
 		if got != c.want || (err == nil) != (c.want != module{}) {
-			t.Errorf("moduleOf(%s) in %s = %+v, %v; want %+v", c.pkg, c.at, got, err, c.want)
+			t.Errorf("moduleOf(%s) in %s = %+v, %v; want %+v", c.pkg, c.dir, got, err, c.want)
 		}
 	}
 }
 
-// TestSameBuildKeepsFlags uses the build settings of CGO_ENABLED=0 go test -race -tags a,b -gcflags
-// 'all=-N -l'.
-func TestSameBuildKeepsFlags(t *testing.T) {
-	flags, env := sameBuild([]debug.BuildSetting{
+// TestFlagsFromSettings uses the build settings of CGO_ENABLED=0 go test -race -tags a,b -gcflags 'all=-N -l'.
+func TestFlagsFromSettings(t *testing.T) {
+	flags, env := flagsFromSettings([]debug.BuildSetting{
 		{Key: "-buildmode", Value: "exe"}, {Key: "-compiler", Value: "gc"}, {Key: "-gcflags", Value: "all=-N -l"},
 		{Key: "-race", Value: "true"}, {Key: "-tags", Value: "a,b"}, {Key: "CGO_ENABLED", Value: "0"},
 		{Key: "GOARCH", Value: "amd64"}, {Key: "GOAMD64", Value: "v3"}, {Key: "vcs", Value: "git"},
@@ -70,11 +69,11 @@ func TestSameBuildKeepsFlags(t *testing.T) {
 		"-gcflags=all=-N -l", "-race", "-gcflags=tribune/sim/...=-race=false", "-tags=tribune_sim,netgo,osusergo,a,b",
 	} {
 		if !slices.Contains(flags, want) {
-			t.Errorf("sameBuild(): flags = %q, want %s among them", flags, want)
+			t.Errorf("flagsFromSettings(): flags = %q, want %s among them", flags, want)
 		}
 	}
 	if want := []string{"CGO_ENABLED=0", "GOAMD64=v3"}; !slices.Equal(env, want) {
-		t.Errorf("sameBuild(): env = %q, want %q", env, want)
+		t.Errorf("flagsFromSettings(): env = %q, want %q", env, want)
 	}
 }
 
@@ -145,8 +144,8 @@ func TestWithoutDWARF(t *testing.T) {
 }
 
 func TestBuildEndsWithinTimeoutOfGoTest(t *testing.T) {
-	limit := testTimeout([]string{"x.test", "-test.v", "-test.timeout=1ns"})
-	_, _, err := buildUntilSignal(Options{Package: "tribune/sim/detrt/canary"}, limit)
+	timeout := testTimeout([]string{"x.test", "-test.v", "-test.timeout=1ns"})
+	_, _, err := buildUntilSignal(Options{Package: "tribune/sim/detrt/canary"}, timeout)
 	if err == nil || !strings.Contains(err.Error(), "the -timeout of go test (1ns) has expired; repeat the command") {
 		t.Errorf("buildUntilSignal() = %v, want an error that names the timeout of go test", err)
 	}
@@ -163,8 +162,8 @@ func TestCompiledPackage(t *testing.T) {
 	}
 }
 
-// TestSignalEndsBuild runs an endless build, with a go command that starts a background
-// process.
+// TestSignalEndsBuild checks that SIGINT ends a build with all its processes. It uses a fake go command that waits
+// for a background process.
 func TestSignalEndsBuild(t *testing.T) {
 	if dir := os.Getenv("TRIBUNE_TEST_BUILD"); dir != "" {
 		_, s, err := buildUntilSignal(Options{Package: "tribune/sim/detrt/canary", Output: filepath.Join(dir, "out")},
@@ -180,7 +179,7 @@ func TestSignalEndsBuild(t *testing.T) {
 	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// Without GOMODCACHE a downloaded toolchain is taken for an installed one, and found in PATH.
+	// The fake go command hides GOMODCACHE. Otherwise findTool would use the real one of a downloaded toolchain.
 	fake := `#!/bin/sh
 case $1 in
 env) ` + goTool + ` "$@" | sed 's/"GOMODCACHE": ".*"/"GOMODCACHE": ""/' ;;

@@ -18,12 +18,13 @@ import (
 
 // The cache has a folder in overlay for each set of patches, with the patched sources, and a folder
 // in bin for each program built with such a set. The newest modification time in a folder is its last use.
+// The folder links holds the symbolic links of outsideModuleCache.
 const (
 	// maxCacheBytes is the maximum total size of unused folders.
 	maxCacheBytes = 4 << 30
-	// inUse is how long a binary is kept after its last use, since a process may start it long after the
-	// build. A process that executes itself again does not need the file.
-	inUse = 2 * time.Hour
+	// minRetention is the minimum time a binary or folder is kept after its last use, since a process may start a
+	// binary long after its build. A process that re-executes itself does not need the file.
+	minRetention = 2 * time.Hour
 )
 
 // cacheDir returns the folder of the cache.
@@ -76,7 +77,7 @@ func sweep(cache string) {
 	var dirs []cacheEntry
 	names, _ := filepath.Glob(filepath.Join(cache, "*", "*")) // the pattern is well formed
 	for _, name := range names {
-		if lastUsed, size := usage(name); time.Since(lastUsed) > inUse {
+		if lastUsed, size := usage(name); time.Since(lastUsed) > minRetention {
 			dirs = append(dirs, cacheEntry{name, lastUsed, size})
 		}
 	}
@@ -115,31 +116,31 @@ func markUsed(binary string) {
 		return
 	}
 	now := time.Now()
-	_ = os.Chtimes(binary, now, now) // if it is missing, its start reports the error
+	_ = os.Chtimes(binary, now, now) // if it is missing, starting it reports the error
 }
 
-// keep stores the binary under a name that depends on its content, and removes unused binaries from
-// the folder. It returns the name, and true if the binary is new.
-func keep(dir, building string) (kept string, fresh bool, err error) {
-	content, err := digest(building)
+// storeBinary copies the binary output to a path in dir that depends on its content, and removes the binaries in dir
+// that were not used for minRetention. It returns the path, and reports whether the binary is new.
+func storeBinary(dir, output string) (stored string, fresh bool, err error) {
+	hash, err := digest(output)
 	if err != nil {
 		return "", false, err
 	}
-	old, err := filepath.Glob(filepath.Join(dir, "*", filepath.Base(building)))
+	old, err := filepath.Glob(filepath.Join(dir, "*", filepath.Base(output)))
 	if err != nil {
 		return "", false, err
 	}
-	kept = filepath.Join(dir, content[:16], filepath.Base(building))
+	stored = filepath.Join(dir, hash[:16], filepath.Base(output))
 	for _, name := range old {
-		if info, err := os.Stat(name); err == nil && name != kept && time.Since(info.ModTime()) > inUse {
+		if info, err := os.Stat(name); err == nil && name != stored && time.Since(info.ModTime()) > minRetention {
 			_ = os.RemoveAll(filepath.Dir(name)) // a failure only costs space
 		}
 	}
 	now := time.Now() // mark an existing one as used
-	if err := os.Chtimes(kept, now, now); err == nil {
-		return kept, false, nil
+	if err := os.Chtimes(stored, now, now); err == nil {
+		return stored, false, nil
 	}
-	return kept, true, copyFile(kept, building)
+	return stored, true, copyFile(stored, output)
 }
 
 // copyFile copies a file atomically.
@@ -170,7 +171,7 @@ func copyFile(to, from string) error {
 	return err
 }
 
-// awaitLock locks a folder as soon as it is free, unless ctx ends before.
+// awaitLock is like lock, but polls until it gets the lock or ctx is done.
 func awaitLock(ctx context.Context, line *progress.Line, dir string, how int) (unlock func(), err error) {
 	const retryInterval = 100 * time.Millisecond
 	for {

@@ -10,43 +10,43 @@ import (
 )
 
 // Callers keep the path of a binary, and may run it long after its build.
-func TestUsedBinaryStays(t *testing.T) {
+func TestStoreBinaryRemovesOnlyUnusedBinaries(t *testing.T) {
 	dir := t.TempDir()
-	store := func(content string) (kept string) {
+	store := func(content string) (stored string) {
 		t.Helper()
-		building := filepath.Join(dir, "program")
-		if err := os.WriteFile(building, []byte(content), 0o755); err != nil {
+		output := filepath.Join(dir, "program")
+		if err := os.WriteFile(output, []byte(content), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		kept, _, err := keep(dir, building)
+		stored, _, err := storeBinary(dir, output)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return kept
+		return stored
 	}
 	used, unused := store("used"), store("unused")
-	before := time.Now().Add(-48 * time.Hour)
+	twoDaysAgo := time.Now().Add(-48 * time.Hour)
 	for _, name := range []string{used, unused} {
-		if err := os.Chtimes(name, before, before); err != nil {
+		if err := os.Chtimes(name, twoDaysAgo, twoDaysAgo); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if path := store("used"); path != used {
-		t.Errorf("keep() of the same content = %s, want %s", path, used)
+		t.Errorf("storeBinary() of the same content = %s, want %s", path, used)
 	}
 	store("another")
 	if _, err := os.Stat(used); err != nil {
-		t.Errorf("Stat() of the used binary after keep() = %v, want nil", err)
+		t.Errorf("Stat() of the used binary after storeBinary() = %v, want nil", err)
 	}
 	if _, err := os.Stat(unused); !os.IsNotExist(err) {
-		t.Errorf("Stat() of the unused binary after keep() = %v, want ErrNotExist", err)
+		t.Errorf("Stat() of the unused binary after storeBinary() = %v, want ErrNotExist", err)
 	}
 }
 
 // Each set of patches and each clone of the repository gets new cache folders, which may never be used again.
 func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 	cache := t.TempDir()
-	addEntry := func(name string, since time.Duration) {
+	addEntry := func(name string, age time.Duration) {
 		t.Helper()
 		dir := filepath.Join(cache, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Join(dir, "content"), 0o755); err != nil {
@@ -59,7 +59,7 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 		if err := os.Truncate(program, maxCacheBytes/2-1000); err != nil { // holes take no space
 			t.Fatal(err)
 		}
-		lastUsed := time.Now().Add(-since)
+		lastUsed := time.Now().Add(-age)
 		for _, name := range []string{program, filepath.Dir(program), dir} {
 			if err := os.Chtimes(name, lastUsed, lastUsed); err != nil {
 				t.Fatal(err)

@@ -19,14 +19,14 @@ import (
 )
 
 // buildUntilSignal builds until the build is done or a signal arrives that would end the process.
-// It returns that signal. A nonzero limit is the -timeout of go test. The go command kills this process a minute
-// after that timeout with a goroutine dump, so the build is canceled at the limit with an error that says what to do.
-func buildUntilSignal(o Options, limit time.Duration) (binary string, s os.Signal, err error) {
+// It returns that signal. A nonzero timeout is the -timeout of go test. The go command kills this process a minute
+// after that timeout with a goroutine dump, so the build is canceled at the timeout with an error that says what to do.
+func buildUntilSignal(o Options, timeout time.Duration) (binary string, s os.Signal, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	if limit > 0 {
-		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("the -timeout of go test (%v) has expired; repeat the "+
-			"command, and the build continues where it ended", limit))
+	if timeout > 0 {
+		ctx, cancel = context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the -timeout of go test (%v) has expired; "+
+			"repeat the command, and the build continues where it ended", timeout))
 		defer cancel()
 	}
 	signals := slices.DeleteFunc([]os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, signal.Ignored)
@@ -34,16 +34,16 @@ func buildUntilSignal(o Options, limit time.Duration) (binary string, s os.Signa
 		binary, err = build(ctx, o)
 		return binary, nil, err
 	}
-	arrived := make(chan os.Signal, 1)
-	signal.Notify(arrived, signals...)
-	defer signal.Stop(arrived)
+	received := make(chan os.Signal, 1)
+	signal.Notify(received, signals...)
+	defer signal.Stop(received)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		binary, err = build(ctx, o)
 	}()
 	select {
-	case s = <-arrived:
+	case s = <-received:
 		cancel()
 		<-done
 	case <-done:
@@ -57,21 +57,21 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	if w.Modfile != "" {
 		flags = append(flags, "-modfile", w.Modfile)
 	}
-	verb, log := []string{"build"}, "-v"
+	verb, logFlag := []string{"build"}, "-v"
 	list := []string{"list", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}"}
 	if o.Test {
-		verb, log = []string{"test", "-c", "-vet=off"}, "-x" // -v is a flag of the tests
+		verb, logFlag = []string{"test", "-c", "-vet=off"}, "-x" // -v is a flag of the tests
 		list = append(list, "-test")
 	}
-	text := &buildLog{line: o.Progress, packages: map[string]bool{}, commands: o.Test}
-	text.list = func() string {
+	log := &buildLog{line: o.Progress, packages: map[string]bool{}, commands: o.Test}
+	log.list = func() string {
 		out, _ := t.command(ctx, slices.Concat(list, flags, []string{o.Package})...).Output()
 		// An error only means less information about the progress. The compiler calls a test's main package main.
 		return strings.Replace(string(out), o.Package+".test\n", "main\n", 1)
 	}
 	args := slices.Concat([]string{"-o", output}, flags, []string{o.Package})
-	cmd := t.command(ctx, slices.Concat(verb, []string{log}, args)...)
-	cmd.Stderr = text
+	cmd := t.command(ctx, slices.Concat(verb, []string{logFlag}, args)...)
+	cmd.Stderr = log
 	// A terminal signals the whole process group. The build has its own group, so that this process
 	// ends it with all its compilers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGINT}
@@ -81,7 +81,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	err := cmd.Wait()
-	text.close()
+	log.close()
 	switch {
 	case ctx.Err() != nil:
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // processes that ignored the signal
@@ -89,7 +89,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	case err == nil:
 		return nil
 	}
-	stderr := text.diagnostics.String()
+	stderr := log.diagnostics.String()
 	if o.Test {
 		out, _ := t.command(ctx, slices.Concat(verb, args)...).CombinedOutput() // the same errors, without the commands
 		stderr = string(out)
@@ -100,30 +100,30 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 // buildLog parses the output of `go build -v`: the import path of each package when its
 // compilation starts, and errors. Or it parses the commands that `go test -c -x` prints.
 type buildLog struct {
-	line     *progress.Line // nil for none
+	line     *progress.Line // nil: show no progress
 	list     func() string  // returns the packages to compile
 	begin    time.Time      // when the first compilation started
 	commands bool           // the output is that of -x, not -v
 
-	unfinished  []byte // an incomplete line
+	partialLine []byte // an incomplete line
 	diagnostics strings.Builder
 
 	first    sync.Once // runs at the first compiled package
 	listing  sync.WaitGroup
 	listed   atomic.Bool
 	mu       sync.Mutex      // guards packages
-	packages map[string]bool // import paths to compile; true: compiled
+	packages map[string]bool // import paths to compile; true: compilation has started
 }
 
 // Write implements io.Writer.
 func (b *buildLog) Write(p []byte) (int, error) {
-	b.unfinished = append(b.unfinished, p...)
+	b.partialLine = append(b.partialLine, p...)
 	for {
-		line, rest, whole := bytes.Cut(b.unfinished, []byte("\n"))
-		if !whole {
+		line, rest, complete := bytes.Cut(b.partialLine, []byte("\n"))
+		if !complete {
 			return len(p), nil
 		}
-		b.unfinished = rest
+		b.partialLine = rest
 		b.parseLine(string(line))
 	}
 }
@@ -153,12 +153,12 @@ func (b *buildLog) parseLine(line string) {
 		b.listing.Go(func() {
 			for line := range strings.Lines(b.list()) {
 				path, _, _ := strings.Cut(strings.TrimSpace(line), " ") // without the variant for a test
-				b.note(path, false)
+				b.record(path, false)
 			}
 			b.listed.Store(true)
 		})
 	})
-	b.note(path, true)
+	b.record(path, true)
 	b.line.Show(func() string {
 		const text = "building (later runs start at once): "
 		compiled, all := b.count()
@@ -185,7 +185,7 @@ func compiledPackage(command string) string {
 	return path
 }
 
-func (b *buildLog) note(path string, compiled bool) {
+func (b *buildLog) record(path string, compiled bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.packages[path] = b.packages[path] || compiled

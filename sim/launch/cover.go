@@ -18,8 +18,8 @@ func coverFlags(o Options) []string {
 	return []string{"-cover", "-covermode=count", "-coverpkg=" + strings.Join(o.Cover, ",") + "," + o.Package}
 }
 
-// coverPatched returns a flag with which the cover tool reads patched files. The go command gives it the original
-// files in spite of -overlay, so a covered package would silently lose its patches.
+// coverPatched returns a flag that makes the cover tool read the patched files. The go command gives it the original
+// files despite -overlay, so a covered package would silently lose its patches.
 func coverPatched(overlayFile string) (flag string, err error) {
 	text, err := os.ReadFile(overlayFile)
 	if err != nil {

@@ -27,12 +27,12 @@ func (t *tool) flags(o Options) ([]string, error) {
 	if o.Tags != "" {
 		info.Settings = append(info.Settings, debug.BuildSetting{Key: "-tags", Value: o.Tags})
 	}
-	flags, env := sameBuild(info.Settings)
+	flags, env := flagsFromSettings(info.Settings)
 	t.env = append(t.env, env...)
 	if !slices.Contains(flags, "-cover") {
 		return flags, nil
 	}
-	packages, err := t.covered()
+	packages, err := t.coveredPackages()
 	if err != nil {
 		return nil, fmt.Errorf("find the packages of -coverpkg: %w", err)
 	}
@@ -53,9 +53,9 @@ func withoutDWARF(flags []string, goflags string) []string {
 	return append([]string{"-gcflags=all=-dwarf=false", "-ldflags=-w"}, flags...)
 }
 
-// covered returns the packages of this program's coverage (-coverpkg). They are listed only in the
+// coveredPackages returns the packages that this program's -coverpkg selected. They are listed only in the
 // coverage data that a process writes on exit, so it starts a process that exits at once.
-func (t *tool) covered() ([]string, error) {
+func (t *tool) coveredPackages() ([]string, error) {
 	dir, err := os.MkdirTemp("", "tribune-cover-*")
 	if err != nil {
 		return nil, err
@@ -112,8 +112,8 @@ func testCommand(settings []debug.BuildSetting) string {
 // under test.
 var simulatorPackages = []string{"harness", "linearizability/...", "netmodel", "scenarios/...", "sim/..."}
 
-// sameBuild returns the flags and environment variables of a build with the given settings.
-func sameBuild(settings []debug.BuildSetting) (flags, env []string) {
+// flagsFromSettings returns the flags and environment variables of a build with the given settings.
+func flagsFromSettings(settings []debug.BuildSetting) (flags, env []string) {
 	tags := strings.Split(tags, ",")
 	race := false
 	for _, s := range settings {

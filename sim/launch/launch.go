@@ -15,9 +15,9 @@ import (
 
 // Ensure returns if this binary was built with the overlay. Otherwise it builds pkg (an import
 // path; with test, its test binary) with the overlay and the same flags, and replaces the process
-// by that binary, with the same arguments, environment and working directory. If that fails it
-// prints the error and exits with status 2, or with 130 after an interrupt. The main packages named by
-// programs are linked into the binary; see sim.Main.Package.
+// with that binary, with the same arguments, environment and working directory. If that fails it
+// prints the error and exits with status 2, or with 130 after SIGINT, SIGTERM or SIGHUP. The main packages
+// named by programs are linked into the binary; see sim.Main.Package.
 func Ensure(pkg string, test bool, programs ...string) {
 	if detrt.Enabled() {
 		return
@@ -56,13 +56,13 @@ func TestPackage() string {
 	return strings.TrimSuffix(info.Path, ".test")
 }
 
-// testTimeout returns the -timeout of go test, or 0. The package flag does not have it before TestMain
-// parses the flags.
+// testTimeout returns the -timeout of go test, or 0. It reads args, since the flags are not parsed yet
+// when TestMain starts.
 func testTimeout(args []string) time.Duration {
 	for _, arg := range args {
 		if text, ok := strings.CutPrefix(arg, "-test.timeout="); ok {
-			limit, _ := time.ParseDuration(text) // flag.Parse reports an invalid value later
-			return limit
+			timeout, _ := time.ParseDuration(text) // flag.Parse reports an invalid value later
+			return timeout
 		}
 	}
 	return 0

@@ -19,8 +19,8 @@ import (
 	"tribune/sim/overlay"
 )
 
-// TestMain shows the main function of a simulating test binary: the process is a child, or
-// is replaced by a binary with the overlay.
+// TestMain has the usual form for tests that run simulations: a child process runs its function, and any other
+// process runs the tests in a binary with the overlay.
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
 		"echo": func(in []byte, out io.Writer) {
@@ -180,7 +180,7 @@ func TestConcurrentBuildsGiveTheSameBinary(t *testing.T) {
 	}
 }
 
-func TestUnsuitableGoToolIsReported(t *testing.T) {
+func TestUnsupportedOrMissingGoCommandIsReported(t *testing.T) {
 	fake := filepath.Join(t.TempDir(), "go")
 	output := `{"GOVERSION":"go1.31.2","GOROOT":"/old","GOMOD":"/x/go.mod"}`
 	if err := os.WriteFile(fake, []byte("#!/bin/sh\necho '"+output+"'\n"), 0o755); err != nil {

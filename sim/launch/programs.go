@@ -13,11 +13,11 @@ import (
 	"tribune/sim/overlay"
 )
 
-// linked replaces the package name main in linked programs, since a package main cannot be imported.
-const linked = "program"
+// linkedPackage replaces the package name main in linked programs, since a package main cannot be imported.
+const linkedPackage = "program"
 
-// entry is the file that exports the func main of such a package.
-const entry = "package " + linked + `
+// entrySource is the file that exports the func main of such a package.
+const entrySource = "package " + linkedPackage + `
 
 // TribuneMain is func main.
 func TribuneMain() { main() }
@@ -115,7 +115,7 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 	// The patch's name includes dir, so that each version of the module gets a separate patched copy.
 	patches := []overlay.Patch{{
 		Name: "program in " + dir, Why: "no other package can call func main", File: program + "/tribune_main.go",
-		New: entry,
+		New: entrySource,
 	}}
 	for _, file := range files {
 		b, err := os.ReadFile(file)
@@ -127,10 +127,11 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 		if err != nil || !slices.Contains([]string{"main", "main_test"}, parsed.Name.Name) {
 			continue // the compiler reports an error if it uses the file
 		}
-		at := int(parsed.Name.Pos()) - 1
+		pos := int(parsed.Name.Pos()) - 1
 		patches = append(patches, overlay.Patch{
 			Name: "program " + program + " " + filepath.Base(file), Why: "Go imports no package main",
-			File: program + "/" + filepath.Base(file), Old: text, New: text[:at] + linked + text[at+len("main"):],
+			File: program + "/" + filepath.Base(file), Old: text,
+			New: text[:pos] + linkedPackage + text[pos+len("main"):],
 		})
 	}
 	return patches, nil
@@ -140,24 +141,25 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 // internal, that is a package beside this folder, which the patches add.
 func (t *tool) bridge(program string, i int) (public string, patches []overlay.Patch, err error) {
 	for public = program; ; {
-		at := strings.LastIndex(public+"/", "/internal/")
-		if at < 0 {
+		pos := strings.LastIndex(public+"/", "/internal/")
+		if pos < 0 {
 			return public, patches, nil
 		}
 		dir, module, root, err := t.roots().Library(public)
 		if err != nil {
 			return "", nil, err
 		}
-		if at < len(module) {
+		if pos < len(module) {
 			return "", nil, fmt.Errorf("%s cannot be imported: its module path contains the element internal", program)
 		}
 		name := fmt.Sprint("tribune_program", i)
 		inner := public
-		public = inner[:at] + "/" + name
-		t.listed[public] = []string{filepath.Join(strings.TrimSuffix(dir, inner[at:]), name), module, root}
+		public = inner[:pos] + "/" + name
+		t.listed[public] = []string{filepath.Join(strings.TrimSuffix(dir, inner[pos:]), name), module, root}
 		patches = append(patches, overlay.Patch{
 			Name: "program " + public, Why: "other modules cannot import an internal package", File: public + "/main.go",
-			New: fmt.Sprintf("package %s\n\nimport inner %q\n\nfunc TribuneMain() { inner.TribuneMain() }\n", linked, inner),
+			New: fmt.Sprintf("package %s\n\nimport inner %q\n\nfunc TribuneMain() { inner.TribuneMain() }\n",
+				linkedPackage, inner),
 		})
 	}
 }

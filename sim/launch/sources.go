@@ -39,14 +39,14 @@ func moduleOf(pkg string) (module, error) {
 
 // enclosingModule returns the module that contains a folder, like the go command.
 func enclosingModule(dir string) (module, error) {
-	for at := dir; ; at = filepath.Dir(at) {
-		text, err := os.ReadFile(filepath.Join(at, "go.mod"))
+	for root := dir; ; root = filepath.Dir(root) {
+		text, err := os.ReadFile(filepath.Join(root, "go.mod"))
 		switch {
 		case err == nil:
-			return module{path: modulePath(string(text)), dir: at}, nil
+			return module{path: modulePath(string(text)), dir: root}, nil
 		case !errors.Is(err, os.ErrNotExist):
 			return module{}, err
-		case at == filepath.Dir(at):
+		case root == filepath.Dir(root):
 			return module{}, fmt.Errorf("%s is in no Go module", dir)
 		}
 	}

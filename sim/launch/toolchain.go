@@ -23,8 +23,8 @@ type tool struct {
 	GOMODCACHE string
 	GOFLAGS    string
 	GOWORK     string              // the file of a workspace; "" or "off": none
-	modfile    string              // a temporary go.mod to use, which the go command may complete; "": none
-	listed     map[string][]string // by package of a library: its folder, and the path and folder of its module
+	modfile    string              // a temporary go.mod to use, which the go command may update; "": none
+	listed     map[string][]string // by import path: the package's folder, its module's path and folder
 }
 
 var errNoTool = errors.New("the go command is needed to build this program with the deterministic runtime, " +
@@ -106,7 +106,7 @@ func (t *tool) leaveModuleCache() error {
 	return nil
 }
 
-// outsideModuleCache returns a link to a folder of the module cache, or any other folder unchanged.
+// outsideModuleCache returns a symbolic link to dir if dir is in the module cache, and dir itself otherwise.
 func (t *tool) outsideModuleCache(dir string) (string, error) {
 	if t.GOMODCACHE == "" || !strings.HasPrefix(dir, t.GOMODCACHE+string(filepath.Separator)) {
 		return dir, nil

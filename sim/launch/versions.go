@@ -61,12 +61,12 @@ type listedPackage struct {
 	DefaultGODEBUG string
 }
 
-// versions describes how programs are built in their own modules.
+// versions holds the dependency versions and settings with which programs are built in their own modules.
 type versions struct {
 	pins      map[string]listedModule // modules with packages of the programs, by path
 	edits     []string                // further flags of go mod edit
 	sums      []string                // go.sum files
-	conflicts map[string]bool         // modules of which the programs have different versions
+	conflicts map[string]bool         // modules that the programs need in different versions
 	notes     []string                // a line for each difference from the programs' own builds
 }
 
@@ -92,11 +92,11 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 		if v == nil {
 			v = &versions{pins: map[string]listedModule{}, conflicts: map[string]bool{}}
 		}
-		home, err := t.inModule(source)
+		programTool, err := t.inModule(source)
 		if err != nil {
 			return nil, err
 		}
-		packages, err := home.listPackages(slices.Concat(flags, []string{program})...)
+		packages, err := programTool.listPackages(slices.Concat(flags, []string{program})...)
 		if err != nil { // such as a release whose go.mod names folders of its repository
 			v.notes = append(v.notes, fmt.Sprintf("%s uses the test's versions of libraries, since it does not build in %v: %v",
 				program, source, err))
@@ -199,7 +199,7 @@ func (v *versions) keepSettings(godebug string, test goMod) {
 }
 
 // keepReplacements keeps the checksums and the replace directives of a program's module. The go command needs
-// them even for modules of which it compiles nothing.
+// them even for modules from which it compiles no package.
 func (v *versions) keepReplacements(program *tool, test goMod) error {
 	f, err := program.goMod()
 	if err != nil {

@@ -91,18 +91,19 @@ replace lib.test/chosen => lib.test/chosen v1.2.0
 		"mine/world/w.go": "package world\nimport _ \"harness.test\"\n",
 	}
 	writeFiles(t, dir, files)
-	world, err := findTool(module{"mine.test/v2/world", filepath.Join(dir, "mine/world")})
+	testTool, err := findTool(module{"mine.test/v2/world", filepath.Join(dir, "mine/world")})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := world.in(filepath.Join(dir, "mine")).run("mod", "download", "all"); err != nil { // writes its go.sum
+	// Write the program's go.sum.
+	if _, err := testTool.in(filepath.Join(dir, "mine")).run("mod", "download", "all"); err != nil {
 		t.Fatal(err)
 	}
-	v, err := world.programVersions(Options{Programs: []string{"mine.test/v2"}}, nil)
+	v, err := testTool.programVersions(Options{Programs: []string{"mine.test/v2"}}, nil)
 	if err != nil || v == nil {
 		t.Fatalf("programVersions() = %v, %v; want versions to pin", v, err)
 	}
-	pinned, err := world.pinned(v, t.TempDir())
+	pinned, err := testTool.pinned(v, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,14 +136,17 @@ replace lib.test/chosen => lib.test/chosen v1.2.0
 	}
 }
 
-func TestRelaxDropsOnlyWhatTheTestNeeds(t *testing.T) {
-	at := func(path, version string) *listedModule {
+func TestRelaxUnpinsOnlyModulesThatBreakTheBuild(t *testing.T) {
+	moduleAt := func(path, version string) *listedModule {
 		return &listedModule{moduleVersion: moduleVersion{path, version}}
 	}
 	test := []listedPackage{
-		{ImportPath: "x.test/sys/unix", Module: at("x.test/sys", "v0.9.0")},
-		{ImportPath: "x.test/net/idna", Module: at("x.test/net", "v0.9.0")},
-		{ImportPath: "tribune/sim/kernel", Module: at("tribune", "v0.0.0"), Imports: []string{"os", "x.test/sys/unix"}},
+		{ImportPath: "x.test/sys/unix", Module: moduleAt("x.test/sys", "v0.9.0")},
+		{ImportPath: "x.test/net/idna", Module: moduleAt("x.test/net", "v0.9.0")},
+		{
+			ImportPath: "tribune/sim/kernel", Module: moduleAt("tribune", "v0.0.0"),
+			Imports: []string{"os", "x.test/sys/unix"},
+		},
 	}
 	for _, c := range []struct{ failure, kept string }{
 		{"# tribune/sim/kernel\nstat.go:1:1: undefined: unix.Statx", "x.test/net"},
@@ -150,7 +154,7 @@ func TestRelaxDropsOnlyWhatTheTestNeeds(t *testing.T) {
 		{"# mine.test\nmain.go:1:1: undefined: unix.Typo", "x.test/net x.test/sys"},
 	} {
 		v := versions{pins: map[string]listedModule{
-			"x.test/sys": *at("x.test/sys", "v0.1.0"), "x.test/net": *at("x.test/net", "v0.1.0"),
+			"x.test/sys": *moduleAt("x.test/sys", "v0.1.0"), "x.test/net": *moduleAt("x.test/net", "v0.1.0"),
 		}}
 		relaxed := v.relax(c.failure, test)
 		kept := strings.Join(slices.Sorted(maps.Keys(v.pins)), " ")

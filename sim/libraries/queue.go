@@ -6,9 +6,9 @@ import (
 	"sort"
 )
 
-// Rank is the position of a message in memberlist's queue of broadcasts.
+// Rank is the sort key of a message in memberlist's queue of broadcasts.
 type Rank struct {
-	Transmits int32 // fewer go first
+	Transmits int32 // messages with fewer transmits go first
 	Size      int32 // then longer messages
 	ID        int64 // then newer ones
 }
@@ -41,7 +41,7 @@ func (q *Queue[T]) Len() int { return len(q.entries) }
 // At returns a message by its position; 0 is the first.
 func (q *Queue[T]) At(i int) T { return q.entries[len(q.entries)-1-i].message }
 
-// find returns the number of entries that do not come before a rank, and reports whether the last of them has that rank.
+// find returns the number of entries that do not sort before r, and reports whether the last of them has rank r.
 func (q *Queue[T]) find(r Rank) (end int, found bool) {
 	end = sort.Search(len(q.entries), func(i int) bool { return q.entries[i].before(r) })
 	return end, end > 0 && q.entries[end-1].Rank == r
@@ -56,7 +56,7 @@ func (q *Queue[T]) Put(r Rank, message T) {
 	}
 }
 
-// Delete removes the message of a rank, if there is one.
+// Delete removes the message with rank r, if there is one.
 func (q *Queue[T]) Delete(r Rank) {
 	if end, found := q.find(r); found {
 		q.entries = slices.Delete(q.entries, end-1, end)

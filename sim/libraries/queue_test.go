@@ -23,15 +23,15 @@ func (b *broadcast) Message() []byte                       { return []byte(b.tex
 func (b *broadcast) Invalidates(memberlist.Broadcast) bool { return false }
 func (b *broadcast) Finished()                             {}
 
-// TestQueueSendsAsMemberlist compares a Queue with memberlist's unpatched queue. The latter restarts its message
+// TestQueueMatchesMemberlist compares a Queue with memberlist's unpatched queue. The latter restarts its message
 // IDs whenever it is empty, even while it fills a packet, so messages can have equal ranks.
-func TestQueueSendsAsMemberlist(t *testing.T) {
+func TestQueueMatchesMemberlist(t *testing.T) {
 	const transmits = 4
 	rapid.Check(t, func(t *rapid.T) {
-		released := memberlist.TransmitLimitedQueue{NumNodes: func() int { return 1 }, RetransmitMult: transmits}
+		upstream := memberlist.TransmitLimitedQueue{NumNodes: func() int { return 1 }, RetransmitMult: transmits}
 		var q libraries.Queue[*broadcast]
 		var id, count int64
-		named := map[string]*broadcast{}
+		byName := map[string]*broadcast{}
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				for _, name := range rapid.SliceOf(rapid.StringMatching("[a-p]")).Draw(t, "names") {
@@ -39,13 +39,13 @@ func TestQueueSendsAsMemberlist(t *testing.T) {
 					count++
 					b := &broadcast{name: name, text: fmt.Sprintf("%0*d", rapid.IntRange(3, 6).Draw(t, "size"), count)}
 					b.rank = libraries.Rank{Size: int32(len(b.text)), ID: id}
-					released.QueueBroadcast(b)
-					if old := named[name]; old != nil {
+					upstream.QueueBroadcast(b)
+					if old := byName[name]; old != nil {
 						if q.Delete(old.rank); q.Len() == 0 {
 							id = 0
 						}
 					}
-					named[name] = b
+					byName[name] = b
 					q.Put(b.rank, b)
 				}
 			},
@@ -57,14 +57,15 @@ func TestQueueSendsAsMemberlist(t *testing.T) {
 					got = append(got, b.text)
 					b.rank.Transmits++
 				}
-				if got, want := fmt.Sprint(got), fmt.Sprintf("%s", released.GetBroadcasts(overhead, limit)); got != want {
+				want := fmt.Sprintf("%s", upstream.GetBroadcasts(overhead, limit))
+				if got := fmt.Sprint(got); got != want {
 					t.Fatalf("Take(nil, %d, %d) = %s, want %s", overhead, limit, got, want)
 				}
 				if q.Len() == 0 {
 					id = 0
 				}
 				finished := func(b *broadcast) bool { return b.rank.Transmits == transmits }
-				maps.DeleteFunc(named, func(_ string, b *broadcast) bool { return finished(b) })
+				maps.DeleteFunc(byName, func(_ string, b *broadcast) bool { return finished(b) })
 				q.PutAll(slices.DeleteFunc(taken, finished), func(b *broadcast) libraries.Rank { return b.rank })
 			},
 			"prune": func(t *rapid.T) {
@@ -73,12 +74,12 @@ func TestQueueSendsAsMemberlist(t *testing.T) {
 				}
 				last := q.At(q.Len() - 1)
 				q.Delete(last.rank)
-				delete(named, last.name)
-				released.Prune(q.Len())
+				delete(byName, last.name)
+				upstream.Prune(q.Len())
 			},
 			"": func(t *rapid.T) {
-				if q.Len() != released.NumQueued() {
-					t.Fatalf("Len() = %d, want %d", q.Len(), released.NumQueued())
+				if q.Len() != upstream.NumQueued() {
+					t.Fatalf("Len() = %d, want %d", q.Len(), upstream.NumQueued())
 				}
 			},
 		})

@@ -16,28 +16,28 @@ type Shared[T any] struct {
 }
 
 type message[T any] struct {
-	text  []byte
+	data  []byte
 	value T
 }
 
-// NewShared returns an empty Shared. decode returns the value of a message; it must not keep the message, and its
+// NewShared returns an empty Shared. decode decodes a message; it must not retain the message, and its
 // result must depend on nothing else.
 func NewShared[T any](decode func([]byte) (T, error)) *Shared[T] { return &Shared[T]{decode: decode} }
 
-// Value returns the value of a message, or the error of decode. Other nodes may hold the same value, so the caller
+// Value returns the decoded message, or the error of decode. Other nodes may hold the same value, so the caller
 // must not modify anything that it refers to.
-func (s *Shared[T]) Value(text []byte) (T, error) {
-	slot := &s.recent[int(crc32.ChecksumIEEE(text))%len(s.recent)]
-	if m := slot.Load(); m != nil && bytes.Equal(m.text, text) {
+func (s *Shared[T]) Value(data []byte) (T, error) {
+	slot := &s.recent[int(crc32.ChecksumIEEE(data))%len(s.recent)]
+	if m := slot.Load(); m != nil && bytes.Equal(m.data, data) {
 		return m.value, nil
 	}
 	var value T
 	var err error
 	// Decode out of band: whether this call misses the cache depends on other nodes, and must not affect this
 	// node's random numbers.
-	detrt.OutOfBand(func() { value, err = s.decode(text) })
+	detrt.OutOfBand(func() { value, err = s.decode(data) })
 	if err == nil {
-		slot.Store(&message[T]{bytes.Clone(text), value})
+		slot.Store(&message[T]{bytes.Clone(data), value})
 	}
 	return value, err
 }

@@ -13,23 +13,23 @@ import (
 
 var errOdd = errors.New("odd")
 
-// decoded is the value of a message that holds a number, or an error.
-func decoded(text []byte) (uint64, error) {
-	n := binary.BigEndian.Uint64(text)
+// decodeNumber returns half of the number in a message, or errOdd if the number is odd.
+func decodeNumber(data []byte) (uint64, error) {
+	n := binary.BigEndian.Uint64(data)
 	if n%2 == 1 {
 		return 0, errOdd
 	}
 	return n / 2, nil
 }
 
-// TestSharedReturnsTheValueOfEachMessage uses more messages than there are slots for them.
+// TestSharedReturnsTheValueOfEachMessage uses more messages than the cache has slots.
 func TestSharedReturnsTheValueOfEachMessage(t *testing.T) {
-	shared := libraries.NewShared(decoded)
-	text := make([]byte, 8) // reused for each message, like a buffer for packets
+	shared := libraries.NewShared(decodeNumber)
+	data := make([]byte, 8) // reused for each message, like a buffer for packets
 	check := func(t rapid.TB, n uint64) {
-		binary.BigEndian.PutUint64(text, n)
-		want, wantErr := decoded(text)
-		if got, err := shared.Value(text); got != want || !errors.Is(err, wantErr) {
+		binary.BigEndian.PutUint64(data, n)
+		want, wantErr := decodeNumber(data)
+		if got, err := shared.Value(data); got != want || !errors.Is(err, wantErr) {
 			t.Fatalf("Value(%d) = %d, %v; want %d, %v", n, got, err, want, wantErr)
 		}
 	}
@@ -44,15 +44,15 @@ func TestSharedReturnsTheValueOfEachMessage(t *testing.T) {
 }
 
 func TestSharedDecodesOnce(t *testing.T) {
-	times := 0
-	shared := libraries.NewShared(func(text []byte) ([]byte, error) {
-		times++
-		return bytes.Clone(text), nil
+	calls := 0
+	shared := libraries.NewShared(func(data []byte) ([]byte, error) {
+		calls++
+		return bytes.Clone(data), nil
 	})
 	first, _ := shared.Value([]byte("a member"))
 	second, _ := shared.Value([]byte("a member"))
-	if times != 1 || &first[0] != &second[0] {
+	if calls != 1 || &first[0] != &second[0] {
 		t.Errorf("two calls of Value() decoded %d times and returned %q and %q; want once, and one shared slice",
-			times, first, second)
+			calls, first, second)
 	}
 }

@@ -1,7 +1,7 @@
 // Package likelihood estimates how likely the failure of a run was over time.
 //
 // From each of several moments of the run it tries futures, which are continuations of the run with other
-// random numbers, and counts those that fail in the same way. The share rises where something happened that
+// random numbers, and counts those that fail in the same way. That fraction rises where something happened that
 // the failure needs, which can be long before a check notices it.
 package likelihood
 
@@ -38,7 +38,7 @@ type Options struct {
 	Futures int
 	// Parallel is the number of parallel runs; 0: one.
 	Parallel int
-	// Fails repeats the run with other random numbers from a moment on, selected by a seed that is not 0. It reports
+	// Fails repeats the run with other random numbers from the moment at on, derived from a nonzero seed. It reports
 	// whether that run fails in the same way. It is called from several goroutines at once.
 	Fails func(ctx context.Context, at time.Duration, seed uint64) (bool, error)
 	// Tried is called after each future, by one goroutine at a time. It may be nil.
@@ -51,7 +51,7 @@ type Point struct {
 	Failed, Runs int
 }
 
-// Share returns the share of the futures that failed.
+// Share returns the fraction of the futures that failed.
 func (p Point) Share() float64 { return float64(p.Failed) / float64(p.Runs) }
 
 // Interval returns the 95 % confidence interval for the probability of the failure.
@@ -60,8 +60,8 @@ func (p Point) Interval() (low, high float64) { return spread.Wilson(p.Failed, p
 // A Curve is a list of points, sorted by time.
 type Curve []Point
 
-// Estimate measures a curve, with most of its points where it rises. The result does not depend on Parallel. With an
-// error, such as the end of the context, it returns the points that are complete.
+// Estimate measures a curve, with most of its points where it rises. The result does not depend on Parallel. On an
+// error, such as a canceled context, it also returns the points that are complete.
 func Estimate(ctx context.Context, o Options) (Curve, error) {
 	if o.Futures < 1 {
 		return nil, fmt.Errorf("estimate a likelihood: %d futures of a moment, want at least 1", o.Futures)
@@ -81,7 +81,7 @@ func Estimate(ctx context.Context, o Options) (Curve, error) {
 	return c, nil
 }
 
-// next returns the next moment to measure and its place in the curve, if there is one.
+// next returns the next moment to measure and its index in the curve, if there is one.
 func (c Curve) next(end time.Duration) (i int, at time.Duration, ok bool) {
 	if n := len(c); n < evenMoments {
 		return n, max((end * time.Duration(n) / (evenMoments - 1)).Truncate(resolution), resolution), true
@@ -104,11 +104,11 @@ func (c Curve) next(end time.Duration) (i int, at time.Duration, ok bool) {
 func measure(ctx context.Context, o Options, at time.Duration) (Point, error) {
 	var mu sync.Mutex // guards p, and the calls of Tried
 	p := Point{At: at, Runs: o.Futures}
-	group, running := errgroup.WithContext(ctx)
+	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(max(o.Parallel, 1))
-	for i := 0; i < o.Futures && running.Err() == nil; i++ {
+	for i := 0; i < o.Futures && groupCtx.Err() == nil; i++ {
 		group.Go(func() error {
-			fails, err := o.Fails(running, at, uint64(i+1))
+			fails, err := o.Fails(groupCtx, at, uint64(i+1))
 			mu.Lock()
 			defer mu.Unlock()
 			if fails {
@@ -132,7 +132,8 @@ func measure(ctx context.Context, o Options, at time.Duration) (Point, error) {
 
 // Rise returns the two points between which the run went wrong. It considers the pairs of points between which the
 // share of failures rises significantly, meaning that their confidence intervals do not overlap. Of the pairs with at
-// least half of the largest rise, it returns the one closest in time. ok is false if no rise is significant.
+// least half of the largest rise, it returns the pair with the shortest interval. ok is false if no rise is
+// significant.
 func (c Curve) Rise() (from, to Point, ok bool) {
 	rise := func(a, b Point) float64 {
 		_, high := a.Interval()
@@ -157,8 +158,9 @@ func (c Curve) Rise() (from, to Point, ok bool) {
 	return from, to, ok
 }
 
-// likely is the minimum probability at which Summary says that a failure was likely from the start.
-const likely = 0.25
+// likelyThreshold is the minimum lower confidence bound of the first point at which Summary says that a failure was
+// likely from the start.
+const likelyThreshold = 0.25
 
 // Summary describes the curve in one sentence.
 func (c Curve) Summary() string {
@@ -167,7 +169,7 @@ func (c Curve) Summary() string {
 			from.At.Seconds(), to.At.Seconds(), from.Failed, from.Runs, to.Failed, to.Runs)
 	}
 	if len(c) > 0 {
-		if low, _ := c[0].Interval(); low >= likely {
+		if low, _ := c[0].Interval(); low >= likelyThreshold {
 			return fmt.Sprintf("The failure was likely from the start: %d of %d futures fail.", c[0].Failed, c[0].Runs)
 		}
 	}

@@ -36,8 +36,9 @@ func TestEstimateFindsAStep(t *testing.T) {
 		at := time.Duration(rapid.Int64Range(int64(2*time.Millisecond), int64(end)).Draw(t, "step"))
 		c, err := likelihood.Estimate(t.Context(), likelihood.Options{End: end, Futures: 5, Fails: failing(step(at, 0, 1))})
 		from, to, ok := c.Rise()
-		if widest := end/5/1024 + 2*time.Millisecond; err != nil || !ok || from.At >= at || to.At < at || to.At-from.At > widest {
-			t.Fatalf("Rise() = %v, %v, %t (%v); want at most %v around %v", from, to, ok, err, widest, at)
+		if maxWidth := end/5/1024 + 2*time.Millisecond; err != nil || !ok ||
+			from.At >= at || to.At < at || to.At-from.At > maxWidth {
+			t.Fatalf("Rise() = %v, %v, %t (%v); want at most %v around %v", from, to, ok, err, maxWidth, at)
 		}
 		for i := 1; i < len(c); i++ {
 			if c[i].At <= c[i-1].At {
@@ -70,7 +71,7 @@ func TestSummary(t *testing.T) {
 	}
 }
 
-func TestInterruptedEstimateHasItsCompletePoints(t *testing.T) {
+func TestCanceledEstimateReturnsCompletePoints(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	c, err := likelihood.Estimate(ctx, likelihood.Options{End: 5 * time.Second, Futures: 3,
@@ -82,6 +83,6 @@ func TestInterruptedEstimateHasItsCompletePoints(t *testing.T) {
 		}})
 	if want := (likelihood.Curve{{At: time.Millisecond, Runs: 3}, {At: time.Second, Runs: 3}}); !slices.Equal(c, want) ||
 		!errors.Is(err, context.Canceled) {
-		t.Errorf("Estimate = %v, %v; want %v, %v", c, err, want, context.Canceled)
+		t.Errorf("Estimate() = %v, %v; want %v, %v", c, err, want, context.Canceled)
 	}
 }

@@ -25,7 +25,7 @@ type Seen = Snapshot
 
 // Snapshot is the state of a run at one moment.
 type Snapshot struct {
-	At          time.Duration // true virtual time since the world began
+	At          time.Duration // virtual time since the start of the run, without any node's clock skew
 	Events      uint64        // number of events recorded until then
 	Fingerprint string        // fingerprint of those events
 	Nodes       []Node        // sorted by name
@@ -47,7 +47,7 @@ type Node struct {
 	Name    string
 	Running bool // a process runs on it
 	Paused  bool
-	Starts  int    // processes that were started on it
+	Starts  int    // number of processes that were started on it
 	Err     string // error of the last process that ended; see sim.Node.Err
 	Clock   sim.Clock
 	Files   []simdisk.FileInfo
@@ -58,7 +58,7 @@ type Node struct {
 	Silent []string
 }
 
-// Part decodes a part of a node's state; nil if the node did not report it.
+// Part decodes a part of a node's state. It returns nil if the node did not report the part, or if decoding fails.
 func Part[T any](n *Node, part string) *T {
 	text, reported := n.State[part]
 	if !reported {

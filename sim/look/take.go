@@ -10,7 +10,7 @@ import (
 // Deprecated: Use [Query].
 type Question = Query
 
-// Query requests a part of its state from the program of a node.
+// Query requests one part of the state of a node's program.
 type Query struct {
 	Part string
 	// Ask passes the part to its callback. It runs on its own goroutine, and may block forever. Unless the node is
@@ -28,7 +28,7 @@ type pendingQuery struct {
 }
 
 // Take takes a snapshot of an idle world (sim.World.Settle). The function queries lists the queries for a
-// running node. The snapshot changes the world: a query may change counters, or block forever.
+// running node. Taking it changes the world: a query may change counters, or block forever.
 func Take(w *sim.World, queries func(*sim.Node) []Query) Snapshot {
 	// Dump the goroutines first, since the queries start new ones.
 	snapshot := Snapshot{At: w.Now(), Goroutines: goroutines()}
@@ -73,9 +73,9 @@ func (p *pendingQuery) start(n *sim.Node) {
 }
 
 // store adds the result to the node's state.
-func (p *pendingQuery) store(to *Node) {
+func (p *pendingQuery) store(node *Node) {
 	if !p.done {
-		to.Silent = append(to.Silent, p.Part)
+		node.Silent = append(node.Silent, p.Part)
 	}
 	if p.result == nil {
 		return
@@ -84,7 +84,7 @@ func (p *pendingQuery) store(to *Node) {
 	if err != nil {
 		text, _ = json.Marshal(err.Error()) // a string can be encoded
 	}
-	to.State[p.Part] = text
+	node.State[p.Part] = text
 }
 
 // goroutines dumps all goroutines.

@@ -80,15 +80,15 @@ type View struct{ disk *Disk }
 // ViewOf returns the view of a disk.
 func ViewOf(d *Disk) View { return View{d} }
 
-// SetClock sets the clock for the times of files, in nanoseconds since 1970. The default is true time. The disk calls
-// it with its lock held.
+// SetClock sets the clock for the times of files, in nanoseconds since 1970. The default is the world's virtual time.
+// The disk calls now with its lock held.
 func (v View) SetClock(now func() int64) {
 	v.disk.mu.Lock()
 	defer v.disk.mu.Unlock()
 	v.disk.clock = now
 }
 
-// Peek returns the attributes of a file or directory as programs see it, or nil if there is none.
+// Peek is like Disk.Stat, but is not a disk operation. It returns nil instead of an error.
 func (v View) Peek(name string) fs.FileInfo {
 	d := v.disk
 	d.mu.Lock()
@@ -97,7 +97,7 @@ func (v View) Peek(name string) fs.FileInfo {
 	if err != nil || n == nil {
 		return nil
 	}
-	return n.info(last(name))
+	return n.info(baseName(name))
 }
 
 // Open returns a handle for the attributes of any named object, including a directory or a symbolic link. The
@@ -137,20 +137,20 @@ func (v View) Provide(dir string) {
 	d := v.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	at := d.root
-	for _, p := range parts(dir) {
-		if at.live[p] == nil {
+	parent := d.root
+	for _, p := range splitPath(dir) {
+		if parent.live[p] == nil {
 			next := newDir()
 			d.assignInode(next)
 			next.links = 1
-			at.live[p] = next
-			d.pin(entryRef{at, p})
+			parent.live[p] = next
+			d.pin(entryRef{parent, p})
 		}
-		at = at.live[p]
+		parent = parent.live[p]
 	}
 }
 
-// Space returns the capacity in bytes, 0 if unlimited, and the used space.
+// Space returns the capacity (0 if unlimited) and the used space, in bytes.
 func (v View) Space() (capacity, used int64) {
 	d := v.disk
 	d.mu.Lock()

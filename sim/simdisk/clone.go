@@ -8,8 +8,8 @@ import (
 )
 
 // Clone returns a disk with the same options and the same durable and volatile content. It has no
-// handles, locks, rules or stalls, and its random streams depend on seed. Crashing many clones
-// shows the possible results of one crash.
+// handles, mappings, locks, observers or faults, and its random streams depend on seed. Crashing many
+// clones shows the possible results of one crash.
 func (d *Disk) Clone(seed uint64) *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -40,18 +40,19 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		return copies[n]
 	}
 	c := &inode{
-		isDir: n.isDir, unlinked: n.unlinked, attributes: n.attributes, target: n.target, size: n.size, durable: n.durable,
+		isDir: n.isDir, unlinked: n.unlinked, attributes: n.attributes, target: n.target,
+		size: n.size, durableSize: n.durableSize,
 		undo: maps.Clone(n.undo), lost: maps.Clone(n.lost), pages: maps.Clone(n.pages),
 		live: maps.Clone(n.live), durableEntries: maps.Clone(n.durableEntries), lengths: slices.Clone(n.lengths),
 		reserved: slices.Clone(n.reserved), syncs: n.syncs,
 	}
 	copies[n] = c
-	for at, page := range c.pages {
+	for index, page := range c.pages {
 		content := *page
-		c.pages[at] = &content
+		c.pages[index] = &content
 	}
 	for _, f := range n.syncing {
-		pending := &flush{number: f.number, old: maps.Clone(f.old), size: f.size, past: slices.Clone(f.past)}
+		pending := &flush{number: f.number, old: maps.Clone(f.old), size: f.size, lengths: slices.Clone(f.lengths)}
 		c.syncing = append(c.syncing, pending)
 	}
 	for _, x := range n.truncations {
@@ -96,7 +97,7 @@ func (d *Disk) Inventory() []FileInfo {
 			all = append(all, FileInfo{
 				Path:     path.Join(dir, name),
 				Size:     child.size,
-				Durable:  child.durable,
+				Durable:  child.durableSize,
 				Unsynced: sectorSize * int64(sectors),
 				Unnamed:  unnamed,
 			})

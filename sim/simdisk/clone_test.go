@@ -19,8 +19,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// names returns the contents of a disk's files by name.
-func names(t *rapid.T, d *simdisk.Disk) map[string]string {
+// fileContents returns the contents of a disk's files by name.
+func fileContents(t *rapid.T, d *simdisk.Disk) map[string]string {
 	all := map[string]string{}
 	for _, file := range d.Inventory() {
 		b, err := host.ReadFile(d, file.Path)
@@ -31,7 +31,7 @@ func names(t *rapid.T, d *simdisk.Disk) map[string]string {
 }
 
 // Changes of a name become durable in order: after a crash the name refers to one of the files that
-// it referred to since its directory was synced. A renamed file has either its old or its new name.
+// it referred to since its directory was synced. A renamed file never has both names.
 func TestNamesAfterCrash(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := newDisk(rapid.Uint64().Draw(t, "seed"))
@@ -82,7 +82,7 @@ func TestNamesAfterCrash(t *testing.T) {
 		for seed := range uint64(8) {
 			c := d.Clone(seed)
 			c.Crash()
-			got := names(t, c)
+			got := fileContents(t, c)
 			files := map[string]string{}
 			for _, name := range allNames {
 				file := got[name]
@@ -96,7 +96,7 @@ func TestNamesAfterCrash(t *testing.T) {
 				files[file] = name
 			}
 		}
-		if got := names(t, d); !maps.Equal(got, live) {
+		if got := fileContents(t, d); !maps.Equal(got, live) {
 			t.Fatalf("files of the original after Crash() of its clones = %q, want %q", got, live)
 		}
 	})
@@ -126,15 +126,15 @@ func TestNamesBecomeDurableSeparately(t *testing.T) {
 		return strings.Join(slices.Sorted(maps.Keys(seen)), " ")
 	}
 	if got, want := survivors(), " a/f a/f+a/g a/f+a/g+b/f a/f+b/f a/g a/g+b/f b/f"; got != want {
-		t.Errorf("crashes left %q, want %q", got, want)
+		t.Errorf("files after Crash() = %q, want %q", got, want)
 	}
 	must(t, d.SyncDir("b"))
 	if got, want := survivors(), "a/f+a/g+b/f a/f+b/f a/g+b/f b/f"; got != want {
-		t.Errorf("after the sync of b, crashes left %q, want %q", got, want)
+		t.Errorf("files after SyncDir(b) and Crash() = %q, want %q", got, want)
 	}
 }
 
-func TestCrashesOfClonesTearWritesInEveryWay(t *testing.T) {
+func TestCrashesOfClonesCoverAllTornWrites(t *testing.T) {
 	d := newDisk(1)
 	f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
 	_, err := f.Write([]byte(strings.Repeat("o", 2*sector)))
@@ -186,7 +186,7 @@ func TestLengthsAfterCrash(t *testing.T) {
 			seen[strings.TrimRight(string(crashed.Content(c.name)), "\x00")] = true
 		}
 		if got := strings.Join(slices.Sorted(maps.Keys(seen)), " "); got != c.want {
-			t.Errorf("crashes of %s leave %q, want %q", c.name, got, c.want)
+			t.Errorf("contents of %s after Crash() = %q, want %q", c.name, got, c.want)
 		}
 	}
 }
@@ -218,21 +218,21 @@ func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 		}
 		write("ab")
 		remove := d.Fail(simdisk.FailRule{Op: "sync"})
-		failed, good := make(chan error, 1), make(chan error, 1)
+		failed, succeeded := make(chan error, 1), make(chan error, 1)
 		go func() { failed <- f.Sync() }()
 		synctest.Wait()
 		remove()
 		expect("during a sync", "[0 1 2]")
 		write("c")
 		time.Sleep(time.Second / 2)
-		go func() { good <- f.Sync() }()
+		go func() { succeeded <- f.Sync() }()
 		synctest.Wait()
 		write("d")
 		if err := <-failed; err == nil {
 			t.Fatal("Sync() = nil, want the injected error")
 		}
-		expect("after a sync that failed", "[0 1 2 3 4]")
-		must(t, <-good)
+		expect("after a failed sync", "[0 1 2 3 4]")
+		must(t, <-succeeded)
 		expect("after a sync that began before the last write", "[3 4]")
 		must(t, f.Sync())
 		expect("after a sync", "[4]")
@@ -240,15 +240,16 @@ func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 }
 
 func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
-	injections := func(other bool) (failed []int) {
+	injections := func(withRuleOne bool) (failed []int) {
 		d := newDisk(7)
 		f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
-		if other {
+		if withRuleOne {
 			d.Fail(simdisk.FailRule{Name: "one", Op: "write", Glob: "f", Probability: 0.5})
 		}
 		d.Fail(simdisk.FailRule{Name: "two", Op: "write", Glob: "f", Probability: 0.3, Err: errOther})
 		for i := range 200 {
-			if _, err := f.WriteAt([]byte("x"), 0); err != nil && (!other || strings.Contains(err.Error(), errOther.Error())) {
+			if _, err := f.WriteAt([]byte("x"), 0); err != nil &&
+				(!withRuleOne || strings.Contains(err.Error(), errOther.Error())) {
 				failed = append(failed, i)
 			}
 		}
@@ -288,16 +289,16 @@ func TestSectorsAfterCrash(t *testing.T) {
 		for step := range rapid.IntRange(1, 30).Draw(t, "steps") {
 			switch rapid.SampledFrom([]string{"write", "write", "sync", "fail", "kill"}).Draw(t, "step") {
 			case "write":
-				at := rapid.IntRange(0, sectors-1).Draw(t, "at")
-				_, err := f.WriteAt([]byte{byte(step + 1)}, int64(at*sector))
+				index := rapid.IntRange(0, sectors-1).Draw(t, "at")
+				_, err := f.WriteAt([]byte{byte(step + 1)}, int64(index*sector))
 				must(t, err)
-				possible[at] = append(possible[at], byte(step+1))
-				dirty[at] = true
+				possible[index] = append(possible[index], byte(step+1))
+				dirty[index] = true
 			case "sync":
 				must(t, f.Sync())
-				for at := range possible {
-					if dirty[at] {
-						possible[at] = possible[at][len(possible[at])-1:]
+				for index := range possible {
+					if dirty[index] {
+						possible[index] = possible[index][len(possible[index])-1:]
 					}
 				}
 				dirty = [sectors]bool{}
@@ -319,9 +320,9 @@ func TestSectorsAfterCrash(t *testing.T) {
 			c.Crash()
 			b, err := host.ReadFile(c, "f")
 			must(t, err)
-			for at, all := range possible {
-				if !slices.Contains(all, b[at*sector]) {
-					t.Fatalf("seed %d: sector %d is %d, want one of %v", seed, at, b[at*sector], all)
+			for index, all := range possible {
+				if !slices.Contains(all, b[index*sector]) {
+					t.Fatalf("seed %d: sector %d is %d, want one of %v", seed, index, b[index*sector], all)
 				}
 			}
 		}

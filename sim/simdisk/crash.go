@@ -26,15 +26,15 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 		}
 		return
 	}
-	size, before := n.size, n.unsynced()
+	size, before := n.size, n.unsyncedSectors()
 	n.loseSectors(d)
 	n.loseTruncations(d)
-	n.resize(n.length(d.crashes)) // restored sectors may lie beyond the end
+	n.resize(n.pickLength(d.crashes)) // restored sectors may lie beyond the end
 	if n.size < size {
-		n.reserved = below(n.reserved, pagesIn(n.size))
+		n.reserved = spansBelow(n.reserved, pagesIn(n.size))
 	}
-	damages[n] = n.damaged(size, before)
-	n.durable = n.size
+	damages[n] = n.measureDamage(size, before)
+	n.durableSize = n.size
 	n.unlinked = false
 	n.undo = map[int64]sector{}
 	n.syncing = nil
@@ -51,18 +51,18 @@ func (n *inode) loseSectors(d *Disk) {
 	for _, s := range slices.Backward(n.syncing) {
 		n.tear(d, s.old)
 	}
-	for _, at := range sortedKeys(n.lost) {
-		n.put(at, n.lost[at])
+	for _, index := range sortedKeys(n.lost) {
+		n.putSector(index, n.lost[index])
 	}
 }
 
-// length randomly picks the file's length after a crash. Any length since the last sync is possible, because a file
+// pickLength randomly picks the file's length after a crash. Any length since the last sync is possible, because a file
 // system may persist a change of the length at any time.
-func (n *inode) length(rng *rand.Rand) int64 {
-	possible := []int64{n.durable, n.size}
+func (n *inode) pickLength(rng *rand.Rand) int64 {
+	possible := []int64{n.durableSize, n.size}
 	spans := n.lengths
 	for _, s := range n.syncing {
-		spans = slices.Concat(s.past, spans)
+		spans = slices.Concat(s.lengths, spans)
 	}
 	if len(spans) == 0 {
 		return n.size
@@ -73,8 +73,8 @@ func (n *inode) length(rng *rand.Rand) int64 {
 	return possible[rng.IntN(len(possible))]
 }
 
-// add adds a span to a list of disjoint spans, merging it with those that it overlaps.
-func add(spans []span, added span) []span {
+// addSpan adds a span to a list of disjoint spans, merging it with those that it overlaps.
+func addSpan(spans []span, added span) []span {
 	var all []span
 	for _, s := range spans {
 		if s.from <= added.to && added.from <= s.to {
@@ -86,69 +86,69 @@ func add(spans []span, added span) []span {
 	return append(all, added)
 }
 
-// grow sets the length after a write that began at an offset. The growth may reach stable storage in
+// grow sets the length after a write that began at off. The growth may reach stable storage in
 // parts.
-func (n *inode) grow(at, size int64) {
+func (n *inode) grow(off, size int64) {
 	if size > n.size {
-		n.lengths = add(n.lengths, span{max(at, n.size), size})
+		n.lengths = addSpan(n.lengths, span{max(off, n.size), size})
 		n.size = size
 	}
 }
 
 // tear restores the content in stable storage for an arbitrary subset of sectors.
 func (n *inode) tear(d *Disk, undo map[int64]sector) {
-	for _, at := range sortedKeys(undo) {
+	for _, index := range sortedKeys(undo) {
 		if d.crashes.Uint64()&1 == 0 {
-			n.put(at, undo[at])
+			n.putSector(index, undo[index])
 		}
 	}
 }
 
-// put sets a sector.
-func (n *inode) put(at int64, s sector) {
-	page := n.pages[at*sectorSize/pageSize]
+// putSector overwrites the sector with the given index.
+func (n *inode) putSector(index int64, s sector) {
+	page := n.pages[index*sectorSize/pageSize]
 	if page == nil {
 		if s == nil {
 			return
 		}
 		page = new([pageSize]byte)
-		n.pages[at*sectorSize/pageSize] = page
+		n.pages[index*sectorSize/pageSize] = page
 	}
-	in := page[at*sectorSize%pageSize:][:sectorSize]
+	dst := page[index*sectorSize%pageSize:][:sectorSize]
 	if s == nil {
-		clear(in)
+		clear(dst)
 		return
 	}
-	copy(in, s[:])
+	copy(dst, s[:])
 }
 
-// get returns a copy of a sector.
-func (n *inode) get(at int64) sector {
-	page := n.pages[at*sectorSize/pageSize]
+// getSector returns a copy of a sector.
+func (n *inode) getSector(index int64) sector {
+	page := n.pages[index*sectorSize/pageSize]
 	if page == nil {
 		return nil
 	}
-	return sector((*[sectorSize]byte)(slices.Clone(page[at*sectorSize%pageSize:][:sectorSize])))
+	return sector((*[sectorSize]byte)(slices.Clone(page[index*sectorSize%pageSize:][:sectorSize])))
 }
 
-// touch saves the durable content of a sector before a write.
-func (n *inode) touch(at int64) {
-	if _, known := n.undo[at]; known {
+// saveSector saves the durable content of a sector in n.undo, before a write changes it.
+func (n *inode) saveSector(index int64) {
+	if _, saved := n.undo[index]; saved {
 		return
 	}
-	if s, lost := n.lost[at]; lost {
-		n.undo[at] = s
-		delete(n.lost, at)
+	if s, lost := n.lost[index]; lost {
+		n.undo[index] = s
+		delete(n.lost, index)
 		return
 	}
-	n.undo[at] = n.get(at)
+	n.undo[index] = n.getSector(index)
 }
 
 // resize sets the length. Removed content reads as zeros if the file grows again.
 func (n *inode) resize(size int64) {
-	for at := range n.pages {
-		if at*pageSize >= size {
-			delete(n.pages, at)
+	for number := range n.pages {
+		if number*pageSize >= size {
+			delete(n.pages, number)
 		}
 	}
 	if page := n.pages[size/pageSize]; page != nil {

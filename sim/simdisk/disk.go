@@ -44,7 +44,7 @@ type Disk struct {
 	mu detrt.Mutex
 	tree
 	faults
-	used  int64 // bytes of all written or reserved pages
+	used  int64 // bytes of the written or reserved pages of all files with a name
 	epoch int   // incremented by Kill; handles from earlier epochs are invalid
 	locks map[string]bool
 
@@ -63,7 +63,7 @@ type tree struct {
 	lastChange uint64       // sequence number of the latest change of directory entries
 	clock      func() int64 // the machine's wall clock, in ns since 1970
 
-	symlinks int // number of symbolic links that were ever made
+	symlinks int // number of symbolic links that were ever created
 }
 
 // inode is a file or a directory.
@@ -82,7 +82,7 @@ type inode struct {
 	reserved    []span  // pages that Allocate has reserved; they take space even if never written
 	mapping     Mapping // nil: none
 	size        int64
-	durable     int64            // size in stable storage
+	durableSize int64            // size in stable storage
 	lengths     []span           // sizes that the file has had since the last sync
 	undo        map[int64]sector // durable content of sectors written since the last sync
 	syncing     []*flush         // pending syncs, oldest first
@@ -93,11 +93,11 @@ type inode struct {
 
 // flush is a pending sync.
 type flush struct {
-	number int              // sequence number among the syncs of its file, from 1
-	old    map[int64]sector // durable content of the sectors that it writes
-	size   int64            // the file's size when the sync began
-	past   []span           // the file's lengths between the last sync and this one
-	err    error            // set if this sync, or a later one that completed first, failed and lost its data
+	number  int              // sequence number among the syncs of its file, from 1
+	old     map[int64]sector // durable content of the sectors that it writes
+	size    int64            // the file's size when the sync began
+	lengths []span           // the file's lengths between the last sync and this one
+	err     error            // set if this sync, or a later one that completed first, failed and lost its data
 }
 
 // span is a range of lengths or page numbers, both ends included.
@@ -128,17 +128,17 @@ func newFile() *inode {
 	return &inode{pages: map[int64]*[pageSize]byte{}, undo: map[int64]sector{}, lost: map[int64]sector{}}
 }
 
-// Used returns the size of the written or reserved pages of all files with a name.
+// Used returns the size in bytes of the written or reserved pages of all files with a name.
 func (d *Disk) Used() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.used
 }
 
-// enter begins an operation. It waits for the end of a stall and for the operation's duration. It
+// beginOp begins an operation. It waits for the end of a stall and for the operation's duration. It
 // returns an injected error, or fs.ErrClosed if the process ended meanwhile. The caller must not
 // hold the lock.
-func (d *Disk) enter(op, name string, latency func(Options) netmodel.Dist) error {
+func (d *Disk) beginOp(op, name string, latency func(Options) netmodel.Dist) error {
 	d.mu.Lock()
 	epoch := d.epoch
 	for d.stalled != nil {
@@ -177,7 +177,8 @@ func (d *Disk) record(kind trace.Kind, name string, size int64, sum uint64, text
 	d.rec.Record(trace.Event{At: d.sched.Now(), Node: d.name, Kind: kind, Peer: name, Size: size, Sum: sum, Text: text})
 }
 
-// Kill ends the process: its handles become invalid and its locks free. The page cache remains.
+// Kill simulates the end of the process: it invalidates its handles, releases its locks and detaches its mappings.
+// The page cache remains.
 func (d *Disk) Kill() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

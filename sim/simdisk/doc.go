@@ -17,8 +17,8 @@
 // 2020).
 //
 // Faults are error rules (Fail), a limited capacity, latency, a stall, and flipped bits. An
-// operation that takes time blocks its caller until an event of the world, so the disk follows true
-// time, and not the caller's clock.
+// operation that takes time blocks its caller until an event of the world, so the disk follows the
+// world's virtual time, and not the caller's clock, which may be skewed.
 //
 // Files are sparse: a page of 4 KiB exists once it was written to, and takes space from then on or
 // from File.Allocate.

@@ -28,16 +28,16 @@ func outcomes(d *simdisk.Disk, describe func(*simdisk.Disk) string) []string {
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// present returns a function that lists which of names exist on a disk.
-func present(names ...string) func(*simdisk.Disk) string {
+// existingNames returns a function that lists which of names exist on a disk.
+func existingNames(names ...string) func(*simdisk.Disk) string {
 	return func(d *simdisk.Disk) string {
 		missing := func(name string) bool { return simdisk.ViewOf(d).Peek(name) == nil }
 		return strings.Join(slices.DeleteFunc(slices.Clone(names), missing), " ")
 	}
 }
 
-// runs describes the file f by its runs of equal bytes, such as "a*512 0*100".
-func runs(d *simdisk.Disk) string {
+// runLengths describes the file "f" by its runs of equal bytes, such as "a*512 0*100".
+func runLengths(d *simdisk.Disk) string {
 	var all []string
 	for b := string(d.Content("f")); b != ""; {
 		rest := strings.TrimLeft(b, b[:1])
@@ -47,13 +47,13 @@ func runs(d *simdisk.Disk) string {
 	return strings.Join(all, " ")
 }
 
-func fill(t *testing.T, f *simdisk.File, letter string, at, size int) {
+func fill(t *testing.T, f *simdisk.File, letter string, off, size int) {
 	t.Helper()
-	_, err := f.WriteAt([]byte(strings.Repeat(letter, size)), int64(at))
+	_, err := f.WriteAt([]byte(strings.Repeat(letter, size)), int64(off))
 	must(t, err)
 }
 
-// durableFile returns the synced file f, full of the letter a.
+// durableFile creates and syncs the file "f", filled with size bytes of the letter a.
 func durableFile(t *testing.T, d *simdisk.Disk, size int) *simdisk.File {
 	t.Helper()
 	f, err := d.Open("f", os.O_RDWR|os.O_CREATE)
@@ -92,8 +92,8 @@ func TestTruncationIsAtomicInCrash(t *testing.T) {
 	} {
 		d := newDisk(1)
 		c.change(d, durableFile(t, d, 5000))
-		if got := outcomes(d, runs); !slices.Equal(got, c.want) {
-			t.Errorf("truncation %s: crashes leave %q, want %q", c.name, got, c.want)
+		if got := outcomes(d, runLengths); !slices.Equal(got, c.want) {
+			t.Errorf("truncation %s: contents after Crash() = %q, want %q", c.name, got, c.want)
 		}
 	}
 }
@@ -108,19 +108,19 @@ func TestTruncationDuringSync(t *testing.T) {
 		synctest.Wait()
 		must(t, f.Truncate(10))
 		must(t, <-synced)
-		if got, want := outcomes(d, runs), []string{"b*10", "b*2000"}; !slices.Equal(got, want) {
-			t.Errorf("crashes leave %q, want %q", got, want)
+		if got, want := outcomes(d, runLengths), []string{"b*10", "b*2000"}; !slices.Equal(got, want) {
+			t.Errorf("contents after Crash() = %q, want %q", got, want)
 		}
 	})
 }
 
-func TestSyncRangeLeavesOtherPages(t *testing.T) {
+func TestSyncRangeSkipsOtherPages(t *testing.T) {
 	d := newDisk(1)
 	f := durableFile(t, d, 4097)
 	fill(t, f, "b", 0, 4097)
 	must(t, f.SyncRange(100, 1))
-	if got, want := outcomes(d, runs), []string{"b*4096 a*1", "b*4097"}; !slices.Equal(got, want) {
-		t.Errorf("crashes leave %q, want %q", got, want)
+	if got, want := outcomes(d, runLengths), []string{"b*4096 a*1", "b*4097"}; !slices.Equal(got, want) {
+		t.Errorf("contents after Crash() = %q, want %q", got, want)
 	}
 }
 
@@ -140,8 +140,9 @@ func TestSyncCoversOnlyEarlierNames(t *testing.T) {
 			synctest.Wait()
 			open(t, d, "late", os.O_CREATE)
 			must(t, <-synced)
-			if got, want := outcomes(d, present("early", "late")), []string{"early", "early late"}; !slices.Equal(got, want) {
-				t.Errorf("%+v: crashes leave %q, want %q", c, got, want)
+			got, want := outcomes(d, existingNames("early", "late")), []string{"early", "early late"}
+			if !slices.Equal(got, want) {
+				t.Errorf("%+v: names after Crash() = %q, want %q", c, got, want)
 			}
 		})
 	}
@@ -149,19 +150,19 @@ func TestSyncCoversOnlyEarlierNames(t *testing.T) {
 
 func TestSyncOfNewDirectory(t *testing.T) {
 	for ordered, want := range map[bool][]string{false: {"", "d d/x"}, true: {"d d/x"}} {
-		d := simdisk.New("d", immediate{}, discardTrace{}, 1, simdisk.Options{Ordered: ordered})
+		d := simdisk.New("d", immediateScheduler{}, discardTrace{}, 1, simdisk.Options{Ordered: ordered})
 		must(t, d.MkdirAll("d", 0o700))
 		open(t, d, "d/x", os.O_CREATE)
 		must(t, d.SyncDir("d"))
-		if got := outcomes(d, present("d", "d/x")); !slices.Equal(got, want) {
-			t.Errorf("Ordered %t: crashes leave %q, want %q", ordered, got, want)
+		if got := outcomes(d, existingNames("d", "d/x")); !slices.Equal(got, want) {
+			t.Errorf("Ordered %t: names after Crash() = %q, want %q", ordered, got, want)
 		}
 	}
 }
 
 func TestAllocateReservesSpace(t *testing.T) {
 	const page = 4096
-	d := simdisk.New("d", immediate{}, discardTrace{}, 1, simdisk.Options{Capacity: 4 * page})
+	d := simdisk.New("d", immediateScheduler{}, discardTrace{}, 1, simdisk.Options{Capacity: 4 * page})
 	f := durableFile(t, d, 1)
 	expect := func(what string, err, wantErr error, pages int64) {
 		t.Helper()
@@ -169,8 +170,8 @@ func TestAllocateReservesSpace(t *testing.T) {
 			t.Errorf("%s: error %v with %d bytes used, want %v with %d", what, err, d.Used(), wantErr, pages*page)
 		}
 	}
-	write := func(at int64) error {
-		_, err := f.WriteAt([]byte("x"), at)
+	write := func(off int64) error {
+		_, err := f.WriteAt([]byte("x"), off)
 		return err
 	}
 	expect("Allocate of 5 pages", f.Allocate(0, 5*page, true), syscall.ENOSPC, 1)
@@ -191,7 +192,7 @@ func TestFaultsFollowRenamedFile(t *testing.T) {
 	must(t, d.Rename("f", "log"))
 	d.Fail(simdisk.FailRule{Op: "sync", Glob: "log"})
 	if err := f.Sync(); !errors.Is(err, syscall.EIO) {
-		t.Errorf("Sync after a rename to the name in a rule = %v, want EIO", err)
+		t.Errorf("Sync() after a rename to a name that matches a rule = %v, want EIO", err)
 	}
 }
 

@@ -61,7 +61,7 @@ func (f *faults) effective() Options {
 	return o
 }
 
-// Stall blocks every operation until resume is called. Several stalls last until all are resumed.
+// Stall blocks new operations (see FailRule.Op) until resume is called. Overlapping stalls last until all are resumed.
 func (f *faults) Stall() (resume func()) {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()
@@ -102,7 +102,7 @@ type FailRule struct {
 type failRule struct {
 	FailRule
 	matched    int        // number of matching operations so far
-	left       int        // remaining failures, if Times is set
+	remaining  int        // remaining failures, if Times is set
 	rng        *rand.Rand // its own stream, so that it does not depend on other rules
 	streamName string     // name of rng's stream, for Reseed
 }
@@ -116,7 +116,7 @@ func (f *faults) Fail(r FailRule) (remove func()) {
 	}
 	f.added[r.Name]++
 	streamName := fmt.Sprintf("disk fault %s %s %d", f.disk.name, r.Name, f.added[r.Name])
-	rule := &failRule{FailRule: r, left: r.Times, rng: stream(f.disk.seed, streamName), streamName: streamName}
+	rule := &failRule{FailRule: r, remaining: r.Times, rng: stream(f.disk.seed, streamName), streamName: streamName}
 	f.rules = append(f.rules, rule)
 	return func() {
 		f.disk.mu.Lock()
@@ -130,12 +130,13 @@ func (f *faults) Fail(r FailRule) (remove func()) {
 	}
 }
 
-// inject returns the error of the first rule that fails the operation. Every matching rule consumes a random
-// number, even after the first failure, so that removing one rule does not change the others.
+// inject returns the error of the first rule that fails the operation. Every matching rule with failures left
+// consumes a random number, even after an earlier rule has fired, so that removing one rule does not shift the
+// streams of the others.
 func (f *faults) inject(op, name string) error {
 	var first *failRule
 	for _, r := range f.rules {
-		if r.Op != "" && r.Op != op || r.Times > 0 && r.left == 0 {
+		if r.Op != "" && r.Op != op || r.Times > 0 && r.remaining == 0 {
 			continue
 		}
 		if !Matches(r.Glob, name) || r.Choose != nil && !r.Choose(op, name) {
@@ -149,7 +150,7 @@ func (f *faults) inject(op, name string) error {
 	if first == nil {
 		return nil
 	}
-	first.left--
+	first.remaining--
 	f.disk.record(trace.DiskFail, name, 0, 0, op+": "+first.Err.Error())
 	return pathError(op, name, first.Err)
 }

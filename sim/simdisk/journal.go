@@ -26,17 +26,17 @@ type entryRef struct {
 	name string
 }
 
-// split returns the changes up to a number, and the later ones.
+// split returns the changes up to a sequence number, and the later ones.
 func (j journal) split(number uint64) (earlier, later journal) {
-	at := slices.IndexFunc(j, func(c change) bool { return c.number > number })
-	if at < 0 {
+	i := slices.IndexFunc(j, func(c change) bool { return c.number > number })
+	if i < 0 {
 		return j, nil
 	}
-	return j[:at], j[at:]
+	return j[:i], j[i:]
 }
 
-// commit makes changes of names durable after a sync of a file or directory. The sync covers only the changes up to
-// the number last, which were made before it began.
+// commit makes changes of names durable after a sync of a file or directory. The sync covers only the changes that
+// were made before it began: those with a sequence number up to last.
 func (d *Disk) commit(n *inode, last uint64) {
 	earlier, later := d.journal.split(last)
 	switch {
@@ -44,12 +44,12 @@ func (d *Disk) commit(n *inode, last uint64) {
 		earlier.persist()
 		d.journal = later
 	case n.isDir:
-		d.journal = append(earlier.synced(n), later...)
+		d.journal = append(earlier.persistDir(n), later...)
 	}
 }
 
 // pin makes the current target of an existing name durable, whichever of the earlier changes survive a power failure.
-// It rewrites these changes instead of removing them, so that the fate of other names stays the same.
+// It rewrites these changes instead of removing them, so that the outcome for other names stays the same.
 func (d *Disk) pin(ref entryRef) {
 	n := ref.dir.live[ref.name]
 	for _, c := range d.journal {
@@ -87,10 +87,10 @@ func (c change) persist() {
 	}
 }
 
-// synced makes the changes in a directory durable, and returns the remaining ones. If a change
+// persistDir makes the changes in a directory durable, and returns the remaining ones. If a change
 // moved a name from or to another directory, the earlier changes of that name there become durable
 // too.
-func (j journal) synced(dir *inode) (rest journal) {
+func (j journal) persistDir(dir *inode) (rest journal) {
 	moved := map[entryRef]bool{}
 	var persisted journal // persisted and rest are built in reverse order
 	for _, c := range slices.Backward(j) {
@@ -128,18 +128,18 @@ func (j journal) crash(rng *rand.Rand, ordered bool) {
 			changes[s.entryRef]++
 		}
 	}
-	left := map[entryRef]int{}
-	for _, p := range refs {
-		left[p] = rng.IntN(changes[p] + 1)
+	toKeep := map[entryRef]int{}
+	for _, ref := range refs {
+		toKeep[ref] = rng.IntN(changes[ref] + 1)
 	}
 	for _, c := range j {
-		kept := !slices.ContainsFunc(c.steps, func(s step) bool { return left[s.entryRef] == 0 })
+		kept := !slices.ContainsFunc(c.steps, func(s step) bool { return toKeep[s.entryRef] == 0 })
 		if kept {
 			c.persist()
 		}
 		for _, s := range c.steps {
-			if left[s.entryRef]--; !kept {
-				left[s.entryRef] = 0
+			if toKeep[s.entryRef]--; !kept {
+				toKeep[s.entryRef] = 0
 			}
 		}
 	}

@@ -43,9 +43,9 @@ func (Socket) inode(*tree) (*inode, error) {
 }
 
 // Make creates a hard link, a symbolic link or a socket at name, which must not exist.
-func (d *Disk) Make(name string, what Special) error {
-	return d.observed(Operation{Op: "create", Name: name}, func() error {
-		if err := d.enter("open", name, nil); err != nil {
+func (d *Disk) Make(name string, object Special) error {
+	return d.runObserved(Operation{Op: "create", Name: name}, func() error {
+		if err := d.beginOp("open", name, nil); err != nil {
 			return err
 		}
 		d.mu.Lock()
@@ -56,18 +56,18 @@ func (d *Disk) Make(name string, what Special) error {
 		}
 		var n *inode
 		if err == nil {
-			n, err = what.inode(&d.tree)
+			n, err = object.inode(&d.tree)
 		}
 		if err != nil {
 			return pathError("open", name, err)
 		}
-		d.change("create", name, step{entryRef{parent, last(name)}, n})
+		d.change("create", name, step{entryRef{parent, baseName(name)}, n})
 		return nil
 	})
 }
 
-// openable returns an error if n is a symbolic link or a socket, which cannot be opened.
-func (n *inode) openable() error {
+// checkOpenable returns an error if n is a symbolic link or a socket, which cannot be opened.
+func (n *inode) checkOpenable() error {
 	switch {
 	case n.kind == fs.ModeSymlink:
 		return syscall.ELOOP

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Loss is an unsynced change that a power failure has undone.
+// Loss is an unsynced change that a power failure undid.
 type Loss struct {
 	What string // such as "the file /data/log (its directory was not synced since)"
 	Size int64  // bytes lost
@@ -31,7 +31,7 @@ func (l Losses) String() string {
 	return text
 }
 
-// Losses returns the changes that the latest power failure has undone.
+// Losses returns the changes that the latest power failure undid.
 func (d *Disk) Losses() Losses {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -44,12 +44,12 @@ type damage struct {
 	longer bool  // the file is longer again: a truncation was undone
 }
 
-// unsynced returns copies of all sectors that a power failure may change.
-func (n *inode) unsynced() map[int64]sector {
+// unsyncedSectors returns copies of all sectors that a power failure may change.
+func (n *inode) unsyncedSectors() map[int64]sector {
 	copies := map[int64]sector{}
 	save := func(sectors map[int64]sector) {
-		for at := range sectors {
-			copies[at] = n.get(at)
+		for index := range sectors {
+			copies[index] = n.getSector(index)
 		}
 	}
 	save(n.undo)
@@ -59,25 +59,25 @@ func (n *inode) unsynced() map[int64]sector {
 	}
 	for _, c := range n.truncations {
 		for number := range c.tail.pages {
-			for at := number * sectorsPerPage; at < (number+1)*sectorsPerPage; at++ {
-				copies[at] = n.get(at)
+			for index := number * sectorsPerPage; index < (number+1)*sectorsPerPage; index++ {
+				copies[index] = n.getSector(index)
 			}
 		}
-		for at := range c.tail.unsynced() {
-			copies[at] = n.get(at)
+		for index := range c.tail.unsyncedSectors() {
+			copies[index] = n.getSector(index)
 		}
 	}
 	return copies
 }
 
-// damaged returns how the file differs from its state before a power failure, given by size and the sectors in before.
-func (n *inode) damaged(size int64, before map[int64]sector) damage {
+// measureDamage compares the file with its size and sectors before a power failure.
+func (n *inode) measureDamage(size int64, before map[int64]sector) damage {
 	d := damage{bytes: max(size-n.size, n.size-size), longer: n.size > size}
 	common := min(size, n.size)
-	for at, old := range before {
-		now := n.get(at)
-		for i := range max(0, min(sectorSize, common-at*sectorSize)) {
-			if byteOf(old, i) != byteOf(now, i) {
+	for index, old := range before {
+		after := n.getSector(index)
+		for i := range max(0, min(sectorSize, common-index*sectorSize)) {
+			if byteOf(old, i) != byteOf(after, i) {
 				d.bytes++
 			}
 		}
@@ -132,7 +132,7 @@ func compare(before, after map[string]*inode, damages map[*inode]damage) Losses 
 	for _, name := range sortedKeys(before) {
 		c.compareName(name)
 	}
-	c.removals()
+	c.addRemovals()
 	slices.SortStableFunc(c.found, func(a, b Loss) int { return cmp.Compare(b.Size, a.Size) })
 	return c.found
 }
@@ -142,11 +142,11 @@ const dirNotSynced = " (its directory was not synced since)"
 
 // compareName compares a name that existed before the power failure.
 func (c *comparison) compareName(name string) {
-	n, now := c.before[name], c.after[name]
-	if c.inside(name, n) {
+	n, after := c.before[name], c.after[name]
+	if c.mergeIfCovered(name, n) {
 		return
 	}
-	if now == n {
+	if after == n {
 		switch d := c.damages[n]; {
 		case d.longer:
 			c.add(name, fmt.Sprintf("the truncation of %s (not synced)", name), d.bytes)
@@ -163,7 +163,7 @@ func (c *comparison) compareName(name string) {
 	switch {
 	case moved:
 		what = fmt.Sprintf("the rename of %s to %s", old, name)
-	case now != nil:
+	case after != nil:
 		what = "the new version of " + name
 	}
 	c.add(name, what+dirNotSynced, n.size)
@@ -172,11 +172,11 @@ func (c *comparison) compareName(name string) {
 	}
 }
 
-// removals adds one loss for all removals that were undone. It has no size, since it loses no data.
-func (c *comparison) removals() {
+// addRemovals adds one loss for all removals that were undone. It has no size, since it loses no data.
+func (c *comparison) addRemovals() {
 	var names []string
 	for _, name := range sortedKeys(c.after) {
-		if c.before[name] == nil && !c.inside(name, c.after[name]) {
+		if c.before[name] == nil && !c.mergeIfCovered(name, c.after[name]) {
 			names = append(names, name)
 			c.covered[name] = unsized
 		}
@@ -197,9 +197,9 @@ func (c *comparison) add(name, what string, size int64) {
 	c.found = append(c.found, Loss{what, size})
 }
 
-// inside reports whether a recorded loss already covers name or its directory. In the latter case it adds the size
-// of n to that loss.
-func (c *comparison) inside(name string, n *inode) bool {
+// mergeIfCovered reports whether a recorded loss already covers name or its directory. In the latter case it adds
+// the size of n to that loss, unless that is an undone removal.
+func (c *comparison) mergeIfCovered(name string, n *inode) bool {
 	if _, known := c.covered[name]; known {
 		return true
 	}

@@ -24,8 +24,8 @@ func write(t rapid.TB, d *simdisk.Disk, name, text string) {
 	must(t, f.Close())
 }
 
-// synced makes a file's content durable.
-func synced(t rapid.TB, d *simdisk.Disk, name string) {
+// syncFile makes a file's content durable.
+func syncFile(t rapid.TB, d *simdisk.Disk, name string) {
 	t.Helper()
 	f, err := d.OpenFile(name, os.O_WRONLY, 0o600)
 	must(t, err)
@@ -33,9 +33,9 @@ func synced(t rapid.TB, d *simdisk.Disk, name string) {
 	must(t, f.Close())
 }
 
-// TestLossesNameTheLostChange lists everything that a power failure after each change may report.
+// TestLossesNameTheLostChange checks, for each kind of change, the set of losses that a power failure reports.
 func TestLossesNameTheLostChange(t *testing.T) {
-	const since = " (its directory was not synced since)"
+	const dirNotSynced = " (its directory was not synced since)"
 	for _, c := range []struct {
 		name   string
 		change func(d *simdisk.Disk)
@@ -43,8 +43,8 @@ func TestLossesNameTheLostChange(t *testing.T) {
 	}{
 		{"a synced file in an unsynced directory", func(d *simdisk.Disk) {
 			write(t, d, "/data/log", "hello")
-			synced(t, d, "/data/log")
-		}, []string{"the file /data/log" + since}},
+			syncFile(t, d, "/data/log")
+		}, []string{"the file /data/log" + dirNotSynced}},
 		{"an unsynced write", func(d *simdisk.Disk) { write(t, d, "/data/old", "HELLO") },
 			[]string{"5 bytes of /data/old (not synced)"}},
 		{"a truncation", func(d *simdisk.Disk) {
@@ -52,34 +52,37 @@ func TestLossesNameTheLostChange(t *testing.T) {
 			must(t, err)
 			must(t, f.Close())
 		}, []string{"the truncation of /data/old (not synced)"}},
-		{"a new name", func(d *simdisk.Disk) { must(t, d.Rename("/data/old", "/data/new")) },
-			[]string{"the rename of /data/old to /data/new" + since}},
+		{"a rename", func(d *simdisk.Disk) { must(t, d.Rename("/data/old", "/data/new")) },
+			[]string{"the rename of /data/old to /data/new" + dirNotSynced}},
 		{"a replaced file", func(d *simdisk.Disk) {
 			write(t, d, "/data/temp", "new")
-			synced(t, d, "/data/temp")
+			syncFile(t, d, "/data/temp")
 			must(t, d.Rename("/data/temp", "/data/old"))
-		}, []string{"the new version of /data/old" + since, "the rename of /data/temp to /data/old" + since}},
+		}, []string{
+			"the new version of /data/old" + dirNotSynced, "the rename of /data/temp to /data/old" + dirNotSynced,
+		}},
 		{"a removal", func(d *simdisk.Disk) { must(t, d.Remove("/data/old")) },
-			[]string{"the removal of /data/old" + since}},
+			[]string{"the removal of /data/old" + dirNotSynced}},
 		{"several removals", func(d *simdisk.Disk) {
 			must(t, d.MkdirAll("/data/dir", 0o700))
 			write(t, d, "/data/dir/in", "hello")
 			must(t, d.SyncDir("/data/dir"))
 			must(t, d.SyncDir("/data"))
-			synced(t, d, "/data/dir/in")
+			syncFile(t, d, "/data/dir/in")
 			must(t, d.RemoveAll("/data/dir"))
 			must(t, d.Remove("/data/old"))
 		}, []string{
-			"2 removals, such as that of /data/dir" + since, "the removal of /data/dir" + since, "the removal of /data/old" + since,
+			"2 removals, such as that of /data/dir" + dirNotSynced, "the removal of /data/dir" + dirNotSynced,
+			"the removal of /data/old" + dirNotSynced,
 		}},
 		{"a directory", func(d *simdisk.Disk) {
 			must(t, d.MkdirAll("/data/dir", 0o700))
 			for i := range 5 {
 				write(t, d, fmt.Sprintf("/data/dir/%d", i), "hello")
-				synced(t, d, fmt.Sprintf("/data/dir/%d", i))
+				syncFile(t, d, fmt.Sprintf("/data/dir/%d", i))
 			}
 			must(t, d.SyncDir("/data/dir"))
-		}, []string{"the directory /data/dir" + since}},
+		}, []string{"the directory /data/dir" + dirNotSynced}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			seen := map[string]bool{}
@@ -87,7 +90,7 @@ func TestLossesNameTheLostChange(t *testing.T) {
 				d := newDisk(seed)
 				simdisk.ViewOf(d).Provide("/data")
 				write(t, d, "/data/old", "hello")
-				synced(t, d, "/data/old")
+				syncFile(t, d, "/data/old")
 				must(t, d.SyncDir("/data"))
 				c.change(d)
 				d.Crash()
@@ -101,7 +104,7 @@ func TestLossesNameTheLostChange(t *testing.T) {
 	}
 }
 
-func TestOnlyTheLargestLossesAreNamed(t *testing.T) {
+func TestLossesAreSortedAndAbbreviated(t *testing.T) {
 	var all simdisk.Losses
 	for i, want := range []string{"", "0", "0, 1", "0, 1, 2", "0, 1, 2, and 1 more", "0, 1, 2, and 2 more"} {
 		if got := all.String(); got != want {
@@ -114,9 +117,9 @@ func TestOnlyTheLargestLossesAreNamed(t *testing.T) {
 		for i := range 9 {
 			write(t, d, fmt.Sprintf("/%d", i), strings.Repeat("x", i*i*100))
 		}
-		sizes := func(a, b simdisk.Loss) int { return int(b.Size - a.Size) }
+		bySizeDesc := func(a, b simdisk.Loss) int { return int(b.Size - a.Size) }
 		d.Crash()
-		if lost := d.Losses(); !slices.IsSortedFunc(lost, sizes) {
+		if lost := d.Losses(); !slices.IsSortedFunc(lost, bySizeDesc) {
 			t.Fatalf("seed %d: Losses() = %+v, want them sorted by descending size", seed, lost)
 		}
 	}
@@ -155,7 +158,7 @@ func TestLossesMatchChanges(t *testing.T) {
 				write(t, d, name, strings.Repeat(fmt.Sprint(i), rapid.IntRange(0, 1500).Draw(t, "size")))
 			case "sync":
 				if d.Content(name) != nil {
-					synced(t, d, name)
+					syncFile(t, d, name)
 				}
 			case "truncate":
 				if f, err := d.OpenFile(name, os.O_WRONLY, 0o600); err == nil {

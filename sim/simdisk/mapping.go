@@ -15,9 +15,9 @@ type Mapping interface {
 	// Resize changes the length of the copy. New bytes are zero.
 	Resize(from, to int64)
 	// Update changes bytes of the copy.
-	Update(b []byte, at int64)
+	Update(b []byte, off int64)
 	// Scan calls visit for each page in a range that the program may have changed. The range begins at a page boundary.
-	Scan(at, size int64, visit func(page []byte, at int64))
+	Scan(off, size int64, visit func(page []byte, off int64))
 	// NoSpace reports that the program wrote to a page for which the disk has no space. The write is lost.
 	NoSpace()
 }
@@ -47,21 +47,21 @@ func (f *File) Unmap() {
 }
 
 // collect copies the pending mmap writes in a range of a file to the page cache. Observers do not see them.
-func (d *Disk) collect(n *inode, at, size int64) {
-	if n.mapping == nil || at >= n.size {
+func (d *Disk) collect(n *inode, off, size int64) {
+	if n.mapping == nil || off >= n.size {
 		return
 	}
-	from, to := at/pageSize*pageSize, min(pagesIn(at+min(size, n.size-at))*pageSize, n.size)
-	n.mapping.Scan(from, to-from, func(page []byte, at int64) {
+	from, to := off/pageSize*pageSize, min(pagesIn(off+min(size, n.size-off))*pageSize, n.size)
+	n.mapping.Scan(from, to-from, func(page []byte, off int64) {
 		var hole [pageSize]byte
-		known := n.pages[at/pageSize]
-		if known == nil {
-			known = &hole
+		cached := n.pages[off/pageSize]
+		if cached == nil {
+			cached = &hole
 		}
-		if bytes.Equal(page, known[:len(page)]) {
+		if bytes.Equal(page, cached[:len(page)]) {
 			return
 		}
-		if _, err := d.write(n, page, at); err != nil {
+		if _, err := d.write(n, page, off); err != nil {
 			n.mapping.NoSpace()
 		}
 	})
@@ -74,7 +74,7 @@ func (d *Disk) collectAll() {
 	}
 }
 
-// beforeAllocation allocates the space for pending mmap writes, before an operation can use it up.
+// beforeAllocation collects pending mmap writes, so that they get their space before another operation can use it up.
 func (d *Disk) beforeAllocation() {
 	if len(d.mapped) > 0 && d.effective().Capacity > 0 {
 		d.collectAll()
@@ -96,32 +96,32 @@ func (v View) CollectIfLowOnSpace() {
 }
 
 // publish passes written bytes to the file's mapping.
-func (n *inode) publish(b []byte, at int64) {
+func (n *inode) publish(b []byte, off int64) {
 	if n.mapping != nil && len(b) > 0 {
-		n.mapping.Update(b, at)
+		n.mapping.Update(b, off)
 	}
 }
 
-// resized passes a new length to the file's mapping.
-func (n *inode) resized(from int64) {
+// publishSize passes a new length to the file's mapping.
+func (n *inode) publishSize(from int64) {
 	if n.mapping != nil && n.size != from {
 		n.mapping.Resize(from, n.size)
 	}
 }
 
-// Store writes to a file like a memory map: into the page cache, at once, and not beyond the file's
+// Store writes to a file as if through mmap: into the page cache, at once, and not beyond the file's
 // end. Observers do not see it.
 //
 // Deprecated: Use File.Map, which reports a lack of space.
-func Store(f fs.File, b []byte, at int64) {
+func Store(f fs.File, b []byte, off int64) {
 	x, ok := f.(*File)
 	if !ok {
 		return
 	}
 	x.disk.mu.Lock()
 	defer x.disk.mu.Unlock()
-	if at < x.node.size {
-		_, _ = x.disk.write(x.node, b[:min(int64(len(b)), x.node.size-at)], at) // data without space is lost
+	if off < x.node.size {
+		_, _ = x.disk.write(x.node, b[:min(int64(len(b)), x.node.size-off)], off) // on a full disk the data is lost
 	}
 }
 
@@ -129,7 +129,7 @@ func Store(f fs.File, b []byte, at int64) {
 // It takes no time, and observers do not see it.
 //
 // Deprecated: Use File.Map.
-func Load(f fs.File, from, size int64, visit func(at int64, content []byte)) {
+func Load(f fs.File, from, size int64, visit func(off int64, content []byte)) {
 	x, ok := f.(*File)
 	if !ok {
 		return

@@ -17,13 +17,13 @@ import (
 
 func pathError(op, name string, err error) error { return &fs.PathError{Op: op, Path: name, Err: err} }
 
-func parts(name string) []string {
+func splitPath(name string) []string {
 	return strings.FieldsFunc(path.Clean("/"+name), func(r rune) bool { return r == '/' })
 }
 
 // walk returns the inode of a name, or nil, and the directory that does or would contain it.
 func (t *tree) walk(name string) (parent, found *inode, err error) {
-	all := parts(name)
+	all := splitPath(name)
 	if len(all) == 0 {
 		return nil, t.root, nil
 	}
@@ -78,8 +78,8 @@ func Matches(pattern, name string) bool {
 	return ok && err == nil
 }
 
-// last returns the last element of a path.
-func last(name string) string { return path.Base(path.Clean("/" + name)) }
+// baseName returns the last element of a path.
+func baseName(name string) string { return path.Base(path.Clean("/" + name)) }
 
 // change applies steps to the names that programs see, and adds them to the journal.
 func (d *Disk) change(op, name string, steps ...step) {
@@ -132,7 +132,7 @@ func (d *Disk) Open(name string, flag int) (*File, error) {
 		return d.open(name, flag)
 	}
 	var f *File
-	err := d.observed(Operation{Op: op, Name: name}, func() (err error) {
+	err := d.runObserved(Operation{Op: op, Name: name}, func() (err error) {
 		f, err = d.open(name, flag)
 		return err
 	})
@@ -147,7 +147,7 @@ func exists(d *Disk, name string) bool {
 }
 
 func (d *Disk) open(name string, flag int) (*File, error) {
-	if err := d.enter("open", name, nil); err != nil {
+	if err := d.beginOp("open", name, nil); err != nil {
 		return nil, err
 	}
 	d.mu.Lock()
@@ -161,13 +161,13 @@ func (d *Disk) open(name string, flag int) (*File, error) {
 		return nil, pathError("open", name, syscall.ENOENT)
 	case n == nil:
 		n = newFile()
-		d.change("create", name, step{entryRef{parent, last(name)}, n})
+		d.change("create", name, step{entryRef{parent, baseName(name)}, n})
 	case flag&(os.O_CREATE|os.O_EXCL) == os.O_CREATE|os.O_EXCL:
 		return nil, pathError("open", name, syscall.EEXIST)
 	case n.isDir:
 		return nil, pathError("open", name, syscall.EISDIR)
-	case n.openable() != nil:
-		return nil, pathError("open", name, n.openable())
+	case n.checkOpenable() != nil:
+		return nil, pathError("open", name, n.checkOpenable())
 	case flag&os.O_TRUNC != 0:
 		d.truncate(name, n, 0)
 	}
@@ -175,41 +175,43 @@ func (d *Disk) open(name string, flag int) (*File, error) {
 }
 
 func (d *Disk) newFile(name string, n *inode, flag int) *File {
-	return &File{disk: d, epoch: d.epoch, name: name, node: n, flag: flag, path: name, located: d.lastChange, named: true}
+	return &File{
+		disk: d, epoch: d.epoch, name: name, node: n, flag: flag, path: name, pathVersion: d.lastChange, named: true,
+	}
 }
 
 // MkdirAll implements host.FS.
 func (d *Disk) MkdirAll(name string, _ fs.FileMode) error {
-	return d.observed(Operation{Op: "mkdir", Name: name}, func() error { return d.mkdirAll(name) })
+	return d.runObserved(Operation{Op: "mkdir", Name: name}, func() error { return d.mkdirAll(name) })
 }
 
 func (d *Disk) mkdirAll(name string) error {
-	if err := d.enter("mkdir", name, nil); err != nil {
+	if err := d.beginOp("mkdir", name, nil); err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	at := d.root
-	for _, p := range parts(name) {
+	dir := d.root
+	for _, p := range splitPath(name) {
 		if len(p) > maxName {
 			return pathError("mkdir", name, syscall.ENAMETOOLONG)
 		}
-		next := at.live[p]
+		next := dir.live[p]
 		if next == nil {
 			next = newDir()
-			d.change("mkdir", name, step{entryRef{at, p}, next})
+			d.change("mkdir", name, step{entryRef{dir, p}, next})
 		}
 		if !next.isDir {
 			return pathError("mkdir", name, syscall.ENOTDIR)
 		}
-		at = next
+		dir = next
 	}
 	return nil
 }
 
 // ReadDir implements host.FS.
 func (d *Disk) ReadDir(name string) ([]fs.DirEntry, error) {
-	if err := d.enter("open", name, nil); err != nil {
+	if err := d.beginOp("open", name, nil); err != nil {
 		return nil, err
 	}
 	d.mu.Lock()
@@ -232,7 +234,7 @@ func (d *Disk) ReadDir(name string) ([]fs.DirEntry, error) {
 
 // Stat implements host.FS.
 func (d *Disk) Stat(name string) (fs.FileInfo, error) {
-	if err := d.enter("stat", name, nil); err != nil {
+	if err := d.beginOp("stat", name, nil); err != nil {
 		return nil, err
 	}
 	d.mu.Lock()
@@ -244,23 +246,23 @@ func (d *Disk) Stat(name string) (fs.FileInfo, error) {
 	if err != nil {
 		return nil, pathError("stat", name, err)
 	}
-	return n.info(last(name)), nil
+	return n.info(baseName(name)), nil
 }
 
 // Rename implements host.FS. The change is atomic, even between directories.
 func (d *Disk) Rename(oldName, newName string) error {
-	return d.observed(Operation{Op: "rename", Name: newName, From: oldName},
+	return d.runObserved(Operation{Op: "rename", Name: newName, From: oldName},
 		func() error { return d.rename(oldName, newName, false) })
 }
 
 // Move is like Rename, but follows rename(2), which unlike os.Rename can replace an empty directory.
 func (d *Disk) Move(oldName, newName string) error {
-	return d.observed(Operation{Op: "rename", Name: newName, From: oldName},
+	return d.runObserved(Operation{Op: "rename", Name: newName, From: oldName},
 		func() error { return d.rename(oldName, newName, true) })
 }
 
-func (d *Disk) rename(oldName, newName string, overDir bool) error {
-	if err := d.enter("rename", oldName, nil); err != nil {
+func (d *Disk) rename(oldName, newName string, replaceDir bool) error {
+	if err := d.beginOp("rename", oldName, nil); err != nil {
 		return err
 	}
 	d.mu.Lock()
@@ -273,7 +275,7 @@ func (d *Disk) rename(oldName, newName string, overDir bool) error {
 		err = newErr
 	case n == nil || n == d.root:
 		err = syscall.ENOENT
-	case old != nil && old.isDir && !overDir:
+	case old != nil && old.isDir && !replaceDir:
 		err = syscall.EEXIST
 	case old == n:
 		return nil
@@ -292,24 +294,25 @@ func (d *Disk) rename(oldName, newName string, overDir bool) error {
 	if err != nil {
 		return pathError("rename", oldName, err)
 	}
-	d.change("rename from "+oldName, newName, step{entryRef{to, last(newName)}, n}, step{entryRef{from, last(oldName)}, nil})
+	d.change("rename from "+oldName, newName,
+		step{entryRef{to, baseName(newName)}, n}, step{entryRef{from, baseName(oldName)}, nil})
 	return nil
 }
 
 // within reports whether a path lies in a directory.
 func within(name, dir string) bool {
-	prefix := parts(dir)
-	all := parts(name)
+	prefix := splitPath(dir)
+	all := splitPath(name)
 	return len(all) > len(prefix) && slices.Equal(all[:len(prefix)], prefix)
 }
 
 // Remove implements host.FS.
 func (d *Disk) Remove(name string) error {
-	return d.observed(Operation{Op: "remove", Name: name}, func() error { return d.remove(name) })
+	return d.runObserved(Operation{Op: "remove", Name: name}, func() error { return d.remove(name) })
 }
 
 func (d *Disk) remove(name string) error {
-	if err := d.enter("remove", name, nil); err != nil {
+	if err := d.beginOp("remove", name, nil); err != nil {
 		return err
 	}
 	d.mu.Lock()
@@ -325,17 +328,17 @@ func (d *Disk) remove(name string) error {
 	if err != nil {
 		return pathError("remove", name, err)
 	}
-	d.change("remove", name, step{entryRef{parent, last(name)}, nil})
+	d.change("remove", name, step{entryRef{parent, baseName(name)}, nil})
 	return nil
 }
 
 // RemoveAll implements host.FS.
 func (d *Disk) RemoveAll(name string) error {
-	return d.observed(Operation{Op: "remove", Name: name}, func() error { return d.removeAll(name) })
+	return d.runObserved(Operation{Op: "remove", Name: name}, func() error { return d.removeAll(name) })
 }
 
 func (d *Disk) removeAll(name string) error {
-	if err := d.enter("remove", name, nil); err != nil {
+	if err := d.beginOp("remove", name, nil); err != nil {
 		return err
 	}
 	d.mu.Lock()
@@ -347,7 +350,7 @@ func (d *Disk) removeAll(name string) error {
 	if err != nil || n == nil || parent == nil {
 		return nil
 	}
-	d.removeTree(name, parent, last(name))
+	d.removeTree(name, parent, baseName(name))
 	return nil
 }
 
@@ -363,7 +366,7 @@ func (d *Disk) removeTree(name string, parent *inode, base string) {
 
 // SyncDir implements host.FS. It covers the changes that were made before it began.
 func (d *Disk) SyncDir(name string) error {
-	return d.observed(Operation{Op: "syncdir", Name: name}, func() error {
+	return d.runObserved(Operation{Op: "syncdir", Name: name}, func() error {
 		d.mu.Lock()
 		_, n, err := d.walk(name)
 		d.mu.Unlock()
@@ -381,7 +384,7 @@ func (d *Disk) syncDir(name string, dir *inode) error {
 	d.mu.Lock()
 	lastChange := d.lastChange
 	d.mu.Unlock()
-	if err := d.enter("syncdir", name, func(o Options) netmodel.Dist { return o.Sync }); err != nil {
+	if err := d.beginOp("syncdir", name, func(o Options) netmodel.Dist { return o.Sync }); err != nil {
 		return err
 	}
 	d.mu.Lock()
@@ -393,10 +396,10 @@ func (d *Disk) syncDir(name string, dir *inode) error {
 
 // lock is a held lock.
 type lock struct {
-	disk  *Disk
-	epoch int
-	name  string
-	freed bool
+	disk     *Disk
+	epoch    int
+	name     string
+	released bool
 }
 
 // Lock implements host.FS.
@@ -423,10 +426,10 @@ func (d *Disk) Lock(name string) (io.Closer, error) {
 func (l *lock) Close() error {
 	l.disk.mu.Lock()
 	defer l.disk.mu.Unlock()
-	if l.freed || l.epoch != l.disk.epoch {
+	if l.released || l.epoch != l.disk.epoch {
 		return pathError("unlock", l.name, fs.ErrClosed)
 	}
-	l.freed = true
+	l.released = true
 	delete(l.disk.locks, l.name)
 	return nil
 }

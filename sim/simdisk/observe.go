@@ -24,8 +24,8 @@ func (d *Disk) Observe(o Observer) {
 	d.observers = append(d.observers, o)
 }
 
-// observed runs an operation and calls the observers. The caller must not hold the lock.
-func (d *Disk) observed(o Operation, do func() error) error {
+// runObserved runs an operation and calls the observers. The caller must not hold the lock.
+func (d *Disk) runObserved(o Operation, do func() error) error {
 	d.mu.Lock()
 	observers := d.observers
 	d.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-func TestObserverSeesEveryChangeTwice(t *testing.T) {
+func TestObserverIsCalledBeforeAndAfterEachChange(t *testing.T) {
 	d := newDisk(1)
 	var observed []string
 	d.Observe(func(o simdisk.Operation) <-chan struct{} {
@@ -70,10 +70,10 @@ func TestObserverDelaysOperation(t *testing.T) {
 	f, err := d.OpenFile("/a", os.O_CREATE|os.O_RDWR, 0o600)
 	must(t, err)
 	hold, done := make(chan struct{}), make(chan error)
-	consulted := make(chan struct{})
+	called := make(chan struct{})
 	d.Observe(func(o simdisk.Operation) <-chan struct{} {
 		if o.Op == "write" && !o.After {
-			close(consulted)
+			close(called)
 			return hold
 		}
 		return nil
@@ -82,7 +82,7 @@ func TestObserverDelaysOperation(t *testing.T) {
 		_, err := f.Write([]byte("x"))
 		done <- err
 	}()
-	<-consulted
+	<-called
 	if got := d.Content("/a"); len(got) != 0 {
 		t.Errorf("Content(/a) while the observer holds the write = %q, want it empty", got)
 	}

@@ -18,8 +18,8 @@ import (
 	"tribune/impl/host"
 )
 
-// class returns the part of an error that programs may depend on.
-func class(err error) string {
+// errorClass returns the part of an error that programs may depend on.
+func errorClass(err error) string {
 	for _, known := range []error{
 		io.EOF, fs.ErrClosed, fs.ErrNotExist, fs.ErrExist, syscall.ENOTDIR, syscall.EISDIR, syscall.EBADF, syscall.EINVAL,
 	} {
@@ -33,20 +33,20 @@ func class(err error) string {
 	return "no error"
 }
 
-// side is the real or the simulated file system, with its open files.
-type side struct {
+// testFS is the real or the simulated file system, with its open files.
+type testFS struct {
 	fs   host.FS
 	root string
 	open []host.File
 }
 
-func (s *side) at(name string) string { return path.Join(s.root, name) }
+func (s *testFS) fullPath(name string) string { return path.Join(s.root, name) }
 
 // call is an operation with its arguments. Both sides run the same calls.
 type call struct {
 	op, name, other string
 	flag, handle    int
-	at              int64
+	offset          int64
 	data            []byte
 }
 
@@ -71,43 +71,43 @@ func genCall(t *rapid.T) call {
 			"mkdir", "list", "stat", "rename", "rename", "remove", "removeall",
 		}).Draw(t, "op"),
 		name: names.Draw(t, "name"), other: names.Draw(t, "other"), flag: flag,
-		handle: rapid.IntRange(0, 3).Draw(t, "handle"), at: rapid.Int64Range(-1, 9000).Draw(t, "at"),
+		handle: rapid.IntRange(0, 3).Draw(t, "handle"), offset: rapid.Int64Range(-1, 9000).Draw(t, "at"),
 		data: rapid.SliceOfN(rapid.Byte(), 1, 50).Draw(t, "data"),
 	}
 }
 
 // do runs a call and returns its result as text.
-func (s *side) do(c call) string {
+func (s *testFS) do(c call) string {
 	switch c.op {
 	case "open":
-		if info, err := s.fs.Stat(s.at(c.name)); err == nil && info.IsDir() {
+		if info, err := s.fs.Stat(s.fullPath(c.name)); err == nil && info.IsDir() {
 			return "a directory" // programs do not open directories
 		}
-		f, err := s.fs.OpenFile(s.at(c.name), c.flag, 0o600)
+		f, err := s.fs.OpenFile(s.fullPath(c.name), c.flag, 0o600)
 		if err == nil {
 			s.open = append(s.open, f)
 		}
-		return class(err)
+		return errorClass(err)
 	case "mkdir":
-		return class(s.fs.MkdirAll(s.at(c.name), 0o700))
+		return errorClass(s.fs.MkdirAll(s.fullPath(c.name), 0o700))
 	case "rename":
-		return class(s.fs.Rename(s.at(c.name), s.at(c.other)))
+		return errorClass(s.fs.Rename(s.fullPath(c.name), s.fullPath(c.other)))
 	case "remove":
-		return class(s.fs.Remove(s.at(c.name)))
+		return errorClass(s.fs.Remove(s.fullPath(c.name)))
 	case "removeall":
-		return class(s.fs.RemoveAll(s.at(c.name)))
+		return errorClass(s.fs.RemoveAll(s.fullPath(c.name)))
 	case "stat":
-		return describeInfo(s.fs.Stat(s.at(c.name)))
+		return describeInfo(s.fs.Stat(s.fullPath(c.name)))
 	case "list":
-		if info, err := s.fs.Stat(s.at(c.name)); err == nil && !info.IsDir() {
+		if info, err := s.fs.Stat(s.fullPath(c.name)); err == nil && !info.IsDir() {
 			return "a file"
 		}
-		entries, err := s.fs.ReadDir(s.at(c.name))
+		entries, err := s.fs.ReadDir(s.fullPath(c.name))
 		var b strings.Builder
 		for _, e := range entries {
 			fmt.Fprintf(&b, "%s %t, ", e.Name(), e.IsDir())
 		}
-		return b.String() + class(err)
+		return b.String() + errorClass(err)
 	}
 	if len(s.open) == 0 {
 		return "nothing is open"
@@ -117,7 +117,7 @@ func (s *side) do(c call) string {
 
 func describeInfo(info fs.FileInfo, err error) string {
 	if err != nil {
-		return class(err)
+		return errorClass(err)
 	}
 	if info.IsDir() {
 		return info.Name() + ", a directory"
@@ -127,33 +127,33 @@ func describeInfo(info fs.FileInfo, err error) string {
 
 func onFile(f host.File, c call) string {
 	n := 0
-	at := int64(0)
+	pos := int64(0)
 	b := make([]byte, len(c.data))
 	var err error
 	switch c.op {
 	case "read":
 		n, err = f.Read(b)
 	case "readat":
-		n, err = f.ReadAt(b, c.at)
+		n, err = f.ReadAt(b, c.offset)
 	case "write":
 		n, err = f.Write(c.data)
 	case "writeat":
-		n, err = f.WriteAt(c.data, c.at)
+		n, err = f.WriteAt(c.data, c.offset)
 	case "seek":
 		whence := c.handle % 3
-		at, err = f.Seek(c.at, whence)
+		pos, err = f.Seek(c.offset, whence)
 	case "truncate":
-		err = f.Truncate(c.at)
+		err = f.Truncate(c.offset)
 	case "fstat":
 		info, err := f.Stat()
 		if err == nil {
 			return fmt.Sprintf("%d bytes", info.Size())
 		}
-		return class(err)
+		return errorClass(err)
 	case "close":
 		err = f.Close()
 	}
-	return fmt.Sprintf("%d bytes %q at %d, %s", n, bytes.TrimRight(b, "\x00"), at, class(err))
+	return fmt.Sprintf("%d bytes %q at %d, %s", n, bytes.TrimRight(b, "\x00"), pos, errorClass(err))
 }
 
 func TestParityWithRealDisk(t *testing.T) {
@@ -161,8 +161,8 @@ func TestParityWithRealDisk(t *testing.T) {
 	runs := 0
 	rapid.Check(t, func(t *rapid.T) {
 		runs++
-		real := &side{fs: host.Real().FS(), root: filepath.Join(temp, fmt.Sprint(runs))}
-		simulated := &side{fs: newDisk(1), root: "/data"}
+		real := &testFS{fs: host.Real().FS(), root: filepath.Join(temp, fmt.Sprint(runs))}
+		simulated := &testFS{fs: newDisk(1), root: "/data"}
 		defer func() {
 			for _, f := range real.open {
 				_ = f.Close() // it may be closed already

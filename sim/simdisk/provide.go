@@ -26,14 +26,14 @@ func (v View) ProvideFile(name string, content []byte) error {
 		n = newFile()
 		d.assignInode(n)
 		n.links = 1
-		parent.live[last(name)] = n
+		parent.live[baseName(name)] = n
 	case n.isDir:
 		return pathError("provide", name, syscall.EISDIR)
 	case n.kind != 0:
 		return pathError("provide", name, syscall.EEXIST)
 	}
 	dir := d.root
-	for _, p := range parts(name) {
+	for _, p := range splitPath(name) {
 		d.pin(entryRef{dir, p})
 		dir = dir.live[p]
 	}
@@ -42,12 +42,12 @@ func (v View) ProvideFile(name string, content []byte) error {
 	*n = *newFile() // discard the old content and all unsynced state
 	n.attributes = attrs
 	d.stamp(n)
-	for at := 0; at < len(content); at += pageSize {
+	for off := 0; off < len(content); off += pageSize {
 		page := new([pageSize]byte)
-		copy(page[:], content[at:])
-		n.pages[int64(at/pageSize)] = page
+		copy(page[:], content[off:])
+		n.pages[int64(off/pageSize)] = page
 	}
 	d.updateUsage(n, n.space())
-	n.size, n.durable = int64(len(content)), int64(len(content))
+	n.size, n.durableSize = int64(len(content)), int64(len(content))
 	return nil
 }

@@ -38,7 +38,7 @@ func TestProvidedFileSurvivesEarlierChanges(t *testing.T) {
 			if got := outcomes(d, content); !slices.Equal(got, []string{"new"}) {
 				t.Errorf("contents of %s after Crash() = %q, want only \"new\"", c.file, got)
 			}
-			if got := outcomes(d, present("a", "b", "c")); !slices.Equal(got, c.want) {
+			if got := outcomes(d, existingNames("a", "b", "c")); !slices.Equal(got, c.want) {
 				t.Errorf("directories after Crash() = %q, want %q", got, c.want)
 			}
 		})

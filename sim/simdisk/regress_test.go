@@ -19,7 +19,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// inBubble runs f in a synctest bubble with an event queue.
+// inBubble runs f in a synctest bubble with a running event loop.
 func inBubble(t *testing.T, f func(t *testing.T, loop *event.Loop)) {
 	synctest.Test(t, func(t *testing.T) {
 		loop := event.New(detrt.Nanos)
@@ -60,17 +60,16 @@ func TestTruncatedBytesReadAsZeroAfterCrash(t *testing.T) {
 		must(t, f.Truncate(6000))
 		got, err := host.ReadFile(d, "f")
 		must(t, err)
-		for at := size; at < 6000; at++ {
-			if got[at] != 0 {
+		for off := size; off < 6000; off++ {
+			if got[off] != 0 {
 				t.Fatalf("seed %d: after Crash() left %d bytes and Truncate(6000), byte %d = %q, want 0",
-					seed, size, at, got[at])
+					seed, size, off, got[off])
 			}
 		}
 	}
 }
 
-// Two syncs overlap, with a write in between. The first one fails and the second one succeeds, so
-// its data must be durable.
+// A sector is written again during a sync that fails. The next sync succeeds, so that write must be durable.
 func TestSyncAfterFailedSyncWritesNewData(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
 		d := simdisk.New("d", loop, discardTrace{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
@@ -190,7 +189,7 @@ func TestMatches(t *testing.T) {
 	}
 }
 
-func TestFaultsInDirectory(t *testing.T) {
+func TestRotAndFailMatchPathPatterns(t *testing.T) {
 	d := newDisk(1)
 	must(t, d.MkdirAll("/a", 0o700))
 	f := open(t, d, "/a/f", os.O_RDWR|os.O_CREATE)
@@ -214,7 +213,7 @@ func TestFaultsInDirectory(t *testing.T) {
 }
 
 func TestLowestLimitApplies(t *testing.T) {
-	d := simdisk.New("d", immediate{}, discardTrace{}, 1, simdisk.Options{Capacity: 5 * 4096})
+	d := simdisk.New("d", immediateScheduler{}, discardTrace{}, 1, simdisk.Options{Capacity: 5 * 4096})
 	f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
 	expectCapacity := func(pages int) {
 		t.Helper()
@@ -240,7 +239,7 @@ func TestReleasedLockCannotReleaseNextOne(t *testing.T) {
 	must(t, one.Close())
 	_, err = d.Lock("lock")
 	must(t, err)
-	_ = one.Close() // the second time
+	_ = one.Close() // closing again must not release the new lock
 	if _, err := d.Lock("lock"); err == nil {
 		t.Error("Lock() of a held lock = nil, want an error")
 	}
@@ -272,7 +271,7 @@ func TestInvalidOperations(t *testing.T) {
 	}
 }
 
-func TestOperationFailsIfItsProcessEnds(t *testing.T) {
+func TestStalledOperationFailsAfterKill(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *event.Loop) {
 		d := newDisk(1)
 		resume := d.Stall()
@@ -307,7 +306,7 @@ func TestFailRuleSkipAndTimes(t *testing.T) {
 }
 
 // TestOrderedNames checks that with an ordered journal a power failure keeps a prefix of the changes of names, and
-// that a sync of any file makes all names durable.
+// that a sync of any file makes all earlier changes durable.
 func TestOrderedNames(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
 		for seed := range uint64(20) {

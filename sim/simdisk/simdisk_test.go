@@ -25,18 +25,18 @@ type discardTrace struct{}
 
 func (discardTrace) Record(trace.Event) {}
 
-// immediate is an event.Scheduler that runs each event at once, which is enough for a disk without latency.
-type immediate struct{}
+// immediateScheduler is an event.Scheduler that runs each event at once, which is enough for a disk without latency.
+type immediateScheduler struct{}
 
-func (immediate) Now() time.Duration { return 0 }
+func (immediateScheduler) Now() time.Duration { return 0 }
 
-func (immediate) After(_ time.Duration, f func()) *event.Event {
+func (immediateScheduler) After(_ time.Duration, f func()) *event.Event {
 	f()
 	return nil
 }
 
 func newDisk(seed uint64) *simdisk.Disk {
-	return simdisk.New("d", immediate{}, discardTrace{}, seed, simdisk.Options{})
+	return simdisk.New("d", immediateScheduler{}, discardTrace{}, seed, simdisk.Options{})
 }
 
 func must(t interface {
@@ -55,30 +55,30 @@ type model struct {
 	synced    []byte   // the content at the last sync
 	versions  [][]byte // all contents since then, the synced one first
 	truncated [][]byte // these contents after a later truncation, which may survive without the writes before it
-	grew      [][2]int // old and new length of each growth since then
+	growths   [][2]int // old and new length of each growth since then
 }
 
 const sector = 512
 
-// possible returns an error if a file cannot have content after a crash. Each sector is one of the
-// sector's contents since the last sync. The length is one of the lengths since then, or lies
+// checkPossible returns an error if content is impossible after a crash. Each sector has one of its
+// contents since the last sync. The length is one of the lengths since then, or lies
 // between two of them during a write.
-func (m *model) possible(content []byte) error {
+func (m *model) checkPossible(content []byte) error {
 	n := len(content)
 	isOldLength := slices.ContainsFunc(m.versions, func(w []byte) bool { return len(w) == n })
-	if !isOldLength && !slices.ContainsFunc(m.grew, func(g [2]int) bool { return g[0] <= n && n <= g[1] }) {
+	if !isOldLength && !slices.ContainsFunc(m.growths, func(g [2]int) bool { return g[0] <= n && n <= g[1] }) {
 		return fmt.Errorf("the file has %d bytes, a length that it never had (synced: %d, cached: %d)",
 			n, len(m.synced), len(m.cache))
 	}
-	for at := 0; at < len(content); at += sector {
-		got := content[at:min(at+sector, len(content))]
+	for off := 0; off < len(content); off += sector {
+		got := content[off:min(off+sector, len(content))]
 		ok := slices.ContainsFunc(slices.Concat(m.versions, m.truncated), func(w []byte) bool {
-			padded := make([]byte, at+sector)
-			copy(padded, w[:min(len(w), at+sector)])
-			return bytes.Equal(padded[at:at+len(got)], got)
+			padded := make([]byte, off+sector)
+			copy(padded, w[:min(len(w), off+sector)])
+			return bytes.Equal(padded[off:off+len(got)], got)
 		})
 		if !ok {
-			return fmt.Errorf("sector %d has content that was never written", at/sector)
+			return fmt.Errorf("sector %d has content that was never written", off/sector)
 		}
 	}
 	return nil
@@ -95,14 +95,14 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			switch rapid.SampledFrom([]string{"write", "write", "write", "sync", "truncate"}).Draw(t, "step") {
 			case "write":
-				at := rapid.IntRange(0, 5000).Draw(t, "at")
+				off := rapid.IntRange(0, 5000).Draw(t, "at")
 				b := rapid.SliceOfN(rapid.Byte(), 1, 3000).Draw(t, "bytes")
-				_, err := f.WriteAt(b, int64(at))
+				_, err := f.WriteAt(b, int64(off))
 				must(t, err)
-				next := make([]byte, max(len(m.cache), at+len(b)))
+				next := make([]byte, max(len(m.cache), off+len(b)))
 				copy(next, m.cache)
-				copy(next[at:], b)
-				m.grew = append(m.grew, [2]int{max(at, len(m.cache)), len(next)})
+				copy(next[off:], b)
+				m.growths = append(m.growths, [2]int{max(off, len(m.cache)), len(next)})
 				m.cache = next
 				m.versions = append(m.versions, next)
 			case "truncate":
@@ -119,18 +119,18 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 				must(t, f.Sync())
 				m.synced = m.cache
 				m.versions = [][]byte{m.cache}
-				m.truncated, m.grew = nil, nil
+				m.truncated, m.growths = nil, nil
 			}
 		}
-		seen, err := host.ReadFile(d, "f")
+		before, err := host.ReadFile(d, "f")
 		must(t, err)
-		if !bytes.Equal(seen, m.cache) {
-			t.Fatalf("ReadFile() before the crash = %x, want %x", seen, m.cache)
+		if !bytes.Equal(before, m.cache) {
+			t.Fatalf("ReadFile() before the crash = %x, want %x", before, m.cache)
 		}
 		d.Crash()
 		after, err := host.ReadFile(d, "f")
 		must(t, err)
-		if err := m.possible(after); err != nil {
+		if err := m.checkPossible(after); err != nil {
 			t.Fatal(err)
 		}
 		if len(m.versions) == 1 && !bytes.Equal(after, m.synced) {
@@ -268,14 +268,14 @@ func TestSyncWaitsForLatencyAndStall(t *testing.T) {
 		must(t, f.Sync())
 		must(t, d.SyncDir("/"))
 		if took := time.Since(start); took != 2*time.Second {
-			t.Errorf("two syncs of a second took %v, want 2s", took)
+			t.Errorf("Sync() and SyncDir() with a latency of 1s took %v, want 2s", took)
 		}
 		resume := d.Stall()
 		time.AfterFunc(5*time.Second, resume)
 		start = time.Now()
 		must(t, f.Sync())
 		if took := time.Since(start); took != 6*time.Second {
-			t.Errorf("a sync on a stalled disk took %v, want 6s", took)
+			t.Errorf("Sync() with a latency of 1s during a stall of 5s took %v, want 6s", took)
 		}
 	})
 }

@@ -18,8 +18,8 @@ func contains(spans []span, number int64) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.from <= number && number <= s.to })
 }
 
-// below returns the parts of the spans that lie below a number.
-func below(spans []span, end int64) (rest []span) {
+// spansBelow returns the parts of the spans that lie below end.
+func spansBelow(spans []span, end int64) (rest []span) {
 	for _, s := range spans {
 		if s.from < end {
 			rest = append(rest, span{s.from, min(s.to, end-1)})
@@ -61,20 +61,20 @@ func (f *File) Space() int64 {
 
 // Allocate reserves space for a range of the file, so that writes to it succeed on a full disk. If extend is set, it
 // extends a shorter file to the end of the range. Fault rules and observers see it as the operation "truncate".
-func (f *File) Allocate(at, size int64, extend bool) error {
+func (f *File) Allocate(off, size int64, extend bool) error {
 	return f.changeLength(func(name string) error {
 		d, n := f.disk, f.node
 		switch {
-		case at < 0 || size <= 0:
+		case off < 0 || size <= 0:
 			return syscall.EINVAL
 		case f.flag&(os.O_WRONLY|os.O_RDWR) == 0:
 			return syscall.EBADF
-		case size > maxSize-at:
+		case size > maxSize-off:
 			return syscall.EFBIG
 		}
 		d.beforeAllocation()
 		old, space := n.reserved, n.space()
-		n.reserved = add(old, span{at / pageSize, pagesIn(at+size) - 1})
+		n.reserved = addSpan(old, span{off / pageSize, pagesIn(off+size) - 1})
 		added := n.space() - space
 		capacity := d.effective().Capacity
 		if added > 0 && !n.unlinked && capacity > 0 && d.used+added*pageSize > capacity {
@@ -83,26 +83,27 @@ func (f *File) Allocate(at, size int64, extend bool) error {
 			return syscall.ENOSPC
 		}
 		d.updateUsage(n, added)
-		if extend && at+size > n.size {
-			d.truncate(name, n, at+size)
+		if extend && off+size > n.size {
+			d.truncate(name, n, off+size)
 		}
 		return nil
 	})
 }
 
-// SeekExtent implements SEEK_DATA or, if data is false, SEEK_HOLE: it moves the position to the first data or hole
-// at or after the offset at. The end of the file counts as a hole. The error is ENXIO if there is no such byte.
-func (f *File) SeekExtent(at int64, data bool) (int64, error) {
-	if err := f.check("seek"); err != nil {
+// SeekExtent implements SEEK_DATA or, if data is false, SEEK_HOLE: it seeks to the first data or hole at or after
+// off. The end of the file counts as a hole. The error is ENXIO if off lies outside the file, or if data is true and
+// no data follows.
+func (f *File) SeekExtent(off int64, data bool) (int64, error) {
+	if err := f.lockIfOpen("seek"); err != nil {
 		return 0, err
 	}
 	defer f.disk.mu.Unlock()
 	n := f.node
-	if at < 0 || at >= n.size {
+	if off < 0 || off >= n.size {
 		return 0, pathError("seek", f.name, syscall.ENXIO)
 	}
-	f.disk.collect(n, at, n.size-at)
-	number := at / pageSize
+	f.disk.collect(n, off, n.size-off)
+	number := off / pageSize
 	if data {
 		written := sortedKeys(n.pages)
 		i, _ := slices.BinarySearch(written, number)
@@ -116,6 +117,6 @@ func (f *File) SeekExtent(at int64, data bool) (int64, error) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.offset = min(max(at, number*pageSize), n.size)
+	f.offset = min(max(off, number*pageSize), n.size)
 	return f.offset, nil
 }

@@ -35,12 +35,12 @@ func (f *File) Truncate(size int64) error {
 
 // changeLength runs change as the operation "truncate", with the disk's lock held.
 func (f *File) changeLength(change func(name string) error) error {
-	name := f.current()
-	return f.disk.observed(Operation{Op: "truncate", Name: name}, func() error {
-		if err := f.disk.enter("truncate", name, nil); err != nil {
+	name := f.currentName()
+	return f.disk.runObserved(Operation{Op: "truncate", Name: name}, func() error {
+		if err := f.disk.beginOp("truncate", name, nil); err != nil {
 			return err
 		}
-		if err := f.check("truncate"); err != nil {
+		if err := f.lockIfOpen("truncate"); err != nil {
 			return err
 		}
 		defer f.disk.mu.Unlock()
@@ -61,13 +61,13 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	case size < old:
 		n.recordTruncation(size)
 	case size > old:
-		n.lengths = add(n.lengths, span{size, size})
+		n.lengths = addSpan(n.lengths, span{size, size})
 	}
 	if size <= old {
-		n.reserved = below(n.reserved, pagesIn(size))
+		n.reserved = spansBelow(n.reserved, pagesIn(size))
 	}
 	n.resize(size)
-	n.resized(old)
+	n.publishSize(old)
 	d.updateUsage(n, n.space()-space)
 	d.record(trace.DiskMeta, name, size, 0, "truncate")
 }
@@ -76,8 +76,8 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 // new entry of n.truncations. What remains in n describes the file as it is if the truncation reaches stable storage.
 func (n *inode) recordTruncation(size int64) {
 	tail := &inode{
-		pages: map[int64]*[pageSize]byte{}, size: n.size, durable: n.durable, lengths: n.lengths, syncs: n.syncs,
-		undo: splitSectors(n.undo, size), lost: splitSectors(n.lost, size),
+		pages: map[int64]*[pageSize]byte{}, size: n.size, durableSize: n.durableSize, lengths: n.lengths,
+		syncs: n.syncs, undo: splitSectors(n.undo, size), lost: splitSectors(n.lost, size),
 	}
 	for number, page := range n.pages {
 		switch {
@@ -88,11 +88,11 @@ func (n *inode) recordTruncation(size int64) {
 		}
 	}
 	for _, s := range n.syncing {
-		pending := &flush{number: s.number, old: splitSectors(s.old, size), size: s.size, past: s.past}
+		pending := &flush{number: s.number, old: splitSectors(s.old, size), size: s.size, lengths: s.lengths}
 		tail.syncing = append(tail.syncing, pending)
-		s.size, s.past = size, nil
+		s.size, s.lengths = size, nil
 	}
-	n.durable, n.lengths = size, nil
+	n.durableSize, n.lengths = size, nil
 	if len(n.truncations) == maxTruncations {
 		n.truncations = slices.Delete(n.truncations, 0, 1)
 	}
@@ -102,12 +102,12 @@ func (n *inode) recordTruncation(size int64) {
 // splitSectors truncates the sectors in saved to size bytes, and returns the affected sectors as they were before.
 func splitSectors(saved map[int64]sector, size int64) map[int64]sector {
 	tail := map[int64]sector{}
-	for at, s := range saved {
-		if at >= size/sectorSize {
-			tail[at] = s
+	for index, s := range saved {
+		if index >= size/sectorSize {
+			tail[index] = s
 		}
 	}
-	maps.DeleteFunc(saved, func(at int64, _ sector) bool { return at*sectorSize >= size })
+	maps.DeleteFunc(saved, func(index int64, _ sector) bool { return index*sectorSize >= size })
 	if s := saved[size/sectorSize]; s != nil {
 		head := *s // copy it, because clones share saved sectors
 		clear(head[size%sectorSize:])
@@ -122,12 +122,12 @@ func (n *inode) flushTruncations(number int, err error) {
 		return err == nil && c.tail.syncs < number
 	})
 	for _, c := range n.truncations {
-		c.tail.flushed(number, err)
+		c.tail.endSync(number, err)
 	}
 }
 
 // loseTruncations undoes a random suffix of n.truncations, with all later changes of the length. Later writes to the
-// sectors below a truncation's offset may survive, since these kept their place on the disk.
+// sectors below a truncation's offset may survive, since the truncation did not free them.
 func (n *inode) loseTruncations(d *Disk) {
 	if len(n.truncations) == 0 {
 		return
@@ -136,10 +136,10 @@ func (n *inode) loseTruncations(d *Disk) {
 		c.tail.loseSectors(d)
 		n.resize(c.sector * sectorSize)
 		for number := range c.tail.pages {
-			for at := max(number*sectorsPerPage, c.sector); at < (number+1)*sectorsPerPage; at++ {
-				n.put(at, c.tail.get(at))
+			for index := max(number*sectorsPerPage, c.sector); index < (number+1)*sectorsPerPage; index++ {
+				n.putSector(index, c.tail.getSector(index))
 			}
 		}
-		n.size, n.durable, n.lengths, n.syncing = c.tail.size, c.tail.durable, c.tail.lengths, c.tail.syncing
+		n.size, n.durableSize, n.lengths, n.syncing = c.tail.size, c.tail.durableSize, c.tail.lengths, c.tail.syncing
 	}
 }
