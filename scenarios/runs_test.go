@@ -86,9 +86,9 @@ func TestRunReturnsTraceWriteError(t *testing.T) {
 	defer func() { _ = full.Close() }() // no data were written
 	_, err = runner.Run(t.Context(), "", runner.Order{Scenario: load(t, "canary.yaml"), Seed: 1, Trace: true},
 		launch.Perturb{}, runner.Listener{Trace: full})
-	var death *runner.Death
+	var death *runner.ExitError
 	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &death) {
-		t.Errorf("Run() with the trace on a full disk: error = %v, want ENOSPC and no runner.Death", err)
+		t.Errorf("Run() with the trace on a full disk: error = %v, want ENOSPC and no runner.ExitError", err)
 	}
 }
 

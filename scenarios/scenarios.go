@@ -50,7 +50,7 @@ type (
 	// A Verdict is the outcome of one check.
 	Verdict = verdict.Verdict
 	// Death is the error of a run whose process ended without a result.
-	Death = runner.Death
+	Death = runner.ExitError
 )
 
 // Load reads and validates a scenario file.

@@ -86,6 +86,8 @@ func (m *Machine) watch() {
 }
 
 // Rest is an older name of [Lab.Quiesce].
+//
+// Deprecated: Use [Lab.Quiesce].
 func (l *Lab) Rest() { l.Quiesce() }
 
 // Quiesce waits until the world is idle: it sleeps for 10 ms, and then until all other goroutines are blocked.

@@ -203,7 +203,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	events := make(chan api.RawEvent, event.Queue)
+	events := make(chan api.RawEvent, event.QueueSize)
 	if err := a.startBackend(ctx, address, newID, events); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 		sc := a.serverConfig(address)
 		sc.Events = events
 		sc.TLS, sc.AutoEncrypt = a.tls, a.config.AutoEncrypt.AllowTLS
-		sc.Logger = logging.NameServers(logging.Part(a.log, "server"), names.lookup)
+		sc.Logger = logging.NameServers(logging.Component(a.log, "server"), names.lookup)
 		sc.Raft.NewID = newID
 		s, err := server.New(ctx, sc)
 		if err == nil {
@@ -65,7 +65,7 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 	cc := a.clientConfig(address)
 	cc.Events = events
 	cc.TLS = a.tls
-	cc.Logger = logging.Part(a.log, "client")
+	cc.Logger = logging.Component(a.log, "client")
 	c, err := client.New(ctx, cc)
 	if err == nil {
 		a.backend = c

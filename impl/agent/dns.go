@@ -56,11 +56,11 @@ func withPort(addresses string, port int) []string {
 
 // executeQuery runs a prepared query for DNS.
 func (a *Agent) executeQuery(ctx context.Context, name string, client netip.Addr,
-	o api.QueryOptions) (dns.Executed, error) {
+	o api.QueryOptions) (dns.QueryResult, error) {
 	resp, err := a.dnsBackend().QueryExecute(ctx, api.QueryExecuteRequest{
 		QueryIDOrName: name, Source: api.Source{IP: client.String()}, Agent: a.config.NodeName, Brief: true, QueryOptions: o,
 	})
-	e := dns.Executed{Instances: resp.Nodes, Datacenter: resp.Datacenter, TTL: -1, QueryMeta: resp.QueryMeta}
+	e := dns.QueryResult{Instances: resp.Nodes, Datacenter: resp.Datacenter, TTL: -1, QueryMeta: resp.QueryMeta}
 	if err == nil && resp.DNS.TTL != "" {
 		e.TTL, err = time.ParseDuration(resp.DNS.TTL)
 	}

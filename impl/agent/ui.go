@@ -16,7 +16,7 @@ func (a *Agent) withUI(api http.Handler) http.Handler {
 		return api
 	}
 	pages := ui.New(ui.Config{
-		API: api, Logger: logging.Part(a.log, "ui"),
+		API: api, Logger: logging.Component(a.log, "ui"),
 		Path: c.UI.Path(), Dashboard: c.UI.Dashboard, MaxValueSize: c.KVMaxValueSize,
 		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version, ACL: c.ACL.Enabled,
 	})

@@ -20,3 +20,8 @@ func Support(tx *store.Txn, node string, required []string) error {
 
 // Deprecated: Use [ResolveNodeName].
 func Named(tx *store.Txn, nameOrID string) (string, error) { return ResolveNodeName(tx, nameOrID) }
+
+// Deprecated: Use [ApplyTxnOp].
+func Step(tx *store.Txn, index uint64, op api.TxnOp) ([]api.TxnResult, []string, error) {
+	return ApplyTxnOp(tx, index, op)
+}

@@ -19,10 +19,10 @@ type target struct {
 	result      func() (api.TxnResult, error)
 }
 
-// Step applies a transaction's operation on a node, a service or a check at a raft index. It
+// ApplyTxnOp applies a transaction's operation on a node, a service or a check at a raft index. It
 // returns the resulting row, if one remains, and the nodes that a set or check-and-set affects. After an
 // error the caller must abort the transaction.
-func Step(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, touched []string, err error) {
+func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, touched []string, err error) {
 	var t target
 	verb, kind := "", ""
 	var casIndex uint64 // the ModifyIndex that a check-and-set expects

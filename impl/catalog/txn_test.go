@@ -21,7 +21,7 @@ func TestStepWithoutIDsDeletesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		tx := s.Write()
-		if _, _, err := catalog.Step(tx, 6, op); err != nil {
+		if _, _, err := catalog.ApplyTxnOp(tx, 6, op); err != nil {
 			t.Error(err)
 		}
 		tx.Commit()
@@ -52,10 +52,10 @@ func TestNodeIsComparedByName(t *testing.T) {
 			}
 		}
 		tx := s.Write()
-		_, _, err := catalog.Step(tx, 7, api.TxnOp{Node: &api.TxnNodeOp{Verb: c.verb, Node: c.node}})
+		_, _, err := catalog.ApplyTxnOp(tx, 7, api.TxnOp{Node: &api.TxnNodeOp{Verb: c.verb, Node: c.node}})
 		tx.Abort()
 		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "index is stale") {
-			t.Errorf("Step(%s %+v) = %v, want \"index is stale\": %t", c.verb, c.node, err, c.refused)
+			t.Errorf("ApplyTxnOp(%s %+v) = %v, want \"index is stale\": %t", c.verb, c.node, err, c.refused)
 		}
 	}
 }

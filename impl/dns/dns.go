@@ -43,10 +43,10 @@ type Catalog interface {
 
 // Execute runs a prepared query for a client at an address. An error of kind fault.NotFound means
 // that the query does not exist.
-type Execute func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (Executed, error)
+type Execute func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (QueryResult, error)
 
-// Executed is the result of a prepared query.
-type Executed struct {
+// QueryResult is the result of a prepared query.
+type QueryResult struct {
 	Instances  []api.CheckServiceNode // best first
 	Datacenter string                 // where the instances are; if empty, the queried datacenter
 	TTL        time.Duration          // the query's TTL, or negative if it sets none

@@ -238,17 +238,17 @@ func TestReverseAndOutOfZoneNames(t *testing.T) {
 }
 
 // execute implements a few prepared queries.
-func execute(_ context.Context, name string, _ netip.Addr, _ api.QueryOptions) (dns.Executed, error) {
+func execute(_ context.Context, name string, _ netip.Addr, _ api.QueryOptions) (dns.QueryResult, error) {
 	found := []api.CheckServiceNode{instance(n1, api.NodeService{ID: "db", Service: "db", Port: 5432}, api.HealthPassing)}
 	switch name {
 	case "best":
-		return dns.Executed{Instances: found, TTL: 12 * time.Second}, nil
+		return dns.QueryResult{Instances: found, TTL: 12 * time.Second}, nil
 	case "dotted.name":
-		return dns.Executed{Instances: found, TTL: 5 * time.Second}, nil
+		return dns.QueryResult{Instances: found, TTL: 5 * time.Second}, nil
 	case "empty":
-		return dns.Executed{}, nil
+		return dns.QueryResult{}, nil
 	case "broken":
-		return dns.Executed{}, errors.New("query failed")
+		return dns.QueryResult{}, errors.New("query failed")
 	}
-	return dns.Executed{}, fault.New(fault.NotFound, "Query not found")
+	return dns.QueryResult{}, fault.New(fault.NotFound, "Query not found")
 }

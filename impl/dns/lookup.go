@@ -114,7 +114,7 @@ func (r *request) prepared(name string) (reply, error) {
 	if r.config.Execute == nil {
 		return reply{rcode: dns.RcodeNameError}, nil
 	}
-	var found Executed
+	var found QueryResult
 	err := r.read("prepared query "+name, func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
 		var err error
 		found, err = r.config.Execute(ctx, name, r.source(), o)

@@ -83,7 +83,7 @@ func TestPreparedQueryGetsClientAddress(t *testing.T) {
 	var clients []netip.Addr
 	var options []api.QueryOptions
 	set := func(c *dns.Config) {
-		c.Execute = func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
+		c.Execute = func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.QueryResult, error) {
 			clients, options = append(clients, client), append(options, o)
 			found, err := execute(ctx, name, client, o)
 			found.TTL = -1

@@ -255,7 +255,7 @@ func TestStaleReads(t *testing.T) {
 				d.Settings.MaxStale = c.maxStale
 				d.Metrics = reg
 				d.Execute = func(ctx context.Context, name string, client netip.Addr,
-					o api.QueryOptions) (dns.Executed, error) {
+					o api.QueryOptions) (dns.QueryResult, error) {
 					found, err := execute(ctx, name, client, o)
 					if err == nil {
 						found.QueryMeta, err = catalog.begin(ctx, o)

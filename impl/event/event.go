@@ -37,8 +37,8 @@ import (
 	"tribune/impl/fault"
 )
 
-// Queue is the capacity of the channel that carries events from gossip to Run.
-const Queue = 1024
+// QueueSize is the capacity of the channel that carries events from gossip to Run.
+const QueueSize = 1024
 
 const (
 	// wirePrefix is Consul's prefix for user events. It distinguishes them from other serf events, such as NewLeader.

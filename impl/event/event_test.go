@@ -52,7 +52,7 @@ func (p *pool) join(t *testing.T, c event.Config) *event.Events {
 	c.Logger = slog.New(slog.DiscardHandler)
 	c.Datacenter = "dc1"
 	e := event.New(c)
-	q := make(chan api.RawEvent, event.Queue)
+	q := make(chan api.RawEvent, event.QueueSize)
 	p.agents, p.queues = append(p.agents, e), append(p.queues, q)
 	go e.Run(t.Context(), q)
 	return e

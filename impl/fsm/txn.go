@@ -78,7 +78,7 @@ func (f *FSM) applyOp(tx *store.Txn, index uint64, op api.TxnOp, asOf uint64) ([
 	case op.Session != nil:
 		return nil, fmt.Errorf("unknown Session verb %q", op.Session.Verb)
 	}
-	results, touched, err := catalog.Step(tx, index, op)
+	results, touched, err := catalog.ApplyTxnOp(tx, index, op)
 	if err != nil || op.Reads() {
 		return results, err
 	}

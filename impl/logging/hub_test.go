@@ -12,7 +12,7 @@ import (
 func TestListen(t *testing.T) {
 	var b bytes.Buffer
 	h := logging.NewHub(logging.Handler(&b, logging.Trace), slog.LevelWarn)
-	log := logging.Part(slog.New(h), "raft")
+	log := logging.Component(slog.New(h), "raft")
 	log.Info("before")
 	lines, stop := h.Listen(logging.JSON, slog.LevelDebug)
 	log.Debug("one", "n", 1)

@@ -26,9 +26,9 @@ const Trace = slog.LevelDebug - 4
 // partKey is the key for the part of the agent that logs a line.
 const partKey = "part"
 
-// Part returns a named logger for a component of the agent. Calls can be nested: joined by dots, the names
+// Component returns a named logger for a component of the agent. Calls can be nested: joined by dots, the names
 // form the module in Consul's formats, such as agent.server.raft.
-func Part(l *slog.Logger, name string) *slog.Logger { return l.With(partKey, name) }
+func Component(l *slog.Logger, name string) *slog.Logger { return l.With(partKey, name) }
 
 // HCLog returns an hclog.Logger that writes to l.
 func HCLog(l *slog.Logger) hclog.Logger {
@@ -48,7 +48,7 @@ type bridge struct {
 func newBridge(root *slog.Logger, name string, args []any) *bridge {
 	logger := root
 	if name != "" {
-		logger = Part(logger, name)
+		logger = Component(logger, name)
 	}
 	return &bridge{hclog.NewNullLogger(), root, logger.With(args...), name, args}
 }

@@ -63,7 +63,7 @@ func TestHandler(t *testing.T) {
 func TestJSON(t *testing.T) {
 	var b bytes.Buffer
 	log := slog.New(logging.JSON(&b, logging.Trace))
-	logging.HCLog(logging.Part(log, "server")).Named("raft").Warn("failure", "error", errors.New("it broke"))
+	logging.HCLog(logging.Component(log, "server")).Named("raft").Warn("failure", "error", errors.New("it broke"))
 	log.Log(context.Background(), logging.Trace, "details", "n", 1)
 	d := json.NewDecoder(&b)
 	for _, want := range []map[string]any{

@@ -49,7 +49,7 @@ func (s *Server) openWANPool(ctx context.Context, lanTags map[string]string) {
 		Name: wan.MemberName(c.NodeName, c.Datacenter), Bind: c.WAN.Bind.String(), Advertise: c.WAN.Advertise,
 		WAN: true, Tags: tags, Admit: gossip.OnlyWAN, Settings: settings,
 		PeersFile: path.Join(c.DataDir, "serf", "wan-peers.json"),
-		Logger:    logging.Part(s.log, "wan"), Metrics: c.Metrics,
+		Logger:    logging.Component(s.log, "wan"), Metrics: c.Metrics,
 	})
 	if err != nil {
 		s.wan.err = fmt.Errorf("%w: %w", errWANDisabled, err)
@@ -70,7 +70,7 @@ func (s *Server) startRouter() {
 		Pool:       s.wan.pool,
 		LAN:        s.pool,
 		NewClient:  func(datacenter string) *rpc.Client { return rpc.NewTLSClient(c.TLS, datacenter) },
-		Logger:     logging.Part(s.log, "wan"),
+		Logger:     logging.Component(s.log, "wan"),
 	})
 }
 

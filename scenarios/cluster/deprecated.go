@@ -36,3 +36,6 @@ func (m *Monitor) Doubted(name string) bool { return m.Suspected(name) }
 
 // Deprecated: Use [Monitor.MeasureMemory].
 func (m *Monitor) Weigh(r *verdict.Result) { m.MeasureMemory(r) }
+
+// Deprecated: Use [CheckInterval].
+const CheckEvery = CheckInterval

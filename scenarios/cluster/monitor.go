@@ -22,8 +22,8 @@ import (
 // PollInterval is the interval at which the monitor polls the servers.
 const PollInterval = 50 * time.Millisecond
 
-// CheckEvery is the interval of more expensive checks, such as those that read the catalog.
-const CheckEvery = time.Second / 5
+// CheckInterval is the interval of more expensive checks, such as those that read the catalog.
+const CheckInterval = time.Second / 5
 
 // Monitor checks the invariants of a cluster from outside during the run.
 type Monitor struct {
@@ -80,7 +80,7 @@ func (m *Monitor) StartLevels() {
 	m.cluster.Every(time.Second, func() {
 		m.levels.Sample(m.cluster.World.Now(), len(m.cluster.Nemesis.Log()) > 0)
 	})
-	m.cluster.Every(CheckEvery, m.checkCoordinates)
+	m.cluster.Every(CheckInterval, m.checkCoordinates)
 }
 
 // Levels returns the agents' resource usage once they have released their resources, or after levels.Limit. It polls

@@ -10,3 +10,11 @@ func (w *Watch) Back(r *Levels) (bool, string) { return w.Released(r) }
 
 // Deprecated: Use [Watch.MeasureMemory].
 func (w *Watch) Weigh(drop func(), live func() uint64) Memory { return w.MeasureMemory(drop, live) }
+
+// Deprecated: Use [DescribeKind].
+func One(kind string) string { return DescribeKind(kind) }
+
+// Deprecated: Use [DescribeLeaks].
+func Higher(start, end map[string]Level, servers, agents int) string {
+	return DescribeLeaks(start, end, servers, agents)
+}

@@ -122,7 +122,7 @@ func (w *Watch) highest() map[string]Level {
 // If not, it also describes the excess. Without an initial sample it checks only the watch channels.
 func (w *Watch) Released(r *Levels) (bool, string) {
 	r.Asked, r.Start, r.End = true, w.start, w.highest()
-	r.Text = Higher(r.Start, r.End, w.servers, w.agents())
+	r.Text = DescribeLeaks(r.Start, r.End, w.servers, w.agents())
 	return r.Text == "", r.Text
 }
 
@@ -136,18 +136,18 @@ func allowedGrowth(kind string, servers, agents int) Level {
 	return g
 }
 
-// Higher describes a level that has grown by more than is allowed with these numbers of servers and client
+// DescribeLeaks describes a level that has grown by more than is allowed with these numbers of servers and client
 // agents, or a watch channel that is still in use. Kinds that were not measured at the start are only
-// checked for watch channels. Higher returns "" if all levels are acceptable.
-func Higher(start, end map[string]Level, servers, agents int) string {
+// checked for watch channels. DescribeLeaks returns "" if all levels are acceptable.
+func DescribeLeaks(start, end map[string]Level, servers, agents int) string {
 	for _, kind := range []string{Server, Agent} {
 		s, seen := start[kind]
 		e, g := end[kind], allowedGrowth(kind, servers, agents)
 		if seen && (e.Goroutines > s.Goroutines+g.Goroutines || e.Streams > s.Streams+g.Streams) {
-			return fmt.Sprintf("%s has %v, but had %v at the start", One(kind), e, s)
+			return fmt.Sprintf("%s has %v, but had %v at the start", DescribeKind(kind), e, s)
 		}
 		if e.Watched > 0 {
-			return fmt.Sprintf("%s waits on %d watch channels after all clients have stopped", One(kind), e.Watched)
+			return fmt.Sprintf("%s waits on %d watch channels after all clients have stopped", DescribeKind(kind), e.Watched)
 		}
 	}
 	return ""
@@ -159,8 +159,8 @@ const (
 	Agent  = "agent"
 )
 
-// One returns the noun phrase for one node of a kind, such as "a server", for messages.
-func One(kind string) string {
+// DescribeKind returns the noun phrase for one node of a kind, such as "a server", for messages.
+func DescribeKind(kind string) string {
 	if kind == Agent {
 		return "a client agent"
 	}

@@ -7,9 +7,9 @@ import (
 )
 
 func TestAllowedGrowthOfLevels(t *testing.T) {
-	if reason := levels.Higher(map[string]levels.Level{},
+	if reason := levels.DescribeLeaks(map[string]levels.Level{},
 		map[string]levels.Level{levels.Server: {Goroutines: 800, Streams: 200}}, 4, 0); reason != "" {
-		t.Errorf("Higher() without initial levels = %q, want empty", reason)
+		t.Errorf("DescribeLeaks() without initial levels = %q, want empty", reason)
 	}
 	start := map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20, Watched: 40},
 		levels.Agent: {Goroutines: 40, Streams: 3}}
@@ -36,8 +36,8 @@ func TestAllowedGrowthOfLevels(t *testing.T) {
 		{"leaked goroutines with many client agents",
 			map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false, 100},
 	} {
-		if reason := levels.Higher(start, c.end, 4, c.agents); (reason == "") != c.ok {
-			t.Errorf("%s: Higher() = %q, want acceptable (empty result) = %t", c.name, reason, c.ok)
+		if reason := levels.DescribeLeaks(start, c.end, 4, c.agents); (reason == "") != c.ok {
+			t.Errorf("%s: DescribeLeaks() = %q, want acceptable (empty result) = %t", c.name, reason, c.ok)
 		}
 	}
 }

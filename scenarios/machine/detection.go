@@ -22,17 +22,17 @@ const (
 // SuspicionBound returns the longest time from the death of one of n members until the catalog shows it as dead
 // (memberlist's LAN settings: one probe per second, round-robin).
 func SuspicionBound(n int) time.Duration {
-	probeRound := time.Duration(2*n) * ProbeEvery // until it is probed, in the worst order
+	probeRound := time.Duration(2*n) * ProbeInterval // until it is probed, in the worst order
 	return probeRound + MaxSuspicion(n)
 }
 
-// ProbeEvery is the interval at which a member probes another one.
-const ProbeEvery = time.Second
+// ProbeInterval is the interval at which a member probes another one.
+const ProbeInterval = time.Second
 
 // MaxSuspicion returns the longest time from a suspicion in a cluster of n members until the catalog
 // shows the suspected member as dead (memberlist's LAN settings: suspicion mult 4, a maximum timeout of 6 times the
 // minimum; Lifeguard, Dadgar et al. 2018, section IV).
 func MaxSuspicion(n int) time.Duration {
 	const mult, maxTimeoutMult = 4, 6
-	return time.Duration(maxTimeoutMult*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeEvery)) + 2*time.Second
+	return time.Duration(maxTimeoutMult*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeInterval)) + 2*time.Second
 }

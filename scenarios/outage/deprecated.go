@@ -2,3 +2,6 @@ package outage
 
 // Deprecated: Use [Injection].
 type Strike = Injection
+
+// Deprecated: Use [AttributionWindow].
+const After = AttributionWindow

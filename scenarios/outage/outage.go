@@ -15,9 +15,9 @@ import (
 	"tribune/linearizability/spread"
 )
 
-// After is the time after the end of a fault in which a new outage is still attributed to it: a node that
+// AttributionWindow is the time after the end of a fault in which a new outage is still attributed to it: a node that
 // comes back may depose a leader.
-const After = 3 * time.Second
+const AttributionWindow = 3 * time.Second
 
 // Span is a time interval, measured from the start of the run.
 type Span struct{ From, To time.Duration }
@@ -81,12 +81,12 @@ func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span
 
 // ByKind returns the outages by kind of fault, sorted by kind, preceded by the total; nil if no fault was injected.
 // The spans in leaderless and in writeless must be sorted and must not overlap. An injection counts as zero if no span
-// overlaps it or the period of length After that follows it.
+// overlaps it or the AttributionWindow that follows it.
 func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {
 	type times struct{ leader, write []time.Duration }
 	kinds := map[string]*times{}
 	for _, injection := range injections {
-		window := Span{injection.From, max(injection.From, injection.To) + After}
+		window := Span{injection.From, max(injection.From, injection.To) + AttributionWindow}
 		for _, kind := range []string{All, injection.Kind} {
 			if kinds[kind] == nil {
 				kinds[kind] = &times{}

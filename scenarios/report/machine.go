@@ -54,7 +54,7 @@ func Summarize(r Run, dir string, err error) Summary {
 	if err != nil {
 		s.Error = err.Error()
 	}
-	if died := (*runner.Death)(nil); errors.As(err, &died) {
+	if died := (*runner.ExitError)(nil); errors.As(err, &died) {
 		s.Error = fmt.Sprintf("%v: %s", died.Err, died.Cause())
 	}
 	return s

@@ -407,7 +407,7 @@ func crashedRun(t *testing.T) (r report.Run, recording []byte) {
 	t.Helper()
 	r, events := tinyRun()
 	r.Result = verdict.Result{}
-	r.Died = &runner.Death{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"),
+	r.Died = &runner.ExitError{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"),
 		Output: "panic: <no> lock\n\ngoroutine 1:\n" + strings.Repeat("more\n", 900) + "the last line"}
 	const ms = time.Millisecond
 	r.Plan.Strikes = []spec.Injection{ // only the first is injected

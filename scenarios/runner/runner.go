@@ -47,8 +47,8 @@ type Progress struct {
 // Listener receives the output of a run while it is in progress. Each field may be nil.
 type Listener = runs.Listener[Progress]
 
-// Death is the error of a run whose process ended without a result.
-type Death = runs.ExitError
+// ExitError is the error of a run whose process ended without a result.
+type ExitError = runs.ExitError
 
 const child = "scenario"
 
@@ -68,7 +68,7 @@ func (o Order) runSpec(binary string) runs.Spec {
 }
 
 // Run executes an order in a process of its own: the program binary or, if that is empty, this program.
-// If the process ends without a result, the error is a *Death. An error of the listener, such as a full disk
+// If the process ends without a result, the error is an *ExitError. An error of the listener, such as a full disk
 // for the trace, also ends the run.
 func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l Listener) (verdict.Result, error) {
 	o.Unchecked = o.Unchecked || o.Unjudged

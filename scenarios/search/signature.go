@@ -49,7 +49,7 @@ func missing(conditions []string) []string {
 // signatureOf returns the signature of a run that may have ended without a result, which is a bug as well. Any other
 // error is returned.
 func signatureOf(r verdict.Result, err error) ([]string, error) {
-	died := (*runner.Death)(nil)
+	died := (*runner.ExitError)(nil)
 	switch {
 	case err == nil:
 		return Signature(r), nil

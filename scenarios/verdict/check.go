@@ -100,10 +100,10 @@ func (r *Result) leaks(expected string) {
 	for _, kind := range []string{levels.Server, levels.Agent} {
 		if s := l.Start[kind]; s.Goroutines > 0 {
 			texts = append(texts, fmt.Sprintf("%s held %v at the start and %v at the end",
-				levels.One(kind), s, l.End[kind]))
+				levels.DescribeKind(kind), s, l.End[kind]))
 		} else if l.End[kind].Goroutines > 0 {
 			texts = append(texts, fmt.Sprintf("the goroutines and streams of %s were not checked, "+
-				"since there is no sample from the start", levels.One(kind)))
+				"since there is no sample from the start", levels.DescribeKind(kind)))
 		}
 	}
 	if len(r.Figures.Memory.Held) > 0 {

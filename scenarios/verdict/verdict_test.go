@@ -64,7 +64,7 @@ func canaries() map[string]Result {
 			Text: "s2 is alive, but s1 sees it in state 4"}}},
 		"recovery, unread": {Unread: "a key could not be read"},
 		"leaks, memory":    {Figures: Figures{Levels: levels.Levels{Asked: true}, Memory: levels.Memory{Held: held}}},
-		"leaks":            {Figures: Figures{Levels: levels.Levels{Asked: true, Text: levels.Higher(start, end, 2, 0)}}},
+		"leaks":            {Figures: Figures{Levels: levels.Levels{Asked: true, Text: levels.DescribeLeaks(start, end, 2, 0)}}},
 	}
 }
 

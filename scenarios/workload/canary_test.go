@@ -69,7 +69,7 @@ func controls() map[string]func(*run) {
 			r.renameFrom("a1")
 		},
 		"name of an agent whose death the monitor sees a little later": func(r *run) {
-			time.AfterFunc(cluster.CheckEvery, func() { r.monitor.Suspect("a1") })
+			time.AfterFunc(cluster.CheckInterval, func() { r.monitor.Suspect("a1") })
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
 		"name of an agent that was not in the catalog yet": func(r *run) {

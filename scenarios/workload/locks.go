@@ -80,7 +80,7 @@ func (l *locks) Start() []*sim.Node {
 		n.Start(l.compete(i, first+i, n.Name()))
 	}
 	if l.usesHealthChecks() && l.Plan.Scenario.Checks.Bounds != "" {
-		l.Every(cluster.CheckEvery, l.checkSessions)
+		l.Every(cluster.CheckInterval, l.checkSessions)
 	}
 	return append([]*sim.Node{l.operator}, l.contenders...)
 }

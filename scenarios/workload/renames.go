@@ -115,7 +115,7 @@ func (rn *renamer) handleClaim(agent string, err error) {
 		rn.abandonNode()
 		return
 	}
-	time.Sleep(2 * cluster.CheckEvery) // the monitor sees a death a little later than the leader
+	time.Sleep(2 * cluster.CheckInterval) // the monitor sees a death a little later than the leader
 	if !rn.monitor.Suspected(agent) {
 		rn.World.Violate("reserved node names", "%s renamed its node to %s, which is the name of a live agent",
 			rn.name, agent)

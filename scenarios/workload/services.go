@@ -102,7 +102,7 @@ func (s *services) Start() []*sim.Node {
 	}
 	if len(s.machines.ByAgent) > 0 {
 		s.dns.node.Start(s.dns.resolve)
-		s.Every(cluster.CheckEvery, s.checkGroup)
+		s.Every(cluster.CheckInterval, s.checkGroup)
 	}
 	for _, n := range s.registrars {
 		n.Start(s.registrar(n.Name()))
@@ -325,7 +325,7 @@ const quiescentTime = 70 * time.Second
 // false positive. A probe that began during the faults may fail later: it takes up to eight times as long after many
 // failed probes. Also, a suspected member sends only one refutation, which may be lost.
 func (s *services) falsePositiveWindow() time.Duration {
-	return 8*machine.ProbeEvery + machine.MaxSuspicion(len(s.Plan.MemberNames()))
+	return 8*machine.ProbeInterval + machine.MaxSuspicion(len(s.Plan.MemberNames()))
 }
 
 // maxRepairTime is how long the catalog may stay wrong after falsePositiveWindow. A late false positive lasts until

@@ -63,7 +63,7 @@ func (w *watches) Start() []*sim.Node {
 		group.start()
 	}
 	if len(w.health.nodes) > 0 && w.Plan.Scenario.Checks.Bounds != "" {
-		w.Every(cluster.CheckEvery, func() { w.health.checkTimely(w.World.Now()) })
+		w.Every(cluster.CheckInterval, func() { w.health.checkTimely(w.World.Now()) })
 	}
 	return nil
 }

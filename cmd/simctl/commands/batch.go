@@ -117,7 +117,7 @@ func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report
 // reconcileRerun chooses between the summaries of a failed run and of its repetition, which has already printed its
 // output, and returns further lines to print. err is the repetition's error.
 func reconcileRerun(first, rerun report.Summary, o runOptions, err error) (keep report.Summary, output string) {
-	if crash := (*runner.Death)(nil); err != nil && !errors.As(err, &crash) && rerun.Unreported == "" {
+	if crash := (*runner.ExitError)(nil); err != nil && !errors.As(err, &crash) && rerun.Unreported == "" {
 		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)
 	}
 	rerun.OK = false

@@ -43,7 +43,7 @@ func TestReconcileRerun(t *testing.T) {
 			"simctl prove -mutant blind-cas -plain -seeds 7..7 tiny.yaml"},
 		{"a divergent run, which crashed", rerunWith(func(s *report.Summary) {
 			s.Fingerprint, s.Verdicts, s.Error = "", nil, "panic"
-		}), &runner.Death{}, "FAILED repeated", "repeated", "prove"},
+		}), &runner.ExitError{}, "FAILED repeated", "repeated", "prove"},
 	} {
 		keep, output := reconcileRerun(first, c.rerun, runOptions{mutant: "blind-cas", plain: true}, c.err)
 		if (output == "") != (c.wantOutput == "") || !strings.Contains(output, c.wantOutput) {

@@ -186,7 +186,7 @@ func (s *mutantSuite) trial(ctx context.Context, binary, file string, seed uint6
 		runner.Listener{})
 	s.table.countRun(r.Virtual)
 	t := trialOf(r)
-	if crash := (*runner.Death)(nil); errors.As(err, &crash) && ctx.Err() == nil {
+	if crash := (*runner.ExitError)(nil); errors.As(err, &crash) && ctx.Err() == nil {
 		t.Checks = append(t.Checks, verdict.Run)
 		err = nil
 	}

@@ -113,7 +113,7 @@ func (c *Console) compareCrashes(dir string, err error) error {
 		return fmt.Errorf("%w: %w", errInput, rerr)
 	}
 	recorded, _, _ := strings.Cut(string(text), "\n")
-	var crash *runner.Death
+	var crash *runner.ExitError
 	switch {
 	case err == nil:
 		c.printf("the replay completed; the recorded run crashed: %s\n", recorded)

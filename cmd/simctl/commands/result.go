@@ -129,7 +129,7 @@ func (o runOptions) printWords(label string, words []string) {
 }
 
 // printCrash prints the beginning of the output of a crashed process.
-func (c *Console) printCrash(d *runner.Death) {
+func (c *Console) printCrash(d *runner.ExitError) {
 	const limit = 12
 	c.printf("  FAILED the run ended without a result: %v\n", d.Err)
 	lines := strings.Split(d.Output, "\n")

@@ -77,7 +77,7 @@ func (e *exit) record(s *os.ProcessState) {
 // trialOf interprets the results of runner.Run.
 func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (Trial, error) {
 	t := Trial{CPU: end.cpu, Fingerprint: result.Fingerprint}
-	var death *runner.Death
+	var death *runner.ExitError
 	switch {
 	case err == nil:
 		t.Passed = result.OK()

@@ -190,7 +190,7 @@ func TestTrialOf(t *testing.T) {
 	check := func(expected, got string) verdict.Result {
 		return verdict.Result{Verdicts: []verdict.Verdict{{Check: "locks", Expected: expected, Got: got, OK: expected == got}}}
 	}
-	death := func(output string) error { return &runner.Death{Err: errors.New("exit"), Output: output} }
+	death := func(output string) error { return &runner.ExitError{Err: errors.New("exit"), Output: output} }
 	notExercised := []verdict.Verdict{{Check: verdict.Exercised, Expected: spec.Holds, Got: spec.Violated}}
 	const limit = 20 * time.Second
 	for _, c := range []struct {

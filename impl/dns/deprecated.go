@@ -1,0 +1,4 @@
+package dns
+
+// Deprecated: Use [QueryResult].
+type Executed = QueryResult

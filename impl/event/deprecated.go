@@ -1,0 +1,4 @@
+package event
+
+// Deprecated: Use [QueueSize].
+const Queue = QueueSize

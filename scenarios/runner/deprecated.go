@@ -1,0 +1,4 @@
+package runner
+
+// Deprecated: Use [ExitError].
+type Death = ExitError
