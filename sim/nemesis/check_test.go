@@ -9,6 +9,7 @@ import (
 
 	"tribune/sim/nemesis"
 	"tribune/sim/simdisk"
+	"tribune/sim/trace"
 )
 
 // invalidFault is a fault and the problem that Check finds, as "field: text".
@@ -170,5 +171,14 @@ func TestHowLong(t *testing.T) {
 		if got := topology().HowLong(s, time.Minute); got != strings.TrimSpace(want) {
 			t.Errorf("HowLong(%s for %v) = %q, want %q", f.Kind, f.For, got, want)
 		}
+	}
+}
+
+func TestWatchWithEqualExpressionsFindsPeer(t *testing.T) {
+	const expr = `hello (?P<peer>\S+)`
+	trigger := nemesis.Trigger{Name: "hello", Takes: "line", Event: nemesis.EventMatch{Kind: trace.Log, Text: expr}}
+	peer, hit := nemesis.NewWatch(trigger, "", expr).Event(trace.Event{Node: "n1", Kind: trace.Log, Text: "hello n2"})
+	if peer != "n2" || !hit {
+		t.Errorf("Event(hello n2) = %q, %t; want n2, true", peer, hit)
 	}
 }

@@ -135,13 +135,13 @@ func NewWatch(p Trigger, file, line string) *Watch {
 	if file != "" && strings.TrimSuffix(p.Takes, "!") == "file" {
 		w.file = file
 	}
-	for text, field := range map[string]**regexp.Regexp{
-		p.Event.Text: &w.text, line: &w.line, p.Disk.Changed: &w.changed,
-	} {
-		if text != "" {
-			*field = regexp.MustCompile(text)
+	compile := func(expr string) *regexp.Regexp {
+		if expr == "" {
+			return nil
 		}
+		return regexp.MustCompile(expr)
 	}
+	w.text, w.line, w.changed = compile(p.Event.Text), compile(line), compile(p.Disk.Changed)
 	return w
 }
 
