@@ -26,11 +26,11 @@ type pendingAcks struct {
 	wakeUp   *event.Event
 }
 
-func (x *pendingAcks) drop() {
-	x.inFlight = nil
-	if x.wakeUp != nil {
-		x.wakeUp.Cancel()
-		x.wakeUp = nil
+func (p *pendingAcks) drop() {
+	p.inFlight = nil
+	if p.wakeUp != nil {
+		p.wakeUp.Cancel()
+		p.wakeUp = nil
 	}
 }
 
@@ -44,7 +44,7 @@ func (c *conn) acknowledge() {
 	i.serial++
 	a := ack{next: i.nxt, window: i.offered, outOfOrder: i.spans(), duplicate: i.duplicate, serial: i.serial}
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
-	f, arrives := n.decide(c.stack, c.peer, &p, 0, &c.out.lastArrival)
+	d, arrives := n.decide(c.stack, c.peer, &p, 0, &c.out.lastArrival)
 	far := c.far
 	if !arrives {
 		if far != nil {
@@ -53,12 +53,12 @@ func (c *conn) acknowledge() {
 		}
 		return
 	}
-	a.at = n.sched.Now() + f.after
+	a.at = n.sched.Now() + d.delay
 	// A duplicate acknowledgement or one with SACK blocks signals a loss or a window update, so it cannot be
 	// processed lazily: it needs an event at its arrival.
 	if duplicate || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.urgent() {
 		p, a := p, a // copies, so that only this branch allocates
-		n.sched.After(f.after, func() {
+		n.sched.After(d.delay, func() {
 			n.mu.Lock()
 			defer n.mu.Unlock()
 			if c.peer.down {
@@ -90,43 +90,43 @@ func (c *conn) urgent() bool {
 
 // processAcks handles the acknowledgements that have arrived.
 func (c *conn) processAcks() {
-	x := &c.out.acks
-	if len(x.inFlight) == 0 {
+	acks := &c.out.acks
+	if len(acks.inFlight) == 0 {
 		return
 	}
 	now := c.stack.net.sched.Now()
-	for len(x.inFlight) > 0 {
+	for len(acks.inFlight) > 0 {
 		// In order of arrival, since a rule may have delayed some.
 		first := 0
-		for i, a := range x.inFlight {
-			if a.at < x.inFlight[first].at {
+		for i, a := range acks.inFlight {
+			if a.at < acks.inFlight[first].at {
 				first = i
 			}
 		}
-		a := x.inFlight[first]
+		a := acks.inFlight[first]
 		if a.at > now {
 			return
 		}
-		x.inFlight = slices.Delete(x.inFlight, first, first+1)
+		acks.inFlight = slices.Delete(acks.inFlight, first, first+1)
 		c.handleAck(a)
 	}
 }
 
 // scheduleAckEvent schedules an event for the next pending acknowledgement if it is urgent.
 func (c *conn) scheduleAckEvent() {
-	x := &c.out.acks
-	if x.wakeUp != nil || len(x.inFlight) == 0 || !c.urgent() || c.state == removed {
+	acks := &c.out.acks
+	if acks.wakeUp != nil || len(acks.inFlight) == 0 || !c.urgent() || c.state == removed {
 		return
 	}
-	first := x.inFlight[0].at
-	for _, a := range x.inFlight {
+	first := acks.inFlight[0].at
+	for _, a := range acks.inFlight {
 		first = min(first, a.at)
 	}
 	n := c.stack.net
-	x.wakeUp = n.sched.After(first-n.sched.Now(), func() {
+	acks.wakeUp = n.sched.After(first-n.sched.Now(), func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		x.wakeUp = nil
+		acks.wakeUp = nil
 		c.processAcks()
 		c.scheduleAckEvent()
 	})
@@ -144,10 +144,10 @@ func (c *conn) handleAck(a ack) {
 		return // invalid or outdated
 	}
 	o.acks.serial = a.serial
-	o.tries = 0 // the other end is alive
-	newlyAcked, took := o.scoreboard.processAck(a, o.rtt.minRTT)
-	if took > 0 {
-		o.rtt.measure(took)
+	o.retries = 0 // the other end is alive
+	newlyAcked, sample := o.scoreboard.processAck(a, o.rtt.minRTT)
+	if sample > 0 {
+		o.rtt.measure(sample)
 	}
 	o.window = a.window
 	o.checkProbe(a)
@@ -155,7 +155,7 @@ func (c *conn) handleAck(a ack) {
 	if advanced {
 		c.advance(a)
 	}
-	if o.scoreboard.arrived > 0 || o.una < o.recover || o.scoreboard.lossCheckAt > 0 {
+	if o.scoreboard.sackedBytes > 0 || o.una < o.recover || o.scoreboard.lossCheckAt > 0 {
 		o.detectLosses(a.at, newlyAcked, advanced)
 	}
 	c.transmit()
@@ -191,16 +191,16 @@ func (o *sender) detectLosses(now time.Duration, newlyAcked uint64, advanced boo
 }
 
 // measure updates the smoothed round-trip time and its deviation (RFC 6298, section 2).
-func (t *rtt) measure(took time.Duration) {
+func (t *rtt) measure(sample time.Duration) {
 	if t.srtt == 0 {
-		t.srtt = max(took, 1)
-		t.rttvar = took / 2
-		t.minRTT = max(took, 1)
+		t.srtt = max(sample, 1)
+		t.rttvar = sample / 2
+		t.minRTT = max(sample, 1)
 		return
 	}
-	t.minRTT = min(t.minRTT, took)
-	t.rttvar += ((took - t.srtt).Abs() - t.rttvar) / 4
-	t.srtt += (took - t.srtt) / 8
+	t.minRTT = min(t.minRTT, sample)
+	t.rttvar += ((sample - t.srtt).Abs() - t.rttvar) / 4
+	t.srtt += (sample - t.srtt) / 8
 }
 
 // timeout returns the retransmission timeout. As in Linux, minRTO bounds the deviation term, not the sum.

@@ -49,13 +49,13 @@ func (n *Network) mss(c *conn) uint64 {
 // grow increases the congestion window: by the acknowledged bytes in slow start, and later by one packet per
 // round trip (RFC 5681, section 3.1). It does so only if the program writes enough to use the window (RFC
 // 7661).
-func (o *sender) grow(arrived uint64) {
+func (o *sender) grow(acked uint64) {
 	switch {
 	case o.una < o.recover && !o.slowStart || 2*(o.nxt-o.una) <= o.cwnd:
 	case o.cwnd < o.ssthresh:
-		o.cwnd += arrived
+		o.cwnd += acked
 	default:
-		o.cwnd += minSegment * arrived / o.cwnd
+		o.cwnd += minSegment * acked / o.cwnd
 	}
 	o.cwnd = min(o.cwnd, bufferSize)
 }
@@ -63,9 +63,9 @@ func (o *sender) grow(arrived uint64) {
 // rateReduction is the state of a proportional reduction of the congestion window (RFC 6937). It spreads the
 // reduction over the acknowledgements after a loss.
 type rateReduction struct {
-	from    uint64 // the window before the loss
-	arrived uint64 // bytes acknowledged since then
-	sent    uint64 // bytes sent since then
+	priorCwnd uint64 // the window before the loss
+	delivered uint64 // bytes acknowledged since then
+	sent      uint64 // bytes sent since then
 }
 
 // enterRecovery sets the slow start threshold to half the window after a loss, once for all data in flight at that
@@ -76,25 +76,25 @@ func (o *sender) enterRecovery() {
 		return
 	}
 	o.recover = o.nxt
-	o.scoreboard.reduction = rateReduction{from: o.cwnd}
+	o.scoreboard.reduction = rateReduction{priorCwnd: o.cwnd}
 	o.ssthresh = max(o.cwnd/2, 2*minSegment)
 }
 
 // reduce updates the congestion window during loss recovery, after an acknowledgement or a check
 // for overdue segments.
-func (o *sender) reduce(arrived uint64, advanced, newLoss bool) {
+func (o *sender) reduce(newlyAcked uint64, advanced, newLoss bool) {
 	r := &o.scoreboard.reduction
 	inFlight := o.inFlight()
-	if o.una >= o.recover || o.slowStart || arrived == 0 {
+	if o.una >= o.recover || o.slowStart || newlyAcked == 0 {
 		return
 	}
-	r.arrived += arrived
+	r.delivered += newlyAcked
 	var allowed uint64
 	if inFlight > o.ssthresh {
-		allowed = roundUp(o.ssthresh * r.arrived / r.from)
+		allowed = roundUp(o.ssthresh * r.delivered / r.priorCwnd)
 		allowed -= min(r.sent, allowed)
 	} else {
-		allowed = max(r.arrived-min(r.sent, r.arrived), arrived)
+		allowed = max(r.delivered-min(r.sent, r.delivered), newlyAcked)
 		if advanced && !newLoss {
 			allowed += minSegment
 		}
@@ -117,9 +117,9 @@ func (o *sender) exitRecovery() {
 	o.slowStart = false
 }
 
-// restart halves the congestion window for each RTO that the sender has been idle (RFC 2861, section
+// restartAfterIdle halves the congestion window for each RTO that the sender has been idle (RFC 2861, section
 // 3.1; net.ipv4.tcp_slow_start_after_idle).
-func (o *sender) restart(now time.Duration) {
+func (o *sender) restartAfterIdle(now time.Duration) {
 	if o.nxt > o.una || len(o.data) == 0 { // not idle, or nothing to send
 		return
 	}

@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	maxBacklog = 4096        // net.core.somaxconn
-	synRetry   = time.Second // initial retransmission timeout of the handshake; doubles with each retry
-	synTries   = 6           // net.ipv4.tcp_syn_retries
+	maxBacklog    = 4096        // net.core.somaxconn
+	synTimeout    = time.Second // initial retransmission timeout of the handshake; doubles with each retry
+	maxSynRetries = 6           // net.ipv4.tcp_syn_retries
 
-	synAckTries = 5 // net.ipv4.tcp_synack_retries
+	maxSynAckRetries = 5 // net.ipv4.tcp_synack_retries
 )
 
 // listener is a listening TCP socket.
@@ -223,7 +223,7 @@ func (h handshake) syn() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
 	n.send(h.stack, h.peer, &p, 0, &h.out.lastArrival, func() { h.peer.handleSyn(h.conn) })
-	wait, expires := synRetry<<h.out.tries, false
+	wait, expires := synTimeout<<h.out.retries, false
 	if left := h.out.waitingSince + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
 		wait, expires = max(left, 0), true
 	}
@@ -234,7 +234,7 @@ func (h handshake) syn() {
 		if h.state != synSent {
 			return
 		}
-		if h.out.tries++; h.out.tries > synTries || expires {
+		if h.out.retries++; h.out.retries > maxSynRetries || expires {
 			h.fail(syscall.ETIMEDOUT)
 			return
 		}
@@ -287,13 +287,13 @@ func (s *Stack) handleSyn(from *conn) {
 		handshake{c}.synAck()
 	case c == nil:
 		l := choose(s.listeners[from.remote.Port()], from.local, func(l *listener) (int, bool) {
-			return match(l.local, from.remote.Addr()), l.options.ReusePort
+			return addrRank(l.local, from.remote.Addr()), l.options.ReusePort
 		})
 		if l == nil {
 			from.replyReset()
 			return
 		}
-		if l.halfOpen+len(l.queue) > l.backlog { // Linux takes one more than the backlog
+		if l.halfOpen+len(l.queue) > l.backlog { // Linux queues one more than the backlog
 			return // drop the SYN; the dialler retransmits it
 		}
 		l.halfOpen++
@@ -324,14 +324,14 @@ func (h handshake) synAck() {
 	})
 }
 
-// awaitAck retransmits the SYN-ACK until it is acknowledged, at most synAckTries times.
+// awaitAck retransmits the SYN-ACK until it is acknowledged, at most maxSynAckRetries times.
 func (h handshake) awaitAck() {
 	n := h.stack.net
-	h.out.timer = n.sched.After(synRetry<<h.out.tries, func() {
+	h.out.timer = n.sched.After(synTimeout<<h.out.retries, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		h.out.timer = nil
-		if h.out.tries++; h.out.tries > synAckTries {
+		if h.out.retries++; h.out.retries > maxSynAckRetries {
 			h.remove()
 			return
 		}
@@ -366,11 +366,11 @@ func (c *conn) open() {
 	c.leaveHandshake()
 	c.state = established
 	c.in.lastReceived = now
-	if c.out.tries == 0 {
+	if c.out.retries == 0 {
 		c.out.rtt.measure(now - c.out.timerStart)
 		c.out.rto = c.out.timeout()
 	}
-	c.out.tries = 0
+	c.out.retries = 0
 	c.armKeepalive(c.options.KeepIdle)
 }
 

@@ -41,7 +41,7 @@ func (c *conn) probeIdle() {
 		c.fail(syscall.ETIMEDOUT)
 	default:
 		c.in.probes++
-		c.packet(0, 0, func(far *conn) { far.acknowledge() })
+		c.sendPacket(0, 0, func(far *conn) { far.acknowledge() })
 		c.armKeepalive(o.KeepInterval)
 	}
 }

@@ -16,13 +16,13 @@ import (
 	"tribune/sim/simnet"
 )
 
-// TestRetransmissionTimes measures the arrival of the last byte over a link of 5 ms that loses
-// some packets. The expected times are Linux's: a test in package calibrate measures the same
-// cases there.
+// TestRetransmissionTimes measures when the last byte arrives over a link with a latency of 5 ms that loses
+// selected packets. The expected times are Linux's: TestLinuxRetransmissionTimes in calibrate measures the same
+// cases on a real kernel.
 func TestRetransmissionTimes(t *testing.T) {
 	const (
 		oneWay = 5 * time.Millisecond
-		full   = 1448                   // bytes of a packet
+		full   = 1448                   // payload bytes of a full packet
 		probe  = 22 * time.Millisecond  // two round trips and 2 ms
 		rto    = 210 * time.Millisecond // a round trip and 200 ms
 	)
@@ -79,25 +79,26 @@ func TestRetransmissionTimes(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if took := arrival(t, oneWay, c.writes, c.pause, c.lost); took != c.want {
+			if took := timeToLastByte(t, oneWay, c.writes, c.pause, c.lost); took != c.want {
 				t.Errorf("the last byte arrived after %v, want %v", took, c.want)
 			}
 		})
 	}
 }
 
-// arrival writes with pauses over a link that loses some packets, and returns the time until the
+// timeToLastByte writes with pauses over a link that loses some packets, and returns the time until the
 // last byte can be read.
-func arrival(t *testing.T, oneWay time.Duration, writes []int, pause time.Duration, lost []int) (took time.Duration) {
+func timeToLastByte(t *testing.T, oneWay time.Duration, writes []int, pause time.Duration,
+	lost []int) (took time.Duration) {
 	link := netmodel.Link{Latency: netmodel.Constant(oneWay)}
 	world(t, 1, netmodel.Uniform{Each: link}, func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 		l := listen(t, hosts["a"], ":80")
-		from := dial(t, hosts["b"], "10.0.0.1:80")
-		to, err := l.Accept()
+		client := dial(t, hosts["b"], "10.0.0.1:80")
+		server, err := l.Accept()
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.Add(lose(lost))
+		n.Add(dropDataPackets(lost))
 		started := time.Now()
 		expected := 0
 		for _, size := range writes {
@@ -108,10 +109,10 @@ func arrival(t *testing.T, oneWay time.Duration, writes []int, pause time.Durati
 				if i > 0 {
 					time.Sleep(pause)
 				}
-				_, _ = from.Write(make([]byte, size)) // a failed write makes the read fail
+				_, _ = client.Write(make([]byte, size)) // a failed write makes the read fail
 			}
 		}()
-		if _, err := io.ReadFull(to, make([]byte, expected)); err != nil {
+		if _, err := io.ReadFull(server, make([]byte, expected)); err != nil {
 			t.Fatal(err)
 		}
 		took = time.Since(started)
@@ -119,8 +120,8 @@ func arrival(t *testing.T, oneWay time.Duration, writes []int, pause time.Durati
 	return took
 }
 
-// lose returns a rule that drops the data packets from b whose numbers, counted from 1, are in which.
-func lose(which []int) simnet.Rule {
+// dropDataPackets returns a rule that drops the data packets from b with the given numbers, counted from 1.
+func dropDataPackets(numbers []int) simnet.Rule {
 	const header = 40
 	seen := 0
 	return simnet.Rule{
@@ -129,7 +130,7 @@ func lose(which []int) simnet.Rule {
 		Each:  true,
 		Start: func() simnet.Decide {
 			return func(*simnet.Packet, time.Duration, *rand.Rand) simnet.Verdict {
-				if seen++; slices.Contains(which, seen) {
+				if seen++; slices.Contains(numbers, seen) {
 					return simnet.Drop()
 				}
 				return simnet.Pass()
@@ -155,8 +156,8 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 	} {
 		world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 			l := listen(t, hosts["a"], ":80")
-			from := dial(t, hosts["b"], "a:80")
-			to, err := l.Accept()
+			client := dial(t, hosts["b"], "a:80")
+			server, err := l.Accept()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -168,12 +169,12 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 				}
 			}})
 			readAll := func() int {
-				if _, err := io.ReadFull(to, make([]byte, size)); err != nil {
+				if _, err := io.ReadFull(server, make([]byte, size)); err != nil {
 					t.Fatal(err)
 				}
 				return largest
 			}
-			write := func() { _, _ = from.Write(make([]byte, size)) } // a failed write makes the read fail
+			write := func() { _, _ = client.Write(make([]byte, size)) } // a failed write makes the read fail
 			go write()
 			before := readAll()
 			heal := n.Add(simnet.Block("cut", nil))
@@ -182,14 +183,14 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 			largest = 0
 			remove := n.Add(c.rule)
 			heal()
-			with := readAll()
+			during := readAll()
 			remove()
 			time.Sleep(second)
 			largest = 0
 			go write()
-			if after := readAll(); before <= packet || with > packet != c.large || after <= packet {
-				t.Errorf("%s: largest packet before, with and after the rule = %d, %d, %d; want above %d: true, %t, true",
-					c.rule.Name, before, with, after, packet, c.large)
+			if after := readAll(); before <= packet || during > packet != c.large || after <= packet {
+				t.Errorf("%s: largest packet before, during and after the rule = %d, %d, %d; "+
+					"want above %d: true, %t, true", c.rule.Name, before, during, after, packet, c.large)
 			}
 		})
 	}
@@ -221,15 +222,15 @@ func TestRulesApplyToEachFragment(t *testing.T) {
 	}
 }
 
-// TestSlowStart writes 100 KiB over a link of 5 ms. The window starts at 10 segments and doubles in each
-// round trip. An idle time of two retransmission timeouts shrinks it to a quarter.
+// TestSlowStart writes 100 KiB over a link with a latency of 5 ms. The congestion window starts at 10 packets and
+// doubles in each round trip. An idle time of two retransmission timeouts shrinks it to a quarter.
 func TestSlowStart(t *testing.T) {
 	const size, oneWay = 100 << 10, 5 * time.Millisecond
 	model := netmodel.Uniform{Each: netmodel.Link{Latency: netmodel.Constant(oneWay)}}
 	world(t, 1, model, func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {
 		l := listen(t, hosts["a"], ":80")
-		from := dial(t, hosts["b"], "10.0.0.1:80")
-		to, err := l.Accept()
+		client := dial(t, hosts["b"], "10.0.0.1:80")
+		server, err := l.Accept()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -238,8 +239,8 @@ func TestSlowStart(t *testing.T) {
 		} {
 			time.Sleep(c.idle)
 			started := time.Now()
-			go func() { _, _ = from.Write(make([]byte, size)) }() // a failed write makes the read fail
-			if _, err := io.ReadFull(to, make([]byte, size)); err != nil {
+			go func() { _, _ = client.Write(make([]byte, size)) }() // a failed write makes the read fail
+			if _, err := io.ReadFull(server, make([]byte, size)); err != nil {
 				t.Fatal(err)
 			}
 			if took := time.Since(started); took != c.want {
@@ -260,14 +261,14 @@ func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
 		a := n.AddHost("a", netip.MustParseAddr("10.0.0.1"))
 		b := n.AddHost("b", netip.MustParseAddr("10.0.0.2"))
 		l := listen(t, a, ":80")
-		from := dial(t, b, "10.0.0.1:80")
-		to, err := l.Accept()
+		client := dial(t, b, "10.0.0.1:80")
+		server, err := l.Accept()
 		if err != nil {
 			t.Fatal(err)
 		}
 		before := loop.Ran()
 		for range rounds {
-			for _, ends := range [][2]net.Conn{{from, to}, {to, from}} {
+			for _, ends := range [][2]net.Conn{{client, server}, {server, client}} {
 				if _, err := ends[0].Write(make([]byte, 3000)); err != nil {
 					t.Fatal(err)
 				}
@@ -287,8 +288,8 @@ func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
 			}
 		}})
 		before = loop.Ran()
-		go func() { _, _ = from.Write(make([]byte, 10<<20)) }() // a failed write makes the read fail
-		if _, err := io.ReadFull(to, make([]byte, 10<<20)); err != nil {
+		go func() { _, _ = client.Write(make([]byte, 10<<20)) }() // a failed write makes the read fail
+		if _, err := io.ReadFull(server, make([]byte, 10<<20)); err != nil {
 			t.Fatal(err)
 		}
 		if events := loop.Ran() - before; events > uint64(seen)+slack {

@@ -21,18 +21,18 @@ import (
 // A streamCase is a stream from b to a and all its faults, generated in advance. The reader must get a prefix of the
 // bytes that Write accepted, and all of them if it sees EOF.
 type streamCase struct {
-	seed   uint64
-	link   netmodel.Link
-	faults []fault
-	early  bool // the faults begin before the stream
-	writes []write
-	reads  []write // buffer size and preceding pause of each read, used cyclically
-	stop   int     // number of reads after which the reader closes; 0: at the end
-	half   bool    // the writer calls CloseWrite, and waits for the reader to close
-	end    fault   // the fault that breaks the stream, if any
+	seed             uint64
+	link             netmodel.Link
+	faults           []fault
+	faultsBeforeDial bool // the times of faults count from before Dial; otherwise from Accept
+	writes           []ioStep
+	reads            []ioStep // buffer size and preceding pause of each read, used cyclically
+	maxReads         int      // number of reads after which the reader closes; 0: at EOF or an error
+	halfClose        bool     // the writer calls CloseWrite, and waits for the reader to close
+	fatal            fault    // the fault that breaks the stream, if any
 }
 
-type write struct {
+type ioStep struct {
 	size  int
 	pause time.Duration
 }
@@ -44,8 +44,8 @@ type fault struct {
 }
 
 func genStreamCase(t *rapid.T) streamCase {
-	ms := func(low, high int, what string) time.Duration {
-		return time.Duration(rapid.IntRange(low, high).Draw(t, what)) * time.Millisecond
+	ms := func(low, high int, label string) time.Duration {
+		return time.Duration(rapid.IntRange(low, high).Draw(t, label)) * time.Millisecond
 	}
 	s := streamCase{seed: rapid.Uint64().Draw(t, "seed")}
 	s.link = rapid.SampledFrom([]netmodel.Link{
@@ -58,28 +58,32 @@ func genStreamCase(t *rapid.T) streamCase {
 	}).Draw(t, "link")
 	kinds := rapid.SampledFrom([]string{"cut", "to", "from", "loss", "twice", "late", "slow", "flap"})
 	for range rapid.IntRange(0, 4).Draw(t, "faults") {
-		s.faults = append(s.faults, fault{kinds.Draw(t, "kind"), ms(0, 2_000, "at"), ms(1, 40_000, "last")})
+		s.faults = append(s.faults, fault{kinds.Draw(t, "kind"), ms(0, 2_000, "at"), ms(1, 40_000, "duration")})
 	}
 	for range rapid.IntRange(1, 12).Draw(t, "writes") {
 		size := rapid.OneOf(rapid.IntRange(0, 100), rapid.IntRange(1, 400_000)).Draw(t, "size")
-		s.writes = append(s.writes, write{size, ms(0, 3000, "pause") * time.Duration(rapid.IntRange(0, 1).Draw(t, "pauses"))})
+		s.writes = append(s.writes, ioStep{
+			size,
+			ms(0, 3000, "pause") * time.Duration(rapid.IntRange(0, 1).Draw(t, "pauses")),
+		})
 	}
 	for range 4 {
-		s.reads = append(s.reads, write{
+		s.reads = append(s.reads, ioStep{
 			rapid.IntRange(1, 100_000).Draw(t, "buffer"),
 			ms(0, 100, "pause") * time.Duration(rapid.IntRange(0, 1).Draw(t, "pauses")),
 		})
 	}
-	s.early = rapid.Bool().Draw(t, "early")
-	s.half = rapid.Bool().Draw(t, "half")
+	s.faultsBeforeDial = rapid.Bool().Draw(t, "early")
+	s.halfClose = rapid.Bool().Draw(t, "half")
 	if rapid.IntRange(0, 3).Draw(t, "stops") == 0 {
-		s.stop = rapid.IntRange(1, 20).Draw(t, "stop")
+		s.maxReads = rapid.IntRange(1, 20).Draw(t, "stop")
 	}
-	ends := []string{"", "", "reset", "crash a", "crash b", "kill a", "kill b"}
-	s.end = fault{rapid.SampledFrom(ends).Draw(t, "end"), ms(0, 2_000, "at"), ms(1, 40_000, "last")}
+	fatalKinds := []string{"", "", "reset", "crash a", "crash b", "kill a", "kill b"}
+	s.fatal = fault{rapid.SampledFrom(fatalKinds).Draw(t, "end"), ms(0, 2_000, "at"), ms(1, 40_000, "duration")}
 	return s
 }
 
+// rule returns the rule of the i-th fault. The kinds "to" and "from" block the packets to and from host a.
 func (f fault) rule(i int) simnet.Rule {
 	name := fmt.Sprint(f.kind, " ", i)
 	switch f.kind {
@@ -108,59 +112,59 @@ type outcome struct {
 	wroteAll          bool
 }
 
-func pattern(size, from int) []byte {
+func pattern(size, offset int) []byte {
 	b := make([]byte, size)
 	for i := range b {
-		b[i] = byte(uint32(from+i) * 2654435761 >> 21)
+		b[i] = byte(uint32(offset+i) * 2654435761 >> 21)
 	}
 	return b
 }
 
 func (s streamCase) run(t *testing.T) (o outcome) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		n := simnet.New(loop, discardTrace{}, s.seed, netmodel.Uniform{Called: "drawn", Each: s.link})
+		n := simnet.New(loop, discardTrace{}, s.seed, netmodel.Uniform{Called: "generated", Each: s.link})
 		a := n.AddHost("a", netip.MustParseAddr("10.0.0.1"))
 		b := n.AddHost("b", netip.MustParseAddr("10.0.0.2"))
-		injections := func() {
+		scheduleFaults := func() {
 			for i, f := range s.faults {
 				loop.After(f.at, func() { loop.After(f.duration, n.Add(f.rule(i))) })
 			}
 		}
-		if s.early {
-			injections()
-			injections = func() {}
+		if s.faultsBeforeDial {
+			scheduleFaults()
+			scheduleFaults = func() {}
 		}
-		loop.After(s.end.at, func() { s.inject(n, loop, a, b) })
+		loop.After(s.fatal.at, func() { s.injectFatal(n, loop, a, b) })
 		l, err := a.Listen(t.Context(), "tcp", ":80")
 		if err != nil {
 			t.Fatal(err)
 		}
-		read := make(chan struct{})
+		readerDone := make(chan struct{})
 		go func() {
-			defer close(read)
-			s.read(l, injections, &o)
+			defer close(readerDone)
+			s.read(l, scheduleFaults, &o)
 		}()
 		s.write(t.Context(), b, &o)
 		select {
-		case <-read:
+		case <-readerDone:
 		case <-time.After(time.Hour): // no connection arrived
 		}
 		_ = l.Close()
-		<-read
+		<-readerDone
 	})
 	return o
 }
 
-func (s streamCase) inject(n *simnet.Network, loop *event.Loop, a, b *simnet.Stack) {
-	switch s.end.kind {
+func (s streamCase) injectFatal(n *simnet.Network, loop *event.Loop, a, b *simnet.Stack) {
+	switch s.fatal.kind {
 	case "reset":
 		n.ResetConns("a")
 	case "crash a":
 		a.Crash()
-		loop.After(s.end.duration, a.Reopen)
+		loop.After(s.fatal.duration, a.Reopen)
 	case "crash b":
 		b.Crash()
-		loop.After(s.end.duration, b.Reopen)
+		loop.After(s.fatal.duration, b.Reopen)
 	case "kill a":
 		a.Kill()
 	case "kill b":
@@ -186,7 +190,7 @@ func (s streamCase) write(ctx context.Context, b *simnet.Stack, o *outcome) {
 			return
 		}
 	}
-	if s.half {
+	if s.halfClose {
 		o.writeErr = c.(interface{ CloseWrite() error }).CloseWrite()
 		_, _ = io.Copy(io.Discard, c)
 	}
@@ -196,15 +200,15 @@ func (s streamCase) write(ctx context.Context, b *simnet.Stack, o *outcome) {
 	o.wroteAll = o.writeErr == nil
 }
 
-func (s streamCase) read(l net.Listener, accepted func(), o *outcome) {
+func (s streamCase) read(l net.Listener, onAccept func(), o *outcome) {
 	c, err := l.Accept()
 	if err != nil {
 		o.readErr = err
 		return
 	}
-	accepted()
+	onAccept()
 	defer c.Close()
-	for i := 0; s.stop == 0 || i < s.stop; i++ {
+	for i := 0; s.maxReads == 0 || i < s.maxReads; i++ {
 		r := s.reads[i%len(s.reads)]
 		time.Sleep(r.pause)
 		buffer := make([]byte, r.size)
@@ -227,7 +231,7 @@ func TestReaderGetsPrefixOfWrittenData(t *testing.T) {
 		if errors.Is(o.readErr, io.EOF) && len(o.got) != len(o.sent) {
 			rt.Fatalf("Read() = EOF after %d bytes, want it only after all %d", len(o.got), len(o.sent))
 		}
-		if s.end.kind != "" || s.early || s.stop > 0 {
+		if s.fatal.kind != "" || s.faultsBeforeDial || s.maxReads > 0 {
 			return
 		}
 		if !o.wroteAll || !errors.Is(o.readErr, io.EOF) {

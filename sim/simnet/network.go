@@ -14,8 +14,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// loopback is the latency of packets within a host.
-const loopback = 15 * time.Microsecond
+// loopbackLatency is the latency of packets within a host.
+const loopbackLatency = 15 * time.Microsecond
 
 // mtu is the maximum size of an IP packet on every link. Larger datagrams are fragmented, and lost
 // if any fragment is.
@@ -33,7 +33,7 @@ type Network struct {
 	hosts  map[string]*Stack
 	byAddr map[netip.Addr]*Stack
 	links  map[ends]*link
-	rules  []*installed
+	rules  []*installedRule
 }
 
 type ends struct{ from, to *Stack }
@@ -47,7 +47,7 @@ type link struct {
 	source     rand.PCG
 	rng        rand.Rand // draws from source
 	bottleneck bottleneck
-	rules      map[*installed]*applied // nil until the first rule applies
+	rules      map[*installedRule]*ruleState // nil until the first rule applies
 }
 
 // New returns a network without hosts. Its links follow the model.
@@ -81,12 +81,12 @@ func (n *Network) AddHost(name string, addrs ...netip.Addr) *Stack {
 func (n *Network) Add(rule Rule) (remove func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	r := &installed{Rule: rule}
+	r := &installedRule{Rule: rule}
 	n.rules = append(n.rules, r)
 	return func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.rules = slices.DeleteFunc(n.rules, func(x *installed) bool { return x == r })
+		n.rules = slices.DeleteFunc(n.rules, func(x *installedRule) bool { return x == r })
 		for _, l := range n.links {
 			delete(l.rules, r)
 		}
@@ -115,7 +115,7 @@ func (l *link) startLoss() netmodel.Chain {
 
 // delivery is the schedule of a packet that arrives.
 type delivery struct {
-	after  time.Duration
+	delay  time.Duration
 	copies []time.Duration // delays of further copies, after the first
 }
 
@@ -126,22 +126,22 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *ti
 	p.From = from.name
 	p.To = to.name
 	if from == to {
-		return delivery{after: loopback}, true
+		return delivery{delay: loopbackLatency}, true
 	}
 	l := n.link(from, to)
 	now := n.sched.Now()
 	// Sample the link's latency and loss before applying rules, so that they do not depend on the rules.
 	latency := l.Latency.Draw(&l.rng)
-	lost := ""
-	for range p.parts() {
+	dropReason := ""
+	for range p.wirePackets() {
 		if l.loss.Lost(&l.rng) {
-			lost = "link loss"
+			dropReason = "link loss"
 		}
 	}
 	if l.Bandwidth > 0 {
 		var full bool
-		if latency, full = l.bottleneck.pass(p.Size, l.Bandwidth, now, latency); full {
-			lost = "link queue"
+		if latency, full = l.bottleneck.enqueue(p.Size, l.Bandwidth, now, latency); full {
+			dropReason = "link queue"
 		}
 	}
 	if lastArrival != nil {
@@ -149,12 +149,12 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *ti
 		latency = *lastArrival - now
 	}
 	v := l.applyRules(n, p, now)
-	latency += v.after
+	latency += v.delay
 	if v.lost {
-		lost = v.by
+		dropReason = v.droppedBy
 	}
-	if lost != "" {
-		n.lose(p, sum, lost)
+	if dropReason != "" {
+		n.lose(p, sum, dropReason)
 		return delivery{}, false
 	}
 	return delivery{latency, v.copies}, true
@@ -162,20 +162,20 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *ti
 
 // bottleneck is the queue of a link with limited bandwidth.
 type bottleneck struct {
-	busy time.Duration // end of the transmission of all queued packets
+	busyUntil time.Duration // end of the transmission of all queued packets
 }
 
 // maxQueueDelay is the maximum queueing delay at a bottleneck. Packets that would wait longer are dropped.
 const maxQueueDelay = time.Second
 
-// pass adds the packet's waiting and transmission time to its latency, and reports whether the
+// enqueue adds the packet's waiting and transmission time to its latency, and reports whether the
 // queue is full.
-func (w *bottleneck) pass(size int, bandwidth int64, now, latency time.Duration) (time.Duration, bool) {
-	if w.busy-now > maxQueueDelay {
+func (b *bottleneck) enqueue(size int, bandwidth int64, now, latency time.Duration) (time.Duration, bool) {
+	if b.busyUntil-now > maxQueueDelay {
 		return latency, true
 	}
-	w.busy = max(w.busy, now) + time.Duration(int64(size)*8*int64(time.Second)/bandwidth)
-	return latency + w.busy - now, false
+	b.busyUntil = max(b.busyUntil, now) + time.Duration(int64(size)*8*int64(time.Second)/bandwidth)
+	return latency + b.busyUntil - now, false
 }
 
 func (n *Network) lose(p *Packet, sum uint64, reason string) {
@@ -193,19 +193,19 @@ func (n *Network) lose(p *Packet, sum uint64, reason string) {
 // send sends a packet and reports whether it will arrive. It calls arrive at the arrival of each
 // copy, with the network's lock held. The caller holds the lock.
 func (n *Network) send(from, to *Stack, p *Packet, sum uint64, lastArrival *time.Duration, arrive func()) bool {
-	f, arrives := n.decide(from, to, p, sum, lastArrival)
+	d, arrives := n.decide(from, to, p, sum, lastArrival)
 	if !arrives {
 		return false
 	}
-	n.deliver(f.after, to, p, sum, arrive)
-	for _, after := range f.copies {
-		n.deliver(f.after+after, to, p, sum, arrive)
+	n.deliver(d.delay, to, p, sum, arrive)
+	for _, extra := range d.copies {
+		n.deliver(d.delay+extra, to, p, sum, arrive)
 	}
 	return true
 }
 
-func (n *Network) deliver(after time.Duration, to *Stack, p *Packet, sum uint64, arrive func()) {
-	n.sched.After(after, func() {
+func (n *Network) deliver(delay time.Duration, to *Stack, p *Packet, sum uint64, arrive func()) {
+	n.sched.After(delay, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if to.down {
@@ -220,7 +220,7 @@ func (n *Network) deliver(after time.Duration, to *Stack, p *Packet, sum uint64,
 			Size:  int64(p.Size),
 			Sum:   sum,
 			Text:  p.Protocol.String(),
-			After: after,
+			After: delay,
 		})
 		arrive()
 	})

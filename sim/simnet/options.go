@@ -29,7 +29,9 @@ func linuxOptions() Options {
 
 // netOptions returns the options that package net sets by default. The streams of a host.Network have them.
 func netOptions() Options {
-	return Options{ReuseAddr: true, Keepalive: true, KeepIdle: 15 * time.Second, KeepInterval: 15 * time.Second, KeepCount: 9}
+	return Options{
+		ReuseAddr: true, Keepalive: true, KeepIdle: 15 * time.Second, KeepInterval: 15 * time.Second, KeepCount: 9,
+	}
 }
 
 // Options returns the socket's options.
@@ -63,15 +65,16 @@ func (c *conn) receiveBuffer() int {
 	return min(cmp.Or(c.options.ReceiveBuffer, bufferSize), bufferSize)
 }
 
-// shares reports whether two sockets may have the same address. A listener shares it only by SO_REUSEPORT.
-func shares(a, b Options, listens bool) bool {
-	return a.ReusePort && b.ReusePort || a.ReuseAddr && b.ReuseAddr && !listens
+// canShareAddr reports whether two sockets may bind to the same address. If one is listening, that needs
+// SO_REUSEPORT.
+func canShareAddr(a, b Options, listening bool) bool {
+	return a.ReusePort && b.ReusePort || a.ReuseAddr && b.ReuseAddr && !listening
 }
 
 // inUse reports whether a TCP socket with options o cannot bind to a because of a socket other than self.
 func (s *Stack) inUse(a netip.AddrPort, o Options, self *Endpoint) bool {
-	conflicts := func(local netip.AddrPort, other Options, listens bool) bool {
-		return overlaps(local, a) && !shares(o, other, listens)
+	conflicts := func(local netip.AddrPort, other Options, listening bool) bool {
+		return overlaps(local, a) && !canShareAddr(o, other, listening)
 	}
 	for _, c := range s.conns {
 		// A closed stream would be in TIME-WAIT, which is not simulated.
@@ -79,8 +82,8 @@ func (s *Stack) inUse(a netip.AddrPort, o Options, self *Endpoint) bool {
 			return true
 		}
 	}
-	listens := func(l *listener) bool { return conflicts(l.local, l.options, true) }
-	return slices.ContainsFunc(s.listeners[a.Port()], listens) ||
+	listenerConflicts := func(l *listener) bool { return conflicts(l.local, l.options, true) }
+	return slices.ContainsFunc(s.listeners[a.Port()], listenerConflicts) ||
 		slices.ContainsFunc(s.bound, func(e *Endpoint) bool { return e != self && conflicts(e.local, e.options, false) })
 }
 
@@ -116,8 +119,9 @@ func choose[S any](all []*S, from netip.AddrPort, rank func(*S) (rank int, reuse
 	return group[(int(from.Port())+int(from.Addr().As16()[15]))%len(group)]
 }
 
-// match ranks a socket for the destination of a packet: 0 if it does not receive it, and higher for an exact address.
-func match(local netip.AddrPort, to netip.Addr) int {
+// addrRank ranks a socket bound to local for a packet's destination: 0 if the socket does not receive it, 1 for
+// a wildcard address, and 2 for an exact one.
+func addrRank(local netip.AddrPort, to netip.Addr) int {
 	switch {
 	case !covers(local, to):
 		return 0

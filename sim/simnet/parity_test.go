@@ -49,8 +49,8 @@ type parityTest struct {
 	results []string
 }
 
-func (s *parityTest) note(what string, err error) {
-	text := what + ": " + class(err)
+func (pt *parityTest) record(what string, err error) {
+	text := what + ": " + errorClass(err)
 	var op *net.OpError
 	if errors.As(err, &op) {
 		text += " of " + op.Op + " on " + op.Net
@@ -59,11 +59,11 @@ func (s *parityTest) note(what string, err error) {
 	if errors.As(err, &ne) && ne.Timeout() {
 		text += ", a timeout"
 	}
-	s.results = append(s.results, text)
+	pt.results = append(pt.results, text)
 }
 
-// class returns the part of an error that programs may depend on.
-func class(err error) string {
+// errorClass returns the part of an error that programs may depend on.
+func errorClass(err error) string {
 	for _, known := range []error{
 		io.EOF, net.ErrClosed, net.ErrWriteToConnected, os.ErrDeadlineExceeded, context.Canceled, syscall.ECONNREFUSED,
 		syscall.ECONNRESET, syscall.EPIPE, syscall.ETIMEDOUT,
@@ -88,246 +88,246 @@ func must[T any](v T, err error) T {
 }
 
 // pair returns both ends of a stream.
-func (s *parityTest) pair() (client, server net.Conn) {
-	s.t.Helper()
-	l := must(s.listen())
-	client = must(s.dial(l.Addr()))
+func (pt *parityTest) pair() (client, server net.Conn) {
+	pt.t.Helper()
+	l := must(pt.listen())
+	client = must(pt.dial(l.Addr()))
 	server = must(l.Accept())
 	_ = l.Close()
 	return client, server
 }
 
-func (s *parityTest) listen() (net.Listener, error) {
-	return s.net.Listen(s.t.Context(), "tcp", "127.0.0.1:0")
+func (pt *parityTest) listen() (net.Listener, error) {
+	return pt.net.Listen(pt.t.Context(), "tcp", "127.0.0.1:0")
 }
 
-func (s *parityTest) dial(a net.Addr) (net.Conn, error) {
-	return s.net.Dial(s.t.Context(), a.Network(), a.String())
+func (pt *parityTest) dial(a net.Addr) (net.Conn, error) {
+	return pt.net.Dial(pt.t.Context(), a.Network(), a.String())
 }
 
-func (s *parityTest) read(who string, c io.Reader, size int) {
+func (pt *parityTest) read(who string, c io.Reader, size int) {
 	b := make([]byte, size)
 	n, err := c.Read(b)
-	s.note(fmt.Sprintf("%s reads %q", who, b[:n]), err)
+	pt.record(fmt.Sprintf("%s reads %q", who, b[:n]), err)
 }
 
-func (s *parityTest) write(who string, c io.Writer, text string) {
+func (pt *parityTest) write(who string, c io.Writer, text string) {
 	n, err := c.Write([]byte(text))
-	s.note(fmt.Sprintf("%s writes %d", who, n), err)
+	pt.record(fmt.Sprintf("%s writes %d", who, n), err)
 }
 
-func (s *parityTest) close(who string, c io.Closer) { s.note(who+" closes", c.Close()) }
+func (pt *parityTest) close(who string, c io.Closer) { pt.record(who+" closes", c.Close()) }
 
-func (s *parityTest) closeWrite(who string, c net.Conn) {
-	s.note(who+" closes for writing", c.(interface{ CloseWrite() error }).CloseWrite())
+func (pt *parityTest) closeWrite(who string, c net.Conn) {
+	pt.record(who+" closes for writing", c.(interface{ CloseWrite() error }).CloseWrite())
 }
 
 var parityTests = []struct {
 	name string
-	run  func(s *parityTest)
+	run  func(pt *parityTest)
 }{
-	{"closed port", func(s *parityTest) {
-		l := must(s.listen())
-		s.close("listener", l)
-		_, err := s.dial(l.Addr())
-		s.note("dial", err)
+	{"closed port", func(pt *parityTest) {
+		l := must(pt.listen())
+		pt.close("listener", l)
+		_, err := pt.dial(l.Addr())
+		pt.record("dial", err)
 		_, err = l.Accept()
-		s.note("accept", err)
-		s.close("listener again", l)
+		pt.record("accept", err)
+		pt.close("listener again", l)
 	}},
-	{"addresses", func(s *parityTest) {
-		l := must(s.listen())
-		_, err := s.net.Listen(s.t.Context(), "tcp", l.Addr().String())
-		s.note("in use", err)
-		_, err = s.net.Listen(s.t.Context(), "tcp", "192.0.2.1:0")
-		s.note("foreign address", err)
-		_, err = s.net.Listen(s.t.Context(), "tcp", "127.0.0.1")
-		s.note("no port", err)
-		_, err = s.net.Listen(s.t.Context(), "bogus", "127.0.0.1:0")
-		s.note("unknown network", err)
-		_, err = s.net.Dial(s.t.Context(), "bogus", "127.0.0.1:1")
-		s.note("unknown network", err)
-		cancelled, cancel := context.WithCancel(s.t.Context())
+	{"addresses", func(pt *parityTest) {
+		l := must(pt.listen())
+		_, err := pt.net.Listen(pt.t.Context(), "tcp", l.Addr().String())
+		pt.record("in use", err)
+		_, err = pt.net.Listen(pt.t.Context(), "tcp", "192.0.2.1:0")
+		pt.record("foreign address", err)
+		_, err = pt.net.Listen(pt.t.Context(), "tcp", "127.0.0.1")
+		pt.record("no port", err)
+		_, err = pt.net.Listen(pt.t.Context(), "bogus", "127.0.0.1:0")
+		pt.record("unknown network", err)
+		_, err = pt.net.Dial(pt.t.Context(), "bogus", "127.0.0.1:1")
+		pt.record("unknown network", err)
+		cancelled, cancel := context.WithCancel(pt.t.Context())
 		cancel()
-		_, err = s.net.Dial(cancelled, "tcp", l.Addr().String())
-		s.note("cancelled", err)
-		c := must(s.dial(l.Addr()))
+		_, err = pt.net.Dial(cancelled, "tcp", l.Addr().String())
+		pt.record("cancelled", err)
+		c := must(pt.dial(l.Addr()))
 		server := must(l.Accept())
-		s.results = append(s.results, fmt.Sprintf("%T %T %v %v", c.LocalAddr(), c.RemoteAddr(),
+		pt.results = append(pt.results, fmt.Sprintf("%T %T %v %v", c.LocalAddr(), c.RemoteAddr(),
 			c.LocalAddr().String() == server.RemoteAddr().String(), server.LocalAddr().String() == l.Addr().String()))
-		s.close("listener", l)
-		s.write("client", c, "still")
-		s.read("server", server, 10)
-		s.close("client", c)
-		s.close("server", server)
+		pt.close("listener", l)
+		pt.write("client", c, "still")
+		pt.read("server", server, 10)
+		pt.close("client", c)
+		pt.close("server", server)
 	}},
-	{"deadlines", func(s *parityTest) {
-		c, server := s.pair()
-		s.note("past", c.SetReadDeadline(time.Unix(1, 0)))
-		s.write("server", server, "ab")
-		s.read("client", c, 1)
-		s.note("none", c.SetReadDeadline(time.Time{}))
-		s.read("client", c, 1)
-		s.note("soon", c.SetReadDeadline(time.Now().Add(10*time.Millisecond)))
-		s.read("client", c, 0)
-		s.read("client", c, 1)
-		s.read("client", c, 1)
-		s.note("later", c.SetReadDeadline(time.Now().Add(time.Hour)))
-		s.write("server", server, "c")
-		s.read("client", c, 1)
-		s.note("past", c.SetWriteDeadline(time.Unix(1, 0)))
-		s.write("client", c, "x")
-		s.close("client", c)
-		s.note("deadline of a closed stream", c.SetDeadline(time.Time{}))
-		s.close("server", server)
+	{"deadlines", func(pt *parityTest) {
+		c, server := pt.pair()
+		pt.record("past", c.SetReadDeadline(time.Unix(1, 0)))
+		pt.write("server", server, "ab")
+		pt.read("client", c, 1)
+		pt.record("none", c.SetReadDeadline(time.Time{}))
+		pt.read("client", c, 1)
+		pt.record("soon", c.SetReadDeadline(time.Now().Add(10*time.Millisecond)))
+		pt.read("client", c, 0)
+		pt.read("client", c, 1)
+		pt.read("client", c, 1)
+		pt.record("later", c.SetReadDeadline(time.Now().Add(time.Hour)))
+		pt.write("server", server, "c")
+		pt.read("client", c, 1)
+		pt.record("past", c.SetWriteDeadline(time.Unix(1, 0)))
+		pt.write("client", c, "x")
+		pt.close("client", c)
+		pt.record("deadline of a closed stream", c.SetDeadline(time.Time{}))
+		pt.close("server", server)
 	}},
-	{"closed locally", func(s *parityTest) {
-		c, server := s.pair()
-		s.close("client", c)
-		s.read("client", c, 1)
-		s.read("client", c, 0)
-		s.write("client", c, "x")
-		s.close("client", c)
-		s.closeWrite("client", c)
-		s.read("server", server, 1)
-		s.read("server", server, 1)
-		s.close("server", server)
+	{"closed locally", func(pt *parityTest) {
+		c, server := pt.pair()
+		pt.close("client", c)
+		pt.read("client", c, 1)
+		pt.read("client", c, 0)
+		pt.write("client", c, "x")
+		pt.close("client", c)
+		pt.closeWrite("client", c)
+		pt.read("server", server, 1)
+		pt.read("server", server, 1)
+		pt.close("server", server)
 	}},
-	{"closed by the peer", func(s *parityTest) {
-		c, server := s.pair()
-		s.write("server", server, "bye")
-		s.close("server", server)
-		s.read("client", c, 2)
-		s.read("client", c, 2)
-		s.read("client", c, 2)
+	{"closed by the peer", func(pt *parityTest) {
+		c, server := pt.pair()
+		pt.write("server", server, "bye")
+		pt.close("server", server)
+		pt.read("client", c, 2)
+		pt.read("client", c, 2)
+		pt.read("client", c, 2)
 		for {
 			if _, err := c.Write([]byte("x")); err != nil {
-				s.note("repeated writes", err)
+				pt.record("repeated writes", err)
 				break
 			}
 			time.Sleep(time.Millisecond) // the reset is in flight
 		}
-		s.write("client", c, "x")
-		s.read("client", c, 1)
-		s.close("client", c)
+		pt.write("client", c, "x")
+		pt.read("client", c, 1)
+		pt.close("client", c)
 	}},
-	{"closed with unread bytes", func(s *parityTest) {
-		c, server := s.pair()
-		s.write("client", c, "hello")
-		s.read("server", server, 2)
-		s.write("server", server, "abc")
-		s.close("server", server)
-		s.read("client", c, 9)
-		s.read("client", c, 9)
-		s.read("client", c, 9)
-		s.write("client", c, "x")
-		s.closeWrite("client", c)
-		s.close("client", c)
+	{"closed with unread bytes", func(pt *parityTest) {
+		c, server := pt.pair()
+		pt.write("client", c, "hello")
+		pt.read("server", server, 2)
+		pt.write("server", server, "abc")
+		pt.close("server", server)
+		pt.read("client", c, 9)
+		pt.read("client", c, 9)
+		pt.read("client", c, 9)
+		pt.write("client", c, "x")
+		pt.closeWrite("client", c)
+		pt.close("client", c)
 	}},
-	{"closed in one direction", func(s *parityTest) {
-		c, server := s.pair()
-		s.write("client", c, "request")
-		s.closeWrite("client", c)
-		s.write("client", c, "x")
-		s.read("server", server, 20)
-		s.read("server", server, 20)
-		s.write("server", server, "response")
-		s.read("client", c, 20)
-		s.close("server", server)
-		s.read("client", c, 20)
-		s.close("client", c)
+	{"closed in one direction", func(pt *parityTest) {
+		c, server := pt.pair()
+		pt.write("client", c, "request")
+		pt.closeWrite("client", c)
+		pt.write("client", c, "x")
+		pt.read("server", server, 20)
+		pt.read("server", server, 20)
+		pt.write("server", server, "response")
+		pt.read("client", c, 20)
+		pt.close("server", server)
+		pt.read("client", c, 20)
+		pt.close("client", c)
 	}},
-	{"never accepted", func(s *parityTest) {
-		l := must(s.listen())
-		c := must(s.dial(l.Addr()))
-		s.write("client", c, "x")
-		s.close("listener", l)
-		s.read("client", c, 1)
-		s.read("client", c, 1)
-		s.close("client", c)
+	{"never accepted", func(pt *parityTest) {
+		l := must(pt.listen())
+		c := must(pt.dial(l.Addr()))
+		pt.write("client", c, "x")
+		pt.close("listener", l)
+		pt.read("client", c, 1)
+		pt.read("client", c, 1)
+		pt.close("client", c)
 	}},
-	{"datagrams", func(s *parityTest) {
-		p := must(s.packets())
-		c := must(s.dial(p.LocalAddr()))
-		s.write("client", c, "hello")
-		s.write("client", c, "")
-		s.write("client", c, "world")
-		s.packet("server", p, 3)
-		s.packet("server", p, 3)
-		s.packet("server", p, 9)
+	{"datagrams", func(pt *parityTest) {
+		p := must(pt.listenPacket())
+		c := must(pt.dial(p.LocalAddr()))
+		pt.write("client", c, "hello")
+		pt.write("client", c, "")
+		pt.write("client", c, "world")
+		pt.readFrom("server", p, 3)
+		pt.readFrom("server", p, 3)
+		pt.readFrom("server", p, 9)
 		_, err := p.WriteTo([]byte("back"), c.LocalAddr())
-		s.note("server replies", err)
-		s.read("client", c, 9)
-		other := must(s.packets())
+		pt.record("server replies", err)
+		pt.read("client", c, 9)
+		other := must(pt.listenPacket())
 		_, err = other.WriteTo([]byte("not for you"), c.LocalAddr())
-		s.note("third socket writes", err)
+		pt.record("third socket writes", err)
 		_, err = c.(net.PacketConn).WriteTo([]byte("x"), other.LocalAddr())
-		s.note("write to an address other than the peer", err)
+		pt.record("write to an address other than the peer", err)
 		_, err = other.(net.Conn).Write([]byte("x"))
-		s.note("write without a peer", err)
+		pt.record("write without a peer", err)
 		_ = c.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
-		s.read("client", c, 20)
-		s.write("client", c, string(make([]byte, 65508)))
-		s.results = append(s.results, fmt.Sprintf("%T %T", c.LocalAddr(), c.RemoteAddr()))
-		s.close("third socket", other)
-		s.close("server", p)
+		pt.read("client", c, 20)
+		pt.write("client", c, string(make([]byte, 65508)))
+		pt.results = append(pt.results, fmt.Sprintf("%T %T", c.LocalAddr(), c.RemoteAddr()))
+		pt.close("third socket", other)
+		pt.close("server", p)
 		_ = c.SetReadDeadline(time.Time{})
-		s.write("client", c, "closed port")
-		s.read("client", c, 9)
-		s.close("client", c)
-		s.close("client", c)
-		s.read("client", c, 9)
-		s.write("client", c, "x")
+		pt.write("client", c, "closed port")
+		pt.read("client", c, 9)
+		pt.close("client", c)
+		pt.close("client", c)
+		pt.read("client", c, 9)
+		pt.write("client", c, "x")
 	}},
-	{"datagram addresses", func(s *parityTest) {
-		p := must(s.packets())
-		_, err := s.net.ListenPacket(s.t.Context(), "udp", p.LocalAddr().String())
-		s.note("in use", err)
-		_, err = s.net.ListenPacket(s.t.Context(), "udp", "192.0.2.1:0")
-		s.note("foreign address", err)
-		_, err = s.net.ListenPacket(s.t.Context(), "bogus", "127.0.0.1:0")
-		s.note("unknown network", err)
+	{"datagram addresses", func(pt *parityTest) {
+		p := must(pt.listenPacket())
+		_, err := pt.net.ListenPacket(pt.t.Context(), "udp", p.LocalAddr().String())
+		pt.record("in use", err)
+		_, err = pt.net.ListenPacket(pt.t.Context(), "udp", "192.0.2.1:0")
+		pt.record("foreign address", err)
+		_, err = pt.net.ListenPacket(pt.t.Context(), "bogus", "127.0.0.1:0")
+		pt.record("unknown network", err)
 		_, err = p.WriteTo([]byte("x"), &net.UDPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 9})
-		s.note("from loopback to a remote address", err)
-		s.note("past", p.SetReadDeadline(time.Unix(1, 0)))
-		s.packet("server", p, 1)
-		s.close("server", p)
-		s.packet("server", p, 1)
-		s.note("deadline of a closed socket", p.SetDeadline(time.Time{}))
+		pt.record("from loopback to a remote address", err)
+		pt.record("past", p.SetReadDeadline(time.Unix(1, 0)))
+		pt.readFrom("server", p, 1)
+		pt.close("server", p)
+		pt.readFrom("server", p, 1)
+		pt.record("deadline of a closed socket", p.SetDeadline(time.Time{}))
 	}},
 }
 
-func (s *parityTest) packets() (net.PacketConn, error) {
-	return s.net.ListenPacket(s.t.Context(), "udp", "127.0.0.1:0")
+func (pt *parityTest) listenPacket() (net.PacketConn, error) {
+	return pt.net.ListenPacket(pt.t.Context(), "udp", "127.0.0.1:0")
 }
 
-func (s *parityTest) packet(who string, p net.PacketConn, size int) {
+func (pt *parityTest) readFrom(who string, p net.PacketConn, size int) {
 	b := make([]byte, size)
 	n, _, err := p.ReadFrom(b)
-	s.note(fmt.Sprintf("%s reads %q", who, b[:n]), err)
+	pt.record(fmt.Sprintf("%s reads %q", who, b[:n]), err)
 }
 
 func TestParityWithRealNetwork(t *testing.T) {
-	for _, st := range parityTests {
-		t.Run(st.name, func(t *testing.T) {
-			real := parityTest{t: t, net: realNet{}}
-			st.run(&real)
+	for _, tt := range parityTests {
+		t.Run(tt.name, func(t *testing.T) {
+			reference := parityTest{t: t, net: realNet{}}
+			tt.run(&reference)
 			simulated := parityTest{t: t}
 			world(t, 1, netmodel.LAN(), func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {
 				simulated.t, simulated.net = t, hosts["a"]
-				st.run(&simulated)
+				tt.run(&simulated)
 			})
-			if !slices.Equal(real.results, simulated.results) {
-				for i := range max(len(real.results), len(simulated.results)) {
+			if !slices.Equal(reference.results, simulated.results) {
+				for i := range max(len(reference.results), len(simulated.results)) {
 					t.Errorf("step %d: simnet = %q, want %q (real network)",
-						i, at(simulated.results, i), at(real.results, i))
+						i, resultAt(simulated.results, i), resultAt(reference.results, i))
 				}
 			}
 		})
 	}
 }
 
-func at(list []string, i int) string {
+func resultAt(list []string, i int) string {
 	if i < len(list) {
 		return list[i]
 	}

@@ -30,18 +30,18 @@ func Groups(groups ...[]string) Match {
 // Bridge splits each set of hosts in half, and matches packets between all first and all second halves. The host
 // bridge is in no group, so it reaches all hosts.
 func Bridge(bridge string, sets ...[]string) Match {
-	var one, two []string
+	var first, second []string
 	for _, hosts := range sets {
 		rest := slices.DeleteFunc(slices.Clone(hosts), func(h string) bool { return h == bridge })
-		one = append(one, rest[:len(rest)/2]...)
-		two = append(two, rest[len(rest)/2:]...)
+		first = append(first, rest[:len(rest)/2]...)
+		second = append(second, rest[len(rest)/2:]...)
 	}
-	return Groups(one, two)
+	return Groups(first, second)
 }
 
-// Ring arranges hosts in a ring and matches packets between hosts that are not neighbours. Each
-// host reaches a majority, and no two hosts reach the same majority. With fewer than four hosts, all are
-// neighbours.
+// Ring arranges hosts in a ring and matches packets between hosts that are too far apart in it. Each host reaches
+// just enough of its nearest neighbours on both sides to form a majority, and no two hosts reach the same majority.
+// With fewer than four hosts, no packet matches.
 func Ring(hosts []string) Match {
 	position := map[string]int{}
 	for i, h := range hosts {
@@ -72,13 +72,13 @@ func (n *Network) Streams(hosts ...string) Match {
 		host string
 		port uint16
 	}
-	present := map[[2]end]bool{}
+	existing := map[[2]end]bool{}
 	for _, name := range hosts {
 		for t, c := range n.hosts[name].conns {
 			near, far := end{name, t.local.Port()}, end{c.peer.name, t.remote.Port()}
-			present[[2]end{near, far}] = true
-			present[[2]end{far, near}] = true
+			existing[[2]end{near, far}] = true
+			existing[[2]end{far, near}] = true
 		}
 	}
-	return Of(TCP, func(p *Packet) bool { return present[[2]end{{p.From, p.FromPort}, {p.To, p.ToPort}}] })
+	return Of(TCP, func(p *Packet) bool { return existing[[2]end{{p.From, p.FromPort}, {p.To, p.ToPort}}] })
 }

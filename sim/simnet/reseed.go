@@ -7,8 +7,8 @@ func (n *Network) Reseed(seed uint64) {
 	n.seed = seed
 	for _, l := range n.links {
 		l.source = *source(seed, l.rngName())
-		for r, a := range l.rules {
-			a.rng = generator(seed, r.rngName(l))
+		for r, rs := range l.rules {
+			rs.rng = generator(seed, r.rngName(l))
 		}
 	}
 }
@@ -17,6 +17,6 @@ func (n *Network) Reseed(seed uint64) {
 func (l *link) rngName() string { return "link " + l.from.name + ">" + l.to.name }
 
 // rngName names the random stream of a rule on a link.
-func (r *installed) rngName(l *link) string {
+func (r *installedRule) rngName(l *link) string {
 	return "rule " + r.Name + " " + l.from.name + ">" + l.to.name
 }

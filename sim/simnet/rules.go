@@ -33,8 +33,8 @@ type Packet struct {
 	Size             int // bytes, with headers
 }
 
-// parts returns the number of fragments or packets into which a real link would split p.
-func (p *Packet) parts() int { return (p.Size + mtu - 1) / mtu }
+// wirePackets returns the number of fragments or packets into which a real link would split p.
+func (p *Packet) wirePackets() int { return (p.Size + mtu - 1) / mtu }
 
 // Match selects packets for a rule; nil selects all.
 type Match func(*Packet) bool
@@ -45,7 +45,7 @@ type Rule struct {
 	Name string
 	// Match selects packets.
 	Match Match
-	// Each marks rules that decide for each real packet separately. Matching streams then send
+	// Each marks a per-packet rule: one that decides for each packet on the wire. Matching streams then send
 	// MTU-sized segments instead of larger ones, whose packets would all share one decision.
 	Each bool
 	// Start returns the function for one link direction.
@@ -53,15 +53,15 @@ type Rule struct {
 }
 
 // Decide returns the verdict on a packet: Pass, Drop, Delay or Copy. The generator belongs to this
-// rule on this link direction; now is the true time.
+// rule on this link direction; now is the world's virtual time, without any node's clock skew.
 type Decide func(p *Packet, now time.Duration, r *rand.Rand) Verdict
 
 // Verdict is the effect of a rule on a packet.
 type Verdict struct {
-	lost   bool
-	after  time.Duration
-	copies []time.Duration
-	by     string
+	lost      bool
+	delay     time.Duration
+	copies    []time.Duration
+	droppedBy string
 }
 
 // Pass delivers the packet unchanged.
@@ -71,18 +71,18 @@ func Pass() Verdict { return Verdict{} }
 func Drop() Verdict { return Verdict{lost: true} }
 
 // Delay delivers the packet later by d.
-func Delay(d time.Duration) Verdict { return Verdict{after: d} }
+func Delay(d time.Duration) Verdict { return Verdict{delay: d} }
 
 // Copy delivers a second copy of the packet, d after the first.
 func Copy(d time.Duration) Verdict { return Verdict{copies: []time.Duration{d}} }
 
-// installed is a rule that was added to the network.
-type installed struct{ Rule }
+// installedRule is a rule that was added to the network.
+type installedRule struct{ Rule }
 
-func (r *installed) matches(p *Packet) bool { return r.Match == nil || r.Match(p) }
+func (r *installedRule) matches(p *Packet) bool { return r.Match == nil || r.Match(p) }
 
-// applied is the state of a rule on one link.
-type applied struct {
+// ruleState is the state of a rule on one link.
+type ruleState struct {
 	decide Decide
 	rng    *rand.Rand
 }
@@ -96,49 +96,51 @@ func (l *link) applyRules(n *Network, p *Packet, now time.Duration) Verdict {
 		v := l.applyRule(n, r, p, now)
 		if v.lost && !sum.lost {
 			sum.lost = true
-			sum.by = r.Name
+			sum.droppedBy = r.Name
 		}
-		sum.after += v.after
+		sum.delay += v.delay
 		sum.copies = append(sum.copies, v.copies...)
 	}
 	return sum
 }
 
 // applyRule returns the verdict of a rule, which is Pass if the rule does not match.
-func (l *link) applyRule(n *Network, r *installed, p *Packet, now time.Duration) Verdict {
-	defer r.abort(p)
+func (l *link) applyRule(n *Network, r *installedRule, p *Packet, now time.Duration) Verdict {
+	defer r.abortOnPanic(p)
 	if !r.matches(p) {
 		return Pass()
 	}
-	a := l.rules[r]
-	if a == nil {
-		a = &applied{r.Start(), generator(n.seed, r.rngName(l))}
+	rs := l.rules[r]
+	if rs == nil {
+		rs = &ruleState{r.Start(), generator(n.seed, r.rngName(l))}
 		if l.rules == nil {
-			l.rules = map[*installed]*applied{}
+			l.rules = map[*installedRule]*ruleState{}
 		}
-		l.rules[r] = a
+		l.rules[r] = rs
 	}
-	return a.decide(p, now, a.rng)
+	return rs.decide(p, now, rs.rng)
 }
 
-// abort, a deferred function, ends the run if the rule panics. Rules may run on a goroutine of the sending node.
-func (r *installed) abort(p *Packet) {
+// abortOnPanic, a deferred function, ends the run if the rule panics. Rules may run on a goroutine of the sending node.
+func (r *installedRule) abortOnPanic(p *Packet) {
 	if value := recover(); value != nil {
 		detrt.Abort(fmt.Sprintf("the network rule %s for a packet from %s to %s", r.Name, p.From, p.To), value)
 	}
 }
 
-func always(d Decide) func() Decide { return func() Decide { return d } }
+func stateless(d Decide) func() Decide { return func() Decide { return d } }
 
 // Block drops all matching packets.
 func Block(name string, m Match) Rule {
-	return Rule{Name: name, Match: m, Start: always(func(*Packet, time.Duration, *rand.Rand) Verdict { return Drop() })}
+	return Rule{Name: name, Match: m, Start: stateless(func(*Packet, time.Duration, *rand.Rand) Verdict {
+		return Drop()
+	})}
 }
 
 // Flap drops matching packets for the duration down at the start of every period. The first period begins at
-// since, in true time.
+// since, a virtual time that must not be in the future.
 func Flap(name string, m Match, since, down, period time.Duration) Rule {
-	return Rule{Name: name, Match: m, Start: always(func(_ *Packet, now time.Duration, _ *rand.Rand) Verdict {
+	return Rule{Name: name, Match: m, Start: stateless(func(_ *Packet, now time.Duration, _ *rand.Rand) Verdict {
 		if (now-since)%period < down {
 			return Drop()
 		}
@@ -152,7 +154,7 @@ func Lose(name string, m Match, loss netmodel.Loss) Rule {
 		chain := loss.Start()
 		return func(p *Packet, _ time.Duration, r *rand.Rand) Verdict {
 			v := Pass()
-			for range p.parts() {
+			for range p.wirePackets() {
 				if chain.Lost(r) {
 					v = Drop()
 				}
@@ -167,22 +169,23 @@ func Slow(name string, m Match, extra netmodel.Dist) Rule {
 	return Rule{
 		Name:  name,
 		Match: m,
-		Start: always(func(_ *Packet, _ time.Duration, r *rand.Rand) Verdict { return Delay(extra.Draw(r)) }),
+		Start: stateless(func(_ *Packet, _ time.Duration, r *rand.Rand) Verdict { return Delay(extra.Draw(r)) }),
 	}
 }
 
 // Duplicate delivers packets twice with probability p, the copy up to spread later. A fragmented
 // datagram is duplicated only if all fragments are. Streams drop the copies, as TCP does.
 func Duplicate(name string, m Match, p float64, spread time.Duration) Rule {
-	return Rule{Name: name, Match: m, Each: true, Start: always(func(k *Packet, _ time.Duration, r *rand.Rand) Verdict {
+	return Rule{Name: name, Match: m, Each: true, Start: stateless(func(pkt *Packet, _ time.Duration,
+		r *rand.Rand) Verdict {
 		duplicated := true
-		after := time.Duration(0)
-		for range k.parts() {
+		delay := time.Duration(0)
+		for range pkt.wirePackets() {
 			duplicated = r.Float64() < p && duplicated
-			after = max(after, time.Duration(r.Float64()*float64(spread)))
+			delay = max(delay, time.Duration(r.Float64()*float64(spread)))
 		}
 		if duplicated {
-			return Copy(after)
+			return Copy(delay)
 		}
 		return Pass()
 	})}
@@ -191,23 +194,24 @@ func Duplicate(name string, m Match, p float64, spread time.Duration) Rule {
 // Reorder delays packets with probability p by up to spread, so that later ones overtake them. A
 // fragmented datagram has the delay of its slowest fragment. Streams restore the order, as TCP does.
 func Reorder(name string, m Match, p float64, spread time.Duration) Rule {
-	return Rule{Name: name, Match: m, Each: true, Start: always(func(k *Packet, _ time.Duration, r *rand.Rand) Verdict {
-		var after time.Duration
-		for range k.parts() {
+	return Rule{Name: name, Match: m, Each: true, Start: stateless(func(pkt *Packet, _ time.Duration,
+		r *rand.Rand) Verdict {
+		var delay time.Duration
+		for range pkt.wirePackets() {
 			late := r.Float64() < p
-			by := time.Duration(r.Float64() * float64(spread))
+			extra := time.Duration(r.Float64() * float64(spread))
 			if late {
-				after = max(after, by)
+				delay = max(delay, extra)
 			}
 		}
-		return Delay(after)
+		return Delay(delay)
 	})}
 }
 
 // Gray drops packets above limit bytes. Small ones, such as heartbeats and probes, pass, so that
 // failure detectors see no fault (gray failure).
 func Gray(name string, m Match, limit int) Rule {
-	return Rule{Name: name, Match: m, Start: always(func(p *Packet, _ time.Duration, _ *rand.Rand) Verdict {
+	return Rule{Name: name, Match: m, Start: stateless(func(p *Packet, _ time.Duration, _ *rand.Rand) Verdict {
 		if p.Size > limit {
 			return Drop()
 		}
@@ -219,9 +223,9 @@ func Gray(name string, m Match, limit int) Rule {
 // is full, as on a link with this Bandwidth in its model.
 func Throttle(name string, m Match, bandwidth int64) Rule {
 	return Rule{Name: name, Match: m, Each: true, Start: func() Decide {
-		var w bottleneck
+		var queue bottleneck
 		return func(p *Packet, now time.Duration, _ *rand.Rand) Verdict {
-			wait, full := w.pass(p.Size, bandwidth, now, 0)
+			wait, full := queue.enqueue(p.Size, bandwidth, now, 0)
 			if full {
 				return Drop()
 			}

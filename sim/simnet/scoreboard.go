@@ -11,22 +11,22 @@ type sentSegment struct {
 	sent          time.Duration // time of the last transmission
 	order         uint64        // index of the last transmission among all transmissions of the stream
 	retransmitted bool          // it was retransmitted
-	arrived       bool          // selectively acknowledged
+	sacked        bool          // selectively acknowledged
 	lost          bool          // considered lost, and not yet retransmitted
 }
 
-func (f *sentSegment) size() uint64 { return f.end - f.seq }
+func (seg *sentSegment) size() uint64 { return seg.end - seg.seq }
 
 // packets returns the number of packets on a real link.
-func (f *sentSegment) packets() uint64 { return (f.size() + minSegment - 1) / minSegment }
+func (seg *sentSegment) packets() uint64 { return (seg.size() + minSegment - 1) / minSegment }
 
-// scoreboard is the sender's state of all segments in flight. It learns gaps from selective
+// scoreboard is the sender's state of all segments in flight. It learns of gaps from selective
 // acknowledgements (RFC 2018), and detects losses by comparing the send times of missing and
 // received segments (RACK, RFC 8985, section 6).
 type scoreboard struct {
 	sent          []sentSegment // by sequence number
-	arrived       uint64        // number of selectively acknowledged bytes in sent
-	packets       uint64        // number of selectively acknowledged packets in sent
+	sackedBytes   uint64        // number of selectively acknowledged bytes in sent
+	sackedPackets uint64        // number of selectively acknowledged packets in sent
 	lost          uint64        // number of lost bytes
 	transmissions uint64        // number of transmissions so far
 	latest        uint64        // order of the latest transmission that has arrived
@@ -46,12 +46,12 @@ type span struct{ seq, end uint64 }
 // three latest ranges, but together convey the same.
 func (i *receiver) spans() []span {
 	var all []span
-	for _, g := range i.outOfOrder {
-		if n := len(all); n > 0 && g.seq <= all[n-1].end {
-			all[n-1].end = max(all[n-1].end, g.end())
+	for _, seg := range i.outOfOrder {
+		if n := len(all); n > 0 && seg.seq <= all[n-1].end {
+			all[n-1].end = max(all[n-1].end, seg.end())
 			continue
 		}
-		all = append(all, span{g.seq, g.end()})
+		all = append(all, span{seg.seq, seg.end()})
 	}
 	return all
 }
@@ -62,33 +62,33 @@ func (i *receiver) spans() []span {
 func (b *scoreboard) processAck(a ack, minRTT time.Duration) (newlyAcked uint64, rtt time.Duration) {
 	acked := 0
 	for acked < len(b.sent) && b.sent[acked].end <= a.next {
-		f := &b.sent[acked]
-		if !f.arrived {
-			newlyAcked += f.size()
-			rtt = b.markDelivered(f, a.at, minRTT)
+		seg := &b.sent[acked]
+		if !seg.sacked {
+			newlyAcked += seg.size()
+			rtt = b.markDelivered(seg, a.at, minRTT)
 		}
-		b.uncount(f)
+		b.uncount(seg)
 		acked++
 	}
 	b.sent = append(b.sent[:0], b.sent[acked:]...)
 	if len(b.sent) > 0 && b.sent[0].seq < a.next {
 		newlyAcked += b.shorten(a.next)
 	}
-	at := 0
+	i := 0
 	for _, s := range a.outOfOrder {
-		for ; at < len(b.sent) && b.sent[at].end <= s.end; at++ {
-			f := &b.sent[at]
-			if f.seq < s.seq || f.arrived {
+		for ; i < len(b.sent) && b.sent[i].end <= s.end; i++ {
+			seg := &b.sent[i]
+			if seg.seq < s.seq || seg.sacked {
 				continue
 			}
-			newlyAcked += f.size()
-			if t := b.markDelivered(f, a.at, minRTT); rtt == 0 {
+			newlyAcked += seg.size()
+			if t := b.markDelivered(seg, a.at, minRTT); rtt == 0 {
 				rtt = t
 			}
-			b.uncount(f)
-			f.lost = false
-			f.arrived = true
-			b.count(f)
+			b.uncount(seg)
+			seg.lost = false
+			seg.sacked = true
+			b.count(seg)
 		}
 	}
 	return newlyAcked, rtt
@@ -96,59 +96,59 @@ func (b *scoreboard) processAck(a ack, minRTT time.Duration) (newlyAcked uint64,
 
 // shorten removes the acknowledged beginning of the first segment.
 func (b *scoreboard) shorten(next uint64) (newlyAcked uint64) {
-	f := &b.sent[0]
-	b.uncount(f)
-	if !f.arrived {
-		newlyAcked = next - f.seq
+	seg := &b.sent[0]
+	b.uncount(seg)
+	if !seg.sacked {
+		newlyAcked = next - seg.seq
 	}
-	f.seq = next
-	b.count(f)
+	seg.seq = next
+	b.count(seg)
 	return newlyAcked
 }
 
-// next returns the number of the next transmission.
-func (b *scoreboard) next() uint64 {
+// nextOrder returns the number of the next transmission.
+func (b *scoreboard) nextOrder() uint64 {
 	b.transmissions++
 	return b.transmissions
 }
 
-// count adds a segment to the sums, and uncount subtracts it.
-func (b *scoreboard) count(f *sentSegment) {
+// count adds a segment to the scoreboard's totals of selectively acknowledged and lost data; uncount subtracts it.
+func (b *scoreboard) count(seg *sentSegment) {
 	switch {
-	case f.arrived:
-		b.arrived += f.size()
-		b.packets += f.packets()
-	case f.lost:
-		b.lost += f.size()
+	case seg.sacked:
+		b.sackedBytes += seg.size()
+		b.sackedPackets += seg.packets()
+	case seg.lost:
+		b.lost += seg.size()
 	}
 }
 
-func (b *scoreboard) uncount(f *sentSegment) {
+func (b *scoreboard) uncount(seg *sentSegment) {
 	switch {
-	case f.arrived:
-		b.arrived -= f.size()
-		b.packets -= f.packets()
-	case f.lost:
-		b.lost -= f.size()
+	case seg.sacked:
+		b.sackedBytes -= seg.size()
+		b.sackedPackets -= seg.packets()
+	case seg.lost:
+		b.lost -= seg.size()
 	}
 }
 
 // markDelivered records the arrival of a segment, and returns its round-trip time. It returns 0 for a
 // retransmitted segment. An acknowledgement less than minRTT after a retransmission must be for the original
 // transmission, and is ignored.
-func (b *scoreboard) markDelivered(f *sentSegment, now, minRTT time.Duration) time.Duration {
-	took := now - f.sent
-	if f.retransmitted && took < minRTT {
+func (b *scoreboard) markDelivered(seg *sentSegment, now, minRTT time.Duration) time.Duration {
+	elapsed := now - seg.sent
+	if seg.retransmitted && elapsed < minRTT {
 		return 0
 	}
-	if f.order > b.latest {
-		b.latest = f.order
-		b.rtt = took
+	if seg.order > b.latest {
+		b.latest = seg.order
+		b.rtt = elapsed
 	}
-	if f.retransmitted {
+	if seg.retransmitted {
 		return 0
 	}
-	return took
+	return elapsed
 }
 
 // markOverdue marks segments as lost if they were sent before one that has arrived, and at least a round trip
@@ -156,31 +156,32 @@ func (b *scoreboard) markDelivered(f *sentSegment, now, minRTT time.Duration) ti
 func (b *scoreboard) markOverdue(now, grace time.Duration) (found uint64) {
 	b.lossCheckAt = 0
 	for i := range b.sent {
-		f := &b.sent[i]
-		if f.arrived || f.lost || f.order > b.latest {
+		seg := &b.sent[i]
+		if seg.sacked || seg.lost || seg.order > b.latest {
 			continue
 		}
-		if left := f.sent + b.rtt + grace - now; left > 0 {
+		if left := seg.sent + b.rtt + grace - now; left > 0 {
 			b.lossCheckAt = max(b.lossCheckAt, now+left+minTimeout)
 			continue
 		}
-		f.lost = true
-		found += f.size()
+		seg.lost = true
+		found += seg.size()
 	}
 	b.lost += found
 	return found
 }
 
-// markAllLost marks the first missing segment as lost, and all others that were sent at least a round trip ago.
+// markAllLost marks as lost the first segment, and all others that were sent at least a round trip ago, unless
+// they were selectively acknowledged.
 func (b *scoreboard) markAllLost(now time.Duration) {
 	b.lossCheckAt = 0
 	for i := range b.sent {
-		f := &b.sent[i]
-		if f.arrived || f.lost || i > 0 && f.sent+b.rtt > now {
+		seg := &b.sent[i]
+		if seg.sacked || seg.lost || i > 0 && seg.sent+b.rtt > now {
 			continue
 		}
-		f.lost = true
-		b.lost += f.size()
+		seg.lost = true
+		b.lost += seg.size()
 	}
 }
 
@@ -196,12 +197,14 @@ func (b *scoreboard) split(i int, size uint64) {
 }
 
 // inFlight returns the number of bytes in flight, as far as the sender knows.
-func (o *sender) inFlight() uint64 { return o.nxt - o.una - o.scoreboard.arrived - o.scoreboard.lost }
+func (o *sender) inFlight() uint64 {
+	return o.nxt - o.una - o.scoreboard.sackedBytes - o.scoreboard.lost
+}
 
 // reorderWindow returns the time allowed for reordered segments. It is 0 during loss recovery, and once three later
 // packets have arrived.
 func (o *sender) reorderWindow() time.Duration {
-	if o.una < o.recover || o.scoreboard.packets >= 3 {
+	if o.una < o.recover || o.scoreboard.sackedPackets >= 3 {
 		return 0
 	}
 	return min(o.rtt.minRTT/4, o.rtt.srtt)
@@ -227,12 +230,12 @@ func (c *conn) retransmitLost() {
 	if o.scoreboard.lost == 0 {
 		return
 	}
-	longest := c.stack.net.mss(c)
+	mss := c.stack.net.mss(c)
 	for i := 0; o.scoreboard.lost > 0 && i < len(o.scoreboard.sent); i++ {
 		if !o.scoreboard.sent[i].lost {
 			continue
 		}
-		limit := o.allows(min(o.scoreboard.sent[i].size(), longest))
+		limit := o.allows(min(o.scoreboard.sent[i].size(), mss))
 		if limit == 0 {
 			return
 		}
@@ -247,17 +250,17 @@ func (c *conn) resend(i int, limit uint64) {
 	if o.scoreboard.sent[i].size() > limit {
 		o.scoreboard.split(i, limit)
 	}
-	f := &o.scoreboard.sent[i]
-	o.scoreboard.uncount(f)
-	f.lost = false
-	f.retransmitted = true
-	f.sent = now
-	f.order = o.scoreboard.next()
+	seg := &o.scoreboard.sent[i]
+	o.scoreboard.uncount(seg)
+	seg.lost = false
+	seg.retransmitted = true
+	seg.sent = now
+	seg.order = o.scoreboard.nextOrder()
 	if i == 0 {
 		o.timerStart = now
 	}
-	from := min(f.seq-o.una, uint64(len(o.data)))
-	g := segment{seq: f.seq, data: o.data[from:min(f.end-o.una, uint64(len(o.data)))]}
-	g.fin = o.fin && f.end > o.finAt
-	c.sendSegment(g)
+	from := min(seg.seq-o.una, uint64(len(o.data)))
+	resent := segment{seq: seg.seq, data: o.data[from:min(seg.end-o.una, uint64(len(o.data)))]}
+	resent.fin = o.fin && seg.end > o.finAt
+	c.sendSegment(resent)
 }

@@ -15,7 +15,7 @@ const (
 	initialRTO = time.Second
 	minRTO     = 200 * time.Millisecond
 	maxRTO     = 120 * time.Second
-	retries    = 15
+	maxRetries = 15
 )
 
 // minSegment is the payload of one Ethernet frame. It is the unit of the congestion window.
@@ -28,9 +28,9 @@ type segment struct {
 	fin  bool // the stream ends after data
 }
 
-func (g segment) end() uint64 {
-	e := g.seq + uint64(len(g.data))
-	if g.fin {
+func (seg segment) end() uint64 {
+	e := seg.seq + uint64(len(seg.data))
+	if seg.fin {
 		e++
 	}
 	return e
@@ -42,13 +42,13 @@ func (c *conn) transmit() {
 	if c.state != established {
 		return
 	}
-	o.restart(c.stack.net.sched.Now())
+	o.restartAfterIdle(c.stack.net.sched.Now())
 	c.retransmitLost()
-	longest := c.stack.net.mss(c)
+	mss := c.stack.net.mss(c)
 	for {
 		sent := o.nxt - o.una
-		left := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
-		limit := o.allows(min(left, o.window-min(sent, o.window), longest))
+		unsent := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
+		limit := o.allows(min(unsent, o.window-min(sent, o.window), mss))
 		if limit == 0 {
 			break
 		}
@@ -64,32 +64,32 @@ func (c *conn) transmit() {
 // sendNext sends the next bytes of the stream for the first time.
 func (c *conn) sendNext(data []byte) {
 	o := &c.out
-	g := segment{seq: o.nxt, data: data}
-	g.fin = o.fin && g.end() == o.finAt
+	seg := segment{seq: o.nxt, data: data}
+	seg.fin = o.fin && seg.end() == o.finAt
 	if o.nxt == o.una {
 		o.timerStart = c.stack.net.sched.Now()
 		o.waitingSince = o.timerStart
 	}
-	o.nxt = g.end()
+	o.nxt = seg.end()
 	o.scoreboard.sent = append(o.scoreboard.sent, sentSegment{
-		seq:   g.seq,
+		seq:   seg.seq,
 		end:   o.nxt,
 		sent:  c.stack.net.sched.Now(),
-		order: o.scoreboard.next(),
+		order: o.scoreboard.nextOrder(),
 	})
-	c.sendSegment(g)
+	c.sendSegment(seg)
 }
 
-func (c *conn) sendSegment(g segment) {
-	c.out.scoreboard.reduction.sent += g.end() - g.seq
-	if !c.packet(len(g.data), c.stack.net.sums.of(g.data), func(far *conn) { far.receive(g) }) {
-		c.out.scoreboard.lossHorizon = max(c.out.scoreboard.lossHorizon, g.end())
+func (c *conn) sendSegment(seg segment) {
+	c.out.scoreboard.reduction.sent += seg.end() - seg.seq
+	if !c.sendPacket(len(seg.data), c.stack.net.sums.of(seg.data), func(far *conn) { far.receive(seg) }) {
+		c.out.scoreboard.lossHorizon = max(c.out.scoreboard.lossHorizon, seg.end())
 	}
 }
 
-// packet sends a packet to the other end, and reports whether it will arrive. At its arrival,
-// arrive is called with the other end, or that host responds with a reset if it no longer has the stream.
-func (c *conn) packet(size int, sum uint64, arrive func(far *conn)) bool {
+// sendPacket sends a packet to the other end, and reports whether it will arrive. At its arrival,
+// arrive is called with the other end; if that host no longer has the stream, it responds with a reset instead.
+func (c *conn) sendPacket(size int, sum uint64, arrive func(far *conn)) bool {
 	n := c.stack.net
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: size + tcpHeader}
 	return n.send(c.stack, c.peer, &p, sum, &c.out.lastArrival, func() {
@@ -104,7 +104,7 @@ func (c *conn) packet(size int, sum uint64, arrive func(far *conn)) bool {
 	})
 }
 
-// replyReset responds to a packet of an unknown stream with a reset.
+// replyReset makes the peer, which has no stream for a packet from c, respond with a reset.
 func (c *conn) replyReset() {
 	n := c.stack.net
 	p := Packet{Protocol: TCP, FromPort: c.remote.Port(), ToPort: c.local.Port(), Size: tcpHeader}
@@ -134,31 +134,31 @@ func (c *conn) reset() {
 }
 
 // receive handles a segment.
-func (c *conn) receive(g segment) {
+func (c *conn) receive(seg segment) {
 	if c.state == synReceived {
 		c.establish()
 	}
 	if c.state != established {
 		return
 	}
-	if c.closedByApp && g.end() > c.in.nxt && len(g.data) > 0 {
+	if c.closedByApp && seg.end() > c.in.nxt && len(seg.data) > 0 {
 		c.sendReset() // no program will read the data
 		c.remove()
 		return
 	}
-	if c.in.shutdown && c.out.fin && g.end() > c.in.nxt && len(g.data) > 0 {
+	if c.in.shutdown && c.out.fin && seg.end() > c.in.nxt && len(seg.data) > 0 {
 		c.sendReset() // the program has shut down both halves
 		c.fail(syscall.ECONNRESET)
 		return
 	}
 	i := &c.in
-	i.duplicate = g.end() <= i.nxt
+	i.duplicate = seg.end() <= i.nxt
 	switch {
 	case i.duplicate:
-	case g.seq > i.nxt:
-		c.storeOutOfOrder(g)
+	case seg.seq > i.nxt:
+		c.storeOutOfOrder(seg)
 	default:
-		c.appendInOrder(g)
+		c.appendInOrder(seg)
 		for len(i.outOfOrder) > 0 && i.outOfOrder[0].seq <= i.nxt {
 			next := i.outOfOrder[0]
 			i.outOfOrder = i.outOfOrder[1:]
@@ -172,35 +172,35 @@ func (c *conn) receive(g segment) {
 	c.linger()
 }
 
-// storeOutOfOrder stores a segment that arrived before an earlier one.
-func (c *conn) storeOutOfOrder(g segment) {
-	if g.end() > c.in.nxt+bufferSize {
+// storeOutOfOrder stores a segment that arrived beyond a gap.
+func (c *conn) storeOutOfOrder(seg segment) {
+	if seg.end() > c.in.nxt+bufferSize {
 		return // beyond the window
 	}
-	at, found := slices.BinarySearchFunc(c.in.outOfOrder, g.seq, func(a segment, seq uint64) int {
+	i, found := slices.BinarySearchFunc(c.in.outOfOrder, seg.seq, func(a segment, seq uint64) int {
 		return cmp.Compare(a.seq, seq)
 	})
 	if found {
-		if g.end() > c.in.outOfOrder[at].end() {
-			c.in.outOfOrder[at] = g
+		if seg.end() > c.in.outOfOrder[i].end() {
+			c.in.outOfOrder[i] = seg
 		}
 		return
 	}
-	c.in.outOfOrder = slices.Insert(c.in.outOfOrder, at, g)
+	c.in.outOfOrder = slices.Insert(c.in.outOfOrder, i, seg)
 }
 
-func (c *conn) appendInOrder(g segment) {
+func (c *conn) appendInOrder(seg segment) {
 	i := &c.in
-	fresh := g.data[min(i.nxt-g.seq, uint64(len(g.data))):]
-	if i.size+len(fresh) > 2*bufferSize {
+	newData := seg.data[min(i.nxt-seg.seq, uint64(len(seg.data))):]
+	if i.size+len(newData) > 2*bufferSize {
 		return // beyond the window: the sender retransmits it
 	}
-	if len(fresh) > 0 {
-		i.chunks = append(i.chunks, fresh)
-		i.size += len(fresh)
+	if len(newData) > 0 {
+		i.chunks = append(i.chunks, newData)
+		i.size += len(newData)
 	}
-	i.nxt = g.end()
-	i.finReceived = i.finReceived || g.fin
+	i.nxt = seg.end()
+	i.finReceived = i.finReceived || seg.fin
 }
 
 // finWait is how long a kernel keeps a stream that is closed locally but not by the peer

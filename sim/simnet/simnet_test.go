@@ -147,7 +147,7 @@ func TestStreamStallsDuringPartition(t *testing.T) {
 	})
 }
 
-func TestErrorsEqualPackageNet(t *testing.T) {
+func TestErrorsMatchPackageNet(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 		ctx := t.Context()
 		if _, err := hosts["b"].Dial(ctx, "tcp", "a:80"); !errors.Is(err, syscall.ECONNREFUSED) {
@@ -240,20 +240,20 @@ func TestResetConnsResetsAllStreamsOfHost(t *testing.T) {
 	})
 }
 
-func TestStreamsMatchesPresentStreamsOfHost(t *testing.T) {
+func TestStreamsMatchesOnlyExistingStreamsOfHost(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 		listen(t, hosts["a"], ":80")
 		port := func(from string) uint16 {
 			return dial(t, hosts[from], "a:80").LocalAddr().(*net.TCPAddr).AddrPort().Port()
 		}
-		early, other := port("b"), port("c")
+		existing, other := port("b"), port("c")
 		match := n.Streams("b")
 		late := port("b")
 		for _, c := range []struct {
 			from string
 			port uint16
 			want bool
-		}{{"b", early, true}, {"c", other, false}, {"b", late, false}} {
+		}{{"b", existing, true}, {"c", other, false}, {"b", late, false}} {
 			request := simnet.Packet{From: c.from, FromPort: c.port, To: "a", ToPort: 80, Protocol: simnet.TCP}
 			response := simnet.Packet{From: "a", FromPort: 80, To: c.from, ToPort: c.port, Protocol: simnet.TCP}
 			if match(&request) != c.want || match(&response) != c.want {
@@ -382,7 +382,7 @@ func arrivals(t *testing.T, seed uint64, rules []simnet.Rule) map[string][]strin
 		for _, r := range rules {
 			n.Add(r)
 		}
-		at, err := hosts["b"].ListenPacket(t.Context(), "udp", ":53")
+		receiver, err := hosts["b"].ListenPacket(t.Context(), "udp", ":53")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -400,14 +400,14 @@ func arrivals(t *testing.T, seed uint64, rules []simnet.Rule) map[string][]strin
 			}()
 		}
 		start := time.Now()
-		_ = at.SetReadDeadline(start.Add(time.Minute))
+		_ = receiver.SetReadDeadline(start.Add(time.Minute))
 		for b := make([]byte, 10); ; {
-			if _, _, err := at.ReadFrom(b); err != nil {
+			if _, _, err := receiver.ReadFrom(b); err != nil {
 				break
 			}
 			got[string(b[:1])] = append(got[string(b[:1])], fmt.Sprint(b[1], time.Since(start)))
 		}
-		_ = at.Close()
+		_ = receiver.Close()
 	})
 	return got
 }
@@ -452,17 +452,17 @@ func TestDropsDoNotAffectLaterRules(t *testing.T) {
 				t.Errorf("seed %d: %d packets arrive without the flap and %d with it, want fewer but some",
 					seed, len(alone[from]), len(got))
 			}
-			for _, one := range got {
-				if !slices.Contains(alone[from], one) {
+			for _, arrival := range got {
+				if !slices.Contains(alone[from], arrival) {
 					t.Errorf("seed %d: with the flap, arrivals from %s include %q; want a subset of %q",
-						seed, from, one, alone[from])
+						seed, from, arrival, alone[from])
 				}
 			}
 		}
 	}
 }
 
-func TestFlapBeginsDown(t *testing.T) {
+func TestFlapDropsAtStartOfEachPeriod(t *testing.T) {
 	for _, since := range []time.Duration{0, 3 * time.Millisecond, 17 * time.Millisecond} {
 		flap := simnet.Flap("flap", nil, since, 10*time.Millisecond, 30*time.Millisecond)
 		decide := flap.Start()

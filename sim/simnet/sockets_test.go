@@ -52,17 +52,21 @@ func TestSockets(t *testing.T) {
 
 // TestBrokenStreamCountsUntilClosed breaks streams of b and counts the streams that b holds.
 func TestBrokenStreamCountsUntilClosed(t *testing.T) {
-	resets := func(n *simnet.Network, _ map[string]*simnet.Stack) { n.ResetConns("b") }
+	resetConns := func(n *simnet.Network, _ map[string]*simnet.Stack) { n.ResetConns("b") }
 	for _, c := range []struct {
-		name    string
-		breaks  func(*simnet.Network, map[string]*simnet.Stack)
-		release func(l net.Listener, dialled net.Conn, b *simnet.Stack)
-		left    int // number of streams afterwards
+		name        string
+		inject      func(*simnet.Network, map[string]*simnet.Stack)
+		release     func(l net.Listener, dialled net.Conn, b *simnet.Stack)
+		wantStreams int // number of streams afterwards
 	}{
-		{"reset and closed", resets, func(_ net.Listener, dialled net.Conn, _ *simnet.Stack) { _ = dialled.Close() }, 1},
-		{"reset before it was accepted", resets, func(l net.Listener, _ net.Conn, _ *simnet.Stack) { _ = l.Close() }, 1},
-		{"reset and killed", resets, func(_ net.Listener, _ net.Conn, b *simnet.Stack) { b.Kill() }, 0},
-		{"reset and crashed", resets, func(_ net.Listener, _ net.Conn, b *simnet.Stack) { b.Crash() }, 0},
+		{"reset and closed", resetConns, func(_ net.Listener, dialled net.Conn, _ *simnet.Stack) {
+			_ = dialled.Close()
+		}, 1},
+		{"reset before it was accepted", resetConns, func(l net.Listener, _ net.Conn, _ *simnet.Stack) {
+			_ = l.Close()
+		}, 1},
+		{"reset and killed", resetConns, func(_ net.Listener, _ net.Conn, b *simnet.Stack) { b.Kill() }, 0},
+		{"reset and crashed", resetConns, func(_ net.Listener, _ net.Conn, b *simnet.Stack) { b.Crash() }, 0},
 		{"timed out and closed", func(_ *simnet.Network, hosts map[string]*simnet.Stack) {
 			hosts["a"].Crash()
 			time.Sleep(time.Hour)
@@ -75,14 +79,14 @@ func TestBrokenStreamCountsUntilClosed(t *testing.T) {
 			dialled := dial(t, b, "a:80")
 			dial(t, hosts["a"], "b:80")
 			time.Sleep(time.Second)
-			c.breaks(n, hosts)
+			c.inject(n, hosts)
 			broken := slices.DeleteFunc(b.Sockets(), func(s simnet.Socket) bool { return s.State != "broken" })
 			if b.Streams() != 2 || len(broken) != 2 {
 				t.Errorf("%s: Streams() = %d, broken sockets = %+v; want 2 of each", c.name, b.Streams(), broken)
 			}
 			c.release(l, dialled, b)
-			if b.Streams() != c.left {
-				t.Errorf("%s: Streams() after the release = %d, want %d", c.name, b.Streams(), c.left)
+			if b.Streams() != c.wantStreams {
+				t.Errorf("%s: Streams() after the release = %d, want %d", c.name, b.Streams(), c.wantStreams)
 			}
 		})
 	}
@@ -99,49 +103,49 @@ func TestFailedDialLeavesNoStream(t *testing.T) {
 	})
 }
 
-// resets is a trace.Recorder that keeps a line for each reset event.
-type resets []string
+// resetLog is a trace.Recorder that keeps a line for each reset event.
+type resetLog []string
 
-func (r *resets) Record(e trace.Event) {
+func (r *resetLog) Record(e trace.Event) {
 	if e.Kind == trace.NetReset {
 		*r = append(*r, fmt.Sprintf("%s: with %s %s", e.Node, e.Peer, e.Text))
 	}
 }
 
-// TestResetEvents breaks a stream from b to a with unread data.
+// TestResetEvents checks the reset events in the trace when a stream from b to a breaks while a has unread data.
 func TestResetEvents(t *testing.T) {
 	for _, c := range []struct {
-		name string
-		ends func(n *simnet.Network, a *simnet.Stack, dialled net.Conn)
-		want resets
+		name   string
+		inject func(n *simnet.Network, a *simnet.Stack, dialled net.Conn)
+		want   resetLog
 	}{
 		{
 			"killed before it has read",
 			func(_ *simnet.Network, a *simnet.Stack, _ net.Conn) { a.Kill() },
-			resets{"a: with b sent", "b: with a lost"},
+			resetLog{"a: with b sent", "b: with a lost"},
 		},
 		{"after the other end was closed", func(_ *simnet.Network, a *simnet.Stack, dialled net.Conn) {
 			_ = dialled.Close()
 			time.Sleep(time.Second)
 			a.Kill()
-		}, resets{"a: with b sent"}},
+		}, resetLog{"a: with b sent"}},
 		{"unknown to a reopened host", func(_ *simnet.Network, a *simnet.Stack, dialled net.Conn) {
 			a.Crash()
 			a.Reopen()
 			_, _ = dialled.Write([]byte("more")) // the test checks only the resulting reset event
-		}, resets{"b: with a lost"}},
+		}, resetLog{"b: with a lost"}},
 		{
 			"all streams of a host",
 			func(n *simnet.Network, _ *simnet.Stack, _ net.Conn) { n.ResetConns("a") },
-			resets{"a: with b lost", "b: with a lost"},
+			resetLog{"a: with b lost", "b: with a lost"},
 		},
 		{"keepalive timeout", func(_ *simnet.Network, a *simnet.Stack, _ net.Conn) {
 			a.Crash()
 			time.Sleep(time.Hour)
-		}, resets{"b: with a sent"}}, // when keepalive gives up
+		}, resetLog{"b: with a sent"}}, // when keepalive gives up
 	} {
 		inBubble(t, func(t *testing.T, loop *event.Loop) {
-			var got resets
+			var got resetLog
 			n := simnet.New(loop, &got, 1, netmodel.LAN())
 			a := n.AddHost("a", netip.MustParseAddr("10.0.0.1"))
 			b := n.AddHost("b", netip.MustParseAddr("10.0.0.2"))
@@ -151,7 +155,7 @@ func TestResetEvents(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
-			c.ends(n, a, dialled)
+			c.inject(n, a, dialled)
 			time.Sleep(time.Second)
 			if slices.Sort(got); !slices.Equal(got, c.want) {
 				t.Errorf("%s: reset events = %q, want %q", c.name, got, c.want)

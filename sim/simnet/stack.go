@@ -157,15 +157,15 @@ func (s *Stack) sortedConns() []*conn {
 // route returns the host with the given address, as seen from this host, and the source address to
 // use. The host is nil if the address is unknown.
 func (s *Stack) route(to netip.Addr) (*Stack, netip.Addr) {
-	switch at := s.net.byAddr[to]; {
+	switch target := s.net.byAddr[to]; {
 	case to == netip.IPv6Unspecified():
 		return s, netip.IPv6Loopback()
 	case to.IsUnspecified():
 		return s, localhost()
-	case to.IsLoopback() || at == s:
+	case to.IsLoopback() || target == s:
 		return s, to
 	default:
-		return at, s.source(to)
+		return target, s.source(to)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestDialWithoutAddressOfThatVersion(t *testing.T) {
 	})
 }
 
-func TestEphemeralPortsRunOut(t *testing.T) {
+func TestEphemeralPortExhaustion(t *testing.T) {
 	const ports = 60999 - 32768 + 1
 	for _, network := range []string{"tcp", "udp"} {
 		world(t, 1, netmodel.LAN(), func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {

@@ -24,7 +24,7 @@ const (
 type Status struct {
 	State       TCPState
 	Peer        netip.AddrPort // remote address of a stream, even after it has ended
-	Unread      int            // bytes of a stream or of the next datagram; for a listener, streams that wait for Accept
+	Unread      int            // unread bytes of a stream or of the next datagram; for a listener, queued streams
 	Unsent      int            // bytes that the other end has not acknowledged
 	RTT, RTTVar time.Duration
 	RTO         time.Duration
@@ -39,7 +39,7 @@ func (e *Endpoint) Status() Status {
 		return Status{State: Listening, Unread: len(e.listener.queue)}
 	case e.packet != nil && len(e.packet.queue) > 0:
 		return Status{State: Closed, Unread: len(e.packet.queue[0].data)}
-	case e.unknown && !e.timedOut:
+	case e.unknownPeer && !e.timedOut:
 		return Status{State: SynSent}
 	case e.stream == nil:
 		return Status{State: Closed}

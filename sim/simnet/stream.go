@@ -68,11 +68,11 @@ func (s *stream) tryRead(b []byte, peek bool) (int, <-chan struct{}, error) {
 func (s *stream) Write(b []byte) (int, error) {
 	s.writeLock <- struct{}{}
 	defer func() { <-s.writeLock }()
-	done := 0
+	written := 0
 	for {
-		n, wait, err := s.tryWrite(b[done:])
-		if done += n; wait == nil {
-			return done, err
+		n, wait, err := s.tryWrite(b[written:])
+		if written += n; wait == nil {
+			return written, err
 		}
 		select {
 		case <-wait:
@@ -81,8 +81,8 @@ func (s *stream) Write(b []byte) (int, error) {
 	}
 }
 
-// tryWrite writes as many bytes as the buffer takes. If bytes are left, it returns a channel to
-// wait for.
+// tryWrite writes as many bytes as fit into the send buffer. If bytes are left, it returns a channel
+// to wait for.
 func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 	c := s.c
 	c.stack.net.mu.Lock()
@@ -98,20 +98,20 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 		return 0, nil, c.err("write", os.NewSyscallError("write", syscall.EPIPE))
 	}
 	c.processAcks()
-	take := min(max(c.sendBuffer()-len(c.out.data), 0), len(b))
-	if take > 0 {
+	n := min(max(c.sendBuffer()-len(c.out.data), 0), len(b))
+	if n > 0 {
 		if len(c.out.data) == 0 {
 			c.out.waitingSince = c.stack.net.sched.Now()
 		}
-		c.out.data = append(c.out.data, b[:take]...)
+		c.out.data = append(c.out.data, b[:n]...)
 		c.transmit()
 	}
-	if take == len(b) {
-		return take, nil, nil
+	if n == len(b) {
+		return n, nil, nil
 	}
 	wait := c.writable.Wait()
 	c.scheduleAckEvent()
-	return take, wait, nil
+	return n, wait, nil
 }
 
 // Close closes the program's side. The kernel continues to send written data, unless received data is
@@ -156,7 +156,7 @@ func (s *stream) SetReadDeadline(t time.Time) error { return s.setDeadlines(t, &
 
 func (s *stream) SetWriteDeadline(t time.Time) error { return s.setDeadlines(t, &s.writeDeadline) }
 
-func (s *stream) setDeadlines(t time.Time, which ...*deadline.Deadline) error {
+func (s *stream) setDeadlines(t time.Time, deadlines ...*deadline.Deadline) error {
 	c := s.c
 	c.stack.net.mu.Lock()
 	closed := c.closedByApp
@@ -164,7 +164,7 @@ func (s *stream) setDeadlines(t time.Time, which ...*deadline.Deadline) error {
 	if closed {
 		return c.err("set", net.ErrClosed)
 	}
-	for _, d := range which {
+	for _, d := range deadlines {
 		d.Set(t)
 	}
 	return nil

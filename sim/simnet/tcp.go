@@ -141,8 +141,8 @@ func (i *receiver) peek(b []byte) (n int) {
 // finished reports whether both ends have closed their sending halves, and this end's data is acknowledged.
 func (c *conn) finished() bool { return c.in.finReceived && c.out.fin && c.out.una > c.out.finAt }
 
-// close closes a socket that no program holds any more. If there is unread data, it sends a reset
-// (RFC 1122, 4.2.2.13).
+// close closes a socket that no program holds any more. It sends a reset if the handshake is incomplete, or if
+// there is unread data (RFC 1122, section 4.2.2.13).
 func (c *conn) close() {
 	if c.closedByApp {
 		return
@@ -195,7 +195,7 @@ func (c *conn) fail(err syscall.Errno) {
 	c.writable.Broadcast()
 }
 
-// takeFailure returns the error of a failed stream once.
+// takeFailure returns and clears the pending error of a failed stream.
 func (c *conn) takeFailure(call string) error {
 	err := c.failure
 	c.failure = nil

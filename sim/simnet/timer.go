@@ -18,7 +18,7 @@ type retransmission struct {
 	waitingSince time.Duration // time of the last progress while data is pending, for Options.UserTimeout
 	due          time.Duration // time of the timer's event
 	rto          time.Duration // the retransmission timeout
-	tries        int           // number of retransmissions without a response
+	retries      int           // number of retransmissions without a response
 }
 
 // arm starts the timer for retransmissions and for probes of a closed window. Each acknowledgement
@@ -84,8 +84,9 @@ func (o *sender) deadline() time.Duration {
 	return at
 }
 
-// onTimeout acts at the deadline. After a full timeout, data in flight for at least a round trip counts as lost
-// and the stream returns to slow start, with a first flight of one packet.
+// onTimeout handles the timer that has expired: the user timeout, the reordering timer, the tail loss probe or the
+// retransmission timeout. After the last, data in flight for at least a round trip counts as lost and the stream
+// returns to slow start, with a first flight of one packet.
 func (c *conn) onTimeout() {
 	o := &c.out
 	now := c.stack.net.sched.Now()
@@ -106,14 +107,14 @@ func (c *conn) onTimeout() {
 		c.sendProbe()
 		return
 	}
-	if o.tries++; o.tries > retries && limit == 0 {
+	if o.retries++; o.retries > maxRetries && limit == 0 {
 		c.fail(syscall.ETIMEDOUT)
 		return
 	}
 	o.rto = min(o.rto*2, maxRTO)
 	o.timerStart = now
 	if o.nxt == o.una { // the receive window is closed: probe it
-		c.packet(0, 0, func(far *conn) { far.acknowledge() })
+		c.sendPacket(0, 0, func(far *conn) { far.acknowledge() })
 		return
 	}
 	o.enterRecovery()
@@ -134,22 +135,22 @@ type probe struct {
 // loss and no outstanding probe.
 func (o *sender) shouldProbe() bool {
 	b := &o.scoreboard
-	return o.nxt > o.una && b.probe.end == 0 && b.arrived == 0 && o.una >= o.recover && o.rtt.srtt > 0
+	return o.nxt > o.una && b.probe.end == 0 && b.sackedBytes == 0 && o.una >= o.recover && o.rtt.srtt > 0
 }
 
 func (c *conn) sendProbe() {
 	o := &c.out
 	sent := o.nxt - o.una
-	fresh := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
-	if o.scoreboard.probe.retransmitted = fresh == 0 || sent >= o.window; o.scoreboard.probe.retransmitted {
+	unsent := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
+	if o.scoreboard.probe.retransmitted = unsent == 0 || sent >= o.window; o.scoreboard.probe.retransmitted {
 		last := len(o.scoreboard.sent) - 1
-		if f := o.scoreboard.sent[last]; f.size() > minSegment {
-			o.scoreboard.split(last, f.size()-minSegment)
+		if seg := o.scoreboard.sent[last]; seg.size() > minSegment {
+			o.scoreboard.split(last, seg.size()-minSegment)
 			last++
 		}
 		c.resend(last, minSegment)
 	} else {
-		c.sendNext(o.data[sent : sent+min(fresh, o.window-sent, minSegment)])
+		c.sendNext(o.data[sent : sent+min(unsent, o.window-sent, minSegment)])
 	}
 	o.scoreboard.probe.end = o.nxt
 	o.timerStart = c.stack.net.sched.Now()

@@ -91,7 +91,7 @@ func (s *Stack) openPacket(local, peer netip.AddrPort, o Options) (*packetConn, 
 	explicitPort := local.Port() != 0
 	local, err := s.bind(local, func(a netip.AddrPort) bool {
 		return slices.ContainsFunc(s.datagrams[a.Port()], func(c *packetConn) bool {
-			return overlaps(c.local, a) && !(explicitPort && shares(o, c.options, false))
+			return overlaps(c.local, a) && !(explicitPort && canShareAddr(o, c.options, false))
 		})
 	})
 	if err != nil {
@@ -224,7 +224,7 @@ func (c *packetConn) trySend(b []byte, from netip.Addr, to netip.AddrPort) error
 // receive delivers a datagram to its socket.
 func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 	c := choose(s.datagrams[to.Port()], d.from, func(c *packetConn) (int, bool) {
-		switch rank := match(c.local, to.Addr()); {
+		switch rank := addrRank(c.local, to.Addr()); {
 		case !c.peer.IsValid():
 			return rank, c.options.ReusePort
 		case c.peer == d.from:
@@ -292,14 +292,14 @@ func (c *packetConn) SetReadDeadline(t time.Time) error { return c.setDeadlines(
 
 func (c *packetConn) SetWriteDeadline(t time.Time) error { return c.setDeadlines(t, &c.writeDeadline) }
 
-func (c *packetConn) setDeadlines(t time.Time, which ...*deadline.Deadline) error {
+func (c *packetConn) setDeadlines(t time.Time, deadlines ...*deadline.Deadline) error {
 	c.stack.net.mu.Lock()
 	closed := c.closed
 	c.stack.net.mu.Unlock()
 	if closed {
 		return opError("set", "udp", c.addr, c.remote(), net.ErrClosed)
 	}
-	for _, d := range which {
+	for _, d := range deadlines {
 		d.Set(t)
 	}
 	return nil

@@ -25,32 +25,32 @@ event's node, "-" for the world itself. KIND and DETAILS:
   check               an invariant was violated
 `
 
-func names() []string {
+func kindNames() []string {
 	return []string{
 		"none", "send", "deliver", "drop", "open", "close", "reset",
 		"write", "sync", "meta", "diskfail", "fault", "life", "log", "op", "check",
 	}
 }
 
-const kinds = Check + 1
+const numKinds = Check + 1
 
 // String returns the kind's name, as Format writes it.
 func (k Kind) String() string {
-	if k >= kinds {
+	if k >= numKinds {
 		return fmt.Sprintf("kind%d", uint8(k))
 	}
-	return names()[k]
+	return kindNames()[k]
 }
 
 // Known reports whether the kind exists.
-func (k Kind) Known() bool { return k > KindNone && k < kinds }
+func (k Kind) Known() bool { return k > KindNone && k < numKinds }
 
 // ParseKind returns the kind with a name. The error for an unknown name lists the known ones.
 func ParseKind(name string) (Kind, error) {
-	if i := slices.Index(names(), name); i > 0 {
+	if i := slices.Index(kindNames(), name); i > 0 {
 		return Kind(i), nil
 	}
-	return KindNone, fmt.Errorf("unknown kind of event %q; want one of %s", name, strings.Join(names()[1:], ", "))
+	return KindNone, fmt.Errorf("unknown kind of event %q; want one of %s", name, strings.Join(kindNames()[1:], ", "))
 }
 
 // Format returns an event as a line without its line break. Legend explains it.

@@ -17,9 +17,9 @@ const JSONLegend = `Each line is one event, a JSON object. Fields that do not ap
   text   all other details, as in the text form
 `
 
-// line is an event in JSON. The checksum is a string, since many JSON readers keep only 53 bits of
+// jsonEvent is an event in JSON. The checksum is a string, since many JSON readers keep only 53 bits of
 // a number.
-type line struct {
+type jsonEvent struct {
 	At    int64  `json:"at"`
 	Node  string `json:"node,omitempty"`
 	Kind  string `json:"kind"`
@@ -33,7 +33,7 @@ type line struct {
 // JSON returns an event as a JSON object on one line, without its line break. JSONLegend explains
 // it.
 func JSON(e Event) ([]byte, error) {
-	l := line{
+	l := jsonEvent{
 		At:    int64(e.At),
 		Node:  e.Node,
 		Kind:  e.Kind.String(),

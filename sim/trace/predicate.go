@@ -32,14 +32,14 @@ type PredicateError struct {
 	Reason string
 }
 
-// Error shows the predicate with a mark below the error.
+// Error shows the predicate with a caret below the error.
 func (e *PredicateError) Error() string {
 	return fmt.Sprintf("%s\n  %s\n  %*s", e.Reason, e.Text, e.Column+1, "^")
 }
 
 // ParsePredicate parses a predicate; see PredicateHelp. The error is a *PredicateError.
 func ParsePredicate(text string) (p Predicate, err error) {
-	parser := &parser{text: strings.Map(oneLine, strings.ToValidUTF8(text, "?"))}
+	parser := &parser{text: strings.Map(controlToSpace, strings.ToValidUTF8(text, "?"))}
 	defer func() {
 		if r := recover(); r != nil {
 			perr, ok := r.(*PredicateError)
@@ -52,14 +52,14 @@ func ParsePredicate(text string) (p Predicate, err error) {
 	}()
 	parser.next()
 	p = parser.or()
-	if parser.word != "" {
-		parser.fail(parser.at, "unexpected %q: want and, or, or the end", parser.word)
+	if parser.token != "" {
+		parser.fail(parser.pos, "unexpected %q: want and, or, or the end", parser.token)
 	}
 	return p, nil
 }
 
-// oneLine replaces control characters, so that the caret of an error message lines up with the text.
-func oneLine(r rune) rune {
+// controlToSpace replaces a control character with a space, so that the caret of an error message lines up.
+func controlToSpace(r rune) rune {
 	if unicode.IsControl(r) {
 		return ' '
 	}
@@ -73,15 +73,15 @@ func oneLine(r rune) rune {
 //	unary = "not" unary | "(" or ")" | term .
 //	term  = field operator value .
 type parser struct {
-	text string
-	rest int    // offset after the current token
-	word string // the current token; "" at the end
-	at   int    // offset of the current token
+	text  string
+	end   int    // offset after the current token
+	token string // the current token; "" at the end
+	pos   int    // offset of the current token
 }
 
-// fail ends the parsing with an error.
-func (p *parser) fail(at int, format string, args ...any) {
-	panic(&PredicateError{p.text, utf8.RuneCountInString(p.text[:at]), fmt.Sprintf(format, args...)})
+// fail aborts parsing: it panics with a *PredicateError for the byte offset pos, which ParsePredicate recovers.
+func (p *parser) fail(pos int, format string, args ...any) {
+	panic(&PredicateError{p.text, utf8.RuneCountInString(p.text[:pos]), fmt.Sprintf(format, args...)})
 }
 
 // operators lists the comparison operators, longer ones first.
@@ -90,11 +90,11 @@ const operators = "!= <= >= = < > ~"
 // next reads the next token: a parenthesis, an operator, a quoted string with its quotes, or other
 // characters up to any of these or a space.
 func (p *parser) next() {
-	for p.rest < len(p.text) && p.text[p.rest] == ' ' {
-		p.rest++
+	for p.end < len(p.text) && p.text[p.end] == ' ' {
+		p.end++
 	}
-	p.at = p.rest
-	rest := p.text[p.rest:]
+	p.pos = p.end
+	rest := p.text[p.end:]
 	length := strings.IndexAny(rest, ` ()=<>~!"`)
 	switch {
 	case rest == "":
@@ -104,7 +104,7 @@ func (p *parser) next() {
 	case rest[0] == '"':
 		quoted, err := strconv.QuotedPrefix(rest)
 		if err != nil {
-			p.fail(p.at, "this quoted string is not closed, or not valid in Go")
+			p.fail(p.pos, "this quoted string is not closed, or not valid in Go")
 		}
 		length = len(quoted)
 	case length == 0:
@@ -118,13 +118,13 @@ func (p *parser) next() {
 	case length < 0:
 		length = len(rest)
 	}
-	p.word = rest[:length]
-	p.rest += length
+	p.token = rest[:length]
+	p.end += length
 }
 
-// accept skips the current token if it equals the given one.
-func (p *parser) accept(word string) bool {
-	if p.word != word {
+// accept skips the current token if it equals the given one, and reports whether it did.
+func (p *parser) accept(token string) bool {
+	if p.token != token {
 		return false
 	}
 	p.next()
@@ -156,7 +156,7 @@ func (p *parser) unary() Predicate {
 		inner := p.unary()
 		return func(n uint64, e Event) bool { return !inner(n, e) }
 	}
-	if begin := p.at; p.accept("(") {
+	if begin := p.pos; p.accept("(") {
 		inner := p.or()
 		if !p.accept(")") {
 			p.fail(begin, "this parenthesis is not closed")
@@ -167,46 +167,48 @@ func (p *parser) unary() Predicate {
 }
 
 func (p *parser) term() Predicate {
-	field, at := p.word, p.at
+	field, pos := p.token, p.pos
 	if field == "" {
-		p.fail(at, "a term such as kind=fault is missing here")
+		p.fail(pos, "a term such as kind=fault is missing here")
 	}
 	const fields = " kind node peer text at size number "
 	if !strings.Contains(fields, " "+field+" ") || strings.Contains(field, " ") {
-		p.fail(at, "unknown field %q: want one of %s, or the word not", field, strings.TrimSpace(fields))
+		p.fail(pos, "unknown field %q: want one of %s, or the word not", field, strings.TrimSpace(fields))
 	}
 	p.next()
-	op, opAt := p.word, p.at
+	op, opPos := p.token, p.pos
 	if op == "" || !strings.Contains(" "+operators+" ", " "+op+" ") {
-		p.fail(opAt, "%s must be followed by one of %s", field, operators)
+		p.fail(opPos, "%s must be followed by one of %s", field, operators)
 	}
 	p.next()
-	value, valueAt := p.word, p.at
+	value, valuePos := p.token, p.pos
 	if unquoted, err := strconv.Unquote(value); err == nil {
 		value = unquoted
 	} else if value == "" || strings.ContainsAny(value, "()=<>~!") {
-		p.fail(valueAt, "%s%s must be followed by a value; quote a value with spaces or operators", field, op)
+		p.fail(valuePos, "%s%s must be followed by a value; quote a value with spaces or operators", field, op)
 	}
-	test := p.test(field, op, opAt, value, valueAt)
+	predicate := p.compileTerm(field, op, opPos, value, valuePos)
 	p.next()
-	return test
+	return predicate
 }
 
-// test returns the predicate of a term.
-func (p *parser) test(field, op string, opAt int, value string, valueAt int) Predicate {
+// compileTerm returns the predicate of a term.
+func (p *parser) compileTerm(field, op string, opPos int, value string, valuePos int) Predicate {
 	switch field {
 	case "at":
 		d, err := time.ParseDuration(value)
 		if err != nil {
-			p.fail(valueAt, "%q is not a time such as 12.5s", value)
+			p.fail(valuePos, "%q is not a time such as 12.5s", value)
 		}
-		return compared(p.order(field, op, opAt), int64(d), func(_ uint64, e Event) int64 { return int64(e.At) })
+		return comparison(p.comparator(field, op, opPos), int64(d), func(_ uint64, e Event) int64 {
+			return int64(e.At)
+		})
 	case "size", "number":
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil {
-			p.fail(valueAt, "%q is not a whole number", value)
+			p.fail(valuePos, "%q is not a whole number", value)
 		}
-		return compared(p.order(field, op, opAt), n, func(number uint64, e Event) int64 {
+		return comparison(p.comparator(field, op, opPos), n, func(number uint64, e Event) int64 {
 			if field == "size" {
 				return e.Size
 			}
@@ -223,23 +225,23 @@ func (p *parser) test(field, op string, opAt int, value string, valueAt int) Pre
 	case "=", "!=":
 		if field == "kind" {
 			if _, err := ParseKind(value); err != nil {
-				p.fail(valueAt, "%v", err)
+				p.fail(valuePos, "%v", err)
 			}
 		}
 		return func(_ uint64, e Event) bool { return (get(e) == value) == (op == "=") }
 	case "~":
 		pattern, err := regexp.Compile(value)
 		if err != nil {
-			p.fail(valueAt, "%v", err)
+			p.fail(valuePos, "%v", err)
 		}
 		return func(_ uint64, e Event) bool { return pattern.MatchString(get(e)) }
 	}
-	p.fail(opAt, "%s cannot be ordered: use =, != or ~", field)
+	p.fail(opPos, "%s cannot be ordered: use =, != or ~", field)
 	return nil
 }
 
-// order converts an operator to a test of a comparison's result.
-func (p *parser) order(field, op string, at int) func(int) bool {
+// comparator converts an operator to a test of a comparison's result.
+func (p *parser) comparator(field, op string, pos int) func(int) bool {
 	switch op {
 	case "=":
 		return func(c int) bool { return c == 0 }
@@ -254,10 +256,10 @@ func (p *parser) order(field, op string, at int) func(int) bool {
 	case ">=":
 		return func(c int) bool { return c >= 0 }
 	}
-	p.fail(at, "%s is not a string: use =, !=, <, <=, > or >=", field)
+	p.fail(pos, "%s is not a string: use =, !=, <, <=, > or >=", field)
 	return nil
 }
 
-func compared(fits func(int) bool, with int64, get func(uint64, Event) int64) Predicate {
-	return func(n uint64, e Event) bool { return fits(cmp.Compare(get(n, e), with)) }
+func comparison(accepts func(int) bool, operand int64, get func(uint64, Event) int64) Predicate {
+	return func(n uint64, e Event) bool { return accepts(cmp.Compare(get(n, e), operand)) }
 }

@@ -47,7 +47,7 @@ func TestPredicate(t *testing.T) {
 
 func TestPredicateErrorShowsColumn(t *testing.T) {
 	for _, c := range []struct {
-		text, mark, reason string // mark is the text before the error
+		text, prefix, reason string // prefix is the text before the error
 	}{
 		{"", "", "missing"},
 		{"kind=falt", "kind=", `unknown kind of event "falt"; want one of send,`},
@@ -74,9 +74,9 @@ func TestPredicateErrorShowsColumn(t *testing.T) {
 			t.Errorf("ParsePredicate(%q) = %v, want a PredicateError", c.text, err)
 			continue
 		}
-		if perr.Column != utf8.RuneCountInString(c.mark) || !strings.Contains(perr.Reason, c.reason) {
+		if perr.Column != utf8.RuneCountInString(c.prefix) || !strings.Contains(perr.Reason, c.reason) {
 			t.Errorf("ParsePredicate(%q) fails at column %d with %q, want after %q with %q",
-				c.text, perr.Column, perr.Reason, c.mark, c.reason)
+				c.text, perr.Column, perr.Reason, c.prefix, c.reason)
 		}
 	}
 	_, err := trace.ParsePredicate("kind=log and size>big")
@@ -96,8 +96,8 @@ func FuzzPredicate(f *testing.F) {
 		p, err := trace.ParsePredicate(text)
 		if err == nil {
 			p(1, trace.Event{Kind: trace.Log, Node: "s1"})
-			not, err := trace.ParsePredicate("not (" + text + ")")
-			if err != nil || not(1, trace.Event{Kind: trace.Log}) == p(1, trace.Event{Kind: trace.Log}) {
+			negated, err := trace.ParsePredicate("not (" + text + ")")
+			if err != nil || negated(1, trace.Event{Kind: trace.Log}) == p(1, trace.Event{Kind: trace.Log}) {
 				t.Errorf("ParsePredicate(not (%s)): error = %v, want a predicate with the opposite result", text, err)
 			}
 			return

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The compact form of a trace begins with the line magic. Then each event has: the time since the
+// The compact form of a trace begins with magic, a header line. Each event then has: the time since the
 // previous event (varint, nanoseconds), the kind (one byte), size (varint), sum (uvarint), the time
 // in transit (varint, nanoseconds), and node, peer and text as strings. Strings are interned: a
 // uvarint n > 0 refers to entry n-1 of the string table. A zero is followed by the length (uvarint)
@@ -57,9 +57,9 @@ func (r *Recording) Record(e Event) {
 	b = binary.AppendVarint(b, e.Size)
 	b = binary.AppendUvarint(b, e.Sum)
 	b = binary.AppendVarint(b, int64(e.After))
-	b = r.text(b, e.Node)
-	b = r.text(b, e.Peer)
-	b = r.text(b, e.Text)
+	b = r.appendString(b, e.Node)
+	b = r.appendString(b, e.Peer)
+	b = r.appendString(b, e.Text)
 	if r.out != nil && r.err == nil {
 		_, r.err = r.out.Write(b[start:])
 	}
@@ -78,7 +78,7 @@ func (r *Recording) Record(e Event) {
 	}
 }
 
-func (r *Recording) text(b []byte, s string) []byte {
+func (r *Recording) appendString(b []byte, s string) []byte {
 	s = s[:min(len(s), maxText)]
 	if n, ok := r.strings[s]; ok {
 		return binary.AppendUvarint(b, n+1)
@@ -110,8 +110,8 @@ func (r *Recording) Recent() []Event {
 	if len(r.recent) < r.keep || r.keep == 0 {
 		return append([]Event(nil), r.recent...)
 	}
-	at := r.count % uint64(r.keep)
-	return append(append([]Event(nil), r.recent[at:]...), r.recent[:at]...)
+	oldest := r.count % uint64(r.keep)
+	return append(append([]Event(nil), r.recent[oldest:]...), r.recent[:oldest]...)
 }
 
 // Flush writes buffered data, and returns the first error of any write.
@@ -150,7 +150,7 @@ func (r *Reader) Next() (Event, error) {
 	if _, err := r.in.Peek(1); err != nil {
 		return Event{}, err
 	}
-	e, err := r.event()
+	e, err := r.readEvent()
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
@@ -161,18 +161,18 @@ func (r *Reader) Next() (Event, error) {
 	return e, nil
 }
 
-func (r *Reader) event() (e Event, err error) {
-	after, err := binary.ReadVarint(r.in)
+func (r *Reader) readEvent() (e Event, err error) {
+	delta, err := binary.ReadVarint(r.in)
 	if err != nil {
 		return e, err
 	}
-	r.last += time.Duration(after)
+	r.last += time.Duration(delta)
 	e.At = r.last
 	kind, err := r.in.ReadByte()
 	if err != nil {
 		return e, err
 	}
-	if e.Kind = Kind(kind); e.Kind == KindNone || e.Kind >= kinds {
+	if e.Kind = Kind(kind); e.Kind == KindNone || e.Kind >= numKinds {
 		return e, fmt.Errorf("unknown kind %d", kind)
 	}
 	if e.Size, err = binary.ReadVarint(r.in); err != nil {
@@ -181,20 +181,20 @@ func (r *Reader) event() (e Event, err error) {
 	if e.Sum, err = binary.ReadUvarint(r.in); err != nil {
 		return e, err
 	}
-	took, err := binary.ReadVarint(r.in)
+	transit, err := binary.ReadVarint(r.in)
 	if err != nil {
 		return e, err
 	}
-	e.After = time.Duration(took)
+	e.After = time.Duration(transit)
 	for _, s := range []*string{&e.Node, &e.Peer, &e.Text} {
-		if *s, err = r.text(); err != nil {
+		if *s, err = r.readString(); err != nil {
 			return e, err
 		}
 	}
 	return e, nil
 }
 
-func (r *Reader) text() (string, error) {
+func (r *Reader) readString() (string, error) {
 	n, err := binary.ReadUvarint(r.in)
 	if err != nil {
 		return "", err

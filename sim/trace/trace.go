@@ -16,13 +16,13 @@ const (
 	NetDrop
 	NetOpen  // a stream was established
 	NetClose // a stream was closed locally: gracefully, unless Text is "abrupt"
-	NetReset // a stream was lost by a reset, or a reset was sent; see Text
+	NetReset // a reset ended a stream (Text is "lost"), or a reset was sent (Text is "sent")
 	DiskWrite
 	DiskSync
 	DiskMeta // create, mkdir, rename, remove, truncate
 	DiskFail // an injected error, or a full disk
 	Fault    // a fault began or ended
-	Life     // a node was started, stopped, killed, paused, resumed, or lost unsynced data
+	Life     // node lifecycle: a start, stop, exit, kill, pause, resume, power failure, or loss of unsynced data
 	Log      // a log line of the node
 	Op       // a client's operation was invoked or returned
 	Check    // an invariant was violated
@@ -30,7 +30,7 @@ const (
 
 // Event is an event in the world.
 type Event struct {
-	At   time.Duration // true virtual time since the beginning of the world
+	At   time.Duration // virtual time since the beginning of the world, without any node's clock skew
 	Node string        // empty: the world itself
 	Kind Kind
 	Peer string // the other node or the file, depending on Kind

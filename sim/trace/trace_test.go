@@ -71,7 +71,7 @@ func TestReaderReturnsRecordedEvents(t *testing.T) {
 	})
 }
 
-func TestFingerprintDiffersForEveryDifference(t *testing.T) {
+func TestFingerprintAndDiffDetectChangedSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events := genEvents(t)
 		one, a := record(events, 0)
@@ -82,16 +82,16 @@ func TestFingerprintDiffersForEveryDifference(t *testing.T) {
 		if len(events) == 0 {
 			return
 		}
-		at := rapid.IntRange(0, len(events)-1).Draw(t, "at")
+		i := rapid.IntRange(0, len(events)-1).Draw(t, "index")
 		changed := append([]trace.Event(nil), events...)
-		changed[at].Size++
+		changed[i].Size++
 		other, b := record(changed, 0)
 		if other.Fingerprint() == one.Fingerprint() {
-			t.Fatalf("Fingerprint() = %s after changing event %d, want a different one", other.Fingerprint(), at)
+			t.Fatalf("Fingerprint() = %s after changing event %d, want a different one", other.Fingerprint(), i)
 		}
 		index, ea, eb, err := trace.Diff(trace.NewReader(bytes.NewReader(a)), trace.NewReader(bytes.NewReader(b)))
-		if err != nil || index != uint64(at) || *ea != events[at] || *eb != changed[at] {
-			t.Fatalf("Diff() = %d, %v, %v, %v; want %d, %v, %v", index, ea, eb, err, at, events[at], changed[at])
+		if err != nil || index != uint64(i) || *ea != events[i] || *eb != changed[i] {
+			t.Fatalf("Diff() = %d, %v, %v, %v; want %d, %v, %v", index, ea, eb, err, i, events[i], changed[i])
 		}
 	})
 }
@@ -158,7 +158,7 @@ func TestFormatMatchesLegend(t *testing.T) {
 	golden := filepath.Join("testdata", "format.golden")
 	want, err := os.ReadFile(golden)
 	if err != nil {
-		t.Fatalf("%v; the text form is now\n%s", err, got)
+		t.Fatalf("%v; the formatted trace is\n%s", err, got)
 	}
 	if d := cmp.Diff(string(want), got); d != "" {
 		t.Errorf("formatted trace (-want +got):\n%s", d)
@@ -213,8 +213,7 @@ func TestFilterFindsFaultsOfNode(t *testing.T) {
 func FuzzReader(f *testing.F) {
 	_, b := record([]trace.Event{
 		{At: 1, Kind: trace.Log, Node: "s1", Text: "hello"}, {At: 2, Kind: trace.Fault, Node: "s1"},
-	},
-		0)
+	}, 0)
 	f.Add(b)
 	f.Add([]byte("tribune trace 2\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -236,7 +235,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-func TestTruncatedTraceIsNotItsEnd(t *testing.T) {
+func TestTruncatedEventIsNotEOF(t *testing.T) {
 	_, whole := record([]trace.Event{{At: 1, Kind: trace.Log, Node: "s1", Text: "hello"}}, 0)
 	for n := len("tribune trace 2\n") + 1; n < len(whole); n++ {
 		if _, err := trace.NewReader(bytes.NewReader(whole[:n])).Next(); errors.Is(err, io.EOF) {
@@ -249,14 +248,13 @@ func TestTruncatedTraceIsNotItsEnd(t *testing.T) {
 	}
 }
 
-func TestLongTextIsOneReadableLine(t *testing.T) {
+func TestOversizedAndMultilineTexts(t *testing.T) {
 	_, b := record([]trace.Event{
 		{At: 1, Kind: trace.Log, Text: strings.Repeat("x", 3<<20)}, {At: 2, Kind: trace.Log, Text: "a\nb\r"},
-	},
-		0)
+	}, 0)
 	events := readAll(t, b)
 	if len(events) != 2 || events[1].Text != "a\nb\r" {
-		t.Fatalf("read %d events, want 2, the second with its line ends", len(events))
+		t.Fatalf("read %d events, want 2, the second with its line breaks", len(events))
 	}
 	if line := trace.Format(events[1]); strings.ContainsAny(line, "\n\r") {
 		t.Errorf("Format() = %q, want a single line", line)

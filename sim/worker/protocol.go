@@ -6,13 +6,13 @@
 // environment. That program calls [Search.Serve].
 //
 // The two exchange lines of JSON. The started program writes a [Hello] to file descriptor 4. It then reads values of
-// [Request] from descriptor 3, works on them concurrently, and writes a [Response] for each one that has an ID. When
-// descriptor 3 is closed it abandons its work and exits. A request that was abandoned has no response.
+// [Request] from descriptor 3, works on them concurrently, and writes a [Response] for each one except an Add. When
+// descriptor 3 is closed it abandons its work and exits. An abandoned request has no response.
 package worker
 
 import "time"
 
-// Variable is set in the environment of a program that a campaign has started.
+// Variable is the name of the environment variable that a campaign sets for the programs that it starts.
 const Variable = "TRIBUNE_CAMPAIGN_WORKER"
 
 // Version is the version of the protocol.
@@ -59,7 +59,7 @@ type Result struct {
 type Failure struct {
 	Cause   string // equal for similar failures
 	Case    string
-	Command string // repeats the failure, if the name of a file with the case is appended
+	Command string // reproduces the failure once the path of a file that holds Case is appended
 	// Diverged reports whether two runs of the case differed. Such a case cannot be shrunk.
 	Diverged bool `json:",omitempty"`
 }

@@ -26,7 +26,7 @@ type Search[C any] struct {
 	Input string // everything else that determines the search, such as the text of a scenario
 
 	Subject explore.Subject[C]
-	// Format returns a case as the text of a file, under a comment. Parse is its inverse.
+	// Format returns a case as the text of a file that includes the given comment. Parse is its inverse.
 	Format func(c C, comment string) []byte
 	Parse  func(text []byte) (C, error)
 	// Shrink returns the smallest case that it finds within the limit and that fails with the same cause, and a
@@ -42,10 +42,10 @@ const (
 	responseFD = 4
 )
 
-// The first case and one in repeatEvery run twice, to check determinism.
+// The first case, and each case whose number is a multiple of repeatEvery, run twice to check determinism.
 const repeatEvery = 50
 
-// Serve works for the campaign that has started this program, until the campaign or the context ends.
+// Serve handles the requests of the campaign that has started this program, until the campaign or the context ends.
 func (s Search[C]) Serve(ctx context.Context) error {
 	for _, fd := range []int{requestFD, responseFD} {
 		syscall.CloseOnExec(fd)

@@ -66,16 +66,16 @@ func start(t *testing.T, input string) *session {
 		},
 		Command: func(_ int, diverged bool) string { return fmt.Sprint("run -twice=", diverged) },
 	}
-	requests, toSearch := io.Pipe()
-	fromSearch, responses := io.Pipe()
+	requests, requestWriter := io.Pipe()
+	responseReader, responses := io.Pipe()
 	served := make(chan error)
 	go func() { served <- errors.Join(s.serve(context.Background(), requests, responses), responses.Close()) }()
 	t.Cleanup(func() {
-		if err := errors.Join(toSearch.Close(), <-served); err != nil {
+		if err := errors.Join(requestWriter.Close(), <-served); err != nil {
 			t.Errorf("serve = %v, want nil", err)
 		}
 	})
-	c := &session{t: t, requests: toSearch, in: json.NewDecoder(fromSearch)}
+	c := &session{t: t, requests: requestWriter, in: json.NewDecoder(responseReader)}
 	if err := c.in.Decode(&c.hello); err != nil {
 		t.Fatal(err)
 	}
@@ -158,6 +158,7 @@ func TestAbandonedRequestHasNoResponse(t *testing.T) {
 func TestHelloDependsOnInput(t *testing.T) {
 	a, a2, b := start(t, "a").hello, start(t, "a").hello, start(t, "b").hello
 	if a != a2 || a.Input == b.Input || a.Version != Version || a.Build != "b1" {
-		t.Errorf("hellos for the inputs a, a and b = %+v, %+v, %+v; want only the last to differ", a, a2, b)
+		t.Errorf("hellos for the inputs a, a and b = %+v, %+v, %+v; "+
+			"want only the last Input to differ, with Version %d and Build b1", a, a2, b, Version)
 	}
 }
