@@ -19,7 +19,8 @@ event's node, "-" for the world itself. KIND and DETAILS:
   write sync          a disk: file, bytes, checksum
   meta diskfail       a disk: a name or a length changed; an operation failed
   fault               a fault began or ended
-  life                a node was started, stopped, killed, paused, resumed, or lost unsynced data
+  life                node lifecycle: start, stop, exit, kill, pause, resume, power failure,
+                      loss of unsynced data
   log                 a log line of the node
   op                  a client's operation: invoked, or returned
   check               an invariant was violated
