@@ -38,7 +38,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "monotonic commit index, monotonic applied index",
-			Means:  "they never decrease within one process",
+			Means:  "the commit index and the applied index never decrease within one process",
 			Source: "ibid., figure 2",
 		},
 		{
@@ -62,8 +62,9 @@ func raftInvariants() []Invariant {
 			Source: "ibid., figure 3",
 		},
 		{
-			Names:  "size of the raft group",
-			Means:  "a raft group stays large enough that any two majorities share a server",
+			Names: "size of the raft group",
+			Means: "a raft group keeps more than half of its original number of voters, so that it cannot split into " +
+				"two",
 			Source: "Ongaro 2014 (thesis), section 4.2",
 		},
 		{

@@ -16,8 +16,8 @@ import (
 var encryptionInvariants = []verdict.Invariant{
 	{
 		Names: "availability during a roll-out",
-		Means: "after each restart of a roll-out, all agents see each other and all servers a leader within 45 s, " +
-			"unless a fault other than light packet loss interferes",
+		Means: "within 45 s of each restart in a roll-out of encryption, all agents see each other and all servers " +
+			"know a leader, unless a fault other than light packet loss interferes",
 	},
 	{
 		Names: "durable gossip keys",

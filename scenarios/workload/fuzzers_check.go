@@ -21,7 +21,7 @@ import (
 var fuzzersInvariants = []verdict.Invariant{
 	{
 		Names:  "reference model",
-		Means:  "every response, with its indexes, is that of the reference model, in a linearizable order",
+		Means:  "every response, including its indexes, matches the reference model in a linearizable order",
 		Source: "Consul's API documentation; Herlihy and Wing 1990",
 	},
 	{

@@ -34,8 +34,8 @@ var locksInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "lock-delay",
-		Means: "after a holder that did not release the lock, nobody gets it before the lock-delay has " +
-			"passed. It counts from the last sign of the session, or from the end of its TTL",
+		Means: "after a holder that did not release the lock, nobody acquires it before the lock-delay has passed, " +
+			"counted from the earliest time at which the holder's session can have ended",
 		Source: "ibid.",
 	},
 }

@@ -16,13 +16,15 @@ import (
 
 var tenantsInvariants = []verdict.Invariant{
 	{
-		Names:  "rights follow rules",
-		Means:  "all that a response grants, refuses or filters follows from one version of its token's rules",
+		Names: "rights follow rules",
+		Means: "everything that a response grants, refuses or filters follows from a single version of its token's " +
+			"rules",
 		Source: "Consul, \"ACL Rules\"",
 	},
 	{
 		Names: "revocation takes effect",
-		Means: "that version had not been replaced at the response's index, nor for longer than the request's mode allows",
+		Means: "a response reflects each change of its token up to its index, and each change that is older than its " +
+			"consistency mode allows",
 	},
 	{
 		Names: "revocation ends queries",
@@ -30,7 +32,7 @@ var tenantsInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "revocation available",
-		Means: "whatever happens outside a datacenter, it can delete the tokens that it owns",
+		Means: "a datacenter can delete the tokens that it owns, whatever happens outside it",
 	},
 	{
 		Names: "valid token works",

@@ -21,7 +21,7 @@ import (
 var wanInvariants = []verdict.Invariant{
 	{
 		Names: "remote write at most once",
-		Means: "a key that a client of another datacenter wrote once was never modified after its creation",
+		Means: "a write that is forwarded to another datacenter is applied at most once",
 	},
 	{
 		Names: "local operations undisturbed",

@@ -12,8 +12,8 @@ import (
 var watchesInvariants = []verdict.Invariant{
 	{
 		Names: "monotonic index",
-		Means: "`X-Consul-Index` of a key or prefix never decreases on one process of a server, nor in " +
-			"consistent reads",
+		Means: "`X-Consul-Index` of a key or prefix never decreases in stale reads from one process of a server, " +
+			"nor in consistent reads",
 		Source: "Consul, \"Blocking queries\"",
 	},
 	{
