@@ -86,7 +86,7 @@ func aclTable() []aclSetting {
 		{"acl.tokens.agent", "acl_agent_token", "token with which the agent maintains its node in the catalog",
 			func(a *ACL) any { return &a.Tokens.Agent }},
 		{"acl.tokens.agent_recovery", "acl.tokens.agent_master acl_agent_master_token",
-			"secret that may operate this agent, even while no server responds",
+			"token with agent:write on this agent and node:read on all nodes; works even if no server responds",
 			func(a *ACL) any { return &a.Tokens.AgentRecovery }},
 		{"acl.tokens.replication", "acl_replication_token",
 			"for servers of a secondary datacenter: token with which they read the primary's ACLs",

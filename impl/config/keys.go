@@ -36,9 +36,9 @@ func foreignKeys() []foreignKey {
 		{"auto_config.*", accepted, "applies only if auto_config is enabled"},
 		{"tls.grpc.*", accepted, "there is no gRPC port"},
 		{"tls.https.verify_outgoing server_name tls_prefer_server_cipher_suites", accepted,
-			"agents call only servers, by the name server.DATACENTER.DOMAIN; Go orders the cipher suites"},
+			"outgoing RPCs go only to servers, named server.DATACENTER.DOMAIN; Go orders the cipher suites"},
 
-		{"limits.https_handshake_timeout", noEffect, "a handshake may take 10s"},
+		{"limits.https_handshake_timeout", noEffect, "the timeout is always 10s"},
 		{"advertise_reconnect_timeout", noEffect, "each agent uses its own reconnect_timeout"},
 		{"performance.leave_drain_time", noEffect, "a server stops as soon as it has left the cluster"},
 		{"performance.rpc_hold_timeout", noEffect, "a request waits for a leader for a fixed time"},
@@ -47,9 +47,9 @@ func foreignKeys() []foreignKey {
 		{"cache.*", noEffect, "the agent's cache has no rate limit"},
 		{"dns_config.use_cache dns_config.cache_max_age", noEffect, "DNS always queries a server"},
 		{"telemetry.prometheus_retention_time", accepted, "Prometheus metrics are always on"},
-		{"telemetry.*", noEffect, "all metrics are shown and sent, under their own names"},
+		{"telemetry.*", noEffect, "there are no other sinks, and metrics cannot be filtered or renamed"},
 
-		{"version version_* revision build_date experiments", accepted, "written by test helpers"},
+		{"version version_* revision build_date experiments", accepted, "set by test helpers for Consul"},
 		{"disable_update_check disable_anonymous_signature", accepted, "there is no update check"},
 		{"protocol raft_protocol performance.grpc_* use_streaming_backend rpc.enable_streaming", accepted,
 			"there is only one protocol version"},
@@ -57,7 +57,7 @@ func foreignKeys() []foreignKey {
 		{"ae_interval check_deregister_interval_min check_reap_interval consul.* segment_limit segment_name_limit " +
 			"sync_coordinate_*", accepted, "Consul ignores it in files, too"},
 
-		{"gossip_wan.*", noEffect, "no such setting"},
+		{"gossip_wan.*", noEffect, "only the keys listed as settings apply"},
 		{"ui_dir ui_config.*", noEffect, "the web UI is built in, and shows no metrics of a service mesh"},
 		{"connect.* config_entries.* peering.* xds.* enable_xds_load_balancing default_intention_policy " +
 			"primary_gateways addresses.grpc addresses.grpc_tls ports.grpc ports.grpc_tls locality.*", noEffect,

@@ -74,7 +74,7 @@ func tlsKeys() []tlsKey {
 		{"tls_min_version", "TLSv1_0 to TLSv1_3; default: TLSv1_2", func(e *TLSEndpoint) any { return &e.MinVersion }},
 		{"tls_cipher_suites", "cipher suites up to TLS 1.2, separated by commas; default: Go's",
 			func(e *TLSEndpoint) any { return &e.CipherSuites }},
-		{"verify_incoming", "require a trusted certificate from callers",
+		{"verify_incoming", "require a trusted client certificate on incoming connections",
 			func(e *TLSEndpoint) any { return &e.VerifyIncoming }},
 		{"verify_outgoing", "require TLS and a trusted certificate from servers",
 			func(e *TLSEndpoint) any { return &e.VerifyOutgoing }},
@@ -126,7 +126,7 @@ func securitySettings() []setting {
 			func(c *Config) any { return &c.Addresses.HTTPS }},
 		{"enable_agent_tls_for_checks", "", "health checks use the agent's CAs and certificate",
 			func(c *Config) any { return &c.TLS.ForChecks }},
-		{"auto_encrypt.tls", "", "for clients: get a certificate from the servers; implies verify_outgoing",
+		{"auto_encrypt.tls", "", "for client agents: get a certificate from the servers; implies verify_outgoing",
 			func(c *Config) any { return &c.AutoEncrypt.TLS }},
 		{"auto_encrypt.allow_tls", "", "for servers: issue certificates to client agents, and accept them",
 			func(c *Config) any { return &c.AutoEncrypt.AllowTLS }},
@@ -135,7 +135,7 @@ func securitySettings() []setting {
 		{"auto_encrypt.ip_san", "", "additional IP addresses for the certificate of auto_encrypt.tls",
 			func(c *Config) any { return &c.AutoEncrypt.IPSAN }},
 		{"http_config.allow_write_origins", "",
-			"origins of other web pages that may write, such as https://ops.example.com (not in Consul)",
+			"origins from which browsers may send cross-origin writes, such as https://ops.example.com (not in Consul)",
 			func(c *Config) any { return &c.HTTP.WriteOrigins }},
 	})
 }
