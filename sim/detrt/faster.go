@@ -26,27 +26,27 @@ var faster = []overlay.Patch{{
 	Why:   "no other thread runs, and atomic operations take time",
 	File:  "runtime/chan.go",
 	Old:   "lock(&c.lock)",
-	New:   "lockOne(&c.lock)",
+	New:   "lockSingleP(&c.lock)",
 	Times: 15,
 }, {
 	Name: "lock-channel-park",
 	Why:  "no other thread runs, and atomic operations take time",
 	File: "runtime/chan.go",
 	Old:  "	unlock((*mutex)(chanLock))\n",
-	New:  "	unlockOne((*mutex)(chanLock))\n",
+	New:  "	unlockSingleP((*mutex)(chanLock))\n",
 }, {
 	Name:  "lock-bubble",
 	Why:   "no other thread runs, and atomic operations take time",
 	File:  "runtime/synctest.go",
 	Old:   "lock(&bubble.mu)",
-	New:   "lockOne(&bubble.mu)",
+	New:   "lockSingleP(&bubble.mu)",
 	Times: 10,
 }, {
 	Name:  "lock-timers", // locks of a timer, of its channel, and of all timers
 	Why:   "no other thread runs, and atomic operations take time",
 	File:  "runtime/time.go",
 	Old:   "lock(&t",
-	New:   "lockOne(&t",
+	New:   "lockSingleP(&t",
 	Times: 11,
 }, {
 	Name: "no-wakeup",
@@ -101,7 +101,7 @@ var faster = []overlay.Patch{{
 		if t.state&timerZombie != 0 {
 			// In`,
 	New: `	if t.state&timerHeaped != 0 && simOn && t.isFake {
-		simMove(t)
+		simMoveTimer(t)
 	} else if t.state&timerHeaped != 0 {
 		t.state |= timerModified
 		if t.state&timerZombie != 0 {

@@ -22,7 +22,7 @@ var heap = []overlay.Patch{{
 	File: "runtime/mheap.go",
 	Old: `	h.pages.free(s.base(), s.npages)
 `,
-	New: `	if !simOld(s.base()) {
+	New: `	if !simBelowRunHeap(s.base()) {
 		h.pages.free(s.base(), s.npages)
 	}
 `,
@@ -31,7 +31,7 @@ var heap = []overlay.Patch{{
 	Why:  "the memory of objects from before the run would be allocated again",
 	File: "runtime/mgcsweep.go",
 	Old:  "			if nalloc == s.nelems {\n",
-	New:  "			if nalloc == s.nelems || simOld(s.base()) {\n",
+	New:  "			if nalloc == s.nelems || simBelowRunHeap(s.base()) {\n",
 }, {
 	Name: "heap-stacks",
 	Why:  "stacks from before the run would be allocated again",
@@ -39,7 +39,7 @@ var heap = []overlay.Patch{{
 	Old: `func stackfree(stk stack) {
 `,
 	New: `func stackfree(stk stack) {
-	if simOld(stk.lo) {
+	if simBelowRunHeap(stk.lo) {
 		return
 	}
 `,

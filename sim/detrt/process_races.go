@@ -64,28 +64,28 @@ func simRaceShow(bool)  {}
 // or to shared if all processes share that variable.
 #define SIM_ALIAS(addr, other, shared) \
 	MOVQ	addr, R13 \
-	SUBQ	runtime·simRace+simRaceTable_from(SB), R13 \
+	SUBQ	runtime·simRace+simRaceTable_start(SB), R13 \
 	CMPQ	R13, runtime·simRace+simRaceTable_size(SB) \
 	JAE	other \
 	SHLQ	$2, R13 \
-	ADDQ	runtime·simRace+simRaceTable_kept(SB), R13 \
+	ADDQ	runtime·simRace+simRaceTable_offsets(SB), R13 \
 	MOVL	(R13), R13 \
 	TESTL	R13, R13 \
 	JEQ	shared \
 	ADDQ	runtime·simRace+simRaceTable_base(SB), R13
 
 TEXT	racecalladdr<>(SB), NOSPLIT, $0-0
-	CMPQ	runtime·simRace+simRaceTable_kept(SB), $0
-	JEQ	simsame
+	CMPQ	runtime·simRace+simRaceTable_offsets(SB), $0
+	JEQ	simnoalias
 	CMPQ	g_simNode(R14), $0
 	JEQ	ret
-	CMPL	g_simInner(R14), $0
+	CMPL	g_simHoldDepth(R14), $0
 	JNE	ret
-	CMPB	runtime·simRace+simRaceTable_blind(SB), $0
+	CMPB	runtime·simRace+simRaceTable_initializing(SB), $0
 	JNE	ret
-	SIM_ALIAS(RARG1, simsame, ret)
+	SIM_ALIAS(RARG1, simnoalias, ret)
 	MOVQ	R13, RARG1
-simsame:
+simnoalias:
 `,
 }, {
 	Name: "race-atomic-amd64",
@@ -93,7 +93,7 @@ simsame:
 	File: "runtime/race_amd64.s",
 	Old:  "racecallatomic_ok:\n",
 	New: `racecallatomic_ok:
-	SIM_ALIAS(R12, simsame, simsame)
+	SIM_ALIAS(R12, simnoalias, simnoalias)
 	MOVQ	R13, 16(SP)
 	ANDQ	$~7, R13
 	MOVQ	R12, BX
@@ -113,7 +113,7 @@ simsame:
 	XORQ	R15, (BX)	// another thread may use the rest of the word
 simdone:
 	RET
-simsame:
+simnoalias:
 `,
 }, {
 	Name: "race-access-arm64",
@@ -123,12 +123,12 @@ simsame:
 	New: `// SIM_ALIAS sets R13 to simRaceAlias(addr), or jumps to other if addr is not a package-level variable,
 // or to shared if all processes share that variable. It clobbers R10.
 #define SIM_ALIAS(addr, other, shared) \
-	MOVD	runtime·simRace+simRaceTable_from(SB), R10 \
+	MOVD	runtime·simRace+simRaceTable_start(SB), R10 \
 	SUB	R10, addr, R13 \
 	MOVD	runtime·simRace+simRaceTable_size(SB), R10 \
 	CMP	R10, R13 \
 	BHS	other \
-	MOVD	runtime·simRace+simRaceTable_kept(SB), R10 \
+	MOVD	runtime·simRace+simRaceTable_offsets(SB), R10 \
 	MOVWU	(R10)(R13<<2), R13 \
 	CBZ	R13, shared \
 	MOVD	runtime·simRace+simRaceTable_base(SB), R10 \
@@ -136,17 +136,17 @@ simsame:
 
 TEXT	racecalladdr<>(SB), NOSPLIT, $0-0
 	load_g
-	MOVD	runtime·simRace+simRaceTable_kept(SB), R10
-	CBZ	R10, simsame
+	MOVD	runtime·simRace+simRaceTable_offsets(SB), R10
+	CBZ	R10, simnoalias
 	MOVD	g_simNode(g), R10
 	CBZ	R10, ret
-	MOVW	g_simInner(g), R10
+	MOVW	g_simHoldDepth(g), R10
 	CBNZ	R10, ret
-	MOVBU	runtime·simRace+simRaceTable_blind(SB), R10
+	MOVBU	runtime·simRace+simRaceTable_initializing(SB), R10
 	CBNZ	R10, ret
-	SIM_ALIAS(R1, simsame, ret)
+	SIM_ALIAS(R1, simnoalias, ret)
 	MOVD	R13, R1
-simsame:
+simnoalias:
 `,
 }, {
 	Name: "race-atomic-arm64",
@@ -154,7 +154,7 @@ simsame:
 	File: "runtime/race_arm64.s",
 	Old:  "racecallatomic_ok:\n",
 	New: `racecallatomic_ok:
-	SIM_ALIAS(R3, simsame, simsame)
+	SIM_ALIAS(R3, simnoalias, simnoalias)
 	MOVD	R13, 40(RSP)
 	AND	$~7, R13
 	AND	$~7, R3, R21	// the word of the variable
@@ -171,14 +171,14 @@ simsame:
 	MOVD	(R13), R13
 	EOR	R13, R22	// the bits that changed
 	CBZ	R22, simdone
-simagain:
+simretry:
 	LDAXR	(R21), R13	// another thread may use the rest of the word
 	EOR	R22, R13
 	STLXR	R13, (R21), R10
-	CBNZ	R10, simagain
+	CBNZ	R10, simretry
 simdone:
 	RET
-simsame:
+simnoalias:
 `,
 }}
 

@@ -11,20 +11,20 @@ var races = []overlay.Patch{{
 	Old: `	racereadpc(addr, callerpc, pc)
 }
 `,
-	New: `	if !simCalls(callerpc) {
+	New: `	if !simIsSimulatorPC(callerpc) {
 		racereadpc(addr, callerpc, pc)
 	}
 }
 
-// simCalls reports whether the function at pc belongs to the simulator.
-func simCalls(pc uintptr) bool {
+// simIsSimulatorPC reports whether the function at pc belongs to the simulator.
+func simIsSimulatorPC(pc uintptr) bool {
 	f := findfunc(pc)
 	if !f.valid() {
 		return false
 	}
 	name := funcname(f)
-	for _, begin := range []string{"tribune/sim", "tribune/harness", "tribune/linearizability", "tribune/scenarios"} {
-		if len(name) > len(begin) && name[:len(begin)] == begin {
+	for _, prefix := range []string{"tribune/sim", "tribune/harness", "tribune/linearizability", "tribune/scenarios"} {
+		if len(name) > len(prefix) && name[:len(prefix)] == prefix {
 			return true
 		}
 	}
@@ -39,7 +39,7 @@ func simCalls(pc uintptr) bool {
 }
 
 type symbolizeCodeContext`,
-	New: `	if !simCalls(callerpc) {
+	New: `	if !simIsSimulatorPC(callerpc) {
 		racewritepc(addr, callerpc, pc)
 	}
 }

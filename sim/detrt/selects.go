@@ -5,37 +5,37 @@ import "tribune/sim/overlay"
 // selects has the patches for the channel locks of a select, and their order.
 var selects = []overlay.Patch{{
 	Name: "lock-select",
-	Why:  "no other thread runs, so a single call of lockOne replaces the locks of all channels",
+	Why:  "no other thread runs, so a single call of lockSingleP replaces the locks of all channels",
 	File: "runtime/select.go",
 	Old: `func sellock(scases []scase, lockorder []uint16) {
 `,
 	New: `func sellock(scases []scase, lockorder []uint16) {
 	if simOn {
-		lockOne(nil)
+		lockSingleP(nil)
 		return
 	}
 `,
 }, {
 	Name: "unlock-select",
-	Why:  "no other thread runs, so a single call of lockOne replaces the locks of all channels",
+	Why:  "no other thread runs, so a single call of lockSingleP replaces the locks of all channels",
 	File: "runtime/select.go",
 	Old: `func selunlock(scases []scase, lockorder []uint16) {
 `,
 	New: `func selunlock(scases []scase, lockorder []uint16) {
 	if simOn {
-		unlockOne(nil)
+		unlockSingleP(nil)
 		return
 	}
 `,
 }, {
 	Name: "unlock-select-park",
-	Why:  "no other thread runs, so a single call of lockOne replaces the locks of all channels",
+	Why:  "no other thread runs, so a single call of lockSingleP replaces the locks of all channels",
 	File: "runtime/select.go",
 	Old: `	var lastc *hchan
 	for sg := gp.waiting; sg != nil; sg = sg.waitlink {
 `,
 	New: `	if simOn {
-		unlockOne(nil)
+		unlockSingleP(nil)
 		return true
 	}
 	var lastc *hchan

@@ -39,7 +39,7 @@ var statistics = []overlay.Patch{{
 `,
 	New: `	readMetricsLocked(samplesp, len, cap)
 	if simOn && getg().simNode != nil {
-		simClear(unsafe.Slice((*metricSample)(samplesp), len))
+		simClearMetrics(unsafe.Slice((*metricSample)(samplesp), len))
 	}
 	metricsUnlock()
 `,

@@ -37,7 +37,7 @@ var variables = []overlay.Patch{{
 	Old: `func doInit1(t *initTask) {
 `,
 	New: `func doInit1(t *initTask) {
-	if simLater != "" && simWaits(t) {
+	if simDeferredPkgs != "" && simSkipInit(t) {
 		return
 	}
 `,

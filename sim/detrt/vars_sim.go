@@ -5,17 +5,17 @@ package detrt
 import "unsafe"
 
 //go:linkname simSetVars runtime.simSetVars
-func simSetVars(addrs, sizes, offsets []uintptr, initial []unsafe.Pointer, inits [][]uintptr, from uintptr,
+func simSetVars(addrs, sizes, offsets []uintptr, initial []unsafe.Pointer, inits [][]uintptr, firstPage uintptr,
 	cold []bool)
 
-//go:linkname simOwn runtime.simOwn
-func simOwn(program int)
+//go:linkname simInitProcess runtime.simInitProcess
+func simInitProcess(program int)
 
 //go:linkname simInit runtime.simInit
 func simInit(program int)
 
-//go:linkname simAloof runtime.simAloof
-func simAloof()
+//go:linkname simNoVariables runtime.simNoVariables
+func simNoVariables()
 
 // SetVariables sets the package-level variables of which each node may have its own copy, and their initial
 // values. Call it once, before Run.
@@ -68,7 +68,7 @@ func SetVariables(v Variables) {
 // InitProcess gives the node of the running goroutine its own package-level variables and initializes the
 // packages of a program, as a process does before main. The program is an index into
 // Variables.Inits.
-func InitProcess(program int) { simOwn(program) }
+func InitProcess(program int) { simInitProcess(program) }
 
 // Init initializes those packages of a program that InitProcess and earlier calls have not initialized in
 // the running process.
@@ -76,4 +76,4 @@ func Init(program int) { simInit(program) }
 
 // NoVariables is a hint that the running goroutine uses none of the variables of SetVariables. Then its
 // turns do not cost an exchange of variables.
-func NoVariables() { simAloof() }
+func NoVariables() { simNoVariables() }

@@ -73,8 +73,8 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 		File: tribuneModule + "/sim/programs.go", Old: "{ return nil }", New: "{\n\treturn []program{\n" + table.String() +
 			"\t}\n}",
 	})
-	return patches, withVariable(flags, "runtime.simLater", ","+strings.Join(slices.Sorted(maps.Keys(deferred)), ",")+","),
-		nil
+	return patches, withVariable(flags, "runtime.simDeferredPkgs",
+		","+strings.Join(slices.Sorted(maps.Keys(deferred)), ",")+","), nil
 }
 
 // packages returns pkg and its transitive dependencies, keyed by import path as escaped in symbol names. The

@@ -26,7 +26,7 @@ var memberlist = []overlay.Patch{{
 	dec := codec.NewDecoder(r, &hd)
 	return dec.Decode(out)
 `,
-	New: `	return packNew.Decode(buf, out)
+	New: `	return newTimeCodec.Decode(buf, out)
 `,
 }, {
 	Name: "memberlist-encode",
@@ -41,14 +41,14 @@ var memberlist = []overlay.Patch{{
 	err := enc.Encode(in)
 	return buf, err
 `,
-	New: `	coder := packOld
+	New: `	coder := oldTimeCodec
 	if msgpackUseNewTimeFormat {
-		coder = packNew
+		coder = newTimeCodec
 	}
-	text, err := coder.Encode(in)
-	buf := bytes.NewBuffer(make([]byte, 0, 1+len(text)))
+	data, err := coder.Encode(in)
+	buf := bytes.NewBuffer(make([]byte, 0, 1+len(data)))
 	buf.WriteByte(uint8(msgType))
-	buf.Write(text)
+	buf.Write(data)
 	return buf, err
 `,
 }, {
@@ -69,7 +69,7 @@ var memberlist = []overlay.Patch{{
 	Why:  "nearly all messages about members are repetitions",
 	File: "github.com/hashicorp/memberlist/state.go",
 	Old:  "	if len(a.Vsn) >= 3 {\n",
-	New:  "	if ok && a.Node != m.config.Name && state.repeats(a) {\n		return\n	}\n	if len(a.Vsn) >= 3 {\n",
+	New:  "	if ok && a.Node != m.config.Name && state.isDuplicate(a) {\n		return\n	}\n	if len(a.Vsn) >= 3 {\n",
 }, {
 	Name: "memberlist-share",
 	Why:  "each agent would keep its own copy of the data of all others",
@@ -138,13 +138,13 @@ var memberlist = []overlay.Patch{{
 	Why:  "a search in the tree would read many messages; see Queue",
 	File: "github.com/hashicorp/memberlist/queue.go",
 	Old:  "	tq    *btree.BTree // stores *limitedBroadcast as btree.Item\n",
-	New:  "	tq    *ordered\n",
+	New:  "	tq    *sortedQueue\n",
 }, {
 	Name: "memberlist-queue-new",
 	Why:  "see memberlist-queue",
 	File: "github.com/hashicorp/memberlist/queue.go",
 	Old:  "btree.New(32)",
-	New:  "new(ordered)",
+	New:  "new(sortedQueue)",
 }, {
 	Name: "memberlist-queue-put",
 	Why:  "see memberlist-queue",

@@ -17,21 +17,21 @@ import (
 )
 
 var (
-	packNew = pack.New(&codec.MsgpackHandle{})
+	msgpackCodec = pack.New(&codec.MsgpackHandle{})
 
-	memberTags = libraries.NewShared(func(text []byte) (tags map[string]string, err error) {
+	memberTags = libraries.NewShared(func(data []byte) (tags map[string]string, err error) {
 		tags = map[string]string{}
-		err = packNew.Decode(text, &tags)
+		err = msgpackCodec.Decode(data, &tags)
 		return tags, err
 	})
-	joinMessages = libraries.NewShared(func(text []byte) (join messageJoin, err error) {
-		err = packNew.Decode(text, &join)
+	joinMessages = libraries.NewShared(func(data []byte) (join messageJoin, err error) {
+		err = msgpackCodec.Decode(data, &join)
 		return join, err
 	})
 )
 
-func decodeJoin(text []byte, join *messageJoin) (err error) {
-	*join, err = joinMessages.Value(text)
+func decodeJoin(data []byte, join *messageJoin) (err error) {
+	*join, err = joinMessages.Value(data)
 	return err
 }
 `,
@@ -42,7 +42,7 @@ func decodeJoin(text []byte, join *messageJoin) (err error) {
 	Old: `	handle := codec.MsgpackHandle{}
 	return codec.NewDecoder(bytes.NewReader(buf), &handle).Decode(out)
 `,
-	New: `	return packNew.Decode(buf, out)
+	New: `	return msgpackCodec.Decode(buf, out)
 `,
 }, {
 	Name: "serf-join",
