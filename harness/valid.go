@@ -74,6 +74,7 @@ func (s System) validate() error {
 		inRange("Faults.Percent", s.Faults.Percent, 0, 100),
 		inRange("Faults.Triggered", s.Faults.Triggered, 0, 100),
 		inRange("Faults.Together", s.Faults.Together, 0, 100),
+		inRange("Faults.Links", s.Faults.Links, 0, 100),
 		s.topology().CheckTriggers(),
 		s.validateMix(),
 		s.validateTriggers(),

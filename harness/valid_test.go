@@ -38,6 +38,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		"Duration is -1s":                                     func(s *System) { s.Duration = -time.Second },
 		"Settle is -1s":                                       func(s *System) { s.Settle = -time.Second },
 		"Faults.Percent is -5, and must be between 0 and 100": func(s *System) { s.Faults.Percent = -5 },
+		"Faults.Links is 500":                                 func(s *System) { s.Faults.Links = 500 },
 		"Faults.Percent is 500":                               func(s *System) { s.Faults.Percent = 500 },
 		"Faults.Triggered is 101":                             func(s *System) { s.Faults.Triggered = 101 },
 		"Faults.Together is -1":                               func(s *System) { s.Faults.Together = -1 },

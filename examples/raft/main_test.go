@@ -22,7 +22,7 @@ func systems() harness.Systems {
 		return sim.Main{Func: main, Args: []string{"-name", node, "-peers", strings.Join(nodes, ",")}, Dir: "/data"}
 	})
 	s.MayPanic = true // raft panics when it cannot write its term
-	// raft syncs the files and the directory of a snapshot, but not the parent of that directory.
+	// raft syncs a snapshot's files and the parent of its directory, but not that directory itself.
 	// On ext4 that is enough; elsewhere a server may end with "log not found".
 	s.Disk = simdisk.Options{Ordered: true}
 	s.State = report

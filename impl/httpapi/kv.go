@@ -43,8 +43,8 @@ func (s *server) isStored(r *http.Request, prefix string, o api.QueryOptions) bo
 }
 
 // checkKey refuses keys that have a ".." path segment, as they are or after being unescaped once
-// more, and keys that begin or end with a space. The status and the start of the message match Consul's since
-// 1.21.5 (hashicorp/consul#22822, #22850).
+// more, and keys that begin or end with a space. The status and the start of the message match those of
+// Consul 1.22 (hashicorp/consul#22822, #22850).
 func checkKey(key string) error {
 	if key != strings.Trim(key, " ") {
 		return fault.New(fault.Internal, "invalid key name %q: it may neither begin nor end with a space", key)
