@@ -225,8 +225,8 @@ func (s System) topology() nemesis.Topology {
 		t.Roles = append(t.Roles, nemesis.Role{Name: name, Words: "the current " + name})
 	}
 	follower := nemesis.Follower()
-	_, leads := s.Roles[follower.Unless]
-	if _, defined := s.Roles[follower.Name]; leads && !defined && !slices.Contains(s.Nodes, follower.Name) {
+	_, hasLeaderRole := s.Roles[follower.ComplementOf]
+	if _, defined := s.Roles[follower.Name]; hasLeaderRole && !defined && !slices.Contains(s.Nodes, follower.Name) {
 		t.Roles = append(t.Roles, follower)
 	}
 	return t

@@ -18,8 +18,8 @@ import (
 func TestMain(m *testing.M) { systems().Main(m) }
 
 func systems() harness.Systems {
-	s := client.System([]string{"store", "front"}, func(node string) sim.Main {
-		if node == "front" {
+	s := client.System([]string{"store", "proxy"}, func(node string) sim.Main {
+		if node == "proxy" {
 			return sim.Main{Func: main, Args: []string{"-behind", "store:50051"}}
 		}
 		return sim.Main{Func: main}

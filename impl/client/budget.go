@@ -24,7 +24,7 @@ const (
 const textBufferFull = "this agent is buffering too many large responses for slow clients: " +
 	"try again later, or read less at a time"
 
-// reserve charges the size of a response with at least largeRows entries to the budget until ctx ends.
+// reserve charges the size of a response with at least minLargeEntries entries to the budget until ctx ends.
 // It returns an error of kind fault.Busy if other responses are charged and the total would exceed maxBufferedBytes.
 func (b *responseBudget) reserve(ctx context.Context, entries []*api.DirEntry) error {
 	if len(entries) < minLargeEntries {

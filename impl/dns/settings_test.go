@@ -112,10 +112,10 @@ func TestNodeMetaTXTAffectsOnlyAdditionalSection(t *testing.T) {
 	for on, want := range map[bool]int{true: 2, false: 0} {
 		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.NodeMetaTXT = on }, func(w *world) {
 			if m := w.lookup("n1.node.consul", miekg.TypeA); len(m.Extra) != want {
-				t.Errorf("node_meta_txt %v: A response = %v, want %d additional records", on, m, want)
+				t.Errorf("enable_additional_node_meta_txt %v: A response = %v, want %d additional records", on, m, want)
 			}
 			if m := w.lookup("n1.node.consul", miekg.TypeTXT); len(m.Answer) != 2 {
-				t.Errorf("node_meta_txt %v: TXT response = %v, want 2 answers", on, m)
+				t.Errorf("enable_additional_node_meta_txt %v: TXT response = %v, want 2 answers", on, m)
 			}
 		})
 	}

@@ -4,8 +4,9 @@
 //
 // A command is a byte with its type, followed by its request in msgpack. A command of an unknown type
 // stops the server, since its state would otherwise diverge from the other servers', unless the
-// type has the flag IgnoreUnknown. TxnType, RestoreType and GuardedType are not in the table of rules:
-// ApplyBatch handles them itself.
+// type has the flag IgnoreUnknown. Inside a Guarded command an unknown type is refused instead, so a new
+// type must not be guarded before all servers know it. TxnType, RestoreType and GuardedType are not in
+// the table of rules: ApplyBatch handles them itself.
 package fsm
 
 import (
@@ -49,7 +50,7 @@ const (
 	ACLType          Type = 70 // api.ACLApplyRequest; returns api.ACLApplyResponse or error
 	ACLBootstrapType Type = 71 // aclstate.Bootstrap; returns api.ACLApplyResponse or error
 	ACLBatchType     Type = 72 // aclstate.Batch; returns nil or error
-	GuardedType      Type = 73 // Guarded; returns the inner command's response, or a refusal
+	GuardedType      Type = 73 // Guarded, a command with its ACL token; returns its response or an ACL error
 
 	RestoreType Type = 80 // restore.Command; returns nil or error
 )
@@ -57,7 +58,7 @@ const (
 // IgnoreUnknown, set as a flag in a type, lets servers skip the command if they do not know the type.
 const IgnoreUnknown Type = 128
 
-// ReapRequest removes the tombstones of deletions, and the records of lost locks, at or below an index.
+// ReapRequest removes the tombstones and lock-delay records at or below an index.
 type ReapRequest struct {
 	UpTo uint64
 }

@@ -121,7 +121,8 @@ type Agent struct {
 	JoinOnce bool `yaml:"join_once"`
 	// Encryption turns on gossip encryption and TLS; see EncryptionRotating. Empty: there is none.
 	Encryption string `yaml:"encryption" takes:"word" example:"rotating"`
-	// ACLBootstrap leaves the first management token to the tenants. The default policy is then "allow".
+	// ACLBootstrap configures no initial management token: the ACL workload's clients (workload.tenants) race
+	// to bootstrap the ACL system. The default policy is then "allow".
 	ACLBootstrap  bool   `yaml:"acl_bootstrap"`
 	ACLDownPolicy string `yaml:"acl_down_policy" takes:"word" example:"deny"` // empty: extend-cache
 }
@@ -175,7 +176,7 @@ type Workload struct {
 // The values of Workload.Sessions.
 const (
 	SessionsTTL    = "ttl"
-	SessionsHealth = "health" // a session ends when the client's agent or its job fails a health check
+	SessionsHealth = "health" // a session ends when the client's agent, or its service "job", fails a health check
 )
 
 // Operations lists the kinds of operations that Workload.Mix can have.
@@ -193,7 +194,7 @@ type Recovery struct {
 	Write    Duration `yaml:"write"`
 	Converge Duration `yaml:"converge"` // all servers have the same state
 	Lock     Duration `yaml:"lock"`     // a contender acquires the lock
-	Services Duration `yaml:"services"` // the catalog and DNS agree with all agents
+	Services Duration `yaml:"services"` // the catalog and DNS agree with all agents, and ACL tokens work
 	Events   Duration `yaml:"events"`   // user events reach all agents
 	Members  Duration `yaml:"members"`  // every agent sees every other one as alive
 }

@@ -153,7 +153,7 @@ type console struct {
 
 func (c *console) read([]byte) (int, syscall.Errno) { return 0, 0 }
 
-// write prints complete lines.
+// write passes complete lines to Print, if that is set.
 func (c *console) write(b []byte) (int, syscall.Errno) {
 	if c.process.Print == nil {
 		n, err := syscall.Write(c.fd, b)

@@ -23,7 +23,7 @@ type Injection struct {
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
 	Turn  int           // the injection's number within its fault, from 0
-	// Candidates are the servers in the order in which they are tried for a shared role (Role.Unless).
+	// Candidates are the servers in the order in which they are tried for a shared role (Role.ComplementOf).
 	Candidates []string `json:",omitempty"`
 
 	// From is the time of the branch that generated the injection. Until is the time of the branch that cancels
@@ -135,7 +135,7 @@ func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
 // pickNodes chooses the nodes of an injection.
 func (c Topology) pickNodes(s *Injection, r *rand.Rand) {
 	for _, name := range s.nodeFields() {
-		if role, _ := c.role(name); role.Unless != "" {
+		if role, _ := c.role(name); role.ComplementOf != "" {
 			s.Candidates = shuffle(c.Servers, r)
 		}
 	}

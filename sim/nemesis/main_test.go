@@ -123,7 +123,7 @@ type cluster struct {
 func topology() nemesis.Topology {
 	return nemesis.Topology{
 		Servers: []string{"n1", "n2", "n3"},
-		Roles:   []nemesis.Role{{Name: "first", Words: "the first that runs"}, {Name: "rest", Unless: "first"}},
+		Roles:   []nemesis.Role{{Name: "first", Words: "the first that runs"}, {Name: "rest", ComplementOf: "first"}},
 		Kinds:   []nemesis.Kind{{Name: "broken", Instant: true, Words: "the code of the fault panics"}},
 		Points: []nemesis.Trigger{{
 			Name: "greets", About: "greets another",

@@ -160,7 +160,7 @@ func (n *Nemesis) targets(s Injection) (targets []string, vacant string) {
 
 // holder returns the node with a role, or the first running candidate that has a shared role; "" for none.
 func (n *Nemesis) holder(role Role, candidates []string) string {
-	if role.Unless == "" {
+	if role.ComplementOf == "" {
 		return n.cluster.Who(role.Name)
 	}
 	for _, node := range candidates {
@@ -174,10 +174,10 @@ func (n *Nemesis) holder(role Role, candidates []string) string {
 // hasRole reports whether a node, if it runs, has a role now.
 func (n *Nemesis) hasRole(node, name string) bool {
 	role, _ := n.topology.role(name)
-	if role.Unless == "" {
+	if role.ComplementOf == "" {
 		return n.cluster.Who(name) == node
 	}
-	other := n.cluster.Who(role.Unless)
+	other := n.cluster.Who(role.ComplementOf)
 	return other != "" && other != node && slices.Contains(n.topology.Servers, node)
 }
 

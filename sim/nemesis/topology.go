@@ -23,14 +23,14 @@ type Role struct {
 	Name    string
 	Words   string // a description, such as "the current leader"
 	Outside bool   // the node with the role is in neither Servers nor Others
-	// Unless names another role, such as "leader", and makes this a shared role, such as "follower". While some node
-	// holds the role Unless, every other running server holds this role. A fault targets one of them at random.
-	Unless string
+	// ComplementOf names another role, such as "leader", and makes this a shared role, such as "follower". While some node
+	// holds that role, every other running server holds this role. A fault targets one of them at random.
+	ComplementOf string
 }
 
 // Follower returns the role of the servers that do not have the role "leader".
 func Follower() Role {
-	return Role{Name: "follower", Words: "a current follower", Unless: "leader"}
+	return Role{Name: "follower", Words: "a current follower", ComplementOf: "leader"}
 }
 
 // Cluster is the program under test, as far as faults involve it. Unless stated otherwise, its

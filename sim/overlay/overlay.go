@@ -14,7 +14,7 @@ package overlay
 type Patch struct {
 	// Name identifies the patch, and is unique within a build.
 	Name string
-	// Why is the reason for the patch: a sentence about the effect of leaving it out.
+	// Why is the reason for the patch: what goes wrong without it or, for a mutant, with it.
 	Why string
 	// File is an import path followed by a file name: "runtime/rand.go",
 	// "github.com/hashicorp/raft/raft.go".

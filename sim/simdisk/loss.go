@@ -11,7 +11,7 @@ import (
 // Loss is an unsynced change that a power failure undid.
 type Loss struct {
 	What string // such as "the file /data/log (its directory was not synced since)"
-	Size int64  // bytes lost
+	Size int64  // bytes affected, to rank losses; 0 for an undone removal
 }
 
 // Losses are the effects of a power failure on a disk, the largest first.
@@ -172,7 +172,7 @@ func (c *comparison) compareName(name string) {
 	}
 }
 
-// addRemovals adds one loss for all removals that were undone. It has no size, since it loses no data.
+// addRemovals adds one loss for all removals that were undone. It has no size.
 func (c *comparison) addRemovals() {
 	var names []string
 	for _, name := range sortedKeys(c.after) {

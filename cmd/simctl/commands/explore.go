@@ -146,7 +146,7 @@ type exploration struct {
 type exploreStats struct {
 	runs             int
 	kept             int // cases that reached new states
-	reached          int // distinct states reached
+	reached          int // distinct states reached that the loaded corpus did not have
 	blocks           int // distinct blocks of code reached
 	failures         int
 	newInterleavings int // interleavings first seen in the last run
