@@ -83,7 +83,7 @@ func (c *call) rtt(nodes []string, wan bool) error {
 	return fmt.Errorf("the coordinates of %q and %q cannot be compared", nodes[0], nodes[1])
 }
 
-// localNodeName returns the name of the agent's node.
+// localNodeName returns the name of the agent's node; with wan, as NODE.DATACENTER.
 func localNodeName(client *capi.Client, wan bool) (string, error) {
 	self, err := client.Agent().Self()
 	if err != nil {

@@ -30,6 +30,7 @@ type inspection struct {
 	Stats, StatsKV         []snapshot.Usage
 	TotalSize, TotalSizeKV int
 
+	// Tribune's additions, set with -verify.
 	Items   map[string]int `json:",omitempty"`
 	Omitted map[string]int `json:",omitempty"`
 	Digest  string         `json:",omitempty"`

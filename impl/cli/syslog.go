@@ -70,7 +70,8 @@ func (s *sysLog) Write(line []byte) (int, error) {
 	return n, errors.Join(err, s.send(message))
 }
 
-// send sends a message to syslog. It reconnects if that fails, since a restarted daemon has a new socket.
+// send sends a message to syslog. After an error other than a timeout it reconnects and tries again,
+// since a restarted daemon has a new socket.
 func (s *sysLog) send(message string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +103,7 @@ func (s *sysLog) sendOnce(message string) error {
 }
 
 // severityOf returns the syslog severity of a log line, and the line without its time and level. JSON
-// lines are returned unchanged.
+// lines, and lines without a known level, are returned unchanged.
 func severityOf(line string) (severity int, text string) {
 	const info = 6 // the default severity
 	severities := map[string]int{"TRACE": 7, "DEBUG": 7, "INFO": info, "WARN": 4, "ERROR": 3}

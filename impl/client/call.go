@@ -15,8 +15,8 @@ import (
 // performance.rpc_hold_timeout). Without a leader, a server holds a request for the same time.
 const holdTimeout = 7 * time.Second
 
-// readTimeout is the maximum timeout of one attempt at a read, excluding the wait time of a blocking
-// query. The server may have to wait for a new leader, and for the leader's response.
+// readTimeout is the maximum timeout of one attempt at a read or an idempotent write, excluding the wait
+// time of a blocking query. The server may have to wait for a new leader, and for the leader's response.
 const readTimeout = holdTimeout + 8*time.Second
 
 // Consul's error messages.

@@ -3,7 +3,7 @@
 //
 //   - client.go starts and stops the client, and exposes its gossip pool.
 //   - servers.go keeps the list of servers and chooses one.
-//   - call.go sends a request to a server, and to another one if that fails.
+//   - call.go sends a request to a server, and to another one after a retryable error.
 //   - budget.go limits the memory of large KV responses.
 //   - enroll.go requests the agent's TLS certificate.
 //   - authority.go and operator.go forward the requests for the certificate authority and for operators.
@@ -48,15 +48,18 @@ type Config struct {
 	Gossip gossip.Settings
 	TLS    *tlsconfig.Store // nil: no TLS
 
-	Events  chan<- api.RawEvent // receives the events of the LAN pool; may be nil
+	Events  chan<- api.RawEvent // receives the user events of the LAN pool; may be nil
 	Metrics *metrics.Registry   // receives the client's metrics; may be nil
 }
 
 // RPCConfig limits the requests to servers.
 type RPCConfig struct {
-	Rate    float64       // requests per second; 0 or less: unlimited
-	Burst   int           // burst size of the rate limiter
-	Timeout time.Duration // per attempt, plus a blocking query's wait; 0: none; reads are capped at readTimeout
+	Rate  float64 // requests per second; 0 or less: unlimited
+	Burst int     // burst size of the rate limiter
+
+	// Timeout limits one attempt, not counting a blocking query's wait time; 0 means no limit.
+	// For reads and idempotent writes the limit is at most readTimeout.
+	Timeout time.Duration
 }
 
 // Client is a running client agent.
@@ -191,7 +194,7 @@ func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
 // ForceLeave moves a failed member to "left"; with prune it removes the member.
 func (k *Client) ForceLeave(name string, prune bool) error { return k.pool.Remove(name, prune) }
 
-// Fire sends an event to all agents of the LAN pool.
+// Fire sends a user event to all agents of the LAN pool.
 func (k *Client) Fire(name string, payload []byte) error { return k.pool.Fire(name, payload) }
 
 // Advertise returns the IP address at which other agents reach this one.

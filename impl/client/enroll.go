@@ -8,7 +8,7 @@ import (
 )
 
 // Enroll asks a server for this agent's certificate, and returns it in PEM. After an error, the next
-// call asks another server.
+// call asks another server, if there is one.
 func (k *Client) Enroll(ctx context.Context, e rpc.Enrollment) (string, error) {
 	address := k.servers.pick()
 	if address == "" {

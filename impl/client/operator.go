@@ -7,7 +7,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// Operator forwards an operator's requests about the raft group to the servers.
+// Operator forwards the requests of the operator API to the servers.
 type Operator struct{ Client *Client }
 
 // RaftConfiguration lists the servers of the raft group.
@@ -40,7 +40,7 @@ func (o Operator) Health(ctx context.Context, r api.QueryOptions) (api.GroupHeal
 	return request.GroupHealth().Do(ctx, o.Client, r)
 }
 
-// Usage counts the entries of the catalog.
+// Usage counts the nodes, services and instances in the catalog.
 func (o Operator) Usage(ctx context.Context, r api.QueryOptions) (api.UsageResponse, error) {
 	return request.Usage().Do(ctx, o.Client, r)
 }
