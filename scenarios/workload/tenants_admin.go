@@ -71,7 +71,8 @@ func (t *tenant) setUp(ctx context.Context) bool {
 		retryUntilSuccess(ctx, t.createData) && retryUntilSuccess(ctx, t.createPermanent)
 }
 
-// bootstrap requests the first management token. It returns nil if that token exists afterwards, whoever created it.
+// bootstrap requests the first management token. It returns nil if the response shows that the token exists,
+// whoever created it.
 func (t *tenant) bootstrap(ctx context.Context) error {
 	w, agentIndex := t.group, t.agentIn(0)
 	// The secret is chosen here, so that the token can be found if the response is lost.
@@ -90,7 +91,8 @@ func (t *tenant) bootstrap(ctx context.Context) error {
 	return nil
 }
 
-// findManagement finds the secret of the management token, by trying that of each bootstrap request.
+// findManagement finds the secret of the management token, by trying the known secret, if any, and that of each
+// bootstrap request.
 func (t *tenant) findManagement(ctx context.Context) error {
 	w, acl := t.group, t.apis[t.agentIn(0)].ACL()
 	for _, secret := range append([]string{w.management}, w.bootstrapSecrets...) {
@@ -202,15 +204,15 @@ func (t *tenant) issue(ctx context.Context, users *sync.WaitGroup, tok *token) {
 	}
 }
 
-// changeRules rewrites a token's policy up to three times. It stops after an unknown outcome, since that
-// change could take effect after the next.
+// changeRules rewrites a token's policy up to three times. It stops after an error, since that
+// change could still take effect after the next.
 func (t *tenant) changeRules(ctx context.Context, users *sync.WaitGroup, tok *token, policy *api.ACLPolicy) {
 	for range t.rng.IntN(4) {
 		t.pause(ctx, changePause)
 		agentIndex, rules := t.agentFor(0), t.randomRules(2)
 		for _, name := range t.names() {
 			users.Go(func() {
-				// Time the transaction so that it lands in the log right after the change.
+				// Time the transaction so that it is likely to land in the log right after the change.
 				t.pause(ctx, t.Plan.Scenario.Disk.Sync.Duration+100*time.Microsecond)
 				t.use(ctx, tok, agentIndex, txnRequest, name)
 			})

@@ -111,7 +111,7 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 func (u tokenUse) replicated() bool { return spec.DatacenterOf(u.agent) != u.token.home }
 
 // horizon returns the time before which all acknowledged changes must show in a response, as docs/acl.md guarantees.
-// It is 0 where a fault allows any age.
+// It is 0 if no bound applies.
 func (l faultLog) horizon(u tokenUse) time.Duration {
 	const instant = 1 // a request may follow an acknowledgment without virtual time passing
 	s, quiet := l.scenario, l.quiet(u.call, u.Return)
@@ -128,7 +128,7 @@ func (l faultLog) horizon(u tokenUse) time.Duration {
 	case u.replicated() || !l.leasesHold():
 		return 0
 	}
-	lease := s.Latest(2 * s.Checks.Lag.Duration) // a leader checks its lease once per lease
+	lease := s.Latest(2 * s.Checks.Lag.Duration) // a leader may notice an expired lease a whole lease late
 	switch {
 	case u.mode == modeDefault:
 		return u.call - lease
@@ -142,7 +142,7 @@ func (l faultLog) horizon(u tokenUse) time.Duration {
 
 func (l faultLog) extendsCache() bool { return l.scenario.Agent.ACLDownPolicy != "deny" }
 
-// restartsAgents reports whether the scenario has outages that are not in the fault log.
+// restartsAgents reports whether the encryption workload causes outages, which are not in the fault log.
 func (l faultLog) restartsAgents() bool {
 	e := l.scenario.Agent.Encryption
 	return e == spec.EncryptionRollout || e == spec.EncryptionExpiring
@@ -155,7 +155,8 @@ func (l faultLog) leasesHold() bool {
 	})
 }
 
-// quiet reports whether, between two times, all datacenters had started and recovered from all faults.
+// quiet reports whether, between two times, all datacenters had started and recovered from all faults. It is
+// always false in a scenario without timing guarantees.
 func (l faultLog) quiet(from, to time.Duration) bool {
 	s := l.scenario
 	return hasWANBounds(s) && !l.restartsAgents() && from >= l.federationTime() && l.replicaReady() &&

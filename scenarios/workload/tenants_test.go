@@ -9,7 +9,7 @@ import (
 	"tribune/scenarios/internal/aclmodel"
 )
 
-// tokenUsed returns a canary that checks the response filled in by respond.
+// tokenUsed returns a test case that checks the response filled in by respond.
 // The token may read the key "a" from 11 s until its deletion at 25 s,
 // and the link to dc2 is cut from 20 s to 30 s.
 func tokenUsed(agent string, mode tokenMode, call time.Duration, respond func(*tokenUse)) func(*run) {

@@ -17,7 +17,7 @@ var healthWatchersGroup = Group{
 	Does: "each watch the job of a client agent, with a filter",
 }
 
-// healthWatcher watches the job of an agent, with a filter.
+// healthWatcher watches the health check of a client agent's service "job" (machine.Job), with a filter.
 type healthWatcher struct {
 	*client
 	agent    string
@@ -30,7 +30,7 @@ type healthWatcher struct {
 // healthWait is the time for which the blocking queries of health watchers wait.
 const healthWait = 4 * watchWait
 
-// healthWatchers are the watchers of jobs.
+// healthWatchers are the watchers of health checks.
 type healthWatchers struct {
 	*shared
 	nodes []*sim.Node

@@ -22,10 +22,11 @@
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
 //   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: timing guarantees.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
-//   - tenants.go: access control; tenants_admin.go changes tokens, tenants_requests.go uses them, and tenants_check.go
-//     checks the responses against package aclmodel.
-//   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and lost majorities.
-//   - fuzzers.go: every kind of request; fuzzers_check.go checks the responses against package apimodel.
+//   - tenants.go: clients that test ACLs; tenants_admin.go changes tokens, tenants_requests.go uses them, and
+//     tenants_check.go checks the responses against package aclmodel.
+//   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and recovery from
+//     a loss of quorum.
+//   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
 //   - audits.go: scripted checks of single features (audit_*.go) in an undisturbed cluster; auditor.go: their client.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
@@ -84,9 +85,9 @@ func table() []row {
 type Group struct {
 	Key    string // its key in spec.Sizes, such as prefix_watchers; see spec.FileKey for its key in files
 	Nodes  string // name prefix of its clients
-	Least  int    // minimum number of clients in a storm
-	Most   int    // maximum number of clients in a storm
-	Agents bool   // its clients work with client agents
+	Least  int    // default minimum number of clients in a storm
+	Most   int    // default maximum number of clients in a storm
+	Agents bool   // its clients need client agents
 	Does   string // what its clients do, for descriptions
 }
 
@@ -177,8 +178,8 @@ func (s *Set) Calm() {
 	}
 }
 
-// StopWriters waits for the workloads that need running writers, and then stops all clients that
-// write.
+// StopWriters waits for the workloads that need running writers, and then stops the writers that
+// Workload.Start returned.
 func (s *Set) StopWriters(r *verdict.Recovered) {
 	s.settle(r, true)
 	s.StopClients(s.writers)
