@@ -5,17 +5,18 @@
 // and prints a table of their distributions.
 //
 //   - plan.go: the measurements, with delays and losses.
-//   - measure.go: taking the measurements. The same program runs in both worlds. It uses a
-//     host.Network for requests to agents, and an interface to start and kill them.
+//   - measure.go: taking the measurements. The same code runs in reality and in the simulator. It
+//     uses a host.Network for requests to agents, and an interface to start and kill them.
 //   - reality.go: namespaces and processes. router.go: the links between them.
 //   - simulated.go: the same nodes in package sim.
 //   - machine.go: this machine's costs of an fsync and a message, as inputs for the simulator.
 //   - table.go: quantiles, the Kolmogorov-Smirnov distance, verdicts.
 //
-// Both worlds sample delay and loss from the same netmodel.Link. For the real agents, a router in user
-// space does the sampling. Each namespace is connected to the router by a TUN device, so TCP, UDP and
-// all timers are the kernel's.
+// Real and simulated links sample delay and loss from the same netmodel.Link. For the real agents, a
+// router in user space does the sampling. Each namespace is connected to the router by a TUN device, so
+// TCP, UDP and all timers are the kernel's.
 //
-// `make calibrate` runs it, as root, in about 15 minutes. The exit status is 1 if a verdict is DIFFERS
-// or a measurement fails. docs/calibration.md has the results and explains the differences.
+// `make calibrate` runs it, as root, in about 15 minutes. The command exits with status 1 if a verdict is
+// DIFFERS or it cannot complete the measurements. docs/calibration.md has the results and explains the
+// differences.
 package main

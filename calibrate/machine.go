@@ -26,7 +26,7 @@ type Machine struct {
 	Message []time.Duration
 }
 
-// model returns the model of a plan's link, including the cost of a message.
+// model returns a network model in which every link is l, plus the overhead of a message.
 func (m Machine) model(l Link) netmodel.Model {
 	link := l.model()
 	if len(m.Message) > 0 {
@@ -43,7 +43,7 @@ func (m Machine) sync() netmodel.Dist {
 	return netmodel.Empirical(m.Sync)
 }
 
-// costMeter measures the costs of a machine.
+// costMeter measures the overheads in a Machine.
 type costMeter struct {
 	file   *os.File // the file to sync
 	offset int64    // file offset of the next write

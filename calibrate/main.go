@@ -22,8 +22,8 @@ import (
 
 // Exit statuses.
 const (
-	exitOK      = 0 // no verdict is DIFFERS, or the machine cannot measure
-	exitDiffers = 1 // a verdict is DIFFERS, or a measurement failed
+	exitOK      = 0 // no verdict is DIFFERS, or the calibration was skipped
+	exitDiffers = 1 // a verdict is DIFFERS, or an error ended the calibration
 	exitInput   = 2 // bad input
 )
 
@@ -31,8 +31,8 @@ const (
 type options struct {
 	scale float64 // multiplies the number of measurements
 	seeds uint64  // number of simulations of each plan
-	bare  bool    // ignore the machine's costs
-	dir   string  // folder for data
+	bare  bool    // simulate without the measured costs of fsyncs and messages
+	dir   string  // parent directory of the real agents' data
 	save  string  // file to write the real measurements to
 	load  string  // file to read real measurements from
 }
@@ -76,7 +76,7 @@ func main() {
 	}
 }
 
-// calibrate measures in both worlds and compares the results.
+// calibrate measures in reality and in the simulator, and compares the results.
 func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 	all, err := loadOrMeasureReal(ctx, o)
 	if err != nil {

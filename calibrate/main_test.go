@@ -27,7 +27,7 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 		"test", Link{Delay: 5 * time.Millisecond, Jitter: time.Millisecond},
 		map[Measurement]int{Ask: 5, Put: 5, Get: 5, Election: 2, Detection: 2},
 	}
-	// Minimum values: the latency of the links, and the timeouts of raft and gossip.
+	// Lower bounds, from the latency of the links and the timeouts of raft and gossip.
 	minimum := map[Measurement]time.Duration{
 		Ask: 5 * time.Millisecond, Put: 10 * time.Millisecond, Get: 10 * time.Millisecond,
 		Election: 500 * time.Millisecond, Detection: 4 * time.Second,

@@ -28,7 +28,7 @@ const (
 	applicationRules  = `key_prefix "k" { policy = "write" } key_prefix "k/private/" { policy = "deny" }`
 )
 
-// BenchmarkProtection reports the loss of throughput from tokens and HTTPS, in percent. It alternates
+// BenchmarkProtection reports the loss of throughput from ACL tokens and HTTPS, in percent. It alternates
 // between an unprotected cluster and a protected one, so that other load slows both alike.
 func BenchmarkProtection(b *testing.B) {
 	for _, tokens := range []int{1, 10_000} {
@@ -54,8 +54,8 @@ func BenchmarkProtection(b *testing.B) {
 // longRaftTimeouts makes leader changes under load unlikely.
 func longRaftTimeouts(c *config.Config) { c.Raft.Multiplier = 5 }
 
-// startProtected starts servers that deny by default and also serve HTTPS, and creates the given number
-// of tokens. It returns the cluster and its root CA.
+// startProtected starts servers whose ACLs deny by default and that also serve HTTPS, and creates the
+// given number of tokens. It returns the cluster and its root CA.
 func startProtected(b *testing.B, tokens int) (cluster, *x509.CertPool) {
 	must := func(err error) {
 		if b.Helper(); err != nil {

@@ -74,6 +74,7 @@ func BenchmarkBlockingQueries(b *testing.B) {
 	b.ReportMetric(float64(responses.Load())/float64(changes), "wakes/change")
 }
 
+// services is the number of services in BenchmarkFullCatalog.
 const services = 5000
 
 // service returns the registration of one of many services, a hundred on each node.

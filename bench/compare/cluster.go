@@ -131,7 +131,7 @@ func isFree(addr netip.AddrPort) bool {
 type usage struct {
 	cpuSeconds float64
 	memory     float64 // resident bytes
-	peakMemory float64 // peak resident bytes
+	peakMemory float64 // sum of each server's peak resident bytes
 	otherCPU   float64 // seconds of processor time of all programs but the servers and this one
 }
 

@@ -165,7 +165,7 @@ func TestRatio(t *testing.T) {
 	ours := func(m metric) key { return key{base, 1, kvWrite, m} }
 	other := func(m metric) key { return key{"Other", 1, kvWrite, m} }
 	r := results{
-		ours(throughput): {10, 20, 30}, other(throughput): {5, 20, 10}, // 2, 1, 3
+		ours(throughput): {10, 20, 30}, other(throughput): {5, 20, 10}, // ratios: 2, 1, 3
 		ours(median): {1, 1, 1}, other(median): {2, 4, 3},
 		ours(p99): {1, 2}, other(p99): {1}, // a round is missing
 	}

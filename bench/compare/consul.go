@@ -21,7 +21,7 @@ type consul struct {
 	label       string
 	program     string
 	installHint string      // the error text if program is empty
-	protection  *protection // nil: none
+	protection  *protection // nil without -protect
 }
 
 // Indexes into server.ports.
@@ -122,8 +122,8 @@ func (c consul) connect(srv server) (client, error) {
 // object is a JSON object. The types of Consul's client have fields that old versions reject.
 type object map[string]any
 
-// catalogEntry returns the request body that registers an instance with a passing check. The port changes with each
-// registration of an instance.
+// catalogEntry returns the request body that registers an instance with a passing check. The request number n
+// selects the instance and its port.
 func catalogEntry(n int) object {
 	service := fmt.Sprintf("service-%d", n/instances%services)
 	node := n % instances
@@ -141,7 +141,7 @@ func catalogEntry(n int) object {
 }
 
 // agentEntry returns the request body that registers one of a hundred services with the client's agent. The port
-// changes each time, since an agent need not write an unchanged service to the catalog.
+// changes every hundred requests, since an agent need not write an unchanged service to the catalog.
 func agentEntry(n int) object {
 	return object{
 		"ID": fmt.Sprintf("own-%d", n%100), "Name": "own", "Port": 1024 + n/100%60000, "Tags": []string{"v1"},
@@ -156,7 +156,7 @@ func instancePort(n int) int { return 1024 + n/(services*instances)%60000 }
 // processor time from the servers.
 type httpClient struct {
 	base      string
-	token     string // empty: none
+	token     string // ACL token, if any
 	transport *http.Transport
 	response  bytes.Buffer
 }

@@ -218,8 +218,8 @@ func (s *study) method() paper.Section {
 				"cluster of each system in turn; a ratio compares the values of one round. Each server " +
 				"writes its log with fsync before it responds.",
 			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client has one "+
-				"connection and sends its next request after the response. The clients of a cluster use its servers in "+
-				"turn, so that followers forward some of the requests.", s.duration),
+				"connection and sends its next request after the response. The clients are spread evenly over the "+
+				"servers, so that followers forward some of the requests.", s.duration),
 			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a " +
 				"key with a lease, which takes two writes, and a service query reads the keys of a service. Tribune and " +
 				"Consul also look up the node and the checks of each instance, and respond in JSON. A stale read is a " +

@@ -58,7 +58,7 @@ type system interface {
 	connect(srv server) (client, error)
 }
 
-// server is the location of a server: an address with free ports, and a folder for its data.
+// server is the location of a server: an address with free ports, and a directory for its data.
 type server struct {
 	name  string
 	ip    netip.Addr
