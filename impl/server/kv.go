@@ -64,7 +64,7 @@ func (s *Server) kvApply(ctx context.Context, c *call, r api.KVApplyRequest) (ap
 			return api.KVApplyResponse{}, err
 		}
 		if s.lockDelays.active(r.Entry.Key) {
-			return api.KVApplyResponse{}, s.confirm(ctx, c.ended) // another leader may have released the lock
+			return api.KVApplyResponse{}, s.confirm(ctx, c.ended) // the lock-delay may have ended on a newer leader
 		}
 	}
 	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)

@@ -65,10 +65,9 @@ func (s *Server) recordLeaderRead(now time.Time) {
 	}
 }
 
-// catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the leader served
-// for it, so that its clients do not see older data than before. The leader serves such reads after a start, and
-// for tokens that this server does not know yet. The wait is normally a fraction of a second. Without contact with
-// the leader it ends holdTimeout after the last such read, since old data is better than none; age then returns
+// catchUpWithLeaderReads waits until this server's state is as new as the read recorded in lastLeaderRead, so
+// that its clients do not see older data than before. The wait is normally a fraction of a second. Without contact
+// with the leader it ends holdTimeout after that read, since old data is better than none; age then returns
 // unknownAge.
 func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 	const pause = 10 * time.Millisecond
@@ -97,7 +96,7 @@ func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 var errTooStale = errors.New("the state of this server is too stale")
 
 // unknownAge is the assumed age of a state that is no newer than at the server's start, or older than
-// reads that the leader has served for this server. It exceeds any useful limit.
+// the read recorded in lastLeaderRead. It exceeds any useful limit.
 const unknownAge = 365 * 24 * time.Hour
 
 // age returns an upper bound on the staleness of this server's state: every write that was acknowledged longer

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/store"
 )
 
-// An aclCheck returns an error if a token may not make a request. The checks for replicated writes are in
-// package authz, since the state machine runs them too.
+// An aclCheck returns an error if a token may not make a request. The checks that the state machine also runs
+// are in package authz.
 type aclCheck[Req any] = func(*store.Txn, *acl.Authorizer, Req) error
 
 // perItem admits every valid token. The handler checks or filters each item with call.rights.

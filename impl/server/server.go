@@ -90,7 +90,7 @@ type Addresses struct {
 type Times struct {
 	Query         api.QueryTimes
 	SessionTTLMin time.Duration // shortest TTL of a session; 0: api.MinSessionTTL
-	RejoinAge     time.Duration // longest downtime after which the server may rejoin; 0: no limit
+	RejoinAge     time.Duration // longest allowed downtime if other servers ran meanwhile; 0: no limit
 }
 
 // RaftConfig holds raft's settings; zero means the default of consensus.Config.
@@ -133,8 +133,8 @@ type Server struct {
 
 	leadership leadership
 	quorum     quorum
-	// lastLeaderRead is the time of the last stale read that the leader served for this server;
-	// nil: this server's state is at least as new.
+	// lastLeaderRead is the time of the last stale read that the leader served while this server was
+	// catching up or lacked the token; nil: this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
 
 	addressBook addressBook
