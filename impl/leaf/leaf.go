@@ -1,5 +1,5 @@
 // Package leaf keeps the certificates of an agent's services: it generates their keys, has the servers sign
-// them, and renews them before they expire. No key leaves the agent, and none is written to its disk.
+// them, and renews them before they expire. No private key is sent to the servers or written to disk.
 package leaf
 
 import (

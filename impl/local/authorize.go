@@ -9,8 +9,8 @@ import (
 	"tribune/impl/internal/authz"
 )
 
-// The following methods check a token's right to change a registration of this agent. An unknown ID
-// is an error of kind fault.NotFound, as in the change itself.
+// The following methods check a token's right to change a registration of this agent. If the change
+// needs a service or check that does not exist, the error is of kind fault.NotFound.
 
 // MayChangeService checks the right to deregister a service or put it into maintenance.
 func (t *table) MayChangeService(a *acl.Authorizer, id string) error {

@@ -133,7 +133,7 @@ type probe struct {
 	d      api.CheckDefinition
 }
 
-// Validate refuses definitions without a probe, like the real Prober.
+// Validate accepts only HTTP and TTL checks, and refuses the URL "invalid".
 func (p *probes) Validate(d api.CheckDefinition, _ bool) error {
 	switch {
 	case d.HTTP == "invalid":

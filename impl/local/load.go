@@ -192,8 +192,8 @@ func (s *State) Reload(d Definitions) error {
 	return errors.Join(errs...)
 }
 
-// Validate returns the errors in definitions that are not found when the configuration is parsed
-// (definition.ValidateService).
+// Validate returns the errors in the checks of d, including those embedded in services. For the services
+// themselves see definition.ValidateService.
 func Validate(p Prober, d Definitions) error {
 	var errs []error
 	for _, n := range d.Services {

@@ -54,7 +54,7 @@ type Prober interface {
 // Config holds the settings and dependencies of a State.
 type Config struct {
 	Node    api.Node      // this agent's node
-	Token   func() string // for registrations without a token
+	Token   func() string // default token of requests to the catalog
 	Dir     string        // directory for registrations
 	Catalog Catalog
 	Members func() int // number of agents in the cluster
@@ -63,6 +63,7 @@ type Config struct {
 	Tokens *agenttoken.Store
 	// OutputDelay is the mean delay before a check's new output is pushed if its status is unchanged (Consul:
 	// check_update_interval). Each delay is random, from half to one and a half times this value; 0: no delay.
+	// The first output of a failing check is not delayed.
 	OutputDelay   time.Duration
 	DiscardOutput bool // keep no output of checks, until SetDiscardOutput
 }
@@ -157,9 +158,9 @@ func (s *State) SetDiscardOutput(discard bool) {
 // Sync schedules a full comparison with the catalog.
 func (s *State) Sync() { trigger(s.sync.compareNow) }
 
-// Flush waits until the catalog has received all changes or an attempt has failed. It gives up after ten
-// seconds, or when ctx is done. It lets the HTTP API write a change to the catalog before responding, as
-// Consul does.
+// Flush waits until all changes except delayed outputs (Config.OutputDelay) have been pushed to the catalog, or
+// an attempt has failed. It gives up after ten seconds, or when ctx is done. It lets the HTTP API write a change
+// to the catalog before responding, as Consul does.
 func (s *State) Flush(ctx context.Context) { s.sync.flush(ctx) }
 
 // push wakes the syncer to write pending changes to the catalog. It does not wait.

@@ -13,9 +13,9 @@ import (
 	"tribune/impl/internal/agenttoken"
 )
 
-// pushAll writes all differences to the catalog: services with their checks, then other checks,
-// then the node. It continues after an error of a service or check, so that one refused registration does
-// not delay the others. The comparison that follows an error finds the remaining differences again.
+// pushAll writes all differences to the catalog: services with their checks, then other checks, then the
+// node (which goes first with ACLs). It continues after an error of a service or check, so that one refused
+// registration does not delay the others. The comparison that follows an error finds the remaining differences.
 func (s *syncer) pushAll(ctx context.Context) error {
 	if s.config.Tokens != nil { // with ACLs the node goes first, since a service's token may lack node:write
 		if err := s.pushNode(ctx); err != nil {
@@ -75,7 +75,8 @@ func (s *syncer) token(kind agenttoken.Kind) string {
 	return s.config.Tokens.Get(kind)
 }
 
-// tokenFor returns the token of a service or check or, if it has none, the agent's token for its source.
+// tokenFor returns the token of a service or check. If it has none, it returns the agent's default token or, for
+// a definition of the configuration, the config_file_service_registration token.
 func (s *syncer) tokenFor(explicit string, fromConfig bool) string {
 	if fromConfig {
 		return cmp.Or(explicit, s.token(agenttoken.FileRegistration))
@@ -83,7 +84,7 @@ func (s *syncer) tokenFor(explicit string, fromConfig bool) string {
 	return cmp.Or(explicit, s.token(agenttoken.Default))
 }
 
-// registration returns the node's part of each write to the catalog. The caller holds mu.
+// registration returns a request that registers only the node. The caller holds mu.
 func (s *syncer) registration(token string) api.RegisterRequest {
 	n := s.node
 	return api.RegisterRequest{
@@ -197,8 +198,8 @@ func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 	}
 	r := api.DeregisterRequest{CheckID: c.CheckID}
 	if n == nil && c.ServiceID != api.ServerServiceName {
-		// The check's service was added to the catalog between compare's reads of services and of checks.
-		// Deregister the service too: without its check it would count as passing.
+		// If the check has a service, it was added to the catalog between compare's reads of services and of
+		// checks. Deregister the service too: without its check it would count as passing.
 		r.ServiceID = c.ServiceID
 	}
 	return s.deregister(ctx, c.definition.Token, r, func() { s.deleteCheck(c) })

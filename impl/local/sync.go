@@ -93,7 +93,7 @@ func (s *syncer) run(ctx context.Context) {
 	outputTimer := time.NewTimer(time.Hour)
 	defer outputTimer.Stop()
 	retryDelay := minRetryDelay
-	compared := false // a full comparison has succeeded since the start or the last failure
+	compared := false // if false, the next sync begins with a full comparison
 	for {
 		var waiting []chan struct{}
 		select {
