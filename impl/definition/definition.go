@@ -1,6 +1,6 @@
 // Package definition reads definitions of services and checks from a decoded tree of JSON or HCL,
 // with keys as in configuration files (enable_tag_override) or as in the HTTP API
-// (EnableTagOverride). Consul accepts both in both places.
+// (EnableTagOverride). Both spellings are accepted in both places.
 package definition
 
 import (
@@ -54,7 +54,7 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 				rest[name] = apiValue(name, value)
 			}
 		case "ai":
-			if from == File { // clients send this key, so it is an error only in a file
+			if from == File { // an unknown key, but ignored in a body, since API clients send it
 				rest[name] = value
 			}
 		case "weights":
@@ -68,7 +68,7 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 	}
 	errs.decode(rest, tree, &d)
 	if d.Connect != nil && !d.Connect.Native {
-		d.Connect = nil // it only requested a sidecar proxy, and Tribune has no service mesh
+		d.Connect = nil // at most it requests a sidecar proxy, and Tribune has no service mesh
 	}
 	return d, errs.err()
 }

@@ -15,11 +15,11 @@ import (
 	"tribune/impl/text"
 )
 
-// FieldError is a validation error in a definition from a file.
+// FieldError is an unknown key or an invalid value in a definition from a file.
 type FieldError struct {
-	// Path leads to the error from the root: keys as written, and indexes of lists.
+	// Path leads to the error from the root: keys, and indexes of lists.
 	Path []string
-	Err  error // names the service or check, and the key
+	Err  error // the message, which names the key
 }
 
 func (e *FieldError) Error() string { return e.Err.Error() }
@@ -52,8 +52,7 @@ func (f unknownField) Error() string { return fmt.Sprintf("json: unknown field %
 // maxErrors limits the errors reported for a file, which may not be a configuration file at all.
 const maxErrors = 100
 
-// errorList collects the errors in one definition. For a request body, only the first is
-// reported, with Consul's text.
+// errorList collects the errors in one definition. For a request body, only the first is reported.
 type errorList struct {
 	from Source
 	errs []error
@@ -189,7 +188,7 @@ func describeType(err error) error {
 	return fmt.Errorf("%#v is not a %s", cause.Value, kind)
 }
 
-// keysOf lists the keys of a definition in snake case, as configuration files spell them.
+// keysOf lists the keys to suggest for an unknown one: id, args, check and the fields of a definition in snake case.
 func keysOf(definition any) []string {
 	keys := []string{"id", "args", "check"}
 	words := regexp.MustCompile(`([a-z])([A-Z])|([A-Z])([A-Z][a-z])`)

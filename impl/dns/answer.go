@@ -22,8 +22,7 @@ type reply struct {
 	subnet        bool // depends on the client's subnet, so resolvers must not reuse it for other subnets
 }
 
-// entry is a part of the answer with its additional records. Additional records of earlier entries
-// are not repeated.
+// entry is a part of the answer with its additional records, which later entries may rely on.
 type entry struct {
 	answer, extra []dns.RR
 }
@@ -42,8 +41,8 @@ func (r *request) answer(instances []api.CheckServiceNode, ttl time.Duration) re
 	return reply{entries: r.addresses(instances, ttl)}
 }
 
-// srvRecords returns SRV records for instances, each with the addresses of its target and the metadata
-// of its node.
+// srvRecords returns SRV records for instances. The additional records hold the addresses of the targets
+// and, with NodeMetaTXT, the metadata of the nodes.
 func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration) []entry {
 	type target struct {
 		name string
@@ -111,7 +110,7 @@ func (r *request) addresses(instances []api.CheckServiceNode, ttl time.Duration)
 	return entries
 }
 
-// alias returns a CNAME record for one of our names, with the records of its target if that can be
+// alias returns a CNAME record from the queried name to name, with the records of name if it can be
 // resolved.
 func (r *request) alias(name string, ttl time.Duration) entry {
 	cname := &dns.CNAME{Hdr: header(r.q.Name, dns.TypeCNAME, ttl), Target: name}
@@ -237,7 +236,7 @@ func addressRecord(name string, qtype uint16, ip netip.Addr, ttl time.Duration) 
 	return nil
 }
 
-// weight returns an instance's share of the load (RFC 2782).
+// weight returns an instance's SRV weight (RFC 2782).
 func weight(n api.CheckServiceNode) uint16 {
 	w := n.Service.Weights.Passing
 	if statusOf(n) == api.HealthWarning {

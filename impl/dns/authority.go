@@ -11,7 +11,7 @@ import (
 // maxNameServers is the maximum number of servers listed as name servers.
 const maxNameServers = 3
 
-// soa returns the SOA record of the domain in the question. Its TTL and its MINIMUM field both limit
+// soa returns the SOA record of r.domain. Its TTL and its MINIMUM field both limit
 // the caching of negative answers (RFC 2308, 3).
 func (r *request) soa() dns.RR {
 	s := r.SOA

@@ -1,4 +1,4 @@
-// Package dns is the DNS server of an agent: Consul's DNS interface, on port 8600 (Consul
+// Package dns is the DNS server of an agent: Consul's DNS interface, by default on port 8600 (Consul
 // documentation: DNS interface; DNS parameters of the configuration).
 //
 // These names are answered. DOMAIN is "consul." by default; DC is a datacenter, which may be written
@@ -13,7 +13,7 @@
 //	DOMAIN                              SOA and NS: the servers
 //	...in-addr.arpa., ...ip6.arpa.      the node or the service with an address
 //
-// Other names go to the recursors, if there are any.
+// Other names outside DOMAIN go to the recursors, if there are any.
 //
 // A question passes through four stages: question.go parses the name; lookup.go reads the catalog;
 // answer.go builds the records; fit.go builds a message within the client's limits. settings.go has the
@@ -47,7 +47,7 @@ type Execute func(ctx context.Context, name string, client netip.Addr, o api.Que
 
 // QueryResult is the result of a prepared query.
 type QueryResult struct {
-	Instances  []api.CheckServiceNode // best first
+	Instances  []api.CheckServiceNode // in the order in which to return them
 	Datacenter string                 // where the instances are; if empty, the queried datacenter
 	TTL        time.Duration          // the query's TTL, or negative if it sets none
 	api.QueryMeta

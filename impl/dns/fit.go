@@ -7,7 +7,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// maxDatagram is the largest UDP payload: 65,535 bytes minus the UDP header and the largest IPv4 header.
+// maxDatagram limits a UDP response: 65,535 bytes minus the UDP header and the largest IPv4 header.
 const maxDatagram = math.MaxUint16 - 8 - 60
 
 // limit returns the number of bytes that the client accepts.

@@ -26,14 +26,14 @@ type request struct {
 	msg    *dns.Msg
 	q      dns.Question
 	name   string // in lower case
-	domain string // the innermost of our domains that contains the name, empty if none does
+	domain string // domainOf(name), or the first of our domains in a reverse lookup
 	client netip.Addr
 	tcp    bool
 
 	datacenter string // the datacenter that the answer describes
 
 	chain           []string // the names whose CNAME records led to this one
-	recursorsFailed bool     // no recursor responded, so further host names are not resolved
+	recursorsFailed bool     // all recursors failed, so they are not asked for further host names
 }
 
 // accept accepts, rejects or ignores a message by its header. Responses are ignored, so that two servers cannot
@@ -172,7 +172,7 @@ func (r *request) find() reply {
 
 // failed returns the reply for a failed lookup, by the kind of its error.
 func (r *request) failed(err error) reply {
-	// An unknown datacenter is recognized by its message: the error has no fault.Kind, since HTTP must return 500.
+	// An unknown datacenter is recognized by its message: its kind is fault.Internal, since HTTP must return 500.
 	if strings.HasSuffix(err.Error(), fault.TextNoPath) {
 		return reply{rcode: dns.RcodeNameError}
 	}

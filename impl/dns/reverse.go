@@ -73,7 +73,7 @@ func (r *request) reverse(a netip.Addr) reply {
 	return reply{authoritative: true, entries: []entry{{answer: []dns.RR{ptr}}}}
 }
 
-// nodeAt returns the name of the first node whose address is a, or "" if there is none.
+// nodeAt returns the first valid DNS name of a node whose address is a, or "" if there is none.
 func (r *request) nodeAt(a netip.Addr) (string, error) {
 	var nodes []api.Node
 	err := r.read("nodes", func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
@@ -103,7 +103,7 @@ func addressFilter(a netip.Addr) string {
 	return fmt.Sprintf("ServiceAddress == %q or ServiceAddress matches `(?i):0*%s(%%|$)|:.*[.]`", a, lastGroup)
 }
 
-// serviceAt returns the name of the first service with an instance whose service address is a, or "".
+// serviceAt returns the first valid DNS name of a service with an instance whose service address is a, or "".
 func (r *request) serviceAt(a netip.Addr) (string, error) {
 	var services map[string][]string
 	err := r.read("services", func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
