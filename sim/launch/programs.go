@@ -24,7 +24,8 @@ func TribuneMain() { main() }
 `
 
 // link returns the patches that link o.Programs into a build, for sim.Main.Package. It also adds a linker flag
-// that defers the initialization of packages that only those programs import until a simulated process runs them.
+// that defers the initialization of packages that only those programs import, other than the standard library's, until
+// a simulated process runs them.
 func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error) {
 	if len(o.Programs) == 0 {
 		return nil, flags, nil

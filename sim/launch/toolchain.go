@@ -123,5 +123,5 @@ func (t *tool) outsideModuleCache(dir string) (string, error) {
 	if err := os.Symlink(dir, temp); err != nil {
 		return "", err
 	}
-	return link, os.Rename(temp, link) // replaces an old link, which a sweep may remove
+	return link, os.Rename(temp, link) // renews an existing link, since sweep may remove old ones
 }

@@ -71,7 +71,7 @@ type versions struct {
 }
 
 // programVersions returns the versions of the programs whose modules the test's go.mod replaces; nil if
-// there are none.
+// there are none, or if the test's module shares a workspace.
 func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 	if len(o.Programs) == 0 {
 		return nil, nil
@@ -114,7 +114,7 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 	return v, nil
 }
 
-// add pins the modules of a program's packages, except for those that the test's go.mod replaces.
+// add pins the modules of a program's packages, except for Tribune and those that the test's go.mod replaces.
 func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
 	mains := map[string]bool{} // folders of the program's module, and of others in its workspace
 	for _, p := range packages {
@@ -187,7 +187,7 @@ func absolute(base, path string) string {
 }
 
 // keepSettings carries over a program's GODEBUG defaults, which depend on the Go version in its go.mod, except
-// for the settings that the test's go.mod sets itself.
+// for asynctimerchan and the settings that the test's go.mod sets itself.
 func (v *versions) keepSettings(godebug string, test goMod) {
 	for setting := range strings.SplitSeq(godebug, ",") {
 		key, _, ok := strings.Cut(setting, "=")
@@ -228,8 +228,8 @@ func (v *versions) drop(path, why string) {
 // failedPackage matches the packages that the go command could not compile or find.
 var failedPackage = regexp.MustCompile(`(?m)^# (\S+)|(?:contain|provides|providing) package ([^\s;:]+)`)
 
-// relax unpins the modules that kept the test's own packages from building, and reports whether it unpinned any.
-// The harness also imports a few libraries, and may need features that an old version lacks.
+// relax unpins the modules that may have kept the test's own packages from building, and reports whether it unpinned
+// any. The harness also imports a few libraries, and may need features that an old version lacks.
 func (v *versions) relax(failure string, test []listedPackage) bool {
 	byPath := map[string]listedPackage{}
 	for _, p := range test {

@@ -84,8 +84,8 @@ func (q *Queue[T]) Take(taken []T, overhead, limit int) []T {
 	return taken
 }
 
-// PutAll is like calling Put for each of the messages, which must be sorted by rank. It shifts the existing entries
-// only once for each run of messages that end up adjacent.
+// PutAll is like calling Put for each of the messages, which must be sorted and have distinct ranks. It shifts the
+// existing entries only once for each run of messages that end up adjacent.
 func (q *Queue[T]) PutAll(messages []T, rank func(T) Rank) {
 	for len(messages) > 0 {
 		end, found := q.find(rank(messages[0]))

@@ -132,7 +132,7 @@ func measure(ctx context.Context, o Options, at time.Duration) (Point, error) {
 
 // Rise returns the two points between which the run went wrong. It considers the pairs of points between which the
 // share of failures rises significantly, meaning that their confidence intervals do not overlap. Of the pairs with at
-// least half of the largest rise, it returns the pair with the shortest interval. ok is false if no rise is
+// least half of the largest rise, it returns the pair that is closest in time. ok is false if no rise is
 // significant.
 func (c Curve) Rise() (from, to Point, ok bool) {
 	rise := func(a, b Point) float64 {

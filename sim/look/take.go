@@ -28,7 +28,8 @@ type pendingQuery struct {
 }
 
 // Take takes a snapshot of an idle world (sim.World.Settle). The function queries lists the queries for a
-// running node. Taking it changes the world: a query may change counters, or block forever.
+// running node. Taking it changes the world: a query may change counters, or block forever. The caller sets
+// Snapshot.Events and Snapshot.Fingerprint.
 func Take(w *sim.World, queries func(*sim.Node) []Query) Snapshot {
 	// Dump the goroutines first, since the queries start new ones.
 	snapshot := Snapshot{At: w.Now(), Goroutines: goroutines()}

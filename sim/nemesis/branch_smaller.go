@@ -26,7 +26,7 @@ func Unbranched(injections []Injection, end time.Duration) []Fault {
 	return faults
 }
 
-// SmallerBranches lists reductions of the branches of a case, the largest first for each branch. Each leaves the
+// SmallerBranches lists reductions of the branches of a case, for each branch its removal first. Each leaves the
 // run as it is up to the branch that it changes, so later branches come first.
 func SmallerBranches(branches []Branch, duration time.Duration) []shrink.Candidate[[]Branch] {
 	var all []shrink.Candidate[[]Branch]

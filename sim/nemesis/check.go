@@ -16,7 +16,7 @@ import (
 
 // Problem is an error in a fault or a branch.
 type Problem struct {
-	Field string // its YAML key; empty: the fault as a whole
+	Field string // the YAML key, or for a branch a path such as branches[0].at; empty: the fault as a whole
 	Text  string // one line
 }
 

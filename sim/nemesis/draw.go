@@ -18,7 +18,7 @@ type Injection struct {
 	Begin time.Duration // its time; for a triggered fault, hits before it do not count
 	For   time.Duration // Fault.For if set; otherwise untilHealed, or 0 if Kind.Instant or Kind.Restarts
 	Later time.Duration // delay after the trigger's hit
-	Hits  []string      // the target nodes; a role, "here" or "peer" is resolved when the fault fires
+	Hits  []string      // the target nodes or sites; a role, "here" or "peer" is resolved when the fault fires
 	Spare string        // replaces the randomly chosen end of a link if both ends resolve to the same node
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
