@@ -23,7 +23,7 @@ func (r commandRunner) command(args ...string) *exec.Cmd {
 func (r commandRunner) run(stdin string, args ...string) (string, int) {
 	cmd := r.command(args...)
 	cmd.Stdin = strings.NewReader(stdin)
-	out, _ := cmd.CombinedOutput() // the status is returned
+	out, _ := cmd.CombinedOutput() // the exit status is read below
 	return strings.TrimSpace(string(out)), cmd.ProcessState.ExitCode()
 }
 
@@ -47,7 +47,7 @@ func startServer(t *testing.T) commandRunner {
 	}
 	t.Cleanup(func() {
 		_ = agent.Process.Kill() // it may be gone already
-		_ = agent.Wait()         // returns the exit status
+		_ = agent.Wait()         // returns an error for a killed process
 	})
 	r := commandRunner{binary, fmt.Sprintf("127.0.0.1:%d", ports[0])}
 	eventually(t, "the first write", func() error {

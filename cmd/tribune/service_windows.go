@@ -36,8 +36,7 @@ type service struct {
 	args []string
 }
 
-// Execute implements svc.Handler. It need not handle pause requests: the service manager sends only
-// the kinds listed in Accepts.
+// Execute implements svc.Handler. It need not handle pause requests, since Accepts does not list them.
 func (s service) Execute(_ []string, requests <-chan svc.ChangeRequest,
 	changes chan<- svc.Status) (serviceSpecific bool, status uint32) {
 	changes <- svc.Status{State: svc.Running, Accepts: svc.AcceptStop | svc.AcceptShutdown | svc.AcceptParamChange}

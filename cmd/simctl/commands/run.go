@@ -49,8 +49,8 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B")
 	durationVar(f, &o.duration)
 	scheduleVar(f, &o)
-	f.StringVar(&o.report, "report", "", "`DIR`: write reports there (default: runs, for failed runs only, "+
-		"as -brief does)")
+	f.StringVar(&o.report, "report", "", "`DIR`: write a report of each run there; with -brief, of failed runs only "+
+		"(default: failed runs only, in ./runs)")
 	f.StringVar(&o.junit, "junit", "", "`FILE`: write verdicts there as JUnit XML")
 	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, one object per run")
 	f.StringVar(&o.cover, "cover", "", "`FILE`: write the agent's coverage in all runs there, for go tool cover")

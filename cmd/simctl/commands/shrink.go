@@ -86,7 +86,7 @@ file that describes the failure.`)
 	return ctx.Err()
 }
 
-// attemptTracker counts the candidates that shrinking has tried, and shows the progress.
+// attemptTracker counts the candidates reported to search.Shrinking.Tried, and shows the progress.
 type attemptTracker struct {
 	*Console
 	limit   time.Duration

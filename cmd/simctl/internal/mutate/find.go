@@ -16,7 +16,7 @@ import (
 // metricsFile holds the metrics of a package. Neither it nor statements that only call into it are mutated.
 const metricsFile = "metrics.go"
 
-// telemetryPackages are the packages whose calls only log or update metrics.
+// telemetryPackages are the packages whose calls are assumed only to log or update metrics.
 var telemetryPackages = []string{"log", "log/slog", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-metrics",
 	"tribune/impl/logging", "tribune/impl/metrics"}
 
@@ -42,7 +42,7 @@ type finder struct {
 	function string // qualified name, such as "kv.Set"
 
 	found []Mutant // without the hashes in their names
-	codes []string // for each mutant, the tokens that it changes
+	codes []string // for each mutant, the tokens of the statement or expression that it mutates
 }
 
 func (f *finder) walk(file *ast.File, name, text string) {
@@ -300,7 +300,7 @@ func (f *finder) add(n ast.Node, m Mutant) {
 
 // namedMutants returns the mutants with complete names. Identical code in one function, such as "err != nil", is
 // numbered. The hash includes the number of duplicates, so that a new one renames all of them: a name must never pass
-// from one mutant to another, which would inherit its classification.
+// from one mutant to another, which would inherit its entry in the list of equivalent mutants.
 func (f *finder) namedMutants() []Mutant {
 	type duplicate struct{ name, code string }
 	total, seen := map[duplicate]int{}, map[duplicate]int{}

@@ -50,7 +50,7 @@ type Mutant struct {
 	literal edit   // the change as a person would write it
 	wrapper string // the mutantswitch function that wraps the code, such as "Less"; "" for a statement
 	span    span   // the code that is wrapped
-	comma   span   // a comparison's operator, which becomes the comma between the function's arguments
+	comma   span   // the <, <=, > or >= that becomes the comma between the wrapper's arguments, if any
 }
 
 // source is a Go file.
@@ -110,9 +110,9 @@ func (m Mutant) Diff() string {
 	return b.String()
 }
 
-// Sample returns a uniform sample of n mutants, or all if there are fewer, in random order. The position of a mutant in
-// that order depends only on its name and the seed. So a larger sample begins with the smaller one, and an edit
-// elsewhere leaves most of a sample as it is.
+// Sample returns a uniform sample of n mutants, or all if there are fewer, ordered by a hash of the seed and each
+// mutant's name. So a larger sample begins with the smaller one, and a small edit of the code leaves most of a sample
+// as it is.
 func Sample(all []Mutant, n int, seed uint64) []Mutant {
 	ranks := make(map[string][]byte, len(all))
 	for _, m := range all {

@@ -84,7 +84,7 @@ func Select(n int) string { return fmt.Sprint("TRIBUNE_MUTANT=", n) }
 // Hits are the counters of one mutant in a process.
 type Hits struct {
 	Reached uint64 // executions of its code
-	Changed uint64 // executions in which the mutant would have made a difference, such as equal operands of <
+	Changed uint64 // executions in which the mutant could make a difference; for <, those with equal operands
 }
 
 // Count calls run, which runs a binary of [Schemata] with an additional environment variable, and returns the hits of

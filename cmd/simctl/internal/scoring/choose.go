@@ -43,8 +43,8 @@ func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 type rank struct {
 	clockJump bool    // the mutant is a clock mutant, and a wall clock jumps in the run, which can expose it
 	otherKind bool    // only one of this run and the last chosen one is a storm: the two kinds alternate
-	relevance float64 // grows with the rare code reached, and slowly with the number of differences
-	density   float64 // differences per simulated event
+	relevance float64 // grows with the rare code reached, and slowly with the mutant's count in Trial.Changed
+	density   float64 // that count per simulated event
 }
 
 func (a rank) compare(b rank) int {

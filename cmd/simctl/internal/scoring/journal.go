@@ -19,7 +19,7 @@ import (
 
 // A Journal keeps trials in a file, as lines of JSON, so that an interrupted measurement can be resumed.
 type Journal struct {
-	mu     sync.Mutex // guards the fields below
+	mu     sync.Mutex // guards trials and writes to file
 	file   *os.File
 	trials map[key]Trial
 }
@@ -43,7 +43,7 @@ func keyOf(r Run, mutant string) (key, error) {
 }
 
 // OpenJournal opens or creates the journal in dir for Tribune's sources and a list of packages to mutate. The file
-// is named by a hash of both, so a change to either starts a new journal.
+// is named by a hash of both, so a change to the list or to the code of a run starts a new journal.
 func OpenJournal(dir string, sources fs.FS, packages []string) (*Journal, error) {
 	version, err := versionOf(sources, packages)
 	if err != nil {
@@ -106,8 +106,9 @@ func (j *Journal) put(k key, t Trial) error {
 	return err
 }
 
-// versionOf returns a hash of everything that determines the result of a run, other than its scenario. The binary's
-// hash would change too often: it embeds the scenarios, the recorded score and the list of equivalent mutants.
+// versionOf returns a hash of the Go version, the packages, and the sources of the agent and the simulator, without
+// tests, scenario files and package mutants. The binary's hash would change too often: it embeds the scenarios, the
+// recorded score and the list of equivalent mutants.
 func versionOf(sources fs.FS, packages []string) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, runtime.Version(), packages)

@@ -29,8 +29,9 @@ type Run struct {
 type Trial struct {
 	// Passed reports whether every check had the expected verdict.
 	Passed bool
-	// Violated are the checks that found a violation which the scenario does not expect. A run can also fail because a
-	// check is undecided, an expected violation is missing, or no trigger fired; none of these shows a bug.
+	// Violated are the checks that found a violation which the scenario does not expect, or verdict.Run if the
+	// process crashed. A run can also fail because a check is undecided, an expected violation is missing, or no
+	// trigger fired; none of these shows a bug.
 	Violated []string `json:",omitempty"`
 	// Hung reports whether the run exceeded its CPU limit, or its virtual time stopped advancing.
 	Hung bool `json:",omitempty"`
@@ -57,7 +58,7 @@ type Executor interface {
 // cpuLimit returns the processor time after which a run with a mutant counts as hung.
 func cpuLimit(baseline time.Duration) time.Duration { return 5*baseline + 10*time.Second }
 
-// A Measurement executes the runs for a score. Call Baseline before Test.
+// A Measurement executes the runs for a mutation score. Call Baseline before Test.
 type Measurement struct {
 	All      []mutate.Mutant // the mutants in the executor's binary, indexed by number
 	Executor Executor
@@ -93,21 +94,21 @@ func (m *Measurement) Baseline(ctx context.Context, runs []Run, done func(Run, T
 type Result struct {
 	Mutant  mutate.Mutant
 	Outcome mutants.Outcome
-	// Reached is the number of runs that reach the mutated code, Candidates the number in which the mutant makes a
-	// difference, and Tried the number of candidates that were executed with the mutant.
+	// Reached is the number of passing runs that reach the mutated code, Candidates the number in which the mutant
+	// makes a difference, and Tried the number of candidates that were executed with the mutant.
 	Reached, Candidates, Tried int
 	// Diverged is the number of tried runs whose events differ from the baseline's. If it is zero, no check that
 	// observes the agent from outside can catch the mutant with these runs.
 	Diverged int
 	// CPU is the processor time of the tried runs.
 	CPU time.Duration
-	// By is the run that caught the mutant, and Checks are the violated checks.
+	// By is the run that caught the mutant or hung with it, and Checks are the violated checks.
 	By     Run
 	Checks []string
 }
 
 // Test tests the given mutants, and returns their results in the same order. It calls done after each, one call at a
-// time. The results do not depend on m.Parallel.
+// time. The runs chosen for a mutant do not depend on m.Parallel.
 func (m *Measurement) Test(ctx context.Context, wanted []mutate.Mutant, done func(Result)) ([]Result, error) {
 	results := make([]Result, len(wanted))
 	err := each(ctx, m.Parallel, len(wanted), func(ctx context.Context, i int) (err error) {
