@@ -46,7 +46,8 @@ func (h aclAPI) write(r *http.Request, req api.ACLApplyRequest) (_ any, err erro
 	if req.CAS, _, err = uintParameter(q, "cas"); err != nil {
 		return nil, fault.Wrap(fault.Invalid, err)
 	}
-	req.Token = token(r, q) // as in Consul, ?dc does not apply: the object decides where it is written
+	// ?dc is ignored: a local token is written in this datacenter, everything else in the primary.
+	req.Token = token(r, q)
 	switch resp, err := request.ACLApply().Do(r.Context(), h.backend, req); {
 	case resp.Token != nil:
 		return resp.Token, err

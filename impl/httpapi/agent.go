@@ -15,7 +15,7 @@ import (
 type Agent interface {
 	// Self returns the complete description of the agent, which is expensive to collect.
 	Self() api.AgentSelf
-	// Identity returns the constant part of Self, which is cheap.
+	// Identity returns only the Config field of Self, and is cheap.
 	Identity() api.AgentConfig
 	Members() []api.Member
 	Join(ctx context.Context, address string) error
@@ -120,7 +120,7 @@ func (s agentAPI) leave(w http.ResponseWriter, r *http.Request) (any, error) {
 
 func (s agentAPI) host(http.ResponseWriter, *http.Request) (any, error) { return s.Agent.Host(), nil }
 
-// version returns the agent's version.
+// version returns the Consul version that the agent is compatible with, and its own.
 func (s agentAPI) version(http.ResponseWriter, *http.Request) (any, error) {
 	c := s.Identity()
 	return map[string]string{"SHA": "", "BuildDate": "", "HumanVersion": c.Version, "FIPS": "",

@@ -146,13 +146,13 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 // recheckInterval is how often the token of a blocking request is resolved again.
 const recheckInterval = time.Second
 
-// rightsUnchanged reports whether a secret still has the rights a.
+// rightsUnchanged reports whether secret still resolves to the token of a, with the same Authorizer.Version.
 func (c *ACL) rightsUnchanged(ctx context.Context, secret string, a *acl.Authorizer) bool {
 	latest, err := c.Authorize(ctx, secret)
 	return err == nil && latest.Version() == a.Version() && latest.Accessor() == a.Accessor()
 }
 
-// watchRights returns a context that is canceled when a secret no longer has the rights a.
+// watchRights returns a context that is canceled once rightsUnchanged, polled every recheckInterval, is false.
 func (c *ACL) watchRights(ctx context.Context, secret string, a *acl.Authorizer) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup

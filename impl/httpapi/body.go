@@ -71,6 +71,7 @@ func decodeStrictly(raw json.RawMessage, into any) error {
 }
 
 // unknownKey returns a key in raw that matches no field of t or of its nested types, or "" if there is none.
+// It skips ignoredKeys, types with their own UnmarshalJSON, and api.HealthCheckDefinition.
 func unknownKey(raw json.RawMessage, t reflect.Type) string {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -128,7 +129,7 @@ func unknownStructKey(raw json.RawMessage, t reflect.Type) string {
 }
 
 // ignoredKeys returns the space-separated keys that Tribune ignores in an object although Consul accepts them
-// or its official client sends them. They belong to the service mesh, peering, Consul Enterprise or older versions.
+// or its official client sends them. Most belong to the service mesh, peering or Consul Enterprise.
 func ignoredKeys(object reflect.Type) string {
 	switch object {
 	case reflect.TypeFor[api.RegisterRequest]():

@@ -93,7 +93,7 @@ func TestAllFieldsOfOfficialClient(t *testing.T) {
 	}
 }
 
-// fill sets every field of a value, down to a depth.
+// fill recursively sets exported fields to non-zero values, down to a depth. It leaves interfaces nil.
 func fill(v reflect.Value, depth int) {
 	if depth == 0 {
 		return

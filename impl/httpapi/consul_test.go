@@ -39,7 +39,7 @@ func TestKeyValidation(t *testing.T) {
 	}
 }
 
-// A client that is still sending cannot read the response, so the server keeps reading, up to a limit.
+// A client that is still sending may not read the response, so the server keeps reading, up to a limit.
 func TestDrainOfOversizedBodyIsLimited(t *testing.T) {
 	h := httpapi.New(httpapi.Config{KV: &fake{}, Logger: slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10}})

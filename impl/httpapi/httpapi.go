@@ -8,7 +8,7 @@
 //
 //   - Paths are dispatched by hand and not by http.ServeMux, which would redirect
 //     "//" and ".." within the keys of the KV store: keys stay as the client wrote
-//     them. Only extra slashes before the key are redirected, unless Settings.MergeSlashes is set.
+//     them. Repeated slashes are redirected only before the key, unless Settings.MergeSlashes is set.
 //   - Error responses that may repeat parts of the request have the header
 //     "X-Content-Type-Options: nosniff".
 package httpapi
@@ -75,9 +75,9 @@ type Config struct {
 type Settings struct {
 	MaxValueSize int            // largest KV value, in bytes
 	MaxTxnLen    int            // largest transaction, in bytes; raised to MaxValueSize if smaller
-	QueryTimes   api.QueryTimes // wait times of the blocking queries that the agent serves itself
+	QueryTimes   api.QueryTimes // wait times of blocking queries on /v1/agent/service/ID
 	Pretty       bool           // always indent JSON
-	CheckKeys    bool           // refuse keys with a ".." segment, or a leading or trailing space
+	CheckKeys    bool           // /v1/kv/ refuses to write keys with a ".." segment, or a space at either end
 	AnyCharacter bool           // accept unprintable characters in paths
 	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
 	Translated   bool           // Catalog and Query return WAN addresses for other datacenters
@@ -128,8 +128,8 @@ func New(c Config) http.Handler {
 	return s.withCompression()
 }
 
-// withCompression compresses long responses for clients that accept it, except the log, which is sent line
-// by line. The fastest level takes half the time of the default one, for 10 % more bytes.
+// withCompression compresses long responses for clients that accept it, except /v1/agent/monitor, which
+// streams log lines. The fastest level takes half the time of the default one, for 10 % more bytes.
 func (s *server) withCompression() http.Handler {
 	compress, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed))
 	if err != nil {
