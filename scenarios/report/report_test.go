@@ -52,7 +52,7 @@ func tinyHistory() []linearizability.Op {
 	return history
 }
 
-// tinyRun returns a two-second run and its trace, with an example of each thing that a report shows.
+// tinyRun returns a two-second run and its trace, with examples of most things that a report shows.
 func tinyRun() (report.Run, []trace.Event) {
 	s := spec.Scenario{Name: "tiny", About: "A run of <two> seconds."}
 	s.Topology.Servers, s.Topology.Clients = 2, 2

@@ -88,7 +88,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 // Nemesis implements runs.System.
 func (r *run) Nemesis() *nemesis.Nemesis { return r.cluster.Nemesis }
 
-// Questions implements runs.System. An agent that has not started yet has no state.
+// Questions implements runs.System. It returns the debugger's queries for the node's agent, if that is running.
 func (r *run) Questions(n *sim.Node) []look.Query {
 	if a := r.cluster.Agent(n.Name()); a != nil {
 		return state.Queries(a)
@@ -122,8 +122,7 @@ func (r *run) Recover(healed time.Duration) {
 	r.monitor.Report(&r.result)
 }
 
-// Result implements runs.System. Unless the order is Unchecked, it measures the memory of the agents, which
-// kills them.
+// Result implements runs.System. Unless the order is Unchecked, it calls MeasureMemory, which may kill the agents.
 func (r *run) Result() any {
 	if !r.order.Unchecked {
 		r.monitor.MeasureMemory(&r.result)

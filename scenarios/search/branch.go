@@ -17,8 +17,8 @@ import (
 
 var _ explore.Brancher[spec.Scenario] = Subject{}
 
-// Branch implements explore.Brancher. If the expectations of a scenario depend on its faults, only its random
-// numbers change. If the branched scenario is invalid, Branch returns a Fresh case.
+// Branch implements explore.Brancher. If parent's file is draw.Sensitive, the branch changes only the random
+// numbers. If the branched scenario is invalid, Branch returns a Fresh case.
 func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) spec.Scenario {
 	s = s.withOrigin(parent)
 	c := parent
@@ -39,8 +39,8 @@ func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) s
 	return c
 }
 
-// withOrigin returns a copy of s whose From is the scenario that c descends from: the one in Related with the same
-// name, if there is one.
+// withOrigin returns a copy of s whose From is the scenario that c descends from: the first of From and Related with
+// c's name. If there is none, From is unchanged.
 func (s Subject) withOrigin(c spec.Scenario) Subject {
 	i := slices.IndexFunc(s.Related, func(r spec.Scenario) bool { return r.Name == c.Name })
 	if i >= 0 && c.Name != s.From.Name {

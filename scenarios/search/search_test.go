@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// lateWrite has a check that fails: with a short lock-delay, a holder still writes to the resource after
-// its session was destroyed.
+// lateWrite has a check that fails: with a short lock-delay, a lock holder still writes to the protected resource
+// after its session was destroyed.
 const lateWrite = `
 topology: {servers: 3, clients: 2}
 workload: {rate: 10, contenders: 2, lock_delay: 1s}

@@ -14,10 +14,9 @@ import (
 	"tribune/sim/shrink"
 )
 
-// Smaller lists scenarios that are smaller than s and may fail as well, the largest steps first: shorter,
+// Smaller lists scenarios that are smaller than s and may fail as well, roughly the largest steps first: shorter,
 // with fewer faults, fewer nodes and less work, nearer to the defaults, and finally with simpler faults.
-// Steps that make runs faster come before steps that only simplify the file. Large steps are listed with
-// several seeds.
+// Some large steps are listed with several seeds.
 func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l := list{shrink.List[spec.Scenario]{From: s, Valid: valid,
 		Seed: func(s *spec.Scenario) *uint64 { return &s.Seed }}}
@@ -41,7 +40,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 
 const (
 	largeStepSeeds = 5 // number of seeds for a large step
-	manyFaults     = 4 // with at least this many faults, any change reshuffles the run, so more seeds are tried
+	manyFaults     = 4 // from this many faults on, more steps get several seeds, since any change alters the run
 )
 
 // minDuration is the shortest fault phase that shrinking tries. It leaves the agents time to start.
@@ -186,7 +185,7 @@ func (l *list) lessWork() {
 	}
 }
 
-// defaultParts lists the parts of a scenario that have defaults, the largest parts first.
+// defaultParts lists the parts of a scenario that shrinking resets to their defaults, the largest parts first.
 func defaultParts() []shrink.Part[spec.Scenario] {
 	return []shrink.Part[spec.Scenario]{
 		{What: "the default network", Of: func(s *spec.Scenario) any { return &s.Network }},

@@ -20,8 +20,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Subject is a scenario file to explore. The cases of an exploration are fully generated scenarios: they are
-// not storms, and have no bounds left to choose from.
+// Subject is a scenario file to explore. Its cases are concrete scenarios, never storms.
 type Subject struct {
 	From spec.Scenario
 	// Binary is the executable for the runs, or "" for the current one.

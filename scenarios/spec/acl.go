@@ -1,6 +1,6 @@
 package spec
 
-// Tenants is the group of clients that create, use and revoke tokens. If a scenario has any, the agents
+// Tenants is the group of clients that create, use and revoke ACL tokens. If a scenario has any, the agents
 // enforce ACLs.
 const Tenants = "tenants"
 

@@ -60,8 +60,8 @@ func (s Scenario) sites() (all []nemesis.Site) {
 
 const firstWANClient = 1000
 
-// WANClient returns the node name and the history number of the client in datacenter from that uses the keys of
-// datacenter to. The two may be equal.
+// WANClient returns the node name, and the number in histories, of the client in datacenter from that uses the keys of
+// datacenter to. The datacenters may be the same.
 func WANClient(from, to int) (node string, number int) {
 	return fmt.Sprintf("%s-c%d", DatacenterName(from), to+1), firstWANClient + from*MaxDatacenters + to
 }

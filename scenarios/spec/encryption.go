@@ -11,8 +11,8 @@ const (
 	EncryptionExpiring = "expiring"
 )
 
-// Encryptions lists the values of Agent.Encryption that a scenario may have. With several datacenters, the other
-// values are excluded: they cause outages that are not faults, which the checks between datacenters do not allow for.
+// Encryptions lists the values of Agent.Encryption that a scenario may have. With several datacenters, that is only
+// EncryptionRotating: the others cause outages without a fault, which the checks between datacenters do not allow for.
 func (s Scenario) Encryptions() []string {
 	if len(s.Datacenters) > 0 {
 		return []string{EncryptionRotating}

@@ -32,7 +32,7 @@ func with[M ~map[string]V, V any](m M, group string, v V, remove bool) M {
 	return m
 }
 
-// The groups that checks, faults and other clients depend on.
+// The keys of some client groups. Package workload lists all groups.
 const (
 	Contenders  = "contenders" // compete for a lock
 	Fuzzers     = "fuzzers"    // send random requests to the whole API

@@ -14,8 +14,8 @@ import (
 type Plan struct {
 	Scenario Scenario
 	Seed     uint64
-	Servers  []ServerPlan
-	Strikes  []Injection // the fault injections, sorted by time
+	Servers  []ServerPlan // the servers of the first datacenter
+	Strikes  []Injection  // the fault injections, sorted by time
 
 	serverNames []string
 	agentNames  []string

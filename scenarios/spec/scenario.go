@@ -59,7 +59,7 @@ type Topology struct {
 }
 
 // Explore holds the bounds from which `simctl explore` and storms generate scenarios. A pair is the minimum
-// and the maximum; if the minimum is 0, half of the scenarios have none. Package draw has the defaults.
+// and the maximum; if the minimum of a count is 0, then 0 is chosen half of the time. Package draw has the defaults.
 type Explore struct {
 	Servers []int `yaml:"servers" example:"[3, 7]"` // only odd numbers are chosen, if the range has any
 	Agents  []int `yaml:"agents" example:"[0, 4]"`
@@ -74,7 +74,7 @@ type Explore struct {
 
 	Network []string   `yaml:"network" takes:"word" example:"[lan, wan]"` // network models to choose from
 	Sync    []Duration `yaml:"sync" example:"[1ms, 20ms]"`                // median fsync latency
-	Skew    []Duration `yaml:"skew" example:"[1s, 10m]"`                  // clock skew; half of the scenarios have none
+	Skew    []Duration `yaml:"skew" example:"[1s, 10m]"`                  // clock skew, set in half of the scenarios
 
 	Faults []int    `yaml:"faults" example:"[0, 6]"`                    // number of faults
 	Kinds  []string `yaml:"kinds" takes:"word" example:"[kill, pause]"` // kinds of faults to choose from
@@ -203,10 +203,10 @@ type Recovery struct {
 const (
 	Holds    = "holds"
 	Violated = "violated"
-	Either   = "either" // only for Linearizable
+	Either   = "either" // not checked; only for Linearizable
 )
 
-// Checks holds the expected result of each check.
+// Checks holds the expected results and the limits of the checks.
 type Checks struct {
 	Linearizable string `yaml:"linearizable" takes:"word"`
 	Sequential   string `yaml:"sequential" takes:"word"` // reads are monotonic
@@ -227,6 +227,6 @@ type Checks struct {
 	// Reigns is the check stable_leader: if set, it requires that a leader keeps leading unless a fault targets it
 	// by name. It is checked as an invariant.
 	Reigns string   `yaml:"stable_leader" alias:"reigns" takes:"word"`
-	Outage Duration `yaml:"outage"` // the longest time without a successful write in the fault phase; 0: not checked
+	Outage Duration `yaml:"outage"` // how long all attempted writes may fail in the fault phase; 0: not checked
 	Behind Duration `yaml:"behind"` // the maximum age of default reads; 0: not checked
 }
