@@ -146,7 +146,7 @@ func fakeState(t *testing.T) look.Snapshot {
 
 var rewrite = flag.Bool("rewrite", false, "update the golden file")
 
-// play runs the commands of a golden file, the lines that begin with "$ ", and returns the session with the
+// play runs the commands of a golden file, the lines that begin with "$ ", and returns them with their
 // current output.
 func play(t *testing.T, s *debugger.Session, out *bytes.Buffer, golden string) string {
 	t.Helper()

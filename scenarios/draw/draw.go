@@ -19,7 +19,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Plan generates everything in a run of a scenario that the seed decides. For a storm, that includes the scenario.
+// Plan generates what the seed decides before a run starts, such as clocks and fault injections. For a storm, that
+// includes the scenario.
 func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	if s.Storm {
 		s = storm(s, seed)
@@ -27,7 +28,7 @@ func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	return spec.NewPlan(s, seed)
 }
 
-// Scenario generates a complete variation of s from the seed. Values stay within the bounds in s.Explore. Missing
+// Scenario generates a complete variation of s from the seed. Values are drawn from the bounds in s.Explore. Missing
 // bounds default to wide ranges for a storm, and otherwise to ranges around the values of s.
 // If s is not a storm and its expected results depend on its clients and faults (see [Sensitive]), only values with
 // bounds in s.Explore are generated.
@@ -149,8 +150,8 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 
 // Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
 // and on the timing of its faults. That is so if it expects a violation or checks time bounds or a stable leader, if
-// it has audits or renamers (which need faults that spare client agents), or if it has a fault that a cluster survives
-// only a few times.
+// it has audits or clients that rename nodes (which need faults that spare client agents), or if it has a fault that
+// a cluster survives only a few times.
 func Sensitive(s spec.Scenario) bool {
 	for _, f := range s.Faults {
 		if f.Kind == "bit-rot" || limitedKind(f.Kind) {
@@ -194,7 +195,7 @@ func fill(dst, defaults reflect.Value) {
 	}
 }
 
-// generator generates a scenario. Each value has its own random stream, so that removing a bound leaves the
+// generator generates a scenario. Unrelated values have separate random streams, so that removing a bound leaves the
 // random numbers of other values unchanged.
 type generator struct {
 	seed   uint64
@@ -275,7 +276,7 @@ func (d *generator) checks() {
 	}
 }
 
-// setMultiplier sets the raft multiplier, and the default lag that depends on it.
+// setMultiplier sets the raft multiplier, and adjusts a default checks.lag to it.
 func (d *generator) setMultiplier(multiplier int) {
 	if d.s.Checks.Lag.Duration == spec.DefaultLag(d.s.Agent.RaftMultiplier) {
 		d.s.Checks.Lag.Duration = spec.DefaultLag(multiplier)
@@ -312,7 +313,7 @@ func (d *generator) duration(name string, limits []spec.Duration, dst *spec.Dura
 	}
 }
 
-// stormSettings generates the settings that vary only in storms.
+// stormSettings generates settings that have no bounds and vary only in storms.
 func (d *generator) stormSettings() {
 	if r := d.stream("snapshots"); r.IntN(2) == 0 {
 		// Snapshots during the run, and followers that need one.
@@ -342,8 +343,8 @@ func (d *generator) stormSettings() {
 	}
 }
 
-// WithoutAgents returns the scenario without client agents, and without the clients, settings and faults that
-// need one.
+// WithoutAgents returns the scenario without client agents, and without the client groups, settings and faults that
+// need one. Audits and branches are unchanged.
 func WithoutAgents(s spec.Scenario) spec.Scenario {
 	defaults := spec.Defaults().Workload
 	s.Topology.Agents = 0

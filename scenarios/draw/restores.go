@@ -6,9 +6,9 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// restores resolves the conflict between restorers and the clients whose writes they would undo. Unless the
-// file requests restorers, most scenarios have none. Those with restorers have one datacenter, no client agents, and
-// no other group except fuzzers.
+// restores resolves the conflict between restorers (clients that restore snapshots) and the clients whose writes they
+// would undo. Unless the file requests restorers, most scenarios have none. Those with restorers have one datacenter,
+// no client agents, and no other group except fuzzers.
 func (d *generator) restores() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]

@@ -8,7 +8,7 @@ import (
 )
 
 // Triggers lists the events of an agent that can trigger a fault. They are found
-// in the log lines of raft, serf and the agent, and in the names of the files that these write.
+// in the log lines of raft, serf and the agent, and in their disk operations.
 func Triggers() []nemesis.Trigger {
 	return slices.Concat(electionTriggers(), logTriggers(), snapshotTriggers(), memberTriggers())
 }

@@ -32,8 +32,8 @@ func documentedExample(t *testing.T) string {
 	return ""
 }
 
-// keysOf lists the keys of a struct of a scenario, and of the structs within it. It omits the keys of
-// faults and of client groups, which the reference lists in tables.
+// keysOf lists the keys of a struct of a scenario, and of the structs within it. It omits the keys inside
+// lists, such as faults, and those of client groups.
 func keysOf(typ reflect.Type) []string {
 	var all []string
 	for f := range typ.Fields() {
