@@ -16,11 +16,13 @@ import (
 // return a written value.
 //
 // Do must set Done on an accepted write, Found and Seen on a successful read, and ServedBy unless it is Client.At.
-// Reads have the kind get or GET. A read "shows" a write if its Seen contains the write's Value.
+// Reads have the kind get or GET; all other operations are writes, and a write without a Value is a deletion. A read
+// "shows" a write if its Seen contains the write's Value, not followed by a letter or digit.
 //
 // A read must show the last write to the same key on the same node, unless another write to that key or to a parent or
-// child path (such as /notes and /notes/1) was accepted since. If a read shows several writes, the key is treated as a
-// list: its reads must show the last few writes, unless something was deleted since.
+// child path (such as /notes and /notes/1) may have replaced it. Once a read shows several writes, the key is treated
+// as a list: its reads must show the last few writes, unless something may have been deleted since. A key is not
+// checked if none of its reads shows such a write, since the service may store its values in another form.
 //
 // Replicas may resolve a conflict in favor of an earlier write on another node. The overwritten write counts as lost
 // only if, before accepting it, its node had already shown that earlier write or a later one from the same other node.
@@ -29,7 +31,7 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 		return a
 	}
 	all := comparisons(history)
-	shown := map[string]bool{} // by key; a service may store the values of other keys in another form
+	shown := map[string]bool{} // keys with a read that shows an expected write; only these are checked
 	for _, c := range all {
 		if c.shows() {
 			shown[c.read.Key] = true
@@ -57,7 +59,7 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 // minComparisons is the minimum number of comparisons needed to report that no read shows a written value.
 const minComparisons = 10
 
-// comparison pairs a read with a write that it must show.
+// comparison pairs a read with a write to look for in its response.
 type comparison struct {
 	read, write linearizability.Op
 	list        bool // writes append to the key rather than replace its value
@@ -98,7 +100,7 @@ type conflicts struct {
 // deletion, or a write that c.read shows, which may have been replicated to this node only after c.write.
 func (f *conflicts) explains(c comparison) bool {
 	if f.scan(); len(f.replicated) == 0 {
-		return false // the nodes do not replicate
+		return false // there is no sign that the nodes replicate
 	}
 	return slices.ContainsFunc(f.history, func(w linearizability.Op) bool {
 		if !mayWrite(w) || w.ServedBy == c.read.ServedBy || w.Call > c.read.Return || !related(w.Key, c.read.Key) {
@@ -110,7 +112,7 @@ func (f *conflicts) explains(c comparison) bool {
 }
 
 // arrived reports whether the operation earlier is known to have reached write's node before write began: a read
-// on that node had shown either earlier itself or a later write from earlier's node.
+// on that node had shown either earlier itself or a later write to a related key from earlier's node.
 func (f *conflicts) arrived(earlier, write linearizability.Op) bool {
 	return slices.ContainsFunc(f.replicated, func(c comparison) bool {
 		return c.read.ServedBy == write.ServedBy && c.read.Return < write.Call && c.write.ServedBy == earlier.ServedBy &&
@@ -157,7 +159,7 @@ func recentAppends(r linearizability.Op, history []linearizability.Op) (last []l
 	return last[max(len(last)-maxWrites, 0):]
 }
 
-// noneAccepted reports an anomaly if no request, or no write, was accepted.
+// noneAccepted reports an anomaly if the service responded to requests, or to writes, but accepted none of them.
 func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 	for _, c := range []struct {
 		kind    linearizability.AnomalyKind
@@ -207,7 +209,7 @@ func lastWrite(r linearizability.Op, history []linearizability.Op) (last lineari
 	return last, true
 }
 
-// maxRequestDelay is the time for which a request can still reach a service after its client gave up: TCP
+// maxRequestDelay is how long a request is assumed to be able to reach a service after its client gave up: TCP
 // retransmits it once the network has healed.
 const maxRequestDelay = 15 * time.Second
 
@@ -222,7 +224,7 @@ func isRead(o linearizability.Op) bool {
 	return strings.EqualFold(string(o.Kind), string(linearizability.Get))
 }
 
-// shows reports whether text contains value, other than as a prefix of a longer value.
+// shows reports whether text contains value, not followed by a letter or digit: c1-10 does not show c1-1.
 func shows(text, value string) bool {
 	for value != "" {
 		_, after, found := strings.Cut(text, value)

@@ -114,8 +114,8 @@ func (r Result) pageVerdict() page.Verdict {
 		}
 		return v
 	}
-	// System.Check identifies no operation or time, so the finding points at the end of the run. If the system
-	// stopped working, it points at the end of the faults.
+	// The problem, such as one from System.Check, identifies no operation or time, so the finding points at the end
+	// of the run. If the system stopped working, it points at the end of the fault phase.
 	kind, text, _ := strings.Cut(r.Problem, ": ")
 	f := page.Finding{Kind: kind, Text: text, At: int64(r.Virtual)}
 	if r.stalled() {

@@ -39,7 +39,7 @@ type warning struct {
 	runs int
 }
 
-// logInterval is the real time between two log lines.
+// logInterval is the minimum real time between two progress lines.
 const logInterval = 5 * time.Second
 
 func newProgress(system string, s System, o Search) *progress {
@@ -94,7 +94,7 @@ func (p *progress) rate() string {
 		p.finished, p.cases, float64(p.runs)/took, p.virtual.Seconds()/took, len(p.reached))
 }
 
-// maxWarnings is the number of different warnings that are logged.
+// maxWarnings is the maximum number of different warnings that are logged.
 const maxWarnings = 5
 
 // logPass logs what a search without a finding has exercised, so that the reader can assess the result.

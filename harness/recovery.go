@@ -14,7 +14,7 @@ import (
 type health struct {
 	Node    string
 	Started time.Duration // start time of its last process
-	// Failures counts the processes in a row that started after the faults had ended, and failed.
+	// Failures counts the processes in a row that started after the fault phase, and failed.
 	Failures      int
 	Longest, Last time.Duration // the longest and the most recent lifetime among those processes
 	LastError     string
@@ -26,7 +26,7 @@ type health struct {
 	Listening bool
 }
 
-// exited records the end of a process that started after the faults.
+// exited records the end of a process that started after the fault phase.
 func (h *health) exited(lifetime time.Duration, err error) {
 	if err == nil {
 		h.Failures, h.Longest = 0, 0
@@ -37,8 +37,8 @@ func (h *health) exited(lifetime time.Duration, err error) {
 	h.LastError = err.Error()
 }
 
-// crashLoops reports whether the node's processes keep failing: the last one has also failed, or has not yet run
-// longer than its predecessors.
+// crashLoops reports whether the node's processes keep failing: at least two in a row have failed, and the current
+// one, if there is one, has not yet run longer than the longest of them.
 func (h health) crashLoops() bool {
 	return h.Failures >= 2 && (!h.Running || h.At-h.Started <= h.Longest)
 }

@@ -22,7 +22,7 @@ type ReplayOptions struct {
 	// Lines receives one line per event: starts and ends of processes, faults, log lines, calls and returns of
 	// operations, violations and disk errors.
 	Lines io.Writer
-	// Brief omits from Lines the operations and log lines that are not near the problem, and routine or repeated
+	// Brief omits from Lines the operations and log lines that are unrelated to the problem, and routine or repeated
 	// process and disk events.
 	Brief bool
 	// Every receives the whole trace, including packets and disk writes, in the format of
@@ -163,10 +163,10 @@ func passText(warnings int) string {
 	return "nothing is wrong"
 }
 
-// maxAnomalies is the number of anomalies that are printed.
+// maxAnomalies is the maximum number of anomalies that are printed.
 const maxAnomalies = 3
 
-// Describe describes the problem, with the anomalies of the history; "" if there is none.
+// Describe describes the problem, with the first few anomalies of the history; "" if there is none.
 func (r Result) Describe() string {
 	if r.Problem == "" {
 		return ""

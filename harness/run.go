@@ -28,7 +28,7 @@ type run struct {
 	world      *sim.World
 	nemesis    *nemesis.Nemesis
 	clients    []*sim.Node
-	down       map[string]int // by node: the number of faults that keep it down
+	down       map[string]int // by node: the number of faults that keep it down, plus one after shutDown
 	draining   bool           // the clients are performing their final operations
 	comparison comparisonState
 	nodes      []health
@@ -102,7 +102,7 @@ func (r *run) Result() any {
 	return r.result
 }
 
-// shutDown stops the processes that handle SIGTERM, all at once, so that each run exercises
+// shutDown stops the processes that handle or ignore SIGTERM, all at once, so that each run exercises
 // their shutdown code. All other processes are killed when the world ends.
 func (r *run) shutDown() {
 	const grace = 10 * time.Second
@@ -121,7 +121,7 @@ func (r *run) shutDown() {
 	wg.Wait()
 }
 
-// clientTimeLimit returns the longest time that a client needs for its final operations. It also limits the
+// clientTimeLimit returns the time limit for a client's final operations. It also limits the
 // attempts to send one request of System.Agree to one node.
 func (r *run) clientTimeLimit() time.Duration {
 	return finalOperations * (2*r.system.Every + r.system.Timeout)
@@ -300,8 +300,8 @@ func describeResponse(o linearizability.Op) string {
 	return o.Seen
 }
 
-// startClient starts a client that runs work. Where nodes have their own package-level variables,
-// clients have them too, such as http.DefaultClient.
+// startClient starts a client that runs work. With System.Main, each client has its own package-level
+// variables, such as http.DefaultClient, as each node does.
 func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.Node {
 	name := clientName(number)
 	n := r.world.Node(name)

@@ -31,7 +31,7 @@ func (s *shrinker) fails(ctx context.Context, c Case) (bool, error) {
 	return fails, nil
 }
 
-// tried counts an attempt. A case that fails becomes the smallest one, and is saved at once.
+// tried counts an attempt. A case that fails becomes the smallest one, and is saved if Search.Folder is set.
 func (s *shrinker) tried(c Case, what string, fails bool) {
 	s.finding.Tries++
 	if !fails {

@@ -23,7 +23,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// System is a program and its workload. Zero fields have defaults.
+// System is a program and its workload. Nodes, Generate, Do, and either Main or Program are required.
+// The other fields are optional.
 type System struct {
 	// Nodes are the names of the machines, which also resolve to their addresses.
 	Nodes []string
@@ -41,8 +42,8 @@ type System struct {
 	// that has the role now, or "" if none has it. It is called in the run's child process. If a function is
 	// nil, the role belongs to the node whose State reports it. With a "leader", faults may also target a "follower".
 	Roles map[string]func() string
-	// State returns the state of a node's program, for the page and the debugger. It is called
-	// every 50 ms of virtual time on a goroutine of the node's process, where it sees the
+	// State returns the state of a node's program, for Roles, the run's HTML page and the debugger. It is
+	// called every 50 ms of virtual time on a goroutine of the node's process, where it sees the
 	// package-level variables of that process. It must not change anything. It may be nil.
 	State func(node string) State
 
@@ -60,7 +61,7 @@ type System struct {
 	Do func(ctx context.Context, c *Client, o *linearizability.Op) error
 	// Every is the mean time between two operations of a client; 0: 100 ms.
 	Every time.Duration
-	// Timeout limits each call of Do; 0: 2 s.
+	// Timeout is the timeout of the context that Do gets; 0: 2 s.
 	Timeout time.Duration
 
 	// Faults configures the generated faults. Its zero fields have defaults: the kinds and shapes of
@@ -86,14 +87,16 @@ type System struct {
 	Start time.Time
 
 	// Agree lists read requests to which all nodes must give the same response. An extra client sends each of
-	// them to each node with Do, in two comparisons. The first is Settle after the last fault has ended; from that
-	// end until the responses arrive, operations other than get and GET are held back, so that they cannot
-	// overwrite a difference. A case without faults skips this comparison. The second is Settle after the clients
-	// are done. Only these last requests are in the history that Anomalies and Check get, at its end.
+	// them to each node with Do, in two comparisons. The first is Settle after the last fault has ended (or the
+	// fault phase, if a fault has a trigger), and is repeated once if it fails. From that end until it is complete,
+	// operations other than get and GET are held back, so that they cannot overwrite a difference. A case without
+	// faults skips this comparison. The second is Settle after the clients are done. Only these last requests are in
+	// the history that Anomalies and Check get, at its end.
 	Agree []linearizability.Op
 
-	// Allow lists what a run need not exercise. Without it, a node that keeps failing after the faults, a kind of
-	// operation that never succeeds, and a hand-written case none of whose faults is injected are problems.
+	// Allow lists what a run need not exercise. Otherwise a node that does not recover, a kind of operation
+	// that never succeeds, or a fault of a hand-written case that is never injected is a warning in
+	// Result.Exercised, or a problem if the evidence is conclusive.
 	Allow Allow
 	// Strict makes the warnings in Result.Exercised problems, too.
 	Strict bool
@@ -109,8 +112,8 @@ type System struct {
 	// Several goroutines may call it at once.
 	Anomalies func(history []linearizability.Op) []linearizability.Anomaly
 	// Check is a simpler alternative to Anomalies that identifies no operations. It returns a description of
-	// the problem, or "" if there is none. Descriptions of the same problem must be equal up to the first
-	// colon. At most one of Check and Anomalies may be set.
+	// the problem, or "" if there is none. Descriptions count as the same problem if they are equal up to the
+	// first colon, apart from digits. At most one of Check and Anomalies may be set.
 	Check func([]linearizability.Op) string
 
 	// Draw is an older name of Generate. It applies if Generate is nil.
@@ -170,7 +173,7 @@ func (all Systems) get(name string) (System, error) {
 	s.Duration = cmp.Or(s.Duration, 30*time.Second)
 	s.Settle = cmp.Or(s.Settle, 10*time.Second)
 	if s.Start.IsZero() {
-		// A constant keeps runs reproducible. It is later than the custom epochs of timestamp-based IDs.
+		// A constant keeps runs reproducible. It is later than the epochs of Snowflake-style IDs.
 		s.Start = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	}
 	defaults := nemesis.DefaultMix()
@@ -210,8 +213,8 @@ func (all Systems) programs() []string {
 // Main runs the tests and ends the process; TestMain calls it. A test binary without the
 // patched runtime rebuilds itself with it, which takes a few minutes the first
 // time. With -harness.case FILE it runs that case instead of the tests and prints the
-// events. -harness.trace FILE writes all events to a file, -harness.page FILE writes a
-// timeline for a browser, and -harness.debug COMMANDS opens the run in the debugger.
+// events. Together with that flag, -harness.trace FILE writes all events to a file, -harness.page FILE
+// writes a timeline for a browser, and -harness.debug COMMANDS opens the run in the debugger.
 func (all Systems) Main(m *testing.M) {
 	launch.ChildMain(all.children())
 	processStart()

@@ -16,7 +16,7 @@ import (
 )
 
 // validate returns an error for missing fields, and for values that are invalid or would be ignored. It is
-// called before anything runs: a system without Generate would do nothing and look free of bugs.
+// called before anything runs.
 func (s System) validate() error {
 	var missing []string
 	for _, m := range []struct {
@@ -109,7 +109,7 @@ func (s System) validateAllow(field string, a Allow) error {
 	return nil
 }
 
-// validateMix checks the names in the mix of faults.
+// validateMix checks the kinds, partition shapes and targets in s.Faults.
 func (s System) validateMix() error {
 	known := s.topology().KindNames()
 	for _, kind := range s.Faults.Kinds {
@@ -136,7 +136,7 @@ func (s System) validateMix() error {
 	return nil
 }
 
-// validateTriggers returns an error for triggers of the mix that would have no effect.
+// validateTriggers returns an error if s.Faults has an unknown trigger, or asks for triggers but has no usable one.
 func (s System) validateTriggers() error {
 	triggers := s.Faults.Triggers
 	if triggers == nil {

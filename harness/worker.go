@@ -66,7 +66,8 @@ func (t tolerantSubject) Run(ctx context.Context, c Case) (explore.Outcome, erro
 }
 
 // shrinkForCampaign executes one run at a time, since it has only one of a worker's processors.
-func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string, limit time.Duration) (Case, string, error) {
+func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string,
+	limit time.Duration) (Case, string, error) {
 	r, err := all.Run(ctx, c)
 	if err != nil {
 		return c, "", err
@@ -98,7 +99,7 @@ func defineBuildFlag() {
 			if err != nil {
 				return err
 			}
-			// A running campaign may have the old file open.
+			// Replace the file by renaming: a running campaign may have the old one open.
 			if err := os.WriteFile(file+".new", program, 0o755); err != nil {
 				return err
 			}

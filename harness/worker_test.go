@@ -14,7 +14,8 @@ import (
 	"tribune/sim/worker"
 )
 
-// startWorker starts a copy of this binary as a campaign would, and returns a function that sends it a request.
+// startWorker starts a copy of this binary as a campaign would. It returns the worker's first message, and a
+// function that sends it a request.
 func startWorker(t *testing.T, binary, test string) (worker.Hello, func(worker.Request) worker.Response) {
 	t.Helper()
 	workerIn, requests, err := os.Pipe()
@@ -23,7 +24,7 @@ func startWorker(t *testing.T, binary, test string) (worker.Hello, func(worker.R
 		t.Fatal(err)
 	}
 	cmd := exec.Command(binary, "-test.run="+test)
-	cmd.Env = []string{worker.Variable + "=1"} // without Go in its PATH
+	cmd.Env = []string{worker.Variable + "=1"} // no PATH, so it cannot run the go command
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{workerIn, workerOut}, os.Stderr
 	if err := errors.Join(cmd.Start(), workerIn.Close(), workerOut.Close()); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// recordCall records the flag, address or route that a function or method call defines.
+// recordCall records the flag, address, route or use of $PORT that a function or method call reveals.
 func (p *Program) recordCall(c *ast.CallExpr) {
 	name, pkg := "", ""
 	if s, ok := c.Fun.(*ast.SelectorExpr); ok {

@@ -17,10 +17,10 @@ import (
 
 // Program describes a command, as far as its source reveals.
 type Program struct {
-	Dir      string    // its folder
+	Dir      string    // its directory; Options.Write changes it to that of the test
 	Port     string    // its port; "": the source names none
 	Args     []string  // arguments with which it listens on all addresses
-	Env      []string  // KEY=VALUE, for the same purpose
+	Env      []string  // KEY=VALUE pairs that set its port
 	Loopback string    // a fixed address that is reachable only from the same machine; "": none
 	Requests []Request // HTTP requests for its routes
 	Tests    string    // the file that has a TestMain already; "": none
@@ -47,7 +47,7 @@ func (p Program) Writes() bool { return slices.ContainsFunc(p.Requests, Request.
 func (p Program) Flags() string { return strings.Join(p.flags, ", ") }
 
 // Body returns the Go expression for the body of a request: the value of an operation, wrapped in JSON if the
-// source has structs with JSON fields.
+// source has string fields with JSON names.
 func (p Program) Body() string {
 	if len(p.fields) == 0 {
 		return "o.Value"
@@ -69,8 +69,8 @@ type source struct {
 	ast  *ast.File
 }
 
-// Commands lists the folders in the tree of dir that have a func main, sorted. It skips hidden folders, testdata,
-// vendor, node_modules and packages that do not parse.
+// Commands lists the folders in the tree of dir that have a func main, in the order of filepath.WalkDir. It skips
+// hidden folders, testdata, vendor, node_modules and packages that do not parse.
 func Commands(dir string) ([]string, error) {
 	var found []string
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {

@@ -20,8 +20,8 @@ type Layout string
 const (
 	// OwnModule leaves the program's go.mod as it is.
 	OwnModule Layout = "module"
-	// SameModule needs the program's go.mod to require Tribune. The test can use the
-	// program's package-level variables, and measure its coverage.
+	// SameModule needs the program's go.mod to require Tribune. Unless the program has a TestMain already, the
+	// test is in its package, so it can use its package-level variables and measure its coverage.
 	SameModule Layout = "package"
 )
 
@@ -42,7 +42,7 @@ const goVersion = "1.26"
 
 // module describes the module of a program.
 type module struct {
-	GOMOD   string // its go.mod
+	GOMOD   string // the path of its go.mod
 	GOWORK  string // the file of its workspace; "" or "off": none
 	Module  requirement
 	Go      string
@@ -70,7 +70,7 @@ func readModule(dir string) (module, error) {
 }
 
 // layout returns the default layout for the module. It selects OwnModule where requiring Tribune could raise
-// the module's dependency versions or Go version.
+// the Go version or the dependency versions of the module or its workspace.
 func (m module) layout() Layout {
 	if m.Module.Path == "tribune" || slices.Contains(m.Require, requirement{"tribune"}) {
 		return SameModule
@@ -103,7 +103,7 @@ module %s
 
 go %s
 
-// The harness builds the program with the versions in the go.mod of this folder.
+// The harness builds the program with the versions in the program's own go.mod.
 replace %s => %s/
 `, path, langVersion, m.Module.Path, filepath.ToSlash(root))
 	if m.inWorkspace() {
