@@ -48,8 +48,8 @@ type Facts struct {
 	Virtual     int64  `json:"virtual"`  // duration of the run
 	Healed      int64  `json:"healed"`   // the end of the fault phase
 	Took        int64  `json:"took"`     // elapsed real time
-	Happened    uint64 `json:"happened"` // number of events that the event queue ran
-	Memory      uint64 `json:"memory"`   // peak memory of the process, in bytes
+	Happened    uint64 `json:"happened"` // number of events that the event queue ran; 0 if unknown
+	Memory      uint64 `json:"memory"`   // peak memory of the process, in bytes; 0 if unknown
 	Done        int    `json:"done"`     // number of operations that succeeded
 	Refused     int    `json:"refused"`  // number that failed and had no effect
 	Unknown     int    `json:"unknown"`  // number whose outcome is unknown
@@ -66,7 +66,8 @@ type Verdict struct {
 	Findings []Finding `json:"findings,omitempty"`
 }
 
-// Finding is a violation: its description, and the operations involved.
+// Finding is a violation: its description, and the operations involved. Ops holds operation IDs in a [Run],
+// and rows of Data.Ops in [Data].
 type Finding struct {
 	Kind string `json:"kind"`
 	Text string `json:"text"`

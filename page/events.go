@@ -33,7 +33,7 @@ func (t *eventTables) add(e trace.Event) {
 	}
 }
 
-// stateIntervals converts the starts and exits of processes to intervals.
+// stateIntervals converts the starts, pauses and exits of processes to intervals.
 func (b *builder) stateIntervals() []StateInterval {
 	intervals := []StateInterval{}
 	open := map[string]int{} // index of each node's last interval
@@ -143,8 +143,8 @@ func describe(e trace.Event) string {
 	return text
 }
 
-// wanted reports whether an event belongs in Data.Events. Clients' operations, injected faults and clock changes
-// do not, since the page has separate tables for them.
+// wanted reports whether an event belongs in Data.Events. Injected faults and clock changes do not, since the
+// page has separate tables for them. An operation does only if its node has the role "other".
 func (b *builder) wanted(e trace.Event, injected map[string]bool) bool {
 	switch e.Kind {
 	case trace.Op:

@@ -10,6 +10,7 @@ type Rumour struct {
 	// loss of interest; otherwise any contact counts.
 	Feedback bool
 	// With Coin, a member loses interest with probability 1/K per contact; otherwise after K rounds with contacts.
+	// With Pull and Feedback, that count restarts whenever a caller needs the update.
 	Coin bool
 	K    int
 }

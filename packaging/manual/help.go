@@ -9,7 +9,7 @@ import (
 // command is a command as described by its help.
 type command struct {
 	words       []string // the program, then the names of the commands: tribune kv put
-	summary     string   // from the parent command's list of subcommands
+	summary     string   // from the parent's list of subcommands; for a program, from programs in main.go
 	usage       string   // rest of the command line, after the words
 	text        string   // the description, without common indentation
 	options     []option
@@ -39,7 +39,7 @@ var (
 
 	// The usage of a program or command with subcommands.
 	subcommandUsage = regexp.MustCompile(`^COMMAND\b|<(sub)?command>`)
-	// A row of that list: the name, then the usage, the summary or both.
+	// A row of the list of subcommands: the name, then the usage, the summary or both.
 	listRow = regexp.MustCompile(`^ {2,4}([a-z][a-z0-9-]*) +(\S.*)$`)
 
 	// Go's flag package prints an option in this form. Its description follows a tab, on this line or the next.
