@@ -28,8 +28,8 @@ type ServiceQuery struct {
 	Failover       QueryFailover
 	OnlyPassing    bool     // also exclude instances with a warning
 	IgnoreCheckIDs []string // checks to ignore
-	Near           string   // as Source.Node; the request may override it
-	Tags           []string // required tags; a tag with a leading "!" is excluded
+	Near           string   // sorts by distance, like Source.Node; the request may override it
+	Tags           []string // tags that an instance must have or, with a leading "!", must not have
 	NodeMeta       map[string]string
 	ServiceMeta    map[string]string
 	Connect        bool   // asks for instances in the service mesh; matches none
@@ -39,7 +39,7 @@ type ServiceQuery struct {
 }
 
 // QueryFailover lists the datacenters that are tried if the result is empty. Targets that name a
-// peer, and SkipLocalDatacenter, are stored but have no effect.
+// peer (Consul's cluster peering), and SkipLocalDatacenter, are stored but have no effect.
 type QueryFailover struct {
 	NearestN            int
 	Datacenters         []string
@@ -91,20 +91,20 @@ type QueryExecuteRequest struct {
 	QueryIDOrName string
 	Limit         int    // maximum number of instances; 0 means no limit
 	Connect       bool   // as in ServiceQuery
-	Source        Source // if empty, the query's Near applies
+	Source        Source // if its Node is empty, the query's Near applies
 	Agent         string // node name of the agent that received the request, for NearAgent
 	Brief         bool   `codec:",omitempty"` // as in CatalogRequest
 	QueryOptions
 }
 
-// QueryResult is the result of a query. Nodes is sorted by distance if there is a source, and
-// shuffled otherwise.
+// QueryResult is the result of a query. Nodes is sorted by distance if the request's Source or the
+// query's Near is set; otherwise, and after a failover, it is shuffled.
 type QueryResult struct {
 	Service    string
 	Nodes      []CheckServiceNode
 	DNS        QueryDNS
-	Datacenter string // the datacenter in which the instances were found
-	Failovers  int    // number of other datacenters that were queried
+	Datacenter string // where the instances were found; the queried datacenter if none were
+	Failovers  int    // number of failover datacenters up to the one with the instances, or of all if none had any
 }
 
 // QueryExecuteResponse is the response to an execution.

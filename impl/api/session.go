@@ -50,7 +50,7 @@ type SessionApplyResponse struct {
 	ID string
 }
 
-// SessionRequest reads sessions: by ID, by node, or all.
+// SessionRequest reads sessions: by ID, by node, or all. With MethodSessionRenew, it renews the session ID.
 type SessionRequest struct {
 	ID   string
 	Node string

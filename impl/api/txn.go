@@ -122,8 +122,8 @@ type TxnError struct {
 	What    string
 }
 
-// TxnResponse has the results in the order of the operations; a deletion has none, and get-tree may have
-// several. If operations failed, it has their errors instead, and nothing was changed.
+// TxnResponse has the results in the order of the operations; deletions and check-not-exists have none, and
+// get-tree may have several. If operations failed, it has their errors instead, and nothing was changed.
 type TxnResponse struct {
 	Results []TxnResult
 	Errors  []TxnError

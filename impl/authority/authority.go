@@ -1,6 +1,6 @@
 // Package authority stores the root certificates of the built-in certificate authority, with their
 // private keys: its table, and the rules for changing and reading it within a store transaction.
-// The leader creates certificates and keys (package pki) and replicates them, so that all servers
+// The leader creates the roots and their keys (package pki) and replicates them, so that all servers
 // have the same ones.
 package authority
 

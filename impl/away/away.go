@@ -26,7 +26,7 @@ type lastRun struct {
 	Unix int64 `json:"last_seen_unix"`
 }
 
-// LastRun returns the last time at which the server of a data directory ran; zero if that is unknown.
+// LastRun returns the last time that [Record] wrote to a data directory; zero if that is unknown.
 func LastRun(dir string, log *slog.Logger) (time.Time, error) {
 	file := path.Join(dir, fileName)
 	b, err := os.ReadFile(file)

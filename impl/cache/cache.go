@@ -116,7 +116,7 @@ func (c *Cache) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.Lis
 		}))
 }
 
-// cloneList copies the items for a reader.
+// cloneList makes a shallow copy of the items for a reader.
 func cloneList[Item any](resp api.List[Item], meta api.QueryMeta, err error) (api.List[Item], error) {
 	return api.List[Item]{Items: slices.Clone(resp.Items), QueryMeta: meta}, err
 }

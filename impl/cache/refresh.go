@@ -20,8 +20,8 @@ type refreshedResult struct {
 	response         any // nil until the first response
 	meta             api.QueryMeta
 	unreachableSince time.Time     // when the servers stopped responding; zero while they respond
-	stopErr          error         // why refreshing has ended
-	changed          chan struct{} // closed at a new result, and when refreshing ends
+	stopErr          error         // the error that ended refreshing, if any
+	changed          chan struct{} // closed at the first response, at a new index, and when refreshing ends
 	lastRead         time.Time
 }
 
@@ -106,7 +106,7 @@ func isUnreachable(err error) bool {
 }
 
 // refresh keeps a result current until the cache closes, the result goes unread for idleTTL, the first fetch
-// fails, or a server rejects a later one. A retry after a failure does not block, so that the cache notices
+// fails, or a server rejects a later one. A retry after a failure is not a blocking query, so that the cache notices
 // at once when the servers are back.
 func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetchFunc[Response]) {
 	r.MinQueryIndex = 0

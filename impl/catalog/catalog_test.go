@@ -285,7 +285,7 @@ func generateChange(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
 		Address: rapid.SampledFrom([]string{"10.0.0.1", "10.0.0.2"}).Draw(t, "address")}, api.DeregisterRequest{}
 }
 
-// TestReadsAndWatchesEqualModel compares every read with the model after each change. It also
+// TestReadsAndWatchesEqualModel compares the reads of readAll with the model after each change. It also
 // checks the basis of blocking queries: a changed result has a higher index and wakes its watchers;
 // no index decreases; changes do not wake watchers of unrelated services.
 func TestReadsAndWatchesEqualModel(t *testing.T) {

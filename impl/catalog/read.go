@@ -352,7 +352,7 @@ func checksOnNodes(tx *store.Txn, rows []*api.HealthCheck, meta map[string]strin
 
 // Health lists the instances of a service like Instances, each with its node and the checks of
 // both. With passing, it includes only instances whose checks all pass. Other readers
-// share the checks: the caller must not change them.
+// share the nodes, services and checks: the caller must not change them.
 func Health(tx *store.Txn, ws store.WatchSet, name string, tags []string, meta map[string]string,
 	passing bool) (uint64, []api.CheckServiceNode, error) {
 	index, err := watchService(tx, ws, name)

@@ -23,8 +23,9 @@ const (
 	errNoService refusal = "Missing service registration"
 )
 
-// Register applies a registration at a raft index and returns the affected nodes. An error means
-// that a requirement is missing or a node name or ID is taken; nothing was changed.
+// Register applies a registration at a raft index and returns the affected nodes. It refuses the
+// registration, and changes nothing, if the node's name or ID is taken, or if a check names another node
+// or an unknown service.
 func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (touched []string, err error) {
 	if r.Service != nil && r.Service.ID == "" {
 		s := *r.Service
