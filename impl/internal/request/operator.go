@@ -30,7 +30,8 @@ func RemovePeer() Method[api.RaftPeerRequest, api.WriteResponse] {
 	}
 }
 
-// TransferLeadership hands leadership to the server with the given ID, or else to the voter with the longest log.
+// TransferLeadership hands leadership to the server with the given ID, or without an ID to the most up-to-date
+// other voter.
 func TransferLeadership() Method[api.RaftPeerRequest, api.WriteResponse] {
 	return Method[api.RaftPeerRequest, api.WriteResponse]{
 		Name: api.MethodTransferLeadership, Kind: Write,

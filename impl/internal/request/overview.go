@@ -9,7 +9,7 @@ func overviewOf[Item any](name string) Overview[Item] {
 	return Overview[Item]{Name: name, Kind: BlockingRead}
 }
 
-// OverviewProblems lists the nodes and instances that are not passing.
+// OverviewProblems lists the nodes and instances with checks of their own that are not passing.
 func OverviewProblems() Overview[overview.Problem] {
 	return overviewOf[overview.Problem]("Overview.Problems")
 }

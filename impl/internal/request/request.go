@@ -1,5 +1,5 @@
-// Package request declares the requests that servers handle. A declaration is the one place that
-// specifies how a request is named, routed and retried; servers and client agents both act on it.
+// Package request declares the requests that servers handle, except a few internal to package server. A
+// declaration specifies how a request is named, routed and retried; servers and client agents both act on it.
 //
 // To send a request, call its Do method with a server or a client agent:
 //
@@ -61,7 +61,7 @@ type Backend interface {
 }
 
 // Do sends a request to b. After an error of kind fault.Unknown a write may or may not have taken
-// effect; after any other error it has not.
+// effect; see fault.Kind for the kinds which guarantee that it has not.
 func (m Method[Req, Resp]) Do(ctx context.Context, b Backend, req Req) (Resp, error) {
 	var resp Resp
 	err := b.Do(ctx, m.NewCall(&req, &resp))
@@ -91,7 +91,7 @@ type Call struct {
 	Request  any // points to the method's Req
 	Response any // points to the method's Resp
 
-	Datacenter string            // empty for the local datacenter
+	Datacenter string            // if empty, the local datacenter
 	Token      *string           // points into Request; nil if Request has no options
 	Query      *api.QueryOptions // points into Request; nil if Request has no QueryOptions
 

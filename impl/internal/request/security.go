@@ -24,7 +24,8 @@ type AgentCertRequest struct {
 	api.QueryOptions
 }
 
-// AutoEncryptSign creates a PEM certificate for a client agent that has enrolled with a server.
+// AutoEncryptSign creates a PEM certificate for a client agent that uses auto_encrypt. The server that the
+// agent contacts sends this request on its behalf.
 func AutoEncryptSign() Method[AgentCertRequest, string] {
 	return Method[AgentCertRequest, string]{
 		Name: "AutoEncrypt.Sign", Kind: Read, ServersOnly: true,

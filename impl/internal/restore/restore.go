@@ -36,7 +36,7 @@ const (
 type Command struct {
 	Op  Op
 	ID  string // identifies the restore
-	Seq int    // number of chunks before this command
+	Seq int    // OpAppend, OpCommit: number of chunks before this command
 
 	Data []byte // OpAppend: the chunk
 
@@ -53,8 +53,8 @@ type Status struct {
 // Record describes a completed restore. It is zero in a cluster that was never restored.
 type Record struct {
 	ID string
-	// Index is the state index of the restore. It is above every index in the snapshot and in the
-	// state that the snapshot replaced.
+	// Index is the state index (the index that clients see) of the restore. It is above every index in the
+	// snapshot and in the state that the snapshot replaced.
 	Index uint64
 	// Offset is added to the raft index of every later entry to give its state index. It is not zero
 	// if a snapshot came from a cluster with a longer log.
@@ -70,7 +70,7 @@ type Upload struct {
 	Chunks [][]byte
 }
 
-// ErrInterrupted is returned for a command whose upload was discarded or replaced.
+// ErrInterrupted is returned for an OpAppend or OpCommit whose upload was discarded or replaced.
 var ErrInterrupted = errors.New("interrupted by another restore or a change of leader")
 
 // Expects reports whether c is the next command of the upload.

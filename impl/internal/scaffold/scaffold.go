@@ -32,20 +32,20 @@ const (
 //go:embed templates.txt
 var templates string
 
-// Agent is an agent of the cluster, or in Kubernetes all pods of a workload.
+// Agent is an agent of the cluster, or in Kubernetes all pods of a StatefulSet or DaemonSet.
 type Agent struct {
-	Name    string // node name, and the name of the agent's directory
+	Name    string // name of the agent's directory and, except in Kubernetes, of its node
 	Server  bool
 	Address netip.Addr // zero in Kubernetes
 }
 
 // Options describe a cluster.
 type Options struct {
-	Program    string // name of the command
+	Program    string // name of the executable, as shown in the instructions
 	Dir        string // absolute; where the files will be written
 	Datacenter string
 	Agents     []Agent  // if empty, one server on this machine
-	Kubernetes bool     // generate files for Kubernetes; Agents must be empty
+	Kubernetes bool     // generate files for Kubernetes; Agents must be empty; ConfigDir and DataDir are ignored
 	ConfigDir  string   // where an agent's directory will be on its machine; empty: its working directory
 	DataDir    string   // data directory on each agent's machine
 	DNSNames   []string // additional names for the agents' certificates

@@ -40,8 +40,8 @@ func (r *reader) finishACL() {
 	if !r.FromConsul {
 		return
 	}
-	// The built-in policies differ between releases and editions of Consul. Those that the snapshot lacks
-	// are not added here, since they are not the source's data; the leader creates them after a restore.
+	// The built-in policies differ between releases and editions of Consul, so they get Tribune's rules. Those that the
+	// snapshot lacks are not added here, since they are not the source's data; the leader creates them after a restore.
 	for _, builtin := range acl.BuiltinPolicies() {
 		i := slices.IndexFunc(d.Policies, func(p api.ACLPolicy) bool { return p.ID == builtin.ID })
 		if i >= 0 {

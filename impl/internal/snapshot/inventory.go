@@ -152,7 +152,7 @@ type Difference struct {
 	Total     int      // items in the source
 	Missing   []string // only in the source
 	Different []string
-	Volatile  []string // updated by their agent, changed by the end of a session with a TTL, or expired
+	Volatile  []string // instead of Missing or Different, if an agent's sync or an expiry can be the cause
 	Added     []string // only in the target
 }
 

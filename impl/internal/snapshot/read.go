@@ -84,7 +84,8 @@ func (r *reader) add(record Record) error {
 }
 
 // decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts every non-empty field that
-// T lacks as omitted, and omits the whole record if it belongs to a non-default namespace or partition, or to a peer.
+// T lacks as omitted, and omits the whole record if it belongs to a non-default namespace or partition, or to a
+// peered cluster.
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 	var value T
 	if err := record.decode(&value); err != nil {

@@ -90,13 +90,13 @@ type header struct {
 // extrasFormat is the version of extras. Increment it if older releases would lose data by ignoring a new field.
 const extrasFormat = 1
 
-// extras holds the data that Consul has no records for.
+// extras holds the data that only Tribune reads.
 type extras struct {
 	Format    int
-	Freed     []kv.Freed // lost locks, with their lock-delays
+	Freed     []kv.Freed // lock-delay records
 	LockMarks []kv.LockMark
 	Authority authority.Dump
-	ACLSeeds  []string
+	ACLSeeds  []string // digests of the secrets of the initial tokens that were created
 }
 
 // tableIndex is the value of an Index record.

@@ -1,5 +1,5 @@
 // Package snapshot converts between the replicated state and Consul's snapshot format, and compares
-// states. Each program can restore the other's snapshots.
+// states. Tribune and Consul can restore each other's snapshots.
 //
 // The file state.bin of an archive has this layout:
 //
@@ -35,7 +35,8 @@ type Snapshot struct {
 
 	// FromConsul reports whether Consul wrote the snapshot.
 	FromConsul bool
-	// Omitted counts, by description, what was in the archive but cannot be represented in State.
+	// Omitted counts, by description, what was in the archive but cannot be represented in State, apart from
+	// Consul's own bookkeeping.
 	Omitted map[string]int
 }
 
@@ -74,7 +75,7 @@ func Load(source archive.Source) (*Snapshot, error) {
 const UnverifiedSuffix = ".unverified"
 
 // SaveFile stores the archive that write produces. The file is renamed to name only after it is durable
-// and has passed verify, so a failure never replaces an earlier backup.
+// and has passed verify, so an incomplete archive never replaces an earlier backup.
 func SaveFile(name string, write func(io.Writer) error, verify func(archive.Source) error) error {
 	temp := name + UnverifiedSuffix
 	f, err := os.OpenFile(temp, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)

@@ -91,7 +91,8 @@ func verify(chain []*x509.Certificate, roots *x509.CertPool, name string, usage 
 	return err
 }
 
-// Check returns an error if peers with the same settings would reject this agent's certificates.
+// Check verifies this agent's RPC certificate against its CAs, if it has both and does not use auto_encrypt. If the
+// agent serves HTTPS, Check also verifies the validity period of the HTTPS certificate.
 func (b *Bundle) Check(now time.Time) error {
 	if err := b.checkRPC(now); err != nil {
 		role := pki.Client
