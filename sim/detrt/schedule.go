@@ -18,16 +18,17 @@ type Options struct {
 }
 
 // Schedule decides the order in which the goroutines of a node run. In every kind, the next node to
-// run, and the next goroutine of the world, are chosen uniformly at random.
+// run is that of a goroutine chosen uniformly from all runnable ones; if that goroutine has no node, it runs itself.
 //
 // With "shuffle", or "", the next goroutine is chosen uniformly from the runnable ones whenever a
 // goroutine waits or yields. A goroutine keeps running until then, so its work between two waits is
-// atomic. The exception, in every kind, is a busy loop: after 100,000 operations on locks or channels
-// at one moment of virtual time, the goroutine is preempted and virtual time advances by 10 ms.
+// atomic. The exception, in every kind, is a busy loop. If the goroutines are never all blocked, every 100,000th
+// operation of nodes on locks or channels preempts its goroutine and advances virtual time by 10 ms. After
+// 10,000 clock reads and yields, each further one does the same, by 1 µs.
 //
 // The other kinds also have scheduling points, at which a goroutine can lose its turn: before it
 // locks a mutex, sends, receives, closes or selects, even if it would not have to wait. Between two
-// points no other goroutine runs, so unsynchronized reads, writes and atomic operations are not
+// points or waits no other goroutine runs, so unsynchronized reads, writes and atomic operations are not
 // interleaved; the race detector checks them. With "walk" each point is a coin toss.
 //
 // "pct" is the scheduler of Burckhardt, Kothari, Musuvathi and Nagarakatti, A Randomized Scheduler
@@ -49,7 +50,7 @@ type Options struct {
 //     bound of the paper does not cover a bug whose steps lie in different windows.
 type Schedule struct {
 	Kind   string `yaml:"kind"`   // shuffle, walk or pct
-	Depth  int    `yaml:"depth"`  // for pct, 1 to 16; with 1, only new windows change priorities; 0: 3
+	Depth  int    `yaml:"depth"`  // for pct, 1 to 16; 1 has no change points; 0: 3
 	Window int    `yaml:"window"` // for pct, in steps; 0: a random size for each process
 }
 
@@ -124,17 +125,17 @@ func (s Schedule) String() string {
 }
 
 // Turns summarizes the turns of goroutines of nodes. A goroutine that continues before any other
-// one runs has no new turn.
+// one of its node runs has no new turn.
 type Turns struct {
 	Count     uint64
-	Preempted uint64   // turns lost at a scheduling point
+	Preempted uint64   // preemptions by walk or pct at scheduling points
 	Order     uint64   // hash of the goroutines in order of their turns; equal for equal interleavings
 	Pairs     Features // entry functions of the goroutines of two successive turns of a node
 	Windows   Features // entry functions of the goroutines of four successive turns of a node
 }
 
-// Features is a set of features as a bitmap of their hashes. Several features may share a bit. Only
-// sets of the same binary can be joined or compared.
+// Features is a set of features, such as the sequences in Turns, as a bitmap of their hashes. Several features may
+// share a bit. Only sets of the same binary can be joined or compared.
 type Features []byte
 
 // Len returns the number of bits that are set. Features that share a bit count once.

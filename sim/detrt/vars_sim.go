@@ -74,6 +74,6 @@ func InitProcess(program int) { simInitProcess(program) }
 // the running process.
 func Init(program int) { simInit(program) }
 
-// NoVariables is a hint that the running goroutine uses none of the variables of SetVariables. Then its
+// NoVariables declares that the running goroutine uses none of the variables of SetVariables. Then its
 // turns do not cost an exchange of variables.
 func NoVariables() { simNoVariables() }

@@ -9,7 +9,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// addresses prints the addresses of objects and stacks between garbage collections.
+// addresses prints the addresses of heap objects, while goroutines start and end and the garbage collector runs.
 func addresses(out io.Writer) {
 	detrt.NewNode("n", 1).Go(func() {
 		var kept [][]byte

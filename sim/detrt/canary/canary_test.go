@@ -51,8 +51,9 @@ var perturbations = []struct {
 		Hash: true}},
 }
 
-// fingerprints runs a canary once under each perturbation that applies to it, and returns their names by outcome. A
-// run counts as hung if virtual time does not advance for the duration watch.
+// fingerprints runs a canary once under each perturbation that applies to it, and returns the names of the
+// perturbations by outcome: a hash of the output, or an error.
+// A run counts as hung if virtual time does not advance for the duration watch.
 func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule,
 	watch time.Duration) map[string][]string {
 	t.Helper()
@@ -272,7 +273,7 @@ var neededBy = map[string]string{
 }
 
 // TestLongEveryPatchIsNeeded omits one patch at a time. The outcomes of its canary must then differ
-// from each other, or from the outcomes with all patches. Each patch takes a build of the whole
+// from the outcomes with all patches. Each patch takes a build of the whole
 // program, so the test tries only two. TRIBUNE_CANARIES=all selects all of neededBy; it can also be a
 // comma-separated list of its keys.
 func TestLongEveryPatchIsNeeded(t *testing.T) {

@@ -1,5 +1,5 @@
-// Program canary contains a small program for each source of nondeterminism that the patches of
-// sim/detrt remove. Without its patch, a program's output is wrong or differs between runs. The tests
+// Program canary contains small programs that exercise the runtime patches of sim/detrt.
+// Without a patch that it needs, a program's output is wrong or differs between runs. The tests
 // run each program in child processes, with and without perturbations, and compare the outputs.
 package main
 
@@ -16,7 +16,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// canary is one of these programs. What it writes to out is its fingerprint.
+// canary is one of these programs. The tests compare what it writes to out.
 type canary struct {
 	name string
 	run  func(out io.Writer)

@@ -35,7 +35,7 @@ func nodeCanaries() []canary {
 }
 
 // clocks uses each kind of timer on three nodes with different skew and drift. It prints each time
-// on both the node's clock and the world's clock.
+// on the node's clock and in true time.
 func clocks(out io.Writer) {
 	for i := range 3 {
 		n := detrt.NewNode(fmt.Sprint("n", i), uint64(i))
@@ -221,7 +221,7 @@ func worker(name string, out io.Writer) *detrt.Node {
 	return n
 }
 
-// pause stops a node for three seconds. Timers that expire meanwhile fire when it resumes.
+// pause stops a node for three seconds. Timers that expire meanwhile take effect when it resumes.
 func pause(out io.Writer) {
 	n := worker("n", out)
 	time.Sleep(2 * time.Second)
