@@ -19,7 +19,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// The test cases in this file cover what the differential test cannot do on the real machine: faults and long waits.
+// The test cases in this file cover what the differential test cannot do on the real machine, such as faults,
+// resource limits and long waits.
 
 func expect[T comparable](s *fixture, what string, got, want T) {
 	if got != want {
@@ -101,7 +102,7 @@ func mapsOnFullDisk(s *fixture) {
 	expect(s, "the content of the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
 }
 
-// mapFaults tests that an invalid access ends only the process that made it.
+// mapFaults tests that an invalid access to a mapping ends the process that made it, and that the run continues.
 func mapFaults(s *fixture) {
 	n := s.node("n")
 	for _, c := range []struct {
@@ -305,7 +306,8 @@ func miscFlags(s *fixture) {
 	})
 }
 
-// interleavedEvents tests that the removal of a directory has IN_ISDIR, although another operation ran meanwhile.
+// interleavedEvents tests that the inotify event for a removed directory has IN_ISDIR, even if a file is created
+// during the removal.
 func interleavedEvents(s *fixture) {
 	n := s.booted("n")
 	n.Do(func() {

@@ -153,8 +153,8 @@ func TestRunDependsOnlyOnItsSeed(t *testing.T) {
 	}
 }
 
-// TestMainsAreDeterministic tests that a run of ordinary programs (sim.Main) has the same fingerprint under every
-// perturbation.
+// TestMainsAreDeterministic tests that a run of ordinary programs (sim.Main) has the same fingerprint when the
+// process that runs the world is perturbed (launch.Perturb).
 func TestMainsAreDeterministic(t *testing.T) {
 	want := runCase(t, "mains", 1, launch.Perturb{})
 	for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {
@@ -168,7 +168,7 @@ func TestRandomNumbersOfNodesAreIndependent(t *testing.T) {
 	for seed := range uint64(3) {
 		if a, b := runCase(t, "chatter", seed, launch.Perturb{}),
 			runCase(t, "chatter with extra draws", seed, launch.Perturb{}); a != b {
-			t.Errorf("seed %d: fingerprint with extra draws on one node = %s, want %s", seed, b, a)
+			t.Errorf("seed %d: fingerprint with extra random numbers consumed on one node = %s, want %s", seed, b, a)
 		}
 	}
 }

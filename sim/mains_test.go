@@ -112,7 +112,7 @@ func (s *fixture) run(n *sim.Node, f func()) string {
 	return strings.Join(lines, "\n")
 }
 
-// processExits tests each way in which a process can end.
+// processExits tests Node.Err after a process returns, exits, panics or sends itself a fatal signal.
 func processExits(s *fixture) {
 	n := s.node("n")
 	for want, f := range map[string]func(){
@@ -244,8 +244,8 @@ func ipVersions(s *fixture) {
 	expectResponse(v6Only, "http://10.0.1.1", "connect: network is unreachable")
 }
 
-// namesPersist tests that links and the name of a Unix socket outlive their process, and that links
-// also survive a power failure.
+// namesPersist tests that links and the name of a Unix socket outlive their process and, once synced,
+// survive a power failure.
 func namesPersist(s *fixture) {
 	n := s.node("n")
 	s.run(n, func() {

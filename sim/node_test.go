@@ -110,8 +110,8 @@ func stopSignal(s *fixture) {
 	}
 }
 
-// startWriter starts a program that writes and syncs one file, and writes another without a sync. It
-// returns after both writes.
+// startWriter starts a program that writes and syncs one file, writes another without a sync, and
+// locks a third. It returns when the program holds the lock.
 func startWriter(s *fixture, n *sim.Node) {
 	done := make(chan struct{})
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
