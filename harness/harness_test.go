@@ -160,6 +160,13 @@ func systems() harness.Systems {
 		"ends": with(func(s *harness.System) {
 			s.Program = program(func(context.Context, host.Host) error { return errors.New("no settings") })
 		}),
+		"never-responds": with(func(s *harness.System) {
+			s.Timeout = 30 * time.Second
+			s.Do = func(ctx context.Context, _ *harness.Client, _ *linearizability.Op) error {
+				<-ctx.Done()
+				return ctx.Err()
+			}
+		}),
 		"unknown-op-id": with(func(s *harness.System) { s.Anomalies = unknownOpCheck }),
 		"exits": with(func(s *harness.System) {
 			s.Program = program(func(context.Context, host.Host) error { os.Exit(3); return nil })
@@ -291,6 +298,13 @@ func TestUnexpectedExitIsAProblem(t *testing.T) {
 			strings.Count(description, "panics: ") > 2 || !strings.Contains(description, "harness_test.go")) {
 			t.Errorf("Describe() = %q, want the panic and its stack, with 'panics: ' at most twice", description)
 		}
+	}
+}
+
+func TestClientWithLongTimeoutIsNotReportedAsHung(t *testing.T) {
+	r, err := systems().Run(t.Context(), harness.Case{System: "never-responds", Seed: 1})
+	if err != nil || !strings.HasPrefix(r.Problem, "nothing works") {
+		t.Errorf("Run(never-responds): problem = %q, %v; want \"nothing works\" and no error", r.Problem, err)
 	}
 }
 

@@ -63,6 +63,7 @@ func (r Result) writePage(s System, file string, recording []byte, w io.Writer) 
 	if err != nil {
 		return err
 	}
+	data.PictureFile = "" // this page is a single file, so an oversized diagram is omitted
 	return page.Write(w, data)
 }
 

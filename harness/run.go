@@ -121,10 +121,10 @@ func (r *run) shutDown() {
 	wg.Wait()
 }
 
-// clientTimeLimit returns the time limit for a client's final operations. It also limits the
+// clientTimeLimit returns the time limit for a client's current and final operations. It also limits the
 // attempts to send one request of System.Agree to one node.
 func (r *run) clientTimeLimit() time.Duration {
-	return finalOperations * (2*r.system.Every + r.system.Timeout)
+	return (1 + finalOperations) * (2*r.system.Every + r.system.Timeout)
 }
 
 // await waits for clients to exit. A run cannot be checked without their final operations,
