@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	aboutCompare = "Every item is compared with all its fields and indexes. The exit status is 2 if\n" +
-		"any is missing or different. Items that agents keep up to date, or that depend\n" +
-		"on a session with a TTL, change by themselves and are listed as volatile."
+	aboutCompare = "Compares keys, sessions, prepared queries, the catalog and ACLs. The exit status\n" +
+		"is 2 if an item is missing or different. Items that agents keep up to date, or\n" +
+		"that can expire, change by themselves and are listed as volatile."
 	allUsage = "name all items that differ, not only the first ten of each kind"
 )
 

@@ -8,6 +8,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/httpapi"
+	"tribune/impl/internal/request"
 )
 
 // backend extends fake with canned responses for the other interfaces. Each method returns the fake's err.
@@ -17,12 +18,12 @@ func listOf[Item any](b backend, item Item) (api.List[Item], error) {
 	return api.List[Item]{Items: []Item{item}, QueryMeta: meta}, b.err
 }
 
-// newHandler returns the API handler over a fake backend that returns err. Operator, Backend, ACL and WAN are nil.
+// newHandler returns the API handler over a fake backend that returns err. ACL and WAN are nil.
 func newHandler(err error) http.Handler {
 	b := backend{&fake{entries: []api.DirEntry{{Key: "a", Value: []byte("v")}}, err: err}}
 	return httpapi.New(httpapi.Config{
 		KV: b, Catalog: b, Session: b, Txn: b, Coordinate: b, Query: b, Events: b, Status: b, Agent: b,
-		Local: fakeLocal{b}, Authority: b,
+		Local: fakeLocal{b}, Authority: b, Operator: fakeOperator{err}, Backend: fakeOperator{err},
 		Logger:   slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10, MaxTxnLen: 1 << 20, CheckKeys: true},
 	})
@@ -138,4 +139,30 @@ func backendErrors() []error {
 		fault.New(fault.NotFound, "nowhere"), fault.New(fault.Denied, fault.TextPermissionDenied),
 		fault.New(fault.TooLarge, "too much"),
 	}
+}
+
+// fakeOperator returns zero values and err for the operator API and all requests without an interface of their own.
+type fakeOperator struct{ err error }
+
+func (o fakeOperator) Do(context.Context, *request.Call) error { return o.err }
+func (o fakeOperator) RaftConfiguration(context.Context, api.QueryOptions) (api.RaftConfiguration, error) {
+	return api.RaftConfiguration{}, o.err
+}
+func (o fakeOperator) RemovePeer(context.Context, api.RaftPeerRequest) (api.WriteResponse, error) {
+	return api.WriteResponse{}, o.err
+}
+func (o fakeOperator) TransferLeadership(context.Context, api.RaftPeerRequest) (api.WriteResponse, error) {
+	return api.WriteResponse{}, o.err
+}
+func (o fakeOperator) Autopilot(context.Context, api.QueryOptions) (api.AutopilotConfig, error) {
+	return api.AutopilotConfig{}, o.err
+}
+func (o fakeOperator) SetAutopilot(context.Context, api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
+	return api.AutopilotApplyResponse{}, o.err
+}
+func (o fakeOperator) Health(context.Context, api.QueryOptions) (api.GroupHealth, error) {
+	return api.GroupHealth{}, o.err
+}
+func (o fakeOperator) Usage(context.Context, api.QueryOptions) (api.UsageResponse, error) {
+	return api.UsageResponse{}, o.err
 }

@@ -42,6 +42,8 @@ func FuzzRequest(f *testing.F) {
 		{"GET", "/v1/connect/ca/roots?pem", ""},
 		{"PUT", "/v1/event/fire/deploy?node=a&service=b&tag=c", "payload"},
 		{"GET", "/v1/event/list?since-ltime=5&name=x", ""},
+		{"GET", "/v1/operator/raft/configuration?stale", ""},
+		{"GET", "/v1/operator/keyring", ""},
 		{"OPTIONS", "/v1/status/leader?pretty", ""},
 		{"GET", "/v1/nothing?a=%zz", ""},
 	} {

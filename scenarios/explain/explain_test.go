@@ -28,7 +28,7 @@ checks: {outage: 25s, behind: 3s, bounds: holds, reigns: holds, transactions: vi
 	text += explain.Plan(draw.Plan(*s, 1))
 	for _, want := range []string{
 		"abandons an operation after 1.234s, and stays with one of them",
-		"Health watchers (7) each watch the job of a client agent",
+		"Health watchers (7) each watch a client agent's service named job",
 		"allow data to be 4s old",
 		"Sessions of contenders have a TTL of 10s and a lock-delay of 15s.",
 		"Sessions of contenders have the health checks of a client agent and its job and a lock-delay of 15s.",

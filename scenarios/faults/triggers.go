@@ -59,7 +59,7 @@ func electionTriggers() []nemesis.Trigger {
 		logLine("candidate", "becomes a candidate", `^INFO entering candidate state`),
 		debugLine("vote-received", "receives a vote", `^DEBUG vote granted .*from=`+byID),
 		logLine("elected", "becomes the leader", `^INFO entering leader state`),
-		logLine("leader-ready", "is the leader, has applied all entries and starts its duties",
+		logLine("leader-ready", "learns from raft that it is the leader, before it starts its duties",
 			`^INFO cluster leadership acquired`),
 		logLine("quorum-lost", "is the leader, loses contact with a majority and steps down",
 			`^WARN failed to contact quorum of nodes, stepping down`),

@@ -32,11 +32,11 @@ var tenantsInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "revocation available",
-		Means: "a datacenter can delete the tokens that it owns, whatever happens outside it",
+		Means: "a datacenter without recent faults of its own can delete the tokens that it owns",
 	},
 	{
 		Names: "valid token works",
-		Means: "every agent knows a token as soon as its creation is acknowledged, and the down policy ends with the outage",
+		Means: "a new token works wherever it is valid, at once unless faults delay replication, and the down policy ends with the outage",
 	},
 	{
 		Names: "single bootstrap",

@@ -25,7 +25,7 @@ var wanInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "local operations undisturbed",
-		Means: "whatever happens outside a datacenter, an operation inside it succeeds within 1 s",
+		Means: "in a datacenter without recent faults of its own, an operation succeeds within 1 s",
 	},
 	{
 		Names: "dead link fails fast",

@@ -26,7 +26,7 @@ func addresses(out io.Writer) {
 				wg.Go(func() {
 					var local [100]byte
 					time.Sleep(time.Millisecond)
-					fmt.Fprintf(out, "%d: a stack at %p\n", round, &local)
+					fmt.Fprintf(out, "%d: a goroutine's variable at %p\n", round, &local)
 				})
 			}
 			wg.Wait()

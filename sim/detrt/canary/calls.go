@@ -174,18 +174,18 @@ func signals(out io.Writer) {
 
 // limits has a node try to change settings of the runtime, which all nodes share.
 func limits(out io.Writer) {
+	var before, after debug.GCStats // read outside the node, which gets no statistics
+	debug.ReadGCStats(&before)
 	detrt.NewNode("n", 1).Go(func() {
 		fmt.Fprintln(out, runtime.GOMAXPROCS(2), runtime.GOMAXPROCS(1))
 		fmt.Fprintln(out, debug.SetGCPercent(50), debug.SetGCPercent(-1))
 		const limit = 1 << 40
 		fmt.Fprintln(out, debug.SetMemoryLimit(limit), debug.SetMemoryLimit(math.MaxInt64))
-		var before, after debug.GCStats
-		debug.ReadGCStats(&before)
 		runtime.GC()
-		debug.ReadGCStats(&after)
-		fmt.Fprintln(out, after.NumGC-before.NumGC)
 	})
 	time.Sleep(time.Second)
+	debug.ReadGCStats(&after)
+	fmt.Fprintln(out, after.NumGC-before.NumGC)
 }
 
 // statistics has a node try to read statistics about the real process.
