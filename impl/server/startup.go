@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	longUptime   = 24 * time.Hour // a server that has run for this long counts as up to date
+	longUptime   = 24 * time.Hour // after this uptime, a server reports the current time as its last run
 	outageWindow = 2 * time.Hour  // servers that stopped within this time of each other shared one outage
 )
 
-// checkRejoinAge returns an error if this server was down for too long while another server of its group
-// ran. Servers that restart together after an outage of the whole group may all return.
+// checkRejoinAge returns an error if this server was down for too long and another server of its raft group
+// is known to have run meanwhile. Servers that restart together after an outage of the whole group may all return.
 func (s *Server) checkRejoinAge(ctx context.Context) error {
 	last, err := away.LastRun(s.config.DataDir, s.log)
 	if err != nil {

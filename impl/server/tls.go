@@ -28,7 +28,8 @@ func (s *Server) security() rpc.Security {
 // TLSChanged closes the incoming connections that Config.TLS no longer admits.
 func (s *Server) TLSChanged() { s.port.Reauthorize() }
 
-// checkCaller refuses a forwarded or ServersOnly request from a caller that is not trusted as a server.
+// checkCaller refuses a request from a caller that is not trusted as a server, if the request is ServersOnly or
+// claims to be forwarded by a server.
 func (c *call) checkCaller(ctx context.Context) error {
 	if c.origin == fromSelf || c.origin == fromAgent && !c.ServersOnly || rpc.FromServer(ctx) {
 		return nil

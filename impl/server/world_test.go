@@ -34,7 +34,7 @@ type world struct {
 	lab      *lab.Lab
 	machines map[int]*lab.Machine
 	expect   int
-	mu       sync.Mutex // guards writes to servers, and reads by goroutines other than the test's
+	mu       sync.Mutex // guards machines and servers; the test's own goroutine may read servers without it
 	servers  map[int]*server.Server
 }
 

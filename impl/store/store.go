@@ -3,8 +3,8 @@
 // store is independent of the domain packages (kv, catalog, session, ...), which define their
 // tables and the rules over a transaction.
 //
-// The store has one table of its own, "index". It holds the raft index of the last change of each
-// table, or of a named part of one. Blocking queries wait on these.
+// The store has one table of its own, "index". It holds the raft index of the last change under a
+// name, which stands for a table, a part of one or several tables. Blocking queries wait on these.
 package store
 
 import (
@@ -125,7 +125,7 @@ type Txn struct {
 // Commit makes all changes visible at once and wakes their watchers.
 func (t *Txn) Commit() { t.tx.Commit() }
 
-// Changes lists the rows that a write transaction has changed so far, each once.
+// Changes lists the rows that a transaction from Store.Write has changed so far, each once.
 func (t *Txn) Changes() memdb.Changes { return t.tx.Changes() }
 
 // Abort discards the changes. It has no effect after Commit.
@@ -174,7 +174,7 @@ func (t *Txn) DeletePrefix(table, prefix string) (bool, error) {
 	return t.tx.DeletePrefix(table, "id_prefix", prefix)
 }
 
-// Index returns the highest raft index at which one of the tables changed.
+// Index returns the highest raft index that SetIndex recorded for one of the names, 0 if there is none.
 func (t *Txn) Index(tables ...string) (uint64, error) { return t.Watch(nil, tables...) }
 
 // Watch is like Index, and also adds a channel for each name to ws that closes when the name's index changes.
@@ -215,7 +215,7 @@ func (t *Txn) SetIndex(table string, index uint64) error {
 }
 
 // Derive returns the result of compute, which may read only data whose changes advance the named index.
-// Until the index advances, all readers of committed states share one result and must not change it.
+// Until the index advances, read transactions may share one result, so they must not change it unsynchronized.
 func Derive[Result any](t *Txn, name string, compute func() (Result, error)) (Result, error) {
 	_, found, err := t.First(indexTable, "id", name)
 	if err != nil {

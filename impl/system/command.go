@@ -17,9 +17,9 @@ type Command struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer // may be the same; nil: discarded
 	// Grace is the time that the command gets to end on its own once the context has ended: it
-	// receives SIGTERM first, and is killed after the grace period. If Grace is 0, it is killed at once.
-	// If Grace is positive and this process is killed, the command receives SIGTERM on Linux, though its
-	// children may not, and is killed on Windows.
+	// receives SIGTERM (on Windows, Ctrl-Break) first, and is killed after the grace period. If Grace is 0,
+	// it is killed at once. If Grace is positive and this process is killed, the command receives SIGTERM
+	// on Linux, though its children may not, and is killed on Windows.
 	Grace time.Duration
 	// Hurry, when closed, ends the grace period early, so that the command is killed at once. It may be nil.
 	Hurry <-chan struct{}
@@ -34,10 +34,11 @@ type Command struct {
 const outputWait = time.Second
 
 // Run runs a command and returns its exit status. Background processes of the command continue;
-// their output is discarded after outputWait. If the context ends first, Run kills the command with
-// all its descendants after the grace period, and returns an error that wraps the context's. If the
-// command ends on its own within the grace period, Run returns its status. Any other error means that
-// the command could not be started or died of a signal.
+// their output is discarded after outputWait. If the context ends first, Run stops the command as
+// described at Command.Grace, and returns an error that wraps the context's cause, or the status if the
+// command exits on its own within the grace period. Descendants get the same signals as the command, so
+// they are killed only if it is. Run also returns an error if the command could not be started or died
+// of a signal.
 //
 // The command runs in a process group on Unix, unless it shares the terminal, and in a job object on Windows.
 func Run(ctx context.Context, c Command) (int, error) {

@@ -1,8 +1,9 @@
 // Package system supplements packages os, net and os/exec with durable files, locks, the machine's
-// addresses, and commands that end with their descendants.
+// addresses, and commands that can be stopped together with their descendants.
 //
 // Written bytes are durable after a successful Sync of their file. A created, renamed or removed directory entry
-// is durable after a successful [SyncDir]. Before that, any subset of the changes may survive a crash.
+// is durable after a successful [SyncDir], except for a removal on Windows. Before that, any subset of the changes
+// may survive a crash.
 package system
 
 import (
@@ -13,7 +14,7 @@ import (
 	"path"
 )
 
-// MakeDir creates a directory and its missing parents, durably.
+// MakeDir creates a directory and its missing parents, durably unless it lacks permission to sync a parent.
 func MakeDir(name string, perm fs.FileMode) error {
 	parent := path.Dir(name)
 	if _, err := os.Stat(parent); errors.Is(err, fs.ErrNotExist) {

@@ -25,8 +25,8 @@ type processTree struct {
 func startProcessTree(cmd *exec.Cmd, c Command) (*processTree, error) {
 	t := &processTree{release: func() {}}
 	cmd.SysProcAttr = &syscall.SysProcAttr{}
+	// A command that shares the terminal stays in this process's group: a terminal has only one foreground group.
 	if !c.Terminal || !hasTerminal() {
-		// A terminal accepts a single foreground group, which must be this process's.
 		cmd.SysProcAttr.Setpgid, t.group = true, true
 	}
 	if c.Grace > 0 {
@@ -43,7 +43,7 @@ func startProcessTree(cmd *exec.Cmd, c Command) (*processTree, error) {
 // terminate asks all processes to exit.
 func (t *processTree) terminate() error { return t.signal(syscall.SIGTERM) }
 
-// kill kills all processes. It ignores errors, which mean that they have already exited.
+// kill kills all processes. It ignores errors, which usually mean that they have already exited.
 func (t *processTree) kill() { _ = t.signal(syscall.SIGKILL) }
 
 func (t *processTree) signal(s syscall.Signal) error {
@@ -53,7 +53,7 @@ func (t *processTree) signal(s syscall.Signal) error {
 	descendants := descendants(t.pid, parents()) // list them first: orphans get another parent
 	err := syscall.Kill(t.pid, s)
 	for _, pid := range descendants {
-		_ = syscall.Kill(pid, s) // an error means that it has already exited
+		_ = syscall.Kill(pid, s) // an error usually means that it has already exited
 	}
 	return err
 }

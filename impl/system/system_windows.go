@@ -46,8 +46,8 @@ func startProcessTree(cmd *exec.Cmd, c Command) (*processTree, error) {
 		return nil, err
 	}
 	t.pid = uint32(cmd.Process.Pid)
-	// Child processes started before this call do not belong to the job. An error means that the command
-	// has already exited.
+	// Child processes started before this call do not belong to the job. An error usually means that the
+	// command has already exited.
 	_ = cmd.Process.WithHandle(func(process uintptr) {
 		_ = windows.AssignProcessToJobObject(job, windows.Handle(process))
 	})
@@ -78,7 +78,7 @@ func (t *processTree) terminate() error {
 	return windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, t.pid)
 }
 
-// kill kills all processes. It ignores errors, which mean that they have already exited.
+// kill kills all processes. It ignores errors, which usually mean that they have already exited.
 func (t *processTree) kill() {
 	_ = windows.TerminateJobObject(t.job, uint32(windows.STATUS_CONTROL_C_EXIT))
 }
