@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Tested returns the test file in a folder that uses package harness. It returns "" if there is none,
-// or if the folder does not exist.
+// Tested returns the first test file in dir that imports package harness. It returns "" if there is none,
+// or if dir does not exist.
 func Tested(dir string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -47,7 +47,7 @@ func (a *Agent) setToken(kind agenttoken.Kind, secret string) error {
 	return nil
 }
 
-// withToken returns a backend that sends requests with the agent's token of the given kind.
+// withToken returns a backend that adds the agent's token of the given kind to requests that have none.
 func (a *Agent) withToken(kind agenttoken.Kind) request.Stubs {
 	return request.WithToken(a.backend, a.tokens.Source(kind))
 }

@@ -37,7 +37,7 @@ func withACLs(t *testing.T, f func(w *aclWorld)) {
 	})
 }
 
-// aclAgent is an agent with ACLs enabled, and its machine.
+// aclAgent is an agent of an aclWorld, and its machine.
 type aclAgent struct {
 	machine
 	agent *agent.Agent

@@ -357,7 +357,7 @@ func (a *Agent) Members() []api.Member { return a.backend.Members() }
 // Advertise returns the address at which other agents reach this one.
 func (a *Agent) Advertise() string { return a.backend.Advertise() }
 
-// HTTPAddr returns the first address of the HTTP API, empty if it is disabled.
+// HTTPAddr returns the first address of the HTTP API without TLS, or "" if there is none.
 func (a *Agent) HTTPAddr() string {
 	if len(a.web.plain) == 0 {
 		return ""
@@ -365,8 +365,8 @@ func (a *Agent) HTTPAddr() string {
 	return a.web.plain[0].Addr().String()
 }
 
-// Config returns the configuration with which the agent started, with its templates expanded. It does
-// not reflect reloads.
+// Config returns the configuration with which the agent started, with its address templates expanded.
+// It does not reflect reloads.
 func (a *Agent) Config() config.Config { return *a.config }
 
 // Metrics returns the agent's metrics.

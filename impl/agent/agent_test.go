@@ -232,7 +232,8 @@ func TestNodeID(t *testing.T) {
 	})
 }
 
-// checkReleased checks that no agent holds a port, lock or connection on the machine.
+// checkReleased checks that the RPC, LAN gossip and HTTP ports are free and, if the data directory exists,
+// that it is unlocked and the machine has no TCP connections.
 func (m machine) checkReleased() {
 	m.Helper()
 	for _, port := range []string{"8300", "8301", "8500"} {

@@ -103,7 +103,7 @@ func TestSlowRestoreInAnotherDatacenter(t *testing.T) {
 		body, send := io.Pipe()
 		go func() {
 			io.WriteString(send, saved[:100])
-			time.Sleep(3 * time.Minute) // longer than any request's timeout
+			time.Sleep(3 * time.Minute) // longer than the timeout of an ordinary request
 			io.WriteString(send, saved[100:])
 			send.Close()
 		}()

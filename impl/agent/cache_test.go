@@ -75,7 +75,7 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 }
 
 // TestReadersDoNotChangeSharedData has many clients read the same rows of the store and the same
-// results of the cache at once, with every option that post-processes a response (near, filter,
+// results of the cache at once, with options that post-process a response (near, filter,
 // effective). All readers of a path must get the same response, and the race detector must stay silent.
 func TestReadersDoNotChangeSharedData(t *testing.T) {
 	inWorld(t, func(w world) {

@@ -206,8 +206,8 @@ func TestCatalogResponses(t *testing.T) {
 	})
 }
 
-// TestCheckDefinitionWithOfficialClient registers a check that an external program runs, and reads
-// the effective status of the checks on a dead agent.
+// TestCheckDefinitionWithOfficialClient registers a check that an external program runs. With
+// ?effective it must read as critical, because its node's serfHealth check is critical.
 func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
