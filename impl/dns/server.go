@@ -22,7 +22,7 @@ const (
 	firstQueryTimeout = 5 * time.Second       // from a TCP connection to its first query
 	idleTimeout       = 10 * time.Second      // between queries (RFC 7766, 6.2.3)
 	writeTimeout      = 5 * time.Second       // to send a response over TCP
-	lookupTimeout     = 5 * time.Second       // to find an answer; resolvers do not wait longer
+	lookupTimeout     = 5 * time.Second       // to answer a query that is not forwarded to a recursor
 	acceptPause       = 50 * time.Millisecond // after a failed Accept
 	queryMaxSize      = 4096                  // largest query over UDP, in bytes, as announced in our OPT records
 )

@@ -24,8 +24,8 @@ type Settings struct {
 	ServiceTTL map[string]time.Duration
 
 	OnlyPassing        bool // exclude instances with a warning
-	EnableTruncate     bool // set the TC bit if records are left out of a UDP response
-	UDPAnswerLimit     int  // maximum records for a client limited to 512 bytes; 0: no limit
+	EnableTruncate     bool // set the TC bit if UDPAnswerLimit or the size limit shortens our own UDP response
+	UDPAnswerLimit     int  // maximum answers for a client limited to 512 bytes; 0: no limit
 	ARecordLimit       int  // maximum A and AAAA records in the answer for a service or query; 0: no limit
 	DisableCompression bool // do not compress names in messages
 	NodeMetaTXT        bool // add node metadata as TXT records to the additional section

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 
 // fake is an in-memory catalog. Like the real one, it ignores the case of names and tags.
 type fake struct {
-	mu        sync.Mutex // guards reads and hang
+	mu        sync.Mutex // serializes concurrent calls of begin
 	nodes     []api.Node
 	instances []api.CheckServiceNode
 	err       error
@@ -96,7 +96,7 @@ func (f *fake) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.No
 func (f *fake) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
 	meta, err := f.begin(ctx, r.QueryOptions)
 	resp := api.ServicesResponse{Services: map[string][]string{}, QueryMeta: meta}
-	keep, filterErr := filter.By[api.CatalogService](r.Filter) // like old servers, it ignores r.Address
+	keep, filterErr := filter.By[api.CatalogService](r.Filter) // ignores r.Address, as earlier releases do
 	if filterErr != nil {
 		return resp, filterErr
 	}

@@ -59,7 +59,7 @@ type Config struct {
 	Services func() []api.AgentService
 	// Restored is called when the event [Restored] arrives; it may be nil.
 	Restored func()
-	// Fire sends a raw event to all agents of the pool, this one included.
+	// Fire sends a raw event to all agents of the gossip pool, this one included.
 	Fire func(name string, payload []byte) error
 	// FireRemote forwards an event to a server of the request's datacenter, which calls Send; nil: no other
 	// datacenters.
@@ -120,7 +120,7 @@ func Send(ev api.UserEvent, fire func(name string, payload []byte) error) error 
 	return fire(wirePrefix+ev.Name, payload)
 }
 
-// validate returns an error with Consul's message for an invalid event.
+// validate returns an error if an event has no name or has invalid filters.
 func validate(ev api.UserEvent) error {
 	if ev.Name == "" {
 		return fault.New(fault.Internal, "User event name is missing")
@@ -146,7 +146,7 @@ func encode(ev api.UserEvent) ([]byte, error) {
 }
 
 // decode reads an event from another agent. Its ID must be a UUID: clients derive an index from it,
-// and Consul's client panics for any other ID.
+// and Consul's client may panic otherwise.
 func decode(b []byte) (ev api.UserEvent, err error) {
 	h := &codec.MsgpackHandle{}
 	h.MaxDepth = 4 // events are flat

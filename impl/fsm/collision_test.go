@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fsm"
 )
 
-// genNameGroup generates a few names that are equal under one comparison but not under another. A test case
+// genNameGroup generates a few names that may collide once they are case-folded or joined into a key. A test case
 // takes all its names from one group, so that its commands often refer to the same rows.
 func genNameGroup() *rapid.Generator[[]string] {
 	return rapid.SampledFrom([][]string{

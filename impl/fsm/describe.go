@@ -49,8 +49,8 @@ func (t Type) String() string {
 	return fmt.Sprintf("type %d", byte(t))
 }
 
-// Describe summarizes a command in a line, for readers of a log: its name and its subject, without
-// values. If the command cannot be decoded, the line says so.
+// Describe summarizes a command in a line, for readers of a log: its name and, for most types, its
+// subject, without values. If the subject cannot be decoded, the line says so.
 func Describe(command []byte) string {
 	if len(command) == 0 {
 		return "empty"
