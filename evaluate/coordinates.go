@@ -46,7 +46,7 @@ type trial struct {
 	malicious   func(member int) bool    // reports whether a member advertises random coordinates
 	loss        float64                  // share of probes that are lost
 	jitter      float64                  // mean of an additional exponential delay, in seconds
-	noisy       bool                     // measurements are as noisy as Seattle's
+	noisy       bool                     // each measurement is multiplied by sampleNoise
 	change      func(cycle int, t trial) // may change truth before a cycle
 	scored      func(i, j int) bool      // reports whether a pair of members is included in the error
 	checkpoints []float64                // cycles after which the error is measured
@@ -129,7 +129,7 @@ func (t trial) probe(r *rand.Rand, all []estimator) {
 }
 
 // sampleNoise returns a random ratio of a measurement to the median of its path. The quantiles were measured
-// in the Seattle network over time.
+// over time between the hosts of the data set "seattle".
 func sampleNoise(r *rand.Rand) float64 {
 	quantiles := []struct{ p, factor float64 }{{0, .5}, {.1, .67}, {.5, 1}, {.9, 4.1}, {.99, 20}, {1, 40}}
 	p := r.Float64()
@@ -141,7 +141,7 @@ func sampleNoise(r *rand.Rand) float64 {
 	return a.factor * math.Pow(b.factor/a.factor, (p-a.p)/(b.p-a.p))
 }
 
-// errors returns |estimate - actual| / actual over all scored pairs.
+// errors returns |estimate - actual| / actual for each scored pair of honest members with a known round-trip time.
 func (t trial) errors(all []estimator) (errs []float64) {
 	coords := make([]*coordinate.Coordinate, len(all))
 	for i := range all {
@@ -312,7 +312,7 @@ type bound struct {
 	name       string
 	truth      [][]time.Duration
 	dimensions uint
-	average    float64
+	average    float64 // limit on the mean relative error
 }
 
 func serfBounds() []bound {

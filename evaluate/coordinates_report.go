@@ -54,7 +54,7 @@ func reportCoordinates(r *Results) paper.Section {
 	return s
 }
 
-// serfClaims compares serf's client with its own tests, an earlier baseline and the paper.
+// serfClaims compares serf's client with its own tests, an earlier baseline and the Vivaldi paper.
 func serfClaims(r *Results) (claims []paper.Claim) {
 	claims = append(claims, paper.Claim{
 		Text:   "Vivaldi with 2 dimensions and a height has a median error of 11 %",

@@ -64,7 +64,7 @@ func addLoss(w *sim.World, share float64) {
 
 const (
 	eventCount = 10
-	eventPause = time.Second            // minimum between two events; gossip to dead members continues for 30 s
+	eventPause = time.Second            // minimum time between two events
 	eventWait  = 3 * time.Second        // additional wait after the last event
 	gridStep   = 100 * time.Millisecond // sampling interval of the curve of members reached over time
 	gridSteps  = 30

@@ -41,7 +41,7 @@ func reportDissemination(r *Results) paper.Section {
 				"without serf. If members of such a large pool die or lose packets, it has no failure detector: each member's list " +
 				"of suspects would take more than 16 GB in all. A pool of 1,000 members shows what the failure detector changes.",
 		},
-		Limits: []string{"Members share one machine's network of 0.25 ms one way. With a latency near the gossip " +
+		Limits: []string{"The network's median latency is 0.25 ms one way. With a latency near the gossip " +
 			"interval, events take longer."},
 	}
 	var all []comparison

@@ -83,7 +83,7 @@ func reportElections(r *Results) paper.Section {
 		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.3f", ksDistance(got, want))))
 		f.Lines = append(f.Lines, cdfLine("measured, "+name, i, got, false), cdfLine("model, "+name, i, want, true))
 	}
-	// AvailSim's network: messages take 30 to 40 ms, timeouts 300 to 600 ms.
+	// The network of Ongaro's simulator AvailSim: messages take 30 to 40 ms, timeouts 300 to 600 ms.
 	const timeout, latency = 300.0, 35.0
 	s.Claims = append(s.Claims, paper.Claim{
 		Text:   "Ongaro's formula against his simulator: 5 servers, one failed, WAN",

@@ -112,9 +112,9 @@ func Paper(command string, sections []paper.Section) paper.Report {
 
 const abstract template.HTML = `<p>Papers and libraries state how fast gossip spreads, how often healthy members are
 declared dead, how well network coordinates predict round-trip times, and how long a group is without a leader. This
-report compares each statement with a measurement of the real libraries (hashicorp/serf, memberlist and raft) in Tribune's
-simulated world. Predictions of our own models and goals of Tribune are listed and counted separately from published
-figures. Values are means over seeds with the 95 % confidence interval of a bootstrap. A claim <span
-class="holds">holds</span> if the mean lies in the accepted range; it is <span class="explained">explained</span> if it
-does not, and an experiment shows the difference between library and source that causes it. The same command gives the
-same numbers:</p>`
+report compares each statement with a measurement of the real libraries (hashicorp/serf, memberlist and raft) in
+Tribune's simulated world, or in a few cases with an abstract model. Predictions of our own models and goals of Tribune
+are listed and counted separately from published figures. Values are means with the 95 % confidence interval of a
+bootstrap. A claim <span class="holds">holds</span> if the mean lies in the accepted range; it is <span
+class="explained">explained</span> if it does not, and an experiment shows the difference between library and source
+that causes it. The same command gives the same numbers:</p>`

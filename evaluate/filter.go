@@ -133,7 +133,7 @@ func (t *faultyTransport) Shutdown() error {
 	return t.NodeAwareTransport.Shutdown()
 }
 
-// filter removes messages from a packet, and with keep or noBuddy also its CRC; the result may be empty.
+// filter applies keep and noBuddy to a packet. If either is set, it also removes the CRC. The result may be empty.
 func (t *faultyTransport) filter(b []byte) []byte {
 	if t.keep == nil && !t.noBuddy {
 		return b

@@ -59,7 +59,7 @@ func lossClaims(r *Results) (claims []paper.Claim) {
 			continue
 		}
 		claims = append(claims, paper.Claim{
-			Text: "false failure reports per member per hour", Of: l.name(), Kind: paper.Goal, Published: "about 0",
+			Text: "live members declared dead, per member per hour", Of: l.name(), Kind: paper.Goal, Published: "about 0",
 			Values: r.Each(l.name(), last("incidents")), Format: "%.2f", High: .2,
 			Tolerance: "one incident in a pool of a hundred members within three minutes",
 		})
