@@ -16,7 +16,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// fake is a backend that returns canned responses and records the requests that it receives.
+// fake is a backend that returns canned responses and records the last KV requests.
 type fake struct {
 	get      api.KVRequest      // the last request to KVGet
 	keys     api.KVKeysRequest  // the last request to KVKeys

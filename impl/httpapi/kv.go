@@ -34,8 +34,8 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 	return s.kvGet(w, r, key, q, o)
 }
 
-// isStored reports whether any key begins with prefix. Transactions store keys that checkKey
-// refuses, and these must remain readable and removable.
+// isStored reports whether the request's token can list a key that begins with prefix. Transactions can store
+// keys that checkKey refuses, and these must remain readable and removable.
 func (s *server) isStored(r *http.Request, prefix string, o api.QueryOptions) bool {
 	o.MinQueryIndex = 0
 	resp, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: "/", QueryOptions: o})

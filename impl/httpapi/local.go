@@ -32,7 +32,8 @@ type Local interface {
 	Health(match func(api.AgentService) bool) []api.AgentServiceHealth
 	// Changed returns a channel that is closed at the next change of a service or a check.
 	Changed() <-chan struct{}
-	// Flush waits until the catalog has received all changes or an attempt has failed, at most ten seconds.
+	// Flush waits until the catalog has received all changes except delayed check outputs, or an attempt has
+	// failed. It gives up after ten seconds.
 	Flush(context.Context)
 }
 
@@ -81,7 +82,7 @@ func (s localAPI) flushAndRespond(w http.ResponseWriter, r *http.Request, err er
 	return respondEmpty(w, err)
 }
 
-// pathName returns the path after prefix, which must not be empty.
+// pathName returns the part of the path after prefix, or an error if that part is empty.
 func pathName(r *http.Request, prefix, what string) (string, error) {
 	id := strings.TrimPrefix(r.URL.Path, prefix)
 	if id == "" {

@@ -11,15 +11,15 @@ import (
 )
 
 // refusesCharacters reports whether a request is refused for unprintable characters in its path.
-// Such names can still be created through a request body or a configuration file, so requests that remove
-// an entry, or that refer to a registration of this agent, are exempt.
+// Such names can still be created through a request body or a configuration file, so DELETE requests,
+// force-leave, and paths with the ID of a service or check of this agent are exempt.
 func refusesCharacters(r *http.Request) bool {
 	path := r.URL.Path
 	return strings.ContainsFunc(path, func(c rune) bool { return !unicode.IsPrint(c) }) &&
 		r.Method != http.MethodDelete && !takesLocalID(path) && !strings.HasPrefix(path, "/v1/agent/force-leave/")
 }
 
-// takesLocalID reports whether a route ends in the ID of a service or check of this agent.
+// takesLocalID reports whether path is below a prefix whose routes take the ID of a local service or check.
 func takesLocalID(path string) bool {
 	return strings.HasPrefix(path, "/v1/agent/service/") || strings.HasPrefix(path, "/v1/agent/check/") ||
 		strings.HasPrefix(path, "/v1/agent/health/service/id/")
@@ -27,8 +27,8 @@ func takesLocalID(path string) bool {
 
 // redirectTarget returns the correct URL for a request with repeated slashes in its route, as sent
 // by clients that join a base and a path. Slashes within the key or ID after the route are part of
-// it, unless MergeSlashes is set. A correct route followed by an existing local ID is not redirected.
-// To address a key that begins with a slash, write that slash as %2F.
+// it, except below queryPath or with MergeSlashes. A correct route followed by the ID of an existing local
+// service or check is not redirected. To address a key that begins with a slash, write that slash as %2F.
 func (s *server) redirectTarget(u *url.URL) (to string, ok bool) {
 	if !strings.Contains(u.Path, "//") {
 		return "", false

@@ -16,9 +16,9 @@ type statusResponse struct {
 	value  any
 }
 
-// A list of more than longList items is encoded and written in chunks of about chunkSize bytes. A slow
-// client then pins only one chunk in memory, and items that it never reads are never encoded. Otherwise
-// many slow readers of long lists could keep a leader busy.
+// A response that is a list of more than longList items is encoded and written in chunks of about chunkSize
+// bytes. A slow client then pins only one chunk of JSON in memory, and encoding stops when it stops reading.
+// Otherwise many slow readers of long lists could keep a leader busy.
 const (
 	longList  = 500
 	chunkSize = 64 << 10

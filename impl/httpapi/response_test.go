@@ -48,7 +48,7 @@ func (r *chunkRecorder) Write(b []byte) (int, error) {
 	return r.ResponseRecorder.Write(b)
 }
 
-// TestLongListIsWrittenInChunks checks that a long response is written in chunks, so that a client
+// TestLongListIsWrittenInChunks checks that a long list is written in chunks, so that a client
 // that does not read pins only one of them in the agent's memory.
 func TestLongListIsWrittenInChunks(t *testing.T) {
 	f := &fake{}

@@ -41,7 +41,7 @@ func (s sessionAPI) endpoints() []endpoint {
 }
 
 // delay is a duration in a body: text such as "15s", or a number of nanoseconds. As in Consul, null
-// is ignored, and a value below 1000 nanoseconds is taken as that many seconds.
+// is ignored, and a positive value below 1000 nanoseconds is taken as that many seconds.
 type delay time.Duration
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -83,7 +83,7 @@ type sessionBody struct {
 }
 
 // nodeChecks returns the checks of the node that the session depends on. As in Consul, an empty
-// Checks means none. If Checks holds only the default, NodeChecks decides; otherwise both lists are
+// Checks means none. If Checks holds only api.SerfCheckID, NodeChecks decides; otherwise both lists are
 // combined.
 func (b sessionBody) nodeChecks() []string {
 	if len(b.Checks) == 0 {

@@ -36,7 +36,7 @@ func New(env Environment, accessor string) *Authorizer {
 	return &Authorizer{env: env, accessor: accessor}
 }
 
-// Unrestricted returns the authorizer that applies while ACLs are disabled.
+// Unrestricted returns an authorizer that allows everything, as when ACLs are disabled.
 func Unrestricted() *Authorizer { return &Authorizer{unrestricted: true} }
 
 // Recovery returns the authorizer of an agent's recovery token, which has agent:write on that agent
@@ -85,7 +85,7 @@ func (a *Authorizer) Accessor() string { return a.accessor }
 // Anonymous reports whether the token is the anonymous one, which applies to requests without a token.
 func (a *Authorizer) Anonymous() bool { return a.accessor == api.ACLAnonymousID }
 
-// Enforcing reports whether ACLs are enabled.
+// Enforcing reports whether ACLs are enforced. It is false only for an authorizer from Unrestricted.
 func (a *Authorizer) Enforcing() bool { return !a.unrestricted }
 
 // Allows reports whether the token has a right. The name is empty for resources without names.
