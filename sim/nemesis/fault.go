@@ -13,7 +13,7 @@ type Duration = casefile.Duration
 // Fault is a fault in a scenario file. Kinds lists the fields that each kind accepts.
 type Fault struct {
 	Kind string   `yaml:"kind" takes:"word" example:"kill" hint:"type,fault,action"`
-	At   Duration `yaml:"at" example:"10s" hint:"start,from,time,when"` // time of the first injection
+	At   Duration `yaml:"at" example:"10s" hint:"start,from,time,when"` // first injection, or arming of the trigger
 	// For is the duration. If it is 0, the fault lasts until the fault phase ends, unless its kind is Instant or
 	// Restarts (see Kind).
 	For    Duration `yaml:"for" takes:"positive" example:"5s" hint:"duration,until,end,length"`
@@ -22,6 +22,7 @@ type Fault struct {
 	// Optional states that a run is valid even if the fault is never injected, for lack of a target or a trigger.
 	Optional bool `yaml:"optional"`
 	// Target is a node, "random", "minority", "majority" or "all", or a role or other name that the Topology defines.
+	// With a trigger it may also be "here", the node that hit the trigger, or "peer", the other node of that event.
 	Target string `yaml:"target" example:"random" hint:"node,nodes,targets,server,servers"`
 	// With and To name the other end of a single link, for faults of links: With affects both
 	// directions, To only packets from the target.

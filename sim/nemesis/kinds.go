@@ -6,7 +6,7 @@ import "time"
 // kinds_process.go, kinds_clock.go or kinds_disk.go, and add it to Kinds. Its function begin changes the network
 // (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go). To have searches generate it,
 // also add its name to DefaultMix in random.go. Add a test case in nemesis_test.go, and describe it in
-// docs/scenario-reference.md; go test ./scenarios/format prints the lines missing from that page. Faults that
+// docs/scenario-reference.md; go test ./scenarios/format reports what is missing from that page. Faults that
 // only Tribune's agents have are in scenarios/faults.
 type Kind struct {
 	Name string
@@ -19,8 +19,8 @@ type Kind struct {
 	Words string
 	// Instant marks a fault without a duration.
 	Instant bool
-	// Restarts marks a fault that ends a process. The process is restarted at the end of
-	// the fault, or at once if it has no duration.
+	// Restarts marks a fault that ends a process and restarts it when the fault ends, which is
+	// after 1 ms if it has no duration.
 	Restarts bool
 
 	// begin injects the fault into nodes and returns the function that ends the fault; nil for a custom

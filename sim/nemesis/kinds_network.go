@@ -26,7 +26,7 @@ const maxPacketSize = 1 << 16 // bytes
 // packets holds the matchers from which a network fault selects the packets it affects.
 type packets struct {
 	links      simnet.Match // packets on the target's links, or on the fault's single link
-	linksOrAll simnet.Match // like links, but nil (all packets) if the target is empty or "all"
+	linksOrAll simnet.Match // like links, but all packets if the target is empty or "all"
 	cut        simnet.Match // packets that a partition blocks
 }
 

@@ -164,8 +164,7 @@ func (c *cluster) Begin(s nemesis.Injection, _ []string) func() {
 	return func() {}
 }
 
-// busyProgram is a program with eight busy goroutines, most of which are preempted at
-// any time.
+// busyProgram is like count, but with eight goroutines, each with its own file.
 func busyProgram(ctx context.Context, h host.Host, log *slog.Logger) error {
 	errs := make(chan error)
 	for i := range 8 {

@@ -18,8 +18,8 @@ type FaultRecord struct {
 	At, Until time.Duration // Until is 0 while it lasts
 	Kind      string        // the fault's kind
 	Shape     string        `json:",omitempty"` // the shape of a partition
-	Nodes     []string      // the affected nodes; for a bridge, the node that reaches both halves
-	Sites     []string      `json:",omitempty"` // the target, or both ends of the link, if these are sites
+	Nodes     []string      // the target nodes; for a bridge, the node that reaches both halves
+	Sites     []string      `json:",omitempty"` // the targets, or both ends of the link, if all of them are sites
 	Protocol  string        `json:",omitempty"` // the protocol to which the fault is limited
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost

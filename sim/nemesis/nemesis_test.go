@@ -52,7 +52,8 @@ func testCases() map[string]testCase {
 	return all
 }
 
-// observerCases are the test cases for TestObserversDoNotChangeRun: triggers that never fire, and runs with a recorder.
+// observerCases are the test cases for TestObserversDoNotChangeRun: triggers that never fire, and runs with and
+// without a recorder.
 func observerCases() map[string]testCase {
 	return map[string]testCase{
 		"observes a disk": {

@@ -45,13 +45,13 @@ func DefaultMix() Mix {
 	return Mix{Kinds: kinds, Percent: 35, Targets: []string{"random", "leader", "random", "majority"}, Shapes: Shapes()}
 }
 
-// earliestFault is the earliest time of a random fault, if end is at least twice as late. Before it, a
-// cluster is still starting.
+// earliestFault is the earliest time of a random fault, if the fault phase is at least twice as long. Before
+// it, a cluster is still starting.
 const earliestFault = 5 * time.Second
 
 // Random generates faults: their kinds, their times before end and their strength. Leaving out some
 // kinds in each run finds more bugs than using all of them (Groce et al., Swarm Testing, 2012). It
-// generates all values for each kind, used or not, so that the kinds do not influence each other.
+// generates all values for each kind, used or not, so that Mix.Percent only selects among the same faults.
 func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	var faults []Fault
 	for _, kind := range m.Kinds {

@@ -34,7 +34,7 @@ func (c Topology) onlySites(names []string) []string {
 	return names
 }
 
-// BetweenSites reports whether the fault affects only packets from one site to another.
+// BetweenSites reports whether the fault is a fault of links whose targets are all sites.
 func (s FaultRecord) BetweenSites() bool {
 	return len(s.Sites) > 0 && slices.Contains(linkKinds(), s.Kind)
 }

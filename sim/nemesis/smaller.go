@@ -54,7 +54,7 @@ func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink
 }
 
 // Simpler lists variations with the same number of faults, one of which has fewer details, is shorter,
-// begins earlier or has rounder numbers. No number grows, so a search cannot cycle.
+// begins earlier or has rounder numbers. No number grows in magnitude, so a search cannot cycle.
 func Simpler(faults []Fault) []shrink.Candidate[[]Fault] {
 	s := reductions{faults: faults}
 	s.withoutDetails()

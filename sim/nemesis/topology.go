@@ -52,7 +52,7 @@ type Cluster interface {
 	Begin(s Injection, targets []string) (end func())
 }
 
-// members lists all nodes that communicate with each other.
+// members lists Servers, Others and the nodes of Sites.
 func (c Topology) members() []string {
 	all := slices.Concat(c.Servers, c.Others)
 	for _, s := range c.Sites {
