@@ -18,13 +18,13 @@ type Run struct {
 	Faults   []Injection
 	Reigns   []Lead // the roles of the nodes, such as leadership terms
 	Clocks   []Start
-	// Role returns the role of a node: server, agent, client or other. Lanes are sorted in this
-	// order.
+	// Role returns the role of a node: server, agent, client or other. The lanes of a group are sorted
+	// in this order.
 	Role func(node string) string
 	// Group returns the heading, such as a datacenter, under which the lane of a node is shown. It may be nil.
 	Group func(node string) string
 
-	Settings string // the text of a scenario file that reproduces the run
+	Settings string // the text of a scenario or case file that reproduces the run
 	Plan     string // a description of the run; may be empty
 	// Replay has commands for further analysis. The page adapts those that begin with "simctl
 	// trace" or "simctl debug", or have the option -harness.debug, to the selected moment.
@@ -38,7 +38,7 @@ type Run struct {
 // Op describes an operation of a client.
 type Op struct {
 	ID             int    // unique in the run
-	Client, Server string // names; Server is empty if it does not matter
+	Client, Server string // node names; Server may be empty
 	Kind, Key      string
 	Outcome        string // Done, Unmet, Refused or Unknown
 	Call, Return   time.Duration
@@ -131,7 +131,7 @@ type Lead struct {
 	Term       uint64
 }
 
-// Start is the initial state of a node's skewed clock: its offset, and its rate relative to true time.
+// Start is the initial state of a node's clock: its offset, and its rate relative to true time.
 type Start struct {
 	Node   string
 	Offset time.Duration

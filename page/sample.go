@@ -14,7 +14,7 @@ const (
 	maxEvents   = 15_000
 )
 
-// sample selects messages and events. If there are too many, it prefers the ones near findings,
+// sample selects messages and events. If there are too many messages, it prefers the ones near findings,
 // then near elections, then near the starts and ends of faults.
 func (b *builder) sample() {
 	b.data.Sample.Messages = len(b.tables.messages)

@@ -14,7 +14,7 @@ import (
 //go:embed browser
 var sources embed.FS
 
-// scripts lists the page's scripts in order of their dependencies.
+// scripts lists the page's scripts. main.js starts the program, so it must come last.
 func scripts() []string {
 	return []string{
 		"data.js", "view.js", "filter.js", "lanes.js", "theme.js", "draw.js", "ops.js", "messages.js", "details.js",

@@ -1,6 +1,7 @@
 about: >
-  Servers restart one after the other while client agents query healthy services. No response may omit
-  a healthy instance, so a restarted server must not respond from its own state before it has caught up.
+  Servers restart one after the other while services are resolved through the DNS of client agents. No
+  answer may omit an instance that has long been healthy, so a restarted server must not respond from its
+  own state before it has caught up.
 topology: {servers: 3, agents: 6, clients: 2}
 workload: {rate: 40, keys: 8}
 duration: 100s

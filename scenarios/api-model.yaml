@@ -1,5 +1,5 @@
 about: >
-  Fuzzers send every kind of request, and a reference model checks each response. At first only clocks
+  Fuzzers send random API requests, and a reference model checks each response. At first only clocks
   fail, so that all timing guarantees apply; then servers restart from snapshots, fall behind the
   leader's snapshots, and lose their leadership.
 topology: {servers: 3, clients: 1}

@@ -1,6 +1,7 @@
 "use strict";
 
-// Outcomes of operations, and other groups that can be hidden.
+// Outcomes of operations, and other groups that can be hidden. "notes" are the events other than log lines and
+// disk errors.
 const OUTCOMES = ["done", "condition not met", "refused", "unknown"];
 const KINDS = ["faults", "leaders", "clocks", "disk errors", "logs", "notes"];
 

@@ -149,7 +149,7 @@ function bindEvents(app) {
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => app.setTheme(app.theme));
 }
 
-// drag pans the window or, on the ruler, selects a new one. If the pointer does not move, it selects an item.
+// drag pans the window or, on the ruler, selects a new one. A click on an item selects it.
 function drag(app, down) {
   const { chart, view } = app;
   const time = view.t(down.offsetX);

@@ -3,8 +3,8 @@
 // Maximum number of arrows that a reader can distinguish.
 const MAX_ARROWS = 1500;
 
-// drawMessages draws packets as arrows from sender to receiver, if they are enabled and the window has few
-// enough. Otherwise it shows the reason.
+// drawMessages draws packets as arrows from sender to receiver, if they are enabled. If the window has none or
+// too many, it shows a notice instead.
 function drawMessages(scene) {
   const { view, run, filter } = scene;
   if (!filter.messages) return;
