@@ -54,7 +54,7 @@ func appendGrants(texts []string, g api.ACLGrants) []string {
 	return appendLinks(texts, g.Policies)
 }
 
-// token is the content of a token's page. No page shows a secret.
+// token is the content of a token's page. The page does not show the token's secret.
 type token struct {
 	api.ACLToken
 	ExpandedPolicies      []api.ACLPolicy // includes the policies of the token's roles and identities
@@ -65,6 +65,7 @@ type token struct {
 }
 
 // accessCheck is a check of one right of a token, in the format of /v1/internal/acl/authorize.
+// Segment is the name of the resource, such as a key.
 type accessCheck struct {
 	Resource, Access, Segment string
 	Allow                     bool  `json:",omitempty"`

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/internal/overview"
 )
 
-// filterPattern distinguishes filter expressions from plain words. All selectors begin with a capital, so
+// filterPattern distinguishes filter expressions from plain words. Field names begin with a capital, so
 // "not in use" counts as plain words. It also matches most mistyped expressions, so that the user sees the
 // filter parser's error.
 var filterPattern = regexp.MustCompile(

@@ -12,8 +12,8 @@ import (
 	"tribune/impl/coordinate"
 )
 
-// The map is a polar plot. A dot's radius is the estimated round trip time from the origin node, which
-// no flat projection of the coordinates would preserve. Dots are ordered around the centre by the
+// The map is a polar plot. A dot's distance from the centre is the estimated round trip time from the origin
+// node, which no flat projection of the coordinates would preserve. Dots are ordered around the centre by the
 // direction of their coordinates from the origin, so that nearby nodes appear together.
 const (
 	mapRadius   = 200

@@ -11,7 +11,7 @@ import (
 
 const (
 	updateInterval = time.Second      // minimum time between two updates of a page
-	pollInterval   = 5 * time.Second  // interval of heartbeats, and of reloads when no blocking query covers the page
+	pollInterval   = 5 * time.Second  // wait before each heartbeat, or before reloading a page that needs polling
 	writeTimeout   = 30 * time.Second // a browser that stops reading is disconnected after this time
 )
 

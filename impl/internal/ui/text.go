@@ -39,12 +39,13 @@ func templateFuncs() template.FuncMap {
 	}
 }
 
-// invisible reports whether a character could hide or reorder text.
+// invisible reports whether r is a control or bidirectional formatting character, other than newline and tab.
+// Such characters could hide or reorder text.
 func invisible(r rune) bool {
 	return unicode.IsControl(r) && r != '\n' && r != '\t' || r > unicode.MaxLatin1 && unicode.Is(unicode.Bidi_Control, r)
 }
 
-// visibleText shows control and direction characters as escapes, but keeps newlines and tabs.
+// visibleText turns CRLF into LF, and shows the characters that [invisible] selects as escapes.
 func visibleText(s string) string { return escape(strings.ReplaceAll(s, "\r\n", "\n"), invisible) }
 
 // visibleName shows all unprintable characters as escapes, including newlines and tabs.

@@ -6,7 +6,7 @@
 // therefore restricts the UI.
 //
 // A page is a function that reads from the API and returns a view. The reads are recorded, so that
-// the event stream of any page can repeat them as blocking queries.
+// live updates can repeat them as blocking queries. A page with a read that cannot block is polled.
 package ui
 
 import (

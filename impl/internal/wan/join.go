@@ -105,7 +105,7 @@ func (r *Router) Join(ctx context.Context, addresses []string) (warnings []strin
 // diagnoseTimeout leaves the other datacenter time to discover this one, and for a round of probes.
 const diagnoseTimeout = probeInterval + probeTimeout
 
-// diagnose waits up to diagnoseTimeout for the link to work in both directions. It returns "" once it does,
+// diagnose checks whether the link works both ways, retrying for diagnoseTimeout. It returns "" once it does,
 // and otherwise a description of the last failure that it saw, if any.
 func (l *link) diagnose(ctx context.Context) (problem string) {
 	for deadline := time.Now().Add(diagnoseTimeout); time.Now().Before(deadline); time.Sleep(retryDelay) {

@@ -22,7 +22,7 @@ const (
 	minProbeDelay = 100 * time.Millisecond // limits the rate of the probes that failed requests trigger
 
 	rttSamples   = 8  // the round-trip time is the minimum of this many, which excludes queueing delay
-	oneWayProbes = 10 // consecutive one-way probes before a warning; the directions recover at different times
+	oneWayProbes = 10 // value of link.oneWay that logs a warning; the directions recover at different times
 )
 
 // state is the result of a link's latest probes.
@@ -81,7 +81,7 @@ func (l *link) current() state {
 	return l.state
 }
 
-// await returns the state of the link, waiting if its first round of probes has not finished.
+// await returns the state of the link, waiting until the probes have first set it.
 func (l *link) await(ctx context.Context) (state, error) {
 	select {
 	case <-l.probed:

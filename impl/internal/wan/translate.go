@@ -78,8 +78,8 @@ func serviceAddress(lan string, port int, tagged map[string]api.ServiceAddress) 
 	return firstNonLAN(lan, wan.Address, v4.Address), cmp.Or(wan.Port, v4.Port, port)
 }
 
-// firstNonLAN returns the first candidate that differs from lan, or else lan. Agents default unset
-// tagged addresses to the LAN address, and such a default must not hide one that was set explicitly.
+// firstNonLAN returns the first nonempty candidate that differs from lan, or else lan. A tagged
+// address may default to the LAN address, and such a default must not hide one that was set explicitly.
 func firstNonLAN(lan string, candidates ...string) string {
 	for _, a := range candidates {
 		if a != "" && a != lan {
