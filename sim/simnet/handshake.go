@@ -29,7 +29,7 @@ type listener struct {
 
 	// guarded by net.mu
 	options    Options
-	backlog    int // maximum number of streams that wait for Accept
+	backlog    int // new SYNs are dropped while more streams than this are half-open or wait for Accept
 	queue      []*conn
 	halfOpen   int // number of streams in the state synReceived
 	closed     bool
@@ -53,7 +53,7 @@ func (s *Stack) Listen(ctx context.Context, network, address string) (net.Listen
 	return s.listen(local, netOptions()), nil
 }
 
-// listen opens a listener on a free address.
+// listen opens a listener on local, which the caller has checked to be free.
 func (s *Stack) listen(local netip.AddrPort, o Options) *listener {
 	l := &listener{stack: s, local: local, addr: net.TCPAddrFromAddrPort(local), options: o, backlog: maxBacklog}
 	s.listeners[local.Port()] = append(s.listeners[local.Port()], l)
@@ -317,7 +317,7 @@ func (h handshake) synAck() {
 		case far.state == synSent:
 			far.connected(h.conn)
 		case far.state == established && far.far == h.conn:
-			far.acknowledge() // the acknowledgement was lost
+			far.acknowledge() // the first acknowledgement may have been lost
 		default:
 			h.replyReset()
 		}

@@ -23,8 +23,8 @@ func TestRetransmissionTimes(t *testing.T) {
 	const (
 		oneWay = 5 * time.Millisecond
 		full   = 1448                   // payload bytes of a full packet
-		probe  = 22 * time.Millisecond  // two round trips and 2 ms
-		rto    = 210 * time.Millisecond // a round trip and 200 ms
+		probe  = 22 * time.Millisecond  // timeout of the tail loss probe: two round trips and 2 ms
+		rto    = 210 * time.Millisecond // retransmission timeout: a round trip and 200 ms
 	)
 	for _, c := range []struct {
 		name   string
@@ -34,7 +34,7 @@ func TestRetransmissionTimes(t *testing.T) {
 		want   time.Duration // since the first write
 	}{
 		{"only packet", []int{1}, 0, []int{1}, rto + oneWay},
-		// The first retransmission is a probe, which does not double the timeout.
+		// The first retransmission is a tail loss probe, which does not double the timeout.
 		{"only packet twice", []int{1}, 0, []int{1, 2}, 2*rto + oneWay},
 		{"only packet three times", []int{1}, 0, []int{1, 2, 3}, 4*rto + oneWay},
 		// The second packet arrives at 25 ms, and its acknowledgement at 30 ms.
@@ -139,9 +139,9 @@ func dropDataPackets(numbers []int) simnet.Rule {
 	}
 }
 
-// TestStreamSendsSinglePacketsUnderPerPacketRules checks the sizes of b's packets before, during
-// and after a rule that drops, duplicates or delays some packets of one protocol. A partition
-// before it leaves a large segment to retransmit.
+// TestStreamSendsSinglePacketsUnderPerPacketRules checks the largest segment before, during and after a rule:
+// only a per-packet rule that matches the stream limits it to one packet. A partition before the rule leaves a
+// large segment to retransmit.
 func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 	const size, packet, second = 400 << 10, 1448 + 40, time.Second
 	for _, c := range []struct {
@@ -251,7 +251,7 @@ func TestSlowStart(t *testing.T) {
 }
 
 // TestStreamWithoutLossNeedsFewEvents counts events. Requests and responses need one event for each
-// data packet. A bulk transfer also needs one for each acknowledgement that allows more data to be
+// data segment. A bulk transfer also needs one for each acknowledgement that allows more data to be
 // sent.
 func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
 	const rounds, oneWay, slack = 500, 5 * time.Millisecond, 10

@@ -24,12 +24,12 @@ type streamCase struct {
 	seed             uint64
 	link             netmodel.Link
 	faults           []fault
-	faultsBeforeDial bool // the times of faults count from before Dial; otherwise from Accept
+	faultsBeforeDial bool // the times in the field faults count from before Dial; otherwise from Accept
 	writes           []ioStep
 	reads            []ioStep // buffer size and preceding pause of each read, used cyclically
 	maxReads         int      // number of reads after which the reader closes; 0: at EOF or an error
 	halfClose        bool     // the writer calls CloseWrite, and waits for the reader to close
-	fatal            fault    // the fault that breaks the stream, if any
+	fatal            fault    // a reset, crash or kill, timed from before Dial; kind "": none
 }
 
 type ioStep struct {

@@ -38,7 +38,7 @@ type Network struct {
 
 type ends struct{ from, to *Stack }
 
-// link is one direction of the connection between two hosts. In a large world most heap objects are
+// link is one direction of the path between two hosts. In a large world most heap objects are
 // links, so it stores its state inline to reduce the work of the garbage collector.
 type link struct {
 	ends
@@ -190,8 +190,8 @@ func (n *Network) lose(p *Packet, sum uint64, reason string) {
 	})
 }
 
-// send sends a packet and reports whether it will arrive. It calls arrive at the arrival of each
-// copy, with the network's lock held. The caller holds the lock.
+// send sends a packet and reports false if the link or a rule drops it. It calls arrive at the arrival of each
+// copy, with the network's lock held, unless the destination is down by then. The caller holds the lock.
 func (n *Network) send(from, to *Stack, p *Packet, sum uint64, lastArrival *time.Duration, arrive func()) bool {
 	d, arrives := n.decide(from, to, p, sum, lastArrival)
 	if !arrives {
@@ -227,7 +227,7 @@ func (n *Network) deliver(delay time.Duration, to *Stack, p *Packet, sum uint64,
 }
 
 // ResetConns resets all streams of a host at both ends, like a firewall that rejects connections it has no state
-// for. It returns the number of streams.
+// for. It returns the number of streams that it reset.
 func (n *Network) ResetConns(name string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -238,7 +238,7 @@ func (n *Network) ResetConns(name string) int {
 	reset := 0
 	for _, c := range host.sortedConns() {
 		if c.state == removed {
-			continue // already reset as the other end of a loopback stream
+			continue // failed earlier, or just reset as the other end of a loopback stream
 		}
 		reset++
 		if c.far != nil {

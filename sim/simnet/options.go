@@ -16,10 +16,10 @@ type Options struct {
 	Keepalive    bool          // SO_KEEPALIVE
 	KeepIdle     time.Duration // TCP_KEEPIDLE: the idle time before the first probe
 	KeepInterval time.Duration // TCP_KEEPINTVL: the time between probes
-	KeepCount    int           // TCP_KEEPCNT: the number of unanswered probes after which the stream fails
+	KeepCount    int           // TCP_KEEPCNT: the number of unanswered probes that fail the stream, without UserTimeout
 	UserTimeout  time.Duration // TCP_USER_TIMEOUT: how long data may stay unacknowledged; 0: not set
 
-	SendBuffer, ReceiveBuffer int // bytes; 0: the default
+	SendBuffer, ReceiveBuffer int // bytes; 0: the default, which is also a stream's largest receive buffer
 }
 
 // linuxOptions returns the options of a new socket.
@@ -27,7 +27,8 @@ func linuxOptions() Options {
 	return Options{KeepIdle: 2 * time.Hour, KeepInterval: 75 * time.Second, KeepCount: 9}
 }
 
-// netOptions returns the options that package net sets by default. The streams of a host.Network have them.
+// netOptions returns the options of TCP sockets from Stack.Listen and Stack.Dial: SO_REUSEADDR, and the default
+// keepalive of package net.
 func netOptions() Options {
 	return Options{
 		ReuseAddr: true, Keepalive: true, KeepIdle: 15 * time.Second, KeepInterval: 15 * time.Second, KeepCount: 9,
@@ -77,7 +78,7 @@ func (s *Stack) inUse(a netip.AddrPort, o Options, self *Endpoint) bool {
 		return overlaps(local, a) && !canShareAddr(o, other, listening)
 	}
 	for _, c := range s.conns {
-		// A closed stream would be in TIME-WAIT, which is not simulated.
+		// A stream that its program has closed does not hold its port: TIME-WAIT is not simulated.
 		if !c.closedByApp && conflicts(c.local, c.options, false) {
 			return true
 		}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// sentSegment is a segment that was sent and is not yet acknowledged.
+// sentSegment is a segment that was sent and is not yet cumulatively acknowledged.
 type sentSegment struct {
 	seq, end      uint64
 	sent          time.Duration // time of the last transmission
@@ -27,9 +27,9 @@ type scoreboard struct {
 	sent          []sentSegment // by sequence number
 	sackedBytes   uint64        // number of selectively acknowledged bytes in sent
 	sackedPackets uint64        // number of selectively acknowledged packets in sent
-	lost          uint64        // number of lost bytes
+	lost          uint64        // number of bytes in sent that are marked lost
 	transmissions uint64        // number of transmissions so far
-	latest        uint64        // order of the latest transmission that has arrived
+	latest        uint64        // order of the latest transmission known to have arrived
 	rtt           time.Duration // round-trip time of that transmission
 	lossCheckAt   time.Duration // when markOverdue must run again (RACK's reordering timer); 0: not set
 	// lossHorizon is the end of the last data with a lost packet or acknowledgement. A real sender cannot know it;
@@ -211,7 +211,7 @@ func (o *sender) reorderWindow() time.Duration {
 }
 
 // allows returns how many of size bytes fit into the congestion window: all of them, or a number of
-// full packets.
+// full packets. With nothing in flight, one packet always fits.
 func (o *sender) allows(size uint64) uint64 {
 	inFlight := o.inFlight()
 	switch available := o.cwnd - min(inFlight, o.cwnd); {

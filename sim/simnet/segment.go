@@ -18,7 +18,7 @@ const (
 	maxRetries = 15
 )
 
-// minSegment is the payload of one Ethernet frame. It is the unit of the congestion window.
+// minSegment is the TCP payload of one full Ethernet frame. It is the unit of the congestion window.
 const minSegment = 1448
 
 // segment is a part of a stream.
@@ -36,7 +36,7 @@ func (seg segment) end() uint64 {
 	return e
 }
 
-// transmit sends the unsent data that the windows allow.
+// transmit sends lost and then unsent data, as far as the windows allow.
 func (c *conn) transmit() {
 	o := &c.out
 	if c.state != established {
@@ -87,7 +87,7 @@ func (c *conn) sendSegment(seg segment) {
 	}
 }
 
-// sendPacket sends a packet to the other end, and reports whether it will arrive. At its arrival,
+// sendPacket sends a packet to the other end, and reports false if the link or a rule drops it. At its arrival,
 // arrive is called with the other end; if that host no longer has the stream, it responds with a reset instead.
 func (c *conn) sendPacket(size int, sum uint64, arrive func(far *conn)) bool {
 	n := c.stack.net
@@ -207,9 +207,9 @@ func (c *conn) appendInOrder(seg segment) {
 // (net.ipv4.tcp_fin_timeout).
 const finWait = time.Minute
 
-// linger removes a closed stream once both ends have received everything, or after finWait. There is no TIME-WAIT.
-// If the last acknowledgement is lost, the other end gets a reset, but its program cannot see that any more. Old
-// packets cannot enter a new stream with the same ports, since each packet refers to its stream.
+// linger removes a closed stream whose FIN is acknowledged, once the peer's FIN has arrived or after finWait. There
+// is no TIME-WAIT. If the last acknowledgement is lost, the other end gets a reset, but its program still reads all
+// data and EOF. Old packets cannot enter a new stream with the same ports, since each packet refers to its stream.
 func (c *conn) linger() {
 	o := &c.out
 	if c.state != established || !c.closedByApp || !o.fin || o.una <= o.finAt {

@@ -5,12 +5,12 @@
 // The world's event queue drives packets and protocol timers. The network has no goroutines, and no
 // runtime timers besides the deadlines that a program sets on its own sockets, which run on that program's
 // clock. Sockets belong to the host's kernel: they acknowledge, buffer and retransmit while their
-// process is paused, and outlive it for as long as a real kernel would keep them.
+// process is paused, and outlive it while they finish closing.
 //
 //   - network.go: hosts, links, and the path of every packet.
 //   - rules.go, partition.go: rules on packets, from which network faults are built.
 //   - stack.go: a host's sockets, and the host.Network of its programs.
-//   - endpoint.go, options.go: sockets for a kernel, and their options.
+//   - endpoint.go, options.go: non-blocking sockets behind file descriptors, and socket options.
 //   - udp.go: datagrams.
 //   - stream.go: the program's side of a TCP stream. tcp.go, handshake.go, segment.go, ack.go,
 //     keepalive.go: the kernel's side, a small version of RFC 9293 with sequence numbers,
@@ -21,7 +21,7 @@
 //
 // docs/calibration.md compares this model with Linux.
 //
-// Random choices come from separate streams: one for each link direction, and one for each rule on
+// Random choices come from separate generators: one for each link direction, and one for each rule on
 // each link direction. So a rule consumes no random numbers of a link or of another rule.
 package simnet
 

@@ -5,14 +5,14 @@ import "net/netip"
 // Socket describes a socket of a host, like an entry in a kernel's list.
 type Socket struct {
 	Protocol string // "tcp" or "udp"
-	// State is "listen", "connecting", "answered" (SYN-RECEIVED), "established", "closed" or "broken" for TCP, and
-	// "open" for UDP.
+	// State is "listen", "connecting", "answered" (SYN-RECEIVED), "established", "closed" (by its program) or
+	// "broken" (reset or timed out) for TCP, and "open" for UDP.
 	State  string
 	Local  string // "IP:PORT"
 	Remote string // "IP:PORT" of the other end, if there is one
 	Peer   string // the other end's host, if there is one
 	Unread int    // unread bytes, for UDP with headers; for a listener, streams that wait for Accept
-	Unsent int    // bytes that the other end has not acknowledged
+	Unsent int    // bytes in the send buffer, where they stay until their acknowledgement is processed
 }
 
 // Sockets lists the host's listeners (by port), streams (by local address) and datagram sockets (by port).

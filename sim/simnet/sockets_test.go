@@ -103,7 +103,8 @@ func TestFailedDialLeavesNoStream(t *testing.T) {
 	})
 }
 
-// resetLog is a trace.Recorder that keeps a line for each reset event.
+// resetLog is a trace.Recorder that keeps a line for each reset event. Its text is "sent" if the host sent a
+// reset, and "lost" if a reset broke its established stream.
 type resetLog []string
 
 func (r *resetLog) Record(e trace.Event) {
