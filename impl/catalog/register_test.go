@@ -7,7 +7,7 @@ import (
 	"tribune/impl/catalog"
 )
 
-// A registration changes only its own node, and IDs ignore case.
+// A registration cannot add a check to another node. Node names and IDs are case-insensitive.
 func TestRegistrationChangesOnlyItsNode(t *testing.T) {
 	s := newStore(t)
 	requests := []api.RegisterRequest{

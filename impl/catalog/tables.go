@@ -3,7 +3,7 @@
 //
 // Lookups of node names, service names and IDs are case-insensitive; results preserve the case.
 //
-// Blocking queries wait on named raft indexes: one for all nodes, all services and all checks, and
+// Blocking queries wait on named raft indexes: one for each of the tables nodes, services and checks, and
 // one for each node and each service. The index of a service advances when one of its instances
 // changes, or the node or a check of an instance, so a change of one service does not wake the watchers of
 // another. When a service loses its last instance, its index is removed. Reads of a missing service

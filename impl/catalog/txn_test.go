@@ -10,7 +10,7 @@ import (
 
 // Deleting a service or a check with an empty ID must not delete the node. Earlier releases did not refuse
 // such commands, so they may be in the log.
-func TestStepWithoutIDsDeletesNothing(t *testing.T) {
+func TestTxnOpWithoutIDDeletesNothing(t *testing.T) {
 	for _, op := range []api.TxnOp{
 		{Service: &api.TxnServiceOp{Verb: api.TxnDelete, Node: "n"}},
 		{Check: &api.TxnCheckOp{Verb: api.TxnDelete, Check: api.HealthCheck{Node: "n"}}},

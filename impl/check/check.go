@@ -4,8 +4,8 @@
 // There are three kinds of checks:
 //
 //   - A probe tests its target at an interval: http.go, socket.go (TCP, UDP, HTTP/2
-//     ping), grpc.go, script.go. The status changes only after a configured number of
-//     consecutive successes or failures: thresholds.go.
+//     ping), grpc.go, script.go. After the first result, the status changes only after a
+//     configured number of consecutive successes or failures: thresholds.go.
 //   - A TTL check receives its status from a client, and turns critical if no update
 //     arrives in time: ttl.go.
 //   - An alias mirrors the checks of another service or node: alias.go.
@@ -36,8 +36,8 @@ type Sink interface {
 // Config holds the settings and dependencies of checks.
 type Config struct {
 	Node    string  // this agent's node
-	Local   Local   // read by local aliases
-	Catalog Catalog // read by aliases of other nodes
+	Local   Local   // read by local aliases: those without an AliasNode
+	Catalog Catalog // read by aliases with an AliasNode
 	Sink    Sink
 	// TLS is the base configuration of checks over TLS (root CAs, this agent's certificate); nil: the system's
 	// root CAs.

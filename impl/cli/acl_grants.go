@@ -53,6 +53,7 @@ type grantFlags struct {
 const repeatable = "; may be repeated"
 
 // defineGrantFlags defines the flags for the grants of a token or role, with a prefix before each name.
+// The caller defines those for templated policies and passes them as template.
 func defineGrantFlags(f *flag.FlagSet, holder aclKind, prefix string, template *templateFlags) *grantFlags {
 	g := &grantFlags{template: template}
 	defineLinkFlags(f, prefix, policyKind, &g.policies)
