@@ -14,7 +14,7 @@ const second = time.Second
 
 type fields = map[string]any
 
-// script builds a history in which each operation takes a millisecond.
+// script builds a history in which an operation takes a millisecond by default.
 type script struct {
 	History
 	now time.Duration
@@ -243,8 +243,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestGeneratorIsEffective guards against a generator whose writes of some kind are all refused, or all accepted. The
-// model stands in for the server.
+// TestGeneratorIsEffective guards against a generator whose writes of some kind rarely or always change the state.
+// The model stands in for the server.
 func TestGeneratorIsEffective(t *testing.T) {
 	g := NewGenerator(rand.New(rand.NewPCG(1, 1)), Features{ACLs: true, Autopilot: true})
 	s := &step{state: state{}.clone()}

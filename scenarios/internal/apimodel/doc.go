@@ -19,9 +19,9 @@
 // writes, such as the expiry of a session. It does not supply the content of a client's write or any result. Applying
 // the requests in that order gives a sequence of versions of the state.
 //
-// Every response must then be that of the model at some version (response.go), and porcupine decides whether
-// the versions can be chosen in an order that respects the times of calls and returns (order.go). Last come
-// the timing guarantees (timing.go).
+// Every response, except an error that a fault may have caused, must then be that of the model at some version
+// (response.go). For the operations that must be linearizable, porcupine decides whether the versions can be chosen in
+// an order that respects the times of calls and returns (order.go). Last come the timing guarantees (timing.go).
 package apimodel
 
 // Marker identifies the objects of the model. It occurs in an object's name or in another field, such as its node.

@@ -105,7 +105,7 @@ func (g *Generator) withMode(r request) Request {
 	return Request{request: r, mode: pick(g, Consistent, Consistent, Default, Stale)}
 }
 
-// FinalReads returns consistent reads that show the whole state, except for the autopilot configuration.
+// FinalReads returns consistent reads that list all of the model's objects, except for the autopilot configuration.
 func (g *Generator) FinalReads() []Request {
 	reads := []request{
 		kvRead{key: KeyPrefix, form: "recurse"}, sessionRead{}, queryRead{}, coordinateRead{},
@@ -141,7 +141,7 @@ func (g *Generator) Learn(o Op) {
 		}
 	case sessionRead:
 		if r == (sessionRead{}) && o.mode != Stale {
-			g.ids["session"] = nil // most remembered sessions have ended; the list replaces them
+			g.ids["session"] = nil // remembered sessions may have ended; the list replaces them
 		}
 		g.learn(body)
 	case queryWrite:

@@ -49,7 +49,7 @@ func (g *Generator) node() node {
 	}
 	n.Node, n.Address = name, cmp.Or(n.Address, "192.0.2.7")
 	if g.nodes[fold(name)] = n; g.oneIn(6) {
-		n.ID = g.anyCase(pick(g, nodeIDs...)) // if another node has this ID, the registration renames that node
+		n.ID = g.anyCase(pick(g, nodeIDs...)) // if another node has this ID, the request tries to rename that node
 	}
 	return n
 }

@@ -180,7 +180,7 @@ func (r catalogRead) instances(s state) []instance {
 	return nearestFirst(s, r.near, found, func(i instance) string { return i.Node.Node })
 }
 
-// checks returns the checks whose given field equals the name in the request.
+// checks returns the checks that pass the filters of r and whose given field equals r.name; "any" matches all.
 func (r catalogRead) checks(s state, field func(check) string) []check {
 	found := s.checksWhere(func(c check) bool { return r.inRack(s.nodes[fold(c.Node)]) })
 	r.makeEffective(s, found)

@@ -103,7 +103,7 @@ type Entry struct {
 	Term      uint64
 	Command   []byte        // nil for raft's own entries
 	Committed time.Duration // a time by which it was committed
-	Restored  *uint64       // if the entry completes a restore: the index of the snapshot
+	Restored  *uint64       // if the entry completes a restore: the index of the restored state; 0: the empty one
 }
 
 // Span is a period of true time, that is, the simulation's time and not that of a server's clock.
@@ -142,9 +142,9 @@ type Property int
 
 // The properties.
 const (
-	Responses Property = iota // responses are those of the model, in a linearizable order
+	Responses Property = iota // responses are those of the model, and linearizable where the API guarantees it
 	Blocking                  // blocking queries return neither early nor late
-	Expiry                    // sessions, lock-delays and tokens expire neither early nor late
+	Expiry                    // sessions expire on time; no lock-delay ends early; no token is deleted early
 	Available                 // without faults, every request gets a response
 )
 
@@ -161,7 +161,8 @@ type checker struct {
 	violations []Violation
 }
 
-// Check returns the first violation of each property. An error means that a part of the history could not be checked.
+// Check returns the first violation of each property; it skips the timing checks if Responses is violated. An error
+// means that a part of the history could not be checked.
 func (h History) Check() ([]Violation, error) {
 	c := &checker{History: h}
 	c.addElections()

@@ -8,7 +8,7 @@ import (
 	"unicode"
 )
 
-// canonical returns JSON with sorted keys and without the fields that are zero or empty. Other text is returned as is.
+// canonical returns JSON with sorted keys, normalized by prune. Other text is returned as is.
 func canonical(text []byte) string { return message{}.canonical(text) }
 
 // canonical returns the canonical form of the part of a response that the model describes: it drops m.ignored and,
@@ -41,8 +41,9 @@ const (
 	shuffledField = "Nodes" // a prepared query's result, which is sorted because the server shuffles it
 )
 
-// prune removes the empty fields in a JSON value, and reports whether the value is then empty itself. It distinguishes
-// struct fields from map keys by their first letter: only fields are capitalized.
+// prune removes opaqueField and the zero or empty fields from a JSON value, sorts shuffledField, and reports whether
+// the value is then empty itself. It distinguishes struct fields from map keys by their first letter: only fields are
+// capitalized.
 func prune(v any) (empty bool) {
 	switch v := v.(type) {
 	case map[string]any:

@@ -21,8 +21,8 @@ type entry struct {
 	indexes
 }
 
-// lostLock records that a key lost its lock without a release, which starts a lock-delay.
-type lostLock struct {
+// lockDelay records the lock-delay of a key. It starts at index, when the lock ends without a release.
+type lockDelay struct {
 	index      uint64
 	delay      time.Duration
 	delayEnded bool // the key has been locked since, or the record was reaped
@@ -90,7 +90,7 @@ func (s *step) writeKey(w kvWrite) (bool, error) {
 			return false, err
 		}
 		if old.Session != "" && old.Session != w.Session ||
-			!s.lostLocks[w.Key].delayEnded && s.lostLocks[w.Key].index > s.asOf {
+			!s.lockDelays[w.Key].delayEnded && s.lockDelays[w.Key].index > s.asOf {
 			return false, nil
 		}
 		if old.Session == "" {
@@ -121,9 +121,9 @@ func (s *step) writeKey(w kvWrite) (bool, error) {
 }
 
 func (s *step) endDelay(key string) {
-	if l, found := s.lostLocks[key]; found && !l.delayEnded {
+	if l, found := s.lockDelays[key]; found && !l.delayEnded {
 		l.delayEnded, s.changed = true, true
-		s.lostLocks[key] = l
+		s.lockDelays[key] = l
 	}
 }
 
@@ -208,7 +208,7 @@ func (r kvRead) list(s *step) response {
 // reap applies the leader's tombstone GC: it removes the tombstones and ends the lock-delays up to an index.
 func (s *step) reap(upTo uint64) {
 	maps.DeleteFunc(s.tombstones, func(_ string, index uint64) bool { return index <= upTo })
-	for key, l := range s.lostLocks {
+	for key, l := range s.lockDelays {
 		if l.index <= upTo {
 			s.endDelay(key)
 		}
@@ -217,20 +217,20 @@ func (s *step) reap(upTo uint64) {
 }
 
 // restore replaces the state by a saved one. Running lock-delays continue, a key that loses its holder starts one,
-// and no LockIndex is issued twice.
+// and a key's next LockIndex is above its value before the restore.
 func (s *step) restore(saved state) {
 	old := s.state
 	s.state, s.changed = saved.clone(), true
 	s.restoreIndex, s.reapIndex = s.index, old.reapIndex
-	for key, l := range old.lostLocks {
-		if _, found := s.lostLocks[key]; !found || !l.delayEnded {
-			s.lostLocks[key] = l
+	for key, l := range old.lockDelays {
+		if _, found := s.lockDelays[key]; !found || !l.delayEnded {
+			s.lockDelays[key] = l
 		}
 	}
 	for key, e := range old.keys {
 		old.maxLockIndex[key] = max(old.maxLockIndex[key], e.LockIndex)
 		if delay := old.sessions[e.Session].LockDelay; delay > 0 && s.keys[key].Session != e.Session {
-			s.lostLocks[key] = lostLock{index: s.index, delay: delay}
+			s.lockDelays[key] = lockDelay{index: s.index, delay: delay}
 		}
 	}
 	for key, lockIndex := range old.maxLockIndex {

@@ -24,7 +24,7 @@ const (
 	autopilotCommand  = 66
 	aclCommand        = 70
 	aclBatchCommand   = 72
-	guardedCommand    = 73 // wraps a command with its token
+	guardedCommand    = 73 // wraps a command with the accessor ID of the token that authorized it
 
 	optionalCommand = 128 // flag bit in the type, which the model ignores
 )
@@ -69,7 +69,7 @@ type version struct {
 	notBefore, committed time.Duration // lower and upper bound on the time of the commit
 
 	outcome                  // the outcome of the client's write; empty for a restore or a write of the leader
-	expiredSession string    // the ID of the session that expired
+	expiredSession string    // the ID of a session that was destroyed without a request of the history
 	noOps          []outcome // the outcomes of the following entries that left the state unchanged
 }
 
@@ -196,7 +196,7 @@ func (cmd *command) identifyACL(in *inputs) string {
 }
 
 // applyLeaderCommand applies a command that matches no request of the history: one from the leader itself or from a
-// client outside the model. If the command destroys a session, it returns the session's ID.
+// client outside the model, or a batch of coordinates. If the command destroys a session, it returns its ID.
 func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
 	switch kind {
 	case sessionCommand:

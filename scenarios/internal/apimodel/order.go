@@ -13,7 +13,7 @@ import (
 // An event is the input of a porcupine operation. The state of the porcupine model is an index into checker.versions.
 type event struct {
 	op      *observation // nil: a write of the leader, a restore, or the end of the history
-	version int          // the version that the leader's write produces
+	version int          // if op is nil: the resulting version, or endState
 }
 
 // endState is the state after the end of the history. Writes that never took effect are ordered there.
@@ -23,7 +23,8 @@ const endState = -1
 const maxSteps = 2_000_000
 
 // checkOrder checks that the ordered operations are linearizable with respect to c.versions, and that each other
-// definite response matches some version. It returns an error if the search exceeds maxSteps.
+// definite response matches some version (see observation for both terms). It returns an error if the search exceeds
+// maxSteps and refuteOrder finds no violation.
 func (c *checker) checkOrder() error {
 	logged := map[string]bool{}
 	history := []porcupine.Operation{
@@ -94,8 +95,8 @@ func (c *checker) step(ver int, e event) (possible bool, next int) {
 }
 
 // refuteOrder looks for an operation that matches no version at least as new as those observed by operations that
-// returned before its call. This finds most violations without porcupine's search, which is slow to fail if many
-// operations are concurrent.
+// returned before its call. It is the fallback for porcupine's search, which is slow to fail if many operations are
+// concurrent.
 func (c *checker) refuteOrder() (refuted bool) {
 	ops := slices.DeleteFunc(slices.Clone(c.ops), func(o *observation) bool { return !o.definite || !o.ordered })
 	slices.SortStableFunc(ops, func(a, b *observation) int { return cmp.Compare(a.Return, b.Return) })

@@ -144,7 +144,7 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 			all = append(all, in)
 		}
 	}
-	for key, l := range v.lostLocks {
+	for key, l := range v.lockDelays {
 		w, _ := o.request.(kvWrite)
 		if (w.Verb == "lock" && w.Key == key || bytes.Contains(o.Body, bytes.Trim(marshal(lockDelayError(key)), `"`))) &&
 			c.delayMayLast(l, o.Call) {
@@ -158,7 +158,7 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 }
 
 // delayMayLast reports whether a lock-delay can have lasted until a time. A server restart starts the delay anew.
-func (c *checker) delayMayLast(l lostLock, t time.Duration) bool {
+func (c *checker) delayMayLast(l lockDelay, t time.Duration) bool {
 	limit := c.Clocks.latest(l.delay) + latency
 	end, found := c.faultFreeFor(c.versions[c.versionAt(l.index)].committed, limit)
 	return !found || t <= end || !c.faultFree(t-limit, t+limit)

@@ -117,7 +117,7 @@ func (s *step) endSession(id string) {
 			continue
 		}
 		if n.LockDelay > 0 {
-			s.lostLocks[key] = lostLock{index: s.index, delay: n.LockDelay}
+			s.lockDelays[key] = lockDelay{index: s.index, delay: n.LockDelay}
 		}
 		if n.Behavior == "delete" {
 			s.deleteKey(key)

@@ -106,7 +106,7 @@ type indexes struct{ CreateIndex, ModifyIndex uint64 }
 type state struct {
 	keys         map[string]entry
 	tombstones   map[string]uint64 // index of the deletion of a key or a tree
-	lostLocks    map[string]lostLock
+	lockDelays   map[string]lockDelay
 	maxLockIndex map[string]uint64 // a key's highest LockIndex before a restore, until it is locked again
 	sessions     map[string]session
 
@@ -128,8 +128,8 @@ type state struct {
 }
 
 func (s state) clone() state {
-	s.keys, s.tombstones, s.lostLocks, s.maxLockIndex = clone(s.keys), clone(s.tombstones),
-		clone(s.lostLocks), clone(s.maxLockIndex)
+	s.keys, s.tombstones, s.lockDelays, s.maxLockIndex = clone(s.keys), clone(s.tombstones),
+		clone(s.lockDelays), clone(s.maxLockIndex)
 	s.sessions, s.queries, s.coordinates = clone(s.sessions), clone(s.queries), clone(s.coordinates)
 	s.nodes, s.services, s.checks = clone(s.nodes), clone(s.services), clone(s.checks)
 	s.nodeIndex, s.serviceIndex = clone(s.nodeIndex), clone(s.serviceIndex)

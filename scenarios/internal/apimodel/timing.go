@@ -103,8 +103,8 @@ func (c *checker) checkSession(n session, versions []version) {
 func (c *checker) checkLockDelays() {
 	for i, v := range c.versions[1:] {
 		for _, e := range rows(v.keys, keepAll) {
-			l, found := c.versions[i].lostLocks[e.Key]
-			if !found || l.delayEnded || !v.lostLocks[e.Key].delayEnded || e.Session == "" ||
+			l, found := c.versions[i].lockDelays[e.Key]
+			if !found || l.delayEnded || !v.lockDelays[e.Key].delayEnded || e.Session == "" ||
 				l.index < v.restoreIndex || v.signature == "" {
 				continue
 			}
