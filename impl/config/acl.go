@@ -26,7 +26,7 @@ type ACL struct {
 	Tokens           ACLTokens
 }
 
-// ACLTokens are the secrets that the agent uses itself.
+// ACLTokens are the secrets in acl.tokens, apart from those in [InitialTokens].
 type ACLTokens struct {
 	InitialManagement string
 	Default           string
@@ -98,8 +98,7 @@ func aclTable() []aclSetting {
 	}
 }
 
-// oldACL receives the values of the old keys, each of which applies only if ACLs are enabled and
-// the new key is not set.
+// oldACL receives the values of the deprecated ACL keys; completeACL applies them.
 type oldACL struct {
 	ACL
 	datacenter string

@@ -7,7 +7,7 @@
 //     Consul's keys that Tribune does not implement.
 //   - load.go reads flags and files; merge.go applies a file's settings; assign.go parses
 //     their values; lines.go finds the line numbers of keys.
-//   - validate.go checks settings; expand.go replaces templates and host names by addresses.
+//   - validate.go checks settings; expand.go expands address templates and resolves host names.
 //   - Files such as acl.go, security.go and wan.go hold the settings of one feature each.
 package config
 
@@ -40,7 +40,7 @@ type Config struct {
 	SerfLAN       string // address for gossip; empty: BindAddr
 	AdvertiseAddr string
 	Tagged        Tagged
-	ClientAddr    string // addresses, separated by spaces
+	ClientAddr    string // addresses for HTTP, HTTPS and DNS, separated by spaces
 	Addresses     Addresses
 	UnixSocket    system.Owner // owner and mode of the Unix sockets
 	Ports         Ports
@@ -52,7 +52,7 @@ type Config struct {
 	WAN   WAN
 
 	ReconnectTimeout time.Duration // time after which a failed member is removed
-	RejoinAge        time.Duration // maximum downtime after which a server may rejoin
+	RejoinAge        time.Duration // longest allowed downtime of a server if other servers ran meanwhile
 	Autopilot        Autopilot
 	Snapshots        Snapshots
 	Gossip           Gossip
@@ -84,8 +84,8 @@ type Config struct {
 	PortLimits           PortLimits
 	Requests             Requests
 	SessionTTLMin        time.Duration
-	DisableKeyValidation bool // accept any KV key
-	ReapCriticalServices bool // the leader deregisters external services that stay critical
+	DisableKeyValidation bool // accept KV keys with a ".." segment, or a space at either end
+	ReapCriticalServices bool // the leader deregisters services that stay critical for too long
 	DisableRemoteExec    bool
 	DisableCoordinates   bool // do not send the agent's network coordinate
 	HTTP                 HTTP
@@ -97,8 +97,8 @@ type Config struct {
 	// and removes it on exit.
 	Dev bool
 
-	// Warnings are messages for the author of the configuration, about settings that have no effect
-	// or are risky.
+	// Warnings are messages for the author of the configuration, about settings that have no effect,
+	// or are deprecated or risky.
 	Warnings []string
 
 	sharedTLS sharedTLS
@@ -139,11 +139,11 @@ type Requests struct {
 
 // Autopilot holds the settings for the leader's management of the raft group.
 type Autopilot struct {
-	CleanupDead   bool          // remove failed servers if the group keeps its quorum
+	CleanupDead   bool          // allow the leader to remove failed servers from the group
 	LastContact   time.Duration // maximum time that a healthy server may be out of contact with the leader
 	MaxTrailing   int           // maximum number of log entries by which a healthy server may lag
-	MinQuorum     int           // number of voters below which failed servers are not removed
-	Stabilization time.Duration // how long a new server must be healthy to become a voter
+	MinQuorum     int           // removing failed servers leaves at least this many voters
+	Stabilization time.Duration // how long a new server must be healthy to vote, once the group has enough voters
 }
 
 // Gossip holds the networks that may join the pool, and the timing of gossip.

@@ -12,9 +12,9 @@ import (
 type treatment string
 
 const (
-	accepted treatment = "accepted"  // Tribune behaves as requested anyway
-	noEffect treatment = "no effect" // listed in one warning at startup
-	refused  treatment = "refused"   // ignoring the key would lose data or protection
+	accepted treatment = "accepted"  // ignored without a warning
+	noEffect treatment = "no effect" // ignored, and listed in a warning
+	refused  treatment = "refused"   // an error: ignoring the key would lose data or protection
 )
 
 // foreignKey is a row of the table of foreign keys: Consul's keys that Tribune does not implement.
@@ -90,7 +90,7 @@ func hasWildcard(object string) bool {
 }
 
 // applyForeignKey reports whether name is a Consul key that is not a Tribune setting, and applies its
-// treatment. A value that disables the feature causes neither an error nor a warning.
+// treatment. A value such as false, 0 or "" causes neither an error nor a warning.
 func (c *Config) applyForeignKey(name string, value any) (known bool, err error) {
 	k, pattern := findForeignKey(name)
 	switch {

@@ -79,8 +79,8 @@ func TestForeignFlags(t *testing.T) {
 	}
 }
 
-// TestSDKTestServerConfig loads a configuration written by testutil.NewTestServerConfigT of
-// Consul's Go SDK.
+// TestSDKTestServerConfig loads a configuration like the one that testutil.NewTestServerConfigT of
+// Consul's Go SDK writes.
 func TestSDKTestServerConfig(t *testing.T) {
 	const text = `{
 		"node_name": "node-1", "node_id": "adf4238a-882b-9ddc-4a9d-5b6758e4159e", "data_dir": "/d", "bind_addr": "127.0.0.1",

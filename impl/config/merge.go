@@ -217,7 +217,8 @@ func (m *merger) isObject(name string) bool {
 	return len(m.keysUnder(name+".")) > 0 || hasWildcard(name)
 }
 
-// handleNonSetting handles a key that is not a setting: it applies a foreign key's treatment, or records an error.
+// handleNonSetting handles a key that is not a setting: it applies the treatment of a Consul key that
+// Tribune does not implement, or records an error.
 func (m *merger) handleNonSetting(name string, path []string, value any) {
 	known, err := m.config.applyForeignKey(name, value)
 	switch {

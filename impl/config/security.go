@@ -28,8 +28,8 @@ type TLS struct {
 	ForChecks   bool // health checks use the certificates of InternalRPC
 }
 
-// sharedTLS holds tls.defaults and the deprecated top-level TLS keys. inheritTLS copies them into
-// each setting of TLS.InternalRPC and TLS.HTTPS that was not set explicitly.
+// sharedTLS holds tls.defaults and the deprecated top-level TLS keys. inheritTLS uses them as
+// defaults for TLS.InternalRPC and TLS.HTTPS.
 type sharedTLS struct {
 	defaults, topLevel     TLSEndpoint
 	verifyRPC, verifyHTTPS bool
