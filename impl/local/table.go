@@ -9,21 +9,21 @@ import (
 	"tribune/impl/api"
 )
 
-// table is this agent's own state.
+// table holds this agent's node, services and checks.
 type table struct {
 	mu         sync.Mutex
 	node       api.Node // only its metadata may change
 	discard    bool     // keep no output of checks
 	services   map[string]*service
 	checks     map[string]*check
-	nodeSynced bool          // the catalog has the current node
+	nodeSynced bool          // the catalog has the current node, or denied it
 	changed    chan struct{} // closed at the next change
 
 	// These indexes make the cost of a push independent of the size of the table.
 	byService     map[string]map[string]*check // checks by service ID, "" for the node, then by check ID
 	dirtyServices idSet                        // services to examine in the next push
 	dirtyChecks   idSet
-	nextDue       time.Time // lower bound on all check.due times; zero if no output is delayed
+	nextDue       time.Time // lower bound on all non-zero check.due times; zero: no output is delayed
 }
 
 func newTable(node api.Node, discard bool) *table {
@@ -65,7 +65,7 @@ type check struct {
 	fromConfig    bool
 	probe         Probe     // nil for a check without a probe, such as maintenance
 	criticalSince time.Time // start of the critical status; zero: not critical
-	due           time.Time // time to push a new output to the catalog; zero: nothing to push
+	due           time.Time // time to push a delayed output to the catalog; zero: no output is delayed
 	syncState
 }
 

@@ -27,8 +27,8 @@ func (s *State) UpdateCheck(id, status, output string) {
 	if c == nil || c.deleted || c.Status == status && c.Output == output {
 		return
 	}
-	// A check starts as critical, so a check that always fails never changes status. Push its first output
-	// without OutputDelay, since that output explains the failure.
+	// By default a check starts as critical, so one that always fails never changes status. Push its first
+	// output without OutputDelay, since that output explains the failure.
 	firstFailureOutput := status != api.HealthPassing && c.Output == "" && c.due.IsZero()
 	c.Output = output
 	if c.Status == status && s.config.OutputDelay > 0 && !firstFailureOutput {

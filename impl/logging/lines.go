@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// rootModule is the module of lines that belong to no part of the agent.
+// rootModule begins the module (hclog's logger name) of every line. Component appends to it.
 const rootModule = "agent"
 
 // Handler writes human-readable log lines, in the format of Consul's log:

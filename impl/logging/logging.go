@@ -1,6 +1,6 @@
 // Package logging connects the agent's log/slog logger with Consul's log formats and with the
-// loggers of libraries: hclog for raft and its log store, package log for serf, memberlist and
-// net/http.
+// loggers of libraries: hclog for raft, its log store and watches; package log for serf, memberlist
+// and net/http.
 //
 //   - logging.go has loggers for libraries that write to the agent's logger.
 //   - lines.go writes log lines in Consul's formats.
@@ -23,7 +23,7 @@ import (
 // Trace is the level below slog.LevelDebug, Consul's TRACE.
 const Trace = slog.LevelDebug - 4
 
-// partKey is the key for the part of the agent that logs a line.
+// partKey is the attribute that holds the name given to Component.
 const partKey = "part"
 
 // Component returns a named logger for a component of the agent. Calls can be nested: joined by dots, the names

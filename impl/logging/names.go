@@ -17,6 +17,7 @@ const serverKey = "server"
 // NameServers returns a logger that adds the names of servers to lines whose attributes contain their IDs.
 // name returns the name of a server, or "" if the ID is unknown. Lines that already have a server attribute
 // stay unchanged. So do lines below the info level: there are many, and looking names up takes time.
+// Attributes added by Logger.With are not examined.
 func NameServers(l *slog.Logger, name func(id string) string) *slog.Logger {
 	return slog.New(namingHandler{l.Handler(), name})
 }

@@ -1,10 +1,10 @@
 // Package metrics keeps the metrics of one agent: counters, gauges and durations. They are
-// exported in the two formats of /v1/agent/metrics, Prometheus text and JSON, under the names
-// in Consul's documentation (Agent telemetry).
+// exported in the two formats of /v1/agent/metrics, Prometheus text and JSON. Those that Consul also
+// has keep its names (Consul documentation: Agent telemetry).
 //
-// Each agent has a Registry of its own, since one process may run many agents. Its metrics are never removed.
-// Gauges are computed by a callback at each scrape, so they never go stale or expire. Durations are histograms,
-// in milliseconds as in Consul. Unlike Consul's summaries they can be aggregated across agents, and are not NaN
+// Each agent has a Registry of its own, since one process may run many agents. The agent's own metrics are
+// never removed. Its gauges are computed by a callback at each scrape. Its durations are histograms, in
+// milliseconds as in Consul. Unlike Consul's summaries they can be aggregated across agents, and are not NaN
 // without observations.
 //
 // raft, serf and memberlist report to the global instance of hashicorp/go-metrics, which

@@ -32,8 +32,8 @@ func (r *Registry) WriteText(w io.Writer) error {
 }
 
 // Summary holds metrics in Consul's JSON format (Consul API: Agent, View Metrics). The agent's
-// own metrics are cumulative since its start; those of libraries cover the latest
-// ten-second interval, as all metrics do in Consul.
+// own metrics are cumulative since its start; those of libraries cover the last complete
+// ten-second interval (or the current one if there is none), as all metrics do in Consul.
 type Summary struct {
 	Timestamp string
 	Gauges    []Gauge

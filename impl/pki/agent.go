@@ -45,7 +45,7 @@ type Identity struct {
 	URIs        []*url.URL
 }
 
-// Identity returns the names that every certificate of the role has.
+// Identity returns the default names for a certificate of the role.
 func (r Role) Identity(datacenter, domain string) Identity {
 	id := Identity{DNSNames: []string{r.Name(datacenter, domain), "localhost"}}
 	if r != CLI {

@@ -31,7 +31,7 @@ type Pair struct {
 	Key  string
 }
 
-// TrustDomain returns the trust domain of a cluster.
+// TrustDomain returns the SPIFFE trust domain for a cluster ID.
 func TrustDomain(cluster string) string { return cluster + ".consul" }
 
 // ServiceURI returns the SPIFFE ID of a service.

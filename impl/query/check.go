@@ -7,7 +7,7 @@ import (
 	"tribune/impl/api"
 )
 
-// A validationError rejects the definition of a query. The texts are Consul's; clients match on them.
+// A validationError rejects a query or a request for one. The texts follow Consul's; clients match on them.
 type validationError string
 
 // ErrUnknown is returned for a change to a query that does not exist.

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/api"
 )
 
-// compile returns the regular expression of a template, nil if it has none, and Consul's error if the
+// compile returns the regular expression of a template, nil if it has none, and a validationError if the
 // template cannot be expanded.
 func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 	switch q.Template.Type {
