@@ -26,7 +26,7 @@ type Raft struct {
 	LeaderID, LeaderAddress string            // as known to this server
 	Group                   []string          // addresses in its raft configuration
 	Stats                   map[string]string // raft's own statistics
-	Digest                  string            // SHA-256 of the replicated state
+	Digest                  string            // SHA-256 of the replicated state, or the error of computing it
 }
 
 // Log is the end of a server's raft log.

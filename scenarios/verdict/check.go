@@ -11,13 +11,13 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// explainLimit bounds the wall-clock time spent searching one key's history for a small counterexample.
+// explainLimit bounds the wall-clock time of each search for a small counterexample in a history.
 const explainLimit = 10 * time.Second
 
 // Run is the check name under which a run that ended without a result is reported.
 const Run = "the run"
 
-// Check fills in the verdicts. It runs in the parent process, since the search for a
+// Check adds all verdicts except that of CheckExercised. It runs in the parent process, since the search for a
 // linearization takes real time and memory.
 func (r *Result) Check(c spec.Checks) {
 	for _, o := range r.History {

@@ -71,8 +71,9 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 	r.verdict("exercised", spec.Holds, got, text)
 }
 
-// operations returns the operations of all histories. Few operations run after the fault phase, so a KV
-// operation counts as sent to a healthy cluster if the same client's previous operation was a successful write.
+// operations returns the KV operations, the transactions and the attempts to acquire the lock. Few operations run
+// after the fault phase, so a KV operation counts as sent to a healthy cluster if the same client's previous one was
+// a successful write.
 func (r *Result) operations() []exercise.Attempt {
 	var all []exercise.Attempt
 	wrote := map[int]bool{} // by client

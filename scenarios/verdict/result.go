@@ -3,6 +3,7 @@
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
 //   - exercised.go: what the run exercised, and what it did not.
+//   - invariants.go: the descriptions of the invariants that belong to no workload.
 //
 // docs/checks.md lists all checks with their sources. To add one:
 //
@@ -62,7 +63,7 @@ type Facts struct {
 	Seed        uint64
 	Fingerprint string // hash of all events of the run
 	Virtual     time.Duration
-	Events      uint64        // number of events that the simulation processed
+	Events      uint64        // number of events that the event queue ran
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // peak resident memory of the run's process, in bytes
 	Healed      time.Duration // the end of the fault phase
@@ -174,11 +175,11 @@ type Figures struct {
 	Staleness  map[string]versions.Staleness // the staleness of KV reads, by consistency mode
 	Outages    []outage.Outage               // the total first, then by kind of fault
 	Detection  Detection
-	Turns      sim.Turns // scheduler statistics: the interleavings that the run covered
-	Levels     levels.Levels
+	Turns      sim.Turns     // scheduler statistics: the interleavings that the run covered
+	Levels     levels.Levels // the agents' resource usage, for the check leaks
 	Memory     levels.Memory
-	Leaderless []outage.Span // the times without a leader
-	Unreplayed string        // why the committed log could not be replayed; empty if it could
+	Leaderless []outage.Span // the times without a leader in the first datacenter
+	Unreplayed string        // why a replay of the committed log failed, if one did
 }
 
 // Outage describes in one line how long the cluster was unavailable.

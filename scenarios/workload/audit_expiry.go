@@ -101,13 +101,13 @@ func (a *auditor) expectTombstones(prefix string, want ...string) {
 		}
 		return keys
 	}
-	var deleted, lostLocks []string
+	var deleted, lockDelays []string
 	for _, t := range state.KV.Tombstones {
 		deleted = appendIfUnderPrefix(deleted, t.Key)
 	}
 	for _, l := range state.KV.Freed {
-		lostLocks = appendIfUnderPrefix(lostLocks, l.Key)
+		lockDelays = appendIfUnderPrefix(lockDelays, l.Key)
 	}
 	a.equal("tombstones", deleted, want)
-	a.equal("lost locks", lostLocks, want)
+	a.equal("lost locks", lockDelays, want)
 }

@@ -47,7 +47,7 @@ type registry struct {
 	*auditor
 	services map[string]ownedService
 	checks   map[string]ownedCheck
-	updates  map[string]checkResult // the last update of each TTL check, which survives a restart
+	updates  map[string]checkResult // the last update of each TTL check, which survives a stop or a kill
 }
 
 func auditRegistrations(a *auditor) {

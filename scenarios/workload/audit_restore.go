@@ -20,6 +20,7 @@ var graceAudit = Audit{
 	Checks: "after an import, sessions expire and absent nodes fail when the grace period has ended, and not before",
 }
 
+// auditGrace imports a snapshot of Consul, that is, restores it, with a grace period.
 func auditGrace(a *auditor) {
 	const (
 		grace     = 25 * time.Second

@@ -160,7 +160,7 @@ func (a *auditor) within(limit time.Duration, what string, happened func() bool)
 	a.await(a.World.Now(), deadline{what, 0, limit, happened})
 }
 
-// restart stops an agent by calling end, starts it again, and waits until it reaches the leader.
+// restart stops an agent by calling stop, starts it again, and waits until it reaches the leader.
 func (a *auditor) restart(agent string, stop func(*sim.Node)) {
 	if a.err != nil {
 		return

@@ -22,7 +22,7 @@ var auditsInvariants = []verdict.Invariant{
 // AuditStart is when the first audit starts. A cluster without faults is ready by then.
 const AuditStart = 10 * time.Second
 
-// An Audit takes one feature through its documented behaviour, in a cluster that nothing else disturbs. So it can
+// An Audit takes one feature through its documented behaviour, with no faults other than clock jumps. So it can
 // require exact results and deadlines, which the other workloads cannot do during faults.
 type Audit struct {
 	Name        string
@@ -60,7 +60,7 @@ type audits struct {
 	*shared
 	noResults
 	node    *sim.Node
-	running string // the audit that has not finished; "" after the last one
+	running string // the current audit; "" before the first and after the last
 }
 
 func newAudits(s *shared) Workload {
