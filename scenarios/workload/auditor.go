@@ -20,8 +20,8 @@ import (
 const (
 	auditTimeout = 15 * time.Second // request timeout; longer than an agent waits for its sync with the catalog
 	auditPoll    = 500 * time.Millisecond
-	// resyncLimit is the longest wait for a task that runs once a minute, jitter included. Both anti-entropy and
-	// the leader's repair of the catalog are such tasks.
+	// resyncLimit is the longest wait for a task that runs once a minute, jitter included. Such tasks are the
+	// leader's repair of the catalog and, with up to 128 agents, anti-entropy.
 	resyncLimit = 70 * time.Second
 )
 
