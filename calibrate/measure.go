@@ -22,11 +22,11 @@ type nodeController interface {
 	Start(node string) error
 	// Kill kills a node's agent (kill -9), and waits until it has exited.
 	Kill(node string) error
-	// MeasureCosts measures the current cost of a message to a node, and of an fsync.
+	// MeasureCosts samples the overhead of a message to a node and the duration of an fsync; see Machine.
 	MeasureCosts(ctx context.Context, node string) error
 }
 
-// probe takes the measurements of a plan. It runs as a node's program in both worlds.
+// probe takes the measurements of a plan. The same code runs in reality and in the simulator.
 type probe struct {
 	plan       Plan
 	controller nodeController
@@ -277,7 +277,7 @@ func (p *probe) checkSettled(ctx context.Context) (string, error) {
 	return agreed, err
 }
 
-// nameOf returns the name of the node with an address; "" for none.
+// nameOf returns the name of the node at an address "IP:PORT"; "" for none.
 func nameOf(address string) string {
 	ip, _, err := net.SplitHostPort(address)
 	for _, n := range nodes() {

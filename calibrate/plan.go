@@ -41,7 +41,7 @@ type Measurement string
 
 // The measurements.
 const (
-	// Ask is a round trip: a request that the leader serves without other servers.
+	// Ask is one round trip: a GET /v1/status/leader, which the leader serves without other servers.
 	Ask Measurement = "ask"
 	// Put is a write of a small value at the leader.
 	Put Measurement = "put"
@@ -115,7 +115,7 @@ func nodes() []node {
 	}
 }
 
-// arguments returns the command line of a node's agent, the same in both worlds.
+// arguments returns the command line of a node's agent, the same in reality and in the simulator.
 func (n node) arguments(dataDir string) []string {
 	args := []string{
 		"-node", n.name, "-bind", n.address, "-client", "0.0.0.0", "-data-dir", dataDir,

@@ -174,8 +174,8 @@ func (r *realCluster) connect(n node, rt *router) error {
 			return err
 		}
 	}
-	// Use Reno congestion control whatever the host's default is; it is always allowed in a namespace.
-	// For transfers this small all algorithms behave alike, except that some pace packets.
+	// Use Reno congestion control, as the simulator does, whatever the host's default is. Reno is always allowed
+	// in a namespace.
 	return inNamespace(filepath.Join(namespaceDir, ns), func() error {
 		return os.WriteFile("/proc/sys/net/ipv4/tcp_congestion_control", []byte("reno"), 0o644)
 	})

@@ -29,7 +29,7 @@ type router struct {
 	wires    map[[2]netip.Addr]*wire
 	streams  map[stream]time.Time // due time of the last packet of each stream
 	pending  queue
-	queued   int             // number of packets so far
+	queued   int             // number of packets queued so far
 	lateness []time.Duration // how long after its due time each packet was delivered
 	buffer   []byte
 }
@@ -182,7 +182,7 @@ func (r *router) route(data []byte, now time.Time) {
 	from, to, s, ok := parse(data)
 	device, known := r.deviceOf[to]
 	if !ok || !known {
-		return // IPv6 or multicast, which the agents do not use
+		return // not IPv4, or to an address that no machine has
 	}
 	due := now
 	if from != r.direct && to != r.direct {

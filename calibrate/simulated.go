@@ -32,7 +32,7 @@ type simInput struct {
 // simResult is the result of a simulation.
 type simResult struct {
 	Samples Samples
-	Virtual time.Duration // duration of the run
+	Virtual time.Duration // duration of the run in virtual time
 }
 
 const childName = "calibrate"
@@ -103,7 +103,7 @@ func probeWorld(w *sim.World, input simInput) (s Samples, err error) {
 }
 
 // simCluster controls the nodes of a world. A goroutine of the world acts on the probe's requests,
-// since a node's goroutine must not start or kill other nodes.
+// so that nodes are started and killed outside the probe's process.
 type simCluster struct {
 	world    *sim.World
 	requests chan func()
@@ -140,7 +140,7 @@ func (m *simCluster) Kill(name string) error {
 // MeasureCosts implements nodeController. It does nothing: a simulated machine's costs are inputs.
 func (m *simCluster) MeasureCosts(context.Context, string) error { return nil }
 
-// program returns a node's agent, run as in cmd/tribune.
+// program returns a node's agent, configured with the same arguments as the real one.
 func program(name string) sim.Program {
 	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
 		for _, n := range nodes() {

@@ -110,11 +110,12 @@ func explanations(rows []comparison) string {
 	return b.String()
 }
 
-// reason returns the known reason for a measurement's difference.
+// reason returns the likely reason for a measurement's difference.
 func (c comparison) reason() string {
 	switch {
 	case c.kind == Election || c.kind == Detection:
-		return "unknown: raft's and gossip's timers decide this in both worlds; first check the load of this machine"
+		return "unknown: raft's and gossip's timers decide this in reality and in the simulator; " +
+			"first check the load of this machine"
 	case c.kind == Bulk:
 		return "TCP's congestion window after the idle time: Linux counts packets, the simulator bytes"
 	case c.plan.Link.Delay == 0:
@@ -146,5 +147,5 @@ KS is the Kolmogorov-Smirnov distance. "same": the two-sample test finds no diff
 1 % level. "close": it finds one, but the median and the 90th percentile are within 15 % plus a
 millisecond of reality. In the simulator each message is delayed, in addition to the link, by
 half the duration of an undelayed request, and each fsync takes a measured time. Both were
-sampled between the real measurements.
+sampled between the real measurements; -bare omits them.
 `

@@ -64,7 +64,7 @@ func startCluster(t testing.TB) (servers map[string]*process, urls string) {
 	return servers, strings.Join(clients, ",")
 }
 
-// queueLeader waits until all three servers have the campaign, and returns the one that leads its queue.
+// queueLeader waits until the campaign's task queue has a leader and two replicas, and returns the leader's name.
 func queueLeader(t *testing.T, urls string) (name string) {
 	t.Helper()
 	s, err := connect(campaignflags.Options{Name: "fake-test", URL: urls}, newConsole(io.Discard, io.Discard))

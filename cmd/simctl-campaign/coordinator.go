@@ -36,7 +36,7 @@ type coordinator struct {
 	phase     phase
 	shrunkAt  time.Time       // when the search ended, or a finding was last shrunk
 	checkedAt time.Time       // when the queue was last compared with the state
-	missing   map[string]bool // NATS subjects of the tasks that were missing from the queue at checkedAt
+	missing   map[string]bool // NATS subjects of the tasks that were first found missing at checkedAt
 
 	counted uint64 // cases counted since this coordinator started
 	workers map[string]workerStatus

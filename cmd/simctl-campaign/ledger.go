@@ -17,10 +17,10 @@ type ledger struct {
 	revision uint64             // the state's revision in the bucket; 0 if it was never saved
 	findings map[string]finding // by id, for state.Causes
 	features map[string]bool    // all features in the corpus; users see them as "states"
-	growth   []growthPoint      // one for each entry of the corpus
+	growth   []growthPoint      // one for each entry of the corpus that added a state
 }
 
-// growthPoint is the number of states that were reached up to a case.
+// growthPoint is the number of states in the corpus after the case with this number was added.
 type growthPoint struct {
 	Number uint64
 	States int

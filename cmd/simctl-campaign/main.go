@@ -1,16 +1,16 @@
-// Command simctl-campaign runs a campaign on NATS JetStream: a search for failing cases that outlives a process and a
-// machine (docs/campaigns.md). Users start it with simctl campaign. It is a module of its own, so that nothing else
-// depends on NATS.
+// Command simctl-campaign runs a campaign on NATS JetStream: a search for failing cases that can be resumed, and run
+// on many machines (docs/campaigns.md). Users start it with simctl campaign. It is a module of its own, so that
+// nothing else depends on NATS.
 //
 //	simctl-campaign [options] PROGRAM [ARGUMENT...]
 //
 // The program is the subject: it generates, runs and shrinks cases, by the protocol of package tribune/sim/worker.
 //
 // One coordinator queues the numbers of cases. Any number of workers take them, and publish a result before they
-// acknowledge a number. JetStream delivers a number again if its worker stops responding, so a case runs at least once.
+// acknowledge a number. JetStream delivers a number again if its worker stops responding, so no case is lost.
 // The coordinator counts a result only if its number is outstanding, and saves the counts together with the
-// outstanding numbers by one compare-and-set before it acknowledges the result. So a case is counted exactly once.
-// If a NATS error fails a step, the coordinator loads its state again, just as after a crash.
+// outstanding numbers by one compare-and-set before it acknowledges the result. So no case is counted twice.
+// After a transient NATS error, the coordinator loads its state again, just as after a crash.
 package main
 
 import (
@@ -190,7 +190,7 @@ func results(ctx context.Context, o campaignflags.Options, s *store, out *consol
 	return r.finish(l.status(o.Name))
 }
 
-// coordinate runs the coordinator, and a worker beside it.
+// coordinate runs the coordinator, and a worker beside it unless -parallel is 0.
 func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *subject, out *console) error {
 	r, err := newReport(o, out)
 	if err != nil {

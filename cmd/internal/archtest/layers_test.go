@@ -37,6 +37,7 @@ var agentLayers = stack{
 }
 
 // TestImportsGoDown checks that no package depends on a higher layer, directly or through other packages.
+// Deprecated packages are exempt.
 func TestImportsGoDown(t *testing.T) {
 	_, packages := parseModule(t)
 	for pkg, files := range packages {

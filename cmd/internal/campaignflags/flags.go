@@ -35,13 +35,13 @@ const MaxRunning = 4096
 
 // Define adds the options to a flag set.
 func (o *Options) Define(f *flag.FlagSet) {
-	f.StringVar(&o.Name, "name", "", "`NAME` of the campaign (default: the scenario's or test's name)")
+	f.StringVar(&o.Name, "name", "", "`NAME` of the campaign (default: derived from the scenario's or test's name)")
 	f.BoolVar(&o.Join, "join", false, "run only as a worker of the campaign at -url, until it ends")
 	f.BoolVar(&o.Results, "results", false, "only write the campaign's results so far")
 	f.BoolVar(&o.Renew, "renew", false, "if the build or the scenario has changed, keep the corpus and reset counts "+
 		"and findings")
 
-	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after this time (default: when interrupted)")
+	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after this time (default: no time limit)")
 	f.Uint64Var(&o.Cases, "cases", 0, "end the search when the campaign has `N` cases in total")
 	f.IntVar(&o.Findings, "findings", 0, "end the search when the campaign has `N` findings in total")
 	f.DurationVar(&o.Shrink, "shrink", 5*time.Minute, "`TIME` to shrink each finding; 0: do not shrink")
@@ -50,7 +50,7 @@ func (o *Options) Define(f *flag.FlagSet) {
 	// GOMAXPROCS respects the processor limit of a container.
 	f.IntVar(&o.Parallel, "parallel", runtime.GOMAXPROCS(0), "`N` parallel runs in this process; 0: only coordinate")
 
-	f.StringVar(&o.Report, "report", "", "`DIR`: write the findings and the page there (default: runs/campaign/NAME)")
+	f.StringVar(&o.Report, "report", "", "`DIR`: write findings and progress page there (default: runs/campaign/NAME)")
 	f.StringVar(&o.JUnit, "junit", "", "`FILE`: write the findings there as JUnit XML")
 	f.StringVar(&o.HTTP, "http", "127.0.0.1:0", "`ADDRESS` of the progress page; empty: none")
 
@@ -62,10 +62,10 @@ func (o *Options) Define(f *flag.FlagSet) {
 	f.StringVar(&o.CA, "tls-ca", "", "`FILE` with the CA of the NATS servers' certificates")
 	f.StringVar(&o.Cert, "tls-cert", "", "`FILE` with a client certificate for NATS")
 	f.StringVar(&o.Key, "tls-key", "", "`FILE` with the key of that certificate")
-	f.IntVar(&o.Replicas, "replicas", 0, "keep `N` copies of the data (default: 3 in a NATS cluster, otherwise 1)")
+	f.IntVar(&o.Replicas, "replicas", 0, "`N` copies of a new campaign (default: 3 in a NATS cluster, otherwise 1)")
 }
 
-// validName matches what NATS accepts both in the name of a bucket and as a token of a subject.
+// validName matches the names of campaigns. NATS accepts them in the name of a bucket and as a token of a subject.
 var validName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)
 
 // Check returns an error for options that are invalid or contradict each other. f is the parsed flag set.
