@@ -11,7 +11,7 @@ import (
 
 func main() {
 	var o first.Options
-	flag.StringVar(&o.File, "o", first.File, "`FILE` to write, in that folder")
+	flag.StringVar(&o.File, "o", first.File, "name of the test `FILE`")
 	flag.Var(&o.Layout, "layout", first.LayoutUsage)
 	flag.Usage = func() {
 		fmt.Fprintf(flag.CommandLine.Output(), "usage: go run ./harness/new [options] [DIR]\n\n%s\n\n", first.About)

@@ -88,8 +88,8 @@ func aclBootstrapCommand() command {
 	return command{
 		usage:    "[options] [SECRET | FILE | -]",
 		synopsis: "Creates the first management token",
-		about: "Creates a token with all rights. This works once in a cluster. The secret is\nrandom, unless a UUID " +
-			"is given as the argument, in a file or on standard input.",
+		about: "Creates a token with all rights. This works once, unless it is reset (see\ndocs/acl.md). The secret is random, unless a UUID " +
+			"is given as the argument, in a\nfile or on standard input.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)
 			return func(args []string) error {
@@ -134,7 +134,7 @@ func aclSetAgentTokenCommand() command {
 		usage:    "[options] TYPE SECRET",
 		synopsis: "Sets one of an agent's own tokens",
 		about: "TYPE is " + agentTokenTypes + ".\nSECRET may be @FILE, or - for standard input; '' removes the token. " +
-			"It survives\na restart only with acl.enable_token_persistence.",
+			"A token\nset this way survives a restart only with acl.enable_token_persistence.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error { return c.setAgentToken },
 	}
 }

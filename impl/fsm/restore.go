@@ -67,7 +67,7 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 	}
 	index := max(f.StateIndex(raftIndex), c.Index+1)
 	next.Restore = restore.Status{Last: restore.Record{ID: c.ID, Index: index, Offset: index - raftIndex, Grace: c.Grace}}
-	// The leader stamps each lock request with the sessions' index (AsOf), to show which lost locks it has seen.
+	// The leader stamps each lock request with the sessions' index (AsOf), to show which lock-delays it has seen.
 	// Raise that index, so that requests stamped after the restore cover the locks that the restore releases.
 	next.Sessions.Index = index
 	lockDelays := map[string]time.Duration{}

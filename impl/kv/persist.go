@@ -8,7 +8,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Reap removes the tombstones and the records of lost locks whose raft index is at most upTo. This can
+// Reap removes the tombstones and the lock-delay records whose raft index is at most upTo. This can
 // change the index of a prefix, so a blocking query may return once with unchanged entries.
 func Reap(tx *store.Txn, upTo uint64) error {
 	if err := reap(tx, tombstones, func(row any) bool { return row.(*tombstone).Index <= upTo }); err != nil {
@@ -36,7 +36,7 @@ func reap(tx *store.Txn, table string, expired func(row any) bool) error {
 	return nil
 }
 
-// LastReapable returns the index of the latest recorded deletion or lost lock, zero if there is
+// LastReapable returns the index of the latest tombstone or lock-delay record, zero if there is
 // none.
 func LastReapable(tx *store.Txn) (uint64, error) {
 	last, err := deletedUnder(tx, "")

@@ -8,11 +8,11 @@ import (
 	"tribune/impl/kv"
 )
 
-// tombstoneTTL is the time for which deletions and lost locks are kept (Consul's default). A server
-// that loads a lost lock from a snapshot restarts its lock-delay.
+// tombstoneTTL is the time for which tombstones and lock-delay records are kept (Consul's default). A server
+// that loads such a record from a snapshot restarts its lock-delay.
 const tombstoneTTL = 15 * time.Minute
 
-// tombstones removes old deletions and lost locks from the KV store. They have an index but no
+// tombstones removes old tombstones and lock-delay records from the KV store. They have an index but no
 // time, so the duty records when the state reached certain indexes.
 type tombstones struct {
 	*Duties
@@ -41,7 +41,7 @@ func (t *tombstones) due(now time.Time, latest uint64) uint64 {
 	return due
 }
 
-// remove commits the removal of expired tombstones and lost locks.
+// remove commits the removal of expired tombstones and lock-delay records.
 func (t *tombstones) remove(ctx context.Context) (done bool) {
 	latest, err := kv.LastReapable(t.State.Read())
 	if err != nil {

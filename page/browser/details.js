@@ -70,9 +70,9 @@ class Details {
     return make("div", { class: "violation" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
-  // nearbyWrites lists up to 12 operations other than gets on the same key, within 0.5 s of an operation.
+  // nearbyWrites lists up to 12 operations other than reads on the same key, within 0.5 s of an operation.
   nearbyWrites(op) {
-    const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !/^get/i.test(o.what));
+    const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !/^(get|read)/i.test(o.what));
     if (same.length === 0) return [];
     return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.slice(0, 12).map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${o.outcome})`, o, 0]))];
   }

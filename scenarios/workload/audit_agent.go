@@ -14,7 +14,7 @@ import (
 )
 
 var antiEntropyAudit = Audit{
-	Name: "anti-entropy", Needs: needsAgents, MaxDuration: 110 * time.Second, run: auditAntiEntropy,
+	Name: "anti-entropy", Needs: needsSmallPool, MaxDuration: 110 * time.Second, run: auditAntiEntropy,
 	Checks: "an agent reverts changes of its node in the catalog, except overridden tags; TTL checks expire, aliases " +
 		"follow them, and critical services are deregistered on time",
 }

@@ -10,7 +10,7 @@ import (
 )
 
 var eventFiltersAudit = Audit{
-	Name: "event-filters", Needs: needsAgents, MaxDuration: 80 * time.Second, run: auditEventFilters,
+	Name: "event-filters", Needs: needsSmallPool, MaxDuration: 80 * time.Second, run: auditEventFilters,
 	Checks: "an event reaches exactly the agents that match its filters for node, service and tag; lists select, block " +
 		"and keep the last 256 events",
 }

@@ -47,7 +47,7 @@ func (a *auditor) newSession(fields map[string]string) string {
 
 var tombstonesAudit = Audit{
 	Name: "tombstones", MaxDuration: 970 * time.Second, run: auditTombstones,
-	Checks: "servers remove tombstones of deleted keys and lost locks after 15 minutes, and the index of their " +
+	Checks: "servers remove tombstones and lock-delay records after 15 minutes, and the index of their " +
 		"prefix does not decrease",
 }
 
@@ -83,7 +83,7 @@ func auditTombstones(a *auditor) {
 	}
 }
 
-// expectTombstones requires the committed state to have tombstones and lock-delay records ("lost locks") under prefix
+// expectTombstones requires the committed state to have tombstones and lock-delay records under prefix
 // for exactly the keys in want.
 func (a *auditor) expectTombstones(prefix string, want ...string) {
 	f, err := cluster.Replay(a.monitor.Entries(), func(uint64, *fsm.FSM) error { return nil })
@@ -109,5 +109,5 @@ func (a *auditor) expectTombstones(prefix string, want ...string) {
 		lockDelays = appendIfUnderPrefix(lockDelays, l.Key)
 	}
 	a.equal("tombstones", deleted, want)
-	a.equal("lost locks", lockDelays, want)
+	a.equal("lock-delay records", lockDelays, want)
 }

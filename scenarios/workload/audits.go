@@ -42,7 +42,11 @@ type Requirement struct {
 func (r Requirement) Met(s spec.Scenario) bool { return r.met == nil || r.met(s) }
 
 var (
-	needsAgents  = Requirement{"client agents", func(s spec.Scenario) bool { return s.Topology.Agents > 0 }}
+	needsAgents = Requirement{"client agents", func(s spec.Scenario) bool { return s.Topology.Agents > 0 }}
+	// Beyond 128 members, agents sync with the catalog less often than resyncLimit allows.
+	needsSmallPool = Requirement{"client agents, and at most 128 agents in all", func(s spec.Scenario) bool {
+		return needsAgents.Met(s) && s.Topology.Servers+s.Topology.Agents <= 128
+	}}
 	needsServers = Requirement{"three servers or more", func(s spec.Scenario) bool { return s.Topology.Servers >= 3 }}
 )
 

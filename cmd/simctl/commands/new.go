@@ -12,7 +12,7 @@ import (
 func newCommand(_ context.Context, args []string) error {
 	f := flags("new", "[-o FILE] [DIR]", first.About)
 	var o first.Options
-	f.StringVar(&o.File, "o", first.File, "`FILE` to write, in that folder")
+	f.StringVar(&o.File, "o", first.File, "name of the test `FILE`")
 	f.Var(&o.Layout, "layout", first.LayoutUsage)
 	rest, err := parse(f, args)
 	if err != nil {
