@@ -28,7 +28,7 @@ const (
 	searching phase = "searching"
 	shrinking phase = "shrinking" // the search has ended, and findings remain to be shrunk
 	finished  phase = "finished"
-	stopped   phase = "stopped" // never stored: workers wait for the next coordinator
+	stopped   phase = "stopped" // the coordinator exited early; never stored, so workers wait for the next one
 )
 
 // plan holds the coordinator's instructions for the workers.

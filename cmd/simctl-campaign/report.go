@@ -15,7 +15,7 @@ import (
 type report struct {
 	dir, junit string
 	out        *console
-	written    map[string]bool // names of files in dir
+	written    map[string]bool // names of the findings' files that this process has written to dir
 	status     atomic.Pointer[status]
 }
 

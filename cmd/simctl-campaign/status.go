@@ -13,8 +13,8 @@ import (
 // status describes a campaign at one moment. Its slices are never changed.
 type status struct {
 	Name, Build   string
-	Cases         uint64 // cases run by this build
-	Total         uint64 // cases run by this and earlier builds
+	Cases         uint64 // cases run with the current identity (build and input)
+	Total         uint64 // Cases plus those of earlier identities
 	Busy, Elapsed time.Duration
 	States        int
 	Growth        []growthPoint
@@ -22,7 +22,7 @@ type status struct {
 
 	// The remaining fields are set only by a coordinator.
 	Phase    phase
-	Err      error // why the campaign ended early
+	Err      error // why the campaign ended early, unless it was interrupted
 	Unshrunk int
 	Rate     float64       // cases per second
 	Left     time.Duration // estimated time until the search ends; 0: unknown

@@ -24,7 +24,7 @@ import (
 // Exit statuses.
 const (
 	exitOK      = 0   // all checks gave the expected verdicts
-	exitFailed  = 1   // a check or a run failed
+	exitFailed  = 1   // a check failed, or another error occurred
 	exitInput   = 2   // bad input
 	exitStopped = 130 // interrupted, as in shells
 )
@@ -32,7 +32,7 @@ const (
 // errInput marks an error in the user's input.
 var errInput = errors.New("bad input")
 
-// errFailed means that a check failed. The failure has already been printed.
+// errFailed means that a command failed and has already printed why.
 var errFailed = errors.New("a check failed")
 
 // Console is the input and output of a command.
