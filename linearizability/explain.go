@@ -34,7 +34,7 @@ type Anomaly struct {
 	At   time.Duration `json:"at"`   // the call time of Ops[0]
 	Text string        `json:"text"` // a sentence, without the full stop
 	// Ops are the IDs of the operations involved. The first one is the operation with the
-	// impossible result. Ops is empty, and At is 0, if the search for the operations timed out.
+	// impossible result. Ops is empty, and At is 0, if the search timed out before it found any.
 	Ops []int `json:"ops"`
 }
 

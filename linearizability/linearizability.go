@@ -26,7 +26,7 @@ const (
 	Put       Kind = "put"
 	CAS       Kind = "cas" // put if the entry's index equals Op.Index, or if that is 0 and there is no entry
 	Delete    Kind = "delete"
-	DeleteCAS Kind = "delete-cas" // delete if the entry's index equals Op.Index
+	DeleteCAS Kind = "delete-cas" // delete if the entry's index equals Op.Index; also succeeds without an entry
 )
 
 // Outcome is the client's knowledge of an operation's effect.
@@ -34,7 +34,7 @@ type Outcome string
 
 // The outcomes.
 const (
-	OK      Outcome = "ok"      // it returned
+	OK      Outcome = "ok"      // it returned a result
 	Failed  Outcome = "failed"  // it certainly did not take effect
 	Unknown Outcome = "unknown" // it may take effect at any later time, or never
 )
@@ -54,12 +54,12 @@ type Op struct {
 	Error   string        `json:"error,omitempty"`
 
 	// The result.
-	Done     bool   `json:"done,omitempty"`      // the CAS or DeleteCAS took effect
+	Done     bool   `json:"done,omitempty"`      // the CAS or DeleteCAS succeeded; Check ignores it for other kinds
 	Found    bool   `json:"found,omitempty"`     // the get found an entry
 	Seen     string `json:"seen,omitempty"`      // the value that the get returned
 	SeenAt   uint64 `json:"seen_at,omitempty"`   // the index that the get returned; 0 if unknown
-	ServedBy string `json:"served_by,omitempty"` // the server that responded
-	Life     int    `json:"life,omitempty"`      // the incarnation of the server that served the get; 0 if unknown
+	ServedBy string `json:"served_by,omitempty"` // the node to which the client sent the request
+	Life     int    `json:"life,omitempty"`      // for a get, the incarnation of ServedBy; 0 if unknown
 
 	// The age of a get's result, according to the server.
 	Contact     time.Duration `json:"contact,omitempty"`   // time since the server's last contact with the leader
@@ -81,7 +81,7 @@ const (
 type Result struct {
 	Verdict Verdict
 	Ops     int                     // number of operations checked
-	Keys    []string                // the keys with a history that is not linearizable
+	Keys    []string                // the keys (or groups of keys, or "lock") that are not linearizable
 	Relaxed []string                // keys checked without refused operations, as the full search exceeded its budget
 	checked map[string]searchResult // the search of each key in Keys, for Visualization
 }
@@ -95,7 +95,7 @@ type searchResult struct {
 // Check checks a history, key by key: linearizability is local, so a history is linearizable if
 // each key's history is. It skips reads without a response and writes that failed, since they constrain
 // nothing. The budget is for each search. If a key's search exceeds it, Check searches again without the key's
-// refused operations, if any, and lists the key in Result.Relaxed.
+// refused CAS and DeleteCAS operations, if any, and lists the key in Result.Relaxed.
 func Check(history []Op, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
 	byKey := map[string][]Op{}

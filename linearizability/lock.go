@@ -17,7 +17,7 @@ type LockKind string
 const (
 	LockAcquire LockKind = "acquire"
 	LockRelease LockKind = "release"
-	LockRead    LockKind = "read"    // returns the holder and the token
+	LockRead    LockKind = "read"    // returns the holder and the fencing token
 	LockRenew   LockKind = "renew"   // Done: the session is alive
 	LockDestroy LockKind = "destroy" // ends the session
 )
@@ -34,7 +34,7 @@ type LockOp struct {
 	Error   string        `json:"error,omitempty"`
 
 	// The result.
-	Done   bool   `json:"done,omitempty"`
+	Done   bool   `json:"done,omitempty"`   // the acquire, release or renewal succeeded
 	Gone   bool   `json:"gone,omitempty"`   // the acquire was refused because the session has ended
 	Holder string `json:"holder,omitempty"` // the session that the read saw holding the lock; empty if none
 	Token  uint64 `json:"token,omitempty"`  // the fencing token (LockIndex) that the read returned
@@ -44,9 +44,8 @@ type LockOp struct {
 // token is 0 and all sessions are alive.
 //
 // A session may expire at any moment. It then stays ended, and its lock becomes free. Any
-// live session can acquire a free lock. A free lock may be refused only during a lock-delay, that is, if the
-// last holder's session ended and the lock has not been acquired since. Each acquisition of a free lock
-// increments the token.
+// live session can acquire a free lock. It may be refused one only during a lock-delay, that is, if the
+// last holder's session ended while holding the lock. Each acquisition of a free lock increments the token.
 //
 // If the search exceeds its budget, CheckLock searches again without the acquisitions that were refused to
 // live sessions, and sets Result.Relaxed.

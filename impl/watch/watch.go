@@ -1,7 +1,7 @@
 // Package watch runs a handler at each change of a key, the keys under a prefix, the nodes, the
 // services, the instances of one service, checks, or events (Consul documentation: Watches). A
 // handler is a command, which gets the current state as JSON on its standard input, or an HTTP
-// request with the same body.
+// request with the same body. For events, it gets only those that it has not handled yet.
 //
 // The plans of Consul's official client (package consul/api/watch) read the state with blocking
 // queries through an agent's HTTP API. Configured watches use the agent's own API; the watch command can
@@ -64,7 +64,7 @@ type Seen struct {
 // Change is the input of a handler.
 type Change struct {
 	Seen
-	Previous uint64 // index of the last result; 0: none
+	Previous uint64 // index of the last handled result; 0: none
 	Data     []byte // JSON, with a newline at the end
 }
 
