@@ -8,7 +8,7 @@
 //	ack        at once, empty
 //	out/00000  the command's output, in chunks numbered in hex; an empty chunk is a
 //	           heartbeat: the command is still running, without output
-//	exit       the exit status, in decimal; 255 if the command could not run or was killed
+//	exit       the exit status, in decimal; 255 if the command could not run or died of a signal
 //
 // The session locks all these keys, which are deleted with it. Once the session has ended, writes
 // are refused, and the agent kills the command.

@@ -117,7 +117,8 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 // Call sends a request to the server at address and returns its response. An error has the fault.Kind
 // set by the server. If gRPC itself fails, the kind is fault.TooLarge for a message over the size limit,
 // fault.Invalid for an unknown method, and otherwise fault.Unavailable if the request certainly did not reach the
-// server, or fault.Unknown if it may have.
+// server, or fault.Unknown if it may have. For a Stream, the kind is fault.Internal for an unknown method, and
+// fault.Unavailable in place of fault.Unknown.
 func Call[Response any](ctx context.Context, c *Client, address, method string, request any) (Response, error) {
 	var resp Response
 	err := c.Invoke(ctx, address, method, request, &resp)

@@ -15,7 +15,7 @@ import (
 // lost power without closing its connections can reconnect.
 const maxPerPeer = 100
 
-// maxSilence is the longest silence of a live connection. Idle raft connections may be silent for
+// maxSilence is the longest silence of a live gRPC connection. Idle raft connections may be silent for
 // longer; raft replaces them if they are closed.
 const maxSilence = keepaliveTime + keepaliveTimeout
 
@@ -33,7 +33,7 @@ type link struct {
 	owner    *links
 	peer     netip.Addr
 	dialled  bool
-	raft     bool                      // guarded by all.mu
+	raft     bool                      // guarded by owner.mu
 	lastRead atomic.Pointer[time.Time] // last successful read; for an incoming link, initially its accept time
 	once     sync.Once
 	closeErr error

@@ -5,6 +5,7 @@
 // The first byte 8 opens a gRPC connection, as in Consul. Raft connections have a byte that Consul
 // does not use. A server may get the address of a former Consul server, or the reverse, while the
 // other servers still connect to it, and neither may accept the other's log entries or votes.
+// Only for servers of release 0.1.0 is Consul's raft byte still used; see Listen.
 //
 // A Port owns every incoming connection and every raft connection that it dialled; its Close ends
 // them all. (raft leaves them open, with their goroutines.)

@@ -12,8 +12,8 @@ import (
 
 const service = "tribune"
 
-// maxRequestSize and maxResponseSize limit messages, in bytes. A request writes at most about one value; a
-// response may list many values.
+// maxRequestSize and maxResponseSize limit messages, in bytes. The limit on responses is higher, since
+// one may list many values.
 const (
 	maxRequestSize  = 64 << 20
 	maxResponseSize = 1 << 30
@@ -30,7 +30,7 @@ const (
 	connWindow   = 8 << 20
 )
 
-// A connection without a live peer is closed after the sum of these.
+// A gRPC connection without a live peer is closed after the sum of these.
 const (
 	keepaliveTime    = 10 * time.Second
 	keepaliveTimeout = 5 * time.Second
@@ -102,7 +102,7 @@ func Serve(p *Port, methods ...Method) *Server {
 		}
 	}
 	s.grpc.RegisterService(&desc, s)
-	s.wg.Go(func() { _ = s.grpc.Serve(p.grpc) }) // it ends when the port or the server closes
+	s.wg.Go(func() { _ = s.grpc.Serve(p.grpc) }) // it ends when the server closes
 	return s
 }
 

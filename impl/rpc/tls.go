@@ -32,7 +32,7 @@ type Security struct {
 	TLS *tlsconfig.Store
 	// AgentRoots returns the root certificates of auto_encrypt; it may be nil.
 	AgentRoots func() []*x509.Certificate
-	// Enroll handles the only request that needs no certificate; it may be nil.
+	// Enroll handles the only request that never needs a certificate; it may be nil.
 	Enroll EnrollHandler
 }
 

@@ -23,7 +23,8 @@ import (
 	"tribune/impl/text"
 )
 
-// resetFile names a file in the leader's data directory. If it holds the reset index, ACLs can be bootstrapped again.
+// resetFile names a file in the leader's data directory. If it holds the reset index (the raft index of the last
+// bootstrap), ACLs can be bootstrapped again.
 const resetFile = "acl-bootstrap-reset"
 
 // aclTable returns the endpoints for tokens, policies and roles.

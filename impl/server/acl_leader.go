@@ -59,7 +59,7 @@ func (s *Server) maintainACLs(ctx context.Context) {
 	}
 }
 
-// activateACLs creates the built-in objects and the initial management token, if they are missing. A
+// activateACLs creates the built-in objects if they are missing, and the configured initial tokens once. A
 // secondary datacenter gets them by replication.
 func (s *Server) activateACLs(ctx context.Context) error {
 	if !s.config.ACL.Enabled || s.secondary() {

@@ -102,7 +102,7 @@ func (s *Server) checkGroupEnforces() error {
 }
 
 // eligibleServers is like servers, but once the state has ACL data it omits new servers that could not decode
-// the data, or would serve it without enforcing ACLs. They must not be added to the raft group.
+// the data, or would ignore the ACLs that this one enforces. They must not be added to the raft group.
 func (s *Server) eligibleServers() []gossip.Server {
 	servers := s.servers()
 	if !aclstate.Active(s.fsm.Store().Read()) {
