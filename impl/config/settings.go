@@ -322,8 +322,8 @@ func raftSettings() []setting {
 	}
 }
 
-// defaultText returns a setting's default as users would write it, or "" if there is none or the
-// setting's description states it.
+// defaultText returns a setting's default as users would write it, or "" if it is empty or the int 0,
+// or if the setting's description states it.
 func (s setting) defaultText() string {
 	if strings.Contains(s.doc, "default: ") {
 		return ""

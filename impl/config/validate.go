@@ -79,7 +79,7 @@ func (c *Config) validateAddresses() error {
 	var errs []error
 	for _, a := range c.addresses() {
 		if isTemplate(*a.target) || *a.target == "" && a.target != &c.BindAddr {
-			continue // Expand checks templates, and empty addresses have defaults
+			continue // Expand checks templates, and only bind_addr is required
 		}
 		if err := a.validate(); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", a.key, err))

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// WAN holds the settings for other datacenters.
+// WAN holds the settings for communicating with other datacenters.
 type WAN struct {
 	Port      int    // port for a server's WAN gossip; 0 or less: the server joins no other datacenter
 	Bind      string // empty: BindAddr

@@ -105,7 +105,7 @@ func (l listener) Accept() (net.Conn, error) {
 }
 
 // refuse responds to a connection over the limit without reading its request, and closes it. Errors
-// are ignored, since they mean that the client has gone.
+// are ignored, since the response is best effort.
 func refuse(c net.Conn, limit int) {
 	text := refusalText(limit)
 	_ = c.SetWriteDeadline(time.Now().Add(refusalTimeout))

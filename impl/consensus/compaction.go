@@ -16,8 +16,8 @@ func (c Compaction) withDefaults() Compaction {
 	return Compaction{cmp.Or(c.Threshold, 16384), cmp.Or(c.Interval, 30*time.Second), cmp.Or(c.Trailing, 10240)}
 }
 
-// SetCompaction changes when snapshots replace the log. The change applies after the current interval. If
-// the new interval is too short, SetCompaction returns an error and changes nothing.
+// SetCompaction changes when snapshots replace the log. A new interval applies after the current one. If
+// it is too short, SetCompaction returns an error and changes nothing.
 func (n *Node) SetCompaction(c Compaction) error {
 	c = c.withDefaults()
 	rc := n.raft.ReloadableConfig() // only this function changes it

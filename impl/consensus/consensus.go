@@ -268,7 +268,7 @@ func (n *Node) Leadership() <-chan bool { return n.leader }
 
 // Apply commits a command and returns its raft index and the FSM's response. The context's deadline
 // bounds the wait for a slot in raft's queue. After that, a command ends at the latest when the
-// leader finds that it no longer leads. Errors: ErrNotLeader, ErrUnknownOutcome, raft.ErrEnqueueTimeout.
+// leader finds that it no longer leads. Errors include ErrNotLeader, ErrUnknownOutcome and raft.ErrEnqueueTimeout.
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
 	if !n.beginCall() {
 		return 0, nil, errClosed

@@ -21,9 +21,9 @@ import (
 //     promise look more recent than it is.
 //   - Proof of leadership. The leader gives the time, by its own clock, since the last
 //     moment at which each server of a majority was in its term: the moment it sent a
-//     message that they responded to in that term. The follower counts as one of them, since it has also
-//     responded. No later leader was elected before that moment, since two majorities have a server in
-//     common.
+//     message that they responded to in that term. The follower, if it is a voter, counts as one of them,
+//     since it has also responded. No later leader was elected before that moment, since two majorities
+//     have a server in common.
 //   - The last acknowledged entry: the last index applied by the leader's state machine,
 //     since no write is acknowledged earlier. A leader promises nothing before it has
 //     applied all committed entries of earlier terms.
@@ -68,7 +68,7 @@ type contact struct {
 	hasApplied func(index uint64) bool // reports whether the state machine has applied everything up to the index
 
 	mu    sync.Mutex
-	fresh time.Time // every write acknowledged before it is applied here
+	fresh time.Time // this server has applied every write that was acknowledged before this time
 
 	// As a leader.
 	leaderTerm  uint64 // term to which peers belongs

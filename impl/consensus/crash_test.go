@@ -20,7 +20,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// group starts and stops servers, each with its own disk.
+// group is a raft group of simulated servers, each with its own disk.
 type group struct {
 	t         *testing.T
 	configure func(*consensus.Config)
@@ -82,7 +82,7 @@ func (s *server) start() error {
 		case <-node.Failed():
 		case <-quit:
 		}
-		_ = node.Close() // may fail on a disk that refuses all operations
+		_ = node.Close() // may return the injected disk error
 	}()
 	if !s.node.HadState() {
 		var group []consensus.Server
@@ -201,8 +201,8 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 	})
 }
 
-// TestServerRecoversFromAnyDiskState starts a server repeatedly, and stops it each time at a
-// random operation, with or without a power failure.
+// TestServerRecoversFromAnyDiskState starts a server repeatedly, and each time makes its disk fail from a
+// random operation on. In about half the rounds the power then fails too.
 func TestServerRecoversFromAnyDiskState(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		for seed := range uint64(30) {
