@@ -159,7 +159,7 @@ func TestRestoreKeepsLockGuarantees(t *testing.T) {
 	}
 	for _, r := range []*replica{r, r.restart()} {
 		if r.delays["kept"] != 0 || r.delays["lost"] != time.Second {
-			t.Errorf("lock-delays = %v, want 1s for the lost lock only", r.delays)
+			t.Errorf("lock-delays = %v, want 1s for the key \"lost\" only", r.delays)
 		}
 		r.write(api.KVLock, "lost", "s")
 		if got := r.state().KV; got.Entries[1].LockIndex != 2 || len(got.LockMarks) != 0 {

@@ -26,7 +26,7 @@ type admission struct {
 	listedAsLeft atomic.Bool // set if a peer's member list says that this agent has left
 
 	mu       sync.Mutex
-	admitted map[string][]byte // encoded tags by member; nil in a small pool
+	admitted map[string][]byte // encoded tags by member; nil until enableCache
 }
 
 var (

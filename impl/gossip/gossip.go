@@ -2,7 +2,7 @@
 // Lifeguard, on hashicorp/memberlist).
 //
 // A Pool reports that its members changed, but not how: its user reads Members and acts on the
-// current state. So no event can be missed.
+// current state, so notifications can be coalesced.
 //
 // The pool reconnects automatically after an outage of all agents, and after agents have restarted in
 // separate groups; see rejoin.go.
@@ -71,7 +71,7 @@ type Settings struct {
 }
 
 // Timing holds memberlist's intervals and multipliers (Consul documentation: Agent Configuration,
-// gossip_lan). Zero means memberlist's default.
+// gossip_lan and gossip_wan). Zero means memberlist's default.
 type Timing struct {
 	GossipInterval time.Duration
 	ProbeInterval  time.Duration
@@ -114,10 +114,10 @@ type Pool struct {
 	codec       *pack.Codec
 	admission   *admission
 	keys        *keys
-	large       atomic.Bool // set once maintain has seen more than largePool members; never cleared
+	large       atomic.Bool // set once maintain has seen more than largePool live members; never cleared
 	position    *position.Client
 	coordinates coordinateCache
-	acked       atomic.Int64  // probes acknowledged since watchAckRatio last checked
+	acked       atomic.Int64  // probes acknowledged directly and in time since watchAckRatio last checked
 	reconnect   time.Duration // see Settings
 	self        string        // this agent's gossip address
 	log         *slog.Logger
@@ -381,7 +381,8 @@ func member(m serf.Member) api.Member {
 }
 
 // Join contacts agents of the pool by "HOST", "HOST:PORT", or an IPv6 address in brackets; the port
-// defaults to this agent's. It returns how many of the agents were joined, and an error if none was.
+// defaults to this agent's. It returns how many of the agents were joined, and an error if none was,
+// unless addresses is empty.
 func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	var targets []string
 	var failures []error
@@ -495,7 +496,7 @@ func (p *Pool) Remove(name string, prune bool) error {
 // Coordinate returns the agent's network coordinate, estimated from its probes.
 func (p *Pool) Coordinate() *api.Coordinate { return (*api.Coordinate)(p.position.Coordinate()) }
 
-// Stats returns serf's own statistics, for display.
+// Stats returns serf's statistics and the number of coordinate resets, for display.
 func (p *Pool) Stats() map[string]string { return withResets(p.serf.Stats(), p.position.Resets()) }
 
 // Close shuts the pool down. Unless Leave was called first, the other members see this agent fail.

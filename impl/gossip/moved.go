@@ -17,7 +17,7 @@ import (
 // therefore repeats its announcement until the members list it at the new address.
 
 const (
-	// reclaimAfter is the time for which a failed member's name is reserved for its node ID.
+	// reclaimAfter is the time for which a failed member's name is refused to a node with another ID and address.
 	reclaimAfter = 30 * time.Second
 	// moveAttempts limits the announcements, which never succeed if a clone of this agent runs at the old address.
 	moveAttempts = 60
@@ -55,7 +55,8 @@ func (m *moves) record(e serf.MemberEvent) {
 	}
 }
 
-// checkReclaim returns an error if n takes the name of another node that has just failed, and may only be partitioned.
+// checkReclaim returns an error if n has the name of a member that has just failed, but neither its ID nor its
+// address. That member may only be partitioned.
 func (a *admission) checkReclaim(n *memberlist.Node) error {
 	a.moves.mu.Lock()
 	f, ok := a.moves.failed[n.Name]

@@ -22,7 +22,7 @@ const pingVersion = 1
 type ping struct {
 	position *position.Client
 	others   *coordinateCache
-	acked    *atomic.Int64 // counts acknowledged probes
+	acked    *atomic.Int64 // see Pool.acked
 	codec    *pack.Codec
 	log      *slog.Logger
 }
