@@ -24,7 +24,7 @@ type member struct {
 	transport *faultyTransport
 	list      *memberlist.Memberlist // nil if the member runs serf
 	serf      *serf.Serf
-	relay     *relay // forwards events if the member runs without serf
+	relay     *relay // forwards events in place of serf; set only by relayPool
 }
 
 const gossipPort = 7946
@@ -49,7 +49,7 @@ func startPool(w *sim.World, n int, start func(m *member, name string) error) (p
 	var p pool
 	r := w.Stream("starts")
 	for i := range n {
-		// memberlist's tickers start with the member, regardless of its stagger, so members
+		// memberlist's tickers start with the member, regardless of its random initial delay, so members
 		// that start together would gossip in lockstep.
 		time.Sleep(time.Duration(r.Int64N(int64(2 * startupPeriod / time.Duration(n)))))
 		ip := netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)})

@@ -11,7 +11,7 @@ import (
 // Progress is the state of an evaluation.
 type Progress struct {
 	Done, All int           // finished and total runs, without those found in the journal
-	Left      time.Duration // estimated remaining time; 0: not known yet
+	Left      time.Duration // estimated remaining time; 0 until a run has finished
 }
 
 // job is a pending run, and where to store its measurements.

@@ -23,8 +23,8 @@ import (
 
 // Options control how studies are run.
 type Options struct {
-	Quick    bool
-	Seeds    []uint64 // empty: the case's own number of seeds, from 1
+	Quick    bool     // run fewer or smaller cases
+	Seeds    []uint64 // empty: 1 to Case.Seeds
 	Parallel int      // concurrent processes; 0: one
 	// Journal, if set, receives the measurements of each finished run. Runs that it already contains are not repeated.
 	Journal *Journal

@@ -67,8 +67,9 @@ func (p placement) score(pick func(server int) int) float64 {
 	return correct / (datacenters * serversPerDatacenter)
 }
 
-// pickByCoordinates feeds both estimators the same probes, and scores their picks over time. As in
-// Consul, the distance of a datacenter is the median over its servers.
+// pickByCoordinates feeds the same probes to serf's and Tribune's network coordinates, and measures over time the
+// share of servers whose coordinates identify the nearest datacenter. As in Consul, the distance of a datacenter is
+// the median over its servers.
 func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 	p := randomPlacement(w, measuredRTTs(cloud))
 	t := trial{malicious: noMembers, jitter: clusterJitter}
@@ -157,7 +158,7 @@ func (f *federation) await(servers []*server.Server) (float64, error) {
 }
 
 // convergence joins datacenters, partitions one and heals the partition, and measures how long the WAN pool takes to
-// agree.
+// agree. The series "picked" is the share of servers that list the nearest other datacenter first after the join.
 func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 	p, f := randomPlacement(w, rtt), &federation{world: w}
 	for i := range datacenters * serversPerDatacenter {

@@ -66,6 +66,6 @@ func reportWAN(r *Results) paper.Section {
 		}},
 		Figures: []paper.Figure{figure},
 		Tables:  []paper.Table{times},
-		Limits:  []string{"A pick counts as wrong however small the difference in distance is. Routes do not change."},
+		Limits:  []string{"Any datacenter but the nearest counts as wrong, however close it is. Routes do not change."},
 	}
 }

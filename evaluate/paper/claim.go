@@ -60,11 +60,11 @@ type Verdict string
 // The verdicts.
 const (
 	Holds     Verdict = "holds"
-	Explained Verdict = "explained" // outside the tolerance, for a reason that an experiment confirms
+	Explained Verdict = "explained" // outside the accepted range, for a reason that an experiment confirms
 	Differs   Verdict = "differs"
 )
 
-// Verdict compares the mean with the tolerance.
+// Verdict compares the mean with Low and High.
 func (c Claim) Verdict() Verdict {
 	mean := stat.Mean(c.Values, nil)
 	switch {

@@ -29,7 +29,7 @@ type Line struct {
 	Name      string
 	X, Y      []float64
 	Low, High []float64
-	Model     bool // dashed: theory, not a measurement
+	Model     bool // dashed: a model, published values or a reference line
 	Points    bool // with marks at the points
 	Colour    int  // index into the palette; related lines share a colour
 }
@@ -42,7 +42,7 @@ func (l *Line) Add(x, y, low, high float64) {
 	l.High = append(l.High, high)
 }
 
-// palette returns colour i of Okabe and Ito's palette, whose colours colour-blind people can tell apart.
+// palette returns one of seven colours: six from Okabe and Ito's colour-blind-safe palette, and grey.
 func palette(i int) color.NRGBA {
 	all := []color.NRGBA{{0, 114, 178, 255}, {213, 94, 0, 255}, {0, 158, 115, 255}, {204, 121, 167, 255},
 		{86, 180, 233, 255}, {230, 159, 0, 255}, {90, 90, 90, 255}}

@@ -16,7 +16,7 @@ import (
 
 var storeAddr = flag.String("behind", "", "address of the store; makes this service a proxy")
 
-// Text is a value.
+// Text is the protobuf message that holds a value.
 type Text = wrapperspb.StringValue
 
 // Store is the interface of both services.

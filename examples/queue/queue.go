@@ -36,7 +36,7 @@ const (
 // job is an unfinished job.
 type job struct {
 	name     string
-	leaseEnd time.Time // zero if the job has not been handed out
+	leaseEnd time.Time // zero if this process has not handed the job out
 }
 
 // Queue is the service.

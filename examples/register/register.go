@@ -80,7 +80,7 @@ func (n *Node) read(w http.ResponseWriter, _ *http.Request) {
 	n.respond(w)
 }
 
-// write stores a value, sends it to the backup, and responds.
+// write stores a value and sends it to the backup, if this node is primary.
 func (n *Node) write(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
