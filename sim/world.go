@@ -66,7 +66,7 @@ type Options struct {
 	// set.
 	Visits bool
 	// Pulse is the interval at which an idle world checks for panicked processes; 0 means 100 ms. A
-	// longer one lets hours without events pass faster.
+	// longer interval lets hours without events pass faster.
 	Pulse time.Duration
 	// Sample, if not nil, is called at the start of the run and after each Pulse. It does not change the run, and
 	// must not block.
@@ -76,8 +76,8 @@ type Options struct {
 // Stop is a moment at which a run stops for an inspection. Until then the run is the same as
 // without a Stop.
 type Stop struct {
-	// Event is the number of the last trace event before the stop, counted from 0. After is the time
-	// between that event and the stop.
+	// Event is the number of a trace event, counted from 0. After is the time from that event to the
+	// moment of the stop. All events of that moment still happen.
 	Event uint64
 	After time.Duration
 	// Do is called on a goroutine of the world, after all other goroutines have blocked. It
@@ -182,7 +182,7 @@ type World struct {
 	nodesByNumber  []*Node // in the order in which they were added
 	violations     []Violation
 	violated       map[string]bool
-	sinceGC        atomic.Uint64 // events since the last garbage collection
+	sinceGC        atomic.Uint64 // events since the last garbage collection, see also startWeight and Live
 	deliveredBytes atomic.Uint64 // bytes that the network has delivered
 	bytesAtLastGC  uint64        // deliveredBytes at the last garbage collection
 	nodeCount      atomic.Uint64 // number of nodes
@@ -383,7 +383,7 @@ func (w *World) Turns() Turns { return detrt.TurnStats() }
 // Now returns the true time since the start of the world.
 func (w *World) Now() time.Duration { return w.loop.Now() }
 
-// After schedules f to run on the world's goroutine after d. f must not block.
+// After schedules f to run after d, on the goroutine of the event queue. f must not block.
 func (w *World) After(d time.Duration, f func()) { w.loop.After(d, f) }
 
 // Go runs f in a goroutine of the world. The goroutine ends with the world at the latest.
@@ -392,7 +392,7 @@ func (w *World) Go(f func()) { go f() }
 // Net returns the network.
 func (w *World) Net() *simnet.Network { return w.net }
 
-// Stream returns the random stream with the given name, such as "planner". Its numbers depend only on the seed,
+// Stream returns the random stream with the given name, such as "fuzzers". Its numbers depend only on the seed,
 // the branches and the name.
 func (w *World) Stream(name string) *rand.Rand {
 	return rand.New(w.newSource(name))

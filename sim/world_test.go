@@ -74,7 +74,7 @@ func clocks(s *fixture) {
 	}
 }
 
-// expectRates tests that overlapping drifts can end in any order, and that the previous rate then applies again.
+// expectRates tests that the older of two drifts can end first, and that the previous rate applies after both.
 func expectRates(s *fixture, n *sim.Node, baseNum, baseDen int64) {
 	expect := func(num, den int64) {
 		if c := n.Clock(); c.Num != num || c.Den != den {

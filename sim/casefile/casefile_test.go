@@ -15,7 +15,7 @@ import (
 	"tribune/sim/casefile"
 )
 
-// file has a field of each kind used in scenario and case files.
+// file has fields like those of scenario and case files.
 type file struct {
 	Name   string              `yaml:"name"`
 	Wait   casefile.Duration   `yaml:"wait"`

@@ -30,7 +30,7 @@ func displayName(path string) string {
 	return path
 }
 
-// accepted describes the valid values of a field, with an example.
+// accepted describes the valid values of a field for an error message.
 func accepted(t reflect.Type, tag reflect.StructTag) string {
 	takes := tag.Get("takes")
 	what := "a string"

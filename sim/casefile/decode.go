@@ -311,8 +311,7 @@ func (d *decoder) entries(path string, m ast.MapNode, into reflect.Value) error 
 	return nil
 }
 
-// entryTag returns the tag for the entries of a list: the accepted values without the list's
-// example.
+// entryTag returns the tag for the entries of a list. It has only the list's "takes".
 func entryTag(takes string) reflect.StructTag {
 	return reflect.StructTag(fmt.Sprintf("takes:%q", takes))
 }

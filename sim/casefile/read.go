@@ -20,8 +20,8 @@ import (
 // Read reads a file's text into a pointer to a struct that holds the defaults. It returns the line
 // number of each value. Unknown keys and a second document are errors.
 //
-// Keys may have any letter case, and - instead of _. A field's tag "takes" restricts or extends its
-// values:
+// The keys of a struct may have any letter case, and - instead of _. A field's tag "takes" restricts or
+// extends its values:
 //
 //   - word: a word in any letter case; it is converted to lower case
 //   - share: a fraction, written as a number or as a percentage such as 5%

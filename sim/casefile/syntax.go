@@ -56,8 +56,8 @@ func parse(text string) (ast.Node, error) {
 	return document, nil
 }
 
-// checkNesting limits the depth of brackets and markers, since the parser is recursive and has no limit.
-// The depth of indentation is limited by maxBytes.
+// checkNesting limits the depth of brackets and markers (-, ?, anchors and tags), since the parser is recursive and
+// has no limit. The depth of indentation is limited by maxBytes.
 func checkNesting(tokens token.Tokens) error {
 	brackets := 0 // open brackets
 	markers := 0  // consecutive markers, as in "- - -"

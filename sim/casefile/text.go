@@ -9,7 +9,7 @@ import (
 )
 
 // Text decodes a text file: UTF-8 or UTF-16, with or without a byte order mark, and with any line
-// endings. It replaces special spaces, as copied from web pages, by plain ones. Invalid text is an
+// endings. It replaces no-break spaces, as copied from web pages, by plain ones. Invalid text is an
 // error with its line number.
 func Text(file []byte) (string, error) {
 	// A file that cannot be decoded, or UTF-16 with an odd length, is left for the loop below, which

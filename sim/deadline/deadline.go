@@ -1,4 +1,4 @@
-// Package deadline implements the deadlines and signals on which simulated sockets and pipes wait.
+// Package deadline implements the deadlines and condition variables on which simulated sockets and pipes wait.
 package deadline
 
 import (

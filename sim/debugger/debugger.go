@@ -9,7 +9,7 @@
 // Moving only reads the trace. An inspection replays the run up to the position, in a process that then exits,
 // so it never changes later events. Comparing fingerprints confirms that the replay matches the recording.
 //
-// The debugger knows nothing about the nodes' program except the named parts of its state that it reports through
+// The debugger does not depend on the nodes' program, which reports named parts of its state through
 // package look. A [Program] adds the commands that print those parts.
 package debugger
 
