@@ -58,7 +58,7 @@ func badRequests() []badRequest {
 		badAgentRequests(), badOperatorRequests())
 }
 
-// missingNameRequests returns requests whose path lacks a name or ID, and invalid overview requests.
+// missingNameRequests returns requests whose path lacks a name or ID, and invalid ones to the /overview endpoints.
 func missingNameRequests() []badRequest {
 	return []badRequest{
 		{"GET /v1/catalog/service/", "", 400, "Missing service name"},
@@ -268,7 +268,7 @@ func badOperatorRequests() []badRequest {
 	return list
 }
 
-// withoutInput lists the endpoints that take no input, so that no request to them is invalid.
+// withoutInput lists the endpoints that have no input of their own to reject, and so no entry in badRequests.
 var withoutInput = []string{
 	"GET /v1/catalog/datacenters", "GET /v1/agent/self", "GET /v1/agent/host", "GET /v1/agent/metrics",
 	"GET /v1/agent/version", "PUT /v1/agent/reload", "PUT /v1/agent/leave",
@@ -284,7 +284,7 @@ func (m machine) stateDigest(a *agent.Agent) string {
 	return fmt.Sprint(digest, a.Local().Services(), a.Local().Checks())
 }
 
-// TestInvalidRequests sends invalid requests to every endpoint. None may change anything.
+// TestInvalidRequests sends invalid requests to all endpoints except withoutInput. None may change anything.
 func TestInvalidRequests(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/local"
 )
 
-// Validate returns all errors in a configuration that can be found without starting an agent.
+// Validate checks a configuration's settings, TLS files, watches, services and checks without starting an agent.
 func Validate(c *config.Config) error {
 	_, watchErr := parseWatches(c)
 	p := prober{Config: check.Config{Scripts: c.Probing.Scripts || c.Probing.LocalScripts}}
@@ -142,7 +142,7 @@ func (r *reloader) checkScriptsAllowed(c *config.Config) error {
 const configPollInterval = 2 * time.Second
 
 // reloadOnChange reloads the configuration when its files have changed. It waits until two checks find
-// the same content, so that it reads no half-written file. Each error is logged once.
+// the same content, to avoid reading a half-written file. It does not retry the content that it last rejected.
 func (r *reloader) reloadOnChange() {
 	digests := func() (loaded, current string) {
 		r.mu.Lock()
