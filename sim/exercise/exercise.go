@@ -25,7 +25,7 @@ type Count struct {
 // Gap is something that a run did not exercise or check.
 type Gap struct {
 	Severity Severity
-	Text     string // gaps of the same kind have the same text up to the first colon
+	Text     string // the part before the first colon, without its numbers, identifies the kind of gap
 }
 
 // Severity is the effect of a gap on the verdict.
@@ -42,11 +42,11 @@ const (
 type Allow struct {
 	// MissedFaults makes all faults optional (nemesis.Fault.Optional). Generated scenarios set it.
 	MissedFaults bool `yaml:"missed_faults"`
-	// Failing are kinds of operations that need not succeed.
+	// Failing are kinds of operations, or groups of clients, that need not succeed.
 	Failing []string `yaml:"failing" example:"[cas]"`
 	// Down are nodes that need not recover.
 	Down []string `yaml:"down" example:"[a]"`
-	// Weakened accepts a check that could be completed only in a weaker form.
+	// Weakened accepts a check that could be completed only in a weaker form, or not at all.
 	Weakened bool `yaml:"weakened"`
 }
 

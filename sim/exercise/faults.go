@@ -8,9 +8,9 @@ import (
 
 // AddFaults counts the injected faults, and adds gaps for those that were never injected.
 //
-// Whether a trigger fires or a role has a holder may depend on the seed, so such a gap is a warning. It is a failure
-// if its cause is nemesis.TooEarly, or if it leaves the run without any fault and its cause is not nemesis.TooLate.
-// Optional faults only get a note.
+// Whether a trigger fires, or a node has a role such as leader, may depend on the seed, so such a gap is a warning. It
+// is a failure if its cause is nemesis.TooEarly, or if it leaves the run without any fault and its cause is not
+// nemesis.TooLate. Optional faults only get a note.
 func (s *Summary) AddFaults(injected []nemesis.FaultRecord, missed []nemesis.Miss, allow Allow) {
 	for _, f := range injected {
 		s.Faults = add(s.Faults, Count{f.Kind, 1})

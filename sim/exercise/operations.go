@@ -10,7 +10,7 @@ type Attempt struct {
 	Kind      string
 	Succeeded bool
 	Refused   bool   // it succeeded without an effect, as a compare-and-swap with an old index does
-	Healthy   bool   // it ran while no fault could explain a failure
+	Healthy   bool   // the system is presumed to have been healthy, so a failure is unexpected
 	Error     string // if it did not succeed
 }
 
@@ -44,8 +44,8 @@ func (t *tally) add(a Attempt) {
 
 // AddOperations counts the operations that succeeded, and adds gaps for the kinds that did not. A kind that never
 // succeeded is a failure if it was tried often enough in a healthy system, and otherwise a warning. A kind that
-// succeeded only during faults, or never took effect, is a warning if there were enough attempts to tell. Kinds in
-// allow.Failing only get a note.
+// succeeded, but never in a healthy system or never with an effect, is a warning if there were enough attempts to tell.
+// Kinds in allow.Failing only get a note.
 func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 	kinds := map[string]*tally{}
 	for _, a := range attempts {

@@ -4,7 +4,7 @@
 // runs cases. A run reaches features, which are names of states, such as "a snapshot was installed
 // during a partition". A passing case with a new feature joins the corpus. Cases of the corpus are
 // varied further, more often if their features are rare (Böhme, Pham, Roychoudhury: Coverage-based Greybox
-// Fuzzing as Markov Chain, CCS 2016, assigns more energy to seeds on rare paths).
+// Fuzzing as Markov Chain, CCS 2016, does so for inputs on rare paths).
 //
 // A variation diverges from its parent at the start of the run, so it seldom reaches the parent's rare states. A branch
 // ([Options.Branch]) instead repeats the parent's run up to the moment of a rare state, and tries another future from

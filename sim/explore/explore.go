@@ -15,7 +15,7 @@ import (
 type Subject[C any] interface {
 	// Fresh generates a new case that depends only on its number.
 	Fresh(number uint64) C
-	// Vary generates a variation of parent with a part of other, which may be the same case.
+	// Vary generates a variation of parent. It may take parts from other, which may be the same case.
 	Vary(number uint64, parent, other C) C
 	// Run runs a case. An error is not a failure of the case; it ends the exploration.
 	Run(ctx context.Context, c C) (Outcome, error)
@@ -61,7 +61,7 @@ type Options struct {
 type Run[C any] struct {
 	Number  uint64
 	Case    C
-	Varied  bool // a variation of a case in the corpus
+	Varied  bool // a variation of an earlier case
 	Outcome Outcome
 	// Branched reports whether the case is a branch of an earlier one, and Seeded whether it was passed to Seed.
 	Branched, Seeded bool
@@ -103,10 +103,10 @@ const perRound = 16
 // Once there is a corpus, one case in freshOneIn is generated from scratch.
 const freshOneIn = 3
 
-// With Options.Branch, one in varyOneIn of the other cases is a variation instead of a branch.
+// Once there is a moment to branch from, one in varyOneIn of the other cases is a variation instead of a branch.
 const varyOneIn = 4
 
-// New returns an exploration. It calls report for every run, in the order of the numbers, on the
+// New returns an exploration. It calls report for every completed case, in the order of the numbers, on the
 // goroutine that calls Explore.
 func New[C any](s Subject[C], o Options, report func(Run[C])) *Explorer[C] {
 	o.Parallel = max(o.Parallel, 1)
@@ -135,7 +135,7 @@ func (e *Explorer[C]) Reached() ([]string, map[string]int) {
 }
 
 // Explore generates and runs cases until the last number, a failure (unless KeepGoing is set), a run
-// that is not reproducible, or the end of the context. The end of the context is not an error.
+// that is not reproducible, an error, or the end of the context. The end of the context is not an error.
 // Interrupted runs are not reported.
 func (e *Explorer[C]) Explore(ctx context.Context) error {
 	if _, ok := e.subject.(Brancher[C]); e.options.Branch && !ok {

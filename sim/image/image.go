@@ -20,7 +20,7 @@ import (
 var ErrStripped = errors.New("the program has no symbol table, which is needed to find its package-level variables: " +
 	"build it without -ldflags=-s")
 
-// symbol is a variable with a name.
+// symbol is a variable with a name, or an unnamed range of memory that is known to be shared by all processes.
 type symbol struct {
 	addr, size uintptr
 	perProcess bool
@@ -83,7 +83,7 @@ func byAddress(a, b symbol) int { return cmp.Compare(a.addr, b.addr) }
 // addrRange is a range of memory that contains variables.
 type addrRange struct{ from, to uintptr }
 
-// readSymbols returns all variables by address, the address ranges of their sections, and the tasks that
+// readSymbols returns the symbols sorted by address, the address ranges of their sections, and the tasks that
 // initialize the per-process packages.
 func readSymbols(f *elf.File, perProcess func(string) bool) (
 	symbols []symbol, sections []addrRange, inits []initTask, err error,

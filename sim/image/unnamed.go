@@ -18,10 +18,9 @@ type object struct {
 // objects are sorted by address.
 type objects []object
 
-// classifyUnnamed finds the packages of variables without a name. Such a variable belongs to the package
-// whose variables point to it in the program's file. The results are the variables of
-// shared packages, and the variables of unknown packages, to which only machine
-// code refers.
+// classifyUnnamed classifies the variables without a name by the pointers in the program's file. It returns those
+// that only shared variables reach, and those of unknown packages, which no named variable reaches. The rest are
+// per-process.
 func classifyUnnamed(contents []content, sections []addrRange, symbols []symbol) (
 	shared []symbol, unknown []addrRange,
 ) {
@@ -85,7 +84,7 @@ func (objs objects) indexOf(address uintptr) int {
 // pointer is a word at addr that holds the address target.
 type pointer struct{ addr, target uintptr }
 
-// pointers returns all words in the program's file that may point to an object, sorted by their own address.
+// pointers returns all words in contents that may point to an object, sorted by their own address.
 func (objs objects) pointers(contents []content) (list []pointer) {
 	if len(objs) == 0 {
 		return nil

@@ -15,13 +15,14 @@ import (
 
 // command is a child process of the node's process. Machine.Commands simulates it.
 type command struct {
-	cancel context.CancelFunc // called for each signal
+	cancel context.CancelFunc // called for each signal that is delivered
 	kill   func()             // called for SIGKILL
 	done   chan struct{}
 	status syscall.WaitStatus
 }
 
-// spawn starts a command. The first signal cancels its context, and SIGKILL closes host.Command.Hurry.
+// spawn starts a command. The first signal cancels its context. SIGKILL also closes the channel
+// host.Command.Hurry, which tells the command to end at once.
 func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if p.Commands == nil {
 		return 0, unix.ENOENT

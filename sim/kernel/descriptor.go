@@ -10,9 +10,9 @@ import (
 	"tribune/sim/detrt"
 )
 
-// object is a file, a socket, or one end of a pipe.
+// object is what a descriptor refers to, such as a file, a socket, or one end of a pipe.
 type object interface {
-	// read and write never wait. They return EAGAIN instead.
+	// read and write may wait for the disk, but return EAGAIN instead of waiting for data or buffer space.
 	read(b []byte) (int, syscall.Errno)
 	write(b []byte) (int, syscall.Errno)
 	stat() fileStat
@@ -29,8 +29,8 @@ type waiter interface {
 // description is an open file description. Copies of a descriptor share it.
 type description struct {
 	object
-	flags    int // flags of open, including O_NONBLOCK
-	refs     int // number of descriptors that share it
+	flags    int // access mode and status flags, such as O_NONBLOCK
+	refs     int // number of descriptors and memory mappings that refer to it
 	settings socketSettings
 }
 
@@ -130,11 +130,11 @@ func (p *Process) find(c detrt.Call, arg int) (*descriptor, syscall.Errno) {
 	return nil, unix.EBADF
 }
 
-// drop removes a descriptor, and closes its object if there are no more copies.
+// drop removes a descriptor, and closes its object if nothing else refers to its description.
 func (p *Process) drop(fd int, d *descriptor) syscall.Errno {
 	*p.descriptors.slot(fd) = nil
 	p.descriptors.numOpen--
-	if len(p.locks) > 0 { // closing any descriptor of a file releases the locks of the process
+	if len(p.locks) > 0 { // closing any descriptor of a file releases the process's POSIX locks on it
 		p.unlock(wholeLock(d.description, nil, false))
 	}
 	d.deadlines[0].Stop()

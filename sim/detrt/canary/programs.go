@@ -233,8 +233,8 @@ func yield(out io.Writer) {
 	fmt.Fprintln(out, turns)
 }
 
-// outside uses package-level state (the pools of package fmt) that goroutines outside the bubble also use. Its output
-// is deterministic only if those goroutines stay out of the bubble's run queue.
+// outside uses package-level state (the pools of package fmt) that goroutines outside the run's synctest bubble
+// also use. Its output is deterministic only if those goroutines stay out of the bubble's run queue.
 func outside(out io.Writer) {
 	results := make(chan string)
 	for i := range 20 {

@@ -16,7 +16,7 @@ import (
 // uses that value.) run returns true if the bug had an effect, and does not return if the bug causes a deadlock.
 type race struct {
 	name        string
-	description string
+	description string // ends with the bug's depth: the number of ordering constraints that it needs
 	run         func(n *noise) (bug bool)
 }
 
@@ -35,7 +35,7 @@ func races() []race {
 	}
 }
 
-// noise is the irrelevant work of a program: steps that have no effect on other goroutines.
+// noise is the irrelevant work of a program: steps that add scheduling points and compute nothing of use.
 type noise struct {
 	mu   sync.Mutex
 	n    int

@@ -29,8 +29,8 @@ func runTrials(t *testing.T, binary, name, schedule string) trialResults {
 	return got
 }
 
-// TestSchedulesFindRaces logs a table of how often each schedule finds each bug. Each kind of
-// schedule must find the bugs that it is designed to find.
+// TestSchedulesFindRaces logs a table of how often each schedule finds each bug. It checks that
+// selected schedules find selected bugs, and that preemption adds interleavings.
 func TestSchedulesFindRaces(t *testing.T) {
 	binary := build(t)
 	schedules := []string{"shuffle", "walk", "pct:1", "pct:2", "pct:3", "pct:3:64", "pct:3:1000000"}
@@ -46,7 +46,7 @@ func TestSchedulesFindRaces(t *testing.T) {
 		}
 		table += " |\n"
 	}
-	table += "| different interleavings, of all trials"
+	table += "| distinct interleavings, summed over the bugs"
 	for _, s := range schedules {
 		table += fmt.Sprintf(" | %d", orders[s])
 	}
@@ -70,9 +70,9 @@ func TestSchedulesFindRaces(t *testing.T) {
 	}
 }
 
-// TestTurnsAreLostAtEveryPoint tests that a goroutine can be preempted at each kind of scheduling
+// TestPreemptionAtEveryPoint tests that a goroutine can be preempted at each kind of scheduling
 // point under walk and pct, but not under shuffle.
-func TestTurnsAreLostAtEveryPoint(t *testing.T) {
+func TestPreemptionAtEveryPoint(t *testing.T) {
 	binary := build(t)
 	for _, c := range pointCanaries() {
 		for _, kind := range []string{"shuffle", "walk", "pct"} {
