@@ -69,7 +69,8 @@ func (t casTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.next.RoundTrip(r)
 }
 
-// An aclRef selects an object by a unique prefix of its ID, or else by its name.
+// An aclRef selects an object by a unique prefix of its ID, or else by its name. For the anonymous token and the
+// built-in policies, id may also be a name such as "anonymous" or "global-management".
 type aclRef struct {
 	kind     aclKind
 	id, name string

@@ -51,7 +51,7 @@ func (c agentCall) run(args []string) (err error) {
 	if settings.Dev && settings.DataDir == "" {
 		settings.DataDir = filepath.Join(os.TempDir(), fmt.Sprintf("tribune-dev-%016x", rand.Uint64()))
 		defer func() {
-			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // Join would wrap an exit status
+			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // errors.Join would wrap a status
 				err = errors.Join(err, removeErr)
 			}
 		}()

@@ -113,7 +113,7 @@ type command struct {
 	// flags defines the command's flags and returns the function that runs it with the remaining
 	// arguments. nil for a command that only groups subcommands.
 	flags    func(f *flag.FlagSet, c *call) func(args []string) error
-	local    bool // does not use an agent
+	local    bool // does not contact an agent, so it has neither -stale nor the flags of clientFlags
 	unparsed bool // the command parses its flags itself, from its arguments
 }
 

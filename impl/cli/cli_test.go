@@ -68,7 +68,7 @@ type cliCase struct {
 	responses []string
 	requests  []string // expected requests to the agent
 	status    int
-	stdout    string // "@NAME": the content of a file in testdata
+	stdout    string // expected output; "@NAME": the content of that file in testdata
 	stderr    string // expected substring; "": no output
 }
 
