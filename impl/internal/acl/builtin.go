@@ -173,7 +173,7 @@ type instance struct {
 }
 
 // instances lists the identities and templated policies of g. It skips unknown templates, which
-// only imported data can name.
+// imported or replicated data may name.
 func instances(g api.ACLGrants) []instance {
 	var all []instance
 	add := func(template, argument string, datacenters ...string) {

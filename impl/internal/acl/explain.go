@@ -15,11 +15,11 @@ type EffectiveRule struct {
 	Name     string
 	Prefix   bool
 	Level    Level
-	Policy   *api.ACLPolicy // the first policy that grants Level
+	Policy   *api.ACLPolicy // the first policy with a rule of this Level
 }
 
 // Explain merges the rules of the policies that apply in a datacenter, for display. The result is
-// sorted by resource and name, so that a rule follows those that it overrides.
+// sorted by resource and name, so that a rule follows the prefix rules that it overrides.
 func Explain(datacenter string, policies []api.ACLPolicy) ([]EffectiveRule, error) {
 	type subject struct {
 		resource Resource

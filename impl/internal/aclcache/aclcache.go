@@ -1,5 +1,5 @@
 // Package aclcache resolves tokens for agents that do not store them: client agents, and the servers
-// of a secondary datacenter without token replication.
+// of a secondary datacenter that has no usable copy of the global tokens.
 //
 // Each entry is a complete identity (a token with its roles and policies) that a server has sent. Errors
 // and unknown secrets are not cached, so a new token works at once, and so does any token after an outage.
@@ -53,7 +53,7 @@ func IsOutage(err error) bool {
 
 const (
 	capacity     = 16384            // tokens
-	fetchTimeout = 10 * time.Second // longer than an election
+	fetchTimeout = 10 * time.Second // meant to outlast a leader election
 	// refreshWait limits the wait for a refresh, counted from its start, if the old rights can be extended.
 	// After a failed refresh, requests do not wait at all for refreshWait or the TTL, whichever is shorter.
 	refreshWait = 2 * time.Second

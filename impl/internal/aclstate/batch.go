@@ -8,9 +8,9 @@ import (
 	"tribune/impl/store"
 )
 
-// Batch is a command that only the leader issues: it stores built-in and replicated objects as they are, and
-// deletes expired tokens and objects that the primary datacenter has deleted. The fields are applied in
-// declaration order, so that a token never exists without a policy that restricts it.
+// Batch is a command that only the leader issues: it stores built-in and replicated objects and the policies
+// of initial tokens, and deletes expired tokens and objects that the primary datacenter has deleted. The fields
+// are applied in declaration order: policies and roles are stored before tokens, and deleted after them.
 type Batch struct {
 	DeleteTokens   []string
 	Policies       []api.ACLPolicy
@@ -53,7 +53,7 @@ func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 			return err
 		}
 	}
-	// A replica that becomes a primary datacenter must not let anyone bootstrap.
+	// A secondary datacenter that becomes the primary must not let anyone bootstrap.
 	if slices.ContainsFunc(b.Tokens, func(t api.ACLToken) bool { return !isBuiltin(t.AccessorID) }) {
 		if err := tx.SetIndex(bootstrapIndex, index); err != nil {
 			return err

@@ -18,7 +18,7 @@ type Dump struct {
 	Index          uint64   // raft index of the last change
 }
 
-// Empty reports whether ACLs were never enabled in the dumped state.
+// Empty reports whether d has no tokens, policies or roles.
 func (d Dump) Empty() bool { return len(d.Tokens)+len(d.Policies)+len(d.Roles) == 0 }
 
 // Export returns the content of the tables.

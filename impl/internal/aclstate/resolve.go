@@ -21,8 +21,8 @@ func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, a
 
 // Resolve combines BySecret and Token.Authorizer. It returns nil for an unknown secret.
 //
-// If ws is nil, the result for a known secret is memoized. The memo is attached to the row of the change
-// index, which every ACL write replaces, so a transaction never sees the rights of another state.
+// If ws is nil and tx is read-only, the result for a known secret is memoized. The memo is attached to the row
+// of the change index, which every ACL write replaces, so a transaction never sees the rights of another state.
 func Resolve(tx *store.Txn, ws store.WatchSet, env acl.Environment, secret string) (*Token, *acl.Authorizer) {
 	if ws != nil {
 		return resolve(tx, ws, env, secret)

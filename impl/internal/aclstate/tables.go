@@ -57,7 +57,7 @@ type roleRow struct {
 type initialTokenRow struct{ Digest string }
 
 // Tables returns the schema of this package's tables. The indexes of names are not unique, because
-// a replica that receives two swapped names holds one of them twice for a moment.
+// a secondary datacenter that receives two swapped names holds one of them twice for a moment.
 func Tables() []*memdb.TableSchema {
 	field := func(name string) memdb.Indexer { return &memdb.StringFieldIndex{Field: name, Lowercase: true} }
 	named := map[string]*memdb.IndexSchema{
