@@ -4,7 +4,7 @@
 // It checks three things at the end of a run, after the clients have stopped:
 //
 //   - The numbers of goroutines and TCP streams are not much higher than early in the run, when clients were active.
-//   - No blocking query still waits on a watch channel.
+//   - No blocking query still waits on a watch channel of a server's state store.
 //   - The memory that becomes free when the processes end is within a limit (memory.go).
 package levels
 
@@ -31,8 +31,7 @@ func (l Level) max(o Level) Level {
 type Kind struct {
 	Name  string
 	Nodes []*sim.Node
-	// Watched returns the number of channels on which blocking queries wait at a node. It is nil for nodes that
-	// serve no such queries.
+	// Watched returns the number of channels on which blocking queries wait at a node. It may be nil.
 	Watched func(*sim.Node) int
 }
 

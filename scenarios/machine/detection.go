@@ -15,7 +15,7 @@ const (
 	// outputInterval is the interval at which agents push the output of checks: short enough for the output to reach the
 	// catalog soon after the faults end.
 	outputInterval = 5 * time.Second
-	// Detection is the longest time until the catalog shows that a service is down.
+	// Detection is the longest time until the catalog shows that a service is down, if no fault interferes.
 	Detection = checkInterval + checkTimeout + syncTime
 )
 
@@ -30,8 +30,8 @@ func SuspicionBound(n int) time.Duration {
 const ProbeInterval = time.Second
 
 // MaxSuspicion returns the longest time from a suspicion in a cluster of n members until the catalog
-// shows the suspected member as dead (memberlist's LAN settings: suspicion mult 4, a maximum timeout of 6 times the
-// minimum; Lifeguard, Dadgar et al. 2018, section IV).
+// shows the suspected member as dead (memberlist's LAN settings: SuspicionMult 4 and SuspicionMaxTimeoutMult 6;
+// Lifeguard, Dadgar et al. 2018, section IV).
 func MaxSuspicion(n int) time.Duration {
 	const mult, maxTimeoutMult = 4, 6
 	return time.Duration(maxTimeoutMult*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeInterval)) + 2*time.Second

@@ -1,4 +1,4 @@
-// Package machine simulates the machines of the client agents. Each agent has two services, a web server and a job,
+// Package machine simulates the machines of the client agents. Each agent has two services, named web and job,
 // which fail and recover at random. The package tracks their true state: the checks of a run compare the responses of
 // agents and servers with it.
 //
@@ -52,7 +52,7 @@ type Machine struct {
 type Set struct {
 	ByAgent map[string]*Machine
 	Groups  [][]*Machine
-	Calm    bool // the fault phase has ended, so services no longer change
+	Calm    bool // the fault phase has ended, so services no longer fail and recover at random
 
 	cluster *cluster.Cluster
 }
@@ -130,7 +130,7 @@ func (m *Machine) serve(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	return nil
 }
 
-// script simulates the job's check script, and returns its exit code.
+// script simulates the check script of the service Job, and returns its exit code.
 func (m *Machine) script(ctx context.Context, c host.Command) (int, error) {
 	select {
 	case <-ctx.Done():
@@ -178,7 +178,8 @@ func (s *Set) recordChange(m *Machine, service string) {
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))
 }
 
-// JobsUp starts all jobs. If sessions depend on health checks, a contender can hold the lock only while its job is up.
+// JobsUp starts the service Job on all machines. If sessions depend on health checks, a client can hold the lock only
+// while that service is up on its machine.
 func (s *Set) JobsUp() {
 	for _, name := range s.cluster.Plan.AgentNames() {
 		if m := s.ByAgent[name]; !m.JobUp {
@@ -196,7 +197,7 @@ func (m *Machine) Up(service string) bool {
 	return m.JobUp
 }
 
-// Healthy reports whether the machine's agent is running and its job has been up for longer than minUptime.
+// Healthy reports whether the agent is running and the service Job has been up for longer than minUptime.
 func (m *Machine) Healthy(now, minUptime time.Duration) bool {
 	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > minUptime
 }

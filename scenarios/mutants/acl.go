@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// aclMutants returns the bugs of access control.
+// aclMutants returns bugs of access control.
 func aclMutants() []Mutant {
 	const authorize = "		if err := s.authorize(ctx, c, tx, ws); err != nil {\n"
 	mutant := func(name, scenario, origin, bug string, p overlay.Patch) Mutant {

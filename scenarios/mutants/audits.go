@@ -1,6 +1,6 @@
 package mutants
 
-// auditMutants returns the bugs that audits catch.
+// auditMutants returns bugs that audits catch.
 func auditMutants() []Mutant {
 	return fromEdits([]edit{
 		{

@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// backupMutants returns the bugs of snapshots, restores and recoveries.
+// backupMutants returns bugs of snapshots, restores and recoveries.
 func backupMutants() []Mutant {
 	var all []Mutant
 	for _, m := range []struct{ name, scenario, bug, file, old, new string }{

@@ -30,7 +30,7 @@ type Score struct {
 	Command    string `json:"command"`
 	Machine    string `json:"machine"`
 	Population int    `json:"population"` // number of mutants from which the sample was drawn
-	Runs       int    `json:"runs"`       // number of candidate runs, which all pass without a mutant
+	Runs       int    `json:"runs"`       // number of runs that pass without a mutant, and so can test one
 	// Mutants holds the result of each sampled mutant.
 	Mutants []Generated `json:"mutants"`
 }
@@ -38,7 +38,7 @@ type Score struct {
 // Generated is the result of a generated mutant.
 type Generated struct {
 	Name     string  `json:"name"`
-	Operator string  `json:"operator"`
+	Operator string  `json:"operator"` // the kind of mutation, such as "drop"
 	Outcome  Outcome `json:"outcome"`
 }
 

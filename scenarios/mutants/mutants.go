@@ -11,7 +11,7 @@
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
-//   - log.go: the log on disk.
+//   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
 //   - encryption.go: gossip keys, TLS and reloads.
@@ -22,8 +22,8 @@
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.
 //
-// generated.go has the population and the score of generated mutants. rates.go has the detection rates of written
-// mutants. table.go writes docs/mutants.md.
+// generated.go lists the packages in which mutants are generated, and scores those mutants. rates.go has the detection
+// rates of hand-written mutants. table.go writes docs/mutants.md.
 package mutants
 
 import (

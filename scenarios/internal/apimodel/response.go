@@ -14,10 +14,10 @@ import (
 type observation struct {
 	Op
 	message   message
-	signature string // identifies a write in the log; empty for a read
-	body      string // the response body in canonical form
+	signature string // identifies a write in the log; empty for other requests
+	body      string // the response body in canonical form, if definite is set
 
-	definite bool // the response comes from the state, not from a fault
+	definite bool // there is a response, and it cannot be an error that a fault caused
 	ordered  bool // the operation must be linearizable
 
 	mismatches map[int]string // caches checker.mismatch, by version

@@ -74,7 +74,7 @@ type response struct {
 	text   string   // if bodies is nil: the exact body, or a substring of it for an error
 
 	indexed bool   // X-Consul-Index must rise with every change of the response
-	index   uint64 // the expected X-Consul-Index; 0 if it depends on objects of other clients
+	index   uint64 // the expected X-Consul-Index; 0 if the model does not predict it
 }
 
 func ok[Body any](body Body) response {
@@ -156,7 +156,7 @@ type inputs struct {
 	index      uint64    // the log index of the write
 	id, secret string    // the IDs that the leader chose for a new object
 	now        time.Time // the time on the server's clock
-	asOf       uint64    // the index at which the leader checked lock-delays; a lock lost after it cannot be acquired
+	asOf       uint64    // the index at which the leader checked lock-delays; one that starts later still blocks a lock
 	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
 }
 

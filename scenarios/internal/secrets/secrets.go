@@ -40,7 +40,7 @@ const margin = 10 * 365 * 24 * time.Hour
 type Agent struct {
 	Stage  Stage
 	Cert   pki.Pair
-	Config *config.Config // the configuration of the agent's latest process, which rereads it on a reload
+	Config *config.Config // of the agent's latest process, which rereads it on a reload; nil until Provision sets it
 
 	identity    pki.Identity
 	autoEncrypt bool
