@@ -189,7 +189,7 @@ func TestDigResolvesEveryFormOfName(t *testing.T) {
 }
 
 // digNegative sends queries with a negative response: for an unknown name, a name without a record of the
-// type, and a name of another domain.
+// type, and another domain or class.
 func digNegative(t *testing.T, c cluster) {
 	for args, status := range map[string]string{
 		"nothing.service.consul":    "NXDOMAIN",
@@ -220,7 +220,7 @@ func digNegative(t *testing.T, c cluster) {
 	}
 }
 
-// digSizes requests more records than fit into a datagram.
+// digSizes queries a service with 100 instances, over TCP and with several UDP buffer sizes.
 func digSizes(t *testing.T, c cluster) {
 	for _, q := range []struct {
 		args, flags, transport string

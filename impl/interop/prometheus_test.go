@@ -31,7 +31,7 @@ const prometheusTLSConfig = `, scheme: https, token: "$CONSUL_HTTP_TOKEN", ` +
 // target is an entry in the response of Prometheus's /api/v1/targets.
 type target struct {
 	DiscoveredLabels map[string]string
-	Health           string // "up" once it was scraped
+	Health           string // "up" if the last scrape succeeded
 }
 
 // targets returns the active targets of Prometheus.
@@ -52,7 +52,7 @@ func targets(address string) ([]target, error) {
 }
 
 func TestPrometheusFindsRegisteredServices(t *testing.T) {
-	// Debian's package leaves Consul's discovery out. This build has it, and no other discovery.
+	// Debian's package leaves Consul's discovery out. This build has it, and no other optional one.
 	program := buildTool(t, "prometheus", "github.com/prometheus/prometheus/cmd/prometheus", "-tags",
 		"remove_all_sd,enable_consul_sd")
 	c := startCluster(t, "", `node_meta { rack = "r1" }`)

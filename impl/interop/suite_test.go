@@ -82,7 +82,7 @@ type exception struct {
 }
 
 // readExceptions reads suite.txt: names of tests under headings "# REASON". Tests under a heading that
-// ends in ":" need features that the agent does not have, and are not run.
+// ends in ":" are not run.
 func readExceptions(t *testing.T) map[string]exception {
 	t.Helper()
 	exceptions := map[string]exception{}

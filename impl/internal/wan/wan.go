@@ -128,7 +128,7 @@ const (
 )
 
 // Forward calls send with a server of a datacenter, and retries for up to retryTimeout while retryable
-// reports true for the error. The error that it returns after that timeout is not retryable.
+// reports true for the error. After that timeout it returns an error of kind fault.Internal.
 func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
 	send func(client *rpc.Client, address string) error) error {
 	l := r.link(datacenter)
@@ -166,7 +166,8 @@ func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(
 type Datacenter struct {
 	Name      string
 	Reachable bool
-	// RTT is the measured round-trip time, or an estimate from the coordinates if no probe has succeeded yet.
+	// RTT is the measured round-trip time. Until a probe has succeeded, it is an estimate from the coordinates,
+	// or coordinate.Unknown.
 	// Measurements are preferred because coordinates take minutes to converge, and cannot model indirect routes.
 	RTT time.Duration
 }
@@ -207,8 +208,8 @@ func (r *Router) estimateRTT(datacenter string) time.Duration {
 	return rtts[len(rtts)/2]
 }
 
-// Coordinates lists the WAN coordinates of the servers by datacenter. Servers that gossip has not
-// probed yet are missing.
+// Coordinates lists the WAN coordinates of the servers by datacenter. Servers that have left, or that
+// gossip has not probed yet, are missing.
 func (r *Router) Coordinates() []api.DatacenterCoordinates {
 	byDC := map[string][]api.NodeCoordinate{}
 	for _, m := range r.config.Pool.Members() {

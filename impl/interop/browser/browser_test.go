@@ -3,7 +3,7 @@
 //
 // The tests poll for conditions instead of sleeping for a fixed time. To keep screenshots of all pages, run
 //
-//	go test -run TestPages -artifacts -outputdir /tmp
+//	go test -run Pages -artifacts -outputdir /tmp
 package browser
 
 import (
@@ -68,7 +68,7 @@ func chromium(t *testing.T) string {
 }
 
 // newTab starts a browser. The test fails if a page writes a console message that is not tolerated, or
-// requests a URL that does not begin with prefix.
+// requests a URL that does not begin with prefix, "data:" or "about:".
 func newTab(t *testing.T, prefix string) *tab {
 	t.Helper()
 	options := []chromedp.ExecAllocatorOption{

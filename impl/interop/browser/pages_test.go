@@ -54,7 +54,7 @@ func (b *tab) audit(name string) {
 	}
 }
 
-// populate gives every page something to show.
+// populate gives the pages of TestPages something to show.
 func populate(a *agent) {
 	services := []string{"web", "api", "billing", "search", "mailer"}
 	for node := 1; node <= 8; node++ {
