@@ -1,6 +1,6 @@
 about: >
-  Each new leader is cut off at the moment of its election, completely or in one direction, or a few
-  milliseconds later. Its writes must wait, and must disappear if another leader was elected.
+  New leaders are cut off, completely at the moment of their election, or in one direction a few
+  milliseconds later. Their writes must wait, and must disappear if another leader was elected.
 workload: {rate: 60, keys: 3}
 duration: 80s
 faults:

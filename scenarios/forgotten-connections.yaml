@@ -1,6 +1,6 @@
 about: >
   A firewall silently drops its state for the servers' connections: packets of existing connections are
-  lost, while new connections work. Writes resume soon, without waiting for the end of the fault.
+  lost, while new connections work.
 duration: 80s
 workload: {watchers: 2}
 faults:

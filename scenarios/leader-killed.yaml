@@ -1,5 +1,5 @@
 about: >
-  Each leader is killed with kill -9 and restarted.
+  The leader is repeatedly killed with kill -9 and restarted.
 duration: 70s
 faults:
   - {kind: kill, target: leader, at: 5s, every: 8s, for: 3s, jitter: 3s}

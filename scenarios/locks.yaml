@@ -1,7 +1,7 @@
 about: >
-  Clients share a lock during crashes and partitions, while an operator destroys its sessions. A
-  holder that does not notice continues to write until its TTL is over. The lock-delay is longer, so
-  two holders never write at the same time.
+  Clients share a lock during crashes and partitions, while an operator destroys its holders' sessions. A
+  holder that does not notice continues to write until the session's TTL is over. The lock-delay is
+  longer, so two holders never write at the same time.
 workload: {rate: 20, contenders: 4, lock_delay: 12s}
 duration: 180s
 faults:

@@ -1,6 +1,7 @@
 about: >
-  All contenders for a lock depend on one machine, whose agent and job stop and restart. Sessions
-  must end before new ones are created. In the end the job is healthy and a contender gets the lock.
+  The sessions of all contenders for a lock depend on the health of one client agent and of its service
+  named job. Both stop and restart. A contender destroys its old session before it creates a new one. In
+  the end the service is healthy and a contender gets the lock.
 topology: {servers: 3, agents: 1, clients: 1}
 workload: {rate: 2, contenders: 2, sessions: health, lock_delay: 6s}
 duration: 45s

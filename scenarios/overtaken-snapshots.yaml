@@ -1,6 +1,6 @@
 about: >
-  The disk of a follower stalls just before it takes a snapshot. When the disk resumes, a later snapshot
-  from the leader has arrived, and both are written at the same time.
+  The servers' disks stall in turn, sometimes just before a follower takes a snapshot. If a later snapshot
+  from the leader has arrived when the disk resumes, both are written at the same time.
 topology: {servers: 3, clients: 5}
 network: {latency: 15ms}
 agent: {raft_snapshot_threshold: 10, raft_trailing_logs: 5}

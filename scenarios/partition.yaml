@@ -1,7 +1,7 @@
 name: partition
 about: >
-  The network repeatedly splits the servers into two halves, differently each time. The minority must
-  refuse consistent reads and writes.
+  The network repeatedly splits the servers into two random halves. The minority must refuse consistent
+  reads and writes.
 topology: {servers: 5, clients: 5}
 workload: {rate: 50, keys: 5}
 duration: 60s

@@ -1,7 +1,6 @@
 about: >
-  Nodes in the catalog are renamed while leaders are killed and servers cut off. They keep their
-  services, leave nothing under the old name, and cannot take an agent's name. Some names differ
-  only in case.
+  Nodes in the catalog are renamed while leaders are killed and servers cut off. They keep their services,
+  leave nothing under the old name, and cannot take a live agent's name. Some names differ only in case.
 topology: {servers: 3, agents: 2, clients: 1}
 workload: {rate: 5, renamers: 4}
 agent: {raft_snapshot_threshold: 60, raft_trailing_logs: 10}

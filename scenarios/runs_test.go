@@ -86,8 +86,8 @@ func TestRunReturnsTraceWriteError(t *testing.T) {
 	defer func() { _ = full.Close() }() // no data were written
 	_, err = runner.Run(t.Context(), "", runner.Order{Scenario: load(t, "canary.yaml"), Seed: 1, Trace: true},
 		launch.Perturb{}, runner.Listener{Trace: full})
-	var death *runner.ExitError
-	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &death) {
+	var exit *runner.ExitError
+	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &exit) {
 		t.Errorf("Run() with the trace on a full disk: error = %v, want ENOSPC and no runner.ExitError", err)
 	}
 }
@@ -112,11 +112,11 @@ func TestLongPerturbationsDoNotChangeARun(t *testing.T) {
 		s.Schedule = []spec.Schedule{{Kind: "shuffle"}, {Kind: "walk"}, {Kind: "pct"}}[seed-1]
 		want := fingerprint(t, s, seed, launch.Perturb{})
 		for name, p := range map[string]launch.Perturb{
-			"no perturbation":             {},
-			"64 KB more environment":      {EnvBytes: 64 << 10},
-			"a ticker outside the bubble": {Ticker: time.Millisecond},
-			"ballast on the heap":         {Ballast: 8 << 20},
-			"twice as many GC cycles":     {ExtraGC: 1},
+			"no perturbation":                 {},
+			"64 KB more environment":          {EnvBytes: 64 << 10},
+			"a ticker outside the simulation": {Ticker: time.Millisecond},
+			"ballast on the heap":             {Ballast: 8 << 20},
+			"twice as many GC cycles":         {ExtraGC: 1},
 		} {
 			if got := fingerprint(t, s, seed, p); got != want {
 				t.Errorf("seed %d, %v, %s: fingerprint = %s, want %s", seed, s.Schedule, name, got, want)
