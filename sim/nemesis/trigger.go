@@ -57,7 +57,7 @@ type triggers struct {
 	all     []*armed
 }
 
-// Arm arms the injections with a trigger. It makes the world report only the events that they need.
+// Arm arms the injections with a trigger. It observes the trace and the disks only if a trigger needs them.
 // Call it once, before the first node is added.
 func (n *Nemesis) Arm(injections []Injection) {
 	t := &triggers{nemesis: n}

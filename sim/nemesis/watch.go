@@ -26,8 +26,8 @@ type Trigger struct {
 // EventMatch matches events of the trace.
 type EventMatch struct {
 	Kind trace.Kind // KindNone: matches no event
-	// Text is a regular expression for the event's text; a log line begins with its level. A group
-	// "peer" matches the node on the other side, or an identifier that Cluster.Who resolves.
+	// Text is a regular expression for the event's text; a log line of a sim.Program begins with its level. A
+	// group "peer" matches the node on the other side, or an identifier that Cluster.Who resolves.
 	Text  string
 	Peer  bool // the event's peer is the node on the other side
 	Debug bool // the event is a log line of level debug
@@ -101,8 +101,8 @@ func (c Topology) AllTriggers() []Trigger {
 	return all
 }
 
-// notable reports whether random faults use the trigger: it belongs to a node, takes no file or line, and is not hit
-// by every packet.
+// notable reports whether the trigger belongs to a node, takes no file or line, and is not the arrival or loss of a
+// packet. Only such triggers are recorded (Recorder), or chosen from Mix.Triggers.
 func (p Trigger) notable() bool {
 	return !p.World && p.Takes == "" && p.Event.Kind != trace.NetDeliver && p.Event.Kind != trace.NetDrop
 }

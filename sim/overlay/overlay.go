@@ -6,13 +6,13 @@
 // update.
 //
 // The go tool's -overlay flag replaces files of the standard library and of the module being built,
-// but not files in the module cache. A patched library is therefore copied, and the build gets a
-// go.mod (-modfile) that replaces the library by the copy.
+// but not files in the module cache. A patched library from the cache is therefore copied, and the build
+// gets a go.mod (-modfile) that replaces the library by the copy.
 package overlay
 
 // Patch replaces a text in a source file.
 type Patch struct {
-	// Name identifies the patch, and is unique within a build.
+	// Name identifies the patch.
 	Name string
 	// Why is the reason for the patch: what goes wrong without it or, for a mutant, with it.
 	Why string

@@ -42,12 +42,12 @@ type Spec struct {
 	Options
 }
 
-// Options select data that a run sends besides its result. They do not change the run.
+// Options select data for a run to send. They do not change its events, but Look ends it early.
 type Options struct {
 	Trace    bool       // send all events
-	Passages int        // maximum number of hits to record per notable trigger and node
+	Passages int        // maximum number of hits to record per trigger and node; see nemesis.NewRecorder
 	Look     *look.Stop `json:",omitempty"` // ends the run at a moment, to take a snapshot
-	Blocks   bool       `json:",omitempty"` // record when blocks of code ran; the binary must have coverage counters
+	Blocks   bool       `json:",omitempty"` // record when each block of code first ran; needs coverage counters
 }
 
 // Facts are the part of a result that all systems have in common.
@@ -70,12 +70,12 @@ type Facts struct {
 // Deprecated: Use [ExitError].
 type Death = ExitError
 
-// ExitError is the error of a run whose process ended without a result: after a panic, for
+// ExitError is the error of a run whose process ended without a result, for example after a panic, for
 // lack of memory, because its virtual time did not advance, or by a signal.
 type ExitError struct {
 	Name   string // the system's name
 	Seed   uint64
-	Err    error  // the exit error of the process, or a system call that is not simulated
+	Err    error  // such as the exit error of the process, or a system call that is not simulated
 	Output string // its standard error: the cause, and the stacks of its goroutines
 }
 

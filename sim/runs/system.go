@@ -37,7 +37,7 @@ type System interface {
 // Plan describes a run before its world exists.
 type Plan struct {
 	World    sim.Options         // the run sets Trace, Stop, Sample and Refused
-	Cast     nemesis.Topology    // the topology; the run records the hits of its notable triggers
+	Cast     nemesis.Topology    // the topology, whose trigger hits the run may record (Options.Passages)
 	Faults   []nemesis.Fault     // the run reports those that were never injected
 	Branches []nemesis.Branch    // the branches, whose faults are reported too
 	Strikes  []nemesis.Injection // the injections, generated from Faults and Branches
@@ -47,7 +47,7 @@ type Plan struct {
 }
 
 // Child returns a function for the table of launch.ChildMain. It executes the run that plan describes for a Spec's
-// Input. The function plan may keep out, to send progress and log lines during the run.
+// Input. The function plan may retain the Output, to send progress and log lines during the run.
 func Child(plan func(in []byte, out *Output) (Plan, error)) launch.Main {
 	return func(encoded []byte, w io.Writer) {
 		out := &Output{w}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// List collects smaller cases of one case, the largest reduction first, for Options.Candidates.
+// List collects smaller cases of one case for Options.Candidates. Add the largest reduction first.
 type List[C any] struct {
 	// From is the case to reduce.
 	From C
@@ -23,8 +23,8 @@ type List[C any] struct {
 	All []Candidate[C]
 }
 
-// Add adds a changed copy of the case. The change must not write to slices and maps that the copy shares
-// with the original.
+// Add adds a changed copy of the case, if it is valid. The change must not write to slices and maps that the copy
+// shares with the original.
 func (l *List[C]) Add(what string, change func(*C)) {
 	c := l.From
 	change(&c)

@@ -7,14 +7,14 @@ import (
 )
 
 // Attributes are a file's attributes besides its size, as returned by Sys of its fs.FileInfo. They
-// survive a power failure.
+// survive a power failure, except that Links counts only the names that survive.
 type Attributes struct {
 	Inode    uint64      // identifies the file under all its names
 	Kind     fs.FileMode // fs.ModeSymlink, fs.ModeSocket, or 0 for files and directories
 	Links    int         // number of names
 	Mode     fs.FileMode // permissions, and the setuid, setgid and sticky bits
 	HasMode  bool        // Mode was set
-	Modified time.Time   // last change of the content, on the machine's clock (View.SetClock)
+	Modified time.Time   // last change of the content, on the machine's clock (View.SetClock), or set by SetTimes
 	Changed  time.Time   // last change of the content or the attributes
 	Accessed time.Time   // set at creation and by SetTimes; reading does not change it
 }
@@ -74,7 +74,7 @@ func (f *File) SetTimes(accessed, modified time.Time) {
 }
 
 // View reads and changes a disk's metadata on behalf of the kernel. Its methods are not disk operations: they take no
-// time, and faults do not affect them.
+// time, and faults neither stall them nor make them fail.
 type View struct{ disk *Disk }
 
 // ViewOf returns the view of a disk.

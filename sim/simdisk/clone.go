@@ -70,10 +70,10 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 type FileInfo struct {
 	Path     string // without a leading slash
 	Size     int64  // bytes, as programs see it
-	Durable  int64  // bytes in stable storage
+	Durable  int64  // size in stable storage, assuming that all truncations have reached it
 	Unsynced int64  // bytes in sectors that were written and are not yet durable
-	// Unnamed is set if the file's name is not durable: a power failure may undo the file's creation or
-	// renaming.
+	// Unnamed is set if the name of the file, or of a directory in its path, is not durable: a power failure may
+	// undo its creation or renaming.
 	Unnamed bool
 }
 

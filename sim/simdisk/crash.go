@@ -10,7 +10,7 @@ import (
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// crash resets n and its descendants to their content in stable storage. It is called once for each hard link
+// crash applies a power failure to n and its descendants. It is called once for each hard link
 // to a file; damages records what each file lost, and marks the inodes already visited.
 func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	if _, visited := damages[n]; visited {

@@ -82,7 +82,7 @@ type inode struct {
 	reserved    []span  // pages that Allocate has reserved; they take space even if never written
 	mapping     Mapping // nil: none
 	size        int64
-	durableSize int64            // size in stable storage
+	durableSize int64            // size in stable storage, assuming that all truncations have reached it
 	lengths     []span           // sizes that the file has had since the last sync
 	undo        map[int64]sector // durable content of sectors written since the last sync
 	syncing     []*flush         // pending syncs, oldest first
@@ -190,7 +190,7 @@ func (d *Disk) Kill() {
 	d.mapped = nil
 }
 
-// Crash is a power failure: it ends the process and loses unsynced data.
+// Crash is a power failure: it calls Kill, and loses an arbitrary part of the unsynced data.
 func (d *Disk) Crash() {
 	d.Kill()
 	d.mu.Lock()
