@@ -305,7 +305,7 @@ func (s *Stack) Addrs() ([]netip.Addr, error) { return slices.Clone(s.addrs), ni
 // process names one.
 func (s *Stack) Proxy(*url.URL) (*url.URL, error) { return nil, nil }
 
-// Expand implements host.Network. It rejects templates, since a simulated machine has no interfaces
+// Expand implements host.Network. It rejects templates, since a Stack has no network interfaces
 // for them to refer to.
 func (s *Stack) Expand(text string) (string, error) {
 	if strings.Contains(text, "{{") {

@@ -61,7 +61,7 @@ type sender struct {
 	fin         bool          // the sending half is closed; a FIN follows the data
 	finAt       uint64        // sequence number of the FIN, which follows the last byte
 	lingering   bool          // the finWait timer is running: see linger
-	lastArrival time.Duration // arrival time of the last packet: see Network.decide
+	lastArrival time.Duration // arrival time of the last packet sent: see Network.decide
 	rtt         rtt
 	scoreboard  scoreboard
 	acks        pendingAcks

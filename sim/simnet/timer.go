@@ -85,8 +85,8 @@ func (o *sender) deadline() time.Duration {
 }
 
 // onTimeout handles the timer that has expired: the user timeout, the reordering timer, the tail loss probe or the
-// retransmission timeout. After the last, data in flight for at least a round trip counts as lost and the stream
-// returns to slow start, with a first flight of one packet.
+// retransmission timeout. A retransmission timeout marks segments as lost (see markAllLost) and returns the stream
+// to slow start, with a first flight of one packet. With nothing in flight, it probes the closed window instead.
 func (c *conn) onTimeout() {
 	o := &c.out
 	now := c.stack.net.sched.Now()
@@ -98,7 +98,7 @@ func (c *conn) onTimeout() {
 	case o.scoreboard.lossCheckAt > 0 && now >= o.scoreboard.lossCheckAt:
 		var newlyAcked uint64
 		if o.una >= o.recover {
-			newlyAcked = minSegment // the first step of the reduction
+			newlyAcked = minSegment // the first step of proportional rate reduction (RFC 6937)
 		}
 		o.detectLosses(now, newlyAcked, false)
 		c.transmit()

@@ -19,10 +19,10 @@ event's node, "-" for the world itself. KIND and DETAILS:
   write sync          a disk: file, bytes, checksum
   meta diskfail       a disk: a name or a length changed; an operation failed
   fault               a fault began or ended
-  life                node lifecycle: start, stop, exit, kill, pause, resume, power failure,
-                      loss of unsynced data
+  life                node lifecycle: start, stop, signal, exit, kill, pause, resume,
+                      power failure, loss of unsynced data
   log                 a log line of the node
-  op                  a client's operation: invoked, or returned
+  op                  a client's operation, invoked or returned; other steps of the workload
   check               an invariant was violated
 `
 
@@ -98,7 +98,7 @@ func isNameSeparator(c rune) bool {
 
 // Filter selects events. Its zero value selects all.
 type Filter struct {
-	Node     string   // the event's node, its peer, or the target of a fault; "-": the world itself; "": any
+	Node     string   // selects the events about this node, see Event.About; "-": the world itself; "": any
 	Nodes    []string // the same for any of several nodes; none: any
 	Kinds    []Kind   // none: any
 	From, To time.Duration

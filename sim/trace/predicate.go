@@ -19,7 +19,7 @@ const PredicateHelp = `A predicate selects events. Its terms:
   at>12s  at<=1m30s                the virtual time; also = and !=
   size>1000  number>=500           bytes; the event's number
 Combine terms with and, or, not and parentheses; and binds tighter than or. Put a value
-with spaces or parentheses in double quotes, as in Go.
+with spaces, parentheses or operators in double quotes, as in Go.
 `
 
 // Predicate selects events; number is the event's number from 0.

@@ -1,6 +1,6 @@
 // Package trace records the events of a simulated world: deliveries, drops, connections, disk changes
 // and syncs, faults, log lines and client operations, with their virtual time and node. A SHA-256 of all
-// events in order is the run's fingerprint: two runs with the same fingerprint are the same run.
+// events in order is the run's fingerprint: two runs with the same fingerprint had the same events.
 package trace
 
 import "time"
@@ -11,20 +11,20 @@ type Kind uint8
 // The kinds of events.
 const (
 	KindNone Kind = iota
-	NetSend       // never recorded: a packet appears when it is delivered or dropped
+	NetSend       // never recorded: packets appear only as NetDeliver or NetDrop
 	NetDeliver
 	NetDrop
-	NetOpen  // a stream was established
+	NetOpen  // a stream was established; recorded at the listening end only
 	NetClose // a stream was closed locally: gracefully, unless Text is "abrupt"
 	NetReset // a reset ended a stream (Text is "lost"), or a reset was sent (Text is "sent")
 	DiskWrite
 	DiskSync
-	DiskMeta // create, mkdir, rename, remove, truncate
+	DiskMeta // a name or a length changed, as by create, rename or truncate
 	DiskFail // an injected error, or a full disk
-	Fault    // a fault began or ended
-	Life     // node lifecycle: a start, stop, exit, kill, pause, resume, power failure, or loss of unsynced data
+	Fault    // a fault began or ended, or the run branched
+	Life     // node lifecycle: start, stop, signal, exit, kill, pause, resume, power failure, or loss of unsynced data
 	Log      // a log line of the node
-	Op       // a client's operation was invoked or returned
+	Op       // a client's operation was invoked or returned, or another step of the workload
 	Check    // an invariant was violated
 )
 

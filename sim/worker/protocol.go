@@ -51,7 +51,7 @@ type Entry struct {
 
 // Result is the result of a case. For most cases both fields are nil.
 type Result struct {
-	Entry   *Entry   `json:",omitempty"` // the case reached a state that is not in the corpus
+	Entry   *Entry   `json:",omitempty"` // the case passed, and reached a state that is not in the corpus
 	Failure *Failure `json:",omitempty"`
 }
 
