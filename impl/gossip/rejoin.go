@@ -19,8 +19,8 @@ const (
 	maxRejoinBackoff = 30 * time.Second // serf's own interval for failed members
 )
 
-// An agent repeats its announcement a few times, at growing intervals, in case it left and rejoined. serf
-// remembers for five minutes that an unknown member left, and may then show it as leaving forever,
+// An agent repeats its announcement (serf's join message) a few times, at growing intervals, in case it left and
+// rejoined. serf remembers for five minutes that an unknown member left, and may then show it as leaving forever,
 // though it is alive (hashicorp/serf#662). The reason is the Lamport time of the first
 // announcement: it was too low, since the agent had not yet received its own leave message.
 const (

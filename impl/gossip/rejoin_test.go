@@ -74,7 +74,7 @@ func TestFailedMemberIsSaved(t *testing.T) {
 		w.close(1)
 		w.start(1)
 		time.Sleep(time.Minute)
-		if err := w.machine(2).Disk().RemoveAll(peersFile); err != nil { // so that only node 1 can rejoin the two
+		if err := w.machine(2).Disk().RemoveAll(peersFile); err != nil { // agent 2 forgets agent 1
 			w.Fatal(err)
 		}
 		w.start(2)

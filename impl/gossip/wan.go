@@ -29,8 +29,8 @@ func OnlyWAN(m api.Member) error {
 	return nil
 }
 
-// CoordinateOf returns the coordinate that a member of the WAN pool had when it was last probed, or
-// nil if it never was. For this agent it returns the current coordinate. A LAN pool keeps no coordinates of other
+// CoordinateOf returns the coordinate that a member of the WAN pool had at its last successful probe, or
+// nil if none is known. For this agent it returns the current coordinate. A LAN pool keeps no coordinates of other
 // members: those are in the catalog.
 func (p *Pool) CoordinateOf(name string) *api.Coordinate {
 	if name == p.admission.self {

@@ -56,7 +56,7 @@ func readAll(f File) ([]byte, error) {
 }
 
 // ReplaceFile replaces the content of a file durably and atomically: a crash leaves either the old
-// content or the new one. It writes a temporary file beside it, which only a crash leaves behind
+// content or the new one. It writes a temporary file beside it, which a crash may leave behind
 // and the next call overwrites. Calls for the same file must not run concurrently.
 func ReplaceFile(fsys FS, name string, data []byte) error {
 	temp := name + ".tmp"

@@ -42,24 +42,23 @@ type Host interface {
 type Exec interface {
 	// Run runs a command and returns its exit status. Background processes of the command continue;
 	// their output is lost after a moment. If the context ends first, Run kills the command with all its
-	// descendants after its grace period, and returns an error that wraps the context's. If the
-	// command ends on its own within its grace period, Run returns its status. Any other error means that
-	// the command could not be started or was killed from outside.
+	// descendants after its grace period, and returns an error that wraps the context's cause. If the
+	// command ends on its own within its grace period, Run returns its status. Run also returns an error if
+	// the command could not be started or died of a signal.
 	Run(ctx context.Context, c Command) (status int, err error)
 }
 
 // Command is a command to run.
 type Command = system.Command
 
-// Network opens sockets. Errors are those of package net: *net.OpError wrapping a syscall error
+// Network opens sockets. Socket errors are those of package net: *net.OpError wrapping a syscall error
 // (ECONNREFUSED, ECONNRESET, EADDRINUSE, ...) or a deadline error for which net.Error.Timeout
 // returns true.
 type Network interface {
 	// Listen accepts connections on address, "HOST:PORT" with an IP or empty host;
 	// port 0 picks a free one. The network is "tcp".
 	Listen(ctx context.Context, network, address string) (net.Listener, error)
-	// ListenUnix accepts connections on a Unix socket, a file at path. It replaces a socket left by
-	// another process.
+	// ListenUnix accepts connections on a Unix socket, a file at path. It replaces an existing socket.
 	ListenUnix(path string, o Owner) (net.Listener, error)
 	// ListenPacket receives datagrams on address. The network is "udp".
 	ListenPacket(ctx context.Context, network, address string) (net.PacketConn, error)

@@ -381,7 +381,7 @@ func TestHostNamesAndAddresses(t *testing.T) {
 	if slices.ContainsFunc(addrs, func(a netip.Addr) bool {
 		return a.IsLoopback() || a.IsMulticast() || a.IsUnspecified() || a.Is4In6()
 	}) {
-		t.Errorf("Addrs() = %v, want only addresses that other hosts can reach", addrs)
+		t.Errorf("Addrs() = %v, want no loopback, multicast, unspecified or IPv4-mapped address", addrs)
 	}
 }
 
