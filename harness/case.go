@@ -66,7 +66,7 @@ type Result struct {
 	Violations []sim.Violation
 	Ends       []End  // processes that panicked or failed
 	Said       string // standard error of the run, which Stderr returns
-	// Likelihood shows how likely the problem was over time, if ReplayOptions.Futures is set.
+	// Likelihood shows how likely the problem was over time; see ReplayOptions.Futures.
 	Likelihood likelihood.Curve
 
 	afterFaults, atEnd responses
@@ -76,7 +76,7 @@ type Result struct {
 	mayPanic           bool   // System.MayPanic
 	loopback           string // why clients may not reach a node
 	hits               []nemesis.Hit
-	blocks             []explore.Moment // when blocks of code ran, if Search.Cover is set
+	blocks             []explore.Moment // when each block of code first ran, if Search.Cover is set
 	verdict            linearizability.Result
 	took               time.Duration // real time
 }

@@ -33,7 +33,7 @@ func readEvents(recording []byte) ([]trace.Event, error) {
 	}
 }
 
-// writeEvents writes the events of a recording, one per line: all of them, or only the relevant ones.
+// writeEvents writes the events that readEvents returns, one per line; if brief is set, only the relevant ones.
 func (r Result) writeEvents(recording []byte, brief bool, w io.Writer) error {
 	events, err := readEvents(recording) // the events before an error are printed, too
 	total := len(events)
@@ -124,7 +124,7 @@ func (r Result) problemTime() (at time.Duration, known bool) {
 	return at, at > 0
 }
 
-// maxLineLength is the maximum length of a printed event. The page and the trace have the whole text.
+// maxLineLength is the length in bytes at which a printed event is cut. The trace has the whole text.
 const maxLineLength = 600
 
 // shorten cuts a line that is too long to read, such as one with the whole response of a service.

@@ -52,8 +52,8 @@ type Finding struct {
 	Found    Case   // the case before shrinking
 	Smallest Result // the result of the smallest case that fails
 	Cases    int    // number of cases tried, including this one
-	Tries    int    // number of runs for shrinking
-	Stopped  bool   // shrinking ran out of time
+	Tries    int    // number of candidates tried while shrinking
+	Stopped  bool   // shrinking ran out of time, or was canceled
 	Name     string // file that holds the smallest case; only a suggested name if Search.Folder is empty
 }
 

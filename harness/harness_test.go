@@ -129,7 +129,7 @@ func unknownOpCheck(history []linearizability.Op) []linearizability.Anomaly {
 // panickingCheck is a Check that always panics.
 func panickingCheck([]linearizability.Op) string { panic("cannot count") }
 
-// systems returns all systems of this package's tests. Most are variations of "right", which keeps a value in memory.
+// systems returns the systems that the tests run. Most are variations of "right", which keeps a value in memory.
 func systems() harness.Systems {
 	right := harness.System{
 		Nodes: []string{"n"}, Generate: generate, Do: doCell, Duration: 10 * time.Second, Settle: time.Second,
