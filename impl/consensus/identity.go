@@ -15,7 +15,7 @@ const identityKey = "ServerID"
 
 // identify sets this server's ID in the raft group. The ID belongs to the log: a server without its
 // log has forgotten its votes and the entries that it acknowledged, so it must not count as the
-// same server. Raft's guarantees rest on that (Ongaro's thesis, section 4.1: a server without its
+// same server. Raft's guarantees rest on that (Ongaro's thesis, section 3.8: a server without its
 // state comes back as a new one). So a new log takes the node's ID only if that ID is new too.
 //
 // group is the latest raft configuration found in the log and the snapshot.
@@ -66,7 +66,8 @@ func formerID(c Config, group []raft.Server) string {
 func (n *Node) ID() string { return n.id }
 
 // verify returns an error if a response came from a server other than the addressed one. A new
-// server may have taken over the address, and would be counted in the old one's place.
+// server may have taken over the address, and would be counted in the old one's place. A response
+// without an ID passes; raft 1.8 sets none for InstallSnapshot.
 func (serialTransport) verify(want raft.ServerID, target raft.ServerAddress, response raft.RPCHeader) error {
 	if len(response.ID) == 0 || raft.ServerID(response.ID) == want {
 		return nil

@@ -24,7 +24,7 @@ type Disk struct {
 }
 
 // Inspect reads the raft directory of a stopped server without changing it. If fsm is not nil, it
-// receives the snapshot and all later entries, which gives it the state that a recovery from this
+// receives the snapshot and all later commands, which gives it the state that a recovery from this
 // directory would start with.
 func Inspect(dir string, fsm raft.FSM) (_ Disk, err error) {
 	// Opening a log repairs its tail, so Inspect opens a copy.

@@ -167,7 +167,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 					model = c.next
 				}
 				if heal != nil || rapid.IntRange(0, 4).Draw(t, "restart") == 0 {
-					_ = g.Close() // may fail on a disk that refuses all operations
+					_ = g.Close() // may fail on a disk that refuses writes
 					if heal != nil {
 						heal()
 					}
@@ -195,8 +195,8 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 	})
 }
 
-// TestBitFlipIsDetected flips one bit in each byte of the log's files in turn. The log then holds the stored
-// entries or returns an error. Damage to the last batch may look like a crash during its write.
+// TestBitFlipIsDetected flips one bit in each byte of the log's files in turn, except trailing zeros. The log then
+// holds the stored entries or returns an error. Damage to the last batch may look like a crash during its write.
 func TestBitFlipIsDetected(t *testing.T) { lab.Test(t, testBitFlips) }
 
 func testBitFlips(t *testing.T, l *lab.Lab) {

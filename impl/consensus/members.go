@@ -93,7 +93,7 @@ type Status struct {
 	Last      uint64 // last index of the log
 	End       uint64 // last index of the log or the newest snapshot, whichever is higher
 	Committed uint64
-	Applied   uint64
+	Applied   uint64 // last index that raft has processed; the state machine may lag behind it
 }
 
 // Status returns the server's view of itself. Its fields are read one after the other; Leader is consistent

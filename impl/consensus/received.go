@@ -55,10 +55,10 @@ func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft
 	return responses
 }
 
-// trimCovered removes the entries that this server's snapshot covers from a request. The previous entry
-// needs no comparison: a snapshot holds only committed entries, which the leader has too. raft 1.8
-// looks for that entry in its log, where it no longer is, and refuses the request. The leader then
-// goes back until it sends its snapshot, and starts over.
+// trimCovered removes the entries that this server's snapshot covers from a request whose previous entry
+// is in the snapshot and not in the log. That entry needs no comparison: a snapshot holds only committed
+// entries, which the leader has too. raft 1.8 would look for it in the log, and refuse the request. The
+// leader would then go back until it sends its snapshot, and start over.
 func (n *Node) trimCovered(req *raft.AppendEntriesRequest) {
 	if !n.log.running.Load() || req.PrevLogEntry == 0 && len(req.Entries) == 0 {
 		return
@@ -90,8 +90,8 @@ func (n *Node) lastSnapshot() uint64 {
 	return index
 }
 
-// hasEntry reports whether this server has applied an entry, or has it in its log. It also returns true
-// until raft has started.
+// hasEntry reports whether an entry is applied, queued for the state machine, or in the log. It also
+// returns true until raft has started.
 func (n *Node) hasEntry(index, term uint64) bool {
 	if !n.log.running.Load() || index <= n.raft.AppliedIndex() {
 		return true

@@ -260,7 +260,7 @@ func testFailedLog(t *testing.T, l *lab.Lab) {
 	if ok, err := leader.tryAppend(2, 3, 2, 3, nil); ok || err == nil || !strings.Contains(err.Error(), reason) {
 		t.Errorf("AppendEntries() without entries = %t, %v; want the log's error", ok, err)
 	}
-	for range 2 { // each message is read to its end, so the second finds the connection usable
+	for range 2 { // a retry is refused too
 		if ok, err := leader.tryInstall(2, 10, 2, "one"); ok || err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("InstallSnapshot() = %t, %v; want the log's error", ok, err)
 		}

@@ -12,8 +12,8 @@ import (
 // server records the end of its log when it stops. If entries are missing later, they may have been
 // acknowledged, and the server must not vote without them.
 
-// endKey is the key of the last entry's index at an orderly stop; 0: the server is running, or did not stop
-// cleanly.
+// endKey is the key of the last entry's index at an orderly stop; 0: the server is running, did not stop
+// cleanly, or stopped with an empty log.
 const endKey = "LastEntry"
 
 // seal records the end of the log, unless a write has failed.

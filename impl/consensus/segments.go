@@ -101,7 +101,7 @@ func readAt(f *os.File, b []byte, offset int64) error {
 	return err
 }
 
-// The format of a segment (raft-wal, README, "Segment File Format"): a header, then frames. A frame
+// The format of a segment (raft-wal, README, "Segment Files"): a header, then frames. A frame
 // is a header and as many bytes as the header says, padded to a multiple of eight. A commit frame
 // ends a batch; in place of a length it holds the CRC-32C of all data since the previous commit
 // frame.

@@ -121,7 +121,7 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 }
 
 // inTerm returns the latest moment at which each server of a majority was in a term led by this
-// server. It is zero if this server does not lead the term, or if the moment is unknown. The
+// server. It is zero if this server did not lead the term, has left it, or does not know the moment. The
 // servers in present count as being in the term now.
 func (n *Node) inTerm(term uint64, now time.Time, present ...raft.ServerID) time.Time {
 	servers := n.raft.GetConfiguration().Configuration().Servers

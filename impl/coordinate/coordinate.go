@@ -61,8 +61,8 @@ func Check(c *api.Coordinate) error {
 const Unknown = time.Duration(math.MaxInt64)
 
 // Distance estimates the round trip time between two nodes from the first pair of their valid
-// coordinates that is in the same segment. It returns Unknown if there is no such pair, or if the
-// distance overflows a time.Duration.
+// coordinates that is in the same network segment. It returns Unknown if there is no such pair, or if
+// the distance overflows a time.Duration.
 func Distance(a, b []api.NodeCoordinate) time.Duration {
 	for _, x := range a {
 		for _, y := range b {

@@ -90,8 +90,8 @@ func anyClosed(ws store.WatchSet) bool {
 	return false
 }
 
-// TestTableMatchesModel compares the table with a map from node to coordinate, before and after a
-// snapshot.
+// TestTableMatchesModel compares the table with a map from node to coordinate, before and after
+// Export and Import.
 func TestTableMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
