@@ -21,7 +21,7 @@ const (
 	StepGet            Verb = "get" // fails if there is no entry
 	StepGetOrEmpty     Verb = "get-or-empty"
 	StepDelete         Verb = "delete"
-	StepDeleteCAS      Verb = "delete-cas"
+	StepDeleteCAS      Verb = "delete-cas"       // delete if the entry's index equals Step.Index, or there is no entry
 	StepCheckIndex     Verb = "check-index"      // fails unless the entry's index equals Step.Index
 	StepCheckNotExists Verb = "check-not-exists" // fails if there is an entry
 )
@@ -36,7 +36,7 @@ type Step struct {
 	// The result, if the transaction committed.
 	Found  bool   `json:"found,omitempty"`   // the get found an entry
 	Seen   string `json:"seen,omitempty"`    // the value that the get returned
-	SeenAt uint64 `json:"seen_at,omitempty"` // the entry's index, returned by a get, set or CAS
+	SeenAt uint64 `json:"seen_at,omitempty"` // the entry's index in the step's result; 0 if unknown
 }
 
 // Txn is a transaction as its client saw it: all of its steps took effect, or none. All values
@@ -45,7 +45,7 @@ type Txn struct {
 	ID      int           `json:"id"` // see Op.ID
 	Client  int           `json:"client"`
 	Steps   []Step        `json:"steps"`
-	Done    bool          `json:"done,omitempty"` // the transaction committed; false if a step failed
+	Done    bool          `json:"done,omitempty"` // it committed; false if it was refused because a step failed
 	Outcome Outcome       `json:"outcome"`
 	Call    time.Duration `json:"call"`
 	Return  time.Duration `json:"return"`
@@ -247,7 +247,7 @@ func (ts txnState) step(t Txn) []txnState {
 func (ts txnState) attempt(t Txn) (committed []txnState, refused bool) {
 	next := ts
 	next.entries = slices.Clone(ts.entries)
-	written := map[int]uint64{} // for each written key, the index in the response; 0 if unknown
+	written := map[int]uint64{} // for each key that was set, the index in the response; 0 if unknown
 	for _, s := range t.Steps {
 		i, _ := slices.BinarySearch(ts.keys, s.Key)
 		_, ownWrite := written[i]
@@ -309,7 +309,7 @@ func (ts *txnState) resolveIndex(writer int, index uint64) {
 }
 
 // apply runs one step on the i-th key, and reports whether it can succeed and whether it can fail.
-// written indicates that the transaction already wrote the key.
+// written indicates that the transaction already set the key.
 func (ts *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFail bool) {
 	e := &ts.entries[i]
 	switch s.Verb {

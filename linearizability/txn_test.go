@@ -67,7 +67,7 @@ func TestTxnVerdicts(t *testing.T) {
 			[]txn{done(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)), done(2, 2, 3, get("x", "x1", 5), get("y", "", 0))}},
 		{"one write is read and later the other is missing", violated,
 			[]txn{setXY, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "", 0))}},
-		{"keys that are only linearizable one by one", violated, []txn{
+		{"a read mixes the writes of two transactions", violated, []txn{
 			done(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)), done(2, 0, 9, set("x", "x2", 6), set("y", "y2", 6)),
 			done(3, 10, 11, get("x", "x1", 5), get("y", "y2", 6)),
 		}},

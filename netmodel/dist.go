@@ -52,18 +52,18 @@ func LogNormal(median time.Duration, sigma float64) Dist {
 // tail, and values are capped at a thousand times scale.
 func Pareto(scale time.Duration, alpha float64) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
-		// Invert the CDF, so that each packet consumes exactly one random number.
+		// Invert the CDF, so that each draw consumes exactly one random number.
 		x := distuv.Pareto{Xm: 1, Alpha: alpha}.Quantile(r.Float64())
 		return time.Duration(float64(scale) * min(x, 1000))
 	})
 }
 
-// Empirical draws from measured durations with equal probability, and interpolates between
+// Empirical draws from the distribution of measured durations, interpolating linearly between
 // neighbouring ones. Without measurements it returns 0.
 func Empirical(measured []time.Duration) Dist {
 	sorted := slices.Sorted(slices.Values(measured))
 	return DistFunc(func(r *rand.Rand) time.Duration {
-		// Consume a random number even without measurements, so that each packet consumes exactly one.
+		// Consume a random number even without measurements, so that each draw consumes exactly one.
 		position := r.Float64() * float64(max(len(sorted)-1, 0))
 		if len(sorted) == 0 {
 			return 0

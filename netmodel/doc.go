@@ -17,7 +17,7 @@ type Link struct {
 
 // Model is a network model for hosts with names.
 type Model interface {
-	// Name returns the model's name in scenarios.
+	// Name returns the model's name.
 	Name() string
 	// Link returns the link from one host to another.
 	Link(from, to string) Link

@@ -21,8 +21,8 @@ func (m *Matrix) measured(from, to string) rttStats {
 	return m.pairs[[2]string{to, from}]
 }
 
-// regionLink returns the link between two regions. Its latency is half of a round trip with the
-// measured deviation, and at least half of the shortest measured one.
+// regionLink returns the link between two regions. Its latency is half of a normally distributed round trip
+// with the measured average and deviation, and at least half of the shortest measured one.
 func (m *Matrix) regionLink(from, to string) Link {
 	p := m.measured(from, to)
 	return Link{Bandwidth: 1e9, Latency: DistFunc(func(r *rand.Rand) time.Duration {

@@ -1,8 +1,8 @@
-// Package raftsafety checks observations of servers against the safety properties of raft
-// (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 2014, figure 3),
-// and against the conditions of its proof: votes, terms and entries are persisted.
+// Package raftsafety checks observations of servers against raft's election safety, leader completeness and state
+// machine safety (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 2014, figure 3),
+// and against conditions of their proof, such as that votes and terms are persisted.
 //
-// Its input is the visible state of all servers at one moment, sampled repeatedly. It misses a
+// Its input is the visible state of all running servers at one moment, sampled repeatedly. It misses a
 // state that begins and ends between two observations. Votes and entries are rarely missed: a vote
 // stays visible until the next vote, and an entry until it is compacted.
 package raftsafety
@@ -72,7 +72,7 @@ type ballot struct {
 	term uint64
 }
 
-// incarnation is the history of one process of a server.
+// incarnation is what the monitor knows of a server since its raft node last started.
 type incarnation struct {
 	number      int
 	checked     uint64 // last index of the committed entries that were compared
@@ -140,8 +140,8 @@ func (m *Monitor) readLog(inc *incarnation, o Observation) {
 	inc.checked = max(inc.checked, min(o.Committed, o.Last))
 }
 
-// checkIndexes checks that the indexes of a process do not decrease, and that its log and snapshot
-// reach its applied index. The log may end earlier while a snapshot is being installed, so that is
+// checkIndexes checks that the commit and applied indexes of an incarnation do not decrease, and that its log or
+// snapshot reaches its applied index. The log may end earlier while a snapshot is being installed, so that is
 // reported only if two consecutive observations show it.
 func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 	if inc.shortLogs++; o.End >= o.Applied {

@@ -8,12 +8,12 @@ import (
 
 // Durability summarizes what happened to acknowledged writes.
 type Durability struct {
-	Acknowledged int      // number of acknowledged writes, without refused ones
-	Keys         int      // number of keys with a consistent read
+	Acknowledged int      // number of acknowledged writes, without those whose condition failed
+	Keys         int      // number of keys with a successful consistent read
 	Lost         []string // descriptions of lost writes
 }
 
-// Durable checks the last consistent read of each key: it must return the last write acknowledged before
+// Durable checks the last successful consistent read of each key: it must return the last write acknowledged before
 // it, or a later one. An older value means that the write was lost.
 func Durable(history []linearizability.Op) Durability {
 	var d Durability

@@ -227,7 +227,7 @@ func TestDurableReportsLostWrites(t *testing.T) {
 		{"overwritten value is read", []op{put("a", 0, 1), put("b", 2, 3), last("a", 5)}, true},
 		{"no entry", []op{put("a", 0, 1), last("", 0)}, true},
 		{"deleted", []op{put("a", 0, 1), remove(2, 3), last("", 0)}, false},
-		{"lost delete", []op{put("a", 0, 1), remove(2, 3), last("a", 5)}, true},
+		{"deleted value is read", []op{put("a", 0, 1), remove(2, 3), last("a", 5)}, true},
 		{"unacknowledged write is missing", []op{put("a", 0, 1), lost(put("b", 2, 3)), last("a", 5)}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

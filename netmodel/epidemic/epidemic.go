@@ -27,7 +27,7 @@ func (d Direction) String() string {
 	return map[Direction]string{Push: "push", Pull: "pull", PushPull: "push-pull"}[d]
 }
 
-// Spread simulates anti-entropy: in each round every member contacts fanout random other members,
+// Spread simulates a simple epidemic: in each round every member contacts fanout random other members,
 // and no member ever stops spreading the update. It returns the number of informed members after each
 // round, beginning with 1 for the source. A contact fails with probability loss, which
 // must be below 1.
@@ -71,7 +71,7 @@ func randomPeer(r *rand.Rand, n, i int) int {
 	return k
 }
 
-// Rounds returns the expected number of rounds until n members are informed, up to an additive
+// Rounds returns the expected number of rounds of Spread with fanout 1 and no loss, up to an additive
 // constant: log2 n + ln n for push, log2 n + log2 ln n for pull, log3 n + log2 ln n for both.
 func Rounds(n int, d Direction) float64 {
 	x := float64(n)
@@ -84,8 +84,9 @@ func Rounds(n int, d Direction) float64 {
 	return math.Log(x)/math.Log(3) + math.Log2(math.Log(x))
 }
 
-// Next returns the expected share of uninformed members after a round, if the share was p before:
-// p (1-1/n)^(n(1-p)) for push and p² for pull (Demers et al., section 1.3), and p² (1-1/n)^(n(1-p)) for both.
+// Next returns the expected share of uninformed members after a round of Spread with fanout 1 and no loss, if the
+// share was p before: p (1-1/n)^(n(1-p)) for push and p² for pull (Demers et al., section 1.3), and
+// p² (1-1/n)^(n(1-p)) for both.
 func Next(p float64, n int, d Direction) float64 {
 	pushed := math.Pow(1-1/float64(n), float64(n)*(1-p))
 	switch d {
@@ -106,7 +107,7 @@ func Convergence(n, fanout int, loss, failed, x float64) float64 {
 	return 1 / (1 + (size+1)*math.Exp(-contact*size*x))
 }
 
-// ConvergenceRound returns the first whole round after which a share of the members is informed.
+// ConvergenceRound returns the first whole round at which Convergence reaches share.
 func ConvergenceRound(n, fanout int, loss, failed, share float64) int {
 	x := 0
 	for Convergence(n, fanout, loss, failed, float64(x)) < share {

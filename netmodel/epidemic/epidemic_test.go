@@ -73,7 +73,7 @@ func TestRumours(t *testing.T) {
 		r, residue, traffic, diedOut := newRand(9), 0.0, 0.0, 0
 		for range runs {
 			o := c.rumour.Run(r, n)
-			if o.Residue > .9 { // it died out at once, which the tables leave out
+			if o.Residue > .9 { // skip rumours that died out among the first few members
 				diedOut++
 				continue
 			}

@@ -14,10 +14,11 @@ type Gossip struct {
 	Members int
 	Failed  int     // members that died; live members still send to them
 	Fanout  int     // messages per member and interval
-	Limit   int     // messages that each member sends about the event
+	Limit   int     // maximum number of messages in which a member sends the event
 	Loss    float64 // share of messages that get lost
 	// Probes is the number of random members that each member probes in an interval, to detect failures. After a probe
-	// without a response, it asks Helpers more members to probe the same one. All these messages carry the event.
+	// without a response, it asks Helpers more members to probe the same one. These messages also carry the event
+	// and count towards Limit, if their sender is informed and has not reached it.
 	Probes  float64
 	Helpers int
 }
