@@ -24,8 +24,8 @@ type ACLConfig struct {
 	Enabled           bool
 	DefaultAllow      bool
 	DownPolicy        aclcache.DownPolicy
-	TTL               time.Duration // how long rights that another server resolved are cached
-	KeyListPolicy     bool          // listing keys needs the level "list"
+	TTL               time.Duration // how long cached rights, or a lagging state, are trusted
+	KeyListPolicy     bool          // listing keys needs the right key:list
 	InitialManagement string        // secret of a management token to create; may be empty
 	InitialTokens     []InitialToken
 	Primary           string // name of the primary datacenter; empty means this datacenter
@@ -71,8 +71,8 @@ type principal struct {
 // to the leader, which may have just created the token.
 var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooStale)
 
-// authorize resolves the token of c in the state of tx, and checks the right that c needs. It adds
-// the watch channels of everything that the rights depend on to ws, which may be nil.
+// authorize resolves the token of c in the state of tx, and checks the right that c needs. For a blocking
+// query it adds the watch channels of everything that the rights depend on to ws, which may be nil.
 func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store.WatchSet) (err error) {
 	switch {
 	case !s.config.ACL.Enabled || c.endpoint.allowed == nil:
@@ -173,7 +173,7 @@ func (s *Server) awaitChange(ctx context.Context, c *call, ws store.WatchSet) er
 	return s.fsm.Store().Wait(ctx, ws)
 }
 
-// commitAs commits a client's command, so that the state machine checks the client's rights again.
+// commitAs commits a client's command. If its token is in the replicated state, the state machine checks it again.
 // It removes the token's secret from req, so a request that carries a token must be passed as a pointer.
 func (s *Server) commitAs(ctx context.Context, c *call, t fsm.Type, req any) (uint64, any, error) {
 	if r, ok := req.(interface{ AsWriteOptions() *api.WriteOptions }); ok {

@@ -55,8 +55,8 @@ func (s *Server) tryBootstrap() (done bool) {
 	return s.createGroup(group)
 }
 
-// initialVoters returns the members of the first group: the expected number of servers, with the
-// lowest IDs, so that all servers choose the same ones even if they see more. It also returns the
+// initialVoters returns the members of the first group: up to expect live servers, those with the
+// lowest IDs, so that servers with the same view make the same choice. It also returns the
 // other live servers, which must be asked whether a group already exists. If a live server has a different,
 // nonzero bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores
 // all other servers.

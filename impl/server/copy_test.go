@@ -11,7 +11,7 @@ import (
 	"tribune/impl/server"
 )
 
-// copyData stops the server to, and replaces its data directory with a copy of that of the server from.
+// copyData copies the data directory of one server over that of another, which it stops first.
 func (w *world) copyData(from, to int) {
 	w.Helper()
 	w.close(to)

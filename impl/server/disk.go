@@ -112,6 +112,7 @@ func errDiskFull() error {
 // So a leader that has had an entry to write for stallTimeout, and has written none in that time,
 // suspends its raft traffic: it stops responding as the leader, and its followers, without heartbeats,
 // elect another one. When its disk recovers, it finds that it no longer leads, and resumes sending.
+// The only server of a group keeps leading.
 const stallTimeout = 10 * time.Second
 
 // watchStall starts the stall timer for an entry that is about to be written. Call done after the write.
@@ -133,7 +134,7 @@ func (s *Server) watchStall() (done func() bool) {
 	}).Stop
 }
 
-// withStallWatch calls write, which writes an internal raft entry, under watchStall.
+// withStallWatch calls write, which writes a barrier or a configuration change, under watchStall.
 func (s *Server) withStallWatch(write func() error) error {
 	done := s.watchStall()
 	defer done()

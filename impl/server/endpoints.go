@@ -12,7 +12,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Requests among the servers of one raft group.
+// Requests between the servers of one datacenter.
 const (
 	methodGroup    = "Raft.Group"
 	methodTerm     = "Raft.Term"
