@@ -137,15 +137,15 @@ type exploration struct {
 	groups    map[string][]string // files of the failed cases, by cause
 	divergent *spec.Scenario      // the case that gave two different runs
 	line      *progress.Line
-	corpus    *corpus // nil: new cases are not kept
+	corpus    *corpus // nil without -corpus
 	stop      context.CancelFunc
-	err       error // from writing a file; it stops the exploration
+	err       error // from writing a file or from locateDivergence; it stops the exploration
 }
 
 // exploreStats holds the counters in the status line of an exploration.
 type exploreStats struct {
 	runs             int
-	kept             int // cases that reached new states
+	kept             int // passing cases that reached new states or blocks of code
 	reached          int // distinct states reached that the loaded corpus did not have
 	blocks           int // distinct blocks of code reached
 	failures         int

@@ -21,8 +21,8 @@ import (
 )
 
 // load reads scenarios, and replaces each name in files by the name of its file. A positive duration overrides the
-// length of the fault phase. It is then an error if no fault of a file can fire in that time: the run would pass and
-// prove nothing.
+// length of the fault phase. It is then an error if a file lists faults and all are lateFaults: the run would prove
+// nothing.
 func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 	var all []*spec.Scenario
 	for i, name := range files {

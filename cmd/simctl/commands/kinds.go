@@ -10,7 +10,7 @@ import (
 
 func (c *Console) kinds(_ context.Context, args []string) error {
 	f := flags("kinds", "", "Lists the kinds of faults that a scenario file can have, with the keys that each takes\n"+
-		"besides its times. Keys in brackets are optional.")
+		"besides those common to all kinds. Keys in brackets are optional.")
 	rest, err := parse(f, args)
 	if err != nil {
 		return err

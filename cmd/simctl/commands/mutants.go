@@ -46,7 +46,7 @@ same seeds and must pass. Without a NAME, mutants that are known to escape
 detection are only listed.
 
 With -generate, the bugs are a random sample of mechanical changes to the agent, and
-all scenarios and storms are tried against them.`)
+each is tried with the runs of scenarios and storms that it affects, up to -bound.`)
 	f.StringVar(&o.dir, "scenarios", scenarioDir, "`DIR` of the scenario files")
 	f.BoolVar(&o.list, "list", false, "print all mutants, or each NAME, as Markdown, with the measurements of "+
 		"this release or of -rates, and run nothing")
@@ -149,7 +149,7 @@ func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 	return baseline, nil
 }
 
-// stormFile is the scenario that -plain and -guided run.
+// stormFile is the scenario that -plain and -guided run, unless -from names another.
 const stormFile = "storm.yaml"
 
 // files returns the sorted names of the scenario files that the wanted mutants, -plain and -guided need.
@@ -165,7 +165,7 @@ func (o mutantsOptions) files(wanted []mutants.Mutant) []string {
 	return slices.Compact(names)
 }
 
-// command returns the command line of this measurement, which is recorded in the rates file.
+// command returns the command line that the rates file records for repeating this measurement.
 func (o mutantsOptions) command() string {
 	line := fmt.Sprintf("simctl mutants -rate %d", o.rate)
 	if o.plain {

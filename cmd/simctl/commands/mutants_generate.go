@@ -42,7 +42,7 @@ type generateOptions struct {
 const maxStorms = 10_000
 
 func (o *generateOptions) define(f *flag.FlagSet) {
-	f.BoolVar(&o.generate, "generate", false, "test a sample of mechanical mutants instead, or each NAME, with all "+
+	f.BoolVar(&o.generate, "generate", false, "test a sample of mechanical mutants instead, or each NAME, with "+
 		"scenarios and storms, and print the survivors and the score; with -list, only print their diffs")
 	f.IntVar(&o.sample, "sample", 200, "`N` mutants for -generate")
 	f.Uint64Var(&o.seed, "seed", 1, "`N`: the random seed of the sample of -generate")

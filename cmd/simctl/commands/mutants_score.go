@@ -32,7 +32,7 @@ type scorePrinter struct {
 	mu          sync.Mutex // guards the fields below, which describe the current phase
 	unit        string
 	done, total int
-	resumed     int // items that came from the journal before the first real run; excluded from the estimate
+	resumed     int // items that were done before the first executed run; excluded from the estimate
 	runs        int // runs executed, excluding those loaded from the journal
 	started     time.Time
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // startSpacing separates the case numbers of the independent searches of -starts: search i begins at case
-// i*startSpacing+1. It is therefore also the maximum of -bound.
+// i*startSpacing+1. It is therefore also the maximum of -bound with -starts.
 const startSpacing = 1_000_000
 
 // checkStarts checks -starts and the options that depend on it.

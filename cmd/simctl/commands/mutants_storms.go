@@ -18,7 +18,7 @@ import (
 // storms tests mutants with storms: scenarios that were not written for them.
 type storms struct {
 	from     spec.Scenario
-	bound    uint64 // maximum number of runs
+	bound    uint64 // maximum number of storms in one search
 	parallel int
 	onRun    func(virtual time.Duration) // called after each run
 
@@ -27,8 +27,8 @@ type storms struct {
 	err      error
 }
 
-// corpus explores storms without a mutant, with as many runs as each mutant gets, and returns the passing runs
-// that reached new states. It explores only once, for all mutants.
+// corpus explores s.bound storms without a mutant, and returns the passing runs that reached new states. It explores
+// only once, for all mutants.
 func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
 	s.once.Do(func() { s.err = s.explore(ctx, s.subject("")) })
 	return s.baseline, s.err
