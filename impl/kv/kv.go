@@ -14,8 +14,8 @@ type entry = api.DirEntry
 
 // Apply applies a write at a raft index and reports whether it took effect. It does not if a
 // check-and-set finds a different ModifyIndex, or if a lock cannot be acquired or released (lock.go). Other
-// writes ignore locks. The caller must check that the session of a lock exists. An error means an invalid
-// request; nothing was changed.
+// writes ignore locks. The caller must check that the session of a lock exists. An invalid request returns
+// an error and changes nothing.
 func Apply(tx *store.Txn, index uint64, r api.KVApplyRequest) (bool, error) {
 	op, e := r.Op, r.Entry
 	if e.Key == "" && op != api.KVDeleteTree {

@@ -21,18 +21,18 @@ func sessionIndex() *memdb.IndexSchema {
 		Indexer: &memdb.StringFieldIndex{Field: "Session", Lowercase: true}}
 }
 
-// lostLock records that a key lost its lock, because the session ended or a snapshot was restored, and that a
-// lock-delay began. The leader times the delay with its own clock, outside this package. A lock request that
-// the leader proposed before it saw the loss must be refused here.
-type lostLock struct {
+// lockDelayRecord records that a key's lock-delay began, because its holder's session ended or a snapshot was
+// restored. The leader times the delay with its own clock, outside this package. The record lets acquire refuse
+// a lock request that the leader proposed before it knew of the delay.
+type lockDelayRecord struct {
 	Key   string
 	Index uint64
 	Delay time.Duration
 }
 
 // acquire locks a key for a session. It returns false if another session holds the lock, or a lock-delay
-// began after asOf. LockIndex grows by one each time the key is newly locked. A repeated lock with the
-// same value and flags changes nothing.
+// began after asOf. LockIndex grows each time the key is newly locked: by one, or past its LockMark. A repeated
+// lock with the same value and flags changes nothing.
 func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, error) {
 	if e.Session == "" {
 		return false, errNoSession
@@ -41,11 +41,11 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 	if err != nil {
 		return false, err
 	}
-	_, row, err := tx.First(lostLocks, "id", e.Key)
+	_, row, err := tx.First(lockDelayRecords, "id", e.Key)
 	if err != nil {
 		return false, fmt.Errorf("kv: lock-delay of %q: %w", e.Key, err)
 	}
-	lost, _ := row.(*lostLock)
+	lost, _ := row.(*lockDelayRecord)
 	if lost != nil && lost.Index > asOf {
 		return false, nil
 	}
@@ -68,7 +68,7 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 		}
 	}
 	if lost != nil {
-		if err := tx.Delete(lostLocks, lost); err != nil {
+		if err := tx.Delete(lockDelayRecords, lost); err != nil {
 			return false, fmt.Errorf("kv: lock-delay of %q: %w", e.Key, err)
 		}
 	}
@@ -113,7 +113,7 @@ func EndLocks(tx *store.Txn, index uint64, s api.Session) ([]string, error) {
 	for _, old := range held {
 		keys = append(keys, old.Key)
 		if s.LockDelay > 0 {
-			if err := tx.Insert(lostLocks, &lostLock{old.Key, index, s.LockDelay}); err != nil {
+			if err := tx.Insert(lockDelayRecords, &lockDelayRecord{old.Key, index, s.LockDelay}); err != nil {
 				return nil, fmt.Errorf("kv: lock-delay of %q: %w", old.Key, err)
 			}
 		}

@@ -14,7 +14,7 @@ func Reap(tx *store.Txn, upTo uint64) error {
 	if err := reap(tx, tombstones, func(row any) bool { return row.(*tombstone).Index <= upTo }); err != nil {
 		return err
 	}
-	return reap(tx, lostLocks, func(row any) bool { return row.(*lostLock).Index <= upTo })
+	return reap(tx, lockDelayRecords, func(row any) bool { return row.(*lockDelayRecord).Index <= upTo })
 }
 
 func reap(tx *store.Txn, table string, expired func(row any) bool) error {
@@ -43,12 +43,12 @@ func LastReapable(tx *store.Txn) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	rows, err := tx.Get(lostLocks, "id_prefix", "")
+	rows, err := tx.Get(lockDelayRecords, "id_prefix", "")
 	if err != nil {
 		return 0, fmt.Errorf("kv: lock-delays: %w", err)
 	}
 	for row := rows.Next(); row != nil; row = rows.Next() {
-		last = max(last, row.(*lostLock).Index)
+		last = max(last, row.(*lockDelayRecord).Index)
 	}
 	return last, nil
 }
@@ -69,8 +69,8 @@ type Tombstone struct {
 	Index uint64
 }
 
-// Freed is a lost lock in a Dump: the key's session ended, or a snapshot was restored, and a lock-delay
-// began at Index.
+// Freed is a lock-delay record in a Dump: the key's lock-delay began at Index, because its holder's session
+// ended or a snapshot was restored.
 type Freed struct {
 	Key   string
 	Index uint64
@@ -91,11 +91,11 @@ func Export(tx *store.Txn) (Dump, error) {
 	for row := rows.Next(); row != nil; row = rows.Next() {
 		d.Tombstones = append(d.Tombstones, Tombstone(*row.(*tombstone)))
 	}
-	if rows, err = tx.Get(lostLocks, "id_prefix", ""); err != nil {
+	if rows, err = tx.Get(lockDelayRecords, "id_prefix", ""); err != nil {
 		return Dump{}, fmt.Errorf("kv: %w", err)
 	}
 	for row := rows.Next(); row != nil; row = rows.Next() {
-		d.Freed = append(d.Freed, Freed(*row.(*lostLock)))
+		d.Freed = append(d.Freed, Freed(*row.(*lockDelayRecord)))
 	}
 	if rows, err = tx.Get(lockMarks, "id_prefix", ""); err != nil {
 		return Dump{}, fmt.Errorf("kv: %w", err)
@@ -127,8 +127,8 @@ func Import(tx *store.Txn, d Dump) error {
 		}
 	}
 	for _, f := range d.Freed {
-		row := lostLock(f)
-		if err := tx.Insert(lostLocks, &row); err != nil {
+		row := lockDelayRecord(f)
+		if err := tx.Insert(lockDelayRecords, &row); err != nil {
 			return fmt.Errorf("kv: restore the lock-delay of %q: %w", f.Key, err)
 		}
 	}

@@ -19,7 +19,7 @@ type LockMark struct {
 // Supersede preserves the guarantees of locks across a snapshot restore at an index. The transaction
 // holds the restored state, and old is the state that it replaces. A holder that loses its lock in
 // the restore is protected by its session's lock-delay, as if the session had ended; lockDelays holds the
-// delays by session ID, in lower case. Supersede returns the lost locks for which a delay begins.
+// delays by session ID, in lower case. Supersede returns the lock-delays that begin.
 func Supersede(tx *store.Txn, index uint64, old Dump, lockDelays map[string]time.Duration) ([]Freed, error) {
 	var lost []Freed
 	marks := slices.Clone(old.LockMarks)

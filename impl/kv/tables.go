@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	entries    = "kvs"
-	tombstones = "tombstones"
-	lostLocks  = "freed"
-	lockMarks  = "lock-marks"
+	entries          = "kvs"
+	tombstones       = "tombstones"
+	lockDelayRecords = "freed"
+	lockMarks        = "lock-marks"
 )
 
 // tombstone records the deletion of a key, or of all keys under a prefix.
@@ -36,7 +36,7 @@ func Tables() []*memdb.TableSchema {
 	return []*memdb.TableSchema{
 		{Name: entries, Indexes: rows},
 		{Name: tombstones, Indexes: byKey()},
-		{Name: lostLocks, Indexes: byKey()},
+		{Name: lockDelayRecords, Indexes: byKey()},
 		{Name: lockMarks, Indexes: byKey()},
 	}
 }
@@ -53,7 +53,7 @@ func (keyIndex) FromObject(row any) (bool, []byte, error) {
 		return true, []byte(row.Key), nil
 	case *LockMark:
 		return true, []byte(row.Key), nil
-	case *lostLock:
+	case *lockDelayRecord:
 		return true, []byte(row.Key), nil
 	}
 	return false, nil, nil

@@ -17,9 +17,9 @@ import (
 )
 
 // syncCatalog syncs the catalog's nodes with the members in gossip. The catalog has a node for every
-// member, with the check serfHealth for its state, and for every server the service consul. A member
-// that left, that was renamed, or that gossip has removed, is removed from the catalog with its services and
-// checks, unless a current member or a node without an agent has its name, ignoring case.
+// member (but see resolveConflicts), with the check serfHealth for its state, and for every server the service
+// consul. A member that left, that was renamed, or that gossip has removed, is removed from the catalog with its
+// services and checks, unless a current member or a node without an agent has its name, ignoring case.
 func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	listed := d.Server.Members()
 	d.memberHistory.record(listed)
@@ -135,7 +135,7 @@ func (d *Duties) readCatalog() (map[string]api.Node, []api.HealthCheck, error) {
 // resolveConflicts decides which members represent their node ID and their name in the catalog. Several
 // members may have one ID: a copied machine, or an agent before and after it was renamed. Names may
 // differ only in case. A live member wins over a dead one. Ties go to the catalog's current holder of the
-// ID, and then to the first by name. So a copy never takes a node from its live holder, and a former name
+// ID, and then to the first in members. So a copy never takes a node from its live holder, and a former name
 // does not return.
 func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners, others []api.Member) {
 	rank := func(m api.Member) int {

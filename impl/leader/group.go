@@ -81,7 +81,7 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 
 // promote makes non-voters into voters, once they have all writes acknowledged before their
 // start. (A voter without these entries would help to lose them; Ongaro's thesis, section 4.2.1.)
-// If the group has Expect voters, a non-voter must also have been caught up for the stabilization period.
+// If the group has at least Expect voters, a non-voter must also stay caught up for the stabilization period.
 // promote reports whether the group had no non-voters.
 func (g *group) promote(ctx context.Context, stabilization time.Duration) (done bool) {
 	members, err := g.Server.Group()

@@ -1,5 +1,5 @@
-// Package leader implements the leader's background tasks, called duties: everything it does besides
-// serving requests. They begin with a leadership term and end with it.
+// Package leader implements background tasks of the leader, called duties. They begin with a leadership term and
+// end with it.
 //
 // The table in leader.go lists them. Each duty has a file:
 //
@@ -9,7 +9,7 @@
 //     members from nodes that this server has not seen yet; newcomers.go lets new members register themselves.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
-//   - restore.go ends the grace period of a restore, and discards an unfinished one.
+//   - restore.go ends the grace period of a restore, and discards an unfinished restore.
 //   - tombstones.go removes old tombstones of the KV store.
 package leader
 

@@ -16,7 +16,7 @@ type memberHistory struct {
 	reconnect time.Duration        // time after which gossip removes a failed member
 	seen      map[string]bool      // listed since this server started; by folded name
 	missing   map[string]time.Time // when a node that was never listed was first found missing; by folded name
-	excluded  map[string]bool      // members kept out of the catalog at the last sync; by exact name
+	excluded  map[string]bool      // live members kept out of the catalog at the last sync; by exact name
 }
 
 func newMemberHistory(reconnect time.Duration) memberHistory {

@@ -59,12 +59,12 @@ type change struct {
 // plan returns the changes that sync the raft group with gossip. A live server is in the group
 // under its current address; one that left, or that gossip has removed, is not. A failed voter
 // stays, since it may return. It is removed when another server has replaced it, that is, when the
-// group is larger than its intended size. It is also removed together with a second one if the
+// group is larger than its intended size and minVoters. It is also removed together with a second one if the
 // others can then tolerate one more failure (see removableDead). A failed non-voter is removed at once.
 // If want is zero, no server is removed for having failed.
 //
-// No change removes so many servers that the rest has no live majority: raft could not commit that
-// change, and the leader would lose its leadership.
+// Except to free an address (see additions), no voter is removed if the rest would have no live majority: raft
+// could not commit that change, and the leader would lose its leadership.
 func (h *history) plan(group []consensus.Server, seen []gossip.Server, self string, want size,
 	now time.Time) []change {
 	byID := map[string]gossip.Server{}

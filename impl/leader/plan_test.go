@@ -142,7 +142,7 @@ func TestRemovalsTogetherKeepMinQuorum(t *testing.T) {
 }
 
 // For any changes of the servers, the plan never removes a live server that gossip knows under its
-// address, and repeated planning converges.
+// address (unless another claims it too), and repeated planning converges.
 func TestPlanKeepsLiveServersAndConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		states := []string{"alive", "failed", "left", "leaving"}
