@@ -136,7 +136,7 @@ func balance(text string) int {
 }
 
 // transfer returns the steps of a transfer from the first account to the second; the third is only
-// read. The preconditions vary at random, to exercise the different verbs.
+// read or checked. The preconditions vary at random, to exercise the different verbs.
 func (bc *bankClient) transfer(keys []string) []linearizability.Step {
 	bc.writes++
 	amount := 1 + bc.rng.IntN(3)

@@ -28,16 +28,17 @@ type client struct {
 	*shared
 	number  int
 	name    string
-	ordinal int           // position among the clients that started together, from 1
+	ordinal int           // its position, from 1, among the nodes passed to shared.start; otherwise 0
 	agents  []string      // the agents that it talks to
 	apis    []*api.Client // one API client for each of agents
 	rng     *rand.Rand
 	current int               // index of its current agent in agents and apis
-	seen    map[string]uint64 // the last ModifyIndex by key
+	seen    map[string]uint64 // by key: the ModifyIndex in its last get, if that found the key
 	writes  int
 	indexes map[string]uint64 // the last X-Consul-Index by scope; see checkMonotonic
 
-	wait         time.Duration // wait time of its blocking queries, or 0 if it sends none
+	// Only the watchers (watcher.go) set these.
+	wait         time.Duration // wait time of its blocking queries
 	lastResponse time.Duration // when a blocking query last returned
 }
 

@@ -212,8 +212,9 @@ func (c *contender) read(ctx context.Context) (holder string, token uint64, err 
 	return holder, token, err
 }
 
-// renew renews the session once a third of validFor has passed, and reports whether the last renewal is less than
-// validFor ago by the contender's clock. A session that depends on health checks is read instead of renewed.
+// renew renews the session once a third of validFor has passed; a session that depends on health checks is read
+// instead. It reports whether the contender still trusts the session: it was not found to have ended, and was
+// confirmed less than validFor ago by the contender's clock.
 func (c *contender) renew(ctx context.Context) bool {
 	if time.Since(c.renewed) > c.validFor/3 {
 		requested := time.Now()
@@ -245,8 +246,8 @@ func (c *contender) renew(ctx context.Context) bool {
 	return ctx.Err() == nil && time.Since(c.renewed) < c.validFor
 }
 
-// recordAlive records that a request found the session alive and restarted its TTL. requested is the time of the
-// request by the contender's clock, and virtualTime is the same moment in virtual time.
+// recordAlive records that a request found the session alive and restarted its TTL, if any. requested is the time of
+// the request by the contender's clock, and virtualTime is the same moment in virtual time.
 func (c *contender) recordAlive(requested time.Time, virtualTime time.Duration) {
 	c.renewed = requested
 	if c.machine == nil {
@@ -271,8 +272,8 @@ func (c *contender) checkEnded() {
 	}
 }
 
-// checkEndedWhileHealthy reports a session that ended although its agent and job were healthy since it was seen
-// last. It applies only with checks.bounds.
+// checkEndedWhileHealthy reports a session that ended although its agent and the service machine.Job were healthy
+// since it was last seen. It applies only with checks.bounds.
 func (c *contender) checkEndedWhileHealthy() {
 	m := c.machine
 	age := time.Since(c.renewed)

@@ -49,7 +49,7 @@ type answer struct {
 	resolution
 }
 
-// question is a DNS name without the domain, and the service that it resolves to.
+// question is a DNS name without the domain, and the ID of the service that it resolves to.
 type question struct{ name, service string }
 
 // questions returns the DNS questions about the services of a group of client agents: for each service, a
@@ -254,7 +254,7 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, commits cluster.Commits)
 	}
 	for _, a := range s.answers {
 		if len(a.found) == 0 && strings.HasSuffix(a.name, ".query") {
-			continue // the server did not have the query yet
+			continue // the server may not have had the prepared query yet
 		}
 		minIndex := commits.By(a.sent - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.PollInterval)
 		maxIndex := commits.By(a.received + commitDelay)

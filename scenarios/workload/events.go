@@ -124,7 +124,7 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 				continue
 			}
 			if len(events) == 0 && e.Plan.Scenario.HasACLs() {
-				continue // the down policy may hide them all
+				continue // if the agent cannot resolve the token, acl.down_policy may hide all events
 			}
 			e.recordEvents(member, incarnation, events)
 		}

@@ -18,11 +18,11 @@ import (
 	"tribune/sim"
 )
 
-// usage records for each request that the servers declare, and for each table of their store, whether a run used it.
+// usage records for each RPC method of the servers, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
-// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method and fill every table.
-// Restorers get a separate run, because a restore replaces the state that the other workloads rely on.
+// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method but Raft.Claim, and fill
+// every table. Restorers get a separate run, because a restore replaces the state that the other workloads rely on.
 func TestEachRequestAndTableIsExercised(t *testing.T) {
 	used := usage{}
 	for _, program := range []string{"usage", "usage with restores"} {
@@ -37,7 +37,7 @@ func TestEachRequestAndTableIsExercised(t *testing.T) {
 	if !used["request KV.Apply"] || !used["table kvs"] {
 		t.Fatalf("usage = %v, want at least the requests and the table of the KV store", used)
 	}
-	delete(used, "request Raft.Claim") // only a server that starts on a copy of a running one's disk sends it
+	delete(used, "request Raft.Claim") // sent only by a server that starts at another address than raft has for it
 	for _, name := range slices.Sorted(maps.Keys(used)) {
 		if !used[name] {
 			t.Errorf("no workload exercises the %s; add it to the generator and the model in package apimodel", name)

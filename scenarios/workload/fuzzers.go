@@ -49,7 +49,7 @@ func newFuzzers(s *shared) Workload {
 		shared: s, nodes: s.addGroup(fuzzersGroup),
 		generator: apimodel.NewGenerator(s.World.Stream("fuzzers"), apimodel.Features{
 			ACLs:      scenario.HasACLs(),
-			Autopilot: scenario.Workload.Groups[spec.Restorers] == 0, // Consul's snapshot has other settings
+			Autopilot: scenario.Workload.Groups[spec.Restorers] == 0, // restoring consul.snap changes its settings
 		}),
 	}
 }
@@ -73,7 +73,7 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 			MaxIdleConnsPerHost: maxInFlight + 1}
 		defer transport.CloseIdleConnections()
 		for w.Plan.Scenario.HasACLs() && w.management == "" && ctx.Err() == nil {
-			sleep(ctx, retryEvery) // until a tenant has bootstrapped
+			sleep(ctx, retryEvery) // until the ACL workload (tenants.go) has bootstrapped the management token
 		}
 		c := &client{shared: w.shared, name: n.Name(), agents: w.Plan.Endpoints(), rng: w.World.Stream("client " + n.Name())}
 		run(ctx, &fuzzer{client: c, group: w, transport: w.counted(n.Name(), transport)})

@@ -118,7 +118,7 @@ func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
 			return err
 		}
 		if e.Restored = &command.Index; command.Index == consulSnapshotIndex {
-			e.Restored = new(uint64) // Consul's snapshot has none of the model's objects, like the state at index 0
+			e.Restored = new(uint64) // consul.snap has none of the model's objects, like the state at index 0
 		}
 		return nil
 	})
@@ -145,8 +145,8 @@ func (w *fuzzers) clocks() apimodel.Clocks {
 	return c
 }
 
-// disturbances returns the Disturbed and Stalled periods of apimodel.History. The guarantees must hold despite clock
-// faults, but a clock rate outside 0.8 to 1.25 makes the whole run disturbed.
+// disturbances returns the Disturbed and Stalled periods of apimodel.History. Clock faults add no period,
+// but some settings, such as a clock rate outside 0.8 to 1.25, make the whole run disturbed.
 func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 	s, faults, clocks := w.Plan.Scenario, w.faultLog(), w.clocks()
 	always := []apimodel.Span{{To: math.MaxInt64}}
