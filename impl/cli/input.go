@@ -26,7 +26,7 @@ func (c *call) input(argument string) (b []byte, err error) {
 	return b, nil
 }
 
-// textInput is like input, for text to be parsed. It converts UTF-16 to UTF-8.
+// textInput is like input, for text to be parsed. It returns UTF-8 without a byte order mark.
 func (c *call) textInput(argument string) ([]byte, error) {
 	b, err := c.input(argument)
 	if err != nil {

@@ -164,8 +164,8 @@ func kvPutCommand() command {
 	}
 }
 
-// putValue returns the value for "kv put". A value may be binary, so the content of a file is kept
-// unchanged; likely mistakes, such as a byte order mark, only cause a note on standard error.
+// putValue returns the value for "kv put". A value may be binary, so input that is not in base64 is
+// kept unchanged; likely mistakes, such as a byte order mark, only cause a note on standard error.
 func (c *call) putValue(args []string, encoded bool) ([]byte, error) {
 	if len(args) == 0 {
 		return nil, nil

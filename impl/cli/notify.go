@@ -51,7 +51,7 @@ func (n notifier) notifyStart(ctx context.Context, a *agent.Agent) {
 func (n notifier) ready()    { n.send("READY=1") }
 func (n notifier) stopping() { n.send("STOPPING=1") }
 
-// reloading tells systemd that a reload has begun. READY=1 must follow once it is done.
+// reloading tells systemd that a reload has begun. systemd then waits for READY=1.
 func (n notifier) reloading() { n.send(fmt.Sprintf("RELOADING=1\nMONOTONIC_USEC=%d", monotonic())) }
 
 func (n notifier) send(state string) {
