@@ -115,13 +115,13 @@ type lock struct {
 	destroy   chan string   // sessions for the operator to destroy
 	holder    string        // the client that believes it holds the lock
 	acquired  []acquisition // in the order of their return
-	freeSince time.Duration // when the lock became free in the leader's state, or 0 if it is held
+	freeSince time.Duration // when checkHandover found the lock free or last reported it; 0 once it is held
 	resource  resource
 
 	history   []linearizability.LockOp
-	ttlStart  map[string]time.Duration // by session: call time of the last request that restarted its TTL
+	ttlStart  map[string]time.Duration // by session: call time of the last acknowledged creation or renewal
 	destroyed map[string]bool          // sessions with a request to destroy them
-	released  map[string]bool          // sessions with a release that was not refused
+	released  map[string]bool          // sessions that may have released the lock
 }
 
 func newLock(s *shared) *lock {
@@ -187,8 +187,8 @@ type acquisition struct {
 	returned time.Duration
 }
 
-// recordAcquisition records an acquisition that began at started, and checks its token, which must be higher than all
-// earlier ones.
+// recordAcquisition records an acquisition that began at started, and checks its token, which must be higher than those
+// of the acquisitions that had returned by then.
 func (l *lock) recordAcquisition(client string, token uint64, started time.Duration) {
 	for _, a := range l.acquired {
 		if a.returned < started && a.token >= token {
@@ -243,7 +243,7 @@ func (l *lock) earliestEnd(session string) (end time.Duration) {
 // are lower than an earlier one.
 type resource struct {
 	token   uint64 // the highest so far
-	session string // the session that holds that token
+	session string // the session that wrote with that token
 	writes  int
 	late    []string // writes that arrived after a later holder's write
 }

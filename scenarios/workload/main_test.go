@@ -51,7 +51,7 @@ func plant(list func() map[string]func(*run)) func(*sim.World) map[string][]stri
 	}
 }
 
-// run is a run in which no client and no agent is started. It has one client agent, a1.
+// run holds the workloads that the canaries use.
 type run struct {
 	*shared
 	services *services
@@ -61,6 +61,7 @@ type run struct {
 	programs *programs
 }
 
+// newRun returns a run in which no client and no agent is started. It has one client agent, a1.
 func newRun(c cluster.Cluster) *run {
 	s := newShared(&c, cluster.NewMonitor(&c))
 	s.records["a1"] = newRecord()

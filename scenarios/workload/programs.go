@@ -39,11 +39,11 @@ const (
 	programWait     = 30 * time.Second // wait time of its blocking queries
 	programHoldTime = time.Second      // mean time for which it holds a slot
 	programRestTime = 10 * time.Second // mean pause before it requests the next slot
-	// wakeLimit is the longest time for which a slot stays free while a program waits for it. Consul's client
+	// wakeLimit is the longest time for which a slot may stay free while a program waits for it. Consul's client
 	// pauses for 5 s when it fails to acquire a lock that appears free.
 	wakeLimit = 8 * time.Second
-	// programLimit is the time until all programs work in a healed cluster. After errors the client's watch
-	// plan pauses for up to 3 minutes.
+	// programLimit is the time within which all programs must work in a healed cluster. After errors the client's
+	// watch plan pauses for up to 3 minutes.
 	programLimit = 4 * time.Minute
 	// programCheckTime is how long the invariants are checked after all programs have recovered.
 	programCheckTime = 30 * time.Second

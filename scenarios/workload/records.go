@@ -8,11 +8,11 @@ import (
 	"tribune/impl/api"
 )
 
-// record holds the changes that clients made at a client agent.
+// record holds what clients have done to a client agent, and to its node in the catalog.
 type record struct {
 	registered map[string]*registration // the registrars' services, by ID
-	renamed    bool                     // another node may have taken the agent's name while gossip saw it as dead
-	forcedOut  bool                     // an audit has removed the agent with force-leave
+	renamed    bool                     // a renamer's node may have taken the agent's name
+	forcedOut  bool                     // an audit removes the agent with force-leave
 	claims     map[string]bool          // IDs of nodes that may have the agent's name, or may still get it
 }
 
@@ -39,7 +39,7 @@ func (r *record) mismatch(ports map[string]int, checks []api.HealthCheck) string
 
 // registration is the state of a service as its registrar knows it.
 type registration struct {
-	port int // the last acknowledged port, or 0 if the service is deregistered
+	port int // the last acknowledged port, or 0 if the service is not registered
 	// pending holds the ports of requests with an unknown outcome: each may still take effect,
 	// even after a later request.
 	pending     []int

@@ -18,7 +18,7 @@ import (
 )
 
 // healedRun is a cluster of three servers and a client agent without faults. It has a stub key watcher, a stub prefix
-// watcher, and three events that every agent has received.
+// watcher, and three events that are marked as received by every agent.
 type healedRun struct{ *run }
 
 // recoveries plants one canary after another in a healed cluster. It returns the failure that the recovery check

@@ -63,7 +63,7 @@ func (r *renames) Start() []*sim.Node {
 type renamer struct {
 	*client
 	incarnation int    // number of nodes abandoned so far; see abandonNode
-	renames     int    // how often the current node has been renamed
+	renames     int    // number of calls of rename for the current node
 	nodeName    string // the node's name, or "" before its first registration
 }
 
@@ -75,7 +75,7 @@ func (rn *renamer) service() string {
 }
 
 // iterate renames the node. One time in four it tries the name of a client agent, unless the node
-// already has such a name.
+// is not registered yet or already has such a name.
 func (rn *renamer) iterate(ctx context.Context) {
 	if agents := rn.Plan.AgentNames(); rn.nodeName != "" && rn.records[rn.nodeName] == nil && rn.rng.IntN(4) == 0 {
 		agent := agents[rn.rng.IntN(len(agents))]
@@ -156,7 +156,7 @@ func (rn *renamer) abandonNode() {
 	rn.current = rn.rng.IntN(len(rn.apis))
 }
 
-// register registers the node under name, with its service and check. Every third rename uses a transaction.
+// register registers the node under name, with its service and check. About one request in three is a transaction.
 func (rn *renamer) register(ctx context.Context, name string) error {
 	send := rn.registerDirectly
 	how := "directly"

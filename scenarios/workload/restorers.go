@@ -55,7 +55,7 @@ const (
 	restoreEvery     = 2 * time.Second
 	restoreLockDelay = 3 * time.Second
 	restoreGrace     = "1000h"   // longer than any run
-	ballastSize      = 140 << 10 // makes a restore longer than one log entry
+	ballastSize      = 140 << 10 // size of a padding value that makes a restore span several log entries
 
 	// restoreDrain is the time in which a healed cluster finishes or drops the restores that clients have abandoned.
 	// It is also long enough for a leader to declare an absent node dead.

@@ -20,14 +20,14 @@ import (
 )
 
 // Report implements Workload. Restores overlap and often have unknown outcomes, so their effects are checked
-// in the committed log. The monitor has checked that every server has the state that this log produces.
+// in the committed log. Monitor.Replay checks that the servers have the state that this log produces.
 func (w *restorers) Report(r *verdict.Result) {
 	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 {
 		return
 	}
 	entries := w.monitor.Entries()
 	if entries == nil {
-		return // the result reports that the log could not be replayed
+		return // the monitor has not seen all committed entries
 	}
 	log := newRestoreLog(w.World)
 	lastRestore := ""

@@ -114,8 +114,8 @@ func catalogRequest(node string) api.CatalogRequest {
 	return api.CatalogRequest{Node: node, QueryOptions: api.QueryOptions{AllowStale: true}}
 }
 
-// checkGroup checks a group of agents in the leader's catalog during the run. Groups are checked round-robin, so the
-// cost does not grow with their number.
+// checkGroup checks a group of agents (see machine.Set.Groups) in the leader's catalog during the run. Groups are
+// checked round-robin, to limit the cost in large clusters.
 func (s *services) checkGroup() {
 	if s.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 {
 		s.extendSuspicions()
@@ -260,7 +260,7 @@ func (s *services) settledWithAddresses() (bool, string) {
 	return s.settled() // last, because it is the most expensive
 }
 
-// Report implements Workload. It checks the age of all DNS answers.
+// Report implements Workload. With workload.max_stale, it checks the age of the DNS answers.
 func (s *services) Report(r *verdict.Result) {
 	s.CheckRunning("resolver")
 	if err := s.dns.checkAge(s.monitor.Entries(), s.monitor.Commits()); err != nil {

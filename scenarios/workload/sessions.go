@@ -41,8 +41,8 @@ func (l *lock) checkSessions() {
 	}
 }
 
-// checkSessionEnd reports a session that still exists although its job has been down, or its agent dead,
-// for longer than the detection takes.
+// checkSessionEnd reports a session that still exists although the service machine.Job has been down on its
+// machine, or its agent dead, for longer than the detection takes.
 func (l *lock) checkSessionEnd(m *machine.Machine, id string, now time.Duration) {
 	downSince := m.Changed[machine.Job]
 	detectionLimit := machine.SuspicionBound(len(l.Plan.MemberNames()))

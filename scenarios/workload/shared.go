@@ -14,13 +14,13 @@ import (
 
 // Workload is a set of clients that exercise one feature of the cluster.
 type Workload interface {
-	// Start starts the clients. It returns the ones that write: the run stops them before it
+	// Start starts the clients. It returns those that Set.StopWriters must stop before the run
 	// compares the servers.
 	Start() (writers []*sim.Node)
 	// Settle waits, in the healed cluster, until the clients see the right state, and records
 	// the time. It may stop clients that Start did not return.
 	Settle(r *verdict.Recovered)
-	// Report adds the recorded operations to the result, for its verdicts.
+	// Report makes the workload's final checks, and adds the recorded operations to the result.
 	Report(r *verdict.Result)
 }
 
@@ -31,9 +31,9 @@ type shared struct {
 	probe    *sim.Node
 	reader   *sim.Node
 	machines *machine.Set
-	records  map[string]*record // by agent
+	records  map[string]*record // by client agent
 
-	restorers []*sim.Node // empty once no restore can undo a write
+	restorers []*sim.Node // empty once their restores can no longer undo a write
 	importing bool        // an audit has yet to restore a snapshot
 
 	history      []linearizability.Op  // KV operations, in the order in which they returned
@@ -46,7 +46,7 @@ type shared struct {
 	groups   []Group
 	requests []verdict.Requests // by group
 
-	networks  int // number of subnets allocated to client groups
+	networks  int // number of subnets allocated by addNodes
 	ungrouped int // number of nodes added by addNode
 }
 
@@ -58,7 +58,7 @@ func newShared(c *cluster.Cluster, m *cluster.Monitor) *shared {
 	return s
 }
 
-// newID returns the ID of the next operation. It is unique in a run, whatever the workload.
+// newID returns the ID of the next operation. It is unique across the KV, lock and bank histories.
 func (s *shared) newID() int {
 	s.operations++
 	return s.operations

@@ -29,7 +29,7 @@ const (
 	usersPerTenant = 2
 )
 
-// tenants is the workload that tests ACLs.
+// tenants is the workload that tests ACLs. Its clients are called tenants.
 type tenants struct {
 	*shared
 	nodes []*sim.Node
@@ -40,7 +40,7 @@ type tenants struct {
 }
 
 // A tenant owns the keys and services that begin with its name. It changes one token at a time,
-// while its users send requests with any of its tokens to random agents.
+// while its users, which are goroutines, send requests with any of its tokens to random agents.
 type tenant struct {
 	*client
 	group *tenants
@@ -49,7 +49,7 @@ type tenant struct {
 
 	basePolicy *api.ACLLink // all its tokens link to it
 	baseRules  aclmodel.Rules
-	permanent  *token   // unchanged until the end of the run
+	permanent  *token   // never changed; deleted last, after the faults
 	issued     []*token // all but the last have been deleted
 	unchecked  []tokenUse
 	waitingFor string // why the tenant has not settled; empty once it has
@@ -109,7 +109,7 @@ func (t *tenant) run(ctx context.Context) {
 	t.waitingFor = ""
 }
 
-// visitAllAgents waits until every agent accepts the permanent token and refuses the deleted ones.
+// visitAllAgents waits until every agent accepts the permanent token and refuses the latest deleted ones.
 func (t *tenant) visitAllAgents(ctx context.Context) {
 	visited := make([]bool, len(t.agents))
 	var visits sync.WaitGroup
