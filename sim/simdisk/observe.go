@@ -11,7 +11,7 @@ type Operation struct {
 	Err   error  // the operation's error, if After is set
 }
 
-// Observer is called before and after each operation, by the goroutine that runs it. It must not start an operation
+// Observer is called before and after each Operation, by the goroutine that runs it. It must not start an operation
 // on the same disk, but may call Content and the methods of View. If it returns a channel, the operation waits until
 // the channel is closed.
 // The observer itself takes no virtual time.

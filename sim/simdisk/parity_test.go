@@ -42,7 +42,7 @@ type testFS struct {
 
 func (s *testFS) fullPath(name string) string { return path.Join(s.root, name) }
 
-// call is an operation with its arguments. Both sides run the same calls.
+// call is an operation with its arguments. Both file systems run the same calls.
 type call struct {
 	op, name, other string
 	flag, handle    int
@@ -81,7 +81,7 @@ func (s *testFS) do(c call) string {
 	switch c.op {
 	case "open":
 		if info, err := s.fs.Stat(s.fullPath(c.name)); err == nil && info.IsDir() {
-			return "a directory" // programs do not open directories
+			return "a directory" // Disk.OpenFile refuses directories, unlike os.OpenFile
 		}
 		f, err := s.fs.OpenFile(s.fullPath(c.name), c.flag, 0o600)
 		if err == nil {

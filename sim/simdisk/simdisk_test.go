@@ -55,7 +55,7 @@ type model struct {
 	synced    []byte   // the content at the last sync
 	versions  [][]byte // all contents since then, the synced one first
 	truncated [][]byte // these contents after a later truncation, which may survive without the writes before it
-	growths   [][2]int // old and new length of each growth since then
+	growths   [][2]int // for each write since then, the range of lengths that it may leave in a crash
 }
 
 const sector = 512

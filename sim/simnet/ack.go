@@ -81,8 +81,8 @@ func (c *conn) acknowledge() {
 	}
 }
 
-// urgent reports whether the next acknowledgement has an immediate effect: more data can be sent or
-// written, or the stream can end.
+// urgent reports whether the next acknowledgement may have an immediate effect: more data can be sent or
+// written, loss recovery can proceed, or the stream can end.
 func (c *conn) urgent() bool {
 	o := &c.out
 	return o.fin || c.writable.Awaited() || o.una < o.recover || uint64(len(o.data)) > o.nxt-o.una

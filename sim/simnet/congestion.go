@@ -6,7 +6,7 @@ import (
 	"tribune/netmodel"
 )
 
-// initialWindow is the initial congestion window, and the one after an idle time (RFC 6928).
+// initialWindow is the initial congestion window (RFC 6928), and the lower bound in restartAfterIdle.
 const initialWindow = 10 * minSegment
 
 // congestion limits the data in flight to a size that the network is estimated to carry.
@@ -80,8 +80,7 @@ func (o *sender) enterRecovery() {
 	o.ssthresh = max(o.cwnd/2, 2*minSegment)
 }
 
-// reduce updates the congestion window during loss recovery, after an acknowledgement or a check
-// for overdue segments.
+// reduce updates the congestion window for newly acknowledged bytes, during a recovery without a timeout.
 func (o *sender) reduce(newlyAcked uint64, advanced, newLoss bool) {
 	r := &o.scoreboard.reduction
 	inFlight := o.inFlight()
