@@ -10,8 +10,8 @@ import (
 	"tribune/impl/store"
 )
 
-// Txn returns an error for each operation of a transaction that the token may not perform. Plain
-// reads are not refused; TxnResultVisible filters their results.
+// Txn returns an error for each operation of a transaction that the token may not perform. The
+// get verbs are not refused; TxnResultVisible filters their results.
 func Txn(tx *store.Txn, a *acl.Authorizer, ops []api.TxnOp) []api.TxnError {
 	if !a.Enforcing() {
 		return nil

@@ -1,7 +1,7 @@
-// Package authz defines which rights each operation on the replicated state needs, and which parts of
-// a result a token may see.
+// Package authz defines the rights that most writes to the replicated state need, and which parts of
+// a result a token may see. Package server has the checks for the other requests.
 //
-// The functions that authorize writes take a transaction, because the required rights depend on what is
+// The functions that authorize a command take a store transaction, because the rights can depend on what is
 // overwritten. They run on the leader before it appends a command, and again in the state machine if
 // this datacenter stores the token, so they must be deterministic.
 package authz
@@ -91,8 +91,8 @@ func Check(a *acl.Authorizer, c *api.HealthCheck) error {
 	return a.Check(acl.Node, acl.Write, c.Node)
 }
 
-// A catalogWrite authorizes the steps of one command. It uses the stored names, not those in the
-// request: the catalog ignores case and finds services by ID, whereas rules do neither.
+// A catalogWrite authorizes the steps of one command. For existing objects it checks the stored
+// names: the catalog ignores case and finds services by ID, whereas rules do neither.
 type catalogWrite struct {
 	tx    *store.Txn
 	a     *acl.Authorizer
@@ -107,7 +107,7 @@ func newInstanceID(node, id string) instanceID {
 
 func (w *catalogWrite) node(name string) error { return OnNode(w.tx, w.a, acl.Node, name) }
 
-// service checks the right to change an instance. If it does not exist, the right to write the node is required.
+// service checks the right to change an instance. One that is neither stored nor in w.added needs node:write.
 func (w *catalogWrite) service(node, id string) error {
 	if slices.Contains(w.added, newInstanceID(node, id)) {
 		return nil

@@ -39,7 +39,7 @@ const (
 // Schedule saves snapshots at an interval.
 type Schedule struct {
 	config   Config
-	last     atomic.Pointer[time.Time] // time of the newest verified snapshot, or the start time if there is none
+	last     atomic.Pointer[time.Time] // time of the newest verified snapshot; initially at most the start time
 	failures metrics.Counter
 }
 
@@ -124,7 +124,7 @@ func (s *Schedule) file(t time.Time) string {
 	return filepath.Join(s.config.Dir, s.prefix()+t.UTC().Format(nameLayout))
 }
 
-// list returns the timestamps of this schedule's snapshot files that have the given suffix, oldest first.
+// list returns the timestamps of this schedule's files whose names end in ".snap" + suffix, oldest first.
 func (s *Schedule) list(suffix string) ([]time.Time, error) {
 	entries, err := os.ReadDir(s.config.Dir)
 	var times []time.Time

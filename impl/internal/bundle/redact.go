@@ -14,10 +14,10 @@ const hidden = "hidden"
 // secretWords matches a part of the name of a field or parameter that holds a secret.
 const secretWords = `(?:token|secret|passw|credential|authorization|(?:api|access|private|encrypt)[_-]?key)`
 
-// redactor removes secrets from diagnostics. The agent keeps its own secrets out of its responses and its
-// log, but both can contain users' text: node metadata, the URLs of checks, the paths of requests.
+// redactor removes secrets from diagnostics. The agent keeps its own secrets out of the recorded responses
+// and its log, but both can contain users' text: node metadata, the URLs of checks, the paths of requests.
 type redactor struct {
-	nodeIDs map[string]bool
+	nodeIDs map[string]bool // the members' node IDs and raft IDs, which are not redacted
 
 	secretName *regexp.Regexp
 	secrets    []*regexp.Regexp // what lies between the two groups is secret

@@ -1,5 +1,5 @@
 // Package health defines the rule that derives the status of an instance or a node from its checks.
-// DNS and the web UI both use it, so they cannot disagree.
+// DNS and the web UI both use it.
 package health
 
 import "tribune/impl/api"

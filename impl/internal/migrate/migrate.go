@@ -83,7 +83,7 @@ func EphemeralKeys(s *fsm.State) int {
 	return n
 }
 
-// Versions counts the agents of a running cluster by role and version, such as "server 1.21.4".
+// Versions counts the members of a Consul agent's LAN pool by role and version, such as "server 1.21.4".
 func Versions(consul *capi.Client) (map[string]int, error) {
 	members, err := consul.Agent().Members(false)
 	if err != nil {

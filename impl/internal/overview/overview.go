@@ -1,6 +1,6 @@
 // Package overview summarizes the catalog and the sessions for display: what is not passing, and the
-// health of each service, node and instance. Servers search, sort and paginate, so that the size of
-// a response does not grow with the cluster.
+// health of each service, node and instance. Servers search, sort and paginate, so that a response
+// has at most PageSize items, however large the cluster is.
 package overview
 
 import (
@@ -20,7 +20,7 @@ type Request struct {
 	ID      string // only the instance or session with this ID
 	Search  string // words that must all occur in an item, ignoring case
 	Offset  int
-	Limit   int // 0: PageSize
+	Limit   int // at most PageSize; 0: PageSize
 	api.QueryOptions
 }
 

@@ -62,14 +62,14 @@ func ACLChanges() Method[api.ACLChangesRequest, api.ACLChangesResponse] {
 	}
 }
 
-// ACLReplication returns the progress of replication.
+// ACLReplication returns the progress of ACL replication from the primary datacenter.
 func ACLReplication() Method[api.QueryOptions, api.ACLReplicationStatus] {
 	return Method[api.QueryOptions, api.ACLReplicationStatus]{
 		Name: api.MethodACLReplication, Kind: Read,
 	}
 }
 
-// WithToken returns stubs that call token to fill in the token of any request that has none.
+// WithToken returns [Stubs] that call token to fill in the token of any request that has none.
 func WithToken(b Backend, token func() string) Stubs { return NewStubs(tokenBackend{b, token}) }
 
 type tokenBackend struct {

@@ -2,7 +2,7 @@ package request
 
 import "tribune/impl/api"
 
-// Register adds a node, a service or checks to the catalog.
+// Register adds or updates a node, a service or checks in the catalog.
 func Register() Method[api.RegisterRequest, api.WriteResponse] {
 	return Method[api.RegisterRequest, api.WriteResponse]{
 		Name: api.MethodRegister, Kind: Write,
