@@ -57,8 +57,8 @@ func forgottenVote() Mutant {
 	}
 }
 
-// unstoredVote repeats a bug that a storm found in the agent. It needs a schedule in which the response leaves
-// the closing transport, so few seeds catch it.
+// unstoredVote repeats a bug that a storm found in the agent: a failed write of a vote reports success once the
+// server shuts down. The response must still be sent during that shutdown, so few seeds catch it.
 func unstoredVote() Mutant {
 	return Mutant{
 		Name:     "unstored-vote",
@@ -195,7 +195,7 @@ func overtakenSnapshot() Mutant {
 }
 
 // unheardSnapshot makes a server report failure for a snapshot that it already has. A leader that lost the response
-// to the first attempt then sends the snapshot forever.
+// to the first attempt then keeps resending that snapshot.
 func unheardSnapshot() Mutant {
 	return Mutant{
 		Name:     "unheard-snapshot",

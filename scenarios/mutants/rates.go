@@ -19,7 +19,7 @@ import (
 
 // Trial is the result of a mutant's run with one seed.
 type Trial struct {
-	// Checks are the failed checks; none if the mutant was missed.
+	// Checks are the failed checks; none if the mutant was missed, or if the run also fails without it.
 	Checks []string
 	// Virtual is the run's virtual time.
 	Virtual time.Duration
@@ -51,7 +51,7 @@ type Found struct {
 	Runs    int    `json:"runs"`              // maximum number of runs
 	Run     int    `json:"run"`               // number of the run that caught the mutant, from 1; 0: none
 	Virtual string `json:"virtual,omitempty"` // virtual time of all runs up to that one, like a time.Duration
-	Check   string `json:"check,omitempty"`   // the first check that failed in that run
+	Check   string `json:"check,omitempty"`   // the first failed check of that run, or why it has no result
 }
 
 // String implements fmt.Stringer.
@@ -180,7 +180,7 @@ func NewFirst(m Mutant, trials []Trial) (First, bool) {
 
 // Rates are the stored measurements.
 type Rates struct {
-	Command string  `json:"command"` // the command that measured the rates
+	Command string  `json:"command"` // the last command that measured rates
 	Machine string  `json:"machine"`
 	Rates   []Rate  `json:"rates"` // sorted by mutant
 	First   []First `json:"first"` // sorted by mutant

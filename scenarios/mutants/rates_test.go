@@ -177,7 +177,7 @@ func TestRatesFile(t *testing.T) {
 	remeasured.Mutant = "b"
 	got = got.With(remeasured)
 	if r, _ := got.Of("b"); r.Caught != 6 || r.Plain == nil || len(got.Rates) != 2 {
-		t.Errorf("rates = %+v, want two, with b caught 6 times and its plain rate kept", got)
+		t.Errorf("rates = %+v, want two, with b caught 6 times and its Plain kept", got)
 	}
 }
 

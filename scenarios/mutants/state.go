@@ -63,7 +63,7 @@ func txnHalfway() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "txn-halfway",
-			Why:  "money leaves one account and never reaches the other",
+			Why:  "in the bank workload, money leaves one account and never reaches the other",
 			File: "tribune/impl/fsm/txn.go",
 			Old:  "		f.delayChanges = nil\n		return resp\n",
 			New:  "		f.commit(tx)\n		return resp\n",
@@ -104,7 +104,7 @@ func restoreLosesIndex() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "restore-loses-index",
-			Why:  "servers that restored a snapshot differ from the others, and blocking queries wait for another index",
+			Why:  "servers that restored a snapshot differ from the others",
 			File: "tribune/impl/catalog/persist.go",
 			Old:  "	for i := range d.Nodes {\n",
 			New:  "	for i := range d.Nodes {\n		d.Nodes[i].CreateIndex = d.Nodes[i].ModifyIndex\n",

@@ -80,8 +80,8 @@ func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span
 }
 
 // ByKind returns the outages by kind of fault, sorted by kind, preceded by the total; nil if no fault was injected.
-// The spans in leaderless and in writeless must be sorted and must not overlap. An injection counts as zero if no span
-// overlaps it or the AttributionWindow that follows it.
+// leaderless and writeless are the periods without a leader and without a successful write. An injection counts as
+// zero if no such period overlaps it or the AttributionWindow that follows it.
 func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {
 	type times struct{ leader, write []time.Duration }
 	kinds := map[string]*times{}

@@ -105,7 +105,8 @@ func (s *traceParser) parse(e trace.Event) {
 	}
 }
 
-// fault records the start or end of a fault, or the end of the fault phase. It ignores the events of single nodes.
+// fault records the start or end of a fault, or the end of the fault phase. It ignores events whose Node is set,
+// such as clock jumps.
 func (s *traceParser) fault(e trace.Event) {
 	r := &s.result
 	endedFault, isEnd := strings.CutPrefix(e.Text, "over: ")
@@ -224,7 +225,8 @@ func (s *traceParser) op(e trace.Event) {
 	}
 }
 
-// clientNumber returns the history number of a KV client, the probe or the reader, and 0 for any other name.
+// clientNumber returns the Op.Client of a KV client, or of the client that makes the first write ("probe") or the last
+// reads ("reader") after the faults. It returns 0 for any other name.
 func (s *traceParser) clientNumber(name string) int {
 	const extraClients = 2 // the probe and the reader
 	for n := 1; n <= s.plan.Scenario.Topology.Clients+extraClients; n++ {

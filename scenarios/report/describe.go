@@ -19,12 +19,13 @@ func describeCheck(check string) string {
 		"linearizable": "Each operation on a key takes effect at one moment between its call and its return.",
 		"sequential": "Reads never go backwards: stale and default reads on one process of a server, consistent " +
 			"reads everywhere.",
-		"staleness": "Reads are no older than their responses state, plus the scenario's lag.",
-		"behind":    "Default reads are no older than the scenario allows.",
-		"durable":   "No acknowledged write is missing at the end.",
-		"outage": "No period without an acknowledged write, while a client wants to write, is longer than the " +
-			"scenario allows.",
-		"leaks":           "Processes release goroutines, streams, watch channels and memory.",
+		"staleness": "Consistent reads are current. Stale reads are no older than their responses state, plus the " +
+			"scenario's lag.",
+		"behind":  "Default reads are no older than the scenario allows.",
+		"durable": "No acknowledged write is missing at the end.",
+		"outage": "In the fault phase, once a write has succeeded, no attempt to write precedes the next success by " +
+			"more than the scenario allows.",
+		"leaks":           "Processes release goroutines, TCP connections, watch channels and memory.",
 		"transactions":    "Each transaction takes effect as a whole, at one moment between its call and its return.",
 		"invariants":      "The guarantees of raft, sessions, watches and the catalog hold during the whole run.",
 		"recovery":        "After the faults, the cluster works again within the scenario's times.",
@@ -71,7 +72,7 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	return all
 }
 
-// recoveryFindings lists the parts of the recovery that were not reached in time.
+// recoveryFindings lists the parts of the recovery that were not reached in time, and a failed final read.
 func recoveryFindings(r verdict.Result) []page.Finding {
 	var all []page.Finding
 	for _, p := range r.Recovery.Parts() {

@@ -23,7 +23,7 @@ const (
 	OrderFile   = "order.json" // the run's inputs (Made), for a replay
 	ResultFile  = "result.json"
 	TraceFile   = "trace.bin"
-	PictureFile = page.PictureFile // only if it is too large for the page
+	PictureFile = page.PictureFile // porcupine's visualization, only if it is too large for the page
 	DeathFile   = "died.txt"       // output of the process, only after a crash
 	TurnsFile   = "turns.json"     // scheduler coverage, which is large and not meant for reading
 )
@@ -53,7 +53,8 @@ func NoReport(dir, name string) error {
 	return fmt.Errorf("%s is not the folder of a report; use one of the reports in it: %s", dir, strings.Join(reports, " "))
 }
 
-// ErrOtherVersion means that a report was written by another version of this program.
+// ErrOtherVersion means that a file of a report cannot be decoded, presumably because another version of this program
+// wrote it.
 var ErrOtherVersion = errors.New("it was made by another version of this program")
 
 // Read returns the inputs and the result of a report's run. The result lacks Picture and the scheduler coverage. After

@@ -23,14 +23,14 @@ type Summary struct {
 	Error       string         `json:"error,omitempty"` // why the run has no result
 	Verdicts    []page.Verdict `json:"verdicts"`
 	Warnings    []string       `json:"warnings,omitempty"` // what the run did not exercise
-	Done        int            `json:"done"`               // number of successful operations
+	Done        int            `json:"done"`               // number of operations that returned a result
 	Refused     int            `json:"refused"`            // number of operations that failed without effect
 	Unknown     int            `json:"unknown"`            // number of operations with an unknown outcome
 	Faults      int            `json:"faults"`
 	Elections   int            `json:"elections"`
 	Virtual     time.Duration  `json:"virtual"`  // nanoseconds
 	Took        time.Duration  `json:"took"`     // nanoseconds of real time
-	Happened    uint64         `json:"happened"` // number of events
+	Happened    uint64         `json:"happened"` // number of events that the event queue ran
 	Memory      uint64         `json:"memory"`   // peak memory, in bytes
 	Fingerprint string         `json:"fingerprint"`
 	Report      string         `json:"report,omitempty"`     // the report's folder
@@ -106,7 +106,7 @@ type (
 	}
 )
 
-// WriteJUnit writes runs as JUnit XML, with a testsuite for each scenario, and a testcase for each check
+// WriteJUnit writes runs as JUnit XML, with a testsuite for each scenario file, and a testcase for each check
 // and seed. A run's wall-clock time is attributed to its first testcase.
 // The text of a failure ends with the command that repeats the run.
 func WriteJUnit(w io.Writer, runs []Summary) error {
