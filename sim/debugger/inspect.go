@@ -37,8 +37,8 @@ func (s *Session) currentSnapshot(ctx context.Context) (look.Snapshot, error) {
 	if recorded := s.run.fingerprint(snapshot.Events); recorded != snapshot.Fingerprint {
 		s.note("!!! THE REPLAY DIVERGED FROM THE RECORDED RUN before event #%d:\n", snapshot.Events)
 		s.note("!!! fingerprint %s, recorded %s.\n", snapshot.Fingerprint, recorded)
-		s.note("!!! Either the program is not the one that made the record, or it depends on\n!!! something outside " +
-			"the simulated world.\n")
+		s.note("!!! Either the program is not the one that made the recording, or it depends on\n" +
+			"!!! something outside the simulated world.\n")
 		s.diverged = true
 	}
 	s.snapshots = append(s.snapshots, cachedSnapshot{s.pos, snapshot})

@@ -105,7 +105,7 @@ func (s *Session) divergence() error {
 	return nil
 }
 
-// splitCommands replaces semicolons between commands with newlines. A semicolon in quotation marks belongs
+// splitCommands replaces semicolons between commands with newlines. A semicolon in double quotes belongs
 // to its command.
 func splitCommands(commands string) string {
 	quoted := false

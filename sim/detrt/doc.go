@@ -3,8 +3,8 @@
 // A simulation is one testing/synctest bubble: goroutines on virtual time, which jumps ahead when
 // all of them wait. Stock Go leaves much of such a run to chance: the next runnable goroutine, the
 // ready case that a select takes, the start of a map iteration, the results of crypto/rand, the
-// moments of garbage collections, the addresses of objects. The patches of this package derive each
-// of these from a seed. They are source replacements that sim/launch applies through `go build
+// moments of garbage collections, the addresses of objects. The patches of this package make each
+// of these deterministic, given a seed. They are source replacements that sim/launch applies through `go build
 // -overlay`, together with the build tag tribune_sim. [Patches] lists them, each with its
 // reason. Most are short calls to functions in the files runtime_*.go.txt, which are added to package
 // runtime.
@@ -13,7 +13,7 @@
 // timers inherit from the goroutine that starts them. It has a clock with an offset and a rate, so
 // time.Now, Sleep, timers and tickers of all its code are skewed and drift together. It has a
 // stream of random numbers, so the random choices of one node never change those of another. And it can be
-// paused or frozen.
+// paused or killed.
 //
 // A Schedule decides the order in which the goroutines of a node run; its documentation describes
 // the kinds. TurnStats summarizes the interleavings of a run.
