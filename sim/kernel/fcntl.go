@@ -70,8 +70,8 @@ const (
 	fioasync = 0x5452
 )
 
-// ioctl handles the generic requests for descriptors. No file is a terminal, and the file system has no specific
-// requests.
+// ioctl handles the generic requests for descriptors, and SIOCOUTQ. No file is a terminal, and the file system has no
+// requests of its own.
 func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const socketRequests = 0x89
 	d, err := p.find(c, 0)

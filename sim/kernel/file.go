@@ -14,7 +14,7 @@ import (
 type regular struct {
 	file  *simdisk.File
 	inode uint64
-	flags int // copy of description.flags
+	flags int // from open or F_SETFL; only O_APPEND, O_DIRECT and O_DSYNC are used
 }
 
 // position returns the offset of the next read or write.

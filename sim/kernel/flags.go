@@ -9,7 +9,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// Constants of Linux that older releases of x/sys lack. The kernel is compiled with the release that the
+// Constants of Linux that older releases of x/sys lack. This package is compiled with the release that the
 // program under test requires.
 const (
 	accessExecute   = 1
@@ -21,7 +21,7 @@ const (
 	sysFchmodat2    = 452
 )
 
-// support describes what the kernel does with a flag or an option. docs/kernel.md lists all that are not simulated.
+// support describes what the kernel does with a flag or a socket option; see docs/kernel.md.
 type support uint8
 
 const (
@@ -47,7 +47,7 @@ type flagArgument struct {
 	lenient bool
 }
 
-// largeFile is the kernel's O_LARGEFILE: 0x8000 on amd64 and 0x20000 on arm64. O_NOFOLLOW has the other value.
+// largeFile is Linux's O_LARGEFILE: 0x8000 on amd64 and 0x20000 on arm64. O_NOFOLLOW has the other value.
 const largeFile = (0x8000 | 0x20000) &^ unix.O_NOFOLLOW
 
 var (
@@ -172,8 +172,8 @@ var (
 	}
 )
 
-// flagArguments has the flags of the simulated calls, by number. A handler sees only flags that are listed here and
-// not refused.
+// flagArguments has the flag arguments that checkFlags checks, by call number. In such an argument, a handler sees
+// only flags that are listed and not refused.
 var flagArguments = [len(handlers)]*flagArgument{
 	unix.SYS_OPENAT:            {2, openFlags, true},
 	unix.SYS_NEWFSTATAT:        {3, statFlags, false},

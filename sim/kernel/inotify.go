@@ -33,13 +33,13 @@ type watch struct {
 	mask   uint32
 }
 
-// reportedEvents lists the events that are reported. Reading or opening a file causes none.
+// reportedEvents lists the events that a watch can select. Reading or opening a file causes none.
 const reportedEvents = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CLOSE_WRITE | unix.IN_DELETE |
 	unix.IN_DELETE_SELF | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_MOVE_SELF
 
 func inotifyInit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	n := &inotify{process: p}
-	dirs := map[string]bool{} // the directories that operations in progress change; a slow disk interleaves these
+	dirs := map[string]bool{} // the operations in progress on a directory; a slow disk interleaves operations
 	p.Disk.Observe(func(o simdisk.Operation) <-chan struct{} {
 		name := path.Join("/", o.Name)
 		changed := name

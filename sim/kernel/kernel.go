@@ -120,8 +120,8 @@ func (p *Process) Enter(dir, program string) {
 	p.program = path.Join("/bin", path.Base(program))
 }
 
-// Next returns the next unused descriptor number. The next process of the same machine starts with it, so that a
-// finalizer cannot close a descriptor of another process.
+// Next returns the next unused descriptor number. The next process of the same machine starts with it if enough
+// numbers remain, so that a stale finalizer does not close a descriptor of that process.
 func (p *Process) Next() int { return p.descriptors.next() }
 
 // failedResult is the result of a failed call.

@@ -4,5 +4,5 @@ package kernel
 
 import "tribune/sim/detrt"
 
-// modernize returns c unchanged: only amd64 has legacy calls.
+// modernize returns c unchanged: legacy calls are converted only on amd64.
 func modernize(c detrt.Call) detrt.Call { return c }

@@ -30,16 +30,16 @@ type local struct {
 	remote   *local // the other end
 
 	listens     bool
-	backlog     int           // argument of listen; as on Linux, one more connection may wait
-	acceptQueue []*local      // streams not yet accepted
+	backlog     int           // argument of listen, capped; as on Linux, one more connection may wait
+	acceptQueue []*local      // connections not yet accepted
 	queue       []unixMessage // not yet received
 	size        int           // bytes in queue
 	change      deadline.Signal
 
 	readClosed, writeClosed bool // the receiving or the sending half is shut down
 	closed                  bool
-	err                     syscall.Errno // pending error, which the next call returns
-	blockedOn               *local        // the receiver whose full queue blocked the last call
+	err                     syscall.Errno // pending error (SO_ERROR)
+	blockedOn               *local        // the receiver whose full queue most recently blocked a send or connect
 }
 
 // unixMessage is a datagram, or a part of a stream.

@@ -279,7 +279,7 @@ func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, p.refuseFeature(c, fmt.Sprintf("the advice %d", c.Args[2]))
 }
 
-// unmapAll frees all memory at the end of the process. Pending mmap writes reach the page cache.
+// unmapAll frees all mapped memory at the end of the process. Pending mmap writes reach the page cache.
 func (p *Process) unmapAll() {
 	if len(p.regions) > 0 {
 		p.unmap(p.baseAddress(), addressSpace)

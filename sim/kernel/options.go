@@ -22,7 +22,8 @@ func tcp(number int32) optionID       { return optionID{unix.IPPROTO_TCP, number
 func ip(number int32) optionID        { return optionID{unix.IPPROTO_IP, number} }
 func ipv6(number int32) optionID      { return optionID{unix.IPPROTO_IPV6, number} }
 
-// option describes an option with an integer value. Options that are missing from the table are refused.
+// option is a row of the table options. An option without a row is refused, unless setsockopt or getsockopt has a
+// case for it.
 type option struct {
 	optionID
 	name    string
@@ -297,14 +298,15 @@ func protocolOf(sock socketObject) int32 {
 	return unix.IPPROTO_TCP
 }
 
-// tcpInfo returns the state and the round-trip times. The counters are zero.
+// tcpInfo returns the state, the round-trip times, the retransmission timeout and, for a listener, the length of its
+// accept queue. The other fields are zero.
 func tcpInfo(s simnet.Status) unix.TCPInfo {
 	info := unix.TCPInfo{
 		State: uint8(s.State),
 		Rto:   uint32(s.RTO.Microseconds()), Rtt: uint32(s.RTT.Microseconds()), Rttvar: uint32(s.RTTVar.Microseconds()),
 	}
 	if s.State == simnet.Listening {
-		info.Unacked = uint32(s.Unread) // for a listener, Linux reports the length of the accept queue here
+		info.Unacked = uint32(s.Unread) // as on Linux
 	}
 	return info
 }

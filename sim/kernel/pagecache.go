@@ -21,7 +21,7 @@ type pageCache struct {
 	writable bool // a shared mapping is or was writable
 }
 
-// cacheOf returns the page cache of a file. A new one has no references yet.
+// cacheOf returns the pageCache of a file. A new one has no references yet.
 func (p *Process) cacheOf(r *regular) *pageCache {
 	if i := slices.IndexFunc(p.caches, func(c *pageCache) bool { return c.inode == r.inode }); i >= 0 {
 		return p.caches[i]
