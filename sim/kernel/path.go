@@ -40,8 +40,8 @@ func followUnless(flags, bit uintptr) followPolicy {
 // location is a resolved path.
 type location struct {
 	name  string // absolute, and without symbolic links before the last component
-	last  string // the last component as it was written, which may be "." or ".."
-	slash bool   // the path ends with a slash
+	last  string // the last component resolved, which may be "." or ".."; empty for the path "/"
+	slash bool   // the path, or the target of a final symbolic link that was followed, ends with a slash
 }
 
 // isDotOrRoot reports whether the path is "/" or ends in "." or "..", so that its last component is not an
@@ -67,9 +67,9 @@ func (p *Process) locate(c detrt.Call, dir, name int, policy followPolicy) (loca
 	return location{}, unix.ENOTDIR
 }
 
-// resolve resolves name relative to the directory base. The result need not exist. Its parent directory is checked
-// only if the call creates or changes an entry. Otherwise the later disk operation reports a missing parent, which
-// lets synthetic files such as /etc/hosts exist without their directories.
+// resolve resolves name relative to the directory base. The result need not exist. Unless policy is entry, a missing
+// parent directory is usually left for the later disk operation to report, which lets synthetic files such as
+// /etc/hosts exist without their directories.
 func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) (location, syscall.Errno) {
 	const maxLinks = 40
 	if len(name) >= unix.PathMax {

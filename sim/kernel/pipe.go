@@ -20,7 +20,7 @@ const (
 type pipe struct {
 	data             []byte
 	size             int // capacity
-	blockedSize      int // size of the last atomic write that did not fit
+	blockedSize      int // size of the last atomic write that did not fit; 0 once a write has added data
 	readers, writers int
 	change           deadline.Signal
 }

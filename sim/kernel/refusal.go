@@ -89,7 +89,7 @@ const maxCallers = 4
 
 // callers finds the caller of the system call in a dump of goroutines; the first goroutine made the
 // call. If that is a goroutine of the standard library, such as one that dials for an http.Client,
-// callers returns the function that started it.
+// callers searches the goroutine that started it.
 func callers(dump string, modules []string) (through string, program []Frame) {
 	_, dump, _ = strings.Cut(dump, "\nsyscall.simSyscall") // skips the simulator's own functions
 	goroutine, _, _ := strings.Cut(dump, "\n\n")
@@ -134,7 +134,7 @@ func creator(dump, goroutine string) string {
 }
 
 // frames parses the part of a dump for one goroutine. Each call has two lines: the function with
-// its arguments, and the file with the line number. The last call started the goroutine.
+// its arguments, and the file with the line number. The last entry is the go statement that started the goroutine.
 func frames(goroutine string) (list []Frame) {
 	call := regexp.MustCompile(`(?m)^(?:created by )?(.+?)(?:\([^()]*\)| in goroutine \d+)\n\t(.+?:\d+)(?: |$)`)
 	for _, m := range call.FindAllStringSubmatch(goroutine, -1) {
@@ -145,7 +145,7 @@ func frames(goroutine string) (list []Frame) {
 
 // restoreInlinedName restores the name of an inlined function of the standard library. A closure in an inlined
 // function is named after the caller: main.run.ReadFile.1 in os/file.go is os.ReadFile. With
-// -trimpath, files of the library have no directory before their import path.
+// -trimpath, files of the standard library have no directory before their import path.
 func (f *Frame) restoreInlinedName(stdlibDir string, modules []string) {
 	file, ok := strings.CutPrefix(f.Place, stdlibDir)
 	pkg := path.Dir(file)

@@ -32,7 +32,7 @@ type socketObject interface {
 
 // received describes the data that a socket has received.
 type received struct {
-	size int        // bytes received; for a datagram, its full size even if it was truncated
+	size int        // bytes received; for a UDP or Unix datagram, its full size even if it was truncated
 	from []byte     // nil: unknown
 	to   netip.Addr // destination address, for UDP only
 }

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// staticFile is a read-only file whose content the kernel generates.
+// staticFile is a read-only file whose content the kernel provides.
 type staticFile struct {
 	name    string
 	mode    uint32
@@ -79,7 +79,7 @@ func (p *Process) synthesize(name string) object {
 	switch {
 	case path.Dir(name) == "/bin" && p.Commands != nil:
 		return &staticFile{name, 0o755, strings.NewReader("")}
-	case strings.Contains(name, "/zoneinfo"): // time zone files are the same on all machines
+	case strings.Contains(name, "/zoneinfo"): // time zone files come from the real machine
 		if content := realFile(name); content != "" {
 			return textFile(name, content)
 		}

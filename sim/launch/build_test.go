@@ -179,7 +179,7 @@ func TestSignalEndsBuild(t *testing.T) {
 	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// The fake go command hides GOMODCACHE. Otherwise findTool would use the real one of a downloaded toolchain.
+	// The fake go command hides GOMODCACHE. Otherwise findTool would run a downloaded toolchain's go command.
 	fake := `#!/bin/sh
 case $1 in
 env) ` + goTool + ` "$@" | sed 's/"GOMODCACHE": ".*"/"GOMODCACHE": ""/' ;;

@@ -20,7 +20,7 @@ import (
 // in bin for each program built with such a set. The newest modification time in a folder is its last use.
 // The folder links holds the symbolic links of outsideModuleCache.
 const (
-	// maxCacheBytes is the maximum total size of unused folders.
+	// maxCacheBytes is the maximum total size of the folders that have not been used for minRetention.
 	maxCacheBytes = 4 << 30
 	// minRetention is the minimum time a binary or folder is kept after its last use, since a process may start a
 	// binary long after its build. A process that re-executes itself does not need the file.

@@ -1,9 +1,9 @@
 // Package launch builds programs with the runtime overlay of sim/detrt, and starts runs in
 // identical conditions.
 //
-// A program that needs the deterministic runtime calls Ensure first. If it was built without the
-// overlay, Ensure rebuilds it with the overlay into the user's cache directory, and replaces
-// the process with that binary (exec). Build does the same for any package, also with mutants
+// A program that needs the deterministic runtime calls ChildMain and then Ensure. If it was built
+// without the overlay, Ensure rebuilds it with the overlay into the user's cache directory, and
+// replaces the process with that binary (exec). Build builds any package that way, also with mutants
 // (deliberate bugs as patches). The least recently used binaries are evicted when the unused
 // part of the cache exceeds 4 GiB.
 //
