@@ -1,6 +1,6 @@
 about: >
-  Clients keep the first page of the web UI open on client agents and change health checks, while
-  leaders die and the network splits. Each update of a page agrees with the health API.
+  Clients open the first page of the web UI on client agents and change health checks, while
+  leaders die and the network splits. The page that shows a change must agree with the health API.
 topology: {servers: 3, agents: 2, clients: 1}
 workload: {rate: 1, viewers: 3, via: agents}
 duration: 60s

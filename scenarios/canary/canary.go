@@ -25,7 +25,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// PlantedAt is the virtual time at which canaries are injected.
+// PlantedAt is the virtual time at which Plant injects the first canary.
 const PlantedAt = 10 * time.Minute
 
 // World runs a program in a simulated world without nodes, and writes its result as JSON. It is for child

@@ -34,7 +34,7 @@ type Cluster struct {
 
 	// Lock is the lock of the run, if it has one, for faults that target its holder.
 	Lock Lock
-	// Notify, if not nil, is called when the process of an agent starts or has ended.
+	// Notify, if not nil, is called when the process of an agent starts, and when it is found not to be running.
 	Notify func(agent string, running bool)
 
 	agents    map[string]*agent.Agent         // the running agents that have finished starting

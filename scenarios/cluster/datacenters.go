@@ -26,7 +26,7 @@ func (c *Cluster) addRemoteServers() {
 }
 
 // federate places a server in its datacenter. Only the first server of each further datacenter is configured to join
-// the WAN pool; flood join must bring in the others.
+// the WAN pool; the others must be added automatically because they share its LAN pool (flood join).
 func (c *Cluster) federate(s *config.Config) {
 	dc := spec.DatacenterOf(s.NodeName)
 	servers := c.Plan.Scenario.ServersOf(dc)
@@ -45,8 +45,8 @@ func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 	return all
 }
 
-// Separated returns the last time at which the servers of the datacenters had not yet all seen each other:
-// the current time if they still have not, and 0 for a single datacenter.
+// Separated returns the time of the poll at which the servers of all datacenters first saw each other, or of the last
+// poll if they have not yet. It is 0 for a single datacenter.
 func (m *Monitor) Separated() time.Duration { return m.separated }
 
 func (m *Monitor) pollFederation() {
@@ -59,7 +59,8 @@ func (m *Monitor) pollFederation() {
 	}
 }
 
-// federated reports whether all servers see each other as alive, in their LAN pools and the WAN pool.
+// federated reports whether all servers see each other as alive, in the WAN pool and in the LAN pool of each
+// datacenter but the first.
 func (m *Monitor) federated() (bool, string) {
 	for _, r := range m.remote {
 		if ok, reason := m.members.agree(r.servers); !ok {

@@ -20,7 +20,7 @@ type members struct {
 	all          []member
 	times        []time.Duration          // detection time of each death
 	missed       int                      // members that restarted before their death was detected
-	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead, for renamers
+	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead; see Monitor.Suspected
 	lastMismatch string                   // the last agent that saw a live member as not alive
 }
 
@@ -92,7 +92,7 @@ func (m *members) suspected(name string) bool {
 
 // observe records the status that a live server reports for a member. A member that left gracefully needs no
 // detection. A member that is already marked as failed at the moment of its death is not measured, since that mark
-// is from an earlier death.
+// has an earlier cause.
 func (m *members) observe(x *member, status int) {
 	if !x.dead || status == gossip.StatusAlive {
 		return

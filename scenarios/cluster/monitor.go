@@ -40,7 +40,7 @@ type Monitor struct {
 	shrunk   bool     // checkQuorum has reported a violation
 
 	connected bool          // the servers of all datacenters have seen each other once
-	separated time.Duration // the last poll before connected was set
+	separated time.Duration // see Separated
 
 	leaderless      []outage.Span
 	leaderlessSince time.Duration // the start of the current period without a leader
@@ -128,7 +128,7 @@ func (m *Monitor) Members() (bool, string) {
 }
 
 // Suspected reports whether a member seemed dead, rightly or not, now or shortly before. The evidence is a call of
-// Suspect or, in a scenario with renamers, a server's gossip state.
+// Suspect or, in a scenario with clients that rename nodes, a server's gossip state.
 func (m *Monitor) Suspected(name string) bool { return m.members.suspected(name) }
 
 // Suspect records that a member seems dead, rightly or not. It is for evidence from the catalog, since the
@@ -336,7 +336,7 @@ func (m *Monitor) applied() (index uint64, digest string, err error) {
 	return index, digest, nil
 }
 
-// checkDeposed reports a leader that was deposed although no fault targets it: a server that returns after a
+// checkDeposed reports a leader that was deposed although no fault targets it by name: a server that returns after a
 // partition must not disturb the leader (Ongaro's thesis, section 9.6). It applies only to scenarios with
 // checks.stable_leader.
 func (m *Monitor) checkDeposed(next verdict.Leader) {

@@ -81,7 +81,7 @@ func Replay(entries []raftsafety.Entry, onCommand func(index uint64, f *fsm.FSM)
 	return f, err
 }
 
-// Entries returns the entries committed until now; nil if the monitor has not seen all.
+// Entries returns the entries committed so far in the first datacenter; nil if the monitor has not seen all.
 func (m *Monitor) Entries() []raftsafety.Entry {
 	m.checkRaft()
 	entries, _ := m.raft.Committed(m.commits.By(m.cluster.World.Now())) // Replay reports a missing entry
@@ -116,7 +116,7 @@ func (*sink) ID() string    { return "" }
 func (*sink) Cancel() error { return nil }
 func (*sink) Close() error  { return nil }
 
-// MeasureMemory measures the memory of the processes, and kills them. It does nothing unless Replay has produced a
+// MeasureMemory measures the memory of the agents by killing them. It does nothing unless Replay has produced a
 // state to compare with.
 func (m *Monitor) MeasureMemory(r *verdict.Result) {
 	if m.replica == nil {

@@ -9,9 +9,9 @@ import (
 type replicas struct {
 	cluster  *Cluster
 	servers  []string
-	interval time.Duration   // minimum time between comparisons of a server; each costs as much as a snapshot
+	interval time.Duration   // time until a server is due again; a comparison costs as much as a snapshot
 	due      []time.Duration // by server: the time of its next comparison
-	compared []uint64        // by server: its index at its last comparison
+	compared []uint64        // by server: its index at its last comparison; 0 if it has lagged or stopped since
 	busy     bool            // a difference is being confirmed or was reported; later ones may be its consequences
 
 	applied func(server string) uint64  // raft's applied index, or 0 if the server is down or paused
