@@ -297,7 +297,7 @@ func (m machine) resolve(a *agent.Agent, name string, qtype uint16) *dns.Msg {
 }
 
 // TestDNSWithoutLeader stops two of three servers: DNS then returns stale data or an error, but
-// never an empty response.
+// never an empty response for a name that exists.
 func TestDNSWithoutLeader(t *testing.T) {
 	for _, c := range []struct {
 		name string

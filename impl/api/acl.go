@@ -147,7 +147,7 @@ type ACLBootstrapRequest struct {
 // ACLRequest reads tokens, policies or roles. Each set field that applies to the kind narrows the result.
 type ACLRequest struct {
 	ID          string // object ID; for a token, its accessor ID
-	Name        string
+	Name        string // of a policy or role; ignored if ID is set
 	PolicyID    string
 	RoleID      string
 	ServiceName string

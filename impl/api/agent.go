@@ -47,8 +47,8 @@ type AgentConfig struct {
 	Version           string // always ConsulVersion
 	TribuneVersion    string
 	BuildDate         string
-	// SessionTTLMin is the shortest TTL of a session. Consul no longer returns it here, but Patroni
-	// needs it.
+	// SessionTTLMin is the shortest TTL of a session. Consul no longer returns it here, but Patroni,
+	// a failover manager for PostgreSQL, needs it.
 	SessionTTLMin time.Duration
 }
 

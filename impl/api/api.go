@@ -1,7 +1,5 @@
-// Package api defines one Go type for each concept that the agent stores, sends to
-// another agent and shows to a user, in the JSON spelling of Consul's HTTP API
-// (developer.hashicorp.com/consul/api-docs). State, RPC and HTTP use the same types, so that a
-// concept has one definition.
+// Package api defines the types that the agent's state store, RPC and HTTP API share. Those that the
+// HTTP API exposes have the JSON field names of Consul's (developer.hashicorp.com/consul/api-docs).
 //
 // The types have only small helper methods, and the package imports no other package of the agent.
 package api
@@ -46,7 +44,7 @@ type QueryOptions struct {
 type CacheOptions struct {
 	Use            bool
 	MaxAge         time.Duration // 0: any age
-	MustRevalidate bool          // do not use a cached result
+	MustRevalidate bool          // ask the servers even if a result is cached
 	StaleIfError   time.Duration // accept this age if no server responds
 	Rights         uint64        // version of the token's rights; part of the cache key
 }
@@ -96,7 +94,7 @@ type QueryMeta struct {
 
 // CacheMeta describes a response that may come from an agent's cache.
 type CacheMeta struct {
-	Used bool          // the cache was used
+	Used bool          // the request went through the cache, as a hit or a miss
 	Hit  bool          // the response came from the cache (X-Cache)
 	Age  time.Duration // age of the cached response (the Age header, in seconds)
 }

@@ -71,7 +71,7 @@ func AnyAddress(address string) bool {
 
 // The states of a health check.
 const (
-	HealthAny      = "any"
+	HealthAny      = "any" // in queries only: matches every state
 	HealthPassing  = "passing"
 	HealthWarning  = "warning"
 	HealthCritical = "critical"
@@ -88,7 +88,7 @@ const (
 	SerfFailedOutput   = "Agent not live or unreachable"
 	ServerServiceName  = "consul"
 	NodeMaintenanceID  = "_node_maintenance"
-	ServiceMaintenance = "_service_maintenance:"
+	ServiceMaintenance = "_service_maintenance:" // prefix of the check ID; the service ID follows
 )
 
 // HealthCheck is a check of a node, or of one of its services if ServiceID is
@@ -112,7 +112,8 @@ type HealthCheck struct {
 	RaftIndex
 }
 
-// RegisterRequest registers a node, and with it a service and checks. Missing parts stay unchanged.
+// RegisterRequest registers a node, and with it a service and checks. The node's other services and
+// checks stay unchanged.
 type RegisterRequest struct {
 	ID              string
 	Node            string
@@ -199,8 +200,8 @@ type CatalogRequest struct {
 	Passing  bool              // all checks of an instance must pass
 	// Effective makes all checks critical on a node whose agent is down.
 	Effective bool
-	// Brief omits passing checks. DNS needs only the worst status of an instance, and checks make up most of a
-	// response. Servers of earlier releases ignore it.
+	// Brief omits passing checks from the result of MethodHealthOfService. DNS needs only the worst status of an
+	// instance, and checks make up most of a response. Servers of earlier releases ignore it.
 	Brief  bool   `codec:",omitempty" json:",omitempty"`
 	Source Source // sorts the results by distance from this location
 	// Address limits the lists of nodes and of services to those at an IP address. Servers of earlier

@@ -6,7 +6,7 @@ import (
 )
 
 // HealthCheckDefinition describes how to run a check, for programs that run the checks registered
-// in the catalog (Consul API: Catalog, Register). It has all fields of Consul's Go client
+// in the catalog (Consul API: Catalog, Register). It has all JSON fields of Consul's Go client
 // except SessionName, plus a few more; unknown fields are dropped.
 type HealthCheckDefinition struct {
 	HTTP                           string              `json:",omitempty"`
@@ -68,7 +68,7 @@ func (d *Duration) UnmarshalJSON(b []byte) error {
 }
 
 // CriticalTime is the time that a check has been critical without interruption. It is recorded for
-// checks that set DeregisterCriticalServiceAfter.
+// checks whose Definition sets DeregisterCriticalServiceAfter.
 type CriticalTime struct {
 	Since  uint64        // raft index at which the check turned critical; 0 if it is not critical
 	Lasted time.Duration // time spent critical so far, summed over successive leaders

@@ -48,7 +48,7 @@ type CheckDefinition struct {
 	UDP              string // HOST:PORT
 	GRPC             string // HOST:PORT, or HOST:PORT/SERVICE
 	GRPCUseTLS       bool
-	OSService        string
+	OSService        string // not supported: such a check is rejected
 	AliasNode        string
 	AliasService     string
 	TTL              time.Duration

@@ -27,7 +27,8 @@ type EventFireRequest struct {
 }
 
 // EventListRequest lists an agent's received events. Optional fields narrow the list: a name, and
-// expressions that an event's own filter must match.
+// regular expressions that the text of an event's node, service and tag filter must match. The index of
+// the list is a hash, so a blocking query waits until it differs from MinQueryIndex.
 type EventListRequest struct {
 	Name    string
 	Node    string

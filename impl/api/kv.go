@@ -28,8 +28,8 @@ const (
 type KVApplyRequest struct {
 	Op    KVOp
 	Entry DirEntry
-	// AsOf is used by KVLock. The leader's lock-delay check covered the sessions that ended up to
-	// this raft index.
+	// AsOf is set by the leader for KVLock: the raft index up to which it has checked for lock-delays.
+	// The lock fails if a lock-delay of the key began at a later index.
 	AsOf uint64
 	WriteOptions
 }
