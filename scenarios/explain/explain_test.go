@@ -31,7 +31,7 @@ checks: {outage: 25s, behind: 3s, bounds: holds, reigns: holds, transactions: vi
 		"Health watchers (7) each watch a client agent's service named job",
 		"allow data to be 4s old",
 		"Sessions of contenders have a TTL of 10s and a lock-delay of 15s.",
-		"Sessions of contenders have the health checks of a client agent and its job and a lock-delay of 15s.",
+		"Sessions of contenders have the health checks of a client agent and its service named job and a lock-delay of 15s.",
 		"time without a write is at most 25s",
 		"default read is older than 3s",
 		"detected in time, also during faults: holds",

@@ -280,7 +280,7 @@ func (c *contender) checkEndedWhileHealthy() {
 	bounds := c.Plan.Scenario.Checks.Bounds != ""
 	if bounds && m.Healthy(c.World.Now(), age+machine.Detection) && !c.lock.destroyed[c.session] {
 		c.World.Violate("session health", "the session of %s, last seen %v ago, has ended, although %s and its "+
-			"job are healthy: %s", c.name, age, m.Agent, c.session)
+			"service job are healthy: %s", c.name, age, m.Agent, c.session)
 	}
 }
 

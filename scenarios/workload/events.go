@@ -24,7 +24,7 @@ var eventSendersGroup = Group{
 var eventsInvariants = []verdict.Invariant{
 	{
 		Names:  "each event once",
-		Means:  "no agent lists a user event twice or loses one",
+		Means:  "no agent process lists a user event twice, or drops one before its list is full",
 		Source: "Consul, \"consul event\"",
 	},
 }

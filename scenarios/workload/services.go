@@ -36,7 +36,7 @@ var servicesInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "detection of a dead service, DNS, watch of checks",
-		Means: "with `bounds`: a failed service appears in the catalog, in DNS, in prepared queries and " +
+		Means: "with `bounds`: the failure of a service shows in the catalog, in DNS, in prepared queries and " +
 			"in watches within the time of a check and a sync",
 		Source: "Consul, \"Health checks\"",
 	},

@@ -52,7 +52,7 @@ func (l *lock) checkSessionEnd(m *machine.Machine, id string, now time.Duration)
 			m.Stopped, detectionLimit, id)
 	case m.Stopped == 0 && !m.JobUp && downSince > 0 && now-downSince > machine.Detection:
 		l.World.Violate("end of a session",
-			"the job of %s has been down since %v, and more than %v later the session %s still exists",
+			"the service job on %s has been down since %v, and more than %v later the session %s still exists",
 			m.Agent, downSince, machine.Detection, id)
 	}
 }

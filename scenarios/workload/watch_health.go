@@ -71,7 +71,7 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 	h.known = true
 	h.index = meta.LastIndex
 	h.lastResponse = h.World.Now()
-	h.World.Recordf(trace.Op, h.name, "", "the job of %s is critical at %d: %t", h.agent, meta.LastIndex, h.critical)
+	h.World.Recordf(trace.Op, h.name, "", "the service job on %s is critical at %d: %t", h.agent, meta.LastIndex, h.critical)
 	return nil
 }
 
@@ -79,14 +79,14 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 // differs from a state that the job has had for longer than maxLag, on a running agent.
 func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 	if !h.known {
-		return fmt.Sprintf("%s has watched the job of %s since %v without a response", h.name, h.agent, h.started)
+		return fmt.Sprintf("%s has watched the service job on %s since %v without a response", h.name, h.agent, h.started)
 	}
 	m := h.machines.ByAgent[h.agent]
 	changed := m.Changed[machine.Job]
 	if m.Stopped > 0 || changed == 0 || now-changed <= maxLag || h.critical != m.JobUp {
 		return ""
 	}
-	return fmt.Sprintf("%s sees the job of %s with critical=%t, but since %v up=%t", h.name, h.agent,
+	return fmt.Sprintf("%s sees the service job on %s with critical=%t, but since %v up=%t", h.name, h.agent,
 		h.critical, changed, m.JobUp)
 }
 

@@ -9,7 +9,7 @@ import (
 //go:embed runtime_faster.go.txt
 var runtimeFaster string
 
-// Faster returns the patches that only make runs faster, by about a sixth. They belong together: if one
+// Faster returns the patches that only make runs faster. They belong together: if one
 // of them does not fit a Go version, the build uses none of them.
 func Faster() []overlay.Patch { return faster }
 

@@ -71,7 +71,7 @@ type FileInfo struct {
 	Path     string // without a leading slash
 	Size     int64  // bytes, as programs see it
 	Durable  int64  // size in stable storage, assuming that all truncations have reached it
-	Unsynced int64  // bytes in sectors that were written and are not yet durable
+	Unsynced int64  // bytes in sectors that are not yet durable; twice for one that is rewritten during a sync
 	// Unnamed is set if the name of the file, or of a directory in its path, is not durable: a power failure may
 	// undo its creation or renaming.
 	Unnamed bool
