@@ -250,6 +250,7 @@ func (a *Agent) retryJoin() {
 			a.log.Info("Join cluster completed. Synced with initial agents", "num_agents", n)
 			a.local.Sync() // instead of waiting for the next retry
 			close(a.joined)
+			a.joinWhileAlone()
 			return
 		}
 		if j.Max > 0 && attempt >= j.Max {
@@ -261,6 +262,25 @@ func (a *Agent) retryJoin() {
 		case <-a.ctx.Done():
 			return
 		case <-time.After(j.Interval):
+		}
+	}
+}
+
+// joinWhileAlone repeats the join until the agent knows another member. Servers commonly list themselves in
+// retry_join, so the first join succeeds even if the network or DNS is not ready for the other addresses.
+func (a *Agent) joinWhileAlone() {
+	j := a.config.Join
+	for a.backend.Size() == 1 {
+		select {
+		case <-a.ctx.Done():
+			return
+		case <-time.After(j.Interval):
+		}
+		if a.backend.Size() > 1 {
+			return
+		}
+		if _, err := a.backend.Join(a.ctx, j.Retry); err != nil {
+			a.log.Debug("could not join another agent", "error", err)
 		}
 	}
 }

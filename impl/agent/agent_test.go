@@ -432,6 +432,28 @@ func TestRetryJoin(t *testing.T) {
 	})
 }
 
+func TestServersThatFirstReachOnlyThemselvesJoinLater(t *testing.T) {
+	inWorld(t, func(w world) {
+		listBoth := func(c *config.Config) {
+			c.Join.Retry = []string{"10.0.0.1", "10.0.0.2"}
+			c.BootstrapExpect = 2
+		}
+		first, second := w.machine(1), w.machine(2)
+		second.Cut()
+		a, b := first.start(listBoth), second.start(listBoth)
+		<-a.Joined()
+		<-b.Joined()
+		time.Sleep(time.Minute)
+		second.Heal()
+		time.Sleep(time.Minute)
+		if n := len(a.Server().Members()); n != 2 {
+			w.Errorf("Members() a minute after the network began to work has %d members, want 2", n)
+		}
+		w.close(b)
+		w.close(a)
+	})
+}
+
 func TestWait(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
