@@ -59,7 +59,7 @@ func agreeSystems() harness.Systems {
 	for name, c := range agreeCases {
 		all[name] = harness.System{
 			Nodes: []string{"a", "b"}, Clients: 1, Duration: time.Second, Settle: time.Second,
-			Program:  program(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
+			Program:  program(func(ctx context.Context, h host.Host) error { return serveRegister(h, func() {}, ctx) }),
 			Generate: func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "get", Key: "one"} },
 			Do: func(_ context.Context, client *harness.Client, o *linearizability.Op) error {
 				if o.Key == "one" {
@@ -119,7 +119,7 @@ func primaryBackup(repairAt time.Duration) harness.System {
 			}
 			return ""
 		},
-		Agree: []linearizability.Op{{Kind: linearizability.Get, Key: "cell"}},
+		Agree: []linearizability.Op{{Kind: linearizability.Get, Key: "register"}},
 	}
 }
 
@@ -127,7 +127,7 @@ func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
 	partition := nemesis.Fault{Kind: "partition", Shape: "halves"}
 	partition.At.Duration, partition.For.Duration = time.Second, time.Second
 	for system, want := range map[string]string{
-		"replica-stays-behind": "the nodes disagree after the faults: get cell returns client1-",
+		"replica-stays-behind": "the nodes disagree after the faults: get register returns client1-",
 		"replica-catches-up":   "", // after more than one Settle
 	} {
 		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1, Faults: []nemesis.Fault{partition}})

@@ -84,7 +84,7 @@ func randomPanic(s *harness.System) {
 				panic("unlucky")
 			}
 		})
-		return cell(h, func() {}, ctx)
+		return serveRegister(h, func() {}, ctx)
 	})
 }
 

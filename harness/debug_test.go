@@ -48,7 +48,7 @@ func alternateLeaders(s *harness.System) {
 					}
 				}
 			}()
-			return cell(h, func() {}, ctx)
+			return serveRegister(h, func() {}, ctx)
 		}
 	}
 }
@@ -137,8 +137,8 @@ func TestDebug(t *testing.T) {
 	for _, want := range []string{
 		"m     running  leader  2     1", "n     running  -       -     1", // at 3.5 s
 		"m was the last to become leader, at 3s, in term 2",
-		`"name": "m"`, "harness_test.cell", "FILE", "n     paused", "n is paused", "hits the trigger process-start",
-		"put cell",
+		`"name": "m"`, "harness_test.serveRegister", "FILE", "n     paused", "n is paused", "hits the trigger process-start",
+		"put register",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the output of Debug() lacks %q:\n%s", want, got)

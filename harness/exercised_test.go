@@ -36,7 +36,7 @@ func exerciseSystems(with func(func(*harness.System)) harness.System) harness.Sy
 						return err
 					}
 				}
-				return cell(h, func() {}, ctx)
+				return serveRegister(h, func() {}, ctx)
 			})
 		}
 	}
@@ -60,7 +60,7 @@ func exerciseSystems(with func(func(*harness.System)) harness.System) harness.Sy
 				if o.Kind == linearizability.Put {
 					return errors.New("read-only")
 				}
-				return doCell(ctx, c, o)
+				return doRegister(ctx, c, o)
 			}
 		}),
 		"pair-strict": pair(func(s *harness.System) { s.Strict = true }),
@@ -165,7 +165,7 @@ func TestBriefReplay(t *testing.T) {
 	if err != nil || len(r.Anomalies) == 0 {
 		t.Fatalf("Replay() = %q, %v; want anomalies", r.Problem, err)
 	}
-	want := []string{"kill -9 of n", "start 2", "the cell opens", "-harness.all prints"}
+	want := []string{"kill -9 of n", "start 2", "the register opens", "-harness.all prints"}
 	for _, id := range r.Anomalies[0].Ops {
 		o := r.History[id]
 		want = append(want, fmt.Sprintf("%.9f  client%d", o.Return.Seconds(), o.Client))

@@ -27,8 +27,8 @@ import (
 
 func TestMain(m *testing.M) { systems().Main(m) }
 
-// cell serves one value, with one request per connection: "=v" sets it, "?" reads it.
-func cell(h host.Host, onAccept func(), ctx context.Context) error {
+// serveRegister serves one value, with one request per connection: "=v" sets it, "?" reads it.
+func serveRegister(h host.Host, onAccept func(), ctx context.Context) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":1")
 	if err != nil {
 		return err
@@ -53,8 +53,8 @@ func cell(h host.Host, onAccept func(), ctx context.Context) error {
 	}
 }
 
-// doCell sets or reads the value.
-func doCell(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
+// doRegister sets or reads the value.
+func doRegister(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	conn, err := c.Host.Network().Dial(ctx, "tcp", net.JoinHostPort(c.At, "1"))
 	if err != nil {
 		return fmt.Errorf("%w: %w", harness.ErrNotApplied, err)
@@ -79,9 +79,9 @@ func doCell(ctx context.Context, c *harness.Client, o *linearizability.Op) error
 
 func generate(c *harness.Client) linearizability.Op {
 	if c.Rand().IntN(2) == 0 {
-		return linearizability.Op{Kind: linearizability.Get, Key: "cell"}
+		return linearizability.Op{Kind: linearizability.Get, Key: "register"}
 	}
-	return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
+	return linearizability.Op{Kind: linearizability.Put, Key: "register", Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
 }
 
 // startTime is when the test program began, in real time.
@@ -90,7 +90,7 @@ var startTime = time.Now()
 // doAfterRealDelay waits for a time that depends on startTime, which the simulation does not control.
 func doAfterRealDelay(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	time.Sleep(time.Duration(startTime.Nanosecond()/1000%1000) * time.Millisecond)
-	return doCell(ctx, c, o)
+	return doRegister(ctx, c, o)
 }
 
 // failingCheck reports a problem in every history of at least 200 operations, and panics on shorter ones.
@@ -105,16 +105,16 @@ func failingCheck(history []linearizability.Op) string {
 func program(run func(ctx context.Context, h host.Host) error) func(string) sim.Program {
 	return func(string) sim.Program {
 		return func(ctx context.Context, h host.Host, log *slog.Logger) error {
-			log.Info("the cell opens")
+			log.Info("the register opens")
 			return run(ctx, h)
 		}
 	}
 }
 
-// hangingCell is a cell that hangs after forty responses.
-func hangingCell(ctx context.Context, h host.Host) error {
+// hangingRegister is a register that hangs after forty responses.
+func hangingRegister(ctx context.Context, h host.Host) error {
 	requests := 0
-	return cell(h, func() {
+	return serveRegister(h, func() {
 		if requests++; requests > 40 {
 			<-ctx.Done()
 		}
@@ -132,8 +132,8 @@ func panickingCheck([]linearizability.Op) string { panic("cannot count") }
 // systems returns the systems that the tests run. Most are variations of "right", which keeps a value in memory.
 func systems() harness.Systems {
 	right := harness.System{
-		Nodes: []string{"n"}, Generate: generate, Do: doCell, Duration: 10 * time.Second, Settle: time.Second,
-		Program: program(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
+		Nodes: []string{"n"}, Generate: generate, Do: doRegister, Duration: 10 * time.Second, Settle: time.Second,
+		Program: program(func(ctx context.Context, h host.Host) error { return serveRegister(h, func() {}, ctx) }),
 		Faults:  nemesis.Mix{Kinds: []string{"loss", "slow-link"}},
 	}
 	with := func(change func(*harness.System)) harness.System {
@@ -143,7 +143,7 @@ func systems() harness.Systems {
 	}
 	requests := 0
 	panics := program(func(ctx context.Context, h host.Host) error {
-		return cell(h, func() {
+		return serveRegister(h, func() {
 			if requests++; requests == 40 {
 				go func() { panic("forty are too many") }()
 			}
@@ -153,7 +153,7 @@ func systems() harness.Systems {
 		"right":   right,
 		"forgets": with(func(s *harness.System) { s.Faults.Kinds, s.Faults.Percent = []string{"kill"}, 100 }),
 		"panics":  with(func(s *harness.System) { s.Program = panics }),
-		"hangs":   with(func(s *harness.System) { s.Program = program(hangingCell) }),
+		"hangs":   with(func(s *harness.System) { s.Program = program(hangingRegister) }),
 		"may-panic": with(func(s *harness.System) {
 			s.Program, s.MayPanic, s.Check = panics, true, func([]linearizability.Op) string { return "" }
 		}),
@@ -176,7 +176,7 @@ func systems() harness.Systems {
 		}),
 		"invalid-utf8": with(func(s *harness.System) {
 			s.Generate = func(c *harness.Client) linearizability.Op {
-				return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: string([]byte{0xff, byte(c.Operations)})}
+				return linearizability.Op{Kind: linearizability.Put, Key: "register", Value: string([]byte{0xff, byte(c.Operations)})}
 			}
 		}),
 		"generate-panics": with(func(s *harness.System) {
@@ -222,7 +222,7 @@ func invalidSystems(with func(func(*harness.System)) harness.System) harness.Sys
 		}),
 		"repeats": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op {
-				return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: "1"}
+				return linearizability.Op{Kind: linearizability.Put, Key: "register", Value: "1"}
 			}
 		}),
 	}
@@ -242,7 +242,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",
 		"do-hangs":        "client1 did not return from Do", "check-panics": "the system's Check panics: cannot count",
 		"unknown-op-id":   "the system's Anomalies names operation ",
-		"unknown-op-kind": `an operation of kind "take" was generated`, "repeats": "both write cell=1",
+		"unknown-op-kind": `an operation of kind "take" was generated`, "repeats": "both write register=1",
 	} {
 		_, err := systems().Find(t.Context(), system, harness.Search{Last: 1})
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -471,7 +471,7 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 		t.Errorf("Replay(): problem %q, fingerprint %s, %v; want %q and %s as in the original run",
 			r.Problem, r.Fingerprint, err, f.Smallest.Problem, f.Smallest.Fingerprint)
 	}
-	for _, want := range []string{"life     start 1", "the cell opens", "fault    ", "op       n put cell"} {
+	for _, want := range []string{"life     start 1", "the register opens", "fault    ", "op       n put register"} {
 		if !strings.Contains(events.String(), want) {
 			t.Errorf("Replay() printed\n%swant %q in it", &events, want)
 		}

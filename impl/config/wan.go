@@ -59,9 +59,9 @@ func wanSettings() []setting {
 	}
 }
 
-// expandWAN expands and checks the WAN settings. For compatibility with releases that ignore them, an
-// invalid setting causes only a warning: an invalid join address is skipped, and an error from checkWAN
-// keeps the server out of the WAN pool.
+// expandWAN expands and checks the WAN settings. For compatibility with earlier releases, which ignore
+// them, an invalid setting is no error: an invalid join address is skipped with a warning, a retry interval
+// that is not positive gets its default, and an error from checkWAN keeps the server out of the WAN pool.
 func (c *Config) expandWAN() {
 	w := &c.WAN
 	if !c.Server || w.Port <= 0 {

@@ -135,7 +135,7 @@ func (m *members) agree(names []string) (bool, string) {
 func notAlive(name string, members []string, seen map[string]int) string {
 	for _, other := range members {
 		if s := seen[other]; s != gossip.StatusAlive {
-			return fmt.Sprintf("%s is alive, but %s sees it in state %d", other, name, s)
+			return fmt.Sprintf("%s does not see %s as alive (serf status %d)", name, other, s)
 		}
 	}
 	return ""

@@ -7,8 +7,8 @@ import (
 // Invariant is a property that a monitor or a client checks during the run.
 type Invariant struct {
 	Names  string // one name, or several comma-separated names that share the description
-	Means  string
-	Source string
+	Means  string // description of the property
+	Source string // publication or documentation that states the property, if any
 }
 
 // Invariants lists the invariants that do not belong to a workload.

@@ -33,7 +33,7 @@ var wanInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "healed link works",
-		Means: "a request across a link that has had no fault for 10 s succeeds",
+		Means: "a request between healthy datacenters succeeds if their link has had no fault for 10 s",
 	},
 	{
 		Names:  "nearest failover",
@@ -90,8 +90,8 @@ func describeWAN(s spec.Scenario) string {
 	}
 	b.WriteString("Clients in each datacenter use the keys of all, and resolve prepared queries that fail over.")
 	if !hasWANBounds(s) {
-		b.WriteString("\nTheir response times are not checked: that needs the plain network \"lan\", fast disks and " +
-			"nearly accurate clocks.")
+		b.WriteString("\nTheir response times are not checked: that needs the network \"lan\" without overrides, " +
+			"fast disks, nearly accurate clocks and a client timeout of at least " + failFastLimit.String() + ".")
 	}
 	return b.String()
 }
@@ -197,8 +197,8 @@ func (w *wan) checkResponse(faults faultLog, r route, o linearizability.Op) {
 	switch {
 	case !faults.datacenterHealthy(r.from, o.Call):
 	case r.from == r.to && (failed || took > localLimit):
-		w.World.Violate("local operations undisturbed", "%s of %s at %s took %v with the outcome %s, and no fault "+
-			"was inside that datacenter", o.Kind, o.Key, o.ServedBy, took, o.Outcome)
+		w.World.Violate("local operations undisturbed", "%s of %s at %s took %v with the outcome %s, although that "+
+			"datacenter had no recent fault", o.Kind, o.Key, o.ServedBy, took, o.Outcome)
 	case faults.dead(r, o.Call) && took >= failFastLimit:
 		w.World.Violate("dead link fails fast", "a request from %v through %s hung for %v", r, o.ServedBy, took)
 	case faults.healthy(r, o.Call) && failed:
@@ -216,8 +216,12 @@ func (w *wan) Settle(r *verdict.Recovered) {
 // settled reports whether every route has worked, and all write-once keys were checked, since the faults ended.
 func (w *wan) settled() (bool, string) {
 	for _, r := range w.routes {
-		if w.lastOK[r] <= w.healed || w.lastVerified[r.to] <= w.healed {
-			return false, fmt.Sprintf("no request from %v has succeeded", r)
+		switch {
+		case w.lastOK[r] <= w.healed:
+			return false, fmt.Sprintf("no request from %v has succeeded since the faults ended", r)
+		case w.lastVerified[r.to] <= w.healed:
+			return false, fmt.Sprintf("the write-once keys of %s have not been read since the faults ended",
+				spec.DatacenterName(r.to))
 		}
 	}
 	return true, ""

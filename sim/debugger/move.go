@@ -233,7 +233,7 @@ func (s *Session) seekHit(name string, back bool) error {
 		}
 	}
 	if found < 0 {
-		return fmt.Errorf("no node hits this trigger %s %v", map[bool]string{true: "before", false: "after"}[back], s.now())
+		return fmt.Errorf("no hit of this trigger is recorded %s %v", map[bool]string{true: "before", false: "after"}[back], s.now())
 	}
 	s.Printf("%s hits the trigger %s\n", hits[found].Node, hits[found].Point)
 	s.move(s.positionAt(hits[found].At))

@@ -18,15 +18,15 @@ type input struct {
 	Input json.RawMessage // the system's input
 }
 
-// The kinds of parts in a run's output. A part is its kind (1 byte), its length (4 bytes, big-endian) and its payload.
+// The kinds of frames in a run's output. A frame is its kind (1 byte), its length (4 bytes, big-endian) and its payload.
 const (
-	partProgress = 'p'
-	partLine     = 'l'
-	partTrace    = 't'
-	partFacts    = 'f'
-	partResult   = 'r' // the system's result; after it the run is complete
-	partSnapshot = 's' // a look.Snapshot, instead of a result
-	partRefused  = 'x' // a program made a system call that is not simulated
+	frameProgress = 'p'
+	frameLine     = 'l'
+	frameTrace    = 't'
+	frameFacts    = 'f'
+	frameResult   = 'r' // the system's result; after it the run is complete
+	frameSnapshot = 's' // a look.Snapshot, instead of a result
+	frameRefused  = 'x' // a program made a system call that is not simulated
 )
 
 // Output is the output of a run's process. It is used by one goroutine at a time.
@@ -40,32 +40,32 @@ func (o *Output) write(kind byte, b []byte) (int, error) {
 	return len(b), nil
 }
 
-type partWriter struct {
+type frameWriter struct {
 	output *Output
 	kind   byte
 }
 
-func (w partWriter) Write(b []byte) (int, error) { return w.output.write(w.kind, b) }
+func (w frameWriter) Write(b []byte) (int, error) { return w.output.write(w.kind, b) }
 
-func (o *Output) part(kind byte) io.Writer { return partWriter{o, kind} }
+func (o *Output) writer(kind byte) io.Writer { return frameWriter{o, kind} }
 
 // Line sends a human-readable line. It ignores errors: a parent that has ended does not need the line.
-func (o *Output) Line(text string) { _, _ = o.write(partLine, []byte(text)) }
+func (o *Output) Line(text string) { _, _ = o.write(frameLine, []byte(text)) }
 
 // Progress sends the current state of the run, as JSON. It ends the process if the parent has
 // ended.
 func (o *Output) Progress(state any) {
-	if err := o.json(partProgress, state); errors.Is(err, syscall.EPIPE) {
+	if err := o.json(frameProgress, state); errors.Is(err, syscall.EPIPE) {
 		os.Exit(1)
 	}
 }
 
-func (o *Output) json(part byte, v any) error {
+func (o *Output) json(frame byte, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	_, err = o.write(part, b)
+	_, err = o.write(frame, b)
 	return err
 }
 
@@ -105,12 +105,12 @@ func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error)
 			return f, fmt.Errorf("%w: %w", errNoResult, err)
 		}
 		switch header[0] {
-		case partFacts:
+		case frameFacts:
 			err = json.Unmarshal(b, &f)
-		case partResult:
+		case frameResult:
 			complete = true
 			err = json.Unmarshal(b, result)
-		case partSnapshot:
+		case frameSnapshot:
 			complete = true
 			var s look.Snapshot
 			if err = json.Unmarshal(b, &s); err == nil {
@@ -125,10 +125,10 @@ func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error)
 	}
 }
 
-// dispatch passes a part that arrives during the run to its callback.
-func (l Listener[P]) dispatch(part byte, b []byte) error {
-	switch part {
-	case partProgress:
+// dispatch passes a frame that arrives during the run to its callback.
+func (l Listener[P]) dispatch(frame byte, b []byte) error {
+	switch frame {
+	case frameProgress:
 		if l.Progress != nil {
 			var state P
 			if err := json.Unmarshal(b, &state); err != nil {
@@ -136,20 +136,20 @@ func (l Listener[P]) dispatch(part byte, b []byte) error {
 			}
 			l.Progress(state)
 		}
-	case partLine:
+	case frameLine:
 		if l.Line != nil {
 			l.Line(string(b))
 		}
-	case partTrace:
+	case frameTrace:
 		if l.Trace != nil {
 			if _, err := l.Trace.Write(b); err != nil {
 				return fmt.Errorf("write the trace: %w", err)
 			}
 		}
-	case partRefused:
+	case frameRefused:
 		return &refusal{string(b)}
 	default:
-		return fmt.Errorf("unknown part %q in the output of a run", part)
+		return fmt.Errorf("unknown frame %q in the output of a run", frame)
 	}
 	return nil
 }

@@ -19,12 +19,12 @@ func written(write func(*Output) error) *bytes.Buffer {
 	return &b
 }
 
-func TestReceiveReturnsTheSentParts(t *testing.T) {
+func TestReceiveReturnsTheSentFrames(t *testing.T) {
 	out := written(func(o *Output) error {
 		o.Progress(7)
 		o.Line("hello")
-		_, err := o.part(partTrace).Write([]byte("events"))
-		return errors.Join(err, o.json(partFacts, Facts{Fingerprint: "f00d"}), o.json(partResult, "fine"))
+		_, err := o.writer(frameTrace).Write([]byte("events"))
+		return errors.Join(err, o.json(frameFacts, Facts{Fingerprint: "f00d"}), o.json(frameResult, "fine"))
 	})
 	var progress int
 	var line, result string
@@ -39,7 +39,7 @@ func TestReceiveReturnsTheSentParts(t *testing.T) {
 }
 
 func TestReceiveWithoutResult(t *testing.T) {
-	whole := written(func(o *Output) error { return o.json(partResult, "fine") }).Bytes()
+	whole := written(func(o *Output) error { return o.json(frameResult, "fine") }).Bytes()
 	for n := range whole {
 		if _, err := receive(bytes.NewReader(whole[:n]), Listener[any]{}, new(string)); !errors.Is(err, errNoResult) {
 			t.Errorf("receive(%d of %d bytes) = %v, want errNoResult", n, len(whole), err)
@@ -49,7 +49,7 @@ func TestReceiveWithoutResult(t *testing.T) {
 
 func TestReceiveRefusal(t *testing.T) {
 	out := written(func(o *Output) error {
-		_, err := o.write(partRefused, []byte("no such call"))
+		_, err := o.write(frameRefused, []byte("no such call"))
 		return err
 	})
 	refused := (*refusal)(nil)
@@ -65,7 +65,7 @@ func (fullDisk) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 func TestReceiveEndsWhenTraceWriteFails(t *testing.T) {
 	out := written(func(o *Output) error {
-		_, err := o.part(partTrace).Write([]byte("events"))
+		_, err := o.writer(frameTrace).Write([]byte("events"))
 		return err
 	})
 	if _, err := receive(out, Listener[any]{Trace: fullDisk{}}, nil); !errors.Is(err, io.ErrShortWrite) ||

@@ -82,7 +82,7 @@ func (r *run) main() error {
 	recorder := nemesis.NewRecorder(r.plan.Cast, r.options.Passages)
 	var traceOut io.Writer
 	if r.options.Trace {
-		traceOut = r.out.part(partTrace)
+		traceOut = r.out.writer(frameTrace)
 	}
 	r.recording = trace.NewRecording(traceOut, 0)
 	options := r.plan.World
@@ -133,10 +133,10 @@ func (r *run) main() error {
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err == nil {
 		r.facts.PeakMemory = uint64(usage.Maxrss) << 10
 	}
-	if err := r.out.json(partFacts, r.facts); err != nil {
+	if err := r.out.json(frameFacts, r.facts); err != nil {
 		return err
 	}
-	return r.out.json(partResult, r.result)
+	return r.out.json(frameResult, r.result)
 }
 
 // phases executes a fault phase, and a phase in which the system must recover.
@@ -160,7 +160,7 @@ func (r *run) sendSnapshot() {
 	snapshot := look.Take(r.world, r.queries)
 	snapshot.Events = events
 	snapshot.Fingerprint = fingerprint
-	if err := r.out.json(partSnapshot, snapshot); err != nil {
+	if err := r.out.json(frameSnapshot, snapshot); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -178,5 +178,5 @@ func (r *run) queries(n *sim.Node) []look.Query {
 // after it returns.
 func (r *run) refused(err error) {
 	_ = r.recording.Flush() // the error below matters more
-	_, _ = r.out.write(partRefused, []byte(err.Error()))
+	_, _ = r.out.write(frameRefused, []byte(err.Error()))
 }

@@ -7,8 +7,8 @@ import (
 	"tribune/impl/internal/keyring"
 )
 
-// Keyring lists or changes the gossip encryption keys. It needs no leader and may be retried, since keys are
-// not part of the replicated state.
+// Keyring lists or changes the gossip encryption keys. It needs no leader, since keys are not part of
+// the replicated state, and may be retried, since its operations are idempotent.
 func Keyring() Method[keyring.Request, []keyring.Response] {
 	return Method[keyring.Request, []keyring.Response]{
 		Name: "Keyring.Operation", Kind: Read, AnyServer: true,

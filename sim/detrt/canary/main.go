@@ -1,6 +1,7 @@
 // Program canary contains small programs that exercise the runtime patches of sim/detrt.
 // Without a patch that it needs, a program's output is wrong or differs between runs. The tests
-// run each program in child processes, with and without perturbations, and compare the outputs.
+// run the programs in child processes. They compare the outputs of most with and without
+// perturbations, and count how often each schedule finds the bug in a race.
 package main
 
 import (
@@ -16,7 +17,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// canary is one of these programs. The tests compare what it writes to out.
+// canary is one of these programs. The tests check what it writes to out.
 type canary struct {
 	name string
 	run  func(out io.Writer)
