@@ -439,12 +439,12 @@ func TestServersThatFirstReachOnlyThemselvesJoinLater(t *testing.T) {
 			c.BootstrapExpect = 2
 		}
 		first, second := w.machine(1), w.machine(2)
-		second.Cut()
+		second.labMachine.Cut()
 		a, b := first.start(listBoth), second.start(listBoth)
 		<-a.Joined()
 		<-b.Joined()
 		time.Sleep(time.Minute)
-		second.Heal()
+		second.labMachine.Heal()
 		time.Sleep(time.Minute)
 		if n := len(a.Server().Members()); n != 2 {
 			w.Errorf("Members() a minute after the network began to work has %d members, want 2", n)
