@@ -189,7 +189,8 @@ func (c *coordinator) unshrunk(from int) (all []finding) {
 	return all
 }
 
-// issue queues new cases, once the limit on outstanding cases admits a minimum batch, or all that remain of -cases.
+// issue queues new cases, up to campaignflags.MaxRunning outstanding ones. It does nothing until there is room for
+// minBatch cases.
 func (c *coordinator) issue(ctx context.Context) error {
 	s := &c.ledger.state
 	outstanding := s.Outstanding.size()

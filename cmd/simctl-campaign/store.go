@@ -174,7 +174,7 @@ func publish[R record](ctx context.Context, s *store, part string, r R) error {
 // readCorpus calls add for each corpus entry after the sequence number *last, and advances *last.
 func (s *store) readCorpus(ctx context.Context, last *uint64, add func(worker.Entry) error) error {
 	for {
-		// With a subject, GetMsg returns the next existing message, and so skips entries that an operator has deleted.
+		// With a NATS subject, GetMsg returns the next existing message, so it skips entries deleted by an operator.
 		m, err := s.corpus.GetMsg(ctx, *last+1, jetstream.WithGetMsgSubject(s.subject("corpus")))
 		if errors.Is(err, jetstream.ErrMsgNotFound) {
 			return nil
@@ -231,7 +231,7 @@ func (s *store) enqueue(ctx context.Context, tasks []task) error {
 	return nil
 }
 
-// queued counts the tasks that no worker has finished, by subject.
+// queued counts the tasks that no worker has finished, by NATS subject.
 func (s *store) queued(ctx context.Context) (map[string]uint64, error) {
 	info, err := s.tasks.Info(ctx, jetstream.WithSubjectFilter(s.subject("tasks.>")))
 	if err != nil {

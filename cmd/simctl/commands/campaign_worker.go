@@ -47,8 +47,8 @@ func parseCampaignCase(text []byte) (spec.Scenario, error) {
 	return *s, nil
 }
 
-// shrinkCampaignCase shrinks a failing case; its last run may end after limit. It executes one run at a time, since
-// it counts as one of the worker's -parallel runs.
+// shrinkCampaignCase shrinks a failing case; its first and last runs ignore limit. It executes one run at a time,
+// since it counts as one of the worker's -parallel runs.
 func shrinkCampaignCase(ctx context.Context, s spec.Scenario, _ string,
 	limit time.Duration) (spec.Scenario, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
