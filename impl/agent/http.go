@@ -166,8 +166,8 @@ func (a httpAgent) Members() []api.Member {
 	return members
 }
 
-// ForceLeave implements httpapi.Agent. It ignores a live member, which would only refute that it
-// left.
+// ForceLeave implements httpapi.Agent. It ignores a live member, which would announce through gossip
+// that it is still alive.
 func (a httpAgent) ForceLeave(name string, prune bool) error {
 	for _, m := range a.Members() {
 		if m.Name == name && m.Status == gossip.StatusAlive {

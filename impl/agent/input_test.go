@@ -20,7 +20,7 @@ type badRequest struct {
 	text          string
 }
 
-// badRequests returns at least one invalid request for every endpoint that can have one.
+// badRequests returns at least one invalid request for every endpoint of httpapi.Paths except withoutInput.
 func badRequests() []badRequest {
 	var all []badRequest
 	for _, r := range strings.Fields("PUT:/v1/catalog/register PUT:/v1/catalog/deregister PUT:/v1/session/create " +
@@ -284,7 +284,7 @@ func (m machine) stateDigest(a *agent.Agent) string {
 	return fmt.Sprint(digest, a.Local().Services(), a.Local().Checks())
 }
 
-// TestInvalidRequests sends invalid requests to all endpoints except withoutInput. None may change anything.
+// TestInvalidRequests sends badRequests to an agent with ACLs disabled. None may change its state.
 func TestInvalidRequests(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
