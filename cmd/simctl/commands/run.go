@@ -122,7 +122,7 @@ func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (
 	return jobs
 }
 
-// warn warns about faults that never fire, and about those that are longer than the fault phase.
+// warn warns about faults that are due too late to fire, and about those that are longer than the fault phase.
 func (c *Console) warn(files []string, all []*spec.Scenario) {
 	c.warnLateFaults(files, all)
 	for i, s := range all {

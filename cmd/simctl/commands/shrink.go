@@ -78,7 +78,7 @@ file that describes the failure.`)
 		switch {
 		case ctx.Err() != nil:
 			reason = "Shrinking was interrupted"
-		case err == search.ErrStopped: // unwrapped, so no run returned an error
+		case err == search.ErrStopped: // not wrapped with the error of a run
 			reason = "The time limit was reached"
 		}
 		c.printf("\n%s: %v. To continue: simctl shrink%s -for TIME %s\n", reason, err, mutantOption(mutant), *out)

@@ -8,7 +8,7 @@ import (
 	"tribune/cmd/simctl/internal/mutate"
 )
 
-// choose returns at most m.Bound of the runs in which mutant n makes a difference, the most promising first.
+// choose returns at most m.Bound of the runs in which mutant n could make a difference, the most promising first.
 //
 // Nearly every run executes some code of a feature, but only a few check it. Those few also reach code nearby that
 // others do not, so runs are ranked by the rare code that they reach in the mutant's file. Code that a chosen run has
@@ -63,7 +63,7 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// A rarity is the weight of the code of a mutant: zero if all runs reach it, and higher if fewer runs do.
+// A rarity is the weight of the code of a mutant: zero if all passing runs reach it, and higher if fewer do.
 type rarity struct {
 	mutant int
 	weight float64

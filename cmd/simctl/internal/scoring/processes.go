@@ -20,7 +20,7 @@ import (
 
 // Processes is the Executor that executes each run in its own process, from a binary built with mutate.Schemata.
 type Processes struct {
-	// Binary returns the binary. It is called for each run, so nothing is built if the journal has all trials.
+	// Binary returns the binary. It is called only to execute a run, so nothing is built if the journal has all trials.
 	Binary func() (string, error)
 	// Mutants is the number of mutants in the binary.
 	Mutants int

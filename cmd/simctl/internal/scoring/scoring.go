@@ -1,8 +1,9 @@
 // Package scoring runs scenarios against generated mutants.
 //
-// A baseline executes each run once without a mutant, and counts how often each mutant would have changed what
-// the code does. Since runs are deterministic, a run with a count of zero would be identical with the mutant, and
-// is skipped. Up to a bound, the others are tried with the mutant, the most promising first, until one catches it.
+// A baseline executes each run once without a mutant, and counts how often each mutant could have changed what
+// the code does. Since runs are deterministic, the mutant cannot change a run with a count of zero. Such runs are
+// skipped, as are those that fail without a mutant. Up to a bound, the others are tried with the mutant, the most
+// promising first, until one catches it.
 package scoring
 
 import (
@@ -95,7 +96,7 @@ type Result struct {
 	Mutant  mutate.Mutant
 	Outcome mutants.Outcome
 	// Reached is the number of passing runs that reach the mutated code, Candidates the number in which the mutant
-	// makes a difference, and Tried the number of candidates that were executed with the mutant.
+	// could make a difference, and Tried the number of candidates that were executed with the mutant.
 	Reached, Candidates, Tried int
 	// Diverged is the number of tried runs whose events differ from the baseline's. If it is zero, no check that
 	// observes the agent from outside can catch the mutant with these runs.
