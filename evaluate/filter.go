@@ -32,7 +32,7 @@ type faultyTransport struct {
 
 	mu      sync.Mutex                // guards the fields below
 	keep    func(message []byte) bool // selects the messages to send; nil: all
-	noBuddy bool                      // a probe of a suspect does not carry the suspicion
+	noBuddy bool                      // disables Lifeguard's Buddy System: a probe of a suspect omits the suspicion
 	blocked chan struct{}             // closed when the member is unblocked; nil: it is not blocked
 	drop    bool                      // packets are dropped while it is blocked; otherwise they are delayed
 	sent    int                       // number of packets sent

@@ -35,7 +35,7 @@ func (l lossy) run(w *sim.World) (Series, error) {
 	time.Sleep(duration)
 	reports.mu.Lock()
 	defer reports.mu.Unlock()
-	// Every member reports each false death, so count a victim at most once per minute.
+	// Many members may report the same false death, so count a victim at most once per minute.
 	incidents := map[string]bool{}
 	for _, f := range reports.all {
 		incidents[fmt.Sprint(f.failed, f.at/time.Minute)] = true

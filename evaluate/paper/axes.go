@@ -26,7 +26,8 @@ func drawPlot(p *plot.Plot, c draw.Canvas) {
 // steps returns the factors of a power of ten that give round values for ticks.
 func steps() []float64 { return []float64{1, 2, 5, 10} }
 
-// maxIntervals is the largest number of intervals between the ticks of a linear axis.
+// maxIntervals is the largest number of tick intervals that the data of a linear axis may span. Extending the axis
+// to round values can add one.
 const maxIntervals = 7
 
 // roundAxis extends an axis to round values and puts its ticks there.
@@ -50,8 +51,8 @@ func roundAxis(a *plot.Axis) {
 // decimals returns the number of decimal places needed to print x, which is 1, 2 or 5 times a power of ten.
 func decimals(x float64) int { return max(0, int(-math.Floor(math.Log10(x)+1e-6))) }
 
-// labelledDecades is the span, in powers of ten, below which a logarithmic axis labels all its ticks. A longer axis
-// labels only the powers of ten.
+// labelledDecades is the span of the data, in powers of ten, below which a logarithmic axis labels all its ticks.
+// Otherwise it labels only the powers of ten.
 const labelledDecades = 2.5
 
 // roundLogAxis is like roundAxis for a logarithmic axis: ticks are at 1, 2 and 5 times the powers of ten.

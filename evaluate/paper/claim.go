@@ -39,8 +39,7 @@ type Claim struct {
 	// negative infinity, the range is printed as "at most High".
 	Low, High float64
 	Tolerance string
-	// Explanation is the difference between the library and the source that accounts for a value outside
-	// these bounds. Shown reports whether an experiment of the study confirms it.
+	// Explanation accounts for a mean outside these bounds. Shown reports whether the study's results confirm it.
 	Explanation string
 	Shown       bool
 	Kind        Kind

@@ -18,8 +18,8 @@ type Figure struct {
 	Caption     string // what the plot shows
 	X, Y        string // the axes, with units
 	LogX, LogY  bool
-	// Rows, if set, names the values 0, 1, 2 and so on of the Y axis, from the top. Lines are then
-	// points with horizontal error bars, or, if they are a Model, lines.
+	// Rows, if set, names the values 0, 1, 2 and so on of the Y axis, from the top. Each Line is then
+	// drawn as points with horizontal error bars, unless its Model is set.
 	Rows  []string
 	Lines []Line
 }

@@ -47,7 +47,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// TestReport writes a page with all parts, and each figure and table as a file.
+// TestReport checks that Write writes the page, and a file for each figure and table.
 func TestReport(t *testing.T) {
 	r := paper.Report{
 		Title: "Fast & slow", Abstract: "<p>Which is <b>faster</b>?</p>", Command: "compare a b",
