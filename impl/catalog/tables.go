@@ -6,7 +6,7 @@
 // Blocking queries wait on named raft indexes: one for each of the tables nodes, services and checks, and
 // one for each node and each service. The index of a service advances when one of its instances
 // changes, or the node or a check of an instance, so a change of one service does not wake the watchers of
-// another. When a service loses its last instance, its index is removed. Reads of a missing service
+// another existing one. When a service loses its last instance, its index is removed. Reads of a missing service
 // return the index serviceRemovals instead, which advances whenever a service disappears. Likewise, reads of a
 // missing node return the index nodeRemovals.
 package catalog
@@ -28,7 +28,7 @@ const (
 	nodeRemovals    = "gone"
 )
 
-// indexName returns the name of the index of one node or one service.
+// indexName returns the name of the raft index of one node or one service.
 func indexName(table, name string) string { return table + "." + strings.ToLower(name) }
 
 // instance is a row of the table of services. Rows never change once inserted.
