@@ -1,7 +1,6 @@
 // Package agent_test measures the speed of the agent: servers in this process that communicate over
-// loopback and write to a real disk, used through their public interfaces. It is separate from
-// package bench, which uses the deterministic runtime. ../README.md has the results and their
-// limits.
+// loopback and write to a real disk. It is separate from package bench, which uses the
+// deterministic runtime. ../README.md has the results and their limits.
 package agent_test
 
 import (

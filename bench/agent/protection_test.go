@@ -137,8 +137,8 @@ func compare(b *testing.B, baseline, protected operation) {
 	b.ReportMetric(0, "ns/op") // the combined time of both is meaningless
 }
 
-// operations returns requests like those of the other benchmarks. They use persistent connections, and
-// send secret as the ACL token unless it is empty.
+// operations returns requests like those of the other benchmarks. The HTTP requests use persistent
+// connections, and send secret as the ACL token unless it is empty.
 func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.CertPool) []operation {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 64}
 	b.Cleanup(transport.CloseIdleConnections)

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// BenchmarkKVPut writes with several clients at once, each with one request at a time.
+// BenchmarkKVPut writes with 1, 16 and 64 concurrent clients, each with one request at a time.
 func BenchmarkKVPut(b *testing.B) {
 	for _, servers := range []int{1, 3} {
 		b.Run(fmt.Sprintf("servers=%d", servers), func(b *testing.B) {

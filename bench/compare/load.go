@@ -18,7 +18,7 @@ import (
 // throughputClients is the number of clients that measure throughput. Latency is measured with one.
 const throughputClients = 16
 
-// retryTimeout is how long a failing request is retried.
+// retryTimeout is how long load.retry repeats a failing request.
 const retryTimeout = 5 * time.Minute
 
 // load is a set of clients, spread evenly over the servers of a cluster.
