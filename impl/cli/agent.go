@@ -51,7 +51,8 @@ func (c agentCall) run(args []string) (err error) {
 	if settings.Dev && settings.DataDir == "" {
 		settings.DataDir = filepath.Join(os.TempDir(), fmt.Sprintf("tribune-dev-%016x", rand.Uint64()))
 		defer func() {
-			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // errors.Join would wrap a status
+			// Join only on failure: finish does not recognize a status error that is wrapped.
+			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil {
 				err = errors.Join(err, removeErr)
 			}
 		}()
@@ -192,8 +193,8 @@ func (c agentCall) printBanner(a *agent.Agent, s config.Config) {
 	fmt.Fprintln(c.Stdout, "\n==> Log data will now stream in as it occurs:")
 }
 
-// writePID writes the ID of this process to a file that all users may read. The file may already
-// exist in a directory in which the agent may not create files.
+// writePID writes the ID of this process to a file that all users may read. It writes in place, since
+// the file may already exist in a directory in which the agent cannot create files.
 func writePID(name string) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {

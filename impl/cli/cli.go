@@ -114,7 +114,7 @@ type command struct {
 	// arguments. nil for a command that only groups subcommands.
 	flags    func(f *flag.FlagSet, c *call) func(args []string) error
 	local    bool // does not contact an agent, so it has neither -stale nor the flags of clientFlags
-	unparsed bool // the command parses its flags itself, from its arguments
+	unparsed bool // the command receives its flags unparsed, among its arguments
 }
 
 func commands() map[string]command {

@@ -19,7 +19,7 @@ import (
 	"tribune/impl/rexec"
 )
 
-// execOptions are the flags of "tribune exec".
+// execOptions are the flags of "tribune exec", except -shell.
 type execOptions struct {
 	node, service, tag    string
 	prefix                string
