@@ -59,7 +59,7 @@ func (all Systems) Replay(ctx context.Context, c Case, o ReplayOptions) (Result,
 	return r, err
 }
 
-// options are the flags that the package adds to a test program.
+// options are the flags with which a test program runs a single case.
 type options struct {
 	file      string // the case to run instead of the tests
 	traceFile string // file for all events

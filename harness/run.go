@@ -218,7 +218,7 @@ func (s System) customTriggers() []nemesis.Trigger {
 	})
 }
 
-// topology lists the possible targets of faults.
+// topology lists the possible targets of faults, and the program's own triggers.
 func (s System) topology() nemesis.Topology {
 	t := nemesis.Topology{Servers: s.Nodes, Points: s.customTriggers()}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
@@ -233,7 +233,7 @@ func (s System) topology() nemesis.Topology {
 }
 
 // start starts a node's process and, like a supervisor, restarts it when it ends, unless a
-// fault keeps it down.
+// fault or shutDown keeps it down.
 func (r *run) start(name string) {
 	node := r.world.Node(name)
 	if r.down[name] > 0 || node.Running() {

@@ -29,7 +29,7 @@ type System struct {
 	// Nodes are the names of the machines, which also resolve to their addresses.
 	Nodes []string
 	// Main returns the program of a node: an ordinary func main, such as that of the tested
-	// package, with its arguments and environment. It is called at each start of a
+	// package, with its arguments and environment. It is called at each start of the node's
 	// process. Each process, including those of clients, has its own package-level variables.
 	Main func(node string) sim.Main
 	// Program is the alternative to Main for a program that takes its network and disk from a host.Host.
@@ -65,10 +65,10 @@ type System struct {
 	Timeout time.Duration
 
 	// Faults configures the generated faults. Its zero fields have defaults: the kinds and shapes of
-	// nemesis.DefaultMix, each kind in 50 percent of the cases, any trigger for 25 percent of the faults, and the
+	// nemesis.DefaultMix, each kind in 50 percent of the cases, a trigger for 25 percent of the faults, and the
 	// targets random, majority and all roles. If Kinds is empty but not nil, there are no faults. If Triggers
-	// is empty but not nil, all faults start at fixed times. Triggers may include custom ones, such as a line
-	// of the program's log.
+	// is empty but not nil, faults start at fixed times, unless Together is set. Triggers may include custom ones,
+	// such as a line of the program's log.
 	Faults nemesis.Mix
 	// Network is the name of the network model; "": lan.
 	Network string
@@ -142,7 +142,7 @@ type Client struct {
 	// after Do returns an error.
 	Nodes []string
 	At    string
-	// Operations is the number of operations generated so far.
+	// Operations counts the client's operations, including the one that is being generated or executed.
 	Operations int
 	// Memory holds any state that Generate and Do keep for this client.
 	Memory any

@@ -68,7 +68,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 	}
 }
 
-// For a case that was read from a file, each error names the line of its cause.
+// For a case that was read from a file, a validation error names the line of its cause.
 func TestErrorInFileNamesItsLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"seed: 1\nsystem: left":             `:2: there is no system "left"`,

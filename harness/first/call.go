@@ -66,7 +66,7 @@ func (p *Program) recordAddressFlag(args []ast.Expr) {
 	p.Args = append(p.Args, "-"+name, ":"+port)
 }
 
-// recordPortFlag records a flag whose default is a port.
+// recordPortFlag records the default of an integer flag as the port, if the flag's name contains "port".
 func (p *Program) recordPortFlag(args []ast.Expr) {
 	if len(args) < 2 || !strings.Contains(strings.ToLower(stringLiteral(args, 0)), "port") {
 		return
