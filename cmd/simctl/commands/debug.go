@@ -69,7 +69,7 @@ from the standard input; help lists them.
 	return err
 }
 
-// record returns the run to debug: it reads the report if name is a report's folder, and otherwise runs the scenario.
+// record returns the run to debug: it reads the report if name refers to one, and otherwise runs the scenario.
 func (c *Console) record(ctx context.Context, o debugOptions, name string) (debug.Recorded, error) {
 	var none debug.Recorded
 	name = report.Folder(name)

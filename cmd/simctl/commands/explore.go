@@ -134,7 +134,7 @@ type exploration struct {
 
 	cases int // the maximum number to run; 0: no limit
 	exploreStats
-	groups    map[string][]string // files of the failed cases, by cause
+	groups    map[string][]string // files of the failed cases, by cause; omits the divergent case
 	divergent *spec.Scenario      // the case that gave two different runs
 	line      *progress.Line
 	corpus    *corpus // nil without -corpus

@@ -50,8 +50,8 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 	return all, nil
 }
 
-// lateFaults lists the faults that cannot fire, because they are due at or after the end of the fault phase. A storm
-// generates its faults to fit, and drops listed ones that do not.
+// lateFaults lists the faults that cannot fire, because they are due at or after the end of the fault phase. It lists
+// none for a storm, which generates faults to fit the phase.
 func lateFaults(s spec.Scenario) []spec.Fault {
 	if s.Storm {
 		return nil
@@ -109,7 +109,7 @@ func durationVar(f *flag.FlagSet, d *time.Duration) {
 	timeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's)")
 }
 
-// parallelVar defines the option -parallel of commands that execute several runs at once.
+// parallelVar defines the option -parallel of run, explore, shrink and evaluate.
 func parallelVar(f *flag.FlagSet, n *int) {
 	*n = runtime.NumCPU()
 	f.Func("parallel", fmt.Sprintf("`N` parallel runs (default %d)", *n), func(text string) (err error) {

@@ -190,7 +190,7 @@ func buildMutant(name string) (binary string, err error) {
 		return "", err
 	}
 	build := launch.Options{Package: simctlPackage, Patches: patches}
-	// Handwritten mutants are built in parallel, so their progress lines would interleave.
+	// simctl mutants builds handwritten mutants in parallel, so their progress lines would interleave.
 	if _, generated := mutate.PackageOf(name); generated {
 		build.Progress = progress.New(os.Stderr)
 	}

@@ -26,7 +26,7 @@ type scorePrinter struct {
 	bound      int
 	width      int // length of the longest mutant name
 
-	failed      int           // number of baseline runs that failed
+	failed      int           // number of failures in the baseline: the runs without a mutant
 	baselineCPU time.Duration // CPU time of the baseline, including runs loaded from the journal
 
 	mu          sync.Mutex // guards the fields below, which describe the current phase

@@ -81,7 +81,7 @@ func (s *storms) subject(binary string) *stormSubject {
 	return newStormSubject(search.Subject{From: s.from, Binary: binary}, s.onRun)
 }
 
-// stormCase is a storm with its number in the search.
+// stormCase is a case with its number in the search.
 type stormCase struct {
 	number uint64
 	spec.Scenario
