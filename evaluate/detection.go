@@ -11,7 +11,7 @@ import (
 	"tribune/sim"
 )
 
-// detector is a failure detector: SWIM, with some of Lifeguard's three parts.
+// detector is a failure detector: SWIM, with some of Lifeguard's three parts. LHA stands for local health aware.
 type detector struct {
 	name      string
 	probe     bool // a member that misses responses probes less often (LHA-Probe)
@@ -99,7 +99,7 @@ func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
 }
 
 // anomalies is the Interval experiment of the Lifeguard paper: some members send and receive
-// no packets for repeated periods.
+// no packets for repeated periods, which the paper calls anomalies.
 type anomalies struct {
 	members, slow  int           // size of the pool, and number of members that are blocked
 	blocked, pause time.Duration // length of each block, and of the pause between blocks

@@ -12,7 +12,8 @@ func detectionStudy() Study {
 	return Study{Name: "detection", Title: "Failure detection", Cases: detectionCases, Report: reportDetection}
 }
 
-// published holds the Lifeguard paper's sums relative to SWIM.
+// published holds the Lifeguard paper's totals for a detector, relative to SWIM: false positives, those of them that
+// healthy members reported, and the packets and bytes sent.
 type published struct{ positives, healthy, packets, bytes float64 }
 
 func lifeguardTable() map[string]published {

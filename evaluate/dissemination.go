@@ -208,7 +208,7 @@ const maxSerfMembers = 1000
 // largeMemory is the memory limit, in bytes, of a run with more than maxSerfMembers members.
 const largeMemory = 9 << 30
 
-// hasSerfCounterpart reports whether the same pool is also measured with serf, to compare both.
+// hasSerfCounterpart reports whether d is a pool without serf that is also measured with serf, to compare both.
 func (d dissemination) hasSerfCounterpart() bool {
 	return d.relayed && d.members <= maxSerfMembers && d.loss == 0 && d.failed == 0
 }

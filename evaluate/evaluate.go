@@ -30,7 +30,7 @@ import (
 type Study struct {
 	Name  string // on the command line and in file names
 	Title string
-	// Cases returns the study's cases. A quick study has fewer or smaller ones.
+	// Cases returns the study's cases. A quick study has fewer seeds, and may have fewer or smaller cases.
 	Cases func(quick bool) []Case
 	// Report turns the results of all cases into a section. Run gives the section the study's name and title.
 	Report func(r *Results) paper.Section
