@@ -94,9 +94,11 @@ type QueryMeta struct {
 
 // CacheMeta describes a response that may come from an agent's cache.
 type CacheMeta struct {
-	Used bool          // the request went through the cache, as a hit or a miss
-	Hit  bool          // the response came from the cache (X-Cache)
-	Age  time.Duration // age of the cached response (the Age header, in seconds)
+	Used bool // the request went through the cache, as a hit or a miss
+	Hit  bool // the response came from the cache (X-Cache)
+	// Age is the age of the cached response (the Age header, in seconds). For a result that is refreshed in
+	// the background, it is how long the servers have been unreachable, or 0.
+	Age time.Duration
 }
 
 // WriteOptions are the parameters of every write.

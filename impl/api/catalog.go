@@ -144,7 +144,7 @@ type DeregisterRequest struct {
 
 // WriteResponse is the response to a write without a result.
 type WriteResponse struct {
-	Index uint64 // raft index of the write
+	Index uint64 // raft index of the write; 0 for some methods, such as MethodCoordinateUpdate
 }
 
 // CatalogService is an instance of a service together with its node.

@@ -19,7 +19,8 @@ type RaftConfiguration struct {
 	Index   uint64 // always 0, as in Consul
 }
 
-// RaftPeerRequest names a server of the raft group by its ID or its address.
+// RaftPeerRequest names a server of the raft group by its ID or its address. MethodTransferLeadership
+// needs no address, and lets raft choose the server if ID is empty.
 type RaftPeerRequest struct {
 	ID      string
 	Address string
@@ -82,7 +83,7 @@ type ServerHealth struct {
 // GroupHealth is the health of the raft group.
 type GroupHealth struct {
 	Healthy          bool
-	FailureTolerance int // voters that may fail before writes stop
+	FailureTolerance int // healthy voters beyond the quorum
 	Servers          []ServerHealth
 }
 
@@ -90,7 +91,7 @@ type GroupHealth struct {
 type Usage struct {
 	Services                 int
 	ServiceInstances         int
-	ConnectServiceInstances  map[string]int // service mesh instances, by kind
+	ConnectServiceInstances  map[string]int // service mesh instances, by Kind or "connect-native"
 	BillableServiceInstances int            // instances without a Kind, except the servers' own "consul" service
 	Nodes                    int
 }

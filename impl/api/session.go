@@ -17,7 +17,7 @@ type Session struct {
 	Node          string
 	LockDelay     time.Duration // nanoseconds in JSON
 	Behavior      string
-	TTL           string // a duration such as "30s"; empty: no limit
+	TTL           string // a duration such as "30s"; empty or zero: no limit
 	NodeChecks    []string
 	ServiceChecks []ServiceCheck
 	RaftIndex
@@ -50,7 +50,8 @@ type SessionApplyResponse struct {
 	ID string
 }
 
-// SessionRequest reads sessions: by ID, by node, or all. With MethodSessionRenew, it renews the session ID.
+// SessionRequest reads sessions: by ID, by node, or all. With MethodSessionRenew, it renews the
+// session with the given ID.
 type SessionRequest struct {
 	ID   string
 	Node string
