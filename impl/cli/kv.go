@@ -113,7 +113,7 @@ func formatValue(value []byte, encoded bool) string {
 	return string(value)
 }
 
-// printDetails prints all fields of a pair, without its value if only keys were requested.
+// printDetails prints a pair's key, indexes, flags and session and, unless o.keys is set, its value.
 func printDetails(out io.Writer, p *capi.KVPair, o getOptions) error {
 	w := tabwriter.NewWriter(out, 0, 2, 6, ' ', 0)
 	session := cmp.Or(p.Session, "-")

@@ -16,7 +16,7 @@ import (
 	"tribune/impl/system"
 )
 
-// lockOptions are the flags of "tribune lock".
+// lockOptions are the flags of "tribune lock", except -shell.
 type lockOptions struct {
 	limit     int
 	name      string
@@ -244,7 +244,7 @@ func (c *call) verbosef(verbose bool, format string, args ...any) {
 	}
 }
 
-// keepSession creates a session and renews it until destroy is called.
+// keepSession creates a session and renews it in the background. destroy ends the session.
 func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string, destroy func(), err error) {
 	id, err = c.createSession(client, s)
 	if err != nil {
@@ -253,7 +253,7 @@ func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string
 	done := make(chan struct{})
 	var renewing sync.WaitGroup
 	renewing.Go(func() {
-		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // a lost session shows as a lost lock or no results
+		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // callers notice a lost session from its keys
 	})
 	return id, func() {
 		close(done)

@@ -20,7 +20,7 @@ import (
 	"tribune/impl/internal/snapshot"
 )
 
-// backupCommands returns the commands that save, restore, recover and import a cluster's state.
+// backupCommands returns the commands "snapshot", "recover" and "migrate", with their subcommands.
 func backupCommands() map[string]command {
 	return map[string]command{
 		"snapshot": {usage: "<subcommand> [options] [args]", synopsis: "Saves, restores and inspects snapshots of the state",
