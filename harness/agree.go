@@ -10,9 +10,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// The nodes are compared twice for System.Agree. The comparison at the end cannot see a write that a node missed
-// during a fault if clients have replaced its value since. So they are also compared when the last fault has ended,
-// while the clients' writes wait.
+// For System.Agree, the nodes are compared at the end of a run. That comparison cannot see a write that a node missed
+// during a fault if clients have replaced its value since. So a run with faults also compares the nodes after the last
+// fault has ended, while the clients' writes wait.
 
 // responses holds the final attempt of each request in System.Agree, indexed by request and then by node.
 type responses [][]linearizability.Op
@@ -25,8 +25,8 @@ type comparisonState struct {
 	writes int           // operations in progress that may write
 }
 
-// lastFaultEnd returns the time at which the last fault ends, or the end of the fault phase if that is earlier.
-// Branches after that time do not count, since they must not change the run before them.
+// lastFaultEnd returns the time at which the last fault ends, or the end of the fault phase if that is earlier or if a
+// fault has a trigger. Branches after that time do not count, since they must not change the run before them.
 func (c Case) lastFaultEnd(injections []nemesis.Injection) time.Duration {
 	at := lastEnd(injections, 0, c.Duration.Duration)
 	for i, b := range c.Branches {
@@ -65,7 +65,7 @@ func (r *run) scheduleComparison() {
 		for waited := time.Duration(0); c.writes > 0 && waited <= r.system.Timeout; waited += pollInterval {
 			time.Sleep(pollInterval)
 		}
-		// If the nodes still differ after Settle, wait that long again and compare once more.
+		// If the nodes differ or one does not respond after Settle, wait that long again and compare once more.
 		for range 2 {
 			time.Sleep(r.system.Settle)
 			r.result.AfterFaults = r.queryNodes(func(o linearizability.Op) linearizability.Op { return o })

@@ -108,7 +108,7 @@ func (b Bounds) faults(number uint64, c Case, m nemesis.Mix) []nemesis.Fault {
 }
 
 // vary adjusts a variation of a case to the bounds on the number of faults, and sometimes gives it the
-// environment of a fresh case.
+// number of clients and the environment of a fresh case.
 func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 	r := sim.Stream(number, "vary surroundings")
 	if r.IntN(3) == 0 {

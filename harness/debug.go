@@ -15,7 +15,7 @@ import (
 
 // Debug runs a case and opens it in the debugger, which steps through its events, forwards and backwards, and
 // shows the state of all nodes at any moment. It reads commands from in, which is a terminal or has one
-// command per line, until "quit".
+// command per line, until "quit" or the end of the input.
 func (all Systems) Debug(ctx context.Context, c Case, in io.Reader, out io.Writer) error {
 	return all.debug(ctx, c, "", in, out)
 }

@@ -2,7 +2,7 @@
 // simulated world, injects faults, checks the history of client operations, and returns
 // the smallest case that still fails.
 //
-// The program is an ordinary func main that uses packages net and os: each node has a network,
+// The program can be an ordinary func main that uses packages net and os: each node has a network,
 // a disk, a clock and a process of its own. A [System] describes the programs of the nodes
 // and the operations of the clients. The world needs a patched Go runtime, so tests begin with
 //
@@ -10,9 +10,9 @@
 //
 //	func TestMain(m *testing.M) { systems().Main(m) }
 //
-// Each run executes in a separate process, and is determined by its [Case]: equal cases give identical runs.
-// [Systems.Find] generates cases until one fails, and shrinks it. [Systems.Run] runs one case,
-// such as one that was loaded from a file.
+// Each run executes in a separate process, and is determined by its [Case]: with the same binary, equal cases
+// give identical runs. [Systems.Find] generates cases until one fails, and shrinks it. [Systems.Run] runs one
+// case, such as one that was loaded from a file.
 //
 // The folder examples/notes has a program with a bug, and the test that finds it.
 package harness

@@ -12,8 +12,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// readEvents returns the events of a recording that a replay prints: starts and ends of processes, faults, log
-// lines, operations, violations and disk errors.
+// readEvents returns the events of a recording that a replay prints: process events (such as start, pause and exit),
+// faults, log lines, operations, violations and disk errors.
 func readEvents(recording []byte) ([]trace.Event, error) {
 	if len(recording) == 0 {
 		return nil, nil
@@ -53,12 +53,12 @@ func (r Result) writeEvents(recording []byte, brief bool, w io.Writer) error {
 
 // Limits of the events that a brief replay prints.
 const (
-	maxRepeats = 12 // starts, ends and disk errors of one node
+	maxRepeats = 12 // process events and disk errors of one node
 	maxContext = 10 // log lines before the problem, and operations if the problem names none
 )
 
-// relevant selects the events that explain a run: faults, violations, the starts and ends of the nodes' processes,
-// disk errors, the operations that the problem names, and the last log lines before it.
+// relevant selects the events that explain a run: faults, violations, the first process events and disk errors of
+// each node, the last log lines before the problem, and the operations that it names, or else the last ones before it.
 func (r Result) relevant(events []trace.Event) []trace.Event {
 	type opEvent struct {
 		client string

@@ -148,7 +148,7 @@ func (all Systems) shrinkAndSave(ctx context.Context, s System, failed *explore.
 	if err := all.shrink(ctx, s, o, f); err != nil {
 		return err
 	}
-	if f.Smallest.Fingerprint == "" { // no smaller case fails, so there is no full result yet
+	if f.Smallest.Fingerprint == "" { // the case was not shrunk, so there is no full result yet
 		r, err := all.Run(context.WithoutCancel(ctx), f.Found)
 		if err != nil {
 			return err
@@ -175,7 +175,7 @@ func unusedName(name string, replaceable func(name string) bool) string {
 	}
 }
 
-// failsAgain reports whether the case in a file still fails in the same way. If not, the file is a
+// failsAgain reports whether the case in a file still fails in the same way. If not, the file may be a
 // regression test for a fixed bug or for a different bug, and must be kept.
 func (all Systems) failsAgain(ctx context.Context, name, failure string) bool {
 	c, err := Load(name)
@@ -229,7 +229,7 @@ func smallerCases(s System, c Case) []shrink.Candidate[Case] {
 	const minimum = 2 * time.Second // shortest fault phase to try
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
 	if len(c.Branches) > 0 {
-		l.Seeds = 5 // worth several seeds: the other reductions alter the run before the branches begin
+		l.Seeds = 5 // worth several seeds: most other reductions alter the run before the branches begin
 		l.Add("no branches", func(reduced *Case) {
 			reduced.Faults = nemesis.Unbranched(c.injections(s), c.end())
 			reduced.Duration.Duration = c.end()
@@ -301,7 +301,7 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 }
 
 // saveBroken writes a case without a result to a file, since a varied case cannot be generated again from its
-// seed. It returns an error with the command that runs the case again.
+// seed. It returns an error with the command that runs the case again, or with the case's text if it is not saved.
 func (s subject) saveBroken(c Case) error {
 	text := casefile.Write(c, Case{}, "This case ended without a result.")
 	if s.dir == "" {

@@ -128,7 +128,8 @@ func (n *Node) replicate(ctx context.Context) error {
 }
 
 // merge adopts the other node's state if its epoch is higher, or if that node is the primary of the same epoch. It
-// responds with the result. It does not wait for the lock: two nodes with simultaneous requests would deadlock.
+// responds with the result. It does not wait for the lock: two nodes with simultaneous requests would block each
+// other until a request times out.
 func (n *Node) merge(w http.ResponseWriter, r *http.Request) {
 	var theirs State
 	if err := json.NewDecoder(r.Body).Decode(&theirs); err != nil {

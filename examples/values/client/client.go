@@ -1,4 +1,4 @@
-// Package client has test clients for services built with package values.
+// Package client has test clients for services with the HTTP API of package values.
 package client
 
 import (
