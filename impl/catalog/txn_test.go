@@ -8,8 +8,7 @@ import (
 	"tribune/impl/catalog"
 )
 
-// Deleting a service or a check with an empty ID must not delete the node. Earlier releases did not refuse
-// such commands, so they may be in the log.
+// Deleting a service or a check with an empty ID must not delete the node.
 func TestTxnOpWithoutIDDeletesNothing(t *testing.T) {
 	for _, op := range []api.TxnOp{
 		{Service: &api.TxnServiceOp{Verb: api.TxnDelete, Node: "n"}},

@@ -147,7 +147,7 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 }
 
 // failureOutput describes a failing mirrored check. It omits the output of an alias, since aliases in a cycle
-// would repeat each other's output forever, and that of a local check if PrivateOutput is set.
+// would repeat each other's output forever. With PrivateOutput, a local alias omits that of any check.
 func (a *alias) failureOutput(h api.HealthCheck) string {
 	if h.Type == typeAlias || a.config.PrivateOutput && a.d.AliasNode == "" {
 		return fmt.Sprintf("Aliased check %q failing", h.Name)
@@ -166,8 +166,7 @@ func (a *alias) notFoundOutput() string {
 	}
 }
 
-// report sends a result to the Sink if it has changed: each report is a change that triggers another
-// read.
+// report sends a result to the Sink only if it has changed, since a report may itself trigger another read.
 func (a *alias) report(res result) {
 	if res != a.reported {
 		a.reported = res

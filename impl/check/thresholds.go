@@ -11,7 +11,7 @@ import (
 // and critical after toFail. The first result takes effect at once.
 type thresholds struct {
 	toPass, toWarn, toFail int
-	successes, failures    int // lengths of the current streaks
+	successes, failures    int // consecutive results; initially toPass and toFail, so that the first one applies
 }
 
 func newThresholds(d api.CheckDefinition) *thresholds {

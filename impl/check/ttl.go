@@ -15,7 +15,7 @@ type ttl struct {
 	config Config
 	id     string
 	ttl    time.Duration
-	limit  int // maximum size of the output, in bytes
+	limit  int // bytes of output to keep
 	timer  *time.Timer
 
 	mu         sync.Mutex
