@@ -4,7 +4,7 @@
 // agents, as processes in Linux network namespaces, and of the same agents in the simulated world,
 // and prints a table of their distributions.
 //
-//   - plan.go: the measurements, with delays and losses.
+//   - plan.go: what to measure, how often, and over which links.
 //   - measure.go: taking the measurements. The same code runs in reality and in the simulator. It
 //     uses a host.Network for requests to agents, and an interface to start and kill them.
 //   - reality.go: namespaces and processes. router.go: the links between them.
@@ -14,9 +14,9 @@
 //
 // Real and simulated links sample delay and loss from the same netmodel.Link. For the real agents, a
 // router in user space does the sampling. Each namespace is connected to the router by a TUN device, so
-// TCP, UDP and all timers are the kernel's.
+// the real agents use the kernel's TCP and UDP.
 //
 // `make calibrate` runs it, as root, in about 15 minutes. The command exits with status 1 if a verdict is
-// DIFFERS or it cannot complete the measurements. docs/calibration.md has the results and explains the
-// differences.
+// DIFFERS or an error ends the measurements. If it cannot create network namespaces, it skips the calibration
+// and exits with status 0. docs/calibration.md has the results and explains the differences.
 package main

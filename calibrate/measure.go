@@ -39,7 +39,7 @@ type probe struct {
 
 const (
 	requestTimeout = 20 * time.Second // timeout of a request
-	settleTimeout  = 2 * time.Minute  // limit on waiting for the cluster to become healthy
+	settleTimeout  = 2 * time.Minute  // limit on waiting for a healthy cluster, an election or a detection
 	pollInterval   = 10 * time.Millisecond
 )
 
@@ -117,7 +117,7 @@ func (p *probe) record(ctx context.Context, kind Measurement, s Samples, leader 
 	return nil
 }
 
-// measureOnce takes one measurement at the leader. If it kills the leader, it sets *leader to the new one.
+// measureOnce takes one measurement. If it kills the leader, it sets *leader to the new one.
 func (p *probe) measureOnce(ctx context.Context, kind Measurement, number int, leader *string) (time.Duration, error) {
 	switch kind {
 	case Election:

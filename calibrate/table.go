@@ -47,7 +47,7 @@ const (
 	same verdict = "same"
 	// near: it finds one, but median and 90th percentile are within the tolerance.
 	near verdict = "close"
-	// differs: it finds one, and the median or the 90th percentile exceeds the tolerance.
+	// differs: it finds one, and the median or the 90th percentile differs by more than the tolerance.
 	differs verdict = "DIFFERS"
 )
 

@@ -61,7 +61,7 @@ func serverCount(servers int) string {
 	return fmt.Sprintf("%d servers", servers)
 }
 
-// summary lists the operations in which Tribune is clearly slower or faster, and the systems that
+// summary lists the operations in which Tribune's throughput is clearly lower or higher, and the systems that
 // were not measured.
 func (s *study) summary() (sentences []string) {
 	for _, other := range s.competitors() {

@@ -58,7 +58,7 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 	return nil
 }
 
-// measure starts a cluster, measures each operation, and stops it.
+// measure starts a cluster, measures the selected operations that the system supports, and stops the cluster.
 func (s *study) measure(ctx context.Context, sys system, servers int) (err error) {
 	dir, err := os.MkdirTemp(s.dir, "cluster-")
 	if err != nil {
@@ -143,7 +143,7 @@ func describeCPU() string {
 	return fmt.Sprintf("%d cores, %s", len(cores), cores[0].ModelName)
 }
 
-// busySeconds returns the processor time that the whole machine has spent.
+// busySeconds returns the processor time that the whole machine has spent, including steal time.
 func busySeconds() (float64, error) {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {

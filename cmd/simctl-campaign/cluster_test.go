@@ -38,7 +38,7 @@ func startNATSServer(t testing.TB, config string) *process {
 
 const clientAddressPattern = `Listening for client connections on (\S+)`
 
-// startCluster starts three servers, and returns them by name, and their URLs separated by commas.
+// startCluster starts three NATS servers, and returns them by name, and their URLs separated by commas.
 func startCluster(t testing.TB) (servers map[string]*process, urls string) {
 	t.Helper()
 	// The servers choose their ports, which avoids races for free ports. JetStream requires a route, and the
@@ -85,8 +85,8 @@ func queueLeader(t *testing.T, urls string) (name string) {
 	return name
 }
 
-// TestClusterSurvivesKills kills a worker, the coordinator and the server that leads the queue, while cases are
-// running and results are in flight.
+// TestClusterSurvivesKills kills workers, coordinators and the NATS server that leads the task queue, while
+// cases are running and results are in flight.
 func TestClusterSurvivesKills(t *testing.T) {
 	t.Parallel()
 	servers, urls := startCluster(t)

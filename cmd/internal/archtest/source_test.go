@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// parseModule returns the Go files of the module and those nested in it, except tests and testdata, by directory.
+// parseModule returns the Go files of the module and its nested modules, except tests and testdata, by directory.
 func parseModule(t *testing.T) (*token.FileSet, map[string][]*ast.File) {
 	t.Helper()
 	root, fset, packages := os.DirFS("../../.."), token.NewFileSet(), map[string][]*ast.File{}
