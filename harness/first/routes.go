@@ -68,7 +68,7 @@ func (p Program) sends(r Request) bool {
 }
 
 // splitRequests splits the requests into those that the test sends, and those that it leaves out. Arbitrary
-// requests to a route for peers or operators would damage a correct service, and a probe that succeeds
+// requests to a route for peers or operators could damage a correct service, and a probe that succeeds
 // would hide that all other requests fail.
 func (p Program) splitRequests() (sent, omitted []Request) {
 	keep := func(list []Request, f func(Request) bool) []Request {

@@ -54,7 +54,7 @@ func (o Options) Write(dir string, out io.Writer) error {
 		}
 	}
 	layout := cmp.Or(o.Layout, m.layout())
-	if layout == OwnModule || p.Tests != "" { // the test needs a TestMain of its own
+	if layout == OwnModule || p.Tests != "" { // the test needs a package of its own
 		if moduleErr != nil {
 			return fmt.Errorf("%w: run go mod init first", moduleErr)
 		}

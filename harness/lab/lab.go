@@ -1,14 +1,14 @@
 // Package lab runs ordinary tests on simulated machines, in virtual time.
 //
-// Package testing/synctest does so for code without sockets. Here the code under test may use packages net, os and
-// time as on a real machine, and so may its libraries:
+// Package testing/synctest offers virtual time to code without sockets. Here the code under test may use packages net,
+// os and time as on a real machine, and so may its libraries:
 //
 //	func TestMain(m *testing.M) { lab.Main(m) }
 //
 //	func TestIdleConnectionsEnd(t *testing.T) {
 //		lab.Test(t, func(t *testing.T, l *lab.Lab) {
 //			server, client := l.Machine("server", "10.0.0.1"), l.Machine("client", "10.0.0.2")
-//			server.Do(func() { go serve(":80") })
+//			server.Do(func() { go serve(":80") }) // serve must return by the end of the test
 //			client.Do(func() { dial("server:80") })
 //			time.Sleep(time.Hour) // takes no real time
 //		})
@@ -76,7 +76,7 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	return m
 }
 
-// watch exits the process if a goroutine of the machine panics. The runtime has already printed the panic.
+// watch exits the test binary if the machine's first process panics. The runtime has already printed the panic.
 func (m *Machine) watch() {
 	m.Wait()
 	var p *sim.PanicError

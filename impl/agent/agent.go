@@ -82,7 +82,7 @@ type Agent struct {
 
 // lifecycle tracks whether an agent has joined, failed, left or closed.
 type lifecycle struct {
-	joined chan struct{} // closed when the agent has joined its cluster, or has none to join
+	joined chan struct{} // see Agent.Joined
 	failed chan error    // the error that stops the agent
 	leave  onceAction    // leaves the cluster
 	close  onceAction    // stops the agent
@@ -285,8 +285,8 @@ func (a *Agent) joinWhileAlone() {
 	}
 }
 
-// Joined returns a channel that closes when the agent has joined its cluster, or at the start if
-// there is none to join.
+// Joined returns a channel that closes when the agent first joins an address of retry_join, even its own,
+// or at the start if there is no such address.
 func (a *Agent) Joined() <-chan struct{} { return a.joined }
 
 // fail makes Wait return err. It drops err if another error is pending.
