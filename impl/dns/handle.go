@@ -22,7 +22,7 @@ type transport struct {
 type request struct {
 	*Server
 	*rules                 // the settings in effect when the query arrived
-	ctx    context.Context // for catalog lookups
+	ctx    context.Context // limits lookups, including those of host names at a recursor
 	msg    *dns.Msg
 	q      dns.Question
 	name   string // in lower case
