@@ -126,7 +126,7 @@ func (b *Bundle) checkRPC(now time.Time) error {
 }
 
 // Expiry is the time at which a certificate file expires. For a CA file or directory, it is the latest
-// expiry among the CAs that may have issued the certificate.
+// expiry among the CAs that may have issued the agent's certificate.
 type Expiry struct {
 	File string
 	At   time.Time

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// loadTimeout limits all API calls of a page together.
+// loadTimeout limits the total time of the API calls that load a page or handle a form.
 const loadTimeout = 30 * time.Second
 
 // A pageFunc loads a page or handles a form.
@@ -133,7 +133,7 @@ func (v *visit) name(wildcard string) string { return unmark(v.request.PathValue
 // Local reports whether the page is about the agent's own datacenter.
 func (v *visit) Local() bool { return v.Datacenter == v.Config.Datacenter }
 
-// SignedIn reports whether the visitor has given a token.
+// SignedIn reports whether the visitor has signed in. A token in a request header does not count.
 func (v *visit) SignedIn() bool { return v.api.token != "" }
 
 // Path returns the URL of the page without its query.

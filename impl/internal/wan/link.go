@@ -40,7 +40,7 @@ type link struct {
 	// Probes have connections of their own, so that a large response on a slow link cannot delay
 	// them until the link seems dead.
 	requests, probes *rpc.Client
-	wake             chan struct{} // requests an immediate probe
+	wake             chan struct{} // requests a probe before probeInterval has passed
 	recovered        chan<- struct{}
 	probed           chan struct{} // closed when state is first set
 
