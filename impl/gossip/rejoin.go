@@ -114,7 +114,7 @@ func (p *Pool) joinLost(ctx context.Context, lost []string) {
 }
 
 // announce joins a random live member. Both exchange their Lamport times, and serf then announces
-// this agent to all members, with a later time than both.
+// this agent to all members, with a time later than that of any join or leave that either has seen.
 func (p *Pool) announce() {
 	live := addresses(slices.DeleteFunc(p.members(), func(m serf.Member) bool {
 		return m.Status != serf.StatusAlive || address(m) == p.self

@@ -41,8 +41,8 @@ type Host interface {
 // Exec runs commands.
 type Exec interface {
 	// Run runs a command and returns its exit status. Background processes of the command continue;
-	// their output is lost after a moment. If the context ends first, Run kills the command with all its
-	// descendants after its grace period, and returns an error that wraps the context's cause. If the
+	// their output is lost after a moment. If the context ends first, Run stops the command as
+	// described at Command.Grace, and returns an error that wraps the context's cause. If the
 	// command ends on its own within its grace period, Run returns its status. Run also returns an error if
 	// the command could not be started or died of a signal.
 	Run(ctx context.Context, c Command) (status int, err error)

@@ -19,7 +19,7 @@ const (
 
 	stepSize        = .2  // fraction of each Gauss-Newton step that is applied
 	damping         = .01 // Levenberg damping factor, relative to the sum of weights
-	outlierResidual = .15 // relative residual above which a probe counts less
+	outlierResidual = .15 // relative residual at which a peer's weight is halved
 
 	// Round trips shorter than minRTT seconds are weighted as if they took minRTT. Every coarseEvery-th step
 	// uses coarseMinRTT instead, which weakens the pull of nearby members so that a whole site can move.

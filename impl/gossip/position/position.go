@@ -63,7 +63,7 @@ func (a *Advertisement) best() *coordinate.Coordinate {
 
 // Client estimates the coordinate of one member.
 type Client struct {
-	mu      sync.Mutex // guards all fields below
+	mu      sync.Mutex // guards the fields below; Resets relies on vivaldi's own lock
 	vivaldi *coordinate.Client
 	fit     fit
 	fitted  bool // the fit's coordinate is in use
