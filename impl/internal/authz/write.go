@@ -1,5 +1,5 @@
 // Package authz defines the rights that most writes to the replicated state need, and which parts of
-// a result a token may see. Package server has the checks for the other requests.
+// a result a token may see. The other checks are in the packages that serve the requests, such as server.
 //
 // The functions that authorize a command take a store transaction, because the rights can depend on what is
 // overwritten. They run on the leader before it appends a command, and again in the state machine if
@@ -226,7 +226,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	return nil
 }
 
-// onQuery checks a right on a prepared query. A query without a name is protected only by its ID.
+// onQuery checks a right on a prepared query. One that has no name and is not a template is protected only by its ID.
 func onQuery(a *acl.Authorizer, need acl.Level, q *api.PreparedQuery) error {
 	if unnamed(q) {
 		return nil

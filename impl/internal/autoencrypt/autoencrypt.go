@@ -1,5 +1,5 @@
 // Package autoencrypt keeps a client agent supplied with a certificate from the servers' built-in
-// authority (Consul documentation: Agent Configuration, auto_encrypt). The key never leaves the
+// CA (Consul documentation: Agent Configuration, auto_encrypt). The private key never leaves the
 // agent's memory.
 package autoencrypt
 
@@ -26,7 +26,7 @@ const (
 type Signer func(ctx context.Context, csr []byte) (string, error)
 
 // Run obtains a certificate for the store and renews it, until the context ends. It also renews a
-// certificate that a server refuses, as after the restore of a snapshot with another authority.
+// certificate that a server refuses, as after the restore of a snapshot with another CA.
 func Run(ctx context.Context, store *tlsconfig.Store, sign Signer, log *slog.Logger) {
 	retry := minRetry
 	for ctx.Err() == nil {

@@ -12,7 +12,7 @@ import (
 // Service is a service with the health of its instances.
 type Service struct {
 	Name      string
-	Tags      []string `json:",omitempty"` // union of the tags of the matching instances
+	Tags      []string `json:",omitempty"` // union of the tags of the matching instances; empty in Problem.Affected
 	Instances Counts
 }
 

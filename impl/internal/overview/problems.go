@@ -19,7 +19,7 @@ type Problem struct {
 	ServiceID string
 	Address   string
 	Status    string    // for an instance, this includes the checks of its node
-	Since     time.Time // when it got that status; zero if unknown
+	Since     time.Time // earliest time at which one of the worst checks got its status; zero if unknown
 	Checks    []Check   // the checks that are not passing, the worst first
 	// Affected are the services with an instance that depends on the checks, with the health of all
 	// their instances that the request selects. Those with the fewest passing instances come first.
