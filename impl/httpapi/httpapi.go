@@ -86,7 +86,7 @@ type Settings struct {
 	NoCoordinates bool
 }
 
-// handler responds to a request with a value to send as JSON, or with an error. A nil value means that
+// handler responds to a request with a value to send as JSON, or with an error. If both are nil,
 // the handler has sent the response itself.
 type handler func(w http.ResponseWriter, r *http.Request) (any, error)
 
@@ -355,11 +355,11 @@ const (
 	drainTimeout = 5 * time.Second
 )
 
-// drain discards the rest of the body of a failed request. A client that is still sending when the
+// drain discards up to maxDrain more bytes of a failed request's body. A client that is still sending when the
 // connection closes would report a broken connection instead of the error (hashicorp/consul#3358).
 func drain(w http.ResponseWriter, r *http.Request) {
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(drainTimeout)) // best effort
-	// An error means that the client has gone, or that the body has ended.
+	// An error means that the body has ended, the deadline has passed, or the client has gone.
 	_, _ = io.CopyN(io.Discard, r.Body, maxDrain)
 }
 
@@ -407,7 +407,7 @@ func writeMeta(w http.ResponseWriter, m api.QueryMeta) {
 	}
 }
 
-// metaInBody repeats the headers of writeMeta in the body, as some endpoints do.
+// metaInBody is the metadata of a read, which some endpoints include in the response body.
 type metaInBody struct {
 	Index                 uint64
 	LastContact           time.Duration

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// options parses the parameters common to all reads (Consul API: Consistency Modes, Blocking Queries). As
+// options parses the common parameters of reads (Consul API: Consistency Modes, Blocking Queries). As
 // in Consul, a non-positive wait means the default, and a non-positive max_stale is ignored.
 func options(r *http.Request) (api.QueryOptions, error) {
 	q := r.URL.Query()

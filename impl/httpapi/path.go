@@ -12,7 +12,7 @@ import (
 
 // refusesCharacters reports whether a request is refused for unprintable characters in its path.
 // Such names can still be created through a request body or a configuration file, so DELETE requests,
-// force-leave, and paths with the ID of a service or check of this agent are exempt.
+// force-leave, and the routes that take the ID of a local service or check are exempt.
 func refusesCharacters(r *http.Request) bool {
 	path := r.URL.Path
 	return strings.ContainsFunc(path, func(c rune) bool { return !unicode.IsPrint(c) }) &&

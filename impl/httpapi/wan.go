@@ -32,7 +32,7 @@ func (noWAN) Members() []api.Member                          { return nil }
 func (noWAN) Join(context.Context, string) ([]string, error) { return nil, errNoWAN }
 func (noWAN) ForceLeave(string, bool) error                  { return errNoWAN }
 
-// joinWAN responds as Consul does, with a body only if there are warnings.
+// joinWAN joins the WAN pool. On success the response is empty, as in Consul, unless there are warnings.
 func joinWAN(w http.ResponseWriter, r *http.Request, pool WAN, address string) (any, error) {
 	warnings, err := pool.Join(r.Context(), address)
 	if len(warnings) == 0 {
