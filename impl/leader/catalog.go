@@ -20,6 +20,7 @@ import (
 // member (but see resolveConflicts), with the check serfHealth for its state, and for every server the service
 // consul. A member that left, that was renamed, or that gossip has removed, is removed from the catalog with its
 // services and checks, unless a current member or a node without an agent has its name, ignoring case.
+// If this server itself has left, the next leader removes it.
 func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	listed := d.Server.Members()
 	d.memberHistory.record(listed)

@@ -8,8 +8,8 @@ import (
 	"tribune/impl/api"
 )
 
-// memberHistory records which nodes were ever members. Gossip lists the current members and, for the reconnect
-// time, failed ones. If it does not list a node of the catalog, it has either removed the node or never
+// memberHistory records which nodes this server has seen as members. Gossip lists the current members and, for the
+// reconnect time, failed ones. If it does not list a node of the catalog, it has either removed the node or never
 // known it. A server that has just started knows no members yet, and may already be the leader.
 type memberHistory struct {
 	mu        sync.Mutex

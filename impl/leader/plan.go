@@ -44,7 +44,7 @@ func wantedSize(expect int, settings api.AutopilotConfig) size {
 	return size{expect: max(expect, 3), minVoters: int(settings.MinQuorum)}
 }
 
-// deadAfter is the time after which a failed server may be removed without a replacement: longer
+// deadAfter is the time after which a failed voter may be removed without a replacement: longer
 // than a restart takes.
 const deadAfter = 30 * time.Second
 

@@ -174,7 +174,8 @@ func TestPlanKeepsLiveServersAndConverges(t *testing.T) {
 	})
 }
 
-// apply returns the group after a change. It fails the test if the change removes a live server.
+// apply returns the group after a change. It fails the test if the change removes a server that is
+// the only live member at its address in the group.
 func apply(t *rapid.T, group []consensus.Server, members []gossip.Server, c change) []consensus.Server {
 	group = slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool {
 		if m.ID == c.server.ID && c.remove {
@@ -194,7 +195,7 @@ func apply(t *rapid.T, group []consensus.Server, members []gossip.Server, c chan
 	return group
 }
 
-// sharesAddress reports whether another live member claims the same address; the plan may then remove either.
+// sharesAddress reports whether another live member claims the same address.
 func sharesAddress(members []gossip.Server, p gossip.Server) bool {
 	return slices.ContainsFunc(members, func(q gossip.Server) bool {
 		return q.ID != p.ID && q.Address == p.Address && q.Status == gossip.StatusAlive

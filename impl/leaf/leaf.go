@@ -1,5 +1,5 @@
 // Package leaf keeps the certificates of an agent's services: it generates their keys, has the servers sign
-// them, and renews them before they expire. No private key is sent to the servers or written to disk.
+// them, and renews a requested certificate if it is due. No private key is sent to the servers or written to disk.
 package leaf
 
 import (
