@@ -9,7 +9,7 @@ import (
 type Compaction struct {
 	Threshold uint64        // number of new entries that triggers a snapshot; 0: 16384
 	Interval  time.Duration // minimum time between checks of Threshold, at least 5 ms; 0: 30 s
-	Trailing  uint64        // entries kept in the log behind a snapshot; 0: 10240
+	Trailing  uint64        // number of latest entries that a snapshot leaves in the log; 0: 10240
 }
 
 func (c Compaction) withDefaults() Compaction {

@@ -247,7 +247,7 @@ func (n *Node) Close() error {
 	return errors.Join(err, n.log.seal(), n.log.Close())
 }
 
-// Closed reports whether this server has stopped or is about to stop. Its term and vote may then
+// Closed reports whether Close has been called. The server's term and vote may then
 // differ from those on disk.
 func (n *Node) Closed() bool {
 	select {
@@ -267,8 +267,8 @@ func (n *Node) Failed() <-chan error { return n.log.failed }
 func (n *Node) Leadership() <-chan bool { return n.leader }
 
 // Apply commits a command and returns its raft index and the FSM's response. The context's deadline
-// bounds the wait for a slot in raft's queue. After that, a command ends at the latest when the
-// leader finds that it no longer leads. Errors include ErrNotLeader, ErrUnknownOutcome and raft.ErrEnqueueTimeout.
+// bounds the wait for a slot in raft's queue. After that, Apply waits until the command is applied or
+// leadership is lost. Errors include ErrNotLeader, ErrUnknownOutcome and raft.ErrEnqueueTimeout.
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
 	if !n.beginCall() {
 		return 0, nil, errClosed

@@ -135,7 +135,7 @@ func (s *server) runWorkload(first, commands int) (acknowledged []string) {
 	return acknowledged
 }
 
-// appliedAfterRestart starts a single server and returns its applied commands once it leads.
+// appliedAfterRestart starts a single server, applies one more command, and returns all applied commands.
 func (s *server) appliedAfterRestart() []string {
 	t := s.group.t
 	t.Helper()

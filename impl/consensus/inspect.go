@@ -15,7 +15,7 @@ import (
 
 // Disk describes the raft state of a stopped server.
 type Disk struct {
-	ID            string   // the server's raft ID; empty if written by a release that did not record it
+	ID            string   // the server's raft ID; empty if the log is missing or does not record it
 	LastIndex     uint64   // index of the last entry in the log or the snapshot, committed or not
 	LastTerm      uint64   // term of the entry at LastIndex
 	SnapshotIndex uint64   // index of the last entry in the newest snapshot; 0 if there is none

@@ -137,8 +137,7 @@ func decodeMeta(b []byte) (meta, error) {
 
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 
-// replace makes a new state durable, then uses it. After a failure the file may hold either state;
-// guard then refuses all further writes.
+// replace makes a new state durable, then uses it. After a failure the file may hold either state.
 func (m *metaStore) replace(next meta) error {
 	body, err := json.MarshalIndent(next, "", "\t")
 	if err != nil {

@@ -20,7 +20,7 @@ type receivedSnapshot struct {
 
 // errAlreadyCovered refuses to install a snapshot that this server already covers. The leader is notified that the
 // installation succeeded: the response to an earlier attempt may have been lost, and the leader would
-// retry forever.
+// otherwise retry forever.
 var errAlreadyCovered = errors.New("this server already has the entries in the snapshot")
 
 // Read implements io.Reader. raft's main goroutine calls it, so no entry is appended or queued for the
