@@ -1,6 +1,6 @@
-// Package fsm is the replicated state machine: one table maps each command to the rule that applies
-// it to the store; the package also writes and reads snapshots. raft applies committed commands
-// through it, in the same order on every server, so all results depend on the commands alone.
+// Package fsm is the replicated state machine: a table maps command types to the rules that apply
+// them to the store; the package also writes and reads snapshots. raft applies committed commands
+// through it, in the same order on every server, so results must depend on the commands alone.
 //
 // A command is a byte with its type, followed by its request in msgpack. A command of an unknown type
 // stops the server, since its state would otherwise diverge from the other servers', unless the
@@ -50,7 +50,7 @@ const (
 	ACLType          Type = 70 // api.ACLApplyRequest; returns api.ACLApplyResponse or error
 	ACLBootstrapType Type = 71 // aclstate.Bootstrap; returns api.ACLApplyResponse or error
 	ACLBatchType     Type = 72 // aclstate.Batch; returns nil or error
-	GuardedType      Type = 73 // Guarded, a command with its ACL token; returns its response or an ACL error
+	GuardedType      Type = 73 // Guarded, a command with its ACL token; returns its response or an error
 
 	RestoreType Type = 80 // restore.Command; returns nil or error
 )
@@ -95,7 +95,7 @@ type delayChange struct {
 var _ raft.BatchingFSM = (*FSM)(nil)
 
 // New returns a state machine with an empty store. It calls setLockDelay for each key that loses its lock
-// at the end of a session, with the session's lock-delay, and with zero for each newly locked key.
+// at the end of a session, with the session's lock-delay, and with zero for each successful lock of a key.
 // A restore calls it for the lock-delays that it starts or restarts. Their expiry is not part of the
 // replicated state: each server measures them by its own clock.
 func New(log *slog.Logger, setLockDelay func(key string, delay time.Duration)) (*FSM, error) {

@@ -17,7 +17,7 @@ type Encryption struct {
 	Key string // base64; the first key of a new keyring
 	Dir string // existing directory of the keyring files; empty: keys are kept in memory
 
-	// AcceptPlaintext and SendPlaintext are set only while encryption is rolled out on a running cluster.
+	// AcceptPlaintext and SendPlaintext are meant for rolling out encryption on a running cluster.
 	AcceptPlaintext bool
 	SendPlaintext   bool
 }

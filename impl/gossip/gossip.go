@@ -382,7 +382,8 @@ func member(m serf.Member) api.Member {
 
 // Join contacts agents of the pool by "HOST", "HOST:PORT", or an IPv6 address in brackets; the port
 // defaults to this agent's. It returns how many of the agents were joined, and an error if none was,
-// unless addresses is empty.
+// unless addresses is empty. In a large pool, once one agent is joined, live members count as joined without
+// being contacted.
 func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	var targets []string
 	var failures []error
@@ -454,7 +455,7 @@ func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
 	return ips, nil
 }
 
-// Leave announces that this agent leaves permanently, waits until the message has spread, and forgets
+// Leave announces that this agent leaves permanently, waits briefly for the message to spread, and forgets
 // the members: an agent that left rejoins automatically only with Settings.Rejoin. Close must follow.
 func (p *Pool) Leave() error {
 	p.shutdownMu.Lock()
