@@ -198,7 +198,7 @@ func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 	}
 	r := api.DeregisterRequest{CheckID: c.CheckID}
 	if n == nil && c.ServiceID != api.ServerServiceName {
-		// If the check has a service, it was added to the catalog between compare's reads of services and of
+		// If the check has a service, both were added to the catalog between compare's reads of services and of
 		// checks. Deregister the service too: without its check it would count as passing.
 		r.ServiceID = c.ServiceID
 	}

@@ -105,7 +105,7 @@ func (t *table) Health(match func(api.AgentService) bool) []api.AgentServiceHeal
 	return list
 }
 
-// aggregated returns the worst status of the checks.
+// aggregated returns the worst status of the checks, or api.HealthMaintenance if one is a maintenance check.
 func aggregated(checks []api.HealthCheck) string {
 	rank := []string{api.HealthPassing, api.HealthWarning, api.HealthCritical, api.HealthMaintenance}
 	worst := 0

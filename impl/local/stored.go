@@ -87,7 +87,7 @@ func (s *storedCheck) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// ttlResult is the result of a TTL check with its expiry. A restart within that time keeps the
+// ttlResult is the result of a TTL check with its expiry. A restart before the expiry keeps the
 // check's status.
 type ttlResult struct {
 	ID     string
