@@ -116,7 +116,7 @@ func aclSettings() []setting {
 	return all
 }
 
-// completeACL copies the values of deprecated ACL keys to their current settings, and adds warnings.
+// completeACL applies the deprecated ACL keys, and adds warnings. The current keys take precedence.
 func (c *Config) completeACL() {
 	if dc := c.oldACL.datacenter; dc != "" {
 		c.Primary = cmp.Or(c.Primary, dc)

@@ -1,7 +1,8 @@
 // Package config is the agent's configuration: the struct Config, its defaults, and a table with the
-// file key, flag and description of each setting. Names, defaults and precedence are Consul's (Consul
-// documentation: Agent Configuration): files override defaults, in the given order, then flags override
-// files, and -hcl fragments override both. Lists are concatenated instead, with the items of flags first.
+// file key, flag and description of each setting. Most names and defaults are Consul's (Consul
+// documentation: Agent Configuration). So is the precedence: files override defaults, in the given order,
+// then flags override files, and -hcl fragments override both. Lists are concatenated instead, with the
+// items of flags first.
 //
 //   - config.go has the struct and the defaults; settings.go has the table; keys.go lists
 //     Consul's keys that Tribune does not implement.
@@ -25,7 +26,7 @@ type Config struct {
 	NodeID       string
 	RandomNodeID bool // generate a new node ID randomly instead of deriving it from the machine ID
 	Datacenter   string
-	Primary      string // datacenter that owns policies, roles and global tokens; empty: this one
+	Primary      string // datacenter that owns ACL policies, roles and global tokens; empty: this one
 	DataDir      string
 	LogLevel     string
 	LogJSON      bool
@@ -143,7 +144,7 @@ type Autopilot struct {
 	LastContact   time.Duration // maximum time that a healthy server may be out of contact with the leader
 	MaxTrailing   int           // maximum number of log entries by which a healthy server may lag
 	MinQuorum     int           // removing failed servers leaves at least this many voters
-	Stabilization time.Duration // how long a new server must be healthy to vote, once the group has enough voters
+	Stabilization time.Duration // how long a new server must stay caught up to vote, if there are enough voters
 }
 
 // Gossip holds the networks that may join the pool, and the timing of gossip.
@@ -207,12 +208,12 @@ type Probing struct {
 
 // HTTP holds the settings of the HTTP API.
 type HTTP struct {
-	Headers   map[string]string // added to all responses
+	Headers   map[string]string // added to responses
 	Blocked   []string          // prefixes of blocked paths
 	Writers   []string          // networks from which clients may write; empty allows all
 	MaxHeader int               // maximum size of a request's header, in bytes; 0: 1 MiB
 	Cache     bool              // reads may be served from the agent's cache
-	MaxStale  time.Duration     // staleness allowed for catalog reads without a consistency mode; 0: none
+	MaxStale  time.Duration     // staleness allowed for catalog and health reads without a consistency mode; 0: none
 	Profiles  bool              // serve net/http/pprof
 
 	WriteOrigins []string // trusted origins for cross-origin writes

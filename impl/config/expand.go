@@ -16,7 +16,7 @@ import (
 // Expand replaces address templates by the machine's current addresses, resolves the host names of
 // recursors, and validates the result. A template may expand to several list items. If the name of a
 // recursor does not resolve, the recursor is skipped with a warning: other hosts may need this agent to
-// resolve names, so it must start regardless. Invalid WAN settings also cause only warnings.
+// resolve names, so it must start regardless. Invalid settings in c.WAN also cause only warnings.
 func (c *Config) Expand() error {
 	var errs []error
 	for _, a := range c.addresses() {
