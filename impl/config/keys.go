@@ -27,7 +27,7 @@ type foreignKey struct {
 const noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
 
 // foreignKeys lists the Consul keys that are not Tribune settings (Consul documentation: Agent
-// Configuration). The first match wins.
+// Configuration). The first match wins. A pattern such as telemetry.* does not apply to keys that are settings.
 func foreignKeys() []foreignKey {
 	return []foreignKey{
 		{"acl.disabled_ttl acl_enforce_version_8", accepted, "Consul ignores it, too"},

@@ -161,7 +161,7 @@ func (c *Config) inheritTLS() {
 }
 
 // ServesHTTPS reports whether the agent opens the HTTPS port. Besides a port, that requires a certificate
-// or auto_encrypt.tls, because test helpers for Consul set the port without either.
+// or auto_encrypt.tls. A port without either is not an error, because the test server of Consul's SDK sets one.
 func (c *Config) ServesHTTPS() bool {
 	return c.Ports.HTTPS > 0 && (c.TLS.HTTPS.CertFile != "" || c.AutoEncrypt.TLS)
 }
@@ -199,7 +199,7 @@ func redact(key string, err error) error {
 	return err
 }
 
-// redactSyntax hides the long strings that a syntax error quotes from a file.
+// redactSyntax hides the quoted strings in a syntax error that look like secrets.
 func redactSyntax(err error) error {
 	mayBeSecret := regexp.MustCompile(`"[\w+/=-]{20,}"`)
 	if !mayBeSecret.MatchString(err.Error()) {

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// replaceZeros handles the settings for which zero is not a usable value. As in Consul, zero means
-// the default or no limit, because generated files often list every key with its zero value.
+// replaceZeros handles the settings for which zero is not a usable value. Zero means the default or
+// no limit, because generated files often list every key with its zero value.
 func (c *Config) replaceZeros() {
 	d := Default()
 	setDefault(&c.Raft.Multiplier, d.Raft.Multiplier)
