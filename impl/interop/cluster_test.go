@@ -164,7 +164,8 @@ type agent struct {
 	file            string // path of its configuration file, which a test may change
 }
 
-// startAgent starts an agent on free ports. settings is the content of its HCL configuration file.
+// startAgent starts an agent on free ports, except for the WAN gossip port, which it does not set. settings is the
+// content of its HCL configuration file.
 func startAgent(t *testing.T, l *requestLog, name, settings string, flags ...string) *agent {
 	t.Helper()
 	ports := freePorts(t, 4)
@@ -233,5 +234,5 @@ func startCluster(t *testing.T, server, client string) cluster {
 	return cluster{s, c, l}
 }
 
-// errNotYet is returned to eventually when there is no more specific error to report.
+// errNotYet makes [eventually] retry when there is no more specific error to report.
 var errNotYet = errors.New("not yet")

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/store"
 )
 
-// errNoSession is the error for a lock or unlock without a session. Clients match on the text.
+// errNoSession is the error for a lock or unlock without a session. The tests of Consul's Go client expect this text.
 var errNoSession = errors.New("missing session")
 
 // sessionIndex indexes the entries by the session that holds their lock.

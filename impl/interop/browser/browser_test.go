@@ -1,7 +1,7 @@
 // Package browser tests the agent's web UI and simctl's reports in Chromium. It is a separate module, so
 // that users of Tribune's packages do not download a browser driver.
 //
-// The tests poll for conditions instead of sleeping for a fixed time. To keep screenshots of all pages, run
+// The tests poll for conditions instead of sleeping for a fixed time. To keep screenshots of the pages, run
 //
 //	go test -run Pages -artifacts -outputdir /tmp
 package browser
@@ -26,7 +26,7 @@ import (
 // timeout limits each wait. It is far above what a loaded machine needs.
 const timeout = 2 * time.Minute
 
-// eventually calls f until it succeeds.
+// eventually calls f until it succeeds, and fails the test after timeout.
 func eventually(t *testing.T, f func() error) {
 	t.Helper()
 	for deadline := time.Now().Add(timeout); ; time.Sleep(50 * time.Millisecond) {
