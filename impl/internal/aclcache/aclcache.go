@@ -55,7 +55,7 @@ const (
 	capacity     = 16384            // tokens
 	fetchTimeout = 10 * time.Second // meant to outlast a leader election
 	// refreshWait limits the wait for a refresh, counted from its start, if the old rights can be extended.
-	// After a failed refresh, requests do not wait at all for refreshWait or the TTL, whichever is shorter.
+	// Once a refresh has failed in an outage, requests skip that wait for the next min(refreshWait, TTL).
 	refreshWait = 2 * time.Second
 )
 
@@ -70,13 +70,13 @@ type Config struct {
 // Result is a resolved token.
 type Result struct {
 	Rights   *acl.Authorizer
-	Identity *api.ACLIdentity // nil if the rights are the down policy's
+	Identity *api.ACLIdentity // nil if the rights come from DownPolicy.Fallback
 	Expires  time.Time        // time at which the TTL ends
 }
 
 type entry struct {
 	Result
-	failed time.Time // time of the last failed refresh
+	failed time.Time // when a refresh last failed because of an outage
 }
 
 // A flight is a fetch in progress. Concurrent requests with the same secret share it.

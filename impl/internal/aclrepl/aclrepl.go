@@ -1,5 +1,5 @@
-// Package aclrepl copies policies, roles and global tokens from the primary datacenter into the
-// state of a secondary one. It runs on the secondary's leader.
+// Package aclrepl copies policies, roles and, optionally, global tokens from the primary datacenter
+// into the state of a secondary one. It runs on the secondary's leader.
 //
 // One blocking query covers all three kinds, so each round copies a state that the primary really
 // had. A response has the hashes of all objects but the content of only the recently modified ones.

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Active reports whether the state holds ACL data. If it does, all servers support the ACL commands.
+// Active reports whether the state has the built-in management policy, which shows that ACLs are in use.
 func Active(tx *store.Txn) bool { return policies.get(tx, api.ACLManagementPolicyID) != nil }
 
 // MissingBuiltins returns the command that creates the built-in objects that the state lacks.

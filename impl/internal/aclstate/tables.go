@@ -2,7 +2,7 @@
 // and the resolution of a secret to its rights, all within a store transaction.
 //
 // Rows hold their rules in parsed form, so resolving a token costs one lookup for the token and one
-// for each role and policy. Commands are deterministic: the leader chooses IDs and times in Prepare.
+// for each role and policy. Commands are deterministic: the leader chooses IDs and times beforehand.
 // A rejected command must change nothing, since commands share a transaction. ApplyBatch is the exception.
 package aclstate
 
