@@ -16,7 +16,7 @@ func KVKeys() Method[api.KVKeysRequest, api.KVKeysResponse] {
 	}
 }
 
-// KVApply writes, deletes, locks or unlocks a key.
+// KVApply writes, deletes, locks or unlocks a key, or deletes all keys under a prefix.
 func KVApply() Method[api.KVApplyRequest, api.KVApplyResponse] {
 	return Method[api.KVApplyRequest, api.KVApplyResponse]{
 		Name: api.MethodKVApply, Kind: Write,

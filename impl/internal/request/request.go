@@ -50,7 +50,7 @@ func (s Spec) Retryable(err error) bool {
 	return kind == fault.Unavailable || kind == fault.Unknown && s.Kind != Write
 }
 
-// Method is a Spec with the types of its request and response. Req embeds api.QueryOptions or
+// Method is a Spec with the types of its request and response. Req is or embeds api.QueryOptions or
 // api.WriteOptions, unless only servers send it.
 type Method[Req, Resp any] Spec
 

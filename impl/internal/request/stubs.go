@@ -13,7 +13,7 @@ type Stubs struct{ backend Backend }
 // NewStubs returns stubs that send their requests to b.
 func NewStubs(b Backend) Stubs { return Stubs{b} }
 
-// Register adds a node, a service or checks to the catalog.
+// Register adds or updates a node, a service or checks in the catalog.
 func (s Stubs) Register(ctx context.Context, r api.RegisterRequest) (api.WriteResponse, error) {
 	return Register().Do(ctx, s.backend, r)
 }
@@ -73,7 +73,7 @@ func (s Stubs) KVKeys(ctx context.Context, r api.KVKeysRequest) (api.KVKeysRespo
 	return KVKeys().Do(ctx, s.backend, r)
 }
 
-// KVApply writes, deletes, locks or unlocks a key.
+// KVApply writes, deletes, locks or unlocks a key, or deletes all keys under a prefix.
 func (s Stubs) KVApply(ctx context.Context, r api.KVApplyRequest) (api.KVApplyResponse, error) {
 	return KVApply().Do(ctx, s.backend, r)
 }

@@ -166,7 +166,7 @@ func (c *cluster) addAgent(a Agent) error {
 	if err := c.addCertificate(a.Name, id); err != nil {
 		return err
 	}
-	// A server that joined itself would stop trying to reach the others.
+	// Leave the agent itself out of retry_join: reaching only itself would count as a successful join.
 	join := slices.DeleteFunc(slices.Clone(c.Servers), func(s Agent) bool { return s == a })
 	return c.addText(a.Name+"/tribune.hcl", struct {
 		*cluster

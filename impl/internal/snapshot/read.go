@@ -32,7 +32,7 @@ func Read(source archive.Source) (*Snapshot, error) {
 	if r.Meta.Index > maxIndex {
 		return nil, fmt.Errorf("the snapshot's index %d is above the limit of %d", r.Meta.Index, uint64(maxIndex))
 	}
-	// Blocking queries see a restore as a change of everything, so the catalog needs no finer indexes.
+	// Blocking queries see a restore as a change of the whole catalog, so it needs no finer indexes.
 	d := &r.State.Catalog
 	for _, name := range d.IndexNames() {
 		d.Indexes = append(d.Indexes, catalog.Index{Name: name, Index: r.Meta.Index})
