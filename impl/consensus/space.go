@@ -11,8 +11,8 @@ import (
 )
 
 // A full disk loses no data: the log ends with the last complete write, as after a crash, and the
-// state machine keeps its state. So after a failed write the Node is closed and, once there is
-// space, opened again in the same process.
+// state machine keeps its state. So after a write that failed for lack of space, the Node is closed
+// and, once there is space, opened again in the same process.
 
 const (
 	spaceProbeFile = "room"  // written to test for free space

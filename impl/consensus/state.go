@@ -19,7 +19,7 @@ type state struct {
 	// resumes is set if raft restarts after a disk-full error and the state machine already covers the snapshot.
 	// raft then skips the restore and delivers the entries after the snapshot again; ApplyBatch skips duplicates.
 	resumes   bool
-	delivered uint64 // the index of the last entry that raft has delivered
+	delivered uint64 // index of the last entry that raft has delivered, or of the snapshot it continues from
 }
 
 // resume prepares for raft to start. snapshot is the index of the newest snapshot, or 0.

@@ -101,8 +101,8 @@ func (s *stored) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) e
 }
 
 // undoBootstrap removes an interrupted bootstrap. raft writes term 1 first and then the group, as
-// the first entry. A server with only the term would refuse to bootstrap again and would never join
-// a group. Elections begin with term 2, so no vote was cast in term 1.
+// the first entry. A server with only the term would refuse to bootstrap again. Elections begin with
+// term 2, so no vote was cast in term 1.
 func (s *stored) undoBootstrap() error {
 	last, err := s.log.LastIndex()
 	if err != nil {

@@ -159,7 +159,7 @@ func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress
 	return errors.Join(t.NetworkTransport.RequestVote(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
 }
 
-// RequestPreVote asks a server for its vote in advance (pre-vote).
+// RequestPreVote asks a server whether it would grant its vote.
 func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
 	return errors.Join(t.NetworkTransport.RequestPreVote(id, target, args, resp), t.verify(id, target, resp.RPCHeader))

@@ -1,6 +1,6 @@
-// Package coordinate stores the network coordinates of nodes, in a space where distance is round
-// trip time: their table, and the rules for changing and reading it within a store transaction
-// (Consul API: Coordinates). Agents compute their coordinates from the probes of gossip (F. Dabek
+// Package coordinate stores the network coordinates of nodes: points in a space where distance estimates
+// round trip time. It defines their table, and changes and reads it within a store transaction
+// (Consul API: Coordinates). Agents compute their coordinates from gossip probes (F. Dabek
 // et al., "Vivaldi: A Decentralized Network Coordinate System", 2004); this package only stores and
 // compares them.
 //

@@ -190,7 +190,7 @@ func objects(value any) ([]map[string]any, error) {
 // EnableTagOverride become equal.
 func normalize(key string) string { return strings.ToLower(strings.ReplaceAll(key, "_", "")) }
 
-// unwrap is a decode hook that merges a list of objects into one if the target is a struct or map. HCL,
+// unwrap is a decode hook that merges a file's list of objects into one if the target is a struct or map. HCL,
 // and JSON converted from it, represents each block as a list of objects.
 func (from Source) unwrap(_, to reflect.Type, value any) (any, error) {
 	if to.Kind() == reflect.Pointer {

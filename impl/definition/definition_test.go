@@ -121,8 +121,8 @@ func TestUnknownFieldInBody(t *testing.T) {
 	}
 }
 
-// Clients send all fields of a service, so an empty "Check" in a body is dropped. An empty check in a
-// list or in a file is kept, and is rejected later by validation.
+// Clients send all fields of a service, so an empty "Check" in a body is dropped. An empty check in
+// "Checks" or in a file is kept, and is rejected later by validation.
 func TestEmptyCheckInBody(t *testing.T) {
 	for _, c := range []struct {
 		text   string

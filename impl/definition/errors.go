@@ -118,8 +118,8 @@ func (l *errorList) decode(tree, original map[string]any, target any) {
 	}
 }
 
-// decode decodes a tree and returns the result of describe for each problem. It passes describe the
-// error for an invalid value, and nil for an unknown key.
+// decode decodes a tree and returns the result of describe for each problem, up to a limit. It passes
+// describe the error for an invalid value, and nil for an unknown key.
 func decode(tree map[string]any, target any, from Source, describe func(name string, err error) error) []error {
 	var meta mapstructure.Metadata
 	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{

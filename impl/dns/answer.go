@@ -19,7 +19,7 @@ type reply struct {
 	entries       []entry
 	authority     []dns.RR
 	authoritative bool
-	subnet        bool // depends on the client's subnet, so resolvers must not reuse it for other subnets
+	subnet        bool // may depend on the client's subnet, so resolvers must not reuse it for other subnets
 }
 
 // entry is a part of the answer with its additional records, which later entries may rely on.
