@@ -116,5 +116,5 @@ report compares each statement with a measurement of the real libraries (hashico
 Tribune's simulated world, or in a few cases with an abstract model. Predictions of our own models and goals of Tribune
 are listed and counted separately from published figures. Values are means with the 95 % confidence interval of a
 bootstrap. A claim <span class="holds">holds</span> if the mean lies in the accepted range; it is <span
-class="explained">explained</span> if it does not, and an experiment shows the difference between library and source
-that causes it. The same command gives the same numbers:</p>`
+class="explained">explained</span> if it does not, and the study's results confirm an explanation of the
+difference. The same command gives the same numbers:</p>`

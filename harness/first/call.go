@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"net"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -66,9 +67,12 @@ func (p *Program) recordAddressFlag(args []ast.Expr) {
 	p.Args = append(p.Args, "-"+name, ":"+port)
 }
 
-// recordPortFlag records the default of an integer flag as the port, if the flag's name contains "port".
+// portFlag matches names such as port, http-port, listenPort and httpport, but not report or export-batch.
+var portFlag = regexp.MustCompile(`(?i:(^|[^a-z]|https?|tcp|rpc|api|listen|server)port)|[a-z]Port`)
+
+// recordPortFlag records the default of an integer flag as the port, if the flag's name is that of a port.
 func (p *Program) recordPortFlag(args []ast.Expr) {
-	if len(args) < 2 || !strings.Contains(strings.ToLower(stringLiteral(args, 0)), "port") {
+	if len(args) < 2 || !portFlag.MatchString(stringLiteral(args, 0)) {
 		return
 	}
 	if l, ok := args[1].(*ast.BasicLit); ok {

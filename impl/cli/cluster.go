@@ -180,7 +180,7 @@ func forceLeaveCommand() command {
 		usage:    "[options] NODE",
 		synopsis: "Forces a member of the cluster to enter the \"left\" state",
 		about: "Moves a failed member to the state \"left\", so that agents stop reconnecting to it.\n" +
-			"A member that is alive rejoins.",
+			"A member that is alive stays in the cluster.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			prune := f.Bool("prune", false, "remove the member from the member list")
 			wan := f.Bool("wan", false, "NODE is a member of the WAN pool, or a datacenter for all its servers")

@@ -45,8 +45,8 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 	if err != nil {
 		return false, fmt.Errorf("kv: lock-delay of %q: %w", e.Key, err)
 	}
-	lost, _ := row.(*lockDelayRecord)
-	if lost != nil && lost.Index > asOf {
+	record, _ := row.(*lockDelayRecord)
+	if record != nil && record.Index > asOf {
 		return false, nil
 	}
 	e.CreateIndex = index
@@ -67,8 +67,8 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 			return false, err
 		}
 	}
-	if lost != nil {
-		if err := tx.Delete(lockDelayRecords, lost); err != nil {
+	if record != nil {
+		if err := tx.Delete(lockDelayRecords, record); err != nil {
 			return false, fmt.Errorf("kv: lock-delay of %q: %w", e.Key, err)
 		}
 	}

@@ -21,7 +21,7 @@ type LockMark struct {
 // the restore is protected by its session's lock-delay, as if the session had ended; lockDelays holds the
 // delays by session ID, in lower case. Supersede returns the lock-delays that begin.
 func Supersede(tx *store.Txn, index uint64, old Dump, lockDelays map[string]time.Duration) ([]Freed, error) {
-	var lost []Freed
+	var delays []Freed
 	marks := slices.Clone(old.LockMarks)
 	for _, e := range old.Entries {
 		if e.LockIndex == 0 {
@@ -34,10 +34,10 @@ func Supersede(tx *store.Txn, index uint64, old Dump, lockDelays map[string]time
 		}
 		delay := lockDelays[strings.ToLower(e.Session)]
 		if delay > 0 && (restored == nil || restored.Session != e.Session) {
-			lost = append(lost, Freed{e.Key, index, delay})
+			delays = append(delays, Freed{e.Key, index, delay})
 		}
 	}
-	return lost, Import(tx, Dump{Freed: slices.Concat(old.Freed, lost), LockMarks: marks})
+	return delays, Import(tx, Dump{Freed: slices.Concat(old.Freed, delays), LockMarks: marks})
 }
 
 // raiseLockMark stores m unless the key's entry or its current mark has at least m's LockIndex.
