@@ -168,12 +168,12 @@ func TestRevocationEndsBlockingRequests(t *testing.T) {
 		c := w.client(2)
 		var wg sync.WaitGroup
 		// expectReturn checks that a request returns after at least minSeconds and less than maxSeconds.
-		expectReturn := func(a aclAgent, secret, line string, status int, minSeconds, maxSeconds time.Duration) {
+		expectReturn := func(a aclAgent, secret, line string, status int, minSeconds, maxSeconds float64) {
 			wg.Go(func() {
 				start := time.Now()
 				a.expect(secret, line, status, "")
-				if took := time.Since(start); took < minSeconds*time.Second || took >= maxSeconds*time.Second {
-					w.Errorf("%s returned after %v, want %d to %d s", line, took, minSeconds, maxSeconds)
+				if took := time.Since(start); took.Seconds() < minSeconds || took.Seconds() >= maxSeconds {
+					w.Errorf("%s returned after %v, want %v to %v s", line, took, minSeconds, maxSeconds)
 				}
 			})
 		}

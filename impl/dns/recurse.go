@@ -78,6 +78,7 @@ func (r *request) queryRecords(name string, qtype uint16) []dns.RR {
 		for _, e := range next.find().entries {
 			found = append(found, e.answer...)
 		}
+		r.recursorsFailed = next.recursorsFailed
 		return found
 	}
 	if r.recursorsFailed || len(r.recursors) == 0 {

@@ -264,15 +264,20 @@ func TestHostNameAddressesAreResolved(t *testing.T) {
 }
 
 func TestHostNameIsNotRetriedAfterRecursorTimeout(t *testing.T) {
-	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
-		u := w.recursor("10.0.5.1", noReply)
-		started := time.Now()
-		if m := w.lookup("far.service.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
-			time.Since(started) != 2*time.Second || len(u.received()) != 1 {
-			t.Errorf("after %v and the queries %q: response = %v, want one answer after 2s and one query",
-				time.Since(started), u.received(), m)
-		}
-	})
+	catalog := sampleCatalog()
+	catalog.instances = append(catalog.instances,
+		instance(n1, api.NodeService{Service: "alias", Address: "far.service.consul", Weights: weights}, api.HealthPassing))
+	for _, name := range []string{"far.service.consul", "alias.service.consul"} {
+		inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
+			u := w.recursor("10.0.5.1", noReply)
+			started := time.Now()
+			if m := w.lookup(name, miekg.TypeSRV); len(m.Answer) != 1 ||
+				time.Since(started) != 2*time.Second || len(u.received()) != 1 {
+				t.Errorf("SRV %s after %v and the queries %q: response = %v, want one answer after 2s and one query",
+					name, time.Since(started), u.received(), m)
+			}
+		})
+	}
 }
 
 func TestCNAMEChainLimit(t *testing.T) {
