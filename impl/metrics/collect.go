@@ -27,8 +27,8 @@ type process struct {
 const libraryInterval = 10 * time.Second
 
 // CollectProcess adds the metrics of the Go runtime (go_*), of the process (process_*), and
-// of raft, serf and memberlist. They are read from the machine itself and belong to the
-// whole process: only a process with a single agent may call it, and a simulation may not.
+// of raft, serf and memberlist. These belong to the whole process, so only a process with a single
+// agent may call it, and a simulation may not.
 // From then on the metrics of the agent and of the libraries are also sent to the addresses in push.
 func (r *Registry) CollectProcess(push Push) error {
 	dog := &dogStatsd{push: push}

@@ -107,7 +107,7 @@ func (r *Registry) PushGauges() {
 		return
 	}
 	r.process.Load().dog.connect()
-	summary, _ := r.agentSummary() // a gauge that cannot be gathered is left out this time
+	summary, _ := r.agentSummary() // after an error it is empty, and nothing is sent this time
 	for _, g := range summary.Gauges {
 		r.sender(strings.TrimPrefix(g.Name, Prefix+"."), g.Labels).setGauge(g.Value)
 	}

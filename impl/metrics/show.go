@@ -32,7 +32,7 @@ func (r *Registry) WriteText(w io.Writer) error {
 }
 
 // Summary holds metrics in Consul's JSON format (Consul API: Agent, View Metrics). The agent's
-// own metrics are cumulative since its start; those of libraries cover the last complete
+// own counters and durations are cumulative since its start; the metrics of libraries cover the last complete
 // ten-second interval (or the current one if there is none), as all metrics do in Consul.
 type Summary struct {
 	Timestamp string
@@ -147,7 +147,7 @@ func histogramSample(h *dto.Histogram) Sample {
 	return s
 }
 
-// Dump writes the Summary as text, one metric per line, in the format that Consul prints on SIGUSR1.
+// Dump writes the Summary as text, one metric per line, much as Consul does on SIGUSR1.
 func (r *Registry) Dump(w io.Writer) error {
 	s, err := r.Summary()
 	if err != nil {

@@ -48,7 +48,7 @@ type prefixKey struct{}
 func (prefixKey) FromObject(r any) (bool, []byte, error) {
 	q := r.(*row)
 	if q.Template.Type == "" {
-		return false, nil, nil // if an update returned the old key, memdb would keep the old row under it
+		return false, nil, nil // no key: on an update, memdb does not delete an old key that equals the new one
 	}
 	return true, []byte("=" + strings.ToLower(q.Name)), nil
 }
