@@ -12,7 +12,7 @@ import (
 	"tribune/scenarios/workload"
 )
 
-// describeCheck returns the meaning of a check, or "" if its name is enough.
+// describeCheck returns the meaning of a check, or "" for an unknown check.
 func describeCheck(check string) string {
 	return map[string]string{
 		verdict.Run:    "The run completes with a result.",
@@ -36,7 +36,7 @@ func describeCheck(check string) string {
 }
 
 // Findings describes the violations behind a verdict, with their time and the IDs of their operations. It returns
-// nothing if the verdict holds.
+// nothing if the verdict holds, and for checks such as durable, which report violations only in v.Text.
 func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	var all []page.Finding
 	for _, a := range v.Anomalies {

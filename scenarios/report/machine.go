@@ -22,10 +22,10 @@ type Summary struct {
 	OK          bool           `json:"ok"`
 	Error       string         `json:"error,omitempty"` // why the run has no result
 	Verdicts    []page.Verdict `json:"verdicts"`
-	Warnings    []string       `json:"warnings,omitempty"` // what the run did not exercise
-	Done        int            `json:"done"`               // number of operations that returned a result
-	Refused     int            `json:"refused"`            // number of operations that failed without effect
-	Unknown     int            `json:"unknown"`            // number of operations with an unknown outcome
+	Warnings    []string       `json:"warnings,omitempty"` // warnings about what the run did not exercise
+	Done        int            `json:"done"`               // number of KV operations that returned a result
+	Refused     int            `json:"refused"`            // number of KV operations that failed without effect
+	Unknown     int            `json:"unknown"`            // number of KV operations with an unknown outcome
 	Faults      int            `json:"faults"`
 	Elections   int            `json:"elections"`
 	Virtual     time.Duration  `json:"virtual"`  // nanoseconds

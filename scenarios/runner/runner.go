@@ -24,9 +24,9 @@ type Order struct {
 	Trace     bool // send the whole trace
 	Verbose   bool // send debug logs, which changes the run's fingerprint
 	Unchecked bool `json:"Unjudged"` // skip the checks, for callers that need no verdicts
-	// Passages is the maximum number of hits to record for each notable trigger on each server and client agent.
+	// Passages is the maximum number of hits to record per trigger and node; see nemesis.NewRecorder.
 	Passages int
-	// Blocks enables recording when blocks of code ran. The program must have coverage counters.
+	// Blocks enables recording when each block of code first ran. The program must have coverage counters.
 	Blocks bool `json:",omitempty"`
 
 	// Deprecated: Use Unchecked.
