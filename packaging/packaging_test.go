@@ -1,5 +1,5 @@
-// Package packaging holds the files to install Tribune: packages for Linux, a container file,
-// manifests for Kubernetes and a file for launchd (docs/install.md). Its tests check the flags in these files,
+// Package packaging holds the files to install Tribune: packages for Linux, Dockerfiles,
+// manifests for Kubernetes and a file for launchd (docs/install.md). Its tests check the agent's flags in these files,
 // the sample configuration, the install scripts and the monitoring rules.
 package packaging
 

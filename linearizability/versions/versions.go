@@ -8,7 +8,7 @@
 //   - order.go: monotonic reads (Terry et al., Session Guarantees for Weakly Consistent Replicated
 //     Data, 1994; for one key and one server, this is the part of Lamport's sequential
 //     consistency, 1979, that can be checked here).
-//   - durable.go: acknowledged writes still exist at the end.
+//   - durable.go: no acknowledged write is lost.
 //
 // There are no false positives: a read counts as stale only if a later write was certainly
 // acknowledged before the read began. If the order of the writes is unknown, the read counts as
@@ -71,7 +71,8 @@ func (k *keyHistory) markWritten(value string, at time.Duration) {
 	}
 }
 
-// mayHaveTakenEffect reports whether a write may have taken effect: it neither failed nor was refused.
+// mayHaveTakenEffect reports whether a write may have taken effect: its outcome is unknown, or it was acknowledged
+// and its condition, if any, held.
 func mayHaveTakenEffect(o linearizability.Op) bool {
 	conditional := o.Kind == linearizability.CAS || o.Kind == linearizability.DeleteCAS
 	return o.Outcome == linearizability.Unknown || o.Outcome == linearizability.OK && (!conditional || o.Done)

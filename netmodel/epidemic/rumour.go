@@ -19,7 +19,7 @@ type Rumour struct {
 type Outcome struct {
 	Residue float64 // share of members that never received it
 	Traffic float64 // updates sent per member
-	Average float64 // mean rounds until a member received it, among those that did
+	Average float64 // mean rounds until a member received it, among those that did, except the source
 	Last    float64 // rounds until the last of them received it
 }
 

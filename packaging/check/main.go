@@ -87,8 +87,8 @@ func checkPlist(text []byte) error {
 }
 
 // checkManifests decodes each document into the type of its kind, with an error for an unknown field or
-// a wrong type, and checks that each mounted volume exists and that each selector matches the pods of exactly one
-// StatefulSet, DaemonSet or Deployment.
+// a wrong type. It checks that mounted volumes exist, and that each spec.selector, except a Job's, matches the pods
+// of exactly one StatefulSet, DaemonSet or Deployment.
 func checkManifests(text []byte) error {
 	scheme := runtime.NewScheme()
 	groups := runtime.NewSchemeBuilder(appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme)
