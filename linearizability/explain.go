@@ -10,7 +10,7 @@ import (
 // AnomalyKind is the kind of an anomaly.
 type AnomalyKind string
 
-// The kinds of anomalies.
+// The kinds of anomalies. The last three concern locks, and a token is the lock's fencing token.
 const (
 	NeverWritten  AnomalyKind = "read of a value that was never written"
 	TooEarly      AnomalyKind = "read of a value before it was written"

@@ -40,7 +40,7 @@ const outputWait = time.Second
 // they are killed only if it is. Run also returns an error if the command could not be started or died
 // of a signal.
 //
-// The command runs in a process group on Unix, unless it shares the terminal, and in a job object on Windows.
+// On Unix the command gets its own process group, unless it shares the terminal. On Windows it runs in a job object.
 func Run(ctx context.Context, c Command) (int, error) {
 	if len(c.Args) == 0 {
 		return 0, errors.New("no command to run")

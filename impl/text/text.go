@@ -1,6 +1,6 @@
 // Package text decodes text in the encodings that common editors write, and suggests corrections for
-// misspelled words and flags. It also formats counts and quotes words for the shell. Configuration files
-// and other text supplied by users go through Decode before they are parsed.
+// misspelled words and flags. It also formats counts and quotes words for the shell. The agent's
+// configuration files go through Decode before they are parsed.
 package text
 
 import (
@@ -13,8 +13,8 @@ import (
 )
 
 // Decode returns text in UTF-8 without a byte order mark. It recognises UTF-16 by its byte order
-// mark or, since configuration files begin with an ASCII character, by the zero byte in that character
-// (Unicode Standard, section 23.8). Any other input must be valid UTF-8, since other encodings cannot be identified.
+// mark (Unicode Standard, section 23.8) or, since configuration files begin with an ASCII character, by the
+// zero byte in that character. Any other input must be valid UTF-8, since other encodings cannot be identified.
 func Decode(b []byte) ([]byte, error) {
 	order := unicode.LittleEndian
 	switch {

@@ -129,7 +129,7 @@ func TestInvalidWatches(t *testing.T) {
 	}
 }
 
-// TestHandlerOutputIsTruncated checks that the log keeps the beginning of any output.
+// TestHandlerOutputIsTruncated checks that the log keeps only the beginning of a long output.
 func TestHandlerOutputIsTruncated(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log bytes.Buffer
