@@ -98,7 +98,7 @@ func (s *Server) deregister(ctx context.Context, c *call, r api.DeregisterReques
 }
 
 // list serves a read with any number of items. It applies the token's rights, then the request's
-// filter, and sorts the nearest items first.
+// filter, and sorts by distance from r.Source, if that is set.
 func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogRequest,
 	visible func(*acl.Authorizer, *Item) bool,
 	find func(*store.Txn, store.WatchSet) (uint64, []Item, error)) (api.List[Item], error) {

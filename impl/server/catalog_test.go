@@ -223,7 +223,7 @@ func TestRegister(t *testing.T) {
 	})
 }
 
-// TestBriefResponsesOmitPassingChecks queries each server, since a follower forwards some requests.
+// TestBriefResponsesOmitPassingChecks queries each server, to cover forwarded requests too.
 func TestBriefResponsesOmitPassingChecks(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)

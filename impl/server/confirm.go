@@ -28,7 +28,8 @@ type termResponse struct {
 	Behind bool // the server may lack writes that were acknowledged before it started
 }
 
-// round is one leadership confirmation by a majority. All reads that arrive before it begins share it.
+// round is one leadership confirmation by a majority. The calls of confirm that wait for it to begin
+// share it.
 type round struct {
 	done chan struct{}
 	term uint64 // term confirmed by a majority; 0: none
@@ -174,7 +175,7 @@ func (s *Server) otherVoters() (others []consensus.Server, needed int, err error
 	return others, voters/2 + 1 - self, err
 }
 
-// term responds to a leader that confirms its leadership, or checks whether this server has caught up.
+// term responds to a leader that confirms its leadership, or that checks whether this server has caught up.
 func (s *Server) term(context.Context, *call, empty) (termResponse, error) {
 	return termResponse{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp()}, nil
 }

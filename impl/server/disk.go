@@ -53,7 +53,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 	}
 }
 
-// superviseRaft reopens the raft node after a disk-full error. Any other raft failure stops the server.
+// superviseRaft reopens the raft node if it fails while the disk is full. Any other raft failure stops the server.
 func (s *Server) superviseRaft() {
 	for {
 		var err error

@@ -13,9 +13,8 @@ const (
 	// holdTimeout is how long a request waits for a leader before it is refused (Consul:
 	// performance.rpc_hold_timeout).
 	holdTimeout = 7 * time.Second
-	// leaderTimeout is how long the leader may take for a read or an idempotent write, in addition to the wait
-	// of a blocking query. Any other write waits as long as the connection lives, since giving up leaves its
-	// outcome unknown.
+	// leaderTimeout is how long the leader may take for a forwarded read or idempotent write, in addition to the
+	// wait of a blocking query. Other writes have no such timeout, since giving up leaves their outcome unknown.
 	leaderTimeout = 5 * time.Second
 )
 

@@ -84,8 +84,8 @@ func (s *Server) leads() (ended <-chan struct{}, ok bool) {
 }
 
 // watchLeadership starts the leader's duties when leadership is won and cancels them when it is
-// lost. It never waits for them, since raft waits for watchLeadership; new duties wait for the end
-// of the previous ones.
+// lost. It waits for them only when the server closes, since raft waits for watchLeadership; new duties
+// wait for the end of the previous ones.
 func (s *Server) watchLeadership() {
 	stopDuties := func() {}
 	lastDone := make(chan struct{})

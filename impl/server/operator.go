@@ -21,8 +21,8 @@ import (
 type progress struct {
 	ID       string
 	Term     uint64
-	LastTerm uint64        // term of the last entry
-	Last     uint64        // index of the last entry
+	LastTerm uint64        // term of the last log entry; Term if that entry cannot be read
+	Last     uint64        // see consensus.Status.End
 	Contact  time.Duration // see consensus.Node.Contact
 	Ran      time.Time     // see Server.lastRunTime
 }
@@ -271,8 +271,8 @@ func statusName(status int) string {
 	return "none"
 }
 
-// lastRunTime returns the current time if this server has been up for more than longUptime, and otherwise
-// the time when it last ran before this start.
+// lastRunTime returns the current time if the raft node has been open for more than longUptime, and otherwise
+// the time when this server last ran before this start.
 func (s *Server) lastRunTime() time.Time {
 	if time.Since(s.Raft().Opened()) > longUptime {
 		return time.Now()

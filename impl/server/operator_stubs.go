@@ -7,7 +7,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// Operator lists and changes the raft group (Consul API: Operator).
+// Operator offers the requests about the raft group, autopilot and catalog usage (Consul API: Operator).
 type Operator struct{ server *Server }
 
 // Operator returns the operator's requests as methods.
