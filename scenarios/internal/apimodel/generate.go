@@ -223,7 +223,7 @@ func (g *Generator) forget(kind, id string) {
 // unknownID is a well-formed ID that no object has.
 const unknownID = "dead0000-0000-4000-8000-000000000000"
 
-// id picks the ID of an object that probably exists.
+// id picks the ID of an object that probably exists, or sometimes unknownID.
 func (g *Generator) id(kind string) string {
 	if len(g.ids[kind]) == 0 || g.oneIn(25) {
 		return unknownID

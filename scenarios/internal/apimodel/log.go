@@ -117,7 +117,7 @@ func (c *checker) replay() error {
 	return nil
 }
 
-// decode decodes a log entry. It returns a nil command if the entry cannot concern the model.
+// decode decodes a log entry. It returns a nil command for a restore, and if the entry cannot concern the model.
 func decode(data []byte, handle *codec.MsgpackHandle) (kind byte, _ *command, _ error) {
 	if len(data) == 0 {
 		return 0, nil, nil

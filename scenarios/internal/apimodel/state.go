@@ -144,7 +144,7 @@ func clone[K comparable, V any](m map[K]V) map[K]V {
 	return maps.Clone(m)
 }
 
-// A step is the execution of one request.
+// A step is the execution of one request or log entry.
 type step struct {
 	state
 	inputs

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// latency is the tolerance for how late an undisturbed cluster may be. It covers network delays, a commit, and one
-// period of the leader's background tasks.
+// latency is the tolerance for how late an undisturbed cluster may be. It covers network delays and a commit.
 const latency = 2 * time.Second
 
 // checkTimes checks the timing properties. A lock-delay that lasts too long and the expiry of a token show in
@@ -15,7 +14,7 @@ const latency = 2 * time.Second
 func (c *checker) checkTimes() {
 	c.checkLockDelays()
 	if c.versions[len(c.versions)-1].restoreIndex > 0 {
-		return // a restore ends all blocking queries, and starts a grace period for sessions
+		return // a restore ends all blocking queries, and may start a grace period for sessions
 	}
 	for _, o := range c.ops {
 		if o.wait > 0 && o.definite {
@@ -99,7 +98,7 @@ func (c *checker) checkSession(n session, versions []version) {
 	}
 }
 
-// checkLockDelays checks that no key is locked during its lock-delay.
+// checkLockDelays checks that no key is locked during its lock-delay. It skips delays that span a restore.
 func (c *checker) checkLockDelays() {
 	for i, v := range c.versions[1:] {
 		for _, e := range rows(v.keys, keepAll) {
