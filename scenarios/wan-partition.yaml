@@ -1,7 +1,7 @@
 about: >
   Of three datacenters, first one link fails, and then one datacenter is isolated. Local operations must
-  be unaffected. Remote ones must fail quickly, recover soon, and be linearizable together with the
-  local ones.
+  be unaffected. Remote ones must fail quickly once their link has been dead for 10 s, recover soon,
+  and be linearizable together with the local ones.
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}

@@ -114,7 +114,7 @@ func isCallTo(call *ast.CallExpr, functions []string) bool {
 	return ok && len(call.Args) > 0 && slices.Contains(functions, f.Sel.Name)
 }
 
-// literal returns the value of a string literal, or of a concatenation of them; "" for other expressions.
+// literal returns the value of a string literal, or the literal parts of a concatenation; "" for other expressions.
 func literal(e ast.Expr) string {
 	if sum, ok := e.(*ast.BinaryExpr); ok {
 		return literal(sum.X) + literal(sum.Y)

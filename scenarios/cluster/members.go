@@ -18,7 +18,7 @@ import (
 type members struct {
 	cluster      *Cluster
 	all          []member
-	times        []time.Duration          // detection time of each death
+	times        []time.Duration          // detection times; see observe for the deaths that count
 	missed       int                      // members that restarted before their death was detected
 	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead; see Monitor.Suspected
 	lastMismatch string                   // the last agent that saw a live member as not alive

@@ -37,7 +37,7 @@ func agents() debugger.Program {
 	}
 }
 
-// cells returns a node's row in the table of nodes.
+// cells returns an agent's values for the raft columns in the table of nodes.
 func cells(n *look.Node) []any {
 	r := look.Part[state.Raft](n, state.PartRaft)
 	switch {

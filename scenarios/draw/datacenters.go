@@ -29,7 +29,7 @@ func (d *generator) datacenters() {
 		d.s.Datacenters = append(d.s.Datacenters, dc)
 	}
 	if len(d.base.Explore.Network) == 0 {
-		d.bounds.Network = nil // keep the network inside a datacenter; the WAN links already add latency
+		d.bounds.Network = nil // keep the file's network model; the WAN links already add latency
 	}
 }
 
