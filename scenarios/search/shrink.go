@@ -160,8 +160,8 @@ func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Resu
 	return reduced, nil
 }
 
-// fails reports whether a scenario fails with a signature that overlaps wanted. The run ends as soon as that is
-// known. An error means that the run could not start.
+// fails reports whether a scenario fails with a signature that overlaps wanted. The run ends early if its progress
+// already shows that. An error means that the run could not start.
 func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) (bool, error) {
 	runCtx, stop := context.WithCancel(ctx)
 	defer stop()

@@ -43,7 +43,7 @@ const (
 	manyFaults     = 4 // from this many faults on, more steps get several seeds, since any change alters the run
 )
 
-// minDuration is the shortest fault phase that shrinking tries. It leaves the agents time to start.
+// minDuration is the lower limit for shortening the fault phase. It leaves the agents time to start.
 const minDuration = 5 * time.Second
 
 // valid removes the faults that are invalid in s, and reports whether the scenario is then valid.

@@ -42,8 +42,8 @@ func (p *Plan) Endpoints() []string {
 	return p.serverNames
 }
 
-// Role returns the role of a node: "server", "agent" (a client agent), "client" (a KV client, a contender,
-// a bank client, or the node "probe" or "reader") or "other" (a watcher, a registrar, the operator, ...).
+// Role returns the role of a node: "server", "agent" (a client agent), "client" (a KV client, a lock contender, a bank
+// client, or "probe" and "reader", which write and read after the faults) or "other", such as a watcher.
 func (p Plan) Role(node string) string {
 	switch {
 	case slices.Contains(p.serverNames, node), slices.Contains(p.RemoteServers(), node):

@@ -162,7 +162,7 @@ type Workload struct {
 	Mix      map[string]int `yaml:"mix" example:"{get: 50, put: 50}"` // weights of get, put, cas, delete and delete-cas
 	// Twice is the probability that a write is immediately followed by another write of the same key.
 	Twice   float64  `yaml:"twice" takes:"share"`
-	Stick   bool     `yaml:"stick"`            // each KV client and lister stays with one agent
+	Stick   bool     `yaml:"stick"`            // KV clients and workload.listers keep their agent after an error
 	Via     string   `yaml:"via" takes:"word"` // servers or agents: where most clients send requests
 	Timeout Duration `yaml:"timeout"`          // client timeout for one operation
 
@@ -192,7 +192,7 @@ type (
 type Recovery struct {
 	Leader   Duration `yaml:"leader"`
 	Write    Duration `yaml:"write"`
-	Converge Duration `yaml:"converge"` // all servers have the same state
+	Converge Duration `yaml:"converge"` // replicas are equal, watchers are current, and WAN requests work
 	Lock     Duration `yaml:"lock"`     // a contender acquires the lock
 	Services Duration `yaml:"services"` // the catalog and DNS agree with all agents, and ACL tokens work
 	Events   Duration `yaml:"events"`   // user events reach all agents
@@ -209,8 +209,8 @@ const (
 // Checks holds the expected results and the limits of the checks.
 type Checks struct {
 	Linearizable string `yaml:"linearizable" takes:"word"`
-	Sequential   string `yaml:"sequential" takes:"word"` // reads are monotonic
-	Staleness    string `yaml:"staleness" takes:"word"`  // reads are no older than their responses state
+	Sequential   string `yaml:"sequential" takes:"word"` // reads of a key from one server process are monotonic
+	Staleness    string `yaml:"staleness" takes:"word"`  // consistent reads are current; for stale reads see Lag
 	// Lag is how far the true age of a stale read may exceed the age that its response states, or its max_stale.
 	// See DefaultLag for the default.
 	Lag          Duration `yaml:"lag"`

@@ -41,7 +41,7 @@ type Result struct {
 	Requests     []Requests       `json:",omitempty"` // request counts by client group
 	Exercised    exercise.Summary `json:",omitzero"`
 	Passages     []nemesis.Hit    // hits of triggers, if runner.Order requests them
-	Blocks       []explore.Moment `json:"-"` // when blocks of code ran, if runner.Order requests that
+	Blocks       []explore.Moment `json:"-"` // when each block of code first ran, if runner.Order requests that
 	Leaders      []Leader         `json:"Reigns"`
 	Recovery     Recovered
 	Violations   []Violation
