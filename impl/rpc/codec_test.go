@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// message has a field of each shape used in requests and responses.
+// message has fields of types that are common in requests and responses.
 type message struct {
 	Text  string
 	Bytes []byte

@@ -38,7 +38,7 @@ const (
 	handshakeTimeout = 5 * time.Second
 	acceptPause      = 100 * time.Millisecond
 	logInterval      = time.Minute      // minimum time between log lines about the same Consul agent
-	logGrace         = 10 * time.Second // time from a Consul agent's first connection to the first log line
+	logGrace         = 10 * time.Second // minimum time from a Consul agent's first connection to the first log line
 )
 
 // Port is the server port.
@@ -52,7 +52,7 @@ type Port struct {
 	links      links
 	isLegacy   func(netip.Addr) bool    // see Listen
 	limits     Limits                   // guarded by mu
-	lastLogged map[netip.Addr]time.Time // guarded by mu: last log line about an agent of Consul, by address
+	lastLogged map[netip.Addr]time.Time // guarded by mu: start of each Consul agent's logInterval, by address
 	ctx        context.Context          // ends when the port closes
 	stop       context.CancelFunc
 	once       sync.Once
@@ -133,7 +133,7 @@ func (p *Port) accept() {
 			select {
 			case <-p.ctx.Done():
 				return
-			case <-time.After(acceptPause): // out of file descriptors: other connections must close first
+			case <-time.After(acceptPause): // if file descriptors ran out, other connections must close first
 			}
 			continue
 		}
@@ -213,8 +213,8 @@ func (p *Port) refuseConsul(from netip.Addr) {
 	}
 }
 
-// MuteRaft closes all raft connections and refuses new ones, until it is called with false: to the
-// other servers this one seems down.
+// MuteRaft closes all raft connections and refuses new ones, until it is called with false: to raft on the
+// other servers, this one seems down.
 func (p *Port) MuteRaft(muted bool) { p.links.mute(muted) }
 
 // Raft returns the port as a stream layer for raft. If raft has closed the previous layer, it returns

@@ -59,8 +59,8 @@ func (s *Server) maintainACLs(ctx context.Context) {
 	}
 }
 
-// activateACLs creates the built-in objects if they are missing, and the configured initial tokens once. A
-// secondary datacenter gets them by replication.
+// activateACLs creates the built-in objects if they are missing, and the configured initial tokens once. It does
+// nothing in a secondary datacenter.
 func (s *Server) activateACLs(ctx context.Context) error {
 	if !s.config.ACL.Enabled || s.secondary() {
 		return nil

@@ -17,7 +17,7 @@ const (
 // tryBootstrap creates the first raft group if the expected servers are present. It reports whether the
 // decision is final: this server has a group, or must not create one.
 //
-// The algorithm is Consul's. Once the expected number of servers see each other, and all of them
+// The algorithm is based on Consul's. Once the expected number of servers see each other, and all of them
 // report that they have no group, each writes the same first configuration. If one server already
 // has a group, its leader will add the rest.
 func (s *Server) tryBootstrap() (done bool) {
