@@ -29,7 +29,7 @@ type builder struct {
 }
 
 // PictureFile is the name of the file, in the page's directory, that holds porcupine's visualization if it is too
-// large to embed. The caller must write that file.
+// large to embed. The caller must write that file, or clear Data.PictureFile.
 const PictureFile = "linearizability.html"
 
 // Build computes the data of a page from a run and its trace, in the format of trace.NewReader.

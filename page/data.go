@@ -21,8 +21,8 @@ type Data struct {
 	Messages    Table           `json:"messages"`
 	Sample      Sample          `json:"sample"`
 	Texts       []string        `json:"texts"`
-	Settings    string          `json:"settings"` // the scenario as YAML, with all generated values
-	Plan        string          `json:"plan"`     // a description of the scenario, with the planned faults
+	Settings    string          `json:"settings"` // the scenario or case as YAML, with all generated values
+	Plan        string          `json:"plan"`     // a description of the run, with the planned faults
 	Replay      []Command       `json:"replay"`
 	Picture     string          `json:"picture,omitempty"`      // porcupine's HTML page
 	PictureFile string          `json:"picture_file,omitempty"` // its file name, if it is too large for the page
@@ -50,7 +50,7 @@ type Facts struct {
 	Took        int64  `json:"took"`     // elapsed real time
 	Happened    uint64 `json:"happened"` // number of events that the event queue ran; 0 if unknown
 	Memory      uint64 `json:"memory"`   // peak memory of the process, in bytes; 0 if unknown
-	Done        int    `json:"done"`     // number of operations that succeeded
+	Done        int    `json:"done"`     // number of operations that returned a result: Done or Unmet
 	Refused     int    `json:"refused"`  // number that failed and had no effect
 	Unknown     int    `json:"unknown"`  // number whose outcome is unknown
 }
@@ -109,7 +109,7 @@ type RoleInterval struct {
 	Role  string `json:"role"`
 }
 
-// Clock is the offset and rate of a node's clock from At until the node's next Clock.
+// Clock is the offset of a node's clock at the time At, and its rate until the node's next Clock.
 type Clock struct {
 	Node   int     `json:"node"`
 	At     int64   `json:"at"`
@@ -147,8 +147,8 @@ type Command struct {
 	About string `json:"about"`
 }
 
-// opColumns names the columns of Data.Ops. In all tables, a column of texts or nodes holds indices in Texts or
-// Nodes, and -1 for none.
+// opColumns names the columns of Data.Ops: "what" is the request, and "answer" the response. In all tables, a
+// column of texts or nodes holds indices in Texts or Nodes, and -1 for none.
 func opColumns() []string {
 	return []string{"node", "kind", "key", "outcome", "call", "took", "server", "what", "answer", "error"}
 }
@@ -157,6 +157,7 @@ func opColumns() []string {
 func eventColumns() []string { return []string{"at", "node", "kind", "level", "text"} }
 
 // messageColumns names the columns of Data.Messages. "fate" is the reason for a drop, or -1 if the message arrived.
+// For a dropped message, "sent" is the time of the drop.
 func messageColumns() []string {
 	return []string{"sent", "took", "from", "to", "bytes", "protocol", "fate"}
 }

@@ -48,10 +48,10 @@ type Op struct {
 
 // Outcomes of operations in the page.
 const (
-	Done    = "done"
-	Unmet   = "condition not met"
-	Refused = "refused"
-	Unknown = "unknown"
+	Done    = "done"              // it succeeded
+	Unmet   = "condition not met" // it returned a result, but its condition failed
+	Refused = "refused"           // it failed and had no effect
+	Unknown = "unknown"           // it may or may not have taken effect
 )
 
 // Outcome converts an operation's outcome. A successful one is Unmet if effective is false: its condition failed.

@@ -17,7 +17,7 @@ func (c command) all() []command {
 // scenarioNames is a shell command that prints the scenarios known to simctl.
 const scenarioNames = `simctl list 2>/dev/null | cut -d " " -f 1`
 
-// takesScenarios reports whether the command's arguments can be scenarios.
+// takesScenarios reports whether to offer scenario names as the command's arguments.
 func (c command) takesScenarios() bool {
 	return c.words[0] == "simctl" && c.takesFiles() && c.words[len(c.words)-1] != "trace"
 }
@@ -87,7 +87,7 @@ complete -F _PROGRAM PROGRAM
 `)
 }
 
-// zsh returns the completion for zsh, with a description of each word.
+// zsh returns the completion for zsh, with descriptions of the commands and options.
 func (c command) zsh() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "#compdef %s\n# generated from the help of %s\n\n", c.words[0], c.words[0])

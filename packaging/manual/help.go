@@ -10,7 +10,7 @@ import (
 type command struct {
 	words       []string // the program, then the names of the commands: tribune kv put
 	summary     string   // from the parent's list of subcommands; for a program, from programs in main.go
-	usage       string   // rest of the command line, after the words
+	usage       string   // rest of the usage line, after the words
 	text        string   // the description, without common indentation
 	options     []option
 	subcommands []command
@@ -31,7 +31,7 @@ func (o option) takesFile() bool {
 		strings.HasPrefix(o.description, "directory ")
 }
 
-// takesFiles reports whether the command's arguments can be names of files.
+// takesFiles reports whether the command's usage line has a placeholder for a file or directory.
 func (c command) takesFiles() bool { return filePlaceholder.MatchString(c.usage) }
 
 var (

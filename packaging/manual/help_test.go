@@ -87,8 +87,8 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestReadRejectsOtherFormats checks that an unknown help format is an error, so that a manual page
-// cannot silently lose options.
+// TestReadRejectsOtherFormats checks that a missing usage line, an empty list of commands and an option
+// in an unknown format are errors.
 func TestReadRejectsOtherFormats(t *testing.T) {
 	for name, text := range map[string]string{
 		"no usage":    "tool keeps keys\n",

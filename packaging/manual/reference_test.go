@@ -47,7 +47,7 @@ func TestReferencePagesAreCurrent(t *testing.T) {
 	}
 }
 
-// markdown returns the reference page of a program. Descriptions are left to -h and the manual pages.
+// markdown returns the reference page of a program. Details are left to -h and the manual pages.
 func markdown(program command) string {
 	leaves := slices.DeleteFunc(program.all(), func(c command) bool { return len(c.subcommands) > 0 })
 	shared := sharedOptions(leaves)
@@ -78,7 +78,7 @@ func markdown(program command) string {
 	return b.String()
 }
 
-// sharedOptions returns the options that more than two thirds of the commands have.
+// sharedOptions returns the options, except -h, that more than two thirds of the commands have.
 func sharedOptions(all []command) (shared []option) {
 	uses := map[option]int{}
 	for _, c := range all {

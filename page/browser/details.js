@@ -110,7 +110,7 @@ class Details {
     ].filter(Boolean);
   }
 
-  // conditionsAt lists the faults, the leader and the unavailable nodes at a time.
+  // conditionsAt lists the roles (such as leader), faults, and paused or down nodes (except clients) at a time.
   conditionsAt(time) {
     const { faults, terms, states, nodes } = this.app.run;
     return [
