@@ -1,5 +1,5 @@
 about: >
-  Certificates expire within seconds, and skewed clocks make them expired or not yet valid for peers.
+  Some certificates expire within seconds, and skewed clocks make them expired or not yet valid for peers.
   Servers accept no certificate outside its validity period, and the cluster recovers by reloads alone.
 topology: {servers: 3, agents: 2, clients: 3}
 agent: {encryption: expiring}

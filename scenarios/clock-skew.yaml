@@ -1,5 +1,5 @@
 about: >
-  The servers' clocks are off by up to ten minutes, and jump by minutes.
+  The servers' clocks start up to ten minutes off, and jump by minutes.
 clocks: {skew: 10m}
 duration: 60s
 faults:

@@ -1,6 +1,6 @@
 about: >
   New leaders are cut off, completely at the moment of their election, or in one direction a few
-  milliseconds later. Their writes must wait, and must disappear if another leader was elected.
+  milliseconds later. They must not acknowledge a write before a majority has stored it.
 workload: {rate: 60, keys: 3}
 duration: 80s
 faults:

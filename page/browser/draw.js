@@ -307,7 +307,7 @@ function drawFlag(scene, f) {
   addHitBox(scene, x - 4, RULER - 11, 8, 10, f);
 }
 
-// drawFindings marks the first operation of each finding, even if operations are shown as a histogram.
+// drawFindings marks the first operation of each finding, even in a histogram, unless the filter hides it.
 function drawFindings(scene) {
   const { ctx, run, view, layout, colors } = scene;
   ctx.strokeStyle = colors.bad;
@@ -389,7 +389,7 @@ function startTime(item) {
   return null;
 }
 
-// drawOverview draws the whole run: the number of operations, faults, findings, and the current window.
+// drawOverview draws the whole run: a histogram of its operations, its faults and findings, and the current window.
 function drawOverview(ctx, scene, height) {
   const { run, view, colors } = scene;
   const all = new View(run.end, () => {});

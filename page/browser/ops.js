@@ -40,7 +40,7 @@ function drawDensity(scene, lane, ops, first, last) {
 }
 
 // drawOp draws an operation from its call to its return. The outcome determines the colour and the shape:
-// filled, hollow, a diamond, or an open end with a cross.
+// filled, hollow, a diamond, or a dashed outline that ends in a cross.
 function drawOp(scene, lane, op) {
   const { ctx, view, colors } = scene;
   const x = view.x(op.call);

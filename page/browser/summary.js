@@ -4,7 +4,7 @@
 // small display.
 const FIRST_FINDINGS = 3;
 
-// writeSummary fills in the part above the timeline.
+// writeSummary fills in the header and the verdicts.
 function writeSummary(app) {
   const { run } = app;
   const r = run.run;
