@@ -67,8 +67,8 @@ func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (ap
 	return resp, err
 }
 
-// queryExplain returns the query for a name. A name without a query returns fault.NotFound, here and in
-// queryExecute.
+// queryExplain returns the query for a name or ID. If there is none, it returns fault.NotFound, as
+// queryExecute does.
 func (s *Server) queryExplain(ctx context.Context, c *call,
 	r api.QueryExecuteRequest) (api.QueryExplainResponse, error) {
 	var resp api.QueryExplainResponse

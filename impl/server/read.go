@@ -182,7 +182,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 				return fault.New(fault.NotLeader, "this server is shutting down") // another server can continue
 			}
 			if ended != nil {
-				return nil // timed out: return the last result
+				return nil // timed out or cancelled: return the last result
 			}
 			blocks = false // return the result, but first determine its age
 			continue

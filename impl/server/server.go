@@ -8,9 +8,10 @@
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
-//   - pipeline.go routes every request: to another datacenter (wan.go) or to the leader (forward.go).
-//   - authorize.go resolves tokens, and rights.go defines the rights that requests need. acl*.go manage
-//     tokens and policies, their replication and their roll-out.
+//   - pipeline.go routes every request: to another datacenter (wan.go), to the leader (forward.go), or to a
+//     handler on this server.
+//   - authorize.go resolves tokens, and rights.go, with package authz, defines the rights that requests need.
+//     acl*.go manage tokens and policies, their replication and their roll-out.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.
 //   - addresses.go tracks the addresses of the other servers.
@@ -362,7 +363,7 @@ func (s *Server) StateDigest() (string, error) { return s.fsm.Digest() }
 // apply to it, so it must not be used to serve a request.
 func (s *Server) ReadState() *store.Txn { return s.fsm.Store().Read() }
 
-// Watched returns the number of watch channels on which blocking queries wait.
+// Watched returns the number of watch channels on which blocking queries wait; a channel counts once per waiter.
 func (s *Server) Watched() int { return s.fsm.Store().Watched() }
 
 // Failed returns a channel that receives the error that stops the server, such as a broken disk; the caller

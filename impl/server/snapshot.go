@@ -30,8 +30,8 @@ import (
 // tagRestore is the gossip tag of servers that can apply restore commands.
 const tagRestore = "ft_restore"
 
-// restoreChunkSize is the size of the log entries of a restore. Raft sends up to 64 entries in one
-// message, which must reach a follower within its timeout.
+// restoreChunkSize is the maximum size of the data in a log entry of a restore. Raft sends up to 64 entries in
+// one message, which must reach a follower within its timeout.
 const restoreChunkSize = 128 << 10
 
 // maxBackupLag is how far a server may be behind the leader for WriteSnapshot.
@@ -133,8 +133,8 @@ func (s *Server) adaptSnapshot(state *fsm.State) (err error) {
 	return err
 }
 
-// replicateSnapshot appends a snapshot's state to the log and commits the switch to it. Of concurrent
-// restores, the one that started last succeeds.
+// replicateSnapshot appends a snapshot's state to the log and commits the switch to it. It fails if another
+// restore begins to append in between.
 func (s *Server) replicateSnapshot(ctx context.Context, c *call, snap *snapshot.Snapshot, grace time.Duration) error {
 	var upload bytes.Buffer
 	if err := fsm.WriteUpload(&upload, snap.State); err != nil {
@@ -167,7 +167,7 @@ func (s *Server) replicateSnapshot(ctx context.Context, c *call, snap *snapshot.
 // rows keep their indexes, which may be below those that watchers have seen, so every result counts as
 // changed by the last restore.
 //
-// A single key is the exception, since clients use its ModifyIndex and the reported index
+// A single existing key is the exception, since clients use its ModifyIndex and the reported index
 // interchangeably, to wait and to check-and-set. Its index is raised only for a watcher that has seen a
 // later version, or that was waiting when the state was replaced.
 func indexAfterRestore(tx *store.Txn, c *call, index uint64, found, replaced bool) (uint64, error) {
