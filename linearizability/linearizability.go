@@ -59,7 +59,7 @@ type Op struct {
 	Seen     string `json:"seen,omitempty"`      // the value that the get returned
 	SeenAt   uint64 `json:"seen_at,omitempty"`   // the index that the get returned; 0 if unknown
 	ServedBy string `json:"served_by,omitempty"` // the node to which the client sent the request
-	Life     int    `json:"life,omitempty"`      // for a get, the incarnation of ServedBy; 0 if unknown
+	Life     int    `json:"life,omitempty"`      // for a get, ServedBy's incarnation; 0 if not recorded
 
 	// The age of a get's result, according to the server.
 	Contact     time.Duration `json:"contact,omitempty"`   // time since the server's last contact with the leader
@@ -82,7 +82,7 @@ type Result struct {
 	Verdict Verdict
 	Ops     int                     // number of operations checked
 	Keys    []string                // the keys (or groups of keys, or "lock") that are not linearizable
-	Relaxed []string                // keys checked without refused operations, as the full search exceeded its budget
+	Relaxed []string                // keys (or "lock") that exceeded the budget and were rechecked without refusals
 	checked map[string]searchResult // the search of each key in Keys, for Visualization
 }
 

@@ -34,7 +34,7 @@ type LockOp struct {
 	Error   string        `json:"error,omitempty"`
 
 	// The result.
-	Done   bool   `json:"done,omitempty"`   // the acquire, release or renewal succeeded
+	Done   bool   `json:"done,omitempty"`   // the acquire, release or renewal succeeded; meaningless otherwise
 	Gone   bool   `json:"gone,omitempty"`   // the acquire was refused because the session has ended
 	Holder string `json:"holder,omitempty"` // the session that the read saw holding the lock; empty if none
 	Token  uint64 `json:"token,omitempty"`  // the fencing token (LockIndex) that the read returned

@@ -182,7 +182,7 @@ type txnState struct {
 	closed  bool       // endOfHistory was applied
 }
 
-// keyState is the state of a key in a txnState. An unknown index is greater than latest and,
+// keyState is the state of a key in a txnState. An unknown index is greater than entry.latest and,
 // unless upperBound is 0, less than upperBound. All writes of a transaction have the same index.
 type keyState struct {
 	entry

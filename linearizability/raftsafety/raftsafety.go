@@ -29,7 +29,7 @@ type Entry struct {
 // Observation is the visible state of a running server.
 type Observation struct {
 	Server string // its name
-	ID     string // its ID in the group; a server that lost its disk gets a new one
+	ID     string // its ID in the raft group; a server that lost its disk gets a new one
 	Life   int    // its incarnation: any number that changes when its raft node restarts
 
 	Leader    bool
@@ -51,7 +51,7 @@ type Observation struct {
 	Silent bool // its disk is unresponsive
 }
 
-// Monitor checks the servers of one group. Use it from one goroutine at a time.
+// Monitor checks the servers of one raft group. Use it from one goroutine at a time.
 type Monitor struct {
 	reporter     Reporter
 	leaders      map[uint64]string       // the leader of each term
@@ -162,7 +162,7 @@ func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 }
 
 // checkPersistence checks that a server's term and votes survive restarts, and that it votes once per
-// term. A server may forget term 1, in which it bootstrapped, since no other server knew of that term.
+// term. A server may forget term 1, which bootstrapping sets without an election.
 func (m *Monitor) checkPersistence(o Observation) {
 	prev := m.hardStates[o.ID]
 	if o.Term < prev.term && prev.term > 1 {
@@ -242,7 +242,7 @@ func (m *Monitor) committedBy(term uint64) uint64 {
 }
 
 // checkElection checks that a majority can have voted for a leader. It skips leaders that changed
-// the membership in their term, because other voters elected them. It also skips a leader if its
+// the membership in their term, because other voters may have elected them. It also skips a leader if its
 // log can be read only after its term, because the log may have lost the membership change.
 func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observation) {
 	inc.deferred = append(inc.deferred, func(current Observation) {
