@@ -8,7 +8,7 @@ import (
 )
 
 // Triggers lists the events of an agent that can trigger a fault. They are found
-// in the log lines of raft, serf and the agent, and in their disk operations.
+// in the log lines of raft, serf, memberlist and the agent, and in disk operations.
 func Triggers() []nemesis.Trigger {
 	return slices.Concat(electionTriggers(), logTriggers(), snapshotTriggers(), memberTriggers())
 }
@@ -35,10 +35,10 @@ func after(name, about, op, file string) nemesis.Trigger {
 	return t
 }
 
-// Regular expressions that capture the peer in a log line of raft or serf.
+// Regular expressions that capture the peer in a log line.
 const (
 	byID     = `(?P<peer>[0-9a-f-]{36})`
-	byName   = `(?P<peer>[^\s.]+)(?: |$)` // names in the WAN pool have a dot
+	byName   = `(?P<peer>[^\s.]+)(?: |$)` // excludes the WAN pool, whose names have a dot
 	byVoter  = `\{Voter \S+ (?P<peer>[0-9.:]+)\}`
 	byOrigin = `from=(?P<peer>[0-9.:]+)`
 )

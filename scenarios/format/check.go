@@ -272,7 +272,7 @@ func (c *checker) checks() {
 	c.requiredClients()
 }
 
-// allow checks the section allow, which lists the gaps that a run is expected to have.
+// allow checks the section allow, which lists the gaps that a run may have.
 func (c *checker) allow() {
 	a := c.scenario.Allow
 	known := verdict.OperationKinds()

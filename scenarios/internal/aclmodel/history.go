@@ -53,7 +53,7 @@ type Verdict int
 // The verdicts.
 const (
 	Explained   Verdict = iota // a version that may have been in effect explains the response
-	WrongRights                // no version explains the response
+	WrongRights                // no version that had been requested by then explains the response
 	Outdated                   // only a version that had already been replaced explains the response
 	Missing                    // the token was not found although it existed
 )

@@ -116,7 +116,8 @@ func (s state) viewRole(r role) role {
 	return r
 }
 
-// aclTarget identifies the object of an ACL write. Each write has a unique Description, which its signature uses.
+// aclTarget identifies the object that a request creates or updates. Each such request has a unique Description, which
+// its signature uses.
 type aclTarget struct {
 	kind string // "policy", "role" or "token"
 	id   string // empty for a creation
