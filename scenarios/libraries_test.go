@@ -40,7 +40,7 @@ func TestLibraryPatchesPreserveFingerprints(t *testing.T) {
 			t.Parallel()
 			s := load(t, file)
 			s.Topology.Agents = agents
-			s.Schedule.Kind = "shuffle" // other schedules consume a random number at each lock
+			s.Schedule.Kind = "shuffle" // other schedules can preempt a goroutine at each lock
 			var fingerprints [2]string
 			for i, binary := range binaries {
 				order := runner.Order{Scenario: s, Seed: 1, Unchecked: true}

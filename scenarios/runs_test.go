@@ -22,7 +22,7 @@ func TestLogReplayIncludesLastEntries(t *testing.T) {
 	}
 }
 
-// stalledDiskScenario is a scenario whose new leader has most of its log on a stalled disk.
+// stalledDiskScenario is a scenario in which the disk of a new leader stalls as soon as it is elected.
 const stalledDiskScenario = `
 topology: {servers: 3, clients: 4}
 workload: {rate: 150}

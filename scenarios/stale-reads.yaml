@@ -1,7 +1,7 @@
 about: >
   Stale reads from all servers, some of them cut off, paused or killed. No read may be older than its
-  response states (X-Consul-LastContact) by more than checks.lag, and reads on one server do not go
-  backwards until it restarts.
+  response states (X-Consul-LastContact) by more than checks.lag. Once a server has caught up with a
+  leader, its reads do not go backwards until it restarts.
 topology: {servers: 5, clients: 10}
 workload: {rate: 150, keys: 3, reads: stale, mix: {get: 80, put: 15, cas: 3, delete: 2}, stick: true}
 agent: {raft_snapshot_threshold: 200, raft_trailing_logs: 50}
