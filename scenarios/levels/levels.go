@@ -55,8 +55,8 @@ const (
 	// From and To delimit the period in which the initial levels are sampled: by then a cluster has a leader and its
 	// connections. An early fault ends the period before To.
 	From, To = 3 * time.Second, 8 * time.Second
-	// Limit is the time within which resources must be released: idle connections between servers
-	// live for up to a minute, and the blocking queries of disconnected clients last until their wait time expires.
+	// Limit is the time within which resources must be released. The blocking queries of disconnected clients may
+	// last until their wait time expires.
 	Limit = 90 * time.Second
 	// Goroutines and Streams are the allowed growth of a level. PeerGoroutines and PeerStreams are added for each
 	// server in the cluster. The allowance covers legitimate growth: a former leader keeps up to three idle streams

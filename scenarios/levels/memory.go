@@ -14,7 +14,7 @@ type Memory struct {
 	Held  map[string]uint64 `json:"held"`  // mean per process, by kind of node
 	State uint64            `json:"state"` // one copy of the replicated state
 	World uint64            `json:"world"` // what remains without the agents and that copy
-	// Members is the number of agents in the cluster. Each agent knows all of them.
+	// Members is the number of agents in all datacenters, including servers.
 	Members int `json:"members,omitempty"`
 }
 

@@ -47,9 +47,9 @@ type Outcome string
 
 // The outcomes of a generated mutant.
 const (
-	Caught    Outcome = "caught"    // a check failed, or the run's process died
+	Caught    Outcome = "caught"    // a check found an unexpected violation, or the run's process died
 	Hung      Outcome = "hung"      // caught, since a run exceeded its CPU limit or its virtual time stalled
-	Missed    Outcome = "missed"    // the mutation changed a value or a branch in some runs; those tried passed
+	Missed    Outcome = "missed"    // it changed a value or a branch in some runs; none of those tried caught it
 	Unchanged Outcome = "unchanged" // runs reached its code, but never with values for which it makes a difference
 	Unreached Outcome = "unreached" // no run reached its code
 )

@@ -30,7 +30,7 @@ type Rate struct {
 	Mutant   string `json:"mutant"`
 	Scenario string `json:"scenario"`
 	Seeds    int    `json:"seeds"`  // number of runs, with seeds from 1 on
-	Caught   int    `json:"caught"` // number of runs with a failed check
+	Caught   int    `json:"caught"` // number of runs that fail with the mutant and pass without it
 	// Rate is Caught divided by Seeds, and Interval its 95 % confidence interval (Wilson), both
 	// rounded to thousandths.
 	Rate     float64    `json:"rate"`

@@ -89,7 +89,7 @@ func must(pair pki.Pair, err error) pki.Pair {
 	return pair
 }
 
-// Issue returns a certificate for an agent that is valid from ten years ago until ten years from now.
+// Issue returns a certificate for an agent that is valid from ten years ago until about ten years from now.
 func (s *Store) Issue(name string) pki.Pair {
 	return s.IssueBetween(name, time.Now().Add(-margin), time.Now().Add(margin))
 }
