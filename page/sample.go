@@ -3,6 +3,7 @@ package page
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"tribune/sim/trace"
@@ -171,7 +172,8 @@ func (b *builder) events(windows []Window) {
 func (b *builder) faultTexts() map[string]bool {
 	texts := map[string]bool{}
 	for _, f := range b.run.Faults {
-		texts[f.Text] = true
+		injected, _, _ := strings.Cut(f.Text, "; ") // the event lacks the losses that follow
+		texts[f.Text], texts[injected] = true, true
 	}
 	return texts
 }

@@ -119,7 +119,8 @@ func (s *Server) checkCertificateSupport() error {
 	for _, m := range s.pool.Members() {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft &&
 			m.Tags["build"] != s.config.Build {
-			return fault.New(fault.Internal, "no root certificate yet: the server %s runs release %s; upgrade it first",
+			return fault.New(fault.Internal,
+				"cannot create a root certificate: the server %s runs release %s; upgrade all servers first",
 				m.Name, m.Tags["build"])
 		}
 	}

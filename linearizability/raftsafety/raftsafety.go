@@ -311,7 +311,7 @@ func (m *Monitor) Committed(to uint64) ([]Entry, error) {
 	for i := uint64(1); i <= to; i++ {
 		e, ok := m.entries[i]
 		if !ok {
-			return nil, fmt.Errorf("entry %d was compacted before it was observed", i)
+			return nil, fmt.Errorf("entry %d was never observed as committed", i)
 		}
 		all = append(all, e)
 	}

@@ -54,11 +54,11 @@ func SplitRate(n, available int, latency float64) float64 {
 }
 
 // Downtime returns the expected time without a leader in Ongaro's model, in which each heartbeat
-// restarts the followers' timers, and the leader sends one every T/2. broadcast is the dissertation's W:
+// restarts the followers' timers, and the leader sends one every T/2. diskWrite is the dissertation's W:
 // the time to write a vote to disk.
-func Downtime(n, available int, latency, broadcast float64) float64 {
+func Downtime(n, available int, latency, diskWrite float64) float64 {
 	p := SplitRate(n, available, latency)
-	return (1+1/float64(available+1)+latency)/(1-p) + latency + broadcast - .25
+	return (1+1/float64(available+1)+latency)/(1-p) + latency + diskWrite - .25
 }
 
 func binomial(n, k int) float64 {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -19,7 +20,8 @@ const scenarioNames = `simctl list 2>/dev/null | cut -d " " -f 1`
 
 // takesScenarios reports whether to offer scenario names as the command's arguments.
 func (c command) takesScenarios() bool {
-	return c.words[0] == "simctl" && c.takesFiles() && c.words[len(c.words)-1] != "trace"
+	return c.words[0] == "simctl" && c.takesFiles() &&
+		!slices.Contains([]string{"trace", "replay", "new", "build"}, c.words[len(c.words)-1])
 }
 
 // bash returns the completion for bash. The script uses no helpers of the bash-completion

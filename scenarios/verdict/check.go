@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -79,7 +80,8 @@ func (r *Result) recovery(expected string) {
 			continue
 		}
 		got = spec.Violated
-		texts = append(texts, fmt.Sprintf("no %s in time (%s)", part.Name, part.Text))
+		reason := cmp.Or(part.Text, fmt.Sprintf("it took %v", part.After.Round(time.Millisecond)))
+		texts = append(texts, fmt.Sprintf("no %s in time (%s)", part.Name, reason))
 	}
 	if r.Unread != "" {
 		got = spec.Violated
