@@ -34,24 +34,24 @@ type Options struct {
 // "pct" is the scheduler of Burckhardt, Kothari, Musuvathi and Nagarakatti, A Randomized Scheduler
 // with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010. Each goroutine has a random priority,
 // and the runnable one with the highest priority runs. At Depth-1 random steps, the change points, the
-// priority of the running goroutine falls below all others. A bug that needs Depth steps in a
+// priority of the running goroutine falls below all initial ones. A bug that needs Depth steps in a
 // certain order, among n goroutines and k steps, appears with a probability of at least
 // 1/(n*k^(Depth-1)), whereas a uniform scheduler must make the right choice at each of many turns. Two things
 // differ from the paper, because servers do not terminate:
 //
 //   - Each node has its own priorities, since nodes share no memory. With common priorities most change
 //     points would have no effect, and one node would starve another. A goroutine that yields
-//     (runtime.Gosched) waits for others, so it gets the lowest priority of its node.
+//     (runtime.Gosched) probably waits for others, so it gets the lowest priority of its node.
 //   - The steps of a node (points and turns) are divided into windows. Each window has new
 //     priorities for all goroutines, and new change points: Depth-1 changes among millions of steps
 //     would have no effect. The k of the bound is the size of the window. A bug has a new chance in
-//     each window, if its steps fit into one. So each process of a node picks a random size, a power
+//     each window, if its steps fit into one. So by default each node picks a random size, a power
 //     of two from 16 to 16384. Windows also prevent starvation, because priorities change. The
 //     bound of the paper does not cover a bug whose steps lie in different windows.
 type Schedule struct {
 	Kind   string `yaml:"kind"`   // shuffle, walk or pct
 	Depth  int    `yaml:"depth"`  // for pct, 1 to 16; 1 has no change points; 0: 3
-	Window int    `yaml:"window"` // for pct, in steps; 0: a random size for each process
+	Window int    `yaml:"window"` // for pct, in steps; 0: a random size for each node
 }
 
 // Limits of a Schedule.

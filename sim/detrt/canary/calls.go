@@ -26,7 +26,7 @@ func callCanaries() []canary {
 	}
 }
 
-// systemCalls has a node make a system call through each patched function of package syscall. The node's kernel
+// systemCalls has a node make system calls through patched functions of package syscall. The node's kernel
 // gives most calls the same response, which no real machine would. The last call ends the process.
 func systemCalls(out io.Writer) {
 	n := detrt.NewNode("n", 1)
