@@ -26,7 +26,7 @@ type support uint8
 
 const (
 	simulated   support = iota
-	inert               // accepted; it changes nothing that a program could observe here
+	inert               // accepted without an effect; getsockopt still returns an option's value
 	unavailable         // the call fails as on a Linux that lacks the feature
 	refused             // the run ends
 )

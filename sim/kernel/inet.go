@@ -41,7 +41,7 @@ func (s *inet) kind() int32 {
 	return unix.SOCK_STREAM
 }
 
-// anyAddress returns the address of a socket that the program has not bound.
+// anyAddress returns the wildcard address for the socket.
 func (s *inet) anyAddress() netip.Addr {
 	switch {
 	case s.v6only:

@@ -33,7 +33,7 @@ type watch struct {
 	mask   uint32
 }
 
-// reportedEvents lists the events that a watch can select. Reading or opening a file causes none.
+// reportedEvents lists the events that a watch can select: all but IN_ACCESS, IN_OPEN and IN_CLOSE_NOWRITE.
 const reportedEvents = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CLOSE_WRITE | unix.IN_DELETE |
 	unix.IN_DELETE_SELF | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_MOVE_SELF
 
