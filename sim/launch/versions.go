@@ -18,8 +18,8 @@ import (
 
 // A binary has one version of each module, and the go command selects the highest that any module requires.
 // Tribune's requirements would thus change the program under test. So if the go.mod of a test replaces
-// a program's module, by a folder or a release, the build uses a temporary go.mod, which pins each library
-// to the version that a build in that module has.
+// a program's module, by a folder or a release, the build uses a temporary go.mod, which pins the libraries
+// to the versions that a build in that module has.
 
 // moduleVersion is a module at a version. If Version is empty, Path is a module at any version, or a folder.
 type moduleVersion struct{ Path, Version string }
@@ -67,7 +67,7 @@ type versions struct {
 	edits     []string                // further flags of go mod edit
 	sums      []string                // go.sum files
 	conflicts map[string]bool         // modules that the programs need in different versions
-	notes     []string                // a line for each difference from the programs' own builds
+	notes     []string                // messages about versions that could not be pinned
 }
 
 // programVersions returns the versions of the programs whose modules the test's go.mod replaces; nil if
@@ -199,7 +199,7 @@ func (v *versions) keepSettings(godebug string, test goMod) {
 }
 
 // keepReplacements keeps the checksums and the replace directives of a program's module. The go command needs
-// them even for modules from which it compiles no package.
+// them even for modules from which it compiles no package. The test's own replace directives take precedence.
 func (v *versions) keepReplacements(program *tool, test goMod) error {
 	f, err := program.goMod()
 	if err != nil {

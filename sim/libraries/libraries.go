@@ -12,5 +12,5 @@ import (
 	"tribune/sim/overlay"
 )
 
-// Faster returns the patches. They belong together: a build uses all of them or none.
+// Faster returns the patches. They belong together: use all of them or none.
 func Faster() []overlay.Patch { return slices.Concat(memberlist, serf) }

@@ -9,7 +9,7 @@ import (
 )
 
 // Shared caches the decoded values of recent messages across all nodes. The nodes of a world are goroutines of one
-// process, and each message of a gossip pool reaches all of them many times. It is safe for concurrent use.
+// process, and each member of a gossip pool receives the same messages many times. It is safe for concurrent use.
 type Shared[T any] struct {
 	decode func([]byte) (T, error)
 	recent [1 << 14]atomic.Pointer[message[T]] // by checksum

@@ -15,7 +15,7 @@ const (
 )
 
 // Anchoring replaces the times of a failing run's faults by triggers, as long as the run still fails in the same
-// way. Such a case survives changes of the program that shift all events by some milliseconds.
+// way. Such a case is more likely to survive changes of the program that shift all events by some milliseconds.
 type Anchoring struct {
 	// Passages returns the trigger hits of a run with these faults, and reports whether the run had a result.
 	Passages func(context.Context, []Fault) ([]Hit, bool)
@@ -67,8 +67,8 @@ func anchored(f Fault, hits []Hit) []Fault {
 }
 
 // WithoutAnchoring returns a context for shrinking, with three quarters of the time that ctx has left. The
-// rest is reserved for Anchoring, since a case with faults at fixed times, however small, breaks with the
-// next change of the program.
+// rest is reserved for Anchoring, since a case with faults at fixed times, however small, may stop failing
+// with the next change of the program.
 func WithoutAnchoring(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {

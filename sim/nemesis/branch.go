@@ -108,7 +108,7 @@ func CheckBranches(branches []Branch, duration time.Duration) error {
 }
 
 // DrawBranched is like Draw for a case with branches. The result keeps all injections of Draw, even those that a
-// branch cancels: each has a goroutine that waits for its time, and omitting it would change the run before the branch.
+// branch cancels, since omitting one could change the run before the branch: a goroutine waits for each timed one.
 func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Duration, branches []Branch) []Injection {
 	all := c.Draw(faults, seed, duration)
 	for i, reseed := range Reseeds(seed, branches) {

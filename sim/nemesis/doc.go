@@ -12,7 +12,7 @@
 //   - topology.go, check.go: the possible targets, and the validation of faults.
 //   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go: groups of nodes.
 //   - draw.go: an Injection is a fault at one time. Its random targets and jitter are chosen in advance, from
-//     streams named after the fault; random.go: the generation of random faults.
+//     random streams named after the fault; random.go: the generation of random faults.
 //   - watch.go: the triggers, and the detection of their hits; trigger.go: faults that wait for one.
 //   - recorder.go, reached.go, vary.go, smaller.go: the triggers hit in a run, and variations and
 //     reductions of faults.

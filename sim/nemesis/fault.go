@@ -67,7 +67,7 @@ func (f Fault) kindFields() map[string]bool {
 	return given
 }
 
-// dividesAll reports whether the fault is a partition that assigns every member to a side, and so has no target.
+// dividesAll reports whether the fault is a partition of all Servers and Others, and so has no target.
 func (f Fault) dividesAll() bool {
 	return f.Kind == "partition" && (f.Shape == "halves" || f.Shape == "ring")
 }
