@@ -208,8 +208,8 @@ func (r *registry) maintain(exists bool, path, id string, c ownedCheck) {
 	}
 }
 
-// reboot restarts the agent after an orderly stop (mode 0), a kill (1) or a power failure (2). Checks are then
-// critical, unless they have had an update.
+// reboot restarts the agent after an orderly stop (mode 0), a kill (1) or a power failure (2). A check then has
+// the result of its last update, or is critical if it had none. A power failure may lose updates.
 func (r *registry) reboot(mode int) {
 	const powerFailure = 2
 	r.restart(auditedAgent, []func(*sim.Node){

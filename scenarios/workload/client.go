@@ -33,13 +33,13 @@ type client struct {
 	apis    []*api.Client // one API client for each of agents
 	rng     *rand.Rand
 	current int               // index of its current agent in agents and apis
-	seen    map[string]uint64 // by key: the ModifyIndex in its last get, if that found the key
+	seen    map[string]uint64 // by key: the ModifyIndex in its last successful get, if that found the key
 	writes  int
 	indexes map[string]uint64 // the last X-Consul-Index by scope; see checkMonotonic
 
 	// Only the watchers (watcher.go) set these.
 	wait         time.Duration // wait time of its blocking queries
-	lastResponse time.Duration // when a blocking query last returned
+	lastResponse time.Duration // when a blocking query last returned without an error
 }
 
 // start starts a client on each node, and returns nodes. first is the first client's number in the histories (see

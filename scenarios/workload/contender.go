@@ -23,7 +23,7 @@ var contendersGroup = Group{
 
 const (
 	maxHold       = 8 * time.Second
-	writeEvery    = 100 * time.Millisecond // mean pause between a holder's writes to the resource
+	writeEvery    = 100 * time.Millisecond // mean pause after a holder's write to the resource
 	maxWriteDelay = 100 * time.Millisecond // upper bound on a write's latency
 )
 
@@ -256,7 +256,7 @@ func (c *contender) recordAlive(requested time.Time, virtualTime time.Duration) 
 }
 
 // checkEnded reports a session that ended too early: before its TTL was over by the fastest clock, or
-// while its health checks passed. The sessions of a node that leaves the cluster end with it.
+// while its health checks passed. A session may end early if it is destroyed, or if its node leaves the cluster.
 func (c *contender) checkEnded() {
 	if c.Injected(faults.Leave, c.created, c.creator) {
 		return
