@@ -12,7 +12,7 @@ type program struct {
 	path      string
 	main      func()
 	packages  []string // all its packages, including libraries
-	exclusive []string // the packages that this binary would not contain without the linked programs
+	exclusive []string // those that only linked programs import, except the standard library
 }
 
 // Indexes into the result of initSelectors.

@@ -1,7 +1,7 @@
 // Package sim is the simulated world: nodes with clocks, disks and processes, a network between
 // them, and a trace of all events.
 //
-// A world runs once, in a process of its own, on the deterministic runtime of package detrt. The
+// A world runs once, in an OS process of its own, on the deterministic runtime of package detrt. The
 // same seed and the same function give the same run, event by event. Programs run unchanged: they
 // use the network and the disk through a host.Host, or through packages net and os, and read the
 // time from their node's clock. Goroutines of the world itself belong to no node and see the true
@@ -53,7 +53,7 @@ type Options struct {
 	// Log, if not nil, also receives each of these lines.
 	Log func(at time.Duration, node, line string)
 	// Refused receives the error when a node's program makes a system call that is not simulated,
-	// see package kernel. The run cannot continue: the process exits when Refused returns. If
+	// see package kernel. The run cannot continue: the OS process exits when Refused returns. If
 	// Refused is nil, the error goes to standard error.
 	Refused func(error)
 	// Plain gives each Program host.Real() as its host. The program then reaches the node's network
@@ -81,11 +81,11 @@ type Stop struct {
 	Event uint64
 	After time.Duration
 	// Do is called on a goroutine of the world, after all other goroutines have blocked. It
-	// changes the rest of the run, so it should end the process.
+	// changes the rest of the run, so it should end the OS process.
 	Do func()
 }
 
-// stop schedules the call of Stop.Do a nanosecond after the requested time, when all events of that time
+// stop schedules the call of Stop.Do just after the requested time, when all events of that time
 // have happened. It does not wait: the goroutine that records the event may hold locks.
 func (w *World) stop() {
 	s := w.options.Stop
@@ -98,7 +98,7 @@ func (w *World) stop() {
 }
 
 // Settle waits about a nanosecond, until all other goroutines are blocked on a timer, a packet or a disk, or
-// forever. It is for a goroutine of the world that inspects the world and then ends the process. After Settle,
+// forever. It is for a goroutine of the world that inspects the world and then ends the OS process. After Settle,
 // garbage is no longer collected.
 func (w *World) Settle() {
 	w.stopped.Store(true)
@@ -206,7 +206,7 @@ type Violation struct {
 }
 
 // Run creates a world and runs f on a goroutine of the world. When f returns, the world ends with
-// all its processes. Run needs the deterministic runtime, and works only once in a process. In the
+// all its processes. Run needs the deterministic runtime, and works only once in an OS process. In the
 // world, only package sim may call synctest.Wait.
 func Run(o Options, f func(*World)) error {
 	if err := CheckStart(o.Start); err != nil {
@@ -256,7 +256,7 @@ func (w *World) refuse(r *kernel.Refusal) {
 }
 
 // tick reschedules itself after each Options.Pulse. It also flushes the trace, so that the trace is complete up to
-// the last tick if the process dies.
+// the last tick if the OS process dies.
 func (w *World) tick() {
 	w.mu.Lock()
 	_ = w.trace.Flush() // the flush at the end returns the error again

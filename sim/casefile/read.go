@@ -7,7 +7,7 @@
 //   - suggest.go: "did you mean" suggestions for misspelled words and keys.
 //   - write.go: writing.
 //
-// An error is one line with the file and, where they apply, the line number, the key and its valid values.
+// An error of Read is one line with the file and, where they apply, the line number, the key and its valid values.
 package casefile
 
 import (
