@@ -46,7 +46,7 @@ type shared struct {
 	groups   []Group
 	requests []verdict.Requests // by group
 
-	networks  int // number of subnets allocated by addNodes
+	networks  int // number of subnets allocated to groups of nodes
 	ungrouped int // number of nodes added by addNode
 }
 

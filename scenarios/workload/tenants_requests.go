@@ -41,7 +41,7 @@ type tokenRequest struct {
 	resource  string
 	level     aclmodel.Level
 	mode      tokenMode // empty: a read in any consistency mode
-	needsData bool      // needs the tenant's keys and services, which exist only in the primary datacenter
+	needsData bool      // needs the keys and services that createData writes in the primary datacenter
 	blocks    bool
 	// send sends the request. If ACLs filter its results instead of refusing it, send sets the decisions.
 	send func(*tenant, *api.Client, *api.QueryOptions, *tokenUse) error
