@@ -18,7 +18,7 @@ type retransmission struct {
 	waitingSince time.Duration // time of the last progress while data is pending, for Options.UserTimeout
 	due          time.Duration // time of the timer's event
 	rto          time.Duration // the retransmission timeout
-	retries      int           // number of retransmissions without a response
+	retries      int           // number of retransmission timeouts without a response
 }
 
 // arm starts the timer for retransmissions and for probes of a closed window. Each acknowledgement
@@ -67,8 +67,8 @@ func (c *conn) deadline() time.Duration {
 }
 
 // deadline returns when the sender must act if no acknowledgement arrives. Linux arms a tail loss probe
-// after each flight. A probe without a loss has no visible effect, so the simulator omits it if all
-// packets will arrive, which a real sender cannot know.
+// after each flight. A probe without a loss has no visible effect, so the simulator waits for the full
+// retransmission timeout if all packets will arrive, which a real sender cannot know.
 func (o *sender) deadline() time.Duration {
 	at := o.timerStart + o.rto
 	if !o.mayFireEarly() {
