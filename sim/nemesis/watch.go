@@ -129,7 +129,7 @@ type Watch struct {
 }
 
 // NewWatch returns a watch for a trigger, a file pattern and a regular expression for lines; both
-// may be empty. It panics if an expression is invalid; Check finds such errors.
+// may be empty. It panics if an expression is invalid; Topology.Check and Topology.CheckTriggers find such errors.
 func NewWatch(p Trigger, file, line string) *Watch {
 	w := &Watch{trigger: p, file: p.Disk.File, last: map[string]string{}}
 	if file != "" && strings.TrimSuffix(p.Takes, "!") == "file" {

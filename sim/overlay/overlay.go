@@ -2,8 +2,8 @@
 //
 // A Patch names a file of the standard library, of this module or of a library, and replaces a text
 // in it. The text must occur exactly once, or a given number of times. Otherwise the build fails
-// with the Go version, the patch and the file, so a patch never changes the wrong place after an
-// update.
+// with an error that names the Go version, the patch and the file. This detects patches that no longer
+// apply after an update.
 //
 // The go tool's -overlay flag replaces files of the standard library and of the module being built,
 // but not files in the module cache. A patched library from the cache is therefore copied, and the build

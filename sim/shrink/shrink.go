@@ -4,7 +4,7 @@
 // first one that fails replaces the case, and the search continues from there until none of the
 // list fails. The result is then minimal with respect to the list (Zeller, Hildebrandt: Simplifying
 // and Isolating Failure-Inducing Input, TSE 2002; MacIver, Donaldson: Test-Case Reduction via
-// Test-Case Generation, ECOOP 2020, which describes these passes over one list of reductions).
+// Test-Case Generation, ECOOP 2020).
 package shrink
 
 import (

@@ -73,7 +73,7 @@ func (f *File) SetTimes(accessed, modified time.Time) {
 	f.node.changed = f.disk.clock()
 }
 
-// View reads and changes a disk's metadata on behalf of the kernel. Its methods are not disk operations: they take no
+// View gives direct access to a disk, as the simulated kernel needs. Its methods are not disk operations: they take no
 // time, and faults neither stall them nor make them fail.
 type View struct{ disk *Disk }
 

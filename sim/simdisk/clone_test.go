@@ -269,8 +269,8 @@ func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
 
 var errOther = fmt.Errorf("the other error")
 
-// After a crash every sector has the content of its last successful sync, or one that was written
-// since. A failed sync guarantees nothing, and does not weaken the guarantees of other syncs.
+// After a crash every sector has the content that a successful sync last wrote to it, or a newer one. After a failed
+// sync, later syncs skip its sectors until they are written again.
 func TestSectorsAfterCrash(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := newDisk(rapid.Uint64().Draw(t, "seed"))

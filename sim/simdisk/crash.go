@@ -44,7 +44,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	d.used += n.space() * pageSize
 }
 
-// loseSectors undoes an arbitrary part of the writes since the last sync.
+// loseSectors undoes an arbitrary part of the writes since the last sync, and all that a failed sync lost.
 func (n *inode) loseSectors(d *Disk) {
 	// From the latest to the earliest: a pending sync writes older data than the writes after its start.
 	n.tear(d, n.undo)

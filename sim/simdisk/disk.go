@@ -103,7 +103,7 @@ type flush struct {
 // span is a range of lengths or page numbers, both ends included.
 type span struct{ from, to int64 }
 
-// sector is the content of a sector in stable storage; nil means zeros.
+// sector is the content of a sector; nil means zeros.
 type sector *[sectorSize]byte
 
 // New returns an empty disk. Its random streams depend on seed and name.
