@@ -9,7 +9,7 @@ import (
 type Attempt struct {
 	Kind      string
 	Succeeded bool
-	Refused   bool   // it succeeded without an effect, as a compare-and-swap with an old index does
+	Refused   bool   // it had no effect, like a compare-and-swap with an old index; ignored unless Succeeded
 	Healthy   bool   // the system is presumed to have been healthy, so a failure is unexpected
 	Error     string // if it did not succeed
 }

@@ -181,7 +181,7 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	return round
 }
 
-// origins returns the moments to branch from. Blocks, if there are any, are used instead of features: they show what
+// origins returns the moments to branch from. It prefers those of blocks to those of features: blocks show what
 // the program did, while many features only repeat which faults a case has.
 func (e *Explorer[C]) origins() sampler[C] {
 	if !e.options.Branch {

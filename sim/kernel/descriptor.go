@@ -89,8 +89,8 @@ func (d *descriptors) get(fd int) *descriptor {
 	return nil
 }
 
-// add stores x and returns its number. Numbers are reused as late as possible, so that the finalizer of a
-// stale os.File does not close an unrelated file.
+// add stores x and returns its number. It uses maxDescriptors new numbers first, and then reuses free ones
+// round-robin, so that the finalizer of a stale os.File is unlikely to close an unrelated file.
 func (d *descriptors) add(x *descriptor) int {
 	d.numOpen++
 	if len(d.slots) < maxDescriptors {

@@ -2,8 +2,8 @@ package kernel
 
 import "testing"
 
-// TestClosedDescriptorNumberIsReusedLast checks that a closed file's number goes to another file only after all
-// other free numbers.
+// TestClosedDescriptorNumberIsReusedLast checks that add cycles through all free numbers in order, and skips
+// one that is still open.
 func TestClosedDescriptorNumberIsReusedLast(t *testing.T) {
 	d := descriptors{first: 1000}
 	keptOpen := d.add(&descriptor{})

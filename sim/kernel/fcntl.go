@@ -15,7 +15,7 @@ func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	switch c.Args[1] {
-	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC: // the minimum is ignored: descriptors start above any usual one
+	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC: // ignores the requested minimum: new numbers exceed any usual one
 		return p.duplicate(d, c.Args[1] == unix.F_DUPFD_CLOEXEC), 0
 	case unix.F_GETFD:
 		if d.closeOnExec {
