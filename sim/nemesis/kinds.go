@@ -11,7 +11,8 @@ import "time"
 type Kind struct {
 	Name string
 	// Takes lists the fields of a Fault that this kind accepts, besides kind, at, for, every, jitter, optional and
-	// the fields of a trigger. Required ones end in "!". Topology.Check rejects all other fields.
+	// the fields of a trigger. Topology.Check rejects all other fields. Required ones end in "!", except that a
+	// partition with groups, or of a single link, has no shape.
 	Takes []string
 	// Role is the default target of a custom kind (Topology.Kinds).
 	Role string

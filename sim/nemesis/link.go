@@ -14,7 +14,7 @@ import (
 // otherEnd returns the value of With or To, the other end of a single link; "" for any other fault.
 func (f Fault) otherEnd() string { return f.With + f.To }
 
-// nodeFields yields the fields that name nodes, with their values.
+// nodeFields yields the keys target, with and to, and their values.
 func (f Fault) nodeFields() iter.Seq2[string, string] {
 	return func(yield func(field, name string) bool) {
 		_ = yield("target", f.Target) && yield("with", f.With) && yield("to", f.To)

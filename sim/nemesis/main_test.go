@@ -226,8 +226,8 @@ func sendDatagrams(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// echoClient runs an echo server, and sends a byte to n1 every 100 ms over TCP. It reconnects after an error,
-// such as a timeout of 1 s.
+// echoClient runs an echo server, and sends a byte to n1 every 100 ms over TCP. It reconnects if a write or
+// a read fails, for example after a timeout of 1 s.
 func echoClient(ctx context.Context, h host.Host, log *slog.Logger) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":7")
 	if err != nil {

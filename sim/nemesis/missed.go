@@ -10,7 +10,7 @@ import (
 type Miss struct {
 	Number   int // 1-based position in AllFaults
 	Kind     string
-	Optional bool // see Fault.Optional
+	Optional bool // see Fault.Optional and Nemesis.Missed
 	Cause    Cause
 	Reason   string // the cause in words
 }
@@ -22,8 +22,8 @@ type Cause string
 const (
 	NoTarget  Cause = "no target"  // no node had the role, or both ends of the link were one node
 	TooEarly  Cause = "too early"  // it targets a role at 0s only, before any node has that role
-	NoTrigger Cause = "no trigger" // its trigger did not fire often enough during the fault phase
-	TooLate   Cause = "too late"   // its time is after the fault phase
+	NoTrigger Cause = "no trigger" // its trigger was hit too rarely or too late
+	TooLate   Cause = "too late"   // its time is after the fault phase, or a branch cancelled it
 )
 
 // skip is an injection without a target.

@@ -18,7 +18,7 @@ type FaultRecord struct {
 	At, Until time.Duration // Until is 0 while it lasts
 	Kind      string        // the fault's kind
 	Shape     string        `json:",omitempty"` // the shape of a partition
-	Nodes     []string      // the target nodes; for a bridge, the node that reaches both halves
+	Nodes     []string      // the target nodes or a link's ends; for a bridge, the node that reaches both halves
 	Sites     []string      `json:",omitempty"` // the targets, or both ends of the link, if all of them are sites
 	Protocol  string        `json:",omitempty"` // the protocol to which the fault is limited
 	Text      string
@@ -132,8 +132,8 @@ func (n *Nemesis) announce(s Injection, text string) {
 	}
 }
 
-// targets returns the nodes of an injection. It returns none if both ends of a link are the same node, or
-// if no node has the target's role; vacant is then that role.
+// targets returns the nodes of an injection. It returns none if both ends of a link are the same node and
+// there is no Injection.Spare, or if no node has the target's role; vacant is then that role.
 func (n *Nemesis) targets(s Injection) (targets []string, vacant string) {
 	targets = slices.Clone(s.Hits)
 	for i, name := range targets {
@@ -242,5 +242,5 @@ func (s Injection) abort() {
 	}
 }
 
-// name identifies an injection's rules and their random streams.
+// name identifies an injection in the names of its network rules, disk rules and random streams.
 func (s Injection) name() string { return fmt.Sprintf("%s/%d", s.ID, s.Turn) }

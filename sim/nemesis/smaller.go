@@ -98,7 +98,7 @@ func (s *reductions) splitRepeated(injections []Injection) {
 	}
 }
 
-// Once returns a fault that repeats this injection alone: at the same time, on the same node, in the
+// Once returns a fault that repeats this timed injection alone: at the same time, on the same node, in the
 // same direction. The members of a majority or of a partition's halves, and the lost packets, are
 // generated again, since it is a different fault.
 func (s Injection) Once() Fault {

@@ -110,8 +110,8 @@ func (c Topology) triggerNames() []string {
 	return names
 }
 
-// NotableTriggers lists the names of the triggers that random faults use: they belong to a node, take no file or
-// line, and are not hit by every packet.
+// NotableTriggers lists the names of the triggers that belong to a node, take no file or line, and are not the
+// arrival or loss of a packet. Only these are recorded (Recorder), or chosen from Mix.Triggers.
 func (c Topology) NotableTriggers() []string {
 	var names []string
 	for _, p := range c.AllTriggers() {

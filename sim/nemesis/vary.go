@@ -9,7 +9,7 @@ import (
 // maxChanges is the maximum number of changes in one call of Vary.
 const maxChanges = 4
 
-// Vary generates a variation of faults. It removes faults, adds new ones or ones from others, and
+// Vary generates a variation of faults. It removes faults, adds new ones or ones from the list others, and
 // changes times, durations, targets and triggers.
 func Vary(r *rand.Rand, faults, others []Fault, end time.Duration, m Mix) []Fault {
 	varied := slices.Clone(faults)
