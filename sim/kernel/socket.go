@@ -17,7 +17,7 @@ type socketObject interface {
 	bind(address []byte) syscall.Errno
 	listen(backlog int) syscall.Errno
 	listening() bool
-	// accept and connect never wait. If connect returns EINPROGRESS, the socket becomes ready for
+	// accept and connect never wait for a peer. If connect returns EINPROGRESS, the socket becomes ready for
 	// writing when the result is known, and takeError returns it.
 	accept() (socketObject, syscall.Errno)
 	connect(to []byte) syscall.Errno

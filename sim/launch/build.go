@@ -242,7 +242,7 @@ func digest(file string) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), err
 }
 
-// key returns a folder name that depends on all parts, which determine the folder's content.
+// key returns a short hash of parts, for a name in the cache.
 func key(parts ...any) string {
 	b, err := json.Marshal(parts)
 	if err != nil {

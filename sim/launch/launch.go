@@ -17,7 +17,8 @@ import (
 // path; with test, its test binary) with the overlay and the same flags, and replaces the process
 // with that binary, with the same arguments, environment and working directory. If that fails it
 // prints the error and exits with status 2, or with 130 after SIGINT, SIGTERM or SIGHUP. The main packages
-// named by programs are linked into the binary; see sim.Main.Package.
+// named by programs are linked into the binary (see sim.Main.Package). If there are any, Ensure drops the argument
+// -test.testlogfile, so that go test does not cache the result.
 func Ensure(pkg string, test bool, programs ...string) {
 	if detrt.Enabled() {
 		return
