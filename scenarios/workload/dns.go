@@ -27,7 +27,7 @@ const (
 	dnsPort        = 8600
 	resolveEvery   = 2 * time.Second
 	resolveTimeout = 2 * time.Second // timeout of one query
-	// A round queries maxResolvedAgents agents, or 1/resolveShare of all agents if that is more.
+	// A round after the first queries up to maxResolvedAgents agents, or 1/resolveShare of all agents if that is more.
 	maxResolvedAgents = 12
 	resolveShare      = 20
 	// dnsLag is the time by which the responding server may be behind the leader without faults.
@@ -95,7 +95,7 @@ func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) err
 	}
 }
 
-// perRound returns the number of agents queried in a round.
+// perRound returns the number of agents queried in each round after the first.
 func (s *resolver) perRound() int {
 	n := len(s.Plan.AgentNames())
 	return min(n, max(maxResolvedAgents, n/resolveShare))
@@ -117,7 +117,7 @@ func (s *resolver) query(ctx context.Context, n host.Network, agent string, id u
 	}
 }
 
-// maxSilence returns the longest time without an answer from one agent, given that agents are queried round-robin.
+// maxSilence returns how long one agent may go without answering, given that agents are queried round-robin.
 func (s *resolver) maxSilence() time.Duration {
 	return dnsSilence + time.Duration((len(s.Plan.AgentNames())-1)/s.perRound())*2*resolveEvery
 }

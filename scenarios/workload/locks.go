@@ -113,7 +113,7 @@ const (
 type lock struct {
 	*shared
 	destroy   chan string   // sessions for the operator to destroy
-	holder    string        // the client that believes it holds the lock
+	holder    string        // the last client to acquire the lock, until it stops holding it
 	acquired  []acquisition // in the order of their return
 	freeSince time.Duration // when checkHandover found the lock free or last reported it; 0 once it is held
 	resource  resource

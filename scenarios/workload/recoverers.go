@@ -41,8 +41,8 @@ const (
 	mergeTime    = 3 * time.Second // long enough for a leader to add a server that has joined
 )
 
-// recoverers is the workload of clients that simulate the loss of a majority. They work on copies of the disks and on
-// their own loopback addresses, so the cluster and its other clients are not affected.
+// recoverers is the workload of clients that simulate the loss of a majority. They recover copies of the disks, on
+// their own loopback addresses, so a recovery does not affect the cluster.
 type recoverers struct {
 	*shared
 	noResults
