@@ -22,7 +22,7 @@ const (
 	DiskMeta // a name or a length changed, as by create, rename or truncate
 	DiskFail // an injected error, or a full disk
 	Fault    // a fault began or ended, or the run branched
-	Life     // node lifecycle: start, stop, signal, exit, kill, pause, resume, power failure, or loss of unsynced data
+	Life     // node lifecycle: start, stop, signal, exit, panic, kill, pause, resume, power failure, unsynced data lost
 	Log      // a log line of the node
 	Op       // a client's operation was invoked or returned, or another step of the workload
 	Check    // an invariant was violated
