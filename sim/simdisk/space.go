@@ -52,7 +52,7 @@ func (d *Disk) updateUsage(n *inode, pages int64) {
 	}
 }
 
-// Space returns the bytes that the file takes on the disk.
+// Space returns the size in bytes of the file's written or reserved pages.
 func (f *File) Space() int64 {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()

@@ -99,7 +99,7 @@ func (n *inode) recordTruncation(size int64) {
 	n.truncations = append(n.truncations, truncation{size / sectorSize, tail})
 }
 
-// splitSectors truncates the sectors in saved to size bytes, and returns the affected sectors as they were before.
+// splitSectors cuts off the sectors in saved at the file offset size, and returns the affected sectors as they were.
 func splitSectors(saved map[int64]sector, size int64) map[int64]sector {
 	tail := map[int64]sector{}
 	for index, s := range saved {

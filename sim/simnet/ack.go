@@ -34,7 +34,7 @@ func (p *pendingAcks) drop() {
 	}
 }
 
-// acknowledge sends an acknowledgement with the received data and the receive window.
+// acknowledge acknowledges the received data and advertises the receive window.
 func (c *conn) acknowledge() {
 	i := &c.in
 	n := c.stack.net
@@ -54,7 +54,7 @@ func (c *conn) acknowledge() {
 		return
 	}
 	a.at = n.sched.Now() + d.delay
-	// A duplicate acknowledgement or one with SACK blocks signals a loss or a window update, so it cannot be
+	// A duplicate acknowledgement or one with SACK blocks may signal a loss or a window update, so it cannot be
 	// processed lazily: it needs an event at its arrival.
 	if duplicate || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.urgent() {
 		p, a := p, a // copies, so that only this branch allocates
