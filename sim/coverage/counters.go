@@ -19,7 +19,7 @@ type Counter struct {
 }
 
 // header is the beginning of a counter file with one segment: CounterFileHeader and CounterSegmentHeader of Go's
-// package internal/coverage. The only public reader, go tool covdata, is too slow to call after every run of a search.
+// package internal/coverage. The only public reader, go tool covdata, is too slow to call after every run.
 type header struct {
 	Magic    [4]byte
 	Version  uint32

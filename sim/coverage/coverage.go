@@ -1,8 +1,9 @@
 // Package coverage reads the coverage counters of runs.
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
-// that dies writes no counters. [Measure] returns the counters of one run, for a search; a [Collector] merges any
-// number of runs into a coverage profile. With neither, the binary prints a warning unless GOCOVERDIR is set.
+// that dies writes no counters. [Measure] returns the counters of one run; a [Collector] merges any number of runs
+// into a coverage profile; [Discard] drops their data. Without one of these, the binary prints a warning unless
+// GOCOVERDIR is set. For a search, a [Timeline] reads the counters during a run.
 package coverage
 
 import (

@@ -150,7 +150,7 @@ func (s *Session) help(name string) error {
 	return nil
 }
 
-// Complete returns the completions of the last word of a line, sorted: commands, then their arguments.
+// Complete returns the sorted completions of the last word of a line, which is a command's name or an argument.
 func (s *Session) Complete(line string) []string {
 	name, arg, hasArg := strings.Cut(strings.TrimLeft(line, " "), " ")
 	var words []string

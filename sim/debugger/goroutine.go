@@ -140,7 +140,7 @@ func (g goroutine) stack() string {
 }
 
 // top returns the innermost function outside of the standard library, or the innermost of all if there is none. If
-// it belongs to a simulated socket or disk, top adds the first such caller outside of packages simnet and simdisk.
+// it is in package simnet or simdisk, top adds the nearest caller outside of these and of the standard library.
 func (g goroutine) top() string {
 	var tops []string
 	for _, f := range g.frames {

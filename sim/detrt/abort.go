@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 )
 
-// Abort ends the process after a panic of the simulator's own code, such as an event in the event queue. The first
+// Abort ends the OS process after a panic of the simulator's own code, such as an event in the event queue. The first
 // line of the output contains the argument code, which says what panicked; the stack follows.
 //
 // Call it in a deferred function with the result of recover. Otherwise the panic would end only the node on whose

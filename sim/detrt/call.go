@@ -34,8 +34,8 @@ const (
 	PollTimeout
 )
 
-// FirstDescriptor is the lowest descriptor of a node, apart from the three standard ones. The real process has only
-// lower descriptors.
+// FirstDescriptor is a lower bound for the descriptors of nodes, apart from the three standard ones. The real process
+// has only lower descriptors.
 const FirstDescriptor = 1 << 20
 
 // Kernel executes a system call. It runs on the caller's goroutine, but as code of the world: its

@@ -2,8 +2,8 @@ package detrt
 
 import "tribune/sim/overlay"
 
-// limits has the patches that keep programs from changing settings of the runtime, such as GOMAXPROCS,
-// because all nodes share one runtime.
+// limits has the patches that keep programs from changing settings of the runtime, such as GOMAXPROCS, and
+// from forcing a garbage collection, because all nodes share one runtime.
 var limits = []overlay.Patch{{
 	Name: "limit-cpus",
 	Why:  "a program that sets the number of CPUs would make goroutines run in parallel",
