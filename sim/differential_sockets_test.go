@@ -259,7 +259,7 @@ func bindCalls(s *sequence) {
 	})
 }
 
-// optionCalls sets socket options and reads them back. It does not compare defaults or buffer size limits, which depend
+// optionCalls sets socket options and reads them back. It avoids the defaults and buffer size limits that depend
 // on the machine's configuration.
 func optionCalls(s *sequence) {
 	unixSocket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM, 0)
@@ -295,7 +295,7 @@ func optionCalls(s *sequence) {
 		name, value := pick(s, unix.SO_RCVTIMEO, unix.SO_SNDTIMEO),
 			unix.Timeval{Sec: s.Int64N(3), Usec: pick[int64](s, 0, 1e6)}
 		err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, name, &value)
-		got, _ := unix.GetsockoptTimeval(fd, unix.SOL_SOCKET, name) // fails with the same error
+		got, _ := unix.GetsockoptTimeval(fd, unix.SOL_SOCKET, name) // does not fail on an open socket
 		s.logf("timeout %d of #%d = %v: %v, %v", name, slot, value, got, err)
 	})
 }

@@ -58,8 +58,8 @@ type SignalError struct{ Signal syscall.Signal }
 // Error implements error.
 func (e *SignalError) Error() string { return "signal: " + e.Signal.String() }
 
-// Exec runs an ordinary program in a new process on the node's disk. Each line of its output
-// becomes an event of the trace. Exec panics if the node already runs a process, or if a name in Files refers to a
+// Exec runs an ordinary program in a new process on the node's disk. Each line of its output becomes a log line at
+// level Info; see Options.LogLevel. Exec panics if the node already runs a process, or if a name in Files refers to a
 // directory or has a file as its parent.
 func (n *Node) Exec(m Main) {
 	if !n.world.options.Mains {

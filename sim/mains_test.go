@@ -20,8 +20,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// An ordinary program, with package-level variables, flags, the default mux and client, and
-// log.Fatal.
+// An ordinary program, with package-level variables, flags, the default mux and log.Fatalln.
 
 var (
 	name     = flag.String("name", "", "name of this process")

@@ -52,7 +52,7 @@ func (l faultLog) datacenterHealthy(dc int, call time.Duration) bool {
 	}
 	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
-		everywhere := f.Kind == "loss" // packet loss without a target affects all datacenters
+		everywhere := f.Kind == "loss" // assume that packet loss affects all datacenters, as it does without a target
 		return !f.BetweenSites() && (inside || everywhere) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)
 	})
 }
