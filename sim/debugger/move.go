@@ -96,7 +96,7 @@ func stepCommand(_ context.Context, s *Session, arg string) error {
 	for range n {
 		next := s.find(to+1, 1, s.activeFilter())
 		if next < 0 {
-			s.Printf("the run ends here\n")
+			s.Printf("no later event to show\n")
 			break
 		}
 		to = next
@@ -117,7 +117,7 @@ func backCommand(_ context.Context, s *Session, arg string) error {
 	for range n {
 		prev := s.find(to-1, -1, s.activeFilter())
 		if prev < 0 {
-			s.Printf("the run begins here\n")
+			s.Printf("no earlier event to show\n")
 			to = min(to, s.pos.event)
 			break
 		}
@@ -217,7 +217,7 @@ func (s *Session) seekNamed(arg string, back bool) error {
 func (s *Session) seekHit(name string, back bool) error {
 	hits := s.run.Passages
 	if len(hits) == 0 {
-		return errors.New("this run has no record of trigger hits; debug records them when it starts from a file")
+		return errors.New("no trigger hit is recorded for this run; debug records hits when it starts from a file")
 	}
 	found := -1
 	for i, hit := range hits {

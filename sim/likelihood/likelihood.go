@@ -68,7 +68,7 @@ func Estimate(ctx context.Context, o Options) (Curve, error) {
 	}
 	var c Curve
 	for len(c) < MaxMoments {
-		i, at, ok := c.next(max(o.End, evenMoments*resolution))
+		i, at, ok := c.next(max(o.End, 2*evenMoments*resolution))
 		if !ok {
 			break
 		}

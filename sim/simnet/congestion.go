@@ -36,7 +36,7 @@ func (n *Network) mss(c *conn) uint64 {
 		return c.maxSegment
 	}
 	for _, r := range n.rules {
-		if r.Each && r.matches(&Packet{
+		if r.Each && r.matchesOrAborts(&Packet{
 			From: c.stack.name, To: c.peer.name, Protocol: TCP,
 			FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: minSegment + tcpHeader,
 		}) {
@@ -44,6 +44,12 @@ func (n *Network) mss(c *conn) uint64 {
 		}
 	}
 	return c.maxSegment
+}
+
+// matchesOrAborts is matches, but aborts the run if the rule panics, so that the sending node is not blamed.
+func (r *installedRule) matchesOrAborts(p *Packet) bool {
+	defer r.abortOnPanic(p)
+	return r.matches(p)
 }
 
 // grow increases the congestion window: by the acknowledged bytes in slow start, and later by one packet per

@@ -18,9 +18,9 @@ event's node, "-" for the world itself. KIND and DETAILS:
   open close reset    a stream: the other node; whether a reset ended it, or was sent
   write sync          a disk: file, bytes, checksum
   meta diskfail       a disk: a name or a length changed; an operation failed
-  fault               a fault began or ended
+  fault               a fault began or ended, or the run branched
   life                node lifecycle: start, stop, signal, exit, kill, pause, resume,
-                      power failure, loss of unsynced data
+                      panic, power failure, loss of unsynced data
   log                 a log line of the node
   op                  a client's operation, invoked or returned; other steps of the workload
   check               an invariant was violated
