@@ -28,9 +28,11 @@ func reportCoordinates(r *Results) paper.Section {
 			"Vivaldi gives each host a point whose distance to other points predicts the round-trip time. serf's client keeps " +
 				"such a coordinate for each member, with 8 dimensions, a height and an adjustment. Tribune's client runs " +
 				"serf's and, beside it, a fit of the coordinate to the last 64 members probed. The one that predicted its own " +
-				"probes better is the member's coordinate. Members publish both, and serf's members see only serf's.",
+				"probes better is the member's coordinate. Members advertise serf's coordinate, and the fitted one " +
+				"while it is in use; serf's members see only serf's.",
 			"Each member probes one random member per cycle; in memberlist a cycle is a second. Round trips come from measured " +
-				"matrices. The error of a pair is |estimate - actual| / actual; values are medians over all pairs.",
+				"matrices. The error of a pair is |estimate - actual| / actual; values are medians over all pairs, " +
+				"unless noted.",
 		},
 		Limits: []string{
 			"The settings of the fit were tuned on these matrices. The clusters with few sites are " +
@@ -76,15 +78,15 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		network string
 		median  float64
 	}{{"planetlab", .078}, {"seattle", .360}, {"aws", .054}, {"gcp", .017}} {
-		high := 1.25 * c.median
+		high, tolerance := 1.25*c.median, "a quarter: seeds differ by up to a fifth on the small networks"
 		if r.Quick && c.network == "planetlab" {
-			high = 1.4 * c.median
+			high, tolerance = 1.4*c.median, "a quarter below and 40 % above, since a quick run has fewer cycles"
 		}
 		claims = append(claims, paper.Claim{
 			Text: "serf's median error", Of: describe(c.network), Source: "our baseline of serf 0.11.0's coordinate " +
 				"package, 1,000 cycles", Published: format4(c.median), Kind: paper.Prediction,
 			Values: r.Each(c.network+" serf", last("median")), Low: .75 * c.median, High: high,
-			Tolerance: "a quarter: seeds differ by up to a fifth on the small networks",
+			Tolerance: tolerance,
 		})
 	}
 	return claims
@@ -120,7 +122,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 	}
 	return append(claims, paper.Claim{
 		Text: "median error among serf's members after half of the members became Tribune's, relative to before, " +
-			"unsteady paths",
+			"noisy round-trip times",
 		Kind: paper.Goal, Published: "at most 1",
 		Values: ratio(r.Each("unsteady mixed", last("median")), r.Each("unsteady serf", last("median"))), High: 1.05,
 		Tolerance: "equal except for serf's own random numbers",
@@ -140,7 +142,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 		Values:    ratio(r.Each("lies tribune", last("median")), r.Each("lies serf", last("median"))), High: .9,
 		Tolerance: "the fit discards outliers",
 	}, paper.Claim{
-		Text: "error 100 cycles after paths became 50 ms longer, relative to serf's", Kind: paper.Goal,
+		Text: "error on paths 100 cycles after they became 50 ms longer, relative to serf's", Kind: paper.Goal,
 		Published: "at most 1",
 		Values:    ratio(r.Each("step tribune", atCycle("median", 500)), r.Each("step serf", atCycle("median", 500))),
 		High:      1,
@@ -248,7 +250,7 @@ func stepFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "coordinates-step", Title: "After a change of paths", X: "cycle (second)", Y: "median relative error",
 		Caption: "At cycle 400 the paths between every tenth member of the Seattle network and the others become " +
-			"50 ms longer.",
+			"50 ms longer. The error is measured on these paths only.",
 	}
 	for i, kind := range []string{"serf", "tribune"} {
 		l := band(r, "step "+kind, "cycle", "median")

@@ -345,7 +345,7 @@ func (f *Finding) String() string {
 	}
 	fmt.Fprintf(&b, "\nfound after %d cases, shrunk in %d runs", f.Cases, f.Tries)
 	if f.Stopped {
-		fmt.Fprint(&b, " until the time limit: it may shrink further")
+		fmt.Fprint(&b, " until it timed out or was canceled: it may shrink further")
 	}
 	fmt.Fprintf(&b, "; as the file %s:\n\n%s", f.Name, f.File())
 	fmt.Fprintf(&b, "\nto replay it and print its events: %s\n", replayCommand(f.Name))

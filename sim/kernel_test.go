@@ -80,9 +80,9 @@ func (s *fixture) mapFile(name string, allocate bool) []byte {
 	return memory
 }
 
-// mapsOnFullDisk tests that, on a full disk, an mmap write succeeds if its page is already allocated, and kills the
+// mmapOnFullDisk tests that, on a full disk, an mmap write succeeds if its page is already allocated, and kills the
 // process with SIGBUS otherwise.
-func mapsOnFullDisk(s *fixture) {
+func mmapOnFullDisk(s *fixture) {
 	n := s.node("n")
 	n.Exec(sim.Main{Func: func() {
 		allocated, sparse := s.mapFile("allocated", true), s.mapFile("sparse", false)
@@ -102,8 +102,8 @@ func mapsOnFullDisk(s *fixture) {
 	expect(s, "the content of the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
 }
 
-// mapFaults tests that an invalid access to a mapping ends the process that made it, and that the run continues.
-func mapFaults(s *fixture) {
+// invalidMmapAccess tests that an invalid access to a mapping ends the process that made it, and that the run continues.
+func invalidMmapAccess(s *fixture) {
 	n := s.node("n")
 	for _, c := range []struct {
 		want    string
@@ -125,9 +125,9 @@ func mapFaults(s *fixture) {
 	}
 }
 
-// mapsInCrash tests that all mmap writes survive a kill of the process, and that only writes covered by an msync
+// mmapAcrossCrash tests that all mmap writes survive a kill of the process, and that only writes covered by an msync
 // are sure to survive a power failure.
-func mapsInCrash(s *fixture) {
+func mmapAcrossCrash(s *fixture) {
 	n := s.booted("n")
 	n.Do(func() {
 		memory := s.mapFile("f", false)

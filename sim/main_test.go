@@ -92,12 +92,12 @@ func testCases() map[string]testCase {
 		"memory released": memoryReleased, "signals": signals, "machine info": machineInfo, "mains": mains,
 		"process exits": processExits, "plain files": plainFiles, "leaks": leaks,
 		"programs": linkedPrograms, "initializers": initializers, "provided files": providedFiles,
-		"ipv6": ipVersions, "names persist": namesPersist,
+		"ipv6": ipVersions, "directory entries persist": directoryEntriesPersist,
 		"interleaved inotify events": interleavedEvents, "full descriptor table": fullDescriptorTable,
-		"failed syncs": failedSyncs, "maps on a full disk": mapsOnFullDisk, "maps in a crash": mapsInCrash,
+		"failed syncs": failedSyncs, "mmap on a full disk": mmapOnFullDisk, "mmap across a crash": mmapAcrossCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "misc flags": miscFlags,
-		"map faults": mapFaults,
-		"chatter":    chatter(false), "chatter with extra draws": chatter(true),
+		"invalid mmap access": invalidMmapAccess,
+		"chatter":             chatter(false), "chatter with extra draws": chatter(true),
 	}
 }
 

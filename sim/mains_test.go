@@ -243,9 +243,9 @@ func ipVersions(s *fixture) {
 	expectResponse(v6Only, "http://10.0.1.1", "connect: network is unreachable")
 }
 
-// namesPersist tests that links and the name of a Unix socket outlive their process and, once synced,
+// directoryEntriesPersist tests that links and the name of a Unix socket outlive their process and, once synced,
 // survive a power failure.
-func namesPersist(s *fixture) {
+func directoryEntriesPersist(s *fixture) {
 	n := s.node("n")
 	s.run(n, func() {
 		_, err := net.Listen("unix", "/tmp/socket")

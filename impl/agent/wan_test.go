@@ -13,16 +13,16 @@ import (
 	"tribune/impl/config"
 )
 
-// A site is one agent of a WAN federation, with its machine.
-type site struct {
+// A wanAgent is one agent of a WAN federation, with its machine.
+type wanAgent struct {
 	machine
 	agent *agent.Agent
 }
 
-// site starts the only server of datacenter "dc<i>" on machine i, unless change overrides that.
-func (w world) site(i int, change ...func(*config.Config)) site {
+// startWANAgent starts the only server of datacenter "dc<i>" on machine i, unless change overrides that.
+func (w world) startWANAgent(i int, change ...func(*config.Config)) wanAgent {
 	m := w.machine(i)
-	return site{m, m.start(func(c *config.Config) {
+	return wanAgent{m, m.start(func(c *config.Config) {
 		c.Datacenter = fmt.Sprint("dc", i)
 		for _, f := range change {
 			f(c)
@@ -30,14 +30,14 @@ func (w world) site(i int, change ...func(*config.Config)) site {
 	})}
 }
 
-func (s site) stop() {
+func (s wanAgent) stop() {
 	s.labMachine.Enter()
 	if err := s.agent.Close(); err != nil {
 		s.Errorf("Close: %v", err)
 	}
 }
 
-func (s site) expect(method, path, body string, status int, part string) {
+func (s wanAgent) expect(method, path, body string, status int, part string) {
 	s.Helper()
 	s.labMachine.Enter()
 	if code, got, err := s.request(s.agent, method, path, body); err != nil || code != status || !strings.Contains(got, part) {
@@ -47,13 +47,13 @@ func (s site) expect(method, path, body string, status int, part string) {
 
 // inFederation runs f with a client agent of dc1 that translates addresses, and the servers of dc1 (one)
 // and dc2 (two).
-func inFederation(t *testing.T, f func(client, one, two site)) {
+func inFederation(t *testing.T, f func(client, one, two wanAgent)) {
 	inWorld(t, func(w world) {
-		one := w.site(1)
+		one := w.startWANAgent(1)
 		defer one.stop()
-		two := w.site(2, func(c *config.Config) { c.WAN.Join.Retry = []string{"10.0.0.1"} })
+		two := w.startWANAgent(2, func(c *config.Config) { c.WAN.Join.Retry = []string{"10.0.0.1"} })
 		defer two.stop()
-		client := w.site(3, func(c *config.Config) {
+		client := w.startWANAgent(3, func(c *config.Config) {
 			c.Datacenter, c.Server, c.BootstrapExpect = "dc1", false, 0
 			c.Join.Retry, c.WAN.Translate = []string{"10.0.0.1"}, true
 		})
@@ -64,7 +64,7 @@ func inFederation(t *testing.T, f func(client, one, two site)) {
 }
 
 func TestRequestsToAnotherDatacenter(t *testing.T) {
-	inFederation(t, func(client, one, two site) {
+	inFederation(t, func(client, one, two wanAgent) {
 		const ok, failed = http.StatusOK, http.StatusInternalServerError
 		client.expect("GET", "/v1/catalog/datacenters?dc=dc2", "", ok, `["dc1","dc2"]`)
 		client.expect("PUT", "/v1/kv/where?dc=dc2", "two", ok, "true")
@@ -89,7 +89,7 @@ func TestRequestsToAnotherDatacenter(t *testing.T) {
 }
 
 func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
-	inFederation(t, func(client, one, _ site) {
+	inFederation(t, func(client, one, _ wanAgent) {
 		client.expect("PUT", "/v1/catalog/register?dc=dc2", `{"Node":"n","Address":"10.2.0.1",
 			"TaggedAddresses":{"lan_ipv4":"10.2.0.1","wan":"192.0.2.1","wan_ipv6":"2001:db8::1"},
 			"Service":{"Service":"db","Port":1,"TaggedAddresses":{"wan":{"Port":2}}}}`, http.StatusOK, "true")
@@ -103,7 +103,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			one.expect("GET", "/v1/"+path, "", http.StatusOK, `"Address":"10.2.0.1"`)
 		}
 		for _, c := range []struct {
-			via   site
+			via   wanAgent
 			name  string
 			qtype uint16
 			want  string
@@ -128,9 +128,9 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 }
 
 func TestDatacenterIsRemoved(t *testing.T) {
-	for name, remove := range map[string]func(one, two site){
-		"leave": func(_, two site) { two.expect("PUT", "/v1/agent/leave", "", http.StatusOK, "") },
-		"force-leave": func(one, two site) {
+	for name, remove := range map[string]func(one, two wanAgent){
+		"leave": func(_, two wanAgent) { two.expect("PUT", "/v1/agent/leave", "", http.StatusOK, "") },
+		"force-leave": func(one, two wanAgent) {
 			two.stop()
 			time.Sleep(2 * time.Minute)
 			one.expect("GET", "/v1/kv/a?dc=dc2", "", http.StatusInternalServerError, "no server currently reachable")
@@ -138,7 +138,7 @@ func TestDatacenterIsRemoved(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inFederation(t, func(client, one, two site) {
+			inFederation(t, func(client, one, two wanAgent) {
 				remove(one, two)
 				client.expect("GET", "/v1/catalog/datacenters", "", http.StatusOK, `["dc1"]`)
 				client.expect("GET", "/v1/kv/a?dc=dc2", "", http.StatusInternalServerError, "No path to datacenter")
@@ -149,9 +149,9 @@ func TestDatacenterIsRemoved(t *testing.T) {
 
 func TestWANJoinErrorsNameTheCause(t *testing.T) {
 	inWorld(t, func(w world) {
-		one := w.site(1)
+		one := w.startWANAgent(1)
 		defer one.stop()
-		unreachable := w.site(2, func(c *config.Config) { c.Tagged.WAN = "10.0.0.99" })
+		unreachable := w.startWANAgent(2, func(c *config.Config) { c.Tagged.WAN = "10.0.0.99" })
 		defer unreachable.stop()
 		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1:8301?wan=1", "", http.StatusInternalServerError, "a LAN pool")
 		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1:8302", "", http.StatusInternalServerError, "with -wan")
@@ -169,9 +169,9 @@ func TestServerStartsWithoutWANPool(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w world) {
-				first := w.site(1)
+				first := w.startWANAgent(1)
 				defer first.stop()
-				second := w.site(1, change, func(c *config.Config) {
+				second := w.startWANAgent(1, change, func(c *config.Config) {
 					c.DataDir = "/second"
 					c.Ports = config.Ports{HTTP: 9500, DNS: 9600, Server: 9300, SerfLAN: 9301}
 				})

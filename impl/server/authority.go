@@ -113,8 +113,8 @@ func (s *Server) signingRoot(ctx context.Context) (api.CAKey, error) {
 	return authority.Active(all), err
 }
 
-// checkCertificateSupport returns an error while a server that has not left runs a different release than
-// this one: that release might panic on a root certificate in the log.
+// checkCertificateSupport returns an error while a server that has not left advertises another version of
+// Consul's API than this one: its release might panic on a root certificate in the log.
 func (s *Server) checkCertificateSupport() error {
 	for _, m := range s.pool.Members() {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft &&

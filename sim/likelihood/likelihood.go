@@ -38,8 +38,8 @@ type Options struct {
 	Futures int
 	// Parallel is the number of parallel runs; 0: one.
 	Parallel int
-	// Fails repeats the run with other random numbers from the moment at on, derived from a nonzero seed. It reports
-	// whether that run fails in the same way. It is called from several goroutines at once.
+	// Fails repeats the run and switches at time at to random numbers derived from seed, which is nonzero. It
+	// reports whether that run fails in the same way. It is called from several goroutines at once.
 	Fails func(ctx context.Context, at time.Duration, seed uint64) (bool, error)
 	// Tried is called after each future, by one goroutine at a time. It may be nil.
 	Tried func(at time.Duration)
@@ -51,8 +51,8 @@ type Point struct {
 	Failed, Runs int
 }
 
-// Share returns the fraction of the futures that failed.
-func (p Point) Share() float64 { return float64(p.Failed) / float64(p.Runs) }
+// FailureRate returns the fraction of the futures that failed.
+func (p Point) FailureRate() float64 { return float64(p.Failed) / float64(p.Runs) }
 
 // Interval returns the 95 % confidence interval for the probability of the failure.
 func (p Point) Interval() (low, high float64) { return spread.Wilson(p.Failed, p.Runs) }
@@ -64,7 +64,7 @@ type Curve []Point
 // error, such as a canceled context, it also returns the points that are complete.
 func Estimate(ctx context.Context, o Options) (Curve, error) {
 	if o.Futures < 1 {
-		return nil, fmt.Errorf("estimate a likelihood: %d futures of a moment, want at least 1", o.Futures)
+		return nil, fmt.Errorf("estimate a likelihood: %d futures per moment, want at least 1", o.Futures)
 	}
 	var c Curve
 	for len(c) < MaxMoments {
@@ -93,7 +93,7 @@ func (c Curve) next(end time.Duration) (i int, at time.Duration, ok bool) {
 	best := 0.0
 	for j := 1; j < len(c); j++ {
 		width := c[j].At - c[j-1].At
-		score := (c[j].Share() - c[j-1].Share()) * math.Log2(float64(width/resolution))
+		score := (c[j].FailureRate() - c[j-1].FailureRate()) * math.Log2(float64(width/resolution))
 		if score > best {
 			best, i, at = score, j, (c[j-1].At + width/2).Truncate(resolution)
 		}
@@ -131,7 +131,7 @@ func measure(ctx context.Context, o Options, at time.Duration) (Point, error) {
 }
 
 // Rise returns the two points between which the run went wrong. It considers the pairs of points between which the
-// share of failures rises significantly, meaning that their confidence intervals do not overlap. Of the pairs with at
+// failure rate rises significantly, meaning that their confidence intervals do not overlap. Of the pairs with at
 // least half of the largest rise, it returns the pair that is closest in time. ok is false if no rise is
 // significant.
 func (c Curve) Rise() (from, to Point, ok bool) {
@@ -140,7 +140,7 @@ func (c Curve) Rise() (from, to Point, ok bool) {
 		if low, _ := b.Interval(); low <= high {
 			return 0
 		}
-		return b.Share() - a.Share()
+		return b.FailureRate() - a.FailureRate()
 	}
 	largest := 0.0
 	for i, a := range c {
@@ -173,7 +173,7 @@ func (c Curve) Summary() string {
 			return fmt.Sprintf("The failure was likely from the start: %d of %d futures fail.", c[0].Failed, c[0].Runs)
 		}
 	}
-	return "No rise is significant; more futures of each moment narrow the intervals."
+	return "No rise is significant; more futures per moment narrow the intervals."
 }
 
 // Table returns a line for each point, with a bar.
@@ -182,7 +182,7 @@ func (c Curve) Table() string {
 	var b strings.Builder
 	for _, p := range c {
 		low, high := p.Interval()
-		bar := strings.Repeat("#", int(math.Round(width*p.Share())))
+		bar := strings.Repeat("#", int(math.Round(width*p.FailureRate())))
 		fmt.Fprintf(&b, "  %9.3fs  |%-*s|  %3d of %d fail  (%.0f to %.0f %%)\n", p.At.Seconds(), width, bar, p.Failed, p.Runs,
 			100*low, 100*high)
 	}

@@ -25,7 +25,7 @@ import (
 const (
 	exitOK      = 0   // all checks gave the expected verdicts
 	exitFailed  = 1   // a check failed, or another error occurred
-	exitInput   = 2   // bad input
+	exitInput   = 2   // bad input, or simctl could not rebuild itself
 	exitStopped = 130 // interrupted, as in shells
 )
 
@@ -186,7 +186,7 @@ Usage: simctl COMMAND [options] [arguments]
 	}
 	c.print(`
 simctl help COMMAND explains a command. Exit status: 0 all as expected, 1 a check
-failed, 2 bad input, 130 interrupted.
+failed or another error occurred, 2 bad input or a failed build, 130 interrupted.
 `)
 }
 
