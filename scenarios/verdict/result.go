@@ -203,7 +203,7 @@ func (f Figures) Text() string {
 	for _, o := range f.Outages {
 		fmt.Fprintf(&b, "  %-12s %3d  leader: %v; write: %v\n", o.Kind, o.Leaderless.Count, o.Leaderless, o.Writeless)
 	}
-	fmt.Fprintf(&b, "\nTime to detect a dead member: %d, %v; %d recovered first\n",
+	fmt.Fprintf(&b, "\nTime to detect a dead member: %d, %v; %d restarted before detection\n",
 		f.Detection.Time.Count, f.Detection.Time, f.Detection.Missed)
 	if len(f.Memory.Held) > 0 {
 		fmt.Fprintf(&b, "Memory at the end, without buffers: %v\n", f.Memory)

@@ -22,7 +22,7 @@ import (
 
 var fuzzersGroup = Group{
 	Key: spec.Fuzzers, Nodes: "fuzz", Least: 1, Most: 2,
-	Does: "send every kind of request, valid or not, on a few shared names; a reference model checks the responses",
+	Does: "send many kinds of requests, valid or not, on a few shared names; a reference model checks the responses",
 }
 
 const (

@@ -40,7 +40,7 @@ func describeKeys(s spec.Scenario) string {
 	}
 	fmt.Fprintf(&b, "Together the clients do %g operations per second on %s (%s), with %s reads, and talk to %s.\n",
 		w.Rate, text.Count(w.Keys, "key"), strings.Join(mix, ", "), w.Reads, w.Via)
-	onFailure := "continues with any of them when one fails"
+	onFailure := "switches to a random one of them after an error"
 	if w.Stick {
 		onFailure = "stays with one of them"
 	}

@@ -148,7 +148,7 @@ func (l *lock) DestroySession() {
 // reacquired reports whether a contender got the lock since the faults ended.
 func (l *lock) reacquired() (bool, string) {
 	n := len(l.acquired)
-	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender has acquired the lock"
+	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender has acquired the lock since the faults ended"
 }
 
 // record executes an operation on the lock or a session and adds it to the history.
@@ -214,8 +214,8 @@ func (l *lock) checkLockDelay(client string) {
 		case acquired && o.Session != latest.Session:
 			since := latest.Return - l.earliestEnd(o.Session)
 			if !l.released[o.Session] && since < l.Plan.Scenario.Earliest(delay) {
-				l.World.Violate("lock-delay", "%s acquired at %v, at most %v after the end of the session of another "+
-					"holder, which did not release and has a lock-delay of %v",
+				l.World.Violate("lock-delay", "%s acquired the lock at %v, at most %v after the end of the session "+
+					"of another holder, which did not release it and has a lock-delay of %v",
 					client, latest.Return, since, delay)
 			}
 			return

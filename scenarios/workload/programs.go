@@ -120,9 +120,9 @@ func (w *programs) settled() (bool, string) {
 	for _, p := range w.all {
 		switch {
 		case p.lockAcquired <= w.healed:
-			return false, p.name + " has not acquired the lock"
+			return false, p.name + " has not acquired the lock since the faults ended"
 		case p.slotAcquired <= w.healed:
-			return false, p.name + " has not acquired a semaphore slot"
+			return false, p.name + " has not acquired a semaphore slot since the faults ended"
 		case !slices.Equal(p.found, names):
 			return false, fmt.Sprintf("%s finds the services of %v, but those of %v are alive", p.name, p.found, names)
 		}

@@ -379,12 +379,12 @@ func (s *services) checkCommands(since, end uint64, commandAt func(uint64) ([]by
 		}
 		if node := nodeOfCommand(command); s.machines.ByAgent[node] != nil {
 			n++
-			example = fmt.Sprintf("that of %s at %d", node, i)
+			example = fmt.Sprintf("that of %s at index %d", node, i)
 		}
 	}
 	if n > 0 {
 		s.World.Violate("anti-entropy quiesces",
-			"%d registrations were written although nothing had changed, such as %s", n, example)
+			"%d registrations or deregistrations were written although nothing had changed, such as %s", n, example)
 	}
 }
 

@@ -72,8 +72,8 @@ func (l *lock) checkHandover(held bool, now time.Duration) {
 	case now-l.freeSince > w.LockDelay.Duration+handoverLimit:
 		for i, name := range l.Plan.AgentNames() {
 			if i < w.Groups[spec.Contenders] && l.machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
-				l.World.Violate("lock handover", "the lock has been free since %v, although %s could acquire it",
-					l.freeSince, name)
+				l.World.Violate("lock handover",
+					"the lock has been free since %v, although the contender on %s could acquire it", l.freeSince, name)
 				l.freeSince = now
 			}
 		}
