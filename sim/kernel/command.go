@@ -118,7 +118,7 @@ func (p *Process) hasChildren() bool {
 func wait4(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	childPID := int(int32(c.Args[0]))
 	if childPID <= 0 && p.hasChildren() {
-		return 0, p.refuseFeature(c, "waiting for any of several commands")
+		return 0, p.refuseFeature(c, "wait4 without the ID of a specific child process")
 	}
 	cmd := p.commands[childPID]
 	if cmd == nil {

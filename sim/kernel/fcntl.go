@@ -99,7 +99,7 @@ func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case request == unix.SIOCOUTQ && isSocket:
 		s, ok := d.object.(*inet)
 		if !ok {
-			return 0, p.refuseFeature(c, "the request SIOCOUTQ for such a socket")
+			return 0, p.refuseFeature(c, "the request SIOCOUTQ for sockets other than TCP and UDP")
 		}
 		put(c, 2, int32(s.Status().Unsent))
 		return 0, 0

@@ -189,7 +189,7 @@ func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			return 0, err
 		}
 		if l.Onoff, _ = boolean(l.Onoff); l.Onoff != 0 && l.Linger != 0 {
-			return 0, p.refuseFeature(c, "the socket option SO_LINGER with a time")
+			return 0, p.refuseFeature(c, "the socket option SO_LINGER with a nonzero timeout")
 		}
 		if d.settings.linger = (unix.Linger{Onoff: l.Onoff}); isInet {
 			s.SetResetOnClose(l.Onoff != 0)

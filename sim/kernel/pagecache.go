@@ -47,7 +47,7 @@ func (c *pageCache) release() {
 // must ends the run if a real system call fails. The program must not see that error, since it is not deterministic.
 func must(err error) {
 	if err != nil {
-		panic(fmt.Errorf("memory for maps on the real machine: %w", err))
+		panic(fmt.Errorf("memory mappings on the real machine: %w", err))
 	}
 }
 

@@ -26,7 +26,7 @@ func buildUntilSignal(o Options, timeout time.Duration) (binary string, s os.Sig
 	defer cancel()
 	if timeout > 0 {
 		ctx, cancel = context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the -timeout of go test (%v) has expired; "+
-			"repeat the command, and the build continues where it ended", timeout))
+			"repeat the command, and the build continues where it stopped", timeout))
 		defer cancel()
 	}
 	signals := slices.DeleteFunc([]os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, signal.Ignored)

@@ -44,7 +44,7 @@ func findTool(m module) (*tool, error) {
 		return nil, fmt.Errorf("go env: %w", err)
 	}
 	if runtime.GOARCH != "amd64" && runtime.GOARCH != "arm64" || runtime.GOOS != "linux" {
-		return nil, fmt.Errorf("the deterministic runtime works on linux, amd64 and arm64; this is %s on %s", runtime.GOOS,
+		return nil, fmt.Errorf("the deterministic runtime needs linux on amd64 or arm64; this is %s on %s", runtime.GOOS,
 			runtime.GOARCH)
 	}
 	if err := t.leaveModuleCache(); err != nil {

@@ -66,7 +66,7 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 		{`jitter: 2m0s is longer than the fault phase, 1m0s`, jittery},
 		{`rate: NaN is not a probability between 0 and 1`, timed("disk-error", "n1", 0, 0, rate(math.NaN()))},
 		{`rate: NaN of true time is not between 0.1 and 10`, timed("clock-drift", "n1", 0, 0, rate(math.NaN()))},
-		{`by: 1000000h0m0s is more than 100 years`, timed("clock-jump", "n1", 0, 0, by(1000000*time.Hour))},
+		{`by: 1000000h0m0s is a jump of more than 100 years`, timed("clock-jump", "n1", 0, 0, by(1000000*time.Hour))},
 		{`by: 2h0m0s is more than 1h0m0s`, timed("slow-link", "n1", 0, 0, by(2*time.Hour))},
 		{`by: -1s is negative; only a clock jumps back`, timed("disk-slow", "n1", 0, 0, by(-time.Second))},
 		{`size: no packet has more than 65536 bytes, so none would be lost`, timed("gray", "n1", 0, 0, size(70000))},

@@ -21,7 +21,7 @@ func clockJump() Kind {
 		},
 		check: func(c *checker) {
 			if c.fault.By.Abs() > maxJump {
-				c.fail("by", "by: %v is more than 100 years", c.fault.By)
+				c.fail("by", "by: %v is a jump of more than 100 years", c.fault.By)
 			}
 		},
 		randomize: func(f *Fault, d randomParams) {
