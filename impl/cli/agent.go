@@ -25,8 +25,8 @@ func agentCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Runs an agent",
-		about: "Starts an agent and runs until an interrupt is received. The agent is a member\n" +
-			"of a cluster and serves the HTTP API.",
+		about: "Starts an agent and runs until it is signaled to stop or told to leave. The\n" +
+			"agent is a member of a cluster and serves the HTTP API.",
 		local:    true,
 		unparsed: true, // package config parses the flags
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {

@@ -72,12 +72,12 @@ func catalogNodesCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Lists all nodes in the given datacenter",
-		about:    "Lists the nodes of the catalog, or those that have a service.",
+		about:    "Lists the nodes of the catalog, or those that have a given service.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			detailed := f.Bool("detailed", false, "show full IDs, tagged addresses and metadata")
 			filter := f.String("filter", "",
 				"show only nodes that match the `EXPRESSION`; - reads it from standard input, @FILE from a file")
-			near := f.String("near", "", "sort by the distance from this `NODE`; _agent is the agent's own")
+			near := f.String("near", "", "sort by estimated round trip time from this `NODE`; _agent is the agent's own")
 			service := f.String("service", "", "show only nodes with this `SERVICE`")
 			meta := pairs{}
 			f.Var(meta, "node-meta", "show only nodes with this metadata, `KEY=VALUE`; may be repeated")

@@ -41,7 +41,8 @@ func execCommand() command {
 			f.StringVar(&o.tag, "tag", "", "regular `EXPRESSION`: only services with a matching tag; needs -service")
 			f.StringVar(&o.prefix, "prefix", "_rexec", "`PREFIX` of the keys that hold the job and its results")
 			f.BoolVar(&o.verbose, "verbose", false, "print each step")
-			f.DurationVar(&o.wait, "wait", 2*time.Second, "`TIME` to wait for a further response before giving up")
+			f.DurationVar(&o.wait, "wait", 2*time.Second,
+				"`TIME` to wait for a further response; doubled while a command is still running")
 			f.DurationVar(&o.replicationWait, "wait-repl", 200*time.Millisecond,
 				"`TIME` for the job to reach all servers before agents are notified")
 			inShell := f.Bool("shell", true, "run COMMAND in a shell")

@@ -53,7 +53,7 @@ func lockCommand() command {
 			f.DurationVar(&o.timeout, "timeout", 0, "`TIME` to wait for the lock; 0: no limit")
 			f.DurationVar(&o.timeout, "try", 0, "`TIME` to wait for the lock: the old name of -timeout")
 			f.BoolVar(&o.verbose, "verbose", false, "print each step")
-			inShell := f.Bool("shell", true, "run CHILD in a shell, $SHELL or /bin/sh")
+			inShell := f.Bool("shell", true, "run CHILD in a shell: $SHELL, or /bin/sh (cmd.exe on Windows)")
 			return func(args []string) error {
 				switch {
 				case len(args) < 2:

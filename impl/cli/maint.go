@@ -14,7 +14,7 @@ func maintCommand() command {
 		usage:    "[options]",
 		synopsis: "Controls node or service maintenance mode",
 		about: "Enables or disables maintenance mode for the agent's node or one of its services.\n" +
-			"In maintenance mode it is critical. Without -enable and -disable, lists what is\n" +
+			"The mode adds a critical check. Without -enable and -disable, lists what is\n" +
 			"in maintenance mode.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			enable := f.Bool("enable", false, "enter maintenance")

@@ -204,7 +204,8 @@ func autopilotSetConfigCommand() command {
 			}{
 				"last-contact-threshold": {"`TIME` since the leader's last message after which a server counts " +
 					"as unhealthy", func(s *capi.AutopilotConfiguration) **capi.ReadableDuration { return &s.LastContactThreshold }},
-				"server-stabilization-time": {"`TIME` for which a new server must stay caught up before it votes",
+				"server-stabilization-time": {"`TIME` for which a new server must stay caught up before it votes, " +
+					"once the group has bootstrap_expect voters",
 					func(s *capi.AutopilotConfiguration) **capi.ReadableDuration { return &s.ServerStabilizationTime }},
 			} {
 				f.Func(name, d.doc, func(text string) error {

@@ -17,7 +17,7 @@ func recoverCommand() command {
 		about: "Use this only if a majority of the servers will never return. Stop all that are\n" +
 			"left and give their data directories, or copies of them. The command shows the\n" +
 			"end of each log, which server to start from and what may be lost. It changes\n" +
-			"nothing without -write. docs/runbook.md has all steps.",
+			"no data directory without -write. docs/runbook.md has all steps.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			write := f.Bool("write", false, "write raft/peers.json, so that the chosen server restarts as the only voter")
@@ -55,7 +55,7 @@ func (c *call) recover(dirs []string, save string, write bool) error {
 		if err := snapshot.SaveFile(save, s.Write, snapshot.Verify); err != nil {
 			return err
 		}
-		fmt.Fprintf(c.Stdout, "\nSaved its state to %s.\n", save)
+		fmt.Fprintf(c.Stdout, "\nSaved the chosen server's state to %s.\n", save)
 	}
 	if !write {
 		_, err := fmt.Fprintln(c.Stdout, "\nNo data directory was changed. To recover, run this on that server with -write.")

@@ -15,7 +15,7 @@ const (
 	aboutCompare = "Compares keys, sessions, prepared queries, the catalog and ACLs. The exit status\n" +
 		"is 2 if an item is missing or different. Items that agents keep up to date, or\n" +
 		"that can expire, change by themselves and are listed as volatile."
-	allUsage = "name all items that differ, not only the first ten of each kind"
+	allUsage = "list all items that differ, not only the first ten of each kind"
 )
 
 func snapshotCompareCommand() command {
