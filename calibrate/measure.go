@@ -104,7 +104,7 @@ func (p *probe) record(ctx context.Context, kind Measurement, s Samples, leader 
 	elapsed, err := p.measureOnce(ctx, kind, len(s[kind]), leader)
 	if err != nil {
 		if p.failed++; p.failed > count/20+3 || ctx.Err() != nil {
-			return fmt.Errorf("too many failed measurements: %w", err)
+			return fmt.Errorf("giving up: %w", err)
 		}
 		p.logf("%s: skipped: %v", kind, err)
 		*leader, err = p.awaitSettled(ctx)

@@ -121,7 +121,7 @@ func (c comparison) reason() string {
 	case c.plan.Link.Delay == 0:
 		return "computation takes no time in the simulator, except for the measured cost of a small request"
 	default:
-		return "the router and the processes were slower than their measured overhead; " +
+		return "the delays of the router and the processes probably differed from their measured overhead; " +
 			"first check the load of this machine"
 	}
 }

@@ -215,7 +215,7 @@ func (s *study) method() paper.Section {
 		Name: "method", Title: "Method",
 		Method: []string{
 			"Each system runs alone, as processes on loopback addresses with new data on the same disk. A round measures one " +
-				"cluster of each system in turn; a ratio compares the values of one round. Each server " +
+				"cluster of each system and size in turn; a ratio compares the values of one round. Each server " +
 				"writes its log with fsync before it responds.",
 			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client has one "+
 				"connection and sends its next request after the response. The clients are spread evenly over the "+

@@ -62,7 +62,7 @@ func (o *Options) Define(f *flag.FlagSet) {
 	f.StringVar(&o.CA, "tls-ca", "", "`FILE` with the CA of the NATS servers' certificates")
 	f.StringVar(&o.Cert, "tls-cert", "", "`FILE` with a client certificate for NATS")
 	f.StringVar(&o.Key, "tls-key", "", "`FILE` with the key of that certificate")
-	f.IntVar(&o.Replicas, "replicas", 0, "`N` copies of a new campaign (default: 3 in a NATS cluster, otherwise 1)")
+	f.IntVar(&o.Replicas, "replicas", 0, "`N` replicas of a new campaign (default: 3 in a NATS cluster, otherwise 1)")
 }
 
 // validName matches the names of campaigns. NATS accepts them in the name of a bucket and as a token of a subject.

@@ -185,8 +185,9 @@ Usage: simctl COMMAND [options] [arguments]
 		c.printf("  %-8s %-21s %s\n", cmd.name, cmd.usage, cmd.description)
 	}
 	c.print(`
-simctl help COMMAND explains a command. Exit status: 0 all as expected, 1 a check
-failed or another error occurred, 2 bad input or a failed build, 130 interrupted.
+simctl help COMMAND explains a command. Exit status: 0 all as expected,
+1 a check failed or another error occurred, 2 bad input or simctl could not
+rebuild itself, 130 interrupted.
 `)
 }
 

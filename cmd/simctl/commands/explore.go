@@ -43,7 +43,7 @@ func (c *Console) explore(ctx context.Context, args []string) error {
 varies those that reached states no run had reached before. The file's explore key sets
 the bounds (docs/scenario-reference.md). Each failure is one line with the command that
 repeats it.`)
-	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1 until interrupted)")
+	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1, with no upper limit)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
 	parallelVar(f, &o.parallel)
 	f.BoolVar(&o.unguided, "unguided", false, "generate every case from scratch")
@@ -207,7 +207,7 @@ func (x *exploration) loadCorpus() error {
 		return err
 	}
 	if removed {
-		x.printf("%s: skipping the last case, which is truncated\n", file)
+		x.printf("%s: removed the last case, which was truncated\n", file)
 	}
 	err = c.read(x.scenario.Name, func(s spec.Scenario, reached []string) {
 		if s.Name != x.scenario.Name && !x.options.guide.shipped {

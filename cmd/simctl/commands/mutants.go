@@ -58,8 +58,8 @@ each is tried with the runs of scenarios and storms that it affects, up to -boun
 		"each mutant's first catch, with -rate also its rate; with -generate, the score")
 	f.BoolVar(&o.plain, "plain", false, "also try randomly generated storms")
 	f.BoolVar(&o.guided, "guided", false, "also try a guided exploration of storms")
-	f.IntVar(&o.bound, "bound", 40, "`N` storms at most for -plain, and as many for -guided; with -generate, runs "+
-		"at most for each mutant")
+	f.IntVar(&o.bound, "bound", 40, "`N` storms at most for -plain, and as many for -guided; with -generate, "+
+		"the maximum number of runs for each mutant")
 	o.define(f)
 	f.IntVar(&o.starts, "starts", 0, "only measure the processor time that -plain and -guided need to find each "+
 		"mutant, in `N` independent searches")
@@ -117,7 +117,7 @@ func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 	case o.rates != "" && o.rate == 0 && !o.list && !o.update:
 		return nil, fmt.Errorf("%w: -rates requires -rate or -update", errInput)
 	case o.update && o.rates == "":
-		return nil, fmt.Errorf("%w: -update saves rates in a file; name it with -rates", errInput)
+		return nil, fmt.Errorf("%w: -update saves measurements in a file; name it with -rates", errInput)
 	case len(names) == 0:
 		return mutants.All(), nil
 	}
