@@ -121,8 +121,8 @@ func (c *checker) check() {
 func (c *checker) name() {
 	invalid := func(r rune) bool { return r == '/' || unicode.IsSpace(r) || unicode.IsControl(r) }
 	if name := c.scenario.Name; strings.HasPrefix(name, ".") || strings.ContainsFunc(name, invalid) {
-		c.fail("name",
-			"name: %q is used in file names, so it must not contain a slash or a space, or begin with a dot", name)
+		c.fail("name", "name: %q is used in file names, so it must not contain a slash, a space or a control "+
+			"character, or begin with a dot", name)
 	}
 }
 
@@ -166,8 +166,8 @@ func (c *checker) groups() {
 	others := w.Groups.With(spec.Restorers, 0).With(spec.Fuzzers, 0)
 	if w.Groups[spec.Restorers] > 0 &&
 		(len(others) > 0 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
-		c.fail("workload.restorers", "workload.restorers: a restore undoes the work of other groups of clients, "+
-			"client agents and further datacenters; remove those")
+		c.fail("workload.restorers", "workload.restorers: a restore undoes the work of client agents, further "+
+			"datacenters and other groups of clients except fuzzers; remove those")
 	}
 	c.oneOf("workload.sessions", w.Sessions, []string{spec.SessionsTTL, spec.SessionsHealth})
 	if w.Sessions == spec.SessionsHealth {

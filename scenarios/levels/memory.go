@@ -65,8 +65,8 @@ func (m Memory) Above() string {
 	}{{Server, ServerMemory + States*m.State}, {Agent, AgentMemory}} {
 		k.limit += uint64(m.Members) * MemberMemory
 		if held := m.Held[k.name]; held > k.limit {
-			return fmt.Sprintf("%s uses %d kB of memory; the limit is %d kB for a state of %d kB", DescribeKind(k.name),
-				held>>10, k.limit>>10, m.State>>10)
+			return fmt.Sprintf("%s uses %d kB of memory on average; the limit is %d kB for a state of %d kB",
+				DescribeKind(k.name), held>>10, k.limit>>10, m.State>>10)
 		}
 	}
 	return ""

@@ -55,7 +55,7 @@ func NoReport(dir, name string) error {
 
 // ErrOtherVersion means that a file of a report cannot be decoded, presumably because another version of this program
 // wrote it.
-var ErrOtherVersion = errors.New("it was made by another version of this program")
+var ErrOtherVersion = errors.New("it is corrupt or was made by another version of this program")
 
 // Read returns the inputs and the result of a report's run. The result lacks Picture and the scheduler coverage. After
 // a crash it was reconstructed from the trace, and has no fingerprint.
