@@ -287,7 +287,7 @@ func describeLockOp(input any) string {
 	case o.Kind == LockRead:
 		return fmt.Sprintf("read → %s with token %d", o.Holder, o.Token)
 	case o.Gone:
-		return fmt.Sprintf("%s %s → it has ended", o.Kind, session)
+		return fmt.Sprintf("%s %s → session has ended", o.Kind, session)
 	}
 	return fmt.Sprintf("%s %s → %t", o.Kind, session, o.Done)
 }

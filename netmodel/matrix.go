@@ -107,7 +107,7 @@ func ReadMatrix(name string, src io.Reader) (*Matrix, error) {
 func milliseconds(text string) (time.Duration, error) {
 	ms, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || ms < 0 {
-		return 0, fmt.Errorf("%q is not a number of milliseconds", text)
+		return 0, fmt.Errorf("%q is not a non-negative number of milliseconds", text)
 	}
 	return time.Duration(ms * float64(time.Millisecond)), nil
 }

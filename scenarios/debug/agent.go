@@ -199,7 +199,7 @@ func kvCommand(ctx context.Context, s *debugger.Session, arg string) error {
 				e.LockIndex, e.Session))
 		}
 	}
-	s.Table(debugger.Row("KEY", "VALUE", "CREATED", "MODIFIED", "LOCKED", "SESSION"), rows...)
+	s.Table(debugger.Row("KEY", "VALUE", "CREATED", "MODIFIED", "LOCK-INDEX", "SESSION"), rows...)
 	return nil
 }
 

@@ -38,7 +38,7 @@ func Plan(p spec.Plan) string {
 		fmt.Fprintf(&b, "The catalog must agree with all agents, and the agents with the true state, within %v.\n",
 			s.Recovery.Services)
 	}
-	fmt.Fprintf(&b, "Every agent must see every other one as alive within %v.\n", s.Recovery.Members)
+	fmt.Fprintf(&b, "Every agent must see all members of its gossip pools as alive within %v.\n", s.Recovery.Members)
 	b.WriteString(checks(s))
 	return b.String()
 }
@@ -107,7 +107,7 @@ func checks(s spec.Scenario) string {
 		b.WriteString("Every fault is injected, every kind of operation succeeds, and no check is weakened.\n")
 	}
 	if c.Outage.Duration > 0 {
-		fmt.Fprintf(&b, "The longest time without a write is at most %v.\n", c.Outage)
+		fmt.Fprintf(&b, "During the fault phase, the longest time without a write is at most %v.\n", c.Outage)
 	}
 	if c.Behind.Duration > 0 {
 		fmt.Fprintf(&b, "No default read is older than %v.\n", c.Behind)
