@@ -38,8 +38,9 @@ func reportDissemination(r *Results) paper.Section {
 				"documentation has a convergence simulator, which is a logistic curve.",
 			"serf needs about a kilobyte for each member that a member knows. So pools of more than 1,000 members run " +
 				"memberlist without serf, and forward events through the same queue. A smaller pool is measured both with and " +
-				"without serf. If members of such a large pool die or lose packets, it has no failure detector: each member's list " +
-				"of suspects would take more than 16 GB in all. A pool of 1,000 members shows what the failure detector changes.",
+				"without serf. If members of such a large pool die or lose packets, it has no failure detector: " +
+				"the members' lists of suspects would take more than 16 GB in all. A pool of 1,000 members shows " +
+				"what the failure detector changes.",
 		},
 		Limits: []string{"The network's median latency is 0.25 ms one way. With a latency near the gossip " +
 			"interval, events take longer."},
@@ -351,7 +352,8 @@ func epidemicClaims() (claims []paper.Claim) {
 			}
 		}
 		claims = append(claims, paper.Claim{
-			Text: "share of 1,000 sites that a rumour misses", Of: c.text, Source: "A. Demers et al., PODC 1987, tables 2 and 3",
+			Text: "share of 1,000 members that a rumour misses", Of: c.text,
+			Source:    "A. Demers et al., PODC 1987, tables 2 and 3",
 			Published: fmt.Sprint(c.residue),
 			Values:    residues, Format: "%.4f", Low: c.residue * .85, High: c.residue * 1.15,
 			Tolerance: "the tables have two digits",

@@ -42,11 +42,11 @@ func reportElections(r *Results) paper.Section {
 				"heartbeats, and a follower that still has a leader refuses its vote. So the group waits until a " +
 				"majority has timed out. The model samples this time.",
 		},
-		Limits: []string{"Disk and network latency add to these times: a vote takes a round trip and two writes."},
+		Limits: []string{"Disk and network latency add to these times: voting takes round trips and disk writes."},
 	}
 	t := paper.Table{
 		Name: "election-times", Title: "Time without a leader, in units of T: measured (model)",
-		Head: []string{"servers", "mean", "50 %", "90 %", "99 %", "largest distance of the distributions"},
+		Head: []string{"servers", "mean", "50 %", "90 %", "99 %", "Kolmogorov-Smirnov distance"},
 	}
 	f := paper.Figure{
 		Name: "election-distribution", Title: "Time without a leader", X: "time since the leader's death (T)",

@@ -47,7 +47,7 @@ const (
 func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 	build, err := launch.Identity("")
 	if err != nil {
-		return nil, fmt.Errorf("reading this program: %w", err)
+		return nil, fmt.Errorf("hashing this program's executable: %w", err)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err

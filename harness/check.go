@@ -53,8 +53,8 @@ func (r *Result) adoptAnomalies() error {
 		a := &r.Anomalies[i]
 		for _, id := range a.Ops {
 			if _, known := calls[id]; !known {
-				return fmt.Errorf("the system's Anomalies names operation %d, which is not in the history of %d: Ops are the "+
-					"IDs of operations", id, len(r.History))
+				return fmt.Errorf("the system's Anomalies names operation %d, which is not in the history "+
+					"(length %d): Ops are the IDs of operations", id, len(r.History))
 			}
 		}
 		if len(a.Ops) > 0 {

@@ -250,7 +250,7 @@ func smallerCases(s System, c Case) []shrink.Candidate[Case] {
 		{What: "the default disks", Of: func(c *Case) any { return &c.Sync }},
 		{What: "no clock skew", Of: func(c *Case) any { return &c.Skew }},
 		{What: "the default schedule", Of: func(c *Case) any { return &c.Schedule }},
-		{What: "the default workload", Of: func(c *Case) any { return &c.Every }},
+		{What: "the default operation rate", Of: func(c *Case) any { return &c.Every }},
 	})
 	l.Halves("clients", 1, func(c *Case) *int { return &c.Clients })
 	return l.All

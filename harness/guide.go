@@ -42,7 +42,7 @@ func (all Systems) buildWithCoverage(patterns []string) (binary string, err erro
 	binary, err = launch.Build(launch.Options{Package: launch.TestPackage(), Test: true, Programs: all.programs(),
 		Cover: patterns})
 	if err != nil {
-		return "", fmt.Errorf("build with the counters of Search.Cover: %w", err)
+		return "", fmt.Errorf("build with coverage counters for Search.Cover: %w", err)
 	}
 	return binary, nil
 }

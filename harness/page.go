@@ -88,8 +88,9 @@ func (r Result) facts() page.Facts {
 // pageVerdict returns the verdict, with all findings.
 func (r Result) pageVerdict() page.Verdict {
 	v := page.Verdict{
-		Check: "the system", Means: "No node panics, all invariants hold, operations succeed after the end of all " +
-			"faults, and the history of the clients is correct.",
+		Check: "the system", Means: "No node panics (unless MayPanic is set), all invariants hold, operations " +
+			"succeed after the end of all faults, the history of the clients is correct, the nodes agree (if Agree " +
+			"is set), and the run exercises what it must.",
 		Expected: "holds", Got: "holds", OK: r.Problem == "",
 	}
 	if v.OK {
