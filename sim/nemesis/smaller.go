@@ -148,11 +148,11 @@ func (s *reductions) withoutDetails() {
 		}
 		simple = f
 		if simple.Nth = 0; f.Nth > 1 {
-			s.change(i, simple, "the first time")
+			s.change(i, simple, "at the first hit")
 		}
 		simple = f
 		if simple.After.Duration = 0; f.After.Duration > 0 {
-			s.change(i, simple, "at that instant")
+			s.change(i, simple, "without a delay")
 		}
 		simple = f
 		if simple.Duplicate, simple.Reorder, simple.By.Duration = 0, 0, 0; f.Rate > 0 && f.Duplicate+f.Reorder > 0 {

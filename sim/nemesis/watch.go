@@ -64,7 +64,7 @@ func Triggers() []Trigger {
 			EventMatch{Kind: trace.Life, Text: `^(kill|power failure)`}),
 		event("process-paused", "is paused", EventMatch{Kind: trace.Life, Text: `^pause`}),
 		event("process-resumed", "resumes after a pause", EventMatch{Kind: trace.Life, Text: `^resume`}),
-		event("peer-connected", "has a new connection to another node", EventMatch{Kind: trace.NetOpen, Peer: true}),
+		event("peer-connected", "has a new connection from another node", EventMatch{Kind: trace.NetOpen, Peer: true}),
 		event("connection-closed", "closes a connection to another node",
 			EventMatch{Kind: trace.NetClose, Peer: true}),
 		event("connection-reset", "loses a connection to another node by a reset",

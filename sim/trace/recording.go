@@ -209,7 +209,7 @@ func (r *Reader) readString() (string, error) {
 		return "", err
 	}
 	if n > maxText {
-		return "", fmt.Errorf("a string of %d bytes", n)
+		return "", fmt.Errorf("a string of %d bytes is too long", n)
 	}
 	b := make([]byte, n)
 	if _, err := io.ReadFull(r.in, b); err != nil {
