@@ -66,7 +66,7 @@ func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, call time.Duration, err error) {
 	if spec.DatacenterOf(agent) == tok.home && !faults.restartsAgents() && faults.datacenterHealthy(tok.home, call) {
 		t.World.Violate("revocation available",
-			"%s could not delete token %s, although there was no fault in its datacenter: %v",
+			"%s could not delete token %s, although its datacenter had no recent fault: %v",
 			agent, tok.accessor, err)
 	}
 }

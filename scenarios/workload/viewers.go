@@ -74,7 +74,7 @@ func (w *viewers) Settle(*verdict.Recovered) {
 
 func (w *viewers) expectUpdates(limit time.Duration) {
 	if !w.Until(limit, func() (bool, string) { return len(w.updated) == len(w.nodes), "" }).OK {
-		w.World.Violate("page is live", "the open pages of %d of %d viewers showed a change within %v",
+		w.World.Violate("page is live", "the open pages of only %d of %d viewers showed a change within %v",
 			len(w.updated), len(w.nodes), limit)
 	}
 }

@@ -88,7 +88,8 @@ func describeWAN(s spec.Scenario) string {
 	for i, dc := range s.Datacenters {
 		fmt.Fprintf(&b, "%s has %s in %s.\n", spec.DatacenterName(i), text.Count(len(s.ServersOf(i)), "server"), dc.Region)
 	}
-	b.WriteString("Clients in each datacenter use the keys of all, and resolve prepared queries that fail over.")
+	b.WriteString("Clients in each datacenter use the keys of all datacenters, " +
+		"and resolve prepared queries that fail over.")
 	if !hasWANBounds(s) {
 		b.WriteString("\nTheir response times are not checked: that needs the network \"lan\" without overrides, " +
 			"fast disks, nearly accurate clocks and a client timeout of at least " + failFastLimit.String() + ".")
@@ -218,7 +219,7 @@ func (w *wan) settled() (bool, string) {
 	for _, r := range w.routes {
 		switch {
 		case w.lastOK[r] <= w.healed:
-			return false, fmt.Sprintf("no request from %v has succeeded since the faults ended", r)
+			return false, fmt.Sprintf("no operation on k0 from %v has begun and succeeded since the faults ended", r)
 		case w.lastVerified[r.to] <= w.healed:
 			return false, fmt.Sprintf("the write-once keys of %s have not been read since the faults ended",
 				spec.DatacenterName(r.to))

@@ -79,7 +79,8 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 // differs from a state that the job has had for longer than maxLag, on a running agent.
 func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 	if !h.known {
-		return fmt.Sprintf("%s has watched the service job on %s since %v without a response", h.name, h.agent, h.started)
+		return fmt.Sprintf("%s has watched the service job on %s since %v without a successful response",
+			h.name, h.agent, h.started)
 	}
 	m := h.machines.ByAgent[h.agent]
 	changed := m.Changed[machine.Job]

@@ -65,7 +65,7 @@ func (c *client) checkWakeUp(start time.Duration, watching string, classify func
 		// A paused leader may have queries that end while it is paused. When it resumes, it responds to them
 		// with its old state before it notices that another server leads.
 		if !c.Injected("pause", start, c.Plan.ServerNames()...) {
-			c.World.Violate("wake-up", "%s waited from %v to %v for %s, although a %s of %s completed there at %v", c.name,
+			c.World.Violate("wake-up", "%s waited from %v to %v for %s, although a %s of %s completed at %v", c.name,
 				start, now, watching, o.Kind, o.Key, o.Return)
 		}
 		return
