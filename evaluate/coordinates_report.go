@@ -121,7 +121,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 		}
 	}
 	return append(claims, paper.Claim{
-		Text: "median error among serf's members after half of the members became Tribune's, relative to before, " +
+		Text: "median error among serf's members if half of the members are Tribune's, relative to none, " +
 			"noisy round-trip times",
 		Kind: paper.Goal, Published: "at most 1",
 		Values: ratio(r.Each("unsteady mixed", last("median")), r.Each("unsteady serf", last("median"))), High: 1.05,

@@ -73,7 +73,8 @@ func reportDetection(r *Results) paper.Section {
 		},
 		Limits: []string{
 			"The paper does not publish the lengths of the anomalies behind its tables, so only ratios to SWIM are compared. " +
-				"Here members are blocked for 8, 16 and 33 s, and unblocked for a quarter of a second in between.",
+				"Here members are blocked for 8, 16 and 33 s (in a quick run only for 16 s), and unblocked for a " +
+				"quarter of a second in between.",
 		},
 	}
 	positives := func(d detector) float64 { return stat.Mean(sum(r, d, "false", anomalies.all), nil) }
@@ -152,7 +153,7 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 func detectionTable(r *Results) paper.Table {
 	t := paper.Table{
 		Name: "detection-positives", Title: "Sums over all settings, relative to SWIM: measured (published)",
-		Head: []string{"detector", "false positives", "of these at healthy members", "packets", "bytes",
+		Head: []string{"detector", "false positives", "of these reported by healthy members", "packets", "bytes",
 			"false positives where packets are lost"},
 	}
 	swim := detectors()[0]

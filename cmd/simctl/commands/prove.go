@@ -35,9 +35,9 @@ func perturbations() []perturbation {
 
 func (c *Console) prove(ctx context.Context, args []string) error {
 	f := flags("prove", "[options] FILE", `Runs the same seeds undisturbed, under CPU load, with a larger environment,
-with a real-time ticker, with heap ballast, with more garbage collections, and as on a
-CPU without AES instructions. The fingerprints must be equal; if not, the first
-event that differs is named.`)
+with a real-time ticker, with heap ballast, with more garbage collections, and
+as on a CPU without AES instructions. The fingerprints must be equal; if not,
+the first event that differs is named.`)
 	o := runOptions{Console: c}
 	f.StringVar(&o.seeds, "seeds", "1..50", "`A..B`: the seeds")
 	durationVar(f, &o.duration)
@@ -82,7 +82,7 @@ event that differs is named.`)
 	}
 	n := len(all) * len(seeds)
 	p.line.Clear()
-	c.printf("%d of %d seeds gave the same run under all %d perturbations; %d different runs in all\n", n-diverged, n,
+	c.printf("%d of %d seeds gave the same run in all %d environments; %d different runs in total\n", n-diverged, n,
 		len(perturbations()), len(seen))
 	if diverged > 0 {
 		return errFailed

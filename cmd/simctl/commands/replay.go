@@ -20,9 +20,9 @@ import (
 func (c *Console) replay(ctx context.Context, args []string) error {
 	f := flags("replay", "[options] REPORT",
 		`Replays the run of a report, with the mutant that its agents had, and compares
-the fingerprints. If they differ, it names the first event that differs. Then either the
-program has changed, and a warning is printed, or the simulator has a bug. A run that crashed
-must crash again, in the same way.`)
+the fingerprints. If they differ, it names the first event that differs. Then
+either the program has changed, and a warning is printed, or the simulator has a
+bug. A run that crashed must crash again, in the same way.`)
 	verbose := f.Bool("v", false, "print debug logs, if the run was recorded with -v")
 	var mutant string
 	mutantVar(f, &mutant)

@@ -56,7 +56,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.StringVar(&o.cover, "cover", "", "`FILE`: write the agent's coverage in all runs there, for go tool cover")
 	mutantVar(f, &o.mutant)
 	f.IntVar(&o.futures, "likelihood", 0,
-		"`N`: plot how likely a failure was over time, from N futures of each of up to 16 moments")
+		"`N`: plot how likely a failure was over time, from N futures at each of up to 16 moments")
 	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")

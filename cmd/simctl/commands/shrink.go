@@ -18,8 +18,8 @@ import (
 func (c *Console) shrink(ctx context.Context, args []string) error {
 	f := flags("shrink", "[options] FILE",
 		`Shrinks a failing scenario as long as it still fails in the same way: fewer
-faults, nodes and operations, shorter, with rounder numbers. The result is a scenario
-file that describes the failure.`)
+faults, nodes and operations, shorter, with rounder numbers. The result is a
+scenario file that describes the failure.`)
 	seed := f.Uint64("seed", 0, "`N`: the seed of the run that fails (default: the file's, or 1)")
 	limit := 10 * time.Minute
 	timeVar(f, &limit, "for", "`TIME`, such as 90s: real-time limit; the smallest scenario so far is then written")
