@@ -92,7 +92,7 @@ func defineFlags() *options {
 	flag.StringVar(&o.debug, debugFlag, "", "`COMMANDS`: with -"+caseFlag+", inspect the run, for example with "+
 		"'goto 5s; nodes'; - takes commands from the terminal")
 	flag.UintVar(&o.futures, likelihoodFlag, 0, "`N`: with -"+caseFlag+", show how likely the problem was over time, "+
-		"from N futures of each of up to 16 moments")
+		"from N futures at each of up to 16 moments")
 	return &o
 }
 

@@ -34,8 +34,8 @@ func watchCommand() command {
 		about: "Prints the data that -type selects as JSON. With a HANDLER, runs that command with the\n" +
 			"JSON on its standard input, at once and after each change, until it fails. CONSUL_INDEX\n" +
 			"is the index of the data, CONSUL_PREVIOUS_INDEX that of the previous run. When\n" +
-			"tribune receives a termination signal, a running HANDLER is sent SIGTERM and killed\n" +
-			"after 5 seconds, or at a second signal.",
+			"tribune receives a termination signal, a running HANDLER is sent SIGTERM\n" +
+			"(Ctrl-Break on Windows) and killed after 5 seconds, or at a second signal.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			params := map[string]*string{
 				"type":        f.String("type", "", "`TYPE` to watch: key, keyprefix, services, nodes, service, checks or event"),
@@ -49,7 +49,7 @@ func watchCommand() command {
 			}
 			var tags stringList
 			f.Var(&tags, "tag", "`TAG` that instances must have, for -type=service; may be repeated")
-			inShell := f.Bool("shell", true, "run HANDLER in a shell, $SHELL or /bin/sh")
+			inShell := f.Bool("shell", true, "run HANDLER in a shell: $SHELL, or /bin/sh (cmd.exe on Windows)")
 			return func(args []string) error {
 				settings := map[string]any{}
 				for name, value := range params {
