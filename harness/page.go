@@ -98,6 +98,9 @@ func (r Result) pageVerdict() page.Verdict {
 		return v
 	}
 	v.Got = "violated"
+	if strings.HasPrefix(r.Problem, "undecided") {
+		v.Got = "undecided"
+	}
 	for _, x := range r.Violations {
 		v.Findings = append(v.Findings, page.Finding{Kind: x.Invariant, Text: x.Text, At: int64(x.At)})
 	}

@@ -207,8 +207,8 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 		for i := max(current.First, 1); i <= min(committed, current.Last); i++ {
 			if e, ok := current.Entry(i); ok && !m.matchesCommitted(i, e) {
 				m.reporter.Violate("leader completeness",
-					"%s leads in term %d and has a different entry at index %d: of term %d, not %d", o.Server, o.Term, i, e.Term,
-					m.entries[i].Term)
+					"%s leads in term %d and has a different entry at index %d (its term is %d, the committed one's %d)",
+					o.Server, o.Term, i, e.Term, m.entries[i].Term)
 			}
 		}
 	})
@@ -272,7 +272,7 @@ func (m *Monitor) checkMajority(o Observation, all []Observation) {
 	}
 	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(withheld) < majority {
 		m.reporter.Violate("votes of a majority",
-			"%s is the leader in term %d, but of %d servers, %v did not vote for it", o.Server,
+			"%s is the leader in term %d, but of %d voters, %v did not vote for it", o.Server,
 			o.Term, len(o.Voters), withheld)
 	}
 }
@@ -287,7 +287,8 @@ func (m *Monitor) checkCommitted(o Observation, i uint64) {
 		m.entries[i] = e
 		m.hashes[i] = hashData(e)
 	} else if !m.matchesCommitted(i, e) {
-		m.reporter.Violate("state machine safety", "%s has committed a different entry at index %d: of term %d, not %d",
+		m.reporter.Violate("state machine safety",
+			"%s has committed a different entry at index %d (its term is %d, that of the entry seen first %d)",
 			o.Server, i, e.Term, m.entries[i].Term)
 	}
 }

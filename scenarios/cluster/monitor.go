@@ -347,7 +347,7 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 	last := m.leaders[len(m.leaders)-1]
 	if !slices.ContainsFunc(scenario.AllFaults(), func(f spec.Fault) bool { return f.Target == last.Server }) {
 		m.cluster.World.Violate("undisturbed leader",
-			"%s was the leader in term %d and no fault targeted it, but %s is the leader in term %d",
+			"%s was the leader in term %d and no fault targeted it by name, but %s is the leader in term %d",
 			last.Server, last.Term, next.Server, next.Term)
 	}
 }

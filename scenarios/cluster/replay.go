@@ -37,7 +37,7 @@ func (m *Monitor) replay(applied func() (index uint64, digest string, err error)
 	done := m.cluster.Until(replayLimit, func() (bool, string) {
 		index, serverDigest, err := applied()
 		if err != nil {
-			return false, fmt.Sprintf("the servers' states differ: %v", err)
+			return false, fmt.Sprintf("cannot compare the servers' state with the replayed log: %v", err)
 		}
 		m.checkRaft() // entries that were committed since the last poll
 		var entries []raftsafety.Entry

@@ -109,7 +109,7 @@ func TestInspection(t *testing.T) {
 	t.Run("a stalled disk does not block inspection", func(t *testing.T) {
 		run("goto 12.5s")
 		run("nodes")
-		if text := run("goroutines s2 simdisk"); !strings.Contains(text, "simdisk.(*Disk).enter") {
+		if text := run("goroutines s2 simdisk"); !strings.Contains(text, "simdisk.(*Disk).beginOp") {
 			t.Errorf("goroutines printed %q, want one that waits for the disk", text)
 		}
 	})

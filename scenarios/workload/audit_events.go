@@ -11,8 +11,8 @@ import (
 
 var eventFiltersAudit = Audit{
 	Name: "event-filters", Needs: needsSmallPool, MaxDuration: 80 * time.Second, run: auditEventFilters,
-	Checks: "an event reaches exactly the agents that match its filters for node, service and tag; lists select, block " +
-		"and keep the last 256 events",
+	Checks: "an event reaches exactly the agents that match its filters for node, service and tag; `/v1/event/list` " +
+		"filters, supports blocking queries and keeps the last 256 events",
 }
 
 func auditEventFilters(a *auditor) {

@@ -225,7 +225,10 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 	for _, m := range s.machines.Groups[group] {
 		for _, q := range questions(group) {
 			r, known := s.last[m.Agent+" "+q.name]
-			if want := up[q.service]; !known || !slices.Equal(r.found, want) {
+			if !known {
+				return false, fmt.Sprintf("the DNS server of %s has never resolved %s", m.Agent, q.name)
+			}
+			if want := up[q.service]; !slices.Equal(r.found, want) {
 				return false, fmt.Sprintf("the DNS server of %s resolved %s to %v at %v, want %v", m.Agent, q.name,
 					r.found, r.sent, want)
 			}

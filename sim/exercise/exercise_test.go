@@ -37,7 +37,7 @@ func TestAddOperations(t *testing.T) {
 		{"too few healthy attempts", slices.Concat(failed[1:], attempts(1, exercise.Attempt{})), nil, "0 put",
 			gap(exercise.Warning, noneSucceeded)},
 		{"stops working", slices.Concat(succeeded, failed), nil, "2 put",
-			gap(exercise.Warning, "no put succeeded outside of faults: 5 tried, the last failed with: timeout")},
+			gap(exercise.Warning, "no put succeeded outside of faults: 5 tried; the last error was: timeout")},
 		{"is always refused", refused, nil, "5 put", gap(exercise.Warning, "no put took effect: 5 were refused")},
 		{"is often refused", slices.Concat(refused, succeeded), nil, "7 put", nil},
 		{"is rare, and refused", refused[:1], nil, "1 put", nil},

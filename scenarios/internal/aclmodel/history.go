@@ -18,10 +18,17 @@ type Version struct {
 }
 
 func (v Version) String() string {
-	if !v.Exists {
-		return fmt.Sprintf("[no token, acknowledged at %v]", v.Acknowledged)
+	state := "not acknowledged"
+	if v.Acknowledged > 0 {
+		state = fmt.Sprintf("acknowledged at %v", v.Acknowledged)
 	}
-	return fmt.Sprintf("[%v, acknowledged at %v, index %d]", v.Rules, v.Acknowledged, v.Index)
+	switch {
+	case !v.Exists:
+		return fmt.Sprintf("[no token, %s]", state)
+	case v.Index == 0:
+		return fmt.Sprintf("[%v, %s]", v.Rules, state)
+	}
+	return fmt.Sprintf("[%v, %s, index %d]", v.Rules, state, v.Index)
 }
 
 // A Decision is a right that an agent has granted or refused.
