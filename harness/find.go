@@ -198,7 +198,8 @@ func (f *Finding) write() error {
 	return os.Rename(temporary, f.Name)
 }
 
-// shrink looks for smaller cases that fail in the same way.
+// shrink looks for smaller cases that fail in the same way, and then replaces the faults' fixed times with
+// triggers where it can.
 func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) error {
 	if o.Shrink < 0 {
 		return nil
@@ -218,7 +219,7 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.tried(c.Case, c.What, fails) },
 	})
 	if err == nil {
-		err = sh.anchor(limited, smallest)
+		err = sh.replaceTimesWithTriggers(limited, smallest)
 	}
 	f.Stopped = shrinking.Err() != nil || limited.Err() != nil
 	return err

@@ -47,8 +47,8 @@ func (s *shrinker) tried(c Case, what string, fails bool) {
 	s.search.Logf("%s: still fails with %s", c.System, what)
 }
 
-// anchor replaces the times of the smallest case's faults by triggers, as long as the case still fails.
-func (s *shrinker) anchor(ctx context.Context, smallest Case) error {
+// replaceTimesWithTriggers replaces the times of the smallest case's faults by triggers, as long as the case still fails.
+func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) error {
 	with := func(faults []nemesis.Fault) Case {
 		c := smallest
 		c.Faults = faults

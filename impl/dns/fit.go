@@ -10,7 +10,7 @@ import (
 // maxDatagram limits a UDP response: 65,535 bytes minus the UDP header and the largest IPv4 header.
 const maxDatagram = math.MaxUint16 - 8 - 60
 
-// limit returns the number of bytes that the client accepts.
+// limit returns the maximum size of a response: what the client accepts, but over UDP at most 65,467 bytes.
 func (r *request) limit() int {
 	if r.tcp {
 		return dns.MaxMsgSize

@@ -128,7 +128,7 @@ func summarize(m *miekg.Msg) (records, additional []string) {
 	return records, additional
 }
 
-// limit returns the number of bytes that the client accepts.
+// limit returns the maximum size of a response: what the client accepts, but over UDP at most 65,467 bytes.
 func (svc randomService) limit() int {
 	switch {
 	case svc.tcp:

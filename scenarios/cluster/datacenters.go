@@ -45,15 +45,15 @@ func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 	return all
 }
 
-// Separated returns the time of the poll at which the servers of all datacenters first saw each other, or of the last
+// FederatedAt returns the time of the poll at which the servers of all datacenters first saw each other, or of the last
 // poll if they have not yet. It is 0 for a single datacenter.
-func (m *Monitor) Separated() time.Duration { return m.separated }
+func (m *Monitor) FederatedAt() time.Duration { return m.federatedAt }
 
 func (m *Monitor) pollFederation() {
 	if len(m.remote) == 0 || m.connected {
 		return
 	}
-	m.separated = m.cluster.World.Now()
+	m.federatedAt = m.cluster.World.Now()
 	if ok, _ := m.members.agree(m.servers); ok {
 		m.connected, _ = m.federated()
 	}

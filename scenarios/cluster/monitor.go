@@ -39,8 +39,8 @@ type Monitor struct {
 	replica  *fsm.FSM // the state after all committed entries; nil before the replay
 	shrunk   bool     // checkQuorum has reported a violation
 
-	connected bool          // the servers of all datacenters have seen each other once
-	separated time.Duration // see Separated
+	connected   bool          // the servers of all datacenters have seen each other once
+	federatedAt time.Duration // see FederatedAt
 
 	leaderless      []outage.Span
 	leaderlessSince time.Duration // the start of the current period without a leader

@@ -21,13 +21,13 @@ func hasWANBounds(s spec.Scenario) bool {
 // faultLog derives, from the faults injected so far, the guarantees for an operation that has just returned. The
 // parameter call of its methods is the time at which the operation was called.
 type faultLog struct {
-	scenario  spec.Scenario
-	faults    []nemesis.FaultRecord
-	separated time.Duration // see cluster.Monitor.Separated
+	scenario    spec.Scenario
+	faults      []nemesis.FaultRecord
+	federatedAt time.Duration // see cluster.Monitor.FederatedAt
 }
 
 func (s *shared) faultLog() faultLog {
-	return faultLog{s.Plan.Scenario, s.Nemesis.Log(), s.monitor.Separated()}
+	return faultLog{s.Plan.Scenario, s.Nemesis.Log(), s.monitor.FederatedAt()}
 }
 
 func lastedUntil(f nemesis.FaultRecord, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
@@ -41,7 +41,7 @@ func (l faultLog) startupTime() time.Duration {
 // datacenters' first contact, and the only bound on that delay is the scenario's recovery.members.
 func (l faultLog) federationTime() time.Duration {
 	const firstProbe = 3 * time.Second
-	return max(l.startupTime(), min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration))
+	return max(l.startupTime(), min(l.federatedAt+firstProbe, l.scenario.Recovery.Members.Duration))
 }
 
 // datacenterHealthy reports whether a datacenter has started, and has had time to recover from the faults inside it.

@@ -21,7 +21,7 @@ func cutLink(until time.Duration) faultLog {
 
 // lateFederation returns the log of a run without faults, in which the datacenters first reached each other at 15 s.
 func lateFederation() faultLog {
-	return faultLog{scenario: cutLink(0).scenario, separated: 15 * second}
+	return faultLog{scenario: cutLink(0).scenario, federatedAt: 15 * second}
 }
 
 func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
