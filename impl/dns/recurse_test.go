@@ -266,8 +266,8 @@ func TestHostNameAddressesAreResolved(t *testing.T) {
 func TestHostNameIsNotRetriedAfterRecursorTimeout(t *testing.T) {
 	catalog := sampleCatalog()
 	catalog.instances = append(catalog.instances,
-		instance(n1, api.NodeService{Service: "alias", Address: "far.service.consul", Weights: weights}, api.HealthPassing))
-	for _, name := range []string{"far.service.consul", "alias.service.consul"} {
+		instance(n1, api.NodeService{Service: "hop", Address: "far.service.consul", Weights: weights}, api.HealthPassing))
+	for _, name := range []string{"far.service.consul", "hop.service.consul"} {
 		inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
 			u := w.recursor("10.0.5.1", noReply)
 			started := time.Now()
