@@ -30,8 +30,8 @@ func apiMutants() []Mutant {
 		{
 			"template-outlives-update", "prepared queries", "api-model.yaml",
 			"a query template that is updated to a plain query still matches prefixes",
-			"query/query.go", "return false, nil, nil // if an update",
-			`return false, []byte("=" + strings.ToLower(q.Name)), nil // if an update`,
+			"query/query.go", "return false, nil, nil // no key",
+			`return false, []byte("=" + strings.ToLower(q.Name)), nil // no key`,
 		},
 		{
 			"node-id-unwatched", "blocking queries", "api-model.yaml",
