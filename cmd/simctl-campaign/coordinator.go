@@ -121,7 +121,7 @@ func (c *coordinator) run(ctx context.Context, report func(status) error) error 
 		}
 	}
 	if c.counted == 0 && !c.complete() {
-		return errors.New("no case was completed, so nothing was searched: start workers, or give -for more time")
+		return errors.New("no case was completed since the coordinator started: start workers, or increase -for")
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (c *coordinator) advance(ctx context.Context) error {
 	timeout := 2*o.Shrink + o.Lease + 5*time.Minute
 	if left := len(c.unshrunk(0)); next == shrinking && (left == 0 || time.Since(c.shrunkAt) > timeout) {
 		if left > 0 {
-			c.out.warnf("no worker has shrunk a finding for %v; %d remain unshrunk", timeout, left)
+			c.out.warnf("no worker has shrunk a finding for %v; %s left unshrunk", timeout, count(left, "finding"))
 		}
 		next = finished
 	}

@@ -195,7 +195,7 @@ func (w *runner) runWithLease(ctx context.Context, m jetstream.Msg, do func(cont
 func (w *runner) runCase(ctx context.Context, m jetstream.Msg) error {
 	number, err := strconv.ParseUint(m.Subject()[strings.LastIndexByte(m.Subject(), '.')+1:], 10, 64)
 	if err != nil || number == 0 {
-		w.out.warnf("dropping the task %s, which has no number", m.Subject())
+		w.out.warnf("dropping the task %s, which has no valid case number", m.Subject())
 		return nil
 	}
 	start := time.Now()
@@ -227,7 +227,7 @@ func (w *runner) report(ctx context.Context, r result) error {
 	r.Identity, r.Worker = w.subject.identity(), w.name
 	// Allow less than half of max_payload: a finding is stored in one message with its shrunk case and the headers.
 	if limit := w.store.conn.MaxPayload() * 2 / 5; int64(len(encode(r))) > limit {
-		w.out.warnf("omitting a case of more than %d bytes; raise max_payload of NATS", limit)
+		w.out.warnf("omitting a case whose result exceeds %d bytes; raise max_payload of NATS", limit)
 		r = r.truncated()
 	}
 	return retry(ctx, w.out, func() error { return publish(ctx, w.store, "results", r) })

@@ -41,9 +41,9 @@ const (
 	findingKey = "finding."
 )
 
-func (s *store) bucketName() string         { return "simctl_" + s.name }
-func (s *store) stream(part string) string  { return "simctl_" + s.name + "_" + part }
-func (s *store) subject(part string) string { return "simctl." + s.name + "." + part }
+func (s *store) bucketName() string           { return "simctl_" + s.name }
+func (s *store) stream(suffix string) string  { return "simctl_" + s.name + "_" + suffix }
+func (s *store) subject(suffix string) string { return "simctl." + s.name + "." + suffix }
 
 // clone returns a store on the same connection that is not yet open.
 func (s *store) clone() *store { return &store{conn: s.conn, js: s.js, name: s.name} }
@@ -163,10 +163,10 @@ func put[R record](ctx context.Context, s *store, key string, r R) error {
 	return nil
 }
 
-// publish appends a record to the stream of the NATS subject s.subject(part).
-func publish[R record](ctx context.Context, s *store, part string, r R) error {
-	if _, err := s.js.Publish(ctx, s.subject(part), encode(r)); err != nil {
-		return fmt.Errorf("publish to %s: %w", s.subject(part), err)
+// publish appends a record to the stream of the NATS subject s.subject(suffix).
+func publish[R record](ctx context.Context, s *store, suffix string, r R) error {
+	if _, err := s.js.Publish(ctx, s.subject(suffix), encode(r)); err != nil {
+		return fmt.Errorf("publish to %s: %w", s.subject(suffix), err)
 	}
 	return nil
 }

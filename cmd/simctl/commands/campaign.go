@@ -29,10 +29,11 @@ const campaignProgram = "simctl-campaign"
 // cases instead of replacing the process.
 func (c *Console) runCampaign(ctx context.Context, args []string) error {
 	f := flags("campaign", "[options] FILE|TEST",
-		`Explores a scenario in a search that can be stopped and continued, and that other
-machines can join. Failures are grouped by their cause and shrunk. The queue, the corpus
-and the findings are in NATS JetStream: by default in an embedded server on loopback,
-with its data in a folder. The same command continues the campaign. See docs/campaigns.md.`)
+		`Explores a scenario in a search that can be stopped and continued, and that
+other machines can join. Failures are grouped by their cause and shrunk. The
+queue, the corpus and the findings are in NATS JetStream: by default in an
+embedded server on loopback, with its data in a folder. The same command
+continues the campaign. See docs/campaigns.md.`)
 	var o campaignflags.Options
 	o.Define(f)
 	var mutant string
