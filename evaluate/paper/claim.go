@@ -21,7 +21,7 @@ const (
 
 // String returns the heading for claims of this kind.
 func (k Kind) String() string {
-	return [...]string{"Published figures", "Predictions of our models", "Goals of Tribune"}[k]
+	return [...]string{"Published results", "Predictions of our models", "Goals of Tribune"}[k]
 }
 
 // column returns the heading of the column of expected values for claims of this kind.
@@ -30,7 +30,7 @@ func (k Kind) column() string { return [...]string{"published", "predicted", "go
 // Claim is a statement with its expected value, and the value measured here.
 type Claim struct {
 	Text      string // the statement
-	Of        string // its subject, if there are several claims with this text
+	Of        string // its subject, which distinguishes claims with the same text
 	Source    string
 	Published string    // the expected value, whatever the Kind
 	Values    []float64 // the measurements, usually one per seed
@@ -39,7 +39,7 @@ type Claim struct {
 	// negative infinity, the range is printed as "at most High".
 	Low, High float64
 	Tolerance string
-	// Explanation accounts for a mean outside these bounds. Shown reports whether the study's results confirm it.
+	// Explanation accounts for a mean outside these bounds. Shown reports whether the measurements confirm it.
 	Explanation string
 	Shown       bool
 	Kind        Kind
@@ -128,7 +128,7 @@ func Interval(values []float64) (low, high float64) {
 	return stat.Quantile(.025, stat.Empirical, means, nil), stat.Quantile(.975, stat.Empirical, means, nil)
 }
 
-// Reason justifies the tolerance and, if the verdict is Explained, adds the explanation.
+// Reason returns Tolerance, followed by Explanation if the verdict is Explained.
 func (c Claim) Reason() string {
 	if c.Verdict() == Explained {
 		return c.Tolerance + ". " + c.Explanation

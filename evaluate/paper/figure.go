@@ -12,7 +12,7 @@ import (
 	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// Figure is a plot of the report and an SVG file.
+// Figure is a plot in the report. It is also saved as an SVG file.
 type Figure struct {
 	Name, Title string
 	Caption     string // what the plot shows
@@ -34,7 +34,7 @@ type Line struct {
 	Colour    int  // index into the palette; related lines share a colour
 }
 
-// Add appends a point with the ends of its error bar.
+// Add appends a point with the bounds of its band or error bar.
 func (l *Line) Add(x, y, low, high float64) {
 	l.X = append(l.X, x)
 	l.Y = append(l.Y, y)

@@ -1,6 +1,6 @@
 // Package paper writes measurements as a page that reads like the evaluation section of a paper:
-// figures, method, claims with verdicts, tables and limits. The page is one self-contained HTML file; each
-// figure is also an SVG file and each table a CSV file.
+// figures, method, claims with verdicts, tables and limitations. The page is one self-contained HTML file;
+// each figure is also an SVG file and each table a CSV file.
 //
 //   - paper.go, page.html: the page; figure.go, axes.go, legend.go, ratios.go: its plots.
 //   - claim.go: claims, confidence intervals, verdicts; claims.go: tables of them.
@@ -32,10 +32,10 @@ type Section struct {
 	Claims      []Claim
 	Figures     []Figure
 	Tables      []Table
-	Limits      []string // paragraphs: the limits of the results
+	Limits      []string // paragraphs: the limitations of the results
 }
 
-// Table is a table of the report and a CSV file.
+// Table is a table in the report. It is also saved as a CSV file.
 type Table struct {
 	Name, Title string
 	Head        []string

@@ -25,8 +25,8 @@ func TestIntervalCoversTheMean(t *testing.T) {
 			covered++
 		}
 	}
-	if share := float64(covered) / trials; math.Abs(share-.95) > .04 {
-		t.Errorf("Interval() covers the mean in %.0f %% of the samples, want 91 to 99 %%", share*100)
+	if coverage := float64(covered) / trials; math.Abs(coverage-.95) > .04 {
+		t.Errorf("Interval() covers the mean in %.0f %% of the samples, want 91 to 99 %%", coverage*100)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestReport(t *testing.T) {
 	if err := r.Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	for name, wanted := range map[string][]string{
+	for name, fragments := range map[string][]string{
 		"index.html": {"Fast &amp; slow", "<b>faster</b>", "a &lt; b", "Lower is better.", `id="speed"`, "compare a b"},
 		"lines.svg":  {"</svg>", "Liberation Sans,Arial,"},
 		"ratios.svg": {">write<", ">0.5<", ">5<"},
@@ -81,9 +81,9 @@ func TestReport(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		for _, part := range wanted {
-			if !strings.Contains(string(text), part) {
-				t.Errorf("Write() wrote %s =\n%s\nwant it to contain %q", name, text, part)
+		for _, want := range fragments {
+			if !strings.Contains(string(text), want) {
+				t.Errorf("Write() wrote %s =\n%s\nwant it to contain %q", name, text, want)
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func TestKindsAreCountedSeparately(t *testing.T) {
 	if err := r.PrintClaims(&printed); err != nil {
 		t.Fatal(err)
 	}
-	want := "Published figures:  0 of 1 hold, 0 explained\nGoals of Tribune:   2 of 2 hold, 0 explained\n"
+	want := "Published results:  0 of 1 hold, 0 explained\nGoals of Tribune:   2 of 2 hold, 0 explained\n"
 	if !strings.HasSuffix(printed.String(), want) {
 		t.Errorf("PrintClaims wrote\n%s\nwant it to end with\n%s", &printed, want)
 	}
@@ -113,7 +113,7 @@ func TestKindsAreCountedSeparately(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"Published figures<td>0<td>0<td>1", "Goals of Tribune<td>2<td>0<td>0", "<th>goal"} {
+	for _, want := range []string{"Published results<td>0<td>0<td>1", "Goals of Tribune<td>2<td>0<td>0", "<th>goal"} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("Write() wrote index.html =\n%s\nwant it to contain %q", page, want)
 		}
