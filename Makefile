@@ -1,5 +1,4 @@
-# The targets are shortcuts for common `go build`, `go run` and `go test` commands;
-# nothing requires make.
+# The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
 .PHONY: all dist docs test test-long check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
@@ -24,8 +23,8 @@ docs:
 test:
 	go test ./...
 
-# Runs what `go test ./...` skips: more seeds of each scenario, long searches, and tests that build
-# other programs. Their names begin with TestLong. Only packages that have such tests are built.
+# Runs the long tests, which `go test ./...` skips: more seeds of the scenarios, long searches, and
+# slow builds. Their names begin with TestLong.
 test-long:
 	TRIBUNE_LONG=1 go test -timeout 1h -run '^TestLong' \
 		$$(grep -rl --include='*_test.go' TRIBUNE_LONG . | xargs dirname | sort -u)
@@ -82,13 +81,14 @@ found:
 	examples/run found/etcd .
 	FIXED=1 examples/run found/etcd .
 
-# Checks that each runtime patch is needed: omits one at a time, and expects a canary to notice.
-# Takes about 15 minutes on two cores.
+# Checks that the runtime patches listed in neededBy (sim/detrt/canary) are needed: omits them in
+# turn, and expects a canary to notice. Takes about 15 minutes on two cores.
 canaries:
 	TRIBUNE_LONG=1 TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
 
-# Checks that the patches that speed up serf and memberlist (sim/libraries) do not change any run.
-# Takes about three minutes. Run it after changing the patches or updating these libraries.
+# Checks that the patches that speed up serf and memberlist (sim/libraries) do not change the
+# fingerprints of four scenarios. Takes about three minutes. Run it after changing the patches or
+# updating these libraries.
 libraries:
 	TRIBUNE_LIBRARIES=1 go test -count 1 -timeout 30m -run LibraryPatches -v ./scenarios
 
@@ -114,8 +114,8 @@ bench-agent:
 	go test -run '^$$' -bench '$(ONLY)' -count $(COUNT) -timeout 1h ./bench/agent
 
 # Benchmarks Tribune, etcd and Consul under the same load, in about 15 minutes (bench/README.md).
-# As root on Debian it installs etcd, without starting its service. Set CONSUL to the path of the
-# consul binary to include Consul.
+# As root on Debian without systemd, as in a container, it installs etcd. Set CONSUL to the path of
+# the consul binary to include Consul.
 bench-report:
 	@if ! command -v etcd >/dev/null && [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ]; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends etcd-server; fi

@@ -18,7 +18,7 @@ import (
 )
 
 // BenchmarkSnapshot saves and restores keys with random values of 100 bytes. The save benchmark also
-// reports the slowest concurrent write, and the bytes that one save allocates as a share of the live heap.
+// reports the slowest concurrent write, and the bytes that one save allocates as a percentage of the live heap.
 func BenchmarkSnapshot(b *testing.B) {
 	for _, keys := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
@@ -28,7 +28,7 @@ func BenchmarkSnapshot(b *testing.B) {
 			live := liveHeap()
 			before := allocated()
 			server.save(b, file)
-			allocatedShare := float64(allocated()-before) / float64(live)
+			allocatedFraction := float64(allocated()-before) / float64(live)
 
 			b.Run("save", func(b *testing.B) {
 				defer reportCPU(b, cpuTime(b))
@@ -37,7 +37,7 @@ func BenchmarkSnapshot(b *testing.B) {
 					server.save(b, file)
 				}
 				b.ReportMetric(stop().Seconds()*1000, "slowest-write-ms")
-				b.ReportMetric(100*allocatedShare, "allocated-%")
+				b.ReportMetric(100*allocatedFraction, "allocated-%")
 				b.ReportMetric(float64(live)/1e6, "heap-MB")
 			})
 			b.Run("restore", func(b *testing.B) {

@@ -112,7 +112,7 @@ func (s *server) choosePorts() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("no free ports on %s", s.ip)
+	return fmt.Errorf("too few free ports on %s", s.ip)
 }
 
 func isFree(addr netip.AddrPort) bool {

@@ -70,10 +70,10 @@ func TestStudyWritesReport(t *testing.T) {
 	for _, servers := range clusterSizes() {
 		r, ok := s.results.ratio(key{base, servers, kvWrite, throughput}, "Other")
 		if !ok || !(r.low > 0 && r.low <= r.median && r.median <= r.high) {
-			t.Errorf("%d servers: ratio() = %v, %v; want 0 < low <= median <= high", servers, r, ok)
+			t.Errorf("servers=%d: ratio() = %v, %v; want 0 < low <= median <= high", servers, r, ok)
 		}
 		if m := s.results.median(key{base, servers, "", memory}); !(m > 1<<20) {
-			t.Errorf("%d servers: memory = %v bytes, want more than 1 MiB", servers, m)
+			t.Errorf("servers=%d: memory = %v bytes, want more than 1 MiB", servers, m)
 		}
 	}
 	dir := t.TempDir()
@@ -114,7 +114,7 @@ func TestInterruptStopsTheServers(t *testing.T) {
 	}
 }
 
-// TestTribuneAcceptsAllRequests sends each request to real servers.
+// TestTribuneAcceptsAllRequests sends each request to a real server.
 func TestTribuneAcceptsAllRequests(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "tribune")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program,
@@ -186,7 +186,7 @@ func TestMedianInterval(t *testing.T) {
 		coverage          float64
 	}{{1, 0, 0}, {5, 0, .9375}, {6, 0, .96875}, {8, 0, .9922}, {9, 1, .9609}, {12, 2, .9614}, {20, 5, .9586}} {
 		if got, p := trimCount(c.rounds), coverage(c.rounds); got != c.trimCount || math.Abs(p-c.coverage) > 1e-4 {
-			t.Errorf("%d rounds: trimCount = %d, coverage = %v; want %+v", c.rounds, got, p, c)
+			t.Errorf("rounds=%d: trimCount = %d, coverage = %v; want %+v", c.rounds, got, p, c)
 		}
 	}
 }

@@ -165,7 +165,7 @@ func (l *load) measure(ctx context.Context, op operation, duration time.Duration
 	}
 	count := float64(len(concurrent.latencies))
 	if count == 0 || len(single.latencies) == 0 {
-		return nil, fmt.Errorf("%s: all requests failed: %w", op, cmp.Or(concurrent.err, single.err))
+		return nil, fmt.Errorf("%s: all requests of one measurement failed: %w", op, cmp.Or(concurrent.err, single.err))
 	}
 	return map[metric]float64{
 		throughput: count / seconds, cpuTime: (after.cpuSeconds - before.cpuSeconds) / count,

@@ -56,7 +56,7 @@ func main() {
 	}
 }
 
-// compare measures all systems and writes the page.
+// compare measures the installed systems and writes the page.
 func compare(ctx context.Context, o options) (err error) {
 	dir, err := os.MkdirTemp(o.dir, "tribune-compare-")
 	if err != nil {

@@ -200,7 +200,7 @@ func (s *study) memory() paper.Section {
 func (s *study) method() paper.Section {
 	t := paper.Table{Name: "setting", Title: "Setup", Head: []string{"", ""}}
 	for i, sys := range s.systems {
-		t.Rows = append(t.Rows, []string{sys.name(), fmt.Sprintf("%s; %.0f requests failed", s.versions[i],
+		t.Rows = append(t.Rows, []string{sys.name(), fmt.Sprintf("%s; failed requests: %.0f", s.versions[i],
 			s.failedRequests(sys.name()))})
 	}
 	t.Rows = append(t.Rows,
@@ -216,7 +216,7 @@ func (s *study) method() paper.Section {
 		Method: []string{
 			"Each system runs alone, as processes on loopback addresses with new data on the same disk. A round measures one " +
 				"cluster of each system and size in turn; a ratio compares the values of one round. Each server " +
-				"writes its log with fsync before it responds.",
+				"syncs a log entry to disk before it acknowledges the entry.",
 			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client has one "+
 				"connection and sends its next request after the response. The clients are spread evenly over the "+
 				"servers, so that followers forward some of the requests.", s.duration),
