@@ -17,6 +17,6 @@
 // the real agents use the kernel's TCP and UDP.
 //
 // `make calibrate` runs it, as root, in about 15 minutes. The command exits with status 1 if a verdict is
-// DIFFERS or an error ends the measurements. If it cannot create network namespaces, it skips the calibration
-// and exits with status 0. docs/calibration.md has the results and explains the differences.
+// DIFFERS or an error ends the measurements. If it cannot create network namespaces and -known is not given, it
+// skips the calibration and exits with status 0. docs/calibration.md has the results and explains the differences.
 package main

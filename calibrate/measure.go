@@ -177,7 +177,7 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 	select {
 	case took = <-elected:
 	case <-limited.Done():
-		err = errors.New("no leader was elected")
+		err = errors.New("no new leader was observed")
 	}
 	cancel()
 	if err := p.controller.Start(old); err != nil {

@@ -37,7 +37,7 @@ type realResults struct {
 	Plan    Plan
 	Samples Samples
 	Machine Machine
-	Late    []time.Duration // how much later than due the router delivered each packet
+	Late    []time.Duration // how long after its due time the router delivered each packet; runReal clears it
 }
 
 // roles maps the argument of each helper process to its main function. The -measure process runs the router and starts
@@ -46,7 +46,7 @@ func roles() map[string]func(context.Context, realCluster) (realResults, error) 
 	return map[string]func(context.Context, realCluster) (realResults, error){"-measure": measureReal, "-probe": probeMain}
 }
 
-// runRole is the main function of a role.
+// runRole runs one of the functions in roles. It reads the input from stdin and writes the results to stdout, as JSON.
 func runRole(role func(context.Context, realCluster) (realResults, error)) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -40,7 +40,7 @@ type wire struct {
 	loss netmodel.Chain
 }
 
-// stream is one direction of a TCP stream.
+// stream is one direction of a TCP connection.
 type stream struct {
 	from, to netip.AddrPort
 }

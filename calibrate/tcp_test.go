@@ -110,8 +110,8 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 	}
 }
 
-// timeLossyTransfer writes with pauses over a link of 5 ms that loses some packets, and
-// returns the time until the last byte could be read.
+// timeLossyTransfer performs writes of the given sizes, with a pause between them, over a lossy link with a
+// delay of 5 ms. It returns the time until the last byte was read.
 func timeLossyTransfer(loss netmodel.Loss, writes []int, pause time.Duration) (took time.Duration, err error) {
 	rt := newRouter(netmodel.Link{Latency: netmodel.Constant(5 * time.Millisecond), Loss: loss})
 	defer rt.close()

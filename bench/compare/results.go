@@ -83,7 +83,7 @@ func (r results) ratio(k key, other string) (ratio, bool) {
 const confidence = .95
 
 // trimCount returns how many of the sorted values at each end lie outside the median's confidence
-// interval. Each value is below the median with probability 1/2, for any distribution.
+// interval. Each value is below the median with probability 1/2, for any continuous distribution.
 func trimCount(values int) int {
 	binomial := distuv.Binomial{N: float64(values), P: .5}
 	k := 0

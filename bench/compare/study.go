@@ -24,7 +24,7 @@ type study struct {
 	systems      []system
 	versions     []string      // versions[i] is the version of systems[i]
 	missing      []string      // sentences about systems that were not measured
-	fsyncLatency time.Duration // median latency of fsync
+	fsyncLatency time.Duration // median time of a small write and its fsync
 	results      results
 }
 
@@ -130,7 +130,7 @@ func syncTime(dir string) (time.Duration, error) {
 	return durations[count/2], nil
 }
 
-// describeCPU returns the number of cores and the processor's model.
+// describeCPU returns the number of logical cores and the processor's model.
 func describeCPU() string {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {

@@ -64,7 +64,7 @@ func startCluster(t testing.TB) (servers map[string]*process, urls string) {
 	return servers, strings.Join(clients, ",")
 }
 
-// queueLeader waits until the campaign's task queue has a leader and two replicas, and returns the leader's name.
+// queueLeader waits until the campaign's task queue has a leader and two followers, and returns the leader's name.
 func queueLeader(t *testing.T, urls string) (name string) {
 	t.Helper()
 	s, err := connect(campaignflags.Options{Name: "fake-test", URL: urls}, newConsole(io.Discard, io.Discard))
@@ -78,7 +78,7 @@ func queueLeader(t *testing.T, urls string) (name string) {
 		}
 		cluster := s.tasks.CachedInfo().Cluster
 		if name = cluster.Leader; name == "" || len(cluster.Replicas) != 2 {
-			return fmt.Errorf("cluster of the task stream = %+v, want a leader and two replicas", cluster)
+			return fmt.Errorf("cluster of the task stream = %+v, want a leader and two followers", cluster)
 		}
 		return nil
 	})

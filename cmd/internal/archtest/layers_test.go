@@ -23,7 +23,7 @@ var moduleLayers = stack{
 	{".", "cmd", "bench", "calibrate", "packaging"},
 }
 
-// agentLayers lists the agent's core packages. The layer of any other package follows from its imports.
+// agentLayers lists the agent's core packages.
 var agentLayers = stack{
 	{"impl/api", "impl/fault", "impl/system"},
 	{"impl/store", "impl/consensus", "impl/gossip", "impl/rpc"},
@@ -36,9 +36,9 @@ var agentLayers = stack{
 	{"impl/cli"},
 }
 
-// TestImportsGoDown checks that no package depends on a higher layer, directly or through other packages.
+// TestLayerDependencies checks that no package depends on a higher layer, directly or through other packages.
 // Deprecated packages are exempt.
-func TestImportsGoDown(t *testing.T) {
+func TestLayerDependencies(t *testing.T) {
 	_, packages := parseModule(t)
 	for pkg, files := range packages {
 		if strings.Contains(files[0].Doc.Text(), "\nDeprecated: ") {
@@ -53,7 +53,7 @@ func TestImportsGoDown(t *testing.T) {
 			seen[dep] = true
 			for _, s := range []stack{moduleLayers, agentLayers} {
 				if i := s.layer(pkg); i >= 0 && s.layer(dep) > i {
-					t.Errorf("the import chain %s reaches a higher layer, want imports to go only down (ARCHITECTURE.md)", chain)
+					t.Errorf("the import chain %s reaches a higher layer, want the same or a lower one (ARCHITECTURE.md)", chain)
 					return
 				}
 			}

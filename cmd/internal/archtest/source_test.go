@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// parseModule returns the Go files of the module and its nested modules, except tests and testdata, by directory.
+// parseModule returns the Go files of the module and its nested modules, by directory. It skips tests, testdata and
+// hidden directories.
 func parseModule(t *testing.T) (*token.FileSet, map[string][]*ast.File) {
 	t.Helper()
 	root, fset, packages := os.DirFS("../../.."), token.NewFileSet(), map[string][]*ast.File{}

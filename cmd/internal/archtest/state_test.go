@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestNoMutablePackageState checks the agent and the simulator, since all simulated agents of a process would share
-// such state. These packages must have no init functions, and must initialize their package-level variables in the
-// declaration (or by go:embed) and never assign to them.
+// TestNoMutablePackageState checks that the packages of the agent and the simulator, except sim/detrt/canary, have no
+// mutable package-level state, which all simulated agents of a process would share. They must have no init functions,
+// and must initialize their package-level variables in the declaration (or by go:embed) and never assign to them.
 func TestNoMutablePackageState(t *testing.T) {
 	fset, packages := parseModule(t)
 	for pkg, files := range packages {
