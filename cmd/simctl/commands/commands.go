@@ -163,12 +163,12 @@ func interruptible() (context.Context, context.CancelFunc) {
 
 // unjoin flattens the errors joined by errors.Join. Any other error is returned as the only element.
 func unjoin(err error) []error {
-	wraps, ok := err.(interface{ Unwrap() []error })
-	if !ok || err.Error() != errors.Join(wraps.Unwrap()...).Error() { // from fmt.Errorf, which adds context
+	multiErr, ok := err.(interface{ Unwrap() []error })
+	if !ok || err.Error() != errors.Join(multiErr.Unwrap()...).Error() { // from fmt.Errorf, which adds context
 		return []error{err}
 	}
 	var all []error
-	for _, e := range wraps.Unwrap() {
+	for _, e := range multiErr.Unwrap() {
 		all = append(all, unjoin(e)...)
 	}
 	return all

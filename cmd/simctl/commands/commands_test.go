@@ -193,8 +193,8 @@ func TestErrorMessages(t *testing.T) {
 		_, text, status := simctl(c.args...)
 		if status != exitInput || !strings.HasPrefix(text, "simctl "+c.args[0]+": ") ||
 			!strings.HasSuffix(text, c.want+"\n") || strings.Count(text, "\n") != 1 {
-			t.Errorf("simctl %v: status %d and\n%s\nwant status %d and one line that ends with\n%s",
-				c.args, status, text, exitInput, c.want)
+			t.Errorf("simctl %v: status %d and\n%s\nwant status %d and one line of the form\nsimctl %s: ...%s",
+				c.args, status, text, exitInput, c.args[0], c.want)
 		}
 	}
 }
@@ -339,7 +339,8 @@ func TestReportFileIsTreatedAsItsFolder(t *testing.T) {
 		for _, file := range []string{"report.html", "trace.bin", "order.json"} {
 			_, got, status := simctl(command, filepath.Join(dir, file))
 			if got != want || status != exitInput {
-				t.Errorf("simctl %s %s: status %d and %q, want %q as for the folder", command, file, status, got, want)
+				t.Errorf("simctl %s %s: status %d and %q, want %d and %q as for the folder",
+					command, file, status, got, exitInput, want)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"tribune/evaluate"
 	"tribune/evaluate/paper"
+	"tribune/impl/text"
 	"tribune/sim/progress"
 )
 
@@ -64,7 +65,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 		fmt.Printf("%s/index.html\n", *dir)
 	}
 	if n := report.Differing(); n > 0 {
-		fmt.Printf("%d claims differ\n", n)
+		fmt.Printf("the measurements differ from %s\n", text.Count(n, "claim"))
 		return errFailed
 	}
 	return nil
@@ -80,18 +81,18 @@ func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, 
 		}
 		defer func() { _ = journal.Close() }() // nothing can be lost: the journal syncs after each run
 		if n := journal.Len(); n > 0 {
-			fmt.Fprintf(os.Stderr, "%s has %d finished runs\n", dir, n)
+			fmt.Fprintf(os.Stderr, "%s has %s\n", dir, text.Count(n, "finished run"))
 		}
 		o.Journal = journal
 	}
 	line := progress.New(os.Stderr)
 	o.Progress = func(p evaluate.Progress) {
 		line.Show(func() string {
-			text := fmt.Sprintf("  %d of %d runs", p.Done, p.All)
+			status := fmt.Sprintf("  %d of %d runs", p.Done, p.All)
 			if p.Left > 0 {
-				text += ", " + progress.About(p.Left)
+				status += ", " + progress.About(p.Left)
 			}
-			return text
+			return status
 		})
 	}
 	sections, err := evaluate.Run(ctx, studies, o)

@@ -154,12 +154,12 @@ type exploreStats struct {
 
 func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	o := x.options
-	limited, stop := context.WithCancel(ctx)
+	runCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	x.stop = stop
 	if o.limit > 0 {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(limited, o.limit)
+		runCtx, cancel = context.WithTimeout(runCtx, o.limit)
 		defer cancel()
 	}
 	x.subject.Judged = func(_ spec.Scenario, r verdict.Result) {
@@ -185,14 +185,14 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 		x.println("  its expected verdicts depend on its faults, so only the seed and the settings " +
 			"under \"explore\" are varied")
 	}
-	if err := x.explorer.Explore(limited); err != nil {
+	if err := x.explorer.Explore(runCtx); err != nil {
 		return err
 	}
 	if x.divergent != nil {
 		x.err = errors.Join(x.err, x.locateDivergence(ctx))
 	}
 	x.summary()
-	if x.runs == 0 && x.err == nil && errors.Is(limited.Err(), context.DeadlineExceeded) && ctx.Err() == nil {
+	if x.runs == 0 && x.err == nil && errors.Is(runCtx.Err(), context.DeadlineExceeded) && ctx.Err() == nil {
 		return fmt.Errorf("%s: no run completed within %v, so nothing was explored: the machine is busy, or the runs "+
 			"are long; give -for more time", x.scenario.Name, o.limit)
 	}
@@ -312,10 +312,10 @@ func (x *exploration) status() string {
 	if x.blocks > 0 {
 		reached += fmt.Sprintf(", %d blocks of code", x.blocks)
 	}
-	return fmt.Sprintf("%d runs, %.1f per second, %.0f times real time; %s, %d cases kept, %d "+
-		"interleavings (%d new in the last run); %d failures",
-		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, reached, x.kept, x.explorer.Seen(),
-		x.newInterleavings, x.failures)
+	return fmt.Sprintf("%s, %.1f per second, %.0f times real time; %s, %s kept, %d "+
+		"interleavings (%d new in the last run); %s",
+		text.Count(x.runs, "run"), float64(x.runs)/took, x.virtual.Seconds()/took, reached, text.Count(x.kept, "case"),
+		x.explorer.Seen(), x.newInterleavings, text.Count(x.failures, "failure"))
 }
 
 // timeLeft describes the remaining time, if the exploration has a limit.
@@ -345,7 +345,7 @@ func (x *exploration) summary() {
 	}
 	slices.Sort(causes)
 	for _, cause := range causes {
-		x.printf("  %d times: %s\n", len(x.groups[cause]), cause)
+		x.printf("  %s: %s\n", text.Count(len(x.groups[cause]), "time"), cause)
 		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[cause][0])
 	}
 }

@@ -113,7 +113,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 		t.Fatal(err)
 	}
 	if names, _ := x.explorer.Reached(); !slices.Equal(names, []string{"reached by tiny"}) {
-		t.Errorf("Reached() = %q, want only the state from this scenario's corpus", names)
+		t.Errorf("Reached() = %q, want only the state that this scenario's case reached", names)
 	}
 	x.record(explore.Run[spec.Scenario]{Number: 1, Case: x.scenario, Kept: true})
 	if err := x.corpus.file.Close(); err != nil || x.err != nil {

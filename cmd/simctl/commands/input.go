@@ -65,9 +65,8 @@ func lateFaults(s spec.Scenario) []spec.Fault {
 func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	for i, s := range all {
 		if late := lateFaults(*s); len(late) > 0 {
-			fmt.Fprintf(c.Err,
-				"WARNING %s: within %v these of its %d faults never fire: %s; a longer -duration includes them\n",
-				files[i], s.Duration, len(s.Faults), describeFaults(late))
+			fmt.Fprintf(c.Err, "WARNING %s: within %v these faults never fire: %s; a longer -duration includes them\n",
+				files[i], s.Duration, describeFaults(late))
 		}
 	}
 }

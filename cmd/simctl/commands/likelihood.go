@@ -21,7 +21,7 @@ func (o runOptions) checkLikelihood() error {
 		return fmt.Errorf("%w: -likelihood %d: give a number of futures from 1 to %d, such as %d", errInput, o.futures,
 			maxFutures, likelihood.DefaultFutures)
 	case o.futures > 0 && (o.verbose || o.cover != ""):
-		return fmt.Errorf("%w: -likelihood needs further runs, so it cannot be combined with -v or -cover", errInput)
+		return fmt.Errorf("%w: -likelihood cannot be combined with -v or -cover", errInput)
 	}
 	return nil
 }

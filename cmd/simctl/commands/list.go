@@ -42,9 +42,9 @@ func (c *Console) list(_ context.Context, args []string) error {
 }
 
 func (c *Console) triggers(_ context.Context, args []string) error {
-	f := flags("triggers", "", "Lists the triggers that a fault of a scenario file can wait for with `on`.\n*: needs "+
-		"file, a pattern of file names, or line, a regular expression.\n>: the fault may have the target peer, the "+
-		"node at the other end.")
+	f := flags("triggers", "", "Lists the triggers that a fault of a scenario file can wait for with `on`.\n"+
+		"*: the fault needs the key `file` (a file name pattern) or `line` (a regexp).\n"+
+		">: the fault's target may be `peer`, the node at the other end.")
 	rest, err := parse(f, args)
 	if err != nil {
 		return err

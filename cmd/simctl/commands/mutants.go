@@ -115,7 +115,7 @@ func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 	case o.parallel < 1 || o.rate < 0 || o.bound < 1:
 		return nil, fmt.Errorf("%w: -parallel and -bound must be at least 1, -rate not negative", errInput)
 	case o.rates != "" && o.rate == 0 && !o.list && !o.update:
-		return nil, fmt.Errorf("%w: -rates requires -rate or -update", errInput)
+		return nil, fmt.Errorf("%w: -rates requires -rate, -update or -list", errInput)
 	case o.update && o.rates == "":
 		return nil, fmt.Errorf("%w: -update saves measurements in a file; name it with -rates", errInput)
 	case len(names) == 0:
