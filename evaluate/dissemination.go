@@ -17,7 +17,7 @@ import (
 // dissemination is an experiment that measures how serf's user events spread through a pool.
 type dissemination struct {
 	members    int
-	loss       float64 // share of packets that are lost
+	loss       float64 // packet loss rate
 	failed     float64 // share of members that are killed just before the events
 	relayed    bool    // events are relayed by memberlist, without serf
 	noProbes   bool    // without a failure detector, and so without suspect messages; only if relayed
@@ -55,10 +55,10 @@ func (d dissemination) multiplier() int {
 // dead returns the number of members that die.
 func (d dissemination) dead() int { return int(d.failed * float64(d.members)) }
 
-// addLoss makes the network lose a share of all packets from now on.
-func addLoss(w *sim.World, share float64) {
-	if share > 0 {
-		w.Net().Add(simnet.Lose("loss", nil, netmodel.Bernoulli(share)))
+// addLoss makes the network lose packets at the given rate from now on.
+func addLoss(w *sim.World, rate float64) {
+	if rate > 0 {
+		w.Net().Add(simnet.Lose("loss", nil, netmodel.Bernoulli(rate)))
 	}
 }
 
@@ -201,7 +201,7 @@ func summarize(events [][]float64, alive int) Series {
 }
 
 // maxSerfMembers is the number of members up to which a pool fits into memory with serf. Above it, pools with
-// loss or dead members have no failure detector either: all members would suspect each other, and a suspicion
+// loss or dead members have no failure detector either: each member would suspect many others, and a suspicion
 // takes half a kilobyte.
 const maxSerfMembers = 1000
 
@@ -246,7 +246,7 @@ func disseminationCases(quick bool) (cases []Case) {
 		case quick || d.members > 100:
 			c.Seeds = 3
 		case d.members < 100 && d.loss+d.failed > 0:
-			// Events miss at most one member in 300, and ten seeds cannot distinguish that from one in 1,000.
+			// Events miss so few members that ten seeds cannot measure the rate precisely enough.
 			c.Seeds = 200
 		}
 		if d.members > maxSerfMembers {

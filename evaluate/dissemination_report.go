@@ -31,16 +31,15 @@ func reportDissemination(r *Results) paper.Section {
 		Method: []string{
 			"A member fires an event of serf; each member that receives it forwards it with memberlist's gossip: every 0.2 " +
 				"s to 3 random members, each message a limited number of times. We measure the time until a share of the " +
-				"live members has received it. An event that does not reach this share is left out of the mean; the share of " +
-				"members reached is a separate claim.",
+				"live members has received it. An event that does not reach this share is left out of the mean. With loss or " +
+				"dead members, the share of members reached is a separate claim.",
 			"The measurement is compared with two models. The exact one (netmodel/epidemic) simulates the same messages " +
 				"without a network: gossip, and the probes of the failure detector, which also carry events. serf's " +
 				"documentation has a convergence simulator, which is a logistic curve.",
 			"serf needs about a kilobyte for each member that a member knows. So pools of more than 1,000 members run " +
-				"memberlist without serf, and forward events through the same queue. A smaller pool is measured both with and " +
-				"without serf. If members of such a large pool die or lose packets, it has no failure detector: " +
-				"the members' lists of suspects would take more than 16 GB in all. A pool of 1,000 members shows " +
-				"what the failure detector changes.",
+				"memberlist without serf, and forward events through the same queue. If members of such a pool die or lose " +
+				"packets, it runs without a failure detector, whose suspicions would take too much memory. In the full " +
+				"evaluation, pools of 1,000 members show the effects of leaving out serf and the failure detector.",
 		},
 		Limits: []string{"The network's median latency is 0.25 ms one way. With a latency near the gossip " +
 			"interval, events take longer."},
@@ -80,13 +79,13 @@ func findings(all []comparison) []string {
 	for _, c := range all {
 		if c.reached(c.dissemination) < .9 {
 			events := eventCount * len(c.measured("reached"))
-			texts = append(texts, fmt.Sprintf("Once %d members lose %.0f %% of their packets, suspect messages soon "+
+			texts = append(texts, fmt.Sprintf("In the case %q, the failure detector's messages soon "+
 				"leave no space in packets for events: %d of %d events do not reach half of the members.",
-				c.members, c.loss*100, events-len(c.measured("50")), events))
+				c.name(), events-len(c.measured("50")), events))
 		}
 		if took := time99(c); c.failed > 0 && took > c.formula(.99) {
-			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, it takes %.1f s to reach 99 %% of the "+
-				"others: messages about dead members have priority.", c.failed*100, c.members, took))
+			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, an event takes %.1f s to "+
+				"reach 99 %% of the others: messages about dead members have priority.", c.failed*100, c.members, took))
 		}
 	}
 	return texts
@@ -152,7 +151,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 	}
 	if c.members >= 100 {
 		claims = append(claims, paper.Claim{
-			Text: "time for an event to reach 99 %, at most by serf's formula", Of: c.name(),
+			Text: "time for an event to reach 99 %, compared with serf's formula", Of: c.name(),
 			Source:    "serf's convergence simulator",
 			Published: fmt.Sprintf("at most %.1f s", c.formula(.99)),
 			Values:    c.measured("99"), Format: "%.2f s", High: c.formula(.99),
@@ -197,10 +196,10 @@ func (c comparison) explainByLimit() (text string, shown bool) {
 		return "", false
 	}
 	share := c.reached(control)
-	predicted := math.Abs(c.reached(c.dissemination)-c.model["reached"][0]) < .001
+	matchesModel := math.Abs(c.reached(c.dissemination)-c.model["reached"][0]) < .001
 	return fmt.Sprintf("memberlist sends a message at most %d times. In the same pool with twice this limit, an event "+
 			"reaches a share of %s", epidemic.Limit(retransmitMult, c.members), format4(share)),
-		predicted && share >= fullCoverage
+		matchesModel && share >= fullCoverage
 }
 
 // fullCoverage is the share of members at or above which an event counts as having reached all.
@@ -325,7 +324,8 @@ func epidemicClaims() (claims []paper.Claim) {
 		}
 		want := epidemic.Rounds(n, c.direction)
 		claims = append(claims, paper.Claim{
-			Text: "rounds to inform 1,000 members with one call each", Of: c.direction.String(), Source: c.source,
+			Text: "rounds to inform 1,000 members that each contact one peer per round",
+			Of:   c.direction.String(), Source: c.source,
 			Published: fmt.Sprintf("%.1f", want),
 			Values:    rounds, Format: "%.1f", Low: want - .5, High: want + 2,
 			Tolerance: "the formula leaves out a bounded term",
@@ -366,8 +366,9 @@ func epidemicFigure() paper.Figure {
 	const n = 100_000
 	f := paper.Figure{
 		Name: "dissemination-models", Title: "Push, pull and both", X: "round", Y: "uninformed share", LogY: true,
-		Caption: "One run of each pure model with 100,000 members and one call each. Push ends slowly: the last " +
-			"members are reached only by chance. Pull squares the uninformed share in each round.",
+		Caption: "One run of each pure model with 100,000 members that each contact one peer per round. " +
+			"Push ends slowly: the last members are reached only by chance. " +
+			"Pull squares the uninformed share in each round.",
 	}
 	for i, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
 		l := paper.Line{Name: d.String(), Colour: i, Points: true}

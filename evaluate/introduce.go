@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// introduce makes all members of memberlist known to each other without messages. Each gets a copy of every member's
+// introduce fills the member lists of a pool without serf, sending no messages. Each list gets a copy of every member's
 // own node state, in random order. In a pool of 5,000 members, joining by gossip would take 25 million messages and
 // several times as long as the measurement, and the members' broadcast queues would take a fifth of the memory.
 func (p pool) introduce(r *rand.Rand) {

@@ -99,7 +99,7 @@ func (j *Journal) read(text []byte, want journalHeader) error {
 			return fmt.Errorf("line %d: %w; measure again without -continue", i+1, err)
 		}
 		if i > 0 {
-			j.finished[runRequest{e.Study, e.Case, header.Quick, e.Seed}] = e.Found
+			j.finished[runRequest{e.Study, e.Case, header.Quick, e.Seed}] = e.Series
 		}
 	}
 	switch {

@@ -17,7 +17,7 @@ import (
 )
 
 // live returns a case that runs the agent's gossip package on a measured network, one member per host, and measures
-// the error of the coordinates. It covers what a trial leaves out: memberlist's probes and the wire format.
+// the error of the coordinates. Unlike [trial], it covers memberlist's probes and the wire format.
 func live(network string, duration time.Duration) Case {
 	truth, err := netmodel.Measured(network)
 	if err != nil {

@@ -91,8 +91,8 @@ func (m *member) listen(ctx context.Context, n host.Network) error {
 // settle sleeps long enough for the broadcasts about new members to end.
 func (p pool) settle() { time.Sleep(10*time.Second + time.Duration(len(p))*20*time.Millisecond) }
 
-// introduceAll introduces all members to each other. Gossip is filtered out meanwhile, since otherwise each of the
-// n members would gossip about every other one.
+// introduceAll makes the other members join the first, so that all know each other. Gossip is filtered out meanwhile,
+// since otherwise each member would gossip about every other one.
 func (p pool) introduceAll(w *sim.World) error {
 	for _, m := range p {
 		m.transport.mu.Lock()

@@ -108,7 +108,7 @@ func (q *queue) do(ctx context.Context, cancel func(), j *job) {
 		cancel()
 		return
 	}
-	*j.result = out.Found
+	*j.result = out.Series
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	j.took = took

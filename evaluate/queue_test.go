@@ -71,7 +71,7 @@ func TestLargeRunsAreSerialized(t *testing.T) {
 			started = append(started, time.Duration(req.Seed)*time.Second)
 			mu.Unlock()
 			time.Sleep(2 * time.Duration(req.Seed) * time.Second) // each run takes twice its expected time
-			return outcome{Found: Series{"seed": {float64(req.Seed)}}}, nil
+			return outcome{Series: Series{"seed": {float64(req.Seed)}}}, nil
 		}
 		results := make([]Series, 6)
 		for i, seconds := range []uint64{5, 10, 20, 30, 30, 45} {

@@ -23,7 +23,7 @@ import (
 
 // Options control how studies are run.
 type Options struct {
-	Quick    bool     // run fewer or smaller cases
+	Quick    bool     // see Study.Cases
 	Seeds    []uint64 // empty: 1 to Case.Seeds
 	Parallel int      // concurrent processes; 0: one
 	// Journal, if set, receives the measurements of each finished run. Runs that it already contains are not repeated.
@@ -41,7 +41,7 @@ type runRequest struct {
 
 // outcome is the result of a run.
 type outcome struct {
-	Found   Series  `json:"found"`   // the measurements
+	Series  Series  `json:"found"`   // the measurements
 	Seconds float64 `json:"seconds"` // processor time
 	Memory  int64   `json:"memory"`  // peak, in MiB
 }
@@ -90,7 +90,7 @@ func child(in []byte, out io.Writer) error {
 		return err
 	}
 	return json.NewEncoder(out).Encode(outcome{
-		Found: series, Memory: usage.Maxrss >> 10,
+		Series: series, Memory: usage.Maxrss >> 10,
 		Seconds: time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds(),
 	})
 }

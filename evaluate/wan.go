@@ -172,17 +172,17 @@ func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 			_, _ = f.servers[i].JoinWAN(context.Background(), f.names[:1]) // await reports a failure
 		})
 	}
-	joined, err := f.await(f.servers)
+	joinSeconds, err := f.await(f.servers)
 	if err != nil {
 		return nil, err
 	}
 	time.Sleep(10 * time.Second)
-	picked := p.score(func(i int) int { return int(f.servers[i].Datacenters()[1][0] - '0') })
+	accuracy := p.score(func(i int) int { return int(f.servers[i].Datacenters()[1][0] - '0') })
 	heal := w.Net().Add(simnet.Block("cut", simnet.Between(f.names[:serversPerDatacenter], f.names[serversPerDatacenter:])))
-	detected, errCut := f.await(f.servers[serversPerDatacenter:])
+	cutSeconds, errCut := f.await(f.servers[serversPerDatacenter:])
 	heal()
-	healed, errHeal := f.await(f.servers)
-	series := Series{"join": {joined}, "cut": {detected}, "heal": {healed}, "picked": {picked}}
+	healSeconds, errHeal := f.await(f.servers)
+	series := Series{"join": {joinSeconds}, "cut": {cutSeconds}, "heal": {healSeconds}, "picked": {accuracy}}
 	return series, errors.Join(errCut, errHeal)
 }
 

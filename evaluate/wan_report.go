@@ -42,27 +42,28 @@ func reportWAN(r *Results) paper.Section {
 			[]string{event.text, fmt.Sprintf("%.1f s", quantile(.5, seconds)), fmt.Sprintf("%.1f s", slices.Max(seconds))})
 	}
 	serf, tribune, end := figure.Lines[0].Y, figure.Lines[1].Y, len(wanMinutes())-1
-	picked := r.Each("agents", func(s Series) float64 { return 100 * s["picked"][0] })
+	accuracy := r.Each("agents", func(s Series) float64 { return 100 * s["picked"][0] })
 	return paper.Section{
 		Findings: []string{
 			fmt.Sprintf("After an hour, Tribune's coordinates identify the nearest datacenter on %.0f %% of the servers, "+
 				"and serf's on %.0f %%. After a minute it is %.0f %% and %.0f %%. Servers therefore order datacenters by "+
 				"the round-trip times of their own probes, which is right on %.0f %% of them after ten seconds.",
-				tribune[end], serf[end], tribune[0], serf[0], stat.Mean(picked, nil)),
+				tribune[end], serf[end], tribune[0], serf[0], stat.Mean(accuracy, nil)),
 			fmt.Sprintf("The median time for the WAN pool to agree is %s after a join, %s after a datacenter is cut "+
-				"off, and %s after it reconnects. Requests do not wait for the last two.",
+				"off, and %s after it reconnects. Request forwarding does not wait for the pool to notice the last two.",
 				times.Rows[0][1], times.Rows[1][1], times.Rows[2][1]),
 		},
 		Method: []string{
-			fmt.Sprintf("Each seed places %d datacenters of %d servers in random regions. Every %v each server probes a "+
-				"random other one, and both estimators get the same probes. The distance of a datacenter is the median "+
-				"over its servers.", datacenters, serversPerDatacenter, wanProbeInterval),
-			"The order by probes and the times come from complete agents with default settings, in regions of AWS.",
+			fmt.Sprintf("Each seed places %d datacenters of %d servers in random regions. Every %v each server picks a "+
+				"random server to probe, and both estimators get the same probes. The distance of a datacenter is the "+
+				"median over its servers.", datacenters, serversPerDatacenter, wanProbeInterval),
+			"The order of datacenters by probed round-trip times, and the time for the WAN pool to agree, are measured " +
+				"with complete agents with default settings, in regions of AWS.",
 		},
 		Claims: []paper.Claim{{
 			Text: "servers that list the nearest datacenter first, 10 s after the pool agrees", Kind: paper.Goal,
-			Published: "95 %", Values: picked, Format: "%.0f %%", Low: 95, High: 100,
-			Tolerance: "some regions differ by less than the jitter",
+			Published: "95 %", Values: accuracy, Format: "%.0f %%", Low: 95, High: 100,
+			Tolerance: "the round-trip times to some regions differ by less than the jitter",
 		}},
 		Figures: []paper.Figure{figure},
 		Tables:  []paper.Table{times},
