@@ -49,7 +49,7 @@ func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []muta
 		m.Journal.Name())
 	for _, name := range slices.Sorted(maps.Keys(p.equivalent)) {
 		if !slices.ContainsFunc(m.All, func(m mutate.Mutant) bool { return m.Name == name }) {
-			c.printError("NOTE %s is listed as equivalent, but its code has changed", name)
+			c.printError("NOTE %s is listed as equivalent, but no such mutant exists; its code may have changed", name)
 		}
 	}
 	return p
@@ -141,7 +141,8 @@ func diffOf(m mutate.Mutant) string {
 	return fmt.Sprintf("--- a/%[1]s\n+++ b/%[1]s\n%s", strings.TrimPrefix(m.File, "tribune/"), m.Diff())
 }
 
-// survivors prints the survivors with their diffs, in the order of the sources.
+// survivors prints the surviving mutants with their diffs, by file and line. "Model-labelled" means that a language
+// model classified the mutant as equivalent.
 func (p *scorePrinter) survivors(results []scoring.Result) {
 	p.line.Clear()
 	results = slices.DeleteFunc(slices.Clone(results), func(r scoring.Result) bool { return !r.Outcome.Survived() })

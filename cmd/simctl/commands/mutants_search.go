@@ -10,13 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/text"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/spec"
 	"tribune/sim/explore"
 	"tribune/sim/progress"
 )
 
-// startSpacing separates the case numbers of the independent searches of -starts: search i begins at case
+// startSpacing separates the case numbers of the independent searches of -starts: search i, from 0, begins at case
 // i*startSpacing+1. It is therefore also the maximum of -bound with -starts.
 const startSpacing = 1_000_000
 
@@ -55,7 +56,8 @@ func (c *Console) compareSearches(ctx context.Context, o mutantsOptions, wanted 
 	ensureRuntime()
 	x := comparison{c, o, *all[0], progress.New(c.Err)}
 	for _, m := range wanted {
-		c.printf("%s: processor time until found, in at most %d cases of %s\n", m.Name, o.bound, x.from.Name)
+		c.printf("%s: processor time until found, in at most %s of %s\n", m.Name, text.Count(o.bound, "case"),
+			x.from.Name)
 		if err := x.measureMutant(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
@@ -126,7 +128,7 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 			cases++
 			found = r.Outcome.Failure != ""
 			x.line.Show(func() string {
-				return fmt.Sprintf("%s %d cases, at most %s", label, cases,
+				return fmt.Sprintf("%s %s, at most %s", label, text.Count(cases, "case"),
 					progress.Left(time.Since(begin), cases, bound))
 			})
 		})

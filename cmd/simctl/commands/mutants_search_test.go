@@ -8,7 +8,7 @@ import (
 	"tribune/sim/explore"
 )
 
-func TestConflictingSearchOptions(t *testing.T) {
+func TestInvalidSearchOptions(t *testing.T) {
 	for line, want := range map[string]string{
 		"mutants -guided -branch blind-cas":           "require -starts",
 		"mutants -starts 3 blind-cas":                 "give -plain, -guided or both",

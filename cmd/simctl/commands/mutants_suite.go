@@ -41,8 +41,8 @@ type trialKey struct {
 // mutantResult is the result of one mutant.
 type mutantResult struct {
 	mutant      mutants.Mutant
-	trials      []mutants.Trial // by seed; without -rate, they end at the first trial that catches the mutant
-	falseAlarms []uint64        // seeds that fail without the bug too
+	trials      []mutants.Trial // in the order of their seeds; without -rate, up to the first that catches the mutant
+	falseAlarms []uint64        // seeds that fail without the bug
 	rate        mutants.Rate
 	halved      bool // the detection rate fell significantly, to half the baseline's or less
 	err         error

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"tribune/impl/text"
 	"tribune/scenarios/mutants"
 	"tribune/sim/progress"
 )
@@ -90,7 +91,7 @@ func (t *suiteTable) row(result mutantResult) {
 	}
 	t.println(t.formatRow(result.mutant.Name, result.mutant.Area, rest...))
 	for _, seed := range result.falseAlarms {
-		t.printf("  FALSE ALARM  the agent without the bug fails too: simctl run -seed %d %s/%s\n", seed,
+		t.printf("  FALSE ALARM  the agent without the bug fails: simctl run -seed %d %s/%s\n", seed,
 			t.options.dir, result.mutant.Scenario)
 	}
 	if result.err != nil {
@@ -148,8 +149,9 @@ func (t *suiteTable) countRun(virtual time.Duration) {
 func (t *suiteTable) progress() {
 	t.line.Show(func() string {
 		took := time.Since(t.started)
-		return fmt.Sprintf("  %d of %d mutants done, %d runs, %.0f times real time; now %s; %s",
-			t.done, t.count, t.runs, t.virtual.Seconds()/took.Seconds(), strings.Join(t.running, ", "),
+		return fmt.Sprintf("  %d of %d mutants done, %s, %.0f times real time; now %s; %s",
+			t.done, t.count, text.Count(t.runs, "run"), t.virtual.Seconds()/took.Seconds(),
+			strings.Join(t.running, ", "),
 			cmp.Or(progress.Left(took, t.done, t.count), "no estimate yet"))
 	})
 }
@@ -181,14 +183,14 @@ func (t *suiteTable) summary(all []mutantResult) bool {
 	if median, enough := mutants.Median(timesToCatch, len(all)); enough {
 		t.printf("; median virtual time to the first catch: %v", median.Round(time.Second))
 	}
-	t.printf("; %d runs in %v\n", t.runs, time.Since(t.started).Round(time.Second))
+	t.printf("; %s in %v\n", text.Count(t.runs, "run"), time.Since(t.started).Round(time.Second))
 	if len(all) == len(mutants.All()) {
 		missed = append(missed, mutants.Escaped()...)
 	}
 	for _, m := range missed {
 		reason := m.Escapes
 		if reason == "" {
-			reason = fmt.Sprintf("cause unknown; %s should catch it within %d seeds", m.Scenario, m.MaxSeeds)
+			reason = fmt.Sprintf("%s should catch it within %d seeds", m.Scenario, m.MaxSeeds)
 		}
 		t.printf("  not caught: %s (%s): %s\n", m.Name, m.Area, reason)
 	}

@@ -92,7 +92,7 @@ func TestMissingRatesFile(t *testing.T) {
 		mutantsOptions
 		ok bool
 	}{
-		{"no file", mutantsOptions{rate: 10}, true},
+		{"no -rates", mutantsOptions{rate: 10}, true},
 		{"the first update", mutantsOptions{rates: none, update: true}, true},
 		{"an update in a missing directory", mutantsOptions{rates: "none/rates.json", update: true}, false},
 		{"a comparison with a missing file", mutantsOptions{rates: none, rate: 10}, false},
@@ -100,7 +100,8 @@ func TestMissingRatesFile(t *testing.T) {
 	} {
 		baseline, err := c.mutantsOptions.loadBaseline()
 		if c.ok != (err == nil) || !c.ok && !errors.Is(err, errInput) || len(baseline.Rates) > 0 {
-			t.Errorf("%s: loadBaseline() = %+v, %v; want no rates, success %t", c.name, baseline.Rates, err, c.ok)
+			t.Errorf("%s: loadBaseline() = %+v, %v; want no rates, success %t (else errInput)",
+				c.name, baseline.Rates, err, c.ok)
 		}
 	}
 	if _, _, got := simctl("mutants", "-list", "-rates", none); got != exitInput {

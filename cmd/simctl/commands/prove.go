@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"tribune/impl/text"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"
@@ -82,8 +83,8 @@ the first event that differs is named.`)
 	}
 	n := len(all) * len(seeds)
 	p.line.Clear()
-	c.printf("%d of %d seeds gave the same run in all %d environments; %d different runs in total\n", n-diverged, n,
-		len(perturbations()), len(seen))
+	c.printf("%d of %d seeds gave the same run in all %d environments; %s in total\n", n-diverged, n,
+		len(perturbations()), text.Count(len(seen), "distinct run"))
 	if diverged > 0 {
 		return errFailed
 	}

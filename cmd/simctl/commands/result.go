@@ -53,7 +53,7 @@ func (o runOptions) printResult(run report.Run) {
 	if o.details {
 		o.printf("  outage       %s\n", r.Figures.Outage())
 		o.printf("  schedule     %v: %d turns of goroutines, %d of them preempted; "+
-			"about %.0f pairs, %.0f sequences of four\n",
+			"about %.0f distinct sequences of two turns and %.0f of four\n",
 			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
 	}
 	o.printf("  speed        %v virtual in %v: %.0f times real time, %.0f events per second\n",
@@ -137,7 +137,7 @@ func (c *Console) printCrash(d *runner.ExitError) {
 		c.printf("    %s\n", line)
 	}
 	if left := len(lines) - limit; left > 0 {
-		c.printf("    and %d more lines, in %s of the report\n", left, report.DeathFile)
+		c.printf("    and %s, in %s of the report\n", text.Count(left, "more line"), report.DeathFile)
 	}
 }
 

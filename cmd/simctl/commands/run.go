@@ -222,7 +222,7 @@ func writeReport(dir, binary string, run report.Run, recording *os.File) (err er
 type display struct {
 	console  *Console
 	plan     spec.Plan
-	position string // prefix of the progress line, such as "run 2 of 5"; empty for a single run
+	position string // prefix of the progress line, such as "run 2 of 5"; may be empty
 	line     *progress.Line
 }
 

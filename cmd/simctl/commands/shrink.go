@@ -18,8 +18,8 @@ import (
 func (c *Console) shrink(ctx context.Context, args []string) error {
 	f := flags("shrink", "[options] FILE",
 		`Shrinks a failing scenario as long as it still fails in the same way: fewer
-faults, nodes and operations, shorter, with rounder numbers. The result is a
-scenario file that describes the failure.`)
+faults, nodes and operations, a shorter duration, and rounder numbers. The
+result is a scenario file that describes the failure.`)
 	seed := f.Uint64("seed", 0, "`N`: the seed of the run that fails (default: the file's, or 1)")
 	limit := 10 * time.Minute
 	timeVar(f, &limit, "for", "`TIME`, such as 90s: real-time limit; the smallest scenario so far is then written")
@@ -27,7 +27,7 @@ scenario file that describes the failure.`)
 	parallelVar(f, &parallel)
 	var mutant string
 	mutantVar(f, &mutant)
-	out := f.String("o", "", "`FILE` to write (default: the name with -small, which must not exist)")
+	out := f.String("o", "", "`FILE` to write (default: NAME-small.yaml for NAME.yaml; it must not exist)")
 	files, err := parse(f, args)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ scenario file that describes the failure.`)
 		case ctx.Err() != nil:
 			reason = "Shrinking was interrupted"
 		case err == search.ErrStopped: // not wrapped with the error of a run
-			reason = "The time limit was reached"
+			reason = "Shrinking ran out of time"
 		}
 		c.printf("\n%s: %v. To continue: simctl shrink%s -for TIME %s\n", reason, err, mutantOption(mutant), *out)
 	}
@@ -101,10 +101,10 @@ func (a *attemptTracker) add(description string, fails bool) {
 	took := time.Since(a.started)
 	if fails {
 		a.line.Clear()
-		a.printf("  %4d runs, %4.0f s: still fails with %s\n", a.done, took.Seconds(), description)
+		a.printf("  %9s, %4.0f s: still fails with %s\n", text.Count(a.done, "run"), took.Seconds(), description)
 	}
 	a.line.Show(func() string {
-		return fmt.Sprintf("  %d runs, at most %s", a.done,
+		return fmt.Sprintf("  %s, at most %s", text.Count(a.done, "run"),
 			progress.Left(took, int(took/time.Millisecond), int(a.limit/time.Millisecond)))
 	})
 }

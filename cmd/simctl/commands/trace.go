@@ -21,7 +21,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	f := flags("trace", "[options] FILE", "Prints the trace of a run: FILE is one of the files of a report, or "+
 		"its folder.\n\n"+trace.Legend+"\nWith -json: "+trace.JSONLegend)
 	var filter trace.Filter
-	nodes := f.String("node", "", "`NAME,...`: only events that involve these nodes; - selects the world's own events")
+	nodes := f.String("node", "", "`NAME,...`: only events that involve these nodes; - selects events without a node")
 	kinds := f.String("kind", "", "`KIND,...`: only events of these kinds")
 	timeVar(f, &filter.From, "from", "`TIME`, such as 12.5s: only events from this virtual time on")
 	timeVar(f, &filter.To, "to", "`TIME`: only events before this virtual time")

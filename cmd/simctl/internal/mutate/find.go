@@ -269,7 +269,7 @@ func containsCall(e ast.Expr) bool {
 	return false
 }
 
-// callee returns the function, method or variable that is called by name, or nil.
+// callee returns the object that a call names, such as a function, or nil.
 func (f *finder) callee(call *ast.CallExpr) types.Object {
 	switch fun := ast.Unparen(call.Fun).(type) {
 	case *ast.Ident:

@@ -200,7 +200,7 @@ func TestSample(t *testing.T) {
 	}
 	common := slices.DeleteFunc(Sample(all, 100, 2), func(m Mutant) bool { return !slices.Contains(subset, m) })
 	if len(common) > 25 {
-		t.Errorf("the samples of seeds 1 and 2 share %d of 100 mutants, want about 10", len(common))
+		t.Errorf("the samples of seeds 1 and 2 share %d of 100 mutants, want at most 25", len(common))
 	}
 }
 
