@@ -44,7 +44,7 @@ type trial struct {
 	serf        coordinate.Config        // configuration of the members that use serf's estimator
 	tribune     func(member int) bool    // reports whether a member uses Tribune's estimator
 	malicious   func(member int) bool    // reports whether a member advertises random coordinates
-	loss        float64                  // share of probes that are lost
+	loss        float64                  // fraction of probes that are lost
 	jitter      float64                  // mean of an additional exponential delay, in seconds
 	noisy       bool                     // each measurement is multiplied by sampleNoise
 	change      func(cycle int, t trial) // may change truth before a cycle

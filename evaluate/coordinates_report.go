@@ -25,10 +25,11 @@ func reportCoordinates(r *Results) paper.Section {
 			"those of GCP %.1f %% and %.1f %%.", median("planetlab", "tribune"), median("planetlab", "serf"),
 			median("aws", "tribune"), median("aws", "serf"), median("gcp", "tribune"), median("gcp", "serf"))},
 		Method: []string{
-			"Vivaldi gives each host a point whose distance to other points predicts the round-trip time. serf's client keeps " +
-				"such a coordinate for each member, with 8 dimensions, a height and an adjustment. Tribune's client runs " +
-				"serf's and, beside it, a fit of the coordinate to the last 64 members probed. The one that predicted its own " +
-				"probes better is the member's coordinate. Members advertise serf's coordinate, and the fitted one " +
+			"Vivaldi gives each host a point whose distance to other points predicts the round-trip time. " +
+				"serf's estimator keeps such a coordinate for each member, with 8 dimensions, a height and an " +
+				"adjustment. Tribune's runs serf's and also fits a coordinate to the last 64 members probed. A member " +
+				"uses the coordinate that predicted its recent probes better. " +
+				"Members advertise serf's coordinate, and the fitted one " +
 				"while it is in use; serf's members see only serf's.",
 			"Each member probes one random member per cycle; in memberlist a cycle is a second. Round trips come from measured " +
 				"matrices. The error of a pair is |estimate - actual| / actual; values are medians over all pairs, " +
@@ -56,7 +57,7 @@ func reportCoordinates(r *Results) paper.Section {
 	return s
 }
 
-// serfClaims compares serf's client with its own tests, an earlier baseline and the Vivaldi paper.
+// serfClaims compares serf's estimator with its own tests, an earlier baseline and the Vivaldi paper.
 func serfClaims(r *Results) (claims []paper.Claim) {
 	claims = append(claims, paper.Claim{
 		Text:   "Vivaldi with 2 dimensions and a height has a median error of 11 %",
@@ -78,9 +79,9 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		network string
 		median  float64
 	}{{"planetlab", .078}, {"seattle", .360}, {"aws", .054}, {"gcp", .017}} {
-		high, tolerance := 1.25*c.median, "a quarter: seeds differ by up to a fifth on the small networks"
+		high, tolerance := 1.25*c.median, "25 %: seeds differ by up to 20 % on the small networks"
 		if r.Quick && c.network == "planetlab" {
-			high, tolerance = 1.4*c.median, "a quarter below and 40 % above, since a quick run has fewer cycles"
+			high, tolerance = 1.4*c.median, "25 % below and 40 % above, since a quick run has fewer cycles"
 		}
 		claims = append(claims, paper.Claim{
 			Text: "serf's median error", Of: describe(c.network), Source: "our baseline of serf 0.11.0's coordinate " +
@@ -92,7 +93,7 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 	return claims
 }
 
-// tribuneClaims compares Tribune's client with serf's.
+// tribuneClaims compares Tribune's estimator with serf's.
 func tribuneClaims(r *Results) (claims []paper.Claim) {
 	for _, network := range networks() {
 		high, reason, published := 1.0, "no worse than serf", "at most 1"
@@ -112,10 +113,10 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 			}
 			if network == "sites" {
 				// The errors are a few ten-thousandths, so compare their difference, not their ratio.
-				c.Text = "median error above serf's"
+				c.Text = "median error minus serf's"
 				c.Values = difference(r.Each(network+kind.name, last("median")), r.Each(network+" serf", last("median")))
 				c.Published, c.Low, c.High, c.Format = "at most 0", math.Inf(-1), .001, "%.5f"
-				c.Tolerance = "0.1 % of the round trip is less than its jitter"
+				c.Tolerance = "0.1 % of a round trip between regions is of the order of the jitter"
 			}
 			claims = append(claims, c)
 		}

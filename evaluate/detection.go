@@ -11,7 +11,7 @@ import (
 	"tribune/sim"
 )
 
-// detector is a failure detector: SWIM, with some of Lifeguard's three parts. LHA stands for local health aware.
+// detector is a failure detector: SWIM, with some of Lifeguard's three components. LHA stands for local health aware.
 type detector struct {
 	name      string
 	probe     bool // a member that misses responses probes less often (LHA-Probe)
@@ -28,7 +28,7 @@ func detectors() []detector {
 	}
 }
 
-// lifeguard returns the detector with all three parts.
+// lifeguard returns the detector with all three components.
 func lifeguard(alpha int) detector {
 	return detector{name: "Lifeguard", probe: true, suspicion: true, buddy: true, alpha: alpha}
 }

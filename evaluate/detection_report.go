@@ -61,15 +61,15 @@ func sum(r *Results, d detector, metric string, include func(anomalies) bool) []
 func reportDetection(r *Results) paper.Section {
 	s := paper.Section{
 		Method: []string{
-			"SWIM suspects a member that responds to no probe and declares it dead unless it refutes in time. A member that " +
-				"is slow itself declares healthy members dead. Lifeguard has three remedies: a member that misses responses " +
-				"probes less often (LHA-Probe), a suspicion lasts longer until others confirm it (LHA-Suspicion), and a " +
-				"suspect learns of the suspicion with the next probe (Buddy System).",
+			"SWIM suspects a member that fails a probe, and declares it dead unless it refutes in time. A member that " +
+				"is slow may declare healthy ones dead. Lifeguard has three components: a member that misses " +
+				"responses probes less often (LHA-Probe), a suspicion lasts longer until others confirm it " +
+				"(LHA-Suspicion), and a suspect learns of the suspicion with the next probe (Buddy System).",
 			"As in the paper's Interval experiment, some members are blocked for many seconds, repeatedly, for two " +
 				"minutes: they send and receive no packets and open no connections, but still serve incoming connections. " +
 				"A false positive is one member's report of the death of a member that was never " +
-				"blocked. The detectors are memberlist with its settings; the Buddy System is disabled by removing the " +
-				"suspicion from outgoing probes.",
+				"blocked. Each detector is a configuration of memberlist; the Buddy System is disabled by " +
+				"removing the suspicion from outgoing probes.",
 		},
 		Limits: []string{
 			"The paper does not publish the lengths of the anomalies behind its tables, so only ratios to SWIM are compared. " +
@@ -104,8 +104,8 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		claim := paper.Claim{
 			Text: "false positives relative to SWIM", Of: d.name, Source: lifeguardPaper,
 			Published: fmt.Sprintf("%.3f", lifeguardTable()[d.name].positives),
-			Values:    relative(d, "false"), Low: c.low, High: c.high, Tolerance: "other lengths of anomalies " +
-				"than in the paper",
+			Values:    relative(d, "false"), Low: c.low, High: c.high, Tolerance: "the lengths of the anomalies " +
+				"may differ from the paper's",
 		}
 		if d.suspicion {
 			shortRatio := ratioIn(shortInterval(r.Quick), d)
@@ -152,7 +152,7 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 
 func detectionTable(r *Results) paper.Table {
 	t := paper.Table{
-		Name: "detection-positives", Title: "Sums over all settings, relative to SWIM: measured (published)",
+		Name: "detection-positives", Title: "Totals for SWIM, and ratios to them: measured (published)",
 		Head: []string{"detector", "false positives", "of these reported by healthy members", "packets", "bytes",
 			"false positives where packets are lost"},
 	}

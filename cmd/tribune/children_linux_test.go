@@ -34,12 +34,12 @@ func (o *output) await(t *testing.T, text string) {
 // Each script prints "up" when it is ready. Those that handle SIGTERM then print "terminated" and exit;
 // trapsOnce ignores any further SIGTERM.
 const (
-	trapsTerm      = `trap 'echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
-	ignoresSignals = `trap '' TERM; echo up; sleep 300`
-	trapsOnce      = `trap 'trap "" TERM; echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
+	trapsTerm   = `trap 'echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
+	ignoresTerm = `trap '' TERM; echo up; sleep 300`
+	trapsOnce   = `trap 'trap "" TERM; echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
 )
 
-func TestSignalsReachChild(t *testing.T) {
+func TestSignalsTerminateChild(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real process")
 	}
@@ -59,7 +59,7 @@ func TestSignalsReachChild(t *testing.T) {
 		{"Ctrl-C", trapsTerm, []syscall.Signal{syscall.SIGINT}, "up\nterminated\n", 0},
 		{"Ctrl-\\", trapsTerm, []syscall.Signal{syscall.SIGQUIT}, "up\nterminated\n", 0},
 		{"SIGTERM", trapsTerm, []syscall.Signal{syscall.SIGTERM}, "up\nterminated\n", 0},
-		{"a second signal", ignoresSignals, []syscall.Signal{syscall.SIGTERM, syscall.SIGINT}, "up\n", 0},
+		{"a second signal", ignoresTerm, []syscall.Signal{syscall.SIGTERM, syscall.SIGINT}, "up\n", 0},
 		{"SIGKILL", trapsOnce, []syscall.Signal{syscall.SIGKILL}, "up\nterminated\n", -1},
 	} {
 		for _, args := range [][]string{{"lock", "-child-exit-code", "jobs"}, {"watch", "-type", "nodes"}} {

@@ -112,7 +112,7 @@ func eventually(t *testing.T, what string, try func() error) {
 	t.Fatalf("%s: timed out; last error: %v", what, err)
 }
 
-// leader returns the current leader of the cluster.
+// leader waits until some server reports a leader, and returns that leader.
 func leader(t *testing.T, all []*process) *process {
 	t.Helper()
 	var found *process
@@ -205,7 +205,7 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Logf("%d acknowledged writes checked", len(acknowledged))
 }
 
-func TestInvalidInputPrintsOneLineAndExitsWith1(t *testing.T) {
+func TestFailedStartPrintsOneLineAndExitsWith1(t *testing.T) {
 	binary := build(t)
 	dir := t.TempDir()
 	occupied, err := net.Listen("tcp", "127.0.0.1:0")
@@ -242,7 +242,7 @@ func TestInvalidInputPrintsOneLineAndExitsWith1(t *testing.T) {
 		{"an unknown key in a file", []string{"-data-dir", filepath.Join(dir, "unused"), "-config-file", bad},
 			`unknown key "serverr"`},
 		{"a port in use", append(valid, "-data-dir", filepath.Join(dir, "d"), "-http-port", port), "address already in use"},
-		{"a corrupt log", append(valid, "-data-dir", corrupt), "meta.json is corrupt: checksum mismatch"},
+		{"a corrupt meta.json", append(valid, "-data-dir", corrupt), "meta.json is corrupt: checksum mismatch"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)

@@ -59,7 +59,7 @@ func startServer(t *testing.T) commandRunner {
 	return r
 }
 
-func TestCommandsBehaveLikeConsul(t *testing.T) {
+func TestCommandOutputAndExitStatus(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real process")
 	}

@@ -63,10 +63,10 @@ func stops(parent context.Context) (stopCtx, forceCtx context.Context, release f
 	return stopCtx, forceCtx, func() { signal.Stop(caught) }
 }
 
-// hangups returns a channel that receives at each SIGHUP.
+// hangups returns a channel that receives after a SIGHUP.
 func hangups() <-chan struct{} { return notify(syscall.SIGHUP) }
 
-// notify returns a channel that receives each time the process gets the signal s.
+// notify returns a channel that receives after the process gets the signal s. Signals may be coalesced.
 func notify(s os.Signal) <-chan struct{} {
 	caught := make(chan os.Signal, 1)
 	events := make(chan struct{})

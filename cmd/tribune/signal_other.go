@@ -4,5 +4,5 @@ package main
 
 import "syscall"
 
-// metricsDumps returns a channel that receives at each SIGUSR1.
+// metricsDumps returns a channel that receives after a SIGUSR1.
 func metricsDumps() <-chan struct{} { return notify(syscall.SIGUSR1) }

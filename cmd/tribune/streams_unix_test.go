@@ -68,7 +68,7 @@ func TestAgentSurvivesClosedStdout(t *testing.T) {
 	}
 }
 
-func TestOtherCommandsExitOnSIGPIPE(t *testing.T) {
+func TestVersionCommandExitsOnSIGPIPE(t *testing.T) {
 	pr, pw, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

@@ -96,7 +96,7 @@ func Count(n int, run func(env string) error) (hits []Hits, err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close(), os.Remove(f.Name())) }()
 	hits = make([]Hits, n)
-	// Allocate the file's blocks now: the run maps the file, and a write to a hole would crash it if the disk is full.
+	// Allocate the blocks now: the run memory-maps the file, and a write to a hole crashes it if the disk is full.
 	if _, err := f.WriteAt(make([]byte, binary.Size(hits)), 0); err != nil {
 		return nil, err
 	}

@@ -77,24 +77,24 @@ func (e *exit) record(s *os.ProcessState) {
 // trialOf interprets the results of runner.Run.
 func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (Trial, error) {
 	t := Trial{CPU: end.cpu, Fingerprint: result.Fingerprint}
-	var death *runner.ExitError
+	var exitErr *runner.ExitError
 	switch {
 	case err == nil:
 		t.Passed = result.OK()
-		// Whether a trigger fires depends on the schedule, which even a harmless mutant changes.
-		missedTrigger := len(result.Faults) == 0 && len(result.Missed) > 0
+		// Whether a fault is injected can depend on the schedule, which even a harmless mutant may change.
+		noneInjected := len(result.Faults) == 0 && len(result.Missed) > 0
 		for _, v := range result.Verdicts {
-			if !v.OK && v.Got == spec.Violated && !(missedTrigger && v.Check == verdict.Exercised) {
+			if !v.OK && v.Got == spec.Violated && !(noneInjected && v.Check == verdict.Exercised) {
 				t.Violated = append(t.Violated, v.Check)
 			}
 		}
-	case !errors.As(err, &death):
+	case !errors.As(err, &exitErr):
 		return t, err
 	// Linux enforces the CPU limit with sampled times, so the reported time of a process that hit it may be lower.
 	case end.killed && limit > 0 && end.cpu > limit/2,
-		strings.Contains(death.Output, "virtual time stands still"):
+		strings.Contains(exitErr.Output, "virtual time stands still"):
 		t.Hung = true
-	case end.killed && death.Output == "": // killed from outside, probably by the OOM killer
+	case end.killed && exitErr.Output == "": // killed from outside, probably by the OOM killer
 		return t, fmt.Errorf("%w; if the machine is short of memory, repeat the command with a smaller -parallel", err)
 	default:
 		t.Violated = []string{verdict.Run}

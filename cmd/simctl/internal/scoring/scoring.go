@@ -32,7 +32,7 @@ type Trial struct {
 	Passed bool
 	// Violated are the checks that found a violation which the scenario does not expect, or verdict.Run if the
 	// process crashed. A run can also fail because a check is undecided, an expected violation is missing, or no
-	// trigger fired; none of these shows a bug.
+	// fault was injected; none of these shows a bug.
 	Violated []string `json:",omitempty"`
 	// Hung reports whether the run exceeded its CPU limit, or its virtual time stopped advancing.
 	Hung bool `json:",omitempty"`

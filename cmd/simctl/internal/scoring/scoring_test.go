@@ -190,7 +190,7 @@ func TestTrialOf(t *testing.T) {
 	check := func(expected, got string) verdict.Result {
 		return verdict.Result{Verdicts: []verdict.Verdict{{Check: "locks", Expected: expected, Got: got, OK: expected == got}}}
 	}
-	death := func(output string) error { return &runner.ExitError{Err: errors.New("exit"), Output: output} }
+	exitErr := func(output string) error { return &runner.ExitError{Err: errors.New("exit"), Output: output} }
 	notExercised := []verdict.Verdict{{Check: verdict.Exercised, Expected: spec.Holds, Got: spec.Violated}}
 	const limit = 20 * time.Second
 	for _, c := range []struct {
@@ -209,10 +209,11 @@ func TestTrialOf(t *testing.T) {
 		{name: "operations that never succeed", result: verdict.Result{Verdicts: notExercised},
 			want: Trial{Violated: []string{verdict.Exercised}}},
 		{name: "a trigger that never fired", result: verdict.Result{Verdicts: notExercised, Missed: make([]nemesis.Miss, 1)}},
-		{name: "a panic", err: death("panic: no"), want: Trial{Violated: []string{verdict.Run}}},
-		{name: "the watchdog", err: death("tribune: virtual time stands still at 1"), want: Trial{Hung: true}},
-		{name: "killed at the CPU limit", err: death(""), end: exit{limit, true}, want: Trial{Hung: true, CPU: limit}},
-		{name: "killed from outside", err: death(""), end: exit{killed: true}, wantErr: true},
+		{name: "a panic", err: exitErr("panic: no"), want: Trial{Violated: []string{verdict.Run}}},
+		{name: "the watchdog", err: exitErr("tribune: virtual time stands still at 1"), want: Trial{Hung: true}},
+		{name: "killed at the CPU limit", err: exitErr(""), end: exit{limit, true},
+			want: Trial{Hung: true, CPU: limit}},
+		{name: "killed from outside", err: exitErr(""), end: exit{killed: true}, wantErr: true},
 		{name: "a missing binary", err: os.ErrNotExist, wantErr: true},
 	} {
 		got, err := trialOf(c.result, c.err, c.end, limit)
