@@ -43,7 +43,7 @@ type backend interface {
 	Close() error
 }
 
-// startBackend starts a server or a client, depending on the configuration.
+// startBackend starts a server or a client agent, depending on the configuration.
 func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool,
 	events chan<- api.RawEvent) error {
 	if a.config.Server {
@@ -84,7 +84,7 @@ func (a *Agent) clientConfig(address netip.Addr) client.Config {
 	}
 }
 
-// rpcLimits returns the limits on a client's requests to servers.
+// rpcLimits returns the limits on a client agent's requests to servers.
 func rpcLimits(c *config.Config) client.RPCConfig {
 	return client.RPCConfig{Rate: c.RPC.Rate, Burst: c.RPC.Burst, Timeout: c.RPC.Timeout}
 }

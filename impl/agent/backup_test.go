@@ -359,7 +359,7 @@ func TestGracePeriodAppliesOnlyToRestoredSessions(t *testing.T) {
 		m.request(a, "PUT", "/v1/session/create", `{"Name": "new", "TTL": "10s"}`)
 		for i, want := range []int{2, 1, 0} {
 			if got, _, err := m.client(a).Session().List(nil); len(got) != want || err != nil {
-				w.Errorf("Session().List() after %d minutes = %d sessions, %v; want %d", i, len(got), err, want)
+				w.Errorf("len(Session().List()) after %d min = %d, %v; want %d", i, len(got), err, want)
 			}
 			time.Sleep(time.Minute)
 		}

@@ -36,7 +36,7 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 			w.Helper()
 			found, meta, err := c.Health().Service("web", "", false, cached)
 			if err != nil || len(found) != nodes || meta.CacheHit != hit || meta.CacheAge.Round(time.Minute) != age {
-				w.Errorf("cached Service() = %d instances, %+v, %v; want %d instances, hit %t, age %v",
+				w.Errorf("cached Health().Service(): len %d, %+v, %v; want len %d, hit %t, age %v",
 					len(found), meta, err, nodes, hit, age)
 			}
 		}
@@ -47,7 +47,7 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 		time.Sleep(time.Second)
 		read(2, true, 0)
 		if _, meta, err := c.Catalog().Service("web", "", cached); err != nil || meta.CacheHit {
-			w.Errorf("first cached Service() = %+v, %v; want a miss", meta, err)
+			w.Errorf("first cached Catalog().Service() = %+v, %v; want a miss", meta, err)
 		}
 		if _, meta, err := c.Catalog().Services(cached); err != nil || meta.CacheHit {
 			w.Errorf("first cached Services() = %+v, %v; want a miss", meta, err)

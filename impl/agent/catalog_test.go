@@ -98,8 +98,8 @@ func registerDatabase(w world, catalog *capi.Catalog) {
 	}
 }
 
-// countChecks reads the checks of registerDatabase through each endpoint. Each function adjusts its
-// count so that the expected result is 2.
+// countChecks reads the checks of registerDatabase through the health endpoints. Where the expected
+// count is not 2, the function adds an offset that makes it 2.
 func countChecks(w world, health *capi.Health) {
 	for name, read := range map[string]func() (int, error){
 		"checks of a node":    func() (int, error) { l, _, err := health.Node("db1", nil); return len(l), err },
@@ -110,7 +110,7 @@ func countChecks(w world, health *capi.Health) {
 		},
 		// The result includes the server's serfHealth check.
 		"checks in any state": func() (int, error) { l, _, err := health.State("any", nil); return len(l) - 1, err },
-		"instances": func() (int, error) {
+		"checks of an instance": func() (int, error) {
 			l, _, err := health.Service("pg", "", false, nil)
 			return len(l[0].Checks), err
 		},

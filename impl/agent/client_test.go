@@ -28,7 +28,7 @@ func joinServers(n int, server bool) func(*config.Config) {
 	}
 }
 
-// startServers starts a cluster of n servers; the caller must close it.
+// startServers starts a cluster of n servers; the caller must close the agents.
 func (w world) startServers(n int) (machines []machine, agents []*agent.Agent) {
 	w.Helper()
 	for i := range n {
@@ -74,7 +74,7 @@ func (w world) awaitHealth(timeout time.Duration, c *capi.Client, service, want 
 	})
 }
 
-func TestClientAgentServesAllRequests(t *testing.T) {
+func TestClientAgentServesRequests(t *testing.T) {
 	inWorld(t, func(w world) {
 		_, servers := w.startServers(1)
 		m := w.machine(9)
@@ -109,7 +109,7 @@ func TestClientAgentServesAllRequests(t *testing.T) {
 		if !ok || err != nil || len(response.Results) != 1 {
 			w.Errorf("Txn() = %t, %+v, %v; want success with one result", ok, response, err)
 		}
-		time.Sleep(5 * time.Second) // the agents are in the catalog, and there are no further changes
+		time.Sleep(5 * time.Second) // until both agents are in the catalog and it stops changing
 		nodes, meta, err := c.Catalog().Nodes(nil)
 		if err != nil || len(nodes) != 2 || nodes[1].Node != "m9" || nodes[1].Meta["consul-version"] != api.ConsulVersion {
 			w.Errorf("Nodes() = %+v, %v; want two, the second m9 with consul-version", nodes, err)
@@ -117,7 +117,7 @@ func TestClientAgentServesAllRequests(t *testing.T) {
 		start := time.Now()
 		if _, _, err := c.Catalog().Nodes(&capi.QueryOptions{WaitIndex: meta.LastIndex,
 			WaitTime: 20 * time.Second}); err != nil || time.Since(start) < 20*time.Second {
-			w.Errorf("blocking Nodes() returned after %v with error %v, want 20s and no error", time.Since(start), err)
+			w.Errorf("blocking Nodes() returned %v after %v, want nil after at least 20s", err, time.Since(start))
 		}
 		if members, err := c.Agent().Members(false); err != nil || len(members) != 2 || members[1].Tags["role"] != "node" {
 			w.Errorf("Members() = %+v, %v; want two, the second with the role node", members, err)
@@ -129,7 +129,7 @@ func TestClientAgentServesAllRequests(t *testing.T) {
 		w.eventually(10*time.Second, func() error {
 			nodes, _, err := w.machine(1).client(servers[0]).Catalog().Nodes(nil)
 			if err == nil && len(nodes) != 1 {
-				err = fmt.Errorf("Catalog().Nodes() = %d nodes, want 1", len(nodes))
+				err = fmt.Errorf("len(Catalog().Nodes()) = %d, want 1", len(nodes))
 			}
 			return err
 		})
@@ -151,7 +151,7 @@ func TestLeaveRemovesNodeFromCatalog(t *testing.T) {
 		checkNodeCount := func(want int) error {
 			nodes, _, err := c.Catalog().Nodes(nil)
 			if err == nil && len(nodes) != want {
-				err = fmt.Errorf("Catalog().Nodes() = %d nodes, want %d", len(nodes), want)
+				err = fmt.Errorf("len(Catalog().Nodes()) = %d, want %d", len(nodes), want)
 			}
 			return err
 		}
@@ -186,7 +186,7 @@ func TestClientAgentSurvivesServerFailure(t *testing.T) {
 				return err
 			})
 			if took := time.Since(start); took > 10*time.Second {
-				w.Errorf("with server %d cut off, KV().Get() took %v, want at most 10s", i+1, took)
+				w.Errorf("with server %d cut off, KV().Get() first succeeded after %v, want at most 10s", i+1, took)
 			}
 			machines[i].labMachine.Heal()
 			w.eventually(time.Minute, func() error {
@@ -265,7 +265,7 @@ func (w world) withService(f func(m machine, local *capi.Agent, remote *capi.Cli
 	w.close(servers[0])
 }
 
-func TestCheckResultsReachCatalogAtOnce(t *testing.T) {
+func TestCheckResultsReachCatalog(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.withService(func(_ machine, local *capi.Agent, remote *capi.Client, status *int) {
 			*status = http.StatusTooManyRequests
@@ -316,7 +316,8 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 			_, response, err := m.request(a, "GET", "/v1/health/service/web", "")
 			if err != nil || !strings.Contains(response, c.want) ||
 				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) {
-				w.Errorf("GET /v1/health/service/web after %s = %s, %v; want %s", c.path, response, err, c.want)
+				w.Errorf("GET /v1/health/service/web after %s = %s, %v; want %s and no deregistered check",
+					c.path, response, err, c.want)
 			}
 			if c.path == "check/register" {
 				if status, response, err := m.request(a, "PUT", "/v1/session/create", `{"NodeChecks": ["n"]}`); err != nil ||
@@ -339,7 +340,7 @@ func TestAgentServicesWithOfficialClient(t *testing.T) {
 			start := time.Now()
 			unchanged, _, err := local.Service("web1", &capi.QueryOptions{WaitHash: s.ContentHash, WaitTime: 20 * time.Second})
 			if err != nil || unchanged.ContentHash != s.ContentHash || time.Since(start) < 20*time.Second {
-				w.Errorf("blocking Service() = %+v, %v after %v; want the same hash after 20s",
+				w.Errorf("blocking Service() = %+v, %v after %v; want the same hash after at least 20s",
 					unchanged, err, time.Since(start))
 			}
 			if s, err := local.ServicesWithFilter(`"v1" in Tags`); err != nil || len(s) != 1 {

@@ -20,7 +20,7 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 		time.Sleep(40 * time.Second) // up to 30s until the agent sends it, plus the server's batching delay
 		nodes, meta, err := c.Nodes(nil)
 		if err != nil || len(nodes) != 1 || nodes[0].Node != "m1" || len(nodes[0].Coord.Vec) != 8 || meta.LastIndex < 2 {
-			w.Fatalf("Nodes() = %+v, %+v, %v; want m1 with 8 dimensions", nodes, meta, err)
+			w.Fatalf("Nodes() = %+v, %+v, %v; want m1 with 8 dimensions, at an index above 1", nodes, meta, err)
 		}
 		if self := m.self(a); self.Coord == nil || len(self.Coord.Vec) != 8 {
 			w.Errorf("Self().Coord = %+v, want 8 dimensions", self.Coord)

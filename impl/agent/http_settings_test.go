@@ -21,7 +21,7 @@ import (
 )
 
 func TestUnixSockets(t *testing.T) {
-	for name, others := range map[string]string{"beside an address": "127.0.0.155 ", "alone": ""} {
+	for name, others := range map[string]string{"with a TCP address": "127.0.0.155 ", "alone": ""} {
 		t.Run(name, func(t *testing.T) { testUnixSocket(t, others) })
 	}
 }
@@ -32,7 +32,7 @@ func testUnixSocket(t *testing.T, others string) {
 	c := config.Default()
 	socket := filepath.Join(t.TempDir(), "http.sock")
 	marker := filepath.Join(t.TempDir(), "seen")
-	stale, err := net.Listen("unix", socket) // left by a killed process
+	stale, err := net.Listen("unix", socket) // leaves a socket file, as a killed process would
 	if err != nil {
 		t.Fatal(err)
 	}

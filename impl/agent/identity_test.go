@@ -38,7 +38,7 @@ func TestAdvertisedAddressAmongSeveral(t *testing.T) {
 		{"::", "10.0.0.1 fd00::1", "fd00::1"},
 		{"::", "2001:db8::1 2001:db8::2 10.0.0.1", "several IPv6 addresses, [2001:db8::1 2001:db8::2]"},
 	} {
-		t.Run(c.bind+" of "+c.addresses, func(t *testing.T) {
+		t.Run("bind "+c.bind+" on "+c.addresses, func(t *testing.T) {
 			inWorld(t, func(w world) {
 				m := w.wrap(w.lab.Machine("m", strings.Fields(c.addresses)...), netip.Addr{})
 				a, err := m.tryStart(func(o *config.Config) { o.BindAddr = c.bind })

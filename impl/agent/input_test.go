@@ -20,7 +20,7 @@ type badRequest struct {
 	text          string
 }
 
-// badRequests returns at least one invalid request for every endpoint of httpapi.Paths except withoutInput.
+// badRequests returns at least one bad request for every endpoint of httpapi.Paths except those in withoutInput.
 func badRequests() []badRequest {
 	var all []badRequest
 	for _, r := range strings.Fields("PUT:/v1/catalog/register PUT:/v1/catalog/deregister PUT:/v1/session/create " +
@@ -99,7 +99,7 @@ func missingNameRequests() []badRequest {
 	}
 }
 
-// badCatalogRequests returns invalid requests about nodes, services, checks, coordinates and sessions.
+// badCatalogRequests returns bad requests about nodes, services, checks, coordinates and sessions.
 func badCatalogRequests() []badRequest {
 	return []badRequest{
 		{"PUT /v1/catalog/register", `{}`, 500, "Must provide node"},
@@ -144,7 +144,7 @@ func badCatalogRequests() []badRequest {
 	}
 }
 
-// badStoreRequests returns invalid requests about keys, transactions, prepared queries and events.
+// badStoreRequests returns bad requests about keys, transactions, prepared queries and events.
 func badStoreRequests() []badRequest {
 	return []badRequest{
 		{"PUT /v1/kv/a?cas=x", "v", 500, `parsing "x": invalid syntax`},
@@ -192,7 +192,7 @@ func badStoreRequests() []badRequest {
 	}
 }
 
-// badAgentRequests returns invalid requests about the agent and its registrations.
+// badAgentRequests returns bad requests about the agent, its registrations, ACLs and certificates.
 func badAgentRequests() []badRequest {
 	return []badRequest{
 		{"GET /v1/agent/members?segment=a&wan=1", "", 400, "Cannot provide a segment with wan=true"},
@@ -244,7 +244,7 @@ func badAgentRequests() []badRequest {
 	}
 }
 
-// badOperatorRequests returns invalid requests about the raft group, snapshots and the keyring.
+// badOperatorRequests returns bad requests to the operator and snapshot endpoints.
 func badOperatorRequests() []badRequest {
 	list := []badRequest{
 		{"PUT /v1/operator/autopilot/configuration", `{"LastContactThreshold": "soon"}`, 400,
@@ -322,7 +322,7 @@ func TestInvalidRequests(t *testing.T) {
 			_, path, _ := strings.Cut(route, " ")
 			if status, got, err := m.request(a, "PATCH", path, ""); status != 405 || got != "method PATCH not allowed" ||
 				err != nil {
-				w.Errorf("PATCH %s = %d %q, %v; want 405", path, status, got, err)
+				w.Errorf("PATCH %s = %d %q, %v; want 405 method PATCH not allowed", path, status, got, err)
 			}
 		}
 	})
