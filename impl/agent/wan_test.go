@@ -37,11 +37,12 @@ func (s wanAgent) stop() {
 	}
 }
 
-func (s wanAgent) expect(method, path, body string, status int, part string) {
+func (s wanAgent) expect(method, path, body string, status int, substr string) {
 	s.Helper()
 	s.labMachine.Enter()
-	if code, got, err := s.request(s.agent, method, path, body); err != nil || code != status || !strings.Contains(got, part) {
-		s.Errorf("%s %s = %d %q, %v; want %d with %q", method, path, code, got, err, status, part)
+	code, got, err := s.request(s.agent, method, path, body)
+	if err != nil || code != status || !strings.Contains(got, substr) {
+		s.Errorf("%s %s = %d %q, %v; want %d with %q", method, path, code, got, err, status, substr)
 	}
 }
 

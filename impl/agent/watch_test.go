@@ -131,7 +131,7 @@ func TestEventFilters(t *testing.T) {
 		a := m.start(joinServers(1, false))
 		m.waitReady(a)
 		w.must(m.client(a).Agent().ServiceRegister(&capi.AgentServiceRegistration{Name: "web", Tags: []string{"v1"}}))
-		listed := func(c *capi.Client) string {
+		listEvents := func(c *capi.Client) string {
 			events, _, err := c.Event().List("", nil)
 			w.must(err)
 			var names []string
@@ -152,10 +152,10 @@ func TestEventFilters(t *testing.T) {
 			}
 			time.Sleep(2 * time.Second)
 		}
-		if got := listed(server); got != "all=1 node=" {
+		if got := listEvents(server); got != "all=1 node=" {
 			w.Errorf("Event().List() on the server = %q, want all=1 node=", got)
 		}
-		if got := listed(client); got != "all=1 service=" {
+		if got := listEvents(client); got != "all=1 service=" {
 			w.Errorf("Event().List() on the client agent = %q, want all=1 service=", got)
 		}
 		w.close(a)

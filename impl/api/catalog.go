@@ -127,8 +127,9 @@ type RegisterRequest struct {
 	// KeepMeta keeps the tagged addresses and metadata of an existing node. The leader sets it when
 	// it registers a member, since gossip does not carry them.
 	KeepMeta bool `codec:"KeepMeta" json:"-"`
-	// Replace removes a node of this name with another ID first, with its services and checks. Agents and
-	// the leader set it. With or without it, a name cannot be taken over while its node's agent appears alive.
+	// Replace removes a node of this name with another ID first, with its services and checks; with
+	// SkipNodeUpdate, such a request fails instead. Agents and the leader set Replace. With or without it, a
+	// name cannot be taken over while its node's agent appears alive.
 	Replace bool `codec:"Replace" json:"-"`
 	WriteOptions
 }

@@ -3,7 +3,7 @@ package api
 // NodeCoordinate is the coordinate of a node (Consul API: Coordinates).
 type NodeCoordinate struct {
 	Node    string
-	Segment string // network segment; Tribune has only the default one, ""
+	Segment string // network segment; agents report their coordinates in the default one, ""
 	Coord   *Coordinate
 }
 

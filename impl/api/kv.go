@@ -38,7 +38,7 @@ type KVApplyRequest struct {
 // a lock is held by another session or is within its lock-delay, or if an unlock's session does not hold the lock.
 type KVApplyResponse struct {
 	OK    bool
-	Index uint64 // raft index of the write
+	Index uint64 // raft index of the write; 0 if the leader rejected it because of a lock-delay
 }
 
 // KVRequest reads one key, or with Recurse every key under a prefix.

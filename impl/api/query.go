@@ -98,7 +98,7 @@ type QueryExecuteRequest struct {
 }
 
 // QueryResult is the result of a query. Nodes is sorted by distance if the request's Source or the
-// query's Near is set; otherwise, and after a failover, it is shuffled.
+// query's Near identifies a node; otherwise, and after a failover, it is shuffled.
 type QueryResult struct {
 	Service    string
 	Nodes      []CheckServiceNode

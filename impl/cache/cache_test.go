@@ -315,17 +315,17 @@ func TestOnlyUnreachableErrorsKeepResult(t *testing.T) {
 		withFixture(t, func(fx fixture) {
 			fx.health()
 			fx.services()
-			refused := fault.New(kind, "no")
-			fx.catalog.set(11, refused)
+			sourceErr := fault.New(kind, "no")
+			fx.catalog.set(11, sourceErr)
 			synctest.Wait()
 			switch kind {
 			case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
 				fx.want(fx.health(), result{name: "10", hit: true})
 				fx.want(fx.services(revalidate), result{name: "10", hit: true})
 			default:
-				fx.want(fx.health(), result{err: refused})
-				fx.want(fx.services(revalidate), result{err: refused})
-				fx.want(fx.services(), result{err: refused})
+				fx.want(fx.health(), result{err: sourceErr})
+				fx.want(fx.services(revalidate), result{err: sourceErr})
+				fx.want(fx.services(), result{err: sourceErr})
 			}
 		})
 	}
