@@ -52,16 +52,16 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 			if _, err := os.Stat("/greeting"); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("Stat() of the server's file on the client = %v, want ErrNotExist", err)
 			}
-			if output, err := get(); output != "hello" || err != nil {
-				t.Errorf("get() = %q, %v; want hello", output, err)
+			if body, err := get(); body != "hello" || err != nil {
+				t.Errorf("get() = %q, %v; want hello", body, err)
 			}
 			server.Cut()
-			if output, err := get(); err == nil {
-				t.Errorf("get() during the partition = %q, want an error", output)
+			if body, err := get(); err == nil {
+				t.Errorf("get() during the partition = %q, want an error", body)
 			}
 			server.Heal()
-			if output, err := get(); output != "hello" || err != nil {
-				t.Errorf("get() after Heal() = %q, %v; want hello", output, err)
+			if body, err := get(); body != "hello" || err != nil {
+				t.Errorf("get() after Heal() = %q, %v; want hello", body, err)
 			}
 		})
 		if took := time.Since(started); took < 30*time.Second || took > time.Minute {

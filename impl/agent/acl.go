@@ -47,7 +47,7 @@ func (a *Agent) setToken(kind agenttoken.Kind, secret string) error {
 	return nil
 }
 
-// withToken returns a backend that adds the agent's token of the given kind to requests that have none.
+// withToken returns stubs that add the agent's token of the given kind to requests that have none.
 func (a *Agent) withToken(kind agenttoken.Kind) request.Stubs {
 	return request.WithToken(a.backend, a.tokens.Source(kind))
 }
@@ -62,7 +62,7 @@ func (a *Agent) serverACL() server.ACLConfig {
 	}
 }
 
-// openACLs returns the access control of the HTTP API, or nil if it is disabled.
+// openACLs returns the access control of the HTTP API, or nil if ACLs are disabled.
 func (a *Agent) openACLs() *httpapi.ACL {
 	c := a.config
 	if !c.ACL.Enabled {

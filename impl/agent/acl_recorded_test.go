@@ -17,9 +17,9 @@ import (
 type aclExchange struct {
 	Name, Request, Token string
 	Status               int
-	Response             string
-	Anonymous            int  // status without a token
-	Filtered             bool // whether the response to a token without rights is marked as filtered
+	Response             string // the body; in acl-matrix.jsonl, a substring of it
+	Anonymous            int    // status without a token
+	Filtered             bool   // whether the response to a token without rights is marked as filtered
 }
 
 func readACLExchanges(t *testing.T, file string) (all []aclExchange) {

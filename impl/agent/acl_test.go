@@ -16,8 +16,8 @@ import (
 )
 
 // TestEveryRouteChecksItsToken walks the table of routes. Unless it is listed here as public, a route
-// must reject an unknown token, and must show and change nothing for a token without rights.
-// The test's objects are named "planted", so that a response that leaks one contains that word.
+// must reject an unknown token. It must also deny a token without rights, except that a read may return
+// a filtered result. The test's objects contain the word "planted", which reveals a leak.
 func TestEveryRouteChecksItsToken(t *testing.T) {
 	public := strings.Fields(`/v1/status/leader /v1/status/peers /v1/catalog/datacenters /v1/coordinate/datacenters
 		/v1/agent/version /v1/connect/ca/roots /v1/agent/connect/ca/roots /v1/acl/bootstrap /v1/acl/replication
@@ -65,9 +65,9 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 				a.expect(unknownSecret, line, http.StatusForbidden, "ACL not found")
 				r := a.send(noRights, line)
 				reads := method == "GET" || path == "/v1/internal/acl/authorize"
-				empty := reads && r.status == http.StatusOK && !strings.Contains(r.body, "planted")
-				if !empty && !strings.Contains(r.body, "lacks permission") {
-					w.Errorf("%s without rights = %d %.200q, want a denial or an empty result", line, r.status, r.body)
+				filtered := reads && r.status == http.StatusOK && !strings.Contains(r.body, "planted")
+				if !filtered && !strings.Contains(r.body, "lacks permission") {
+					w.Errorf("%s without rights = %d %.200q, want a denial or a filtered read", line, r.status, r.body)
 				}
 			}
 		}

@@ -1,7 +1,7 @@
 // Package agent is the composition root: it assembles an agent from a configuration.
 // Many agents can run in one process; they share no state.
 //
-//   - agent.go starts and stops all parts.
+//   - agent.go starts and stops all components.
 //   - foreign.go refuses the data directory of a Consul server.
 //   - settings.go implements the settings of the HTTP API and the node's tagged addresses.
 //   - identity.go determines the agent's ID and address.
@@ -135,8 +135,8 @@ func (o *onceAction) do(f func() error) error {
 // ErrNotJoined means that all attempts to join that retry_max allows have failed.
 var ErrNotJoined = errors.New("could not join the cluster")
 
-// New starts an agent. If a part cannot start, New stops the others and returns the error. The agent
-// writes records at or above the configured level to log.
+// New starts an agent. If a component cannot start, New stops the others and returns the error. The
+// agent writes records at or above the configured level to log.
 func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Agent, error) {
 	if err := Validate(c); err != nil {
 		return nil, err
@@ -222,7 +222,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if err := a.scheduleSnapshots(); err != nil {
 		return err
 	}
-	a.serve() // last, since a reload may arrive at once and needs all other parts
+	a.serve() // last, since a reload may arrive at once and needs all other components
 	if !c.DisableCoordinates {
 		a.wg.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.tokens.Source(agenttoken.Agent), a.log) })
 	}

@@ -109,7 +109,7 @@ func (m machine) failDisk(op string, err error) (heal func()) {
 	return m.disk.Fail(simdisk.FailRule{Name: op, Op: op, Err: err})
 }
 
-// request sends a request to an agent's HTTP API from its own machine.
+// request sends a request to an agent's HTTP API from machine m.
 func (m machine) request(a *agent.Agent, method, path, body string) (status int, response string, err error) {
 	c := http.Client{Transport: &http.Transport{DialContext: m.Network().Dial, DisableKeepAlives: true}}
 	r, err := http.NewRequestWithContext(m.Context(), method, "http://"+a.HTTPAddr()+path, strings.NewReader(body))
@@ -173,7 +173,8 @@ func TestRestart(t *testing.T) {
 		before := m.self(a)
 		c := before.Config
 		if c.NodeName != "m1" || !c.Server || c.Datacenter != "dc1" || c.Version != api.ConsulVersion || len(c.NodeID) != 36 {
-			w.Errorf("Self().Config = %+v, want the server m1 in dc1 with a node ID", c)
+			w.Errorf("Self().Config = %+v, want the server m1 in dc1 with a node ID and version %s",
+				c, api.ConsulVersion)
 		}
 		if before.Member.Name != "m1" || before.Member.Addr != m.addr.String() || before.Member.Port != 8301 {
 			w.Errorf("Self().Member = %+v, want m1 at its address and port 8301", before.Member)
@@ -447,14 +448,14 @@ func TestServersThatFirstReachOnlyThemselvesJoinLater(t *testing.T) {
 		second.labMachine.Heal()
 		time.Sleep(time.Minute)
 		if n := len(a.Server().Members()); n != 2 {
-			w.Errorf("Members() a minute after the network began to work has %d members, want 2", n)
+			w.Errorf("Members() a minute after the partition ended has %d members, want 2", n)
 		}
 		w.close(b)
 		w.close(a)
 	})
 }
 
-func TestWait(t *testing.T) {
+func TestRunReturnsAfterCancelOrLeave(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()

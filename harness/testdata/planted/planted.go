@@ -1,5 +1,5 @@
 // Package planted has small programs with bugs that random cases rarely find, to compare searches. Each panics when
-// its bug occurs. They are not in a test file, since those get no coverage counters.
+// its bug occurs. They are not in a test file, since test files get no coverage counters.
 package planted
 
 import (
@@ -33,7 +33,8 @@ func (s store) during(phase string, d time.Duration) {
 	s.set("")
 }
 
-// Window fails if it is killed during a 20 ms window. No intermediate state leads there, so guidance cannot help.
+// Window fails if it is killed during a 20 ms window. No intermediate state leads there, so a guided search
+// has no advantage.
 func Window(_ context.Context, h host.Host, _ *slog.Logger) error {
 	s := store{h.FS()}
 	if s.get() == "swapping" {
@@ -61,7 +62,7 @@ func Repair(_ context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// Ladder needs three unlikely events in sequence, and no fault. Each has a chance of one in odds every second.
+// Ladder panics after three unlikely events, without any fault. Each has a chance of one in odds every second.
 func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
 	return func(context.Context, host.Host, *slog.Logger) error {
 		for step := 0; ; time.Sleep(time.Second) {
@@ -80,15 +81,15 @@ func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
 	}
 }
 
-// Tower is like Ladder(100) with five steps, which about one random case in 50,000 completes.
+// Tower panics after five unlikely events, without any fault. Each has a chance of one in 100 every second.
 func Tower(context.Context, host.Host, *slog.Logger) error {
-	unlikely := func() {
+	awaitEvent := func() {
 		for time.Sleep(time.Second); rand.IntN(100) != 0; {
 			time.Sleep(time.Second)
 		}
 	}
 	for step := 1; ; step++ {
-		switch unlikely(); step { // one coverage block per step, as in a real protocol
+		switch awaitEvent(); step { // one coverage block per step, as in a real protocol
 		case 1:
 		case 2:
 		case 3:
@@ -100,7 +101,8 @@ func Tower(context.Context, host.Host, *slog.Logger) error {
 }
 
 // Standby is a node that watches the heartbeats of a peer. It takes over after two seconds of silence, and hands back
-// when the peer returns. From the second takeover on, it panics if the peer falls silent again during the handback.
+// when the peer returns. From the second takeover on, it panics if it then receives exactly two heartbeats before the
+// next two seconds of silence.
 func Standby(peer string) func(context.Context, host.Host, *slog.Logger) error {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		conn, err := h.Network().ListenPacket(ctx, "udp", ":1")
