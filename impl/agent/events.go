@@ -78,7 +78,7 @@ func dialAddress(listen string) string {
 
 func parseWatches(c *config.Config) ([]*watch.Watch, error) {
 	if len(c.Watches) > 0 && c.Ports.HTTP < 0 && !c.ServesHTTPS() {
-		return nil, errors.New("watches require the HTTP API, but ports.http is -1")
+		return nil, errors.New("watches require the HTTP API, but ports.http disables it")
 	}
 	var list []*watch.Watch
 	var errs []error

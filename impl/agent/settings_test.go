@@ -85,7 +85,7 @@ func TestWithoutHTTPAPI(t *testing.T) {
 		}
 		w.must(resolves("db")())
 		w.close(a)
-		_ = m.wantStartError("watches require the HTTP API, but ports.http is -1", func(c *config.Config) {
+		_ = m.wantStartError("watches require the HTTP API, but ports.http disables it", func(c *config.Config) {
 			c.Ports.HTTP = -1
 			c.Watches = []map[string]any{{"type": "key", "key": "k", "args": []any{"x"}}}
 		})
