@@ -1,6 +1,6 @@
 // Package harness finds bugs in your own distributed program. It runs the program in a
-// simulated world, injects faults, checks the history of client operations, and returns
-// the smallest case that still fails.
+// simulated world, injects faults, checks the history of client operations, and shrinks
+// a case that fails.
 //
 // The program can be an ordinary func main that uses packages net and os: each node has a network,
 // a disk, a clock and a process of its own. A [System] describes the programs of the nodes
@@ -14,5 +14,5 @@
 // give identical runs. [Systems.Find] generates cases until one fails, and shrinks it. [Systems.Run] runs one
 // case, such as one that was loaded from a file.
 //
-// The folder examples/notes has a program with a bug, and the test that finds it.
+// The directory examples/notes has a program with a bug, and the test that finds it.
 package harness

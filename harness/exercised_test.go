@@ -113,7 +113,7 @@ func TestExerciseGapsAreReported(t *testing.T) {
 			got = r.Exercised.Gaps[0]
 		}
 		if len(r.Exercised.Gaps) > 1 || got.Severity != c.severity || !strings.HasPrefix(got.Text, c.text) {
-			t.Errorf("%d: Run(%s): gaps = %q, want one of severity %q that begins with %q", i, c.System,
+			t.Errorf("%d: Run(%s): gaps = %q, want at most one, with severity %q and prefix %q", i, c.System,
 				r.Exercised.Gaps, c.severity, c.text)
 		}
 		if fails := c.severity == exercise.Failure; fails && r.Problem != got.Text || !fails && r.Problem != "" {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/text"
 	"tribune/sim"
 	"tribune/sim/casefile"
 	"tribune/sim/explore"
@@ -38,7 +39,7 @@ type Search struct {
 	// Unguided generates every case from scratch.
 	Unguided bool
 	// Branch makes the search replay runs up to the moments at which they reached rare states, and try short
-	// continuations with different random numbers.
+	// continuations with different random numbers and faults.
 	Branch bool
 	// Cover lists package patterns, as for go test -coverpkg, whose code coverage guides the search. The search
 	// rebuilds the test binary with coverage counters. Code in test files is not instrumented.
@@ -129,8 +130,8 @@ func (all Systems) divergenceError(ctx context.Context, c Case) error {
 	return err
 }
 
-// shrinkAndSave shrinks the case that failed, and fills in the finding. It writes the file at once
-// and again with each smaller case, so that it survives if the test program is killed.
+// shrinkAndSave shrinks the case that failed, and fills in the finding. If o.Folder is set, it writes the file at
+// once and again with each smaller case, so that it survives if the test program is killed.
 func (all Systems) shrinkAndSave(ctx context.Context, s System, failed *explore.Run[Case], o Search, f *Finding) error {
 	f.Found = failed.Case
 	f.Smallest = Result{Case: failed.Case, Problem: failed.Outcome.Failure}
@@ -304,16 +305,16 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 // saveBroken writes a case without a result to a file, since a varied case cannot be generated again from its
 // seed. It returns an error with the command that runs the case again, or with the case's text if it is not saved.
 func (s subject) saveBroken(c Case) error {
-	text := casefile.Write(c, Case{}, "This case ended without a result.")
+	content := casefile.Write(c, Case{}, "This case ended without a result.")
 	if s.dir == "" {
-		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, text)
+		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, content)
 	}
 	name := unusedName(filepath.Join(s.dir, fmt.Sprintf("%s-%d-broken.yaml", c.System, c.Seed)), func(name string) bool {
 		existing, err := os.ReadFile(name)
-		return err == nil && bytes.Equal(existing, text)
+		return err == nil && bytes.Equal(existing, content)
 	})
-	if err := errors.Join(os.MkdirAll(s.dir, 0o755), os.WriteFile(name, text, 0o644)); err != nil {
-		return fmt.Errorf("the case, which could not be saved (%w):\n%s", err, text)
+	if err := errors.Join(os.MkdirAll(s.dir, 0o755), os.WriteFile(name, content, 0o644)); err != nil {
+		return fmt.Errorf("the case, which could not be saved (%w):\n%s", err, content)
 	}
 	return fmt.Errorf("to run the case again: %s", replayCommand(name))
 }
@@ -344,7 +345,7 @@ func (f *Finding) String() string {
 	if len(f.Smallest.Faults) == 0 {
 		fmt.Fprintln(&b, "no fault is needed")
 	}
-	fmt.Fprintf(&b, "\nfound after %d cases, shrunk in %d runs", f.Cases, f.Tries)
+	fmt.Fprintf(&b, "\nfound after %s, shrunk in %s", text.Count(f.Cases, "case"), text.Count(f.Tries, "run"))
 	if f.Stopped {
 		fmt.Fprint(&b, " until it timed out or was canceled: it may shrink further")
 	}

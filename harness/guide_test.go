@@ -60,7 +60,7 @@ func BenchmarkSearch(b *testing.B) {
 			{"unguided", harness.Search{Unguided: true}},
 			{"default", harness.Search{}},
 			{"branch", harness.Search{Branch: true}},
-			{"both", harness.Search{Branch: true, Cover: cover}},
+			{"branch-cover", harness.Search{Branch: true, Cover: cover}},
 		} {
 			b.Run(system+"/"+kind.name, func(b *testing.B) {
 				var costs explore.Costs

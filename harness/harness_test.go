@@ -48,7 +48,7 @@ func serveRegister(h host.Host, onAccept func(), ctx context.Context) error {
 		if n, err := c.Read(b); err == nil && b[0] == '=' {
 			value = string(b[1:n])
 		}
-		_, _ = c.Write([]byte("=" + value)) // the client notices a missing value
+		_, _ = c.Write([]byte("=" + value)) // the client notices a missing response
 		_ = c.Close()
 	}
 }
@@ -210,13 +210,13 @@ func systems() harness.Systems {
 // invalidSystems returns systems that are configured incorrectly.
 func invalidSystems(with func(func(*harness.System)) harness.System) harness.Systems {
 	return harness.Systems{
-		"empty":          {},
-		"duplicate-node": with(func(s *harness.System) { s.Nodes = []string{"n", "n"} }),
-		"client":         with(func(s *harness.System) { s.Nodes = []string{"client2"} }),
-		"no-network":     with(func(s *harness.System) { s.Network = "wlan" }),
-		"no-kind":        with(func(s *harness.System) { s.Faults.Kinds = []string{"partitoin"} }),
-		"no-shape":       with(func(s *harness.System) { s.Faults.Shapes = []string{"round"} }),
-		"no-target":      with(func(s *harness.System) { s.Faults.Targets = []string{"leader"} }),
+		"empty":           {},
+		"duplicate-node":  with(func(s *harness.System) { s.Nodes = []string{"n", "n"} }),
+		"client":          with(func(s *harness.System) { s.Nodes = []string{"client2"} }),
+		"unknown-network": with(func(s *harness.System) { s.Network = "wlan" }),
+		"unknown-fault":   with(func(s *harness.System) { s.Faults.Kinds = []string{"partitoin"} }),
+		"unknown-shape":   with(func(s *harness.System) { s.Faults.Shapes = []string{"round"} }),
+		"unknown-target":  with(func(s *harness.System) { s.Faults.Targets = []string{"leader"} }),
 		"unknown-op-kind": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "take"} }
 		}),
@@ -234,9 +234,9 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"rihgt":          `there is no system "rihgt"; there are brittle, check-panics`,
 		"empty":          "it has no Nodes, no Main, no Generate, no Do",
 		"duplicate-node": "two nodes are called n", "client": "a node cannot be called client2",
-		"no-network": `no network model is called "wlan"`,
-		"no-kind":    `no fault is called "partitoin"`, "no-shape": `no partition is called "round"`,
-		"no-target":       `there is no server "leader"`,
+		"unknown-network": `no network model is called "wlan"`,
+		"unknown-fault":   `no fault is called "partitoin"`, "unknown-shape": `no partition is called "round"`,
+		"unknown-target":  `there is no server "leader"`,
 		"execs":           "node n leaves the simulated world: execve /bin/ls, by syscall.Exec",
 		"invalid-utf8":    `and value "\xff`,
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",
@@ -343,7 +343,7 @@ func TestLoopbackListenerIsReported(t *testing.T) {
 }
 
 // A search replaces a saved case only if that case fails in the same way.
-func TestSavedCaseOfAnotherBugIsNotReplaced(t *testing.T) {
+func TestSavedCaseOfFixedBugIsNotReplaced(t *testing.T) {
 	dir := t.TempDir()
 	saved := filepath.Join(dir, "forgets-1.yaml")
 	fixed := []byte("system: forgets\nseed: 7\nfaults: []\n")

@@ -13,7 +13,7 @@ import (
 
 // LostWrites is a durability check for System.Anomalies that fits most HTTP services. It finds accepted writes
 // that a node has lost. It also reports a test whose requests the service never accepts, or whose reads never
-// return a written value.
+// return the expected value.
 //
 // Do must set Done on an accepted write, Found and Seen on a successful read, and ServedBy unless it is Client.At.
 // Reads have the kind get or GET; all other operations are writes, and a write without a Value is a deletion. A read
@@ -56,7 +56,7 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	return lost
 }
 
-// minComparisons is the minimum number of comparisons needed to report that no read shows a written value.
+// minComparisons is the minimum number of comparisons needed to report that no read shows its expected write.
 const minComparisons = 10
 
 // comparison pairs a read with a write to look for in its response.

@@ -35,7 +35,7 @@ func (r Result) writePage(s System, file string, recording []byte, w io.Writer) 
 		{Line: replayCommand(file) + " -" + debugFlag + " 'goto 0s; nodes'", About: "inspect its nodes at any moment; help " +
 			"lists the commands"},
 		{Line: "simctl trace " + traceFile, About: "print the events of that file; -node, -kind, -from and -to " +
-			"filter them, -json is for programs"},
+			"filter them, -json prints JSON Lines"},
 	}
 	if p.Likelihood = r.Likelihood; r.Problem != "" && len(r.Likelihood) == 0 {
 		p.Replay = append(p.Replay, page.Command{

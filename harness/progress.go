@@ -90,8 +90,8 @@ func (p *progress) next() {
 
 func (p *progress) rate() string {
 	took := time.Since(p.started).Seconds()
-	return fmt.Sprintf("%d cases of %d, %.1f runs per second, %.0f times real time, %d fault and event combinations",
-		p.finished, p.cases, float64(p.runs)/took, p.virtual.Seconds()/took, len(p.reached))
+	return fmt.Sprintf("%s of %d, %.1f runs per second, %.0f times real time, %d fault and event combinations",
+		text.Count(p.finished, "case"), p.cases, float64(p.runs)/took, p.virtual.Seconds()/took, len(p.reached))
 }
 
 // maxWarnings is the maximum number of different warnings that are logged.
