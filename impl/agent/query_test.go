@@ -183,7 +183,7 @@ func TestPreparedQueryResponses(t *testing.T) {
 			"/v1/query/" + id + "?dc=x": "No path to datacenter",
 		} {
 			if _, response, err := m.request(a, "GET", path, ""); err != nil || !strings.Contains(response, want) {
-				w.Errorf("GET %s = %s, %v; want %s", path, response, err, want)
+				w.Errorf("GET %s = %s, %v; want it to contain %s", path, response, err, want)
 			}
 		}
 	})

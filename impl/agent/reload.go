@@ -118,8 +118,8 @@ func (r *reloader) reload() error {
 	return nil
 }
 
-// checkScriptsAllowed returns an error if a configuration has script checks but the agent was started with
-// them disabled. Enabling them requires a restart.
+// checkScriptsAllowed returns an error if a configuration enables and defines script checks, but the agent was started
+// with them disabled. Enabling them requires a restart.
 func (r *reloader) checkScriptsAllowed(c *config.Config) error {
 	running := r.agent.config.Probing
 	if running.Scripts || running.LocalScripts || !c.Probing.Scripts && !c.Probing.LocalScripts {

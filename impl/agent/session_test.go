@@ -76,7 +76,7 @@ func TestLockWithOfficialClient(t *testing.T) {
 			l, lost := acquire("second")
 			second <- lost
 			<-lost
-			_ = l.Unlock() // it is lost already
+			_ = l.Unlock() // the lock is already lost
 			close(second)
 		}()
 		time.Sleep(30 * time.Second)
@@ -134,7 +134,8 @@ func TestSessionResponses(t *testing.T) {
 			}
 			id := strings.Split(response, `"`)[3]
 			if _, info, err := m.request(a, "GET", "/v1/session/info/"+id, ""); err != nil || !strings.Contains(info, want) {
-				w.Errorf("GET /v1/session/info of the session created with %s = %s, %v; want %s", body, info, err, want)
+				w.Errorf("GET /v1/session/info of the session created with %s = %s, %v; want it to contain %s",
+					body, info, err, want)
 			}
 		}
 		for _, c := range []struct {

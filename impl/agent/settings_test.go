@@ -338,7 +338,8 @@ func TestDNSWithoutLeader(t *testing.T) {
 				for name, qtype := range questions {
 					got := m.resolve(a, name, qtype)
 					if got.Rcode != c.want || (len(got.Answer) > 0) != (c.want == dns.RcodeSuccess) {
-						w.Errorf("query for %s without a leader = %v, want %s", name, got, dns.RcodeToString[c.want])
+						w.Errorf("query for %s without a leader = %v, want %s (NOERROR with records, SERVFAIL without)",
+							name, got, dns.RcodeToString[c.want])
 					}
 				}
 				if got := m.resolve(a, "consul.", dns.TypeSOA); got.Rcode != c.want {

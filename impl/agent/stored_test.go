@@ -20,10 +20,10 @@ import (
 	"tribune/impl/config"
 )
 
-// TestOpenDataOfEarlierReleases starts a server and a client agent on the data directories of earlier releases, and
-// compares their responses with those recorded from these releases. Commit 7e239f6 (0.1.0) wrote format-1, and
+// TestOpenDataOfEarlierVersions starts a server and a client agent on the data directories of earlier versions, and
+// compares their responses with the ones that these versions gave. Commit 7e239f6 (0.1.0) wrote format-1, and
 // commit 48a2c50 wrote format-1b.
-func TestOpenDataOfEarlierReleases(t *testing.T) {
+func TestOpenDataOfEarlierVersions(t *testing.T) {
 	for _, name := range []string{"format-1", "format-1b"} {
 		t.Run(name, func(t *testing.T) {
 			archive, err := os.ReadFile("testdata/stored/" + name + ".tar.gz")
@@ -86,7 +86,7 @@ func openStored(m machine, archive []byte, recorded map[string]any) {
 }
 
 // wantSubset checks that the JSON value got contains want, except for the ignored keys.
-// A null in want matches anything. Later releases may add keys, and omit empty strings.
+// A null in want matches anything. Later versions may add keys, and omit empty strings.
 func wantSubset(t *testing.T, where string, got, want any, ignored []string) {
 	switch want := want.(type) {
 	case nil:

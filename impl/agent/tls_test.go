@@ -170,7 +170,7 @@ func TestTLSClientCannotActAsServer(t *testing.T) {
 				req := api.KVRequest{Key: "k", QueryOptions: api.QueryOptions{Token: root}}
 				_, err := rpc.Call[struct{}](w.Context(), c, "10.0.0.1:8300", method, req)
 				if want := serversOnly && name != serverName; (fault.Of(err) == fault.Denied) != want || !want && err != nil {
-					w.Errorf("%s as %s: error = %v, want a denial: %t", method, name, err, want)
+					w.Errorf("%s as %s: error = %v, want denied = %t and no other error", method, name, err, want)
 				}
 			}
 			c.Close()

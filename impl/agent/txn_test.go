@@ -44,8 +44,8 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 			w.Errorf("Txn() = %t, %+v; want three results, with a value only for the read and one index for the writes",
 				ok, response)
 		}
-		// A failed operation undoes the whole transaction, including the end of a session and the
-		// loss of its lock.
+		// A failed operation undoes the whole transaction, including the deletion of a node, which would
+		// end its session and release that session's lock.
 		id, _, err := c.Session().Create(&capi.SessionEntry{LockDelay: time.Minute}, nil)
 		if err != nil {
 			w.Fatal(err)
@@ -67,7 +67,7 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 			&capi.TxnOp{KV: &capi.KVTxnOp{Verb: capi.KVCheckSession, Key: "lock", Session: id}},
 		)
 		if !ok || string(response.Results[0].KV.Value)+string(response.Results[1].KV.Value) != "12" {
-			w.Errorf("Txn() = %t, %+v; want the values 1 and 2", ok, response)
+			w.Errorf("Txn() = %t, %+v; want success with the values 1 and 2", ok, response)
 		}
 	})
 }
@@ -120,8 +120,8 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 	})
 }
 
-// A check without an ID is identified by its name; one without either does not exist.
-func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
+// A service or check without an ID is identified by its name. Deleting one that has neither changes nothing.
+func TestTransactionUsesNameAsDefaultID(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
@@ -153,7 +153,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 			if err != nil || node == nil {
 				return fmt.Sprintf("no node, %v", err)
 			}
-			got := fmt.Sprintf("%d services", len(node.Services))
+			got := fmt.Sprintf("services=%d", len(node.Services))
 			for _, c := range checks {
 				got += " " + c.CheckID
 			}
@@ -164,11 +164,11 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 			op   *capi.TxnOp
 			want string
 		}{
-			{"a check by its name", check(capi.CheckDelete, capi.HealthCheck{Name: "http"}), "1 services disk"},
-			{"a missing check", check(capi.CheckDelete, capi.HealthCheck{Name: "http"}), "1 services disk"},
-			{"a check without ID and name", check(capi.CheckDelete, capi.HealthCheck{}), "1 services disk"},
-			{"a service without ID and name", service(capi.ServiceDelete, capi.AgentService{}), "1 services disk"},
-			{"a service by its name", service(capi.ServiceDelete, capi.AgentService{Service: "web"}), "0 services disk"},
+			{"a check by its name", check(capi.CheckDelete, capi.HealthCheck{Name: "http"}), "services=1 disk"},
+			{"a missing check", check(capi.CheckDelete, capi.HealthCheck{Name: "http"}), "services=1 disk"},
+			{"a check without ID and name", check(capi.CheckDelete, capi.HealthCheck{}), "services=1 disk"},
+			{"a service without ID and name", service(capi.ServiceDelete, capi.AgentService{}), "services=1 disk"},
+			{"a service by its name", service(capi.ServiceDelete, capi.AgentService{Service: "web"}), "services=0 disk"},
 		} {
 			if ok, response := do(c.op); !ok || contents() != c.want {
 				w.Errorf("deleting %s = %t, %+v, leaving %s; want success, leaving %s",
@@ -177,7 +177,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 		}
 		ok, response = do(check(capi.CheckSet, capi.HealthCheck{Status: "passing"}))
 		if ok || len(response.Errors) != 1 || response.Errors[0].What != "Must provide a check ID or a name" {
-			w.Errorf("setting a check without ID and name = %t, %+v; want an error", ok, response)
+			w.Errorf("setting a check without ID and name = %t, %+v; want an error that asks for either", ok, response)
 		}
 	})
 }
@@ -212,7 +212,8 @@ func TestTransactionResponses(t *testing.T) {
 		} {
 			if status, response, err := m.request(a, "PUT", "/v1/txn", c.body); err != nil || status != c.status ||
 				!strings.HasPrefix(response, c.want) {
-				w.Errorf("PUT /v1/txn %.60s = %d %.200q, %v; want %d %q", c.body, status, response, err, c.status, c.want)
+				w.Errorf("PUT /v1/txn %.60s = %d %.200q, %v; want %d with the prefix %q",
+					c.body, status, response, err, c.status, c.want)
 			}
 		}
 		if status, response, err := m.request(a, "GET", "/v1/txn", ""); status != 405 || err != nil {

@@ -171,7 +171,7 @@ func TestUIBookmarks(t *testing.T) {
 	})
 }
 
-// TestUIAnyKey finds, edits and deletes keys by following links.
+// TestUIAnyKey finds keys with unusual names by following links, then edits and deletes them.
 func TestUIAnyKey(t *testing.T) {
 	firstEntry := regexp.MustCompile(`<li id="\w+"><a [^>]*?href="(.*?)"`)
 	keys := []string{".", "..", "../a", "a//b", "/a", "a/", "~", "~..", " a /b ", "%2F", "edit", "create", "\u202e", "\n/a"}
@@ -240,7 +240,7 @@ func TestUIRejectsCrossSiteForms(t *testing.T) {
 	}, func(c *config.Config) { c.HTTP.Headers = map[string]string{"Access-Control-Allow-Origin": "*"} })
 }
 
-func TestUIObeysWriteNetworks(t *testing.T) {
+func TestUIObeysAllowWriteHTTPFrom(t *testing.T) {
 	withBrowser(t, func(b *browser) {
 		form := b.open("/ui/dc1/create/").form("name", "k")
 		b.header.Set("X-Forwarded-For", "10.7.0.1")
