@@ -31,12 +31,12 @@ var agreeCases = map[string]struct {
 		}
 		return nil
 	}, "the nodes disagree in the end: get all returns x on a, and nothing on b"},
-	"copies-differ-late": {func(c *harness.Client, o *linearizability.Op) error {
+	"long-copies-differ": {func(c *harness.Client, o *linearizability.Op) error {
 		o.Seen, o.Found = strings.Repeat("x", 200)+c.At+strings.Repeat("y", 200), true
 		return nil
 	}, "the nodes disagree in the end: get all returns ..." + strings.Repeat("x", 20) + "a" + strings.Repeat("y", 79) +
 		"... on a, and ..." + strings.Repeat("x", 20) + "b" + strings.Repeat("y", 79) + "... on b"},
-	"copies-silent": {func(c *harness.Client, _ *linearizability.Op) error {
+	"node-b-returns-errors": {func(c *harness.Client, _ *linearizability.Op) error {
 		if c.At == "b" {
 			return errors.New("no response")
 		}
@@ -115,7 +115,7 @@ func primaryBackup(repairAt time.Duration) harness.System {
 		},
 		Check: func(history []linearizability.Op) string {
 			if i := slices.IndexFunc(history, func(o linearizability.Op) bool { return o.Client == 2 }); i != len(history)-2 {
-				return "the history has reads of the extra client besides its two final ones"
+				return "the extra client's first operation is not the second to last of the history"
 			}
 			return ""
 		},

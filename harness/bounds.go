@@ -29,7 +29,8 @@ type Bounds struct {
 // Surroundings is the name under which a [Case] embeds its [Environment].
 type Surroundings = Environment
 
-// Environment holds a case's workload rate and world settings. Zero values select the system's or the defaults.
+// Environment holds a case's workload rate and world settings. For a zero field, the System's setting or the
+// default applies.
 type Environment struct {
 	Every    nemesis.Duration `yaml:"every"`    // mean time between two operations of a client
 	Network  string           `yaml:"network"`  // network model
@@ -71,8 +72,8 @@ func validateRange[T cmp.Ordered](field string, pair [2]T, lo, hi T) error {
 	return nil
 }
 
-// generate generates the case with the given number, without faults. Each value has its own random stream, so
-// that removing a bound leaves all other values unchanged.
+// generate sets the bounded fields of the case with the given number, except its faults. Each value has its own
+// random stream, so that removing a bound leaves all other values unchanged.
 func (b Bounds) generate(c *Case, number uint64) {
 	stream := func(name string) *rand.Rand { return sim.Stream(number, "draw "+name) }
 	setDuration := func(name string, limits [2]time.Duration, dst *time.Duration) {

@@ -100,7 +100,8 @@ func TestLikelihoodRisesAtTheCause(t *testing.T) {
 	}
 	from, to, ok := r.Likelihood.Rise()
 	if !ok || from.At > decisionTime || to.At < decisionTime || to.At-from.At > 100*time.Millisecond {
-		t.Errorf("Rise() = %v, %v, %t; want a short time around %v\n%s", from, to, ok, decisionTime, r.Likelihood.Table())
+		t.Errorf("Rise() = %v, %v, %t; want an interval of at most 100ms that contains %v\n%s",
+			from, to, ok, decisionTime, r.Likelihood.Table())
 	}
 	if want := r.Likelihood.Summary(); !strings.Contains(page.String(), want) {
 		t.Errorf("Replay() wrote a page without the likelihood summary %q", want)

@@ -19,7 +19,7 @@ import (
 	"tribune/sim/runs"
 )
 
-// Case determines a run of a system. Clients, Duration and the Environment default to the system's.
+// Case determines a run of a system. If Clients or Duration is zero, the system's value applies.
 type Case struct {
 	System       string           `yaml:"system"`
 	Seed         uint64           `yaml:"seed"`
@@ -74,7 +74,7 @@ type Result struct {
 	missed             []nemesis.Miss
 	broken             bool   // the run has no verdict
 	mayPanic           bool   // System.MayPanic
-	loopback           string // why clients may not reach a node
+	loopback           string // describes a node that listens only on loopback addresses, if any
 	hits               []nemesis.Hit
 	blocks             []explore.Moment // when each block of code first ran, if Search.Cover is set
 	verdict            linearizability.Result
@@ -105,7 +105,7 @@ type childResult struct {
 
 	AfterFaults, AtEnd responses
 	Health             []health // in the order of System.Nodes
-	Loopback           string   // why clients may not reach a node
+	Loopback           string   // describes a node that listens only on loopback addresses, if any
 }
 
 // Run runs a case in a process of its own and checks it. An error means that there is no

@@ -70,7 +70,7 @@ func (r *Result) adoptAnomalies() error {
 // formatAnomaly formats an anomaly as one line.
 func formatAnomaly(a linearizability.Anomaly) string { return fmt.Sprintf("%s: %s", a.Kind, a.Text) }
 
-// panicProblem is the prefix of Result.Problem when a node panicked.
+// panicProblem is the prefix of a Result.Problem that reports a node's panic.
 const panicProblem = "a node panics"
 
 // panicPrefix is the prefix of End.Text after a panic.
@@ -81,7 +81,7 @@ func (r *Result) firstPanic() int {
 	return slices.IndexFunc(r.Ends, func(e End) bool { return strings.HasPrefix(e.Text, panicPrefix) })
 }
 
-// stalled reports whether no operation succeeded after the end of all faults.
+// stalled reports whether none of the operations in opsAfterFaults succeeded.
 func (r *Result) stalled() bool {
 	succeeded := func(o linearizability.Op) bool { return o.Outcome == linearizability.OK }
 	return !slices.ContainsFunc(r.opsAfterFaults(), succeeded)
@@ -102,8 +102,8 @@ func (r *Result) diagnose() string {
 	ops := r.opsAfterFaults()
 	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(ops))
 	if n := len(r.Ends); n > 0 {
-		text += fmt.Sprintf("; processes panicked or exited with an error %d times, most recently on %s with: %s", n, r.Ends[n-1].Node,
-			r.Ends[n-1].Text)
+		text += fmt.Sprintf("; processes that panicked or exited with an error: %d, most recently on %s with: %s",
+			n, r.Ends[n-1].Node, r.Ends[n-1].Text)
 	}
 	if r.loopback != "" {
 		text += "; " + r.loopback
@@ -169,8 +169,8 @@ func validateHistory(history []linearizability.Op) error {
 		}
 		k := o.Key + "\x00" + o.Value
 		if first, duplicate := writers[k]; duplicate {
-			return fmt.Errorf("clients %d and %d both write %s=%s: Generate must return unique values, so that a read "+
-				"identifies the write that it saw", first, o.Client, o.Key, o.Value)
+			return fmt.Errorf("operations of clients %d and %d both write %s=%s: Generate must return unique values, "+
+				"so that a read identifies the write that it saw", first, o.Client, o.Key, o.Value)
 		}
 		writers[k] = o.Client
 	}

@@ -23,8 +23,8 @@ func TestRelaxedSearchIsReported(t *testing.T) {
 		r.checkExercised(c.system)
 		got := r.Exercised.Texts(c.want)
 		if len(got) != 1 || !strings.Contains(got[0], "k1") || (r.Problem != "") != (c.want == exercise.Failure) {
-			t.Errorf("checkExercised(Strict %t, %+v): gaps = %q, problem = %q; want a %s about k1",
-				c.system.Strict, c.system.Allow, r.Exercised.Gaps, r.Problem, c.want)
+			t.Errorf("checkExercised(Strict %t, %+v): gaps = %q, problem = %q; want one %s about k1, "+
+				"and a problem only for a failure", c.system.Strict, c.system.Allow, r.Exercised.Gaps, r.Problem, c.want)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// processStart returns the time at which this process started. The first call stores it in the environment,
-// so that it survives the exec of the test binary with the deterministic runtime.
+// processStart returns the time of its first call in this process, which Systems.Main makes at startup. The time is
+// stored in the environment, so that it survives the exec of the test binary with the deterministic runtime.
 func processStart() time.Time {
 	const variable = "TRIBUNE_TEST_BEGAN"
 	pid := strconv.Itoa(os.Getpid())

@@ -90,14 +90,14 @@ func TestRegression(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for system, wantLoss := range map[string]bool{"notes": true, "synced": false} {
+	for system, wantProblem := range map[string]bool{"notes": true, "synced": false} {
 		c.System = system
 		r, err := systems().Run(t.Context(), c)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if lost := r.Problem != ""; lost != wantLoss {
-			t.Errorf("Run(%s): problem %q, want a lost note: %t", system, r.Problem, wantLoss)
+		if failed := r.Problem != ""; failed != wantProblem {
+			t.Errorf("Run(%s): problem %q, want a problem: %t", system, r.Problem, wantProblem)
 		}
 	}
 }

@@ -136,7 +136,7 @@ func (q *Queue) done(w http.ResponseWriter, r *http.Request) {
 	q.commit(w, "-"+name, func() { q.remove(name) })
 }
 
-// take hands out the oldest job without a lease, or nothing.
+// take hands out the oldest job that has no unexpired lease, or nothing.
 func (q *Queue) take(w http.ResponseWriter, _ *http.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

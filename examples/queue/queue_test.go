@@ -99,7 +99,7 @@ func check(history []linearizability.Op) (anomalies []linearizability.Anomaly) {
 			text := fmt.Sprintf("client %d got %s at %.3f s, done at %.3f s", o.Client, o.Seen, o.Return.Seconds(),
 				history[first].Return.Seconds())
 			anomalies = append(anomalies, linearizability.Anomaly{
-				Kind: "a job is done twice", Text: text, Ops: []int{i, first},
+				Kind: "a finished job is handed out", Text: text, Ops: []int{i, first},
 			})
 		}
 		if first, ok := taken[o.Seen]; ok && o.Return < history[first].Call+queue.Lease {

@@ -38,7 +38,7 @@ func main() {
 		text := "text/plain"
 		contentType.Store(&text)
 	}()
-	greet()
+	syncThroughPipe()
 	go report()
 	http.HandleFunc("GET /{key}", read)
 	http.HandleFunc("PUT /{key}", write)
@@ -54,8 +54,9 @@ func lock(name string, m *sync.Mutex) (unlock func()) {
 	return m.Unlock
 }
 
-// greet passes a string between goroutines that are synchronized only by a pipe, which the race detector accepts.
-func greet() {
+// syncThroughPipe passes a string between goroutines that are synchronized only by a pipe, which the race
+// detector accepts.
+func syncThroughPipe() {
 	r, w, err := os.Pipe()
 	if err != nil {
 		log.Fatal(err)
@@ -79,7 +80,7 @@ func report() {
 		n := requests
 		requests = 0
 		unlock()
-		log.Printf("%d requests", n)
+		log.Printf("PUT requests: %d", n)
 	}
 }
 

@@ -23,7 +23,7 @@ func systems() harness.Systems {
 	})
 	s.MayPanic = true // raft panics when it cannot write its term
 	// raft syncs a snapshot's files and the parent of its directory, but not that directory itself.
-	// On ext4 that is enough; elsewhere a server may end with "log not found".
+	// On ext4 that is enough; elsewhere a server may fail with "log not found".
 	s.Disk = simdisk.Options{Ordered: true}
 	s.State = report
 	s.Roles = map[string]func() string{"leader": nil} // lets faults target the leader
@@ -54,7 +54,7 @@ func TestLeadersAreReported(t *testing.T) {
 		t.Fatalf("Run() = %s, %v; want a passing run", r.Describe(), err)
 	}
 	if len(r.Roles) < 2 || r.Roles[0].Node == r.Roles[1].Node || r.Roles[0].Term >= r.Roles[1].Term {
-		t.Errorf("Roles = %+v, want a second leader with a higher term while the first is paused", r.Roles)
+		t.Errorf("Roles = %+v, want a second leader on another node, with a higher term", r.Roles)
 	}
 }
 

@@ -43,7 +43,7 @@ type Node struct {
 
 	mu          sync.Mutex
 	state       State
-	lastContact time.Time // last contact with the other node
+	lastContact time.Time // last contact with the other node; initially the start of Run
 }
 
 // Run runs a node on a host until ctx ends. other is the name of its peer, and primary that of the initial primary.
