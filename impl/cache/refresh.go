@@ -19,7 +19,7 @@ const (
 type refreshedResult struct {
 	response         any // nil until the first response
 	meta             api.QueryMeta
-	unreachableSince time.Time     // when the servers stopped responding; zero while they respond
+	unreachableSince time.Time     // when fetches began to fail; zero after a successful one
 	stopErr          error         // the error that ended refreshing, if any
 	changed          chan struct{} // closed at the first response, at a new index, and when refreshing ends
 	lastRead         time.Time

@@ -113,7 +113,7 @@ func (m model) clone() model {
 	return c
 }
 
-// The names that the property test uses.
+// The names and statuses that the property tests use.
 var (
 	nodeNames    = []string{"n1", "n2", "n3"}
 	serviceNames = []string{"web", "db"}
@@ -287,7 +287,7 @@ func generateChange(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
 
 // TestReadsAndWatchesEqualModel compares the reads of readAll with the model after each change. It also
 // checks the basis of blocking queries: a changed result has a higher index and wakes its watchers;
-// no index decreases; changes do not wake watchers of unrelated services.
+// no index decreases; changes do not wake watchers of unrelated nodes and services that exist.
 func TestReadsAndWatchesEqualModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
@@ -315,8 +315,8 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 					t.Fatalf("read %q =\n%s\nwant\n%s", name, a.text, want[name])
 				}
 				if a.index < b.index || a.text != b.text && a.index == b.index {
-					t.Fatalf("read %q: index went from %d to %d, want an increase; result before:\n%s\nafter:\n%s",
-						name, b.index, a.index, b.text, a.text)
+					t.Fatalf("read %q: index went from %d to %d, want no decrease, and an increase if the result "+
+						"changed; result before:\n%s\nafter:\n%s", name, b.index, a.index, b.text, a.text)
 				}
 				node := strings.TrimPrefix(strings.TrimPrefix(name, "node "), "checks of ")
 				if slices.Contains(nodeNames, node) && !strings.EqualFold(node, touched) {
@@ -335,7 +335,8 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 					t.Fatalf("read %q has a new result but was not woken, want a wake-up", name)
 				} else if service, ok := strings.CutPrefix(name, "health "); ok && woken && m.has(service, "") &&
 					!m.has(service, touched) && !next.has(service, touched) {
-					t.Fatalf("read %q was woken by a change of %s, which has no instance; want no wake-up", name, touched)
+					t.Fatalf("read %q was woken by a change of %s, which does not run the service; want no wake-up",
+						name, touched)
 				}
 			}
 			before, m = after, next
@@ -497,7 +498,8 @@ func TestReadByIDWakesWhenTheIDChanges(t *testing.T) {
 		}
 		index, n, _, err := catalog.NodeByNameOrID(s.Read(), nil, id)
 		if err != nil || !woke || index != want || (n != nil) != (given == id) {
-			t.Errorf("after the node got the ID %s: NodeByNameOrID(%s) = %d, %v, %v, woke: %t; want index %d and a wake-up",
+			t.Errorf("after the node got the ID %s: NodeByNameOrID(%s) = %d, %v, %v, woke: %t; "+
+				"want index %d, a wake-up, and the node if and only if the IDs match",
 				given, id, index, n, err, woke, want)
 		}
 	}

@@ -81,8 +81,8 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					m[node] = old
 				}
 				if removed := slices.Equal(touched, []string{node}); removed != (current && n.Over) {
-					t.Fatalf("RecordCriticalTimes(%+v) = %v, want its node only if it is current and over the limit",
-						n, touched)
+					t.Fatalf("RecordCriticalTimes(%+v) = %v, want the node if and only if the update is "+
+						"current and has Over set", n, touched)
 				}
 				if current && n.Over {
 					break

@@ -8,8 +8,8 @@ import (
 	"tribune/impl/store"
 )
 
-// Inventory is a node with its services and checks, each sorted by ID. All readers share it until
-// the node changes, and must not change it.
+// Inventory is a node with its services and checks, each sorted by ID. Readers share it and must
+// not change it.
 type Inventory struct {
 	Node     *api.Node
 	Checks   CheckSet // node-level checks
@@ -73,7 +73,7 @@ func InventoriesWith(tx *store.Txn, ws store.WatchSet, service string) (uint64, 
 	return index, found, nil
 }
 
-// inventories lists all nodes, or the one with a name.
+// inventories lists all nodes, or only the one with the given name.
 func inventories(tx *store.Txn, name ...any) ([]Inventory, error) {
 	rows, err := all[api.Node](tx, nodes, "id_prefix", name...)
 	if err != nil {

@@ -208,8 +208,8 @@ func Node(tx *store.Txn, ws store.WatchSet, name string) (uint64, *api.Node, []a
 // Consul.
 const minIDPrefix = 2
 
-// ResolveNodeName returns the name of a node, given its name or a unique prefix of its ID. Any other text is
-// returned unchanged.
+// ResolveNodeName returns the name of a node, given a unique prefix of its ID of at least two characters.
+// A node's name, or any other text, is returned unchanged.
 func ResolveNodeName(tx *store.Txn, nameOrID string) (string, error) {
 	n, err := Find(tx, nameOrID)
 	if err != nil || n != nil || len(nameOrID) < minIDPrefix {

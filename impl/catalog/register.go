@@ -117,7 +117,7 @@ func sameName(a, b string) bool {
 	return strings.EqualFold(a, b) && bytes.Equal(encodeKey([]string{a}), encodeKey([]string{b}))
 }
 
-// removedWith reports whether removeNode removes the instance with a node. It compares keys, as
+// removedWith reports whether removing node n also removes the instance. It compares keys, as
 // removeNode does: with a zero byte in a name, the keys of different nodes can overlap.
 func (i *instance) removedWith(n *api.Node) bool {
 	return bytes.HasPrefix(encodeKey([]string{i.Node, i.ID}), encodeKey([]string{n.Node}))

@@ -134,9 +134,9 @@ func TestCheckNeedsItsNodeAndService(t *testing.T) {
 			api.RegisterRequest{Node: "a", ID: "2", Replace: true, Check: check("", "x\x00y")}, noService},
 		{"service of a renamed node, with the same key",
 			api.RegisterRequest{Node: "a\x00x", ID: "1", Check: check("", "y")}, noService},
-		{"service ID that only folds to the same letters",
+		{"service ID that matches only under Unicode case folding",
 			api.RegisterRequest{Node: "a", Service: &api.NodeService{Service: "s"}, Check: check("", "ſ")}, noService},
-		{"node name that only folds to the same letters",
+		{"node name that matches only under Unicode case folding",
 			api.RegisterRequest{Node: "s", Check: check("ſ", "")}, `check node "ſ" does not match node "s"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -24,7 +24,7 @@ const (
 	nodes           = "nodes"
 	services        = "services"
 	checks          = "checks"
-	serviceRemovals = "extinct"
+	serviceRemovals = "extinct" // this name and the next are stored in snapshots
 	nodeRemovals    = "gone"
 )
 

@@ -132,8 +132,8 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 	for _, h := range checks {
 		switch {
 		case h.ServiceID != "" && h.ServiceID != a.d.AliasService:
-		case h.Node == a.config.Node && h.CheckID == a.d.CheckID: // an alias that mirrors itself would never change
-		case h.ServiceID == "" && h.Type == typeAlias: // it may mirror this one, and both would keep their status
+		case h.Node == a.config.Node && h.CheckID == a.d.CheckID: // an alias that mirrored itself would never recover
+		case h.ServiceID == "" && h.Type == typeAlias: // it may mirror this one, and then neither would recover
 		case h.Status == api.HealthCritical:
 			return result{h.Status, a.failureOutput(h)}
 		case worst.status == api.HealthWarning:

@@ -201,8 +201,7 @@ func TestAliasIgnoresNodeLevelAliases(t *testing.T) {
 	}
 }
 
-// Two aliases that mirror each other do not repeat each other's output forever, and long outputs
-// are truncated.
+// An alias truncates long outputs, and omits the output of another alias.
 func TestAliasOutputIsBounded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
