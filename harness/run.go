@@ -28,7 +28,7 @@ type run struct {
 	world      *sim.World
 	nemesis    *nemesis.Nemesis
 	clients    []*sim.Node
-	down       map[string]int // by node: the number of faults that keep it down, plus one after shutDown
+	down       map[string]int // by node: the number of faults that keep it down, plus one if shutDown stops it
 	draining   bool           // the clients are performing their final operations
 	comparison comparisonState
 	nodes      []health
@@ -80,7 +80,7 @@ func (r *run) Start() {
 	}
 }
 
-// Calm implements runs.System.
+// Calm implements runs.System: the harness has nothing to do just before the faults end.
 func (r *run) Calm() {}
 
 // Recover implements runs.System.
@@ -262,7 +262,7 @@ func (r *run) start(name string) {
 	}()
 }
 
-// Who implements nemesis.Cluster.
+// Who implements nemesis.Cluster: it returns the node that has a role, or "".
 func (r *run) Who(role string) string { return r.roles.holder(role) }
 
 // Down implements nemesis.Cluster.
@@ -350,7 +350,7 @@ func (r *run) runClient(ctx context.Context, c *Client) {
 // operate executes an operation, and returns it with its response.
 func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
 	if !utf8.ValidString(o.Key) || !utf8.ValidString(o.Value) { // JSON would make different values equal
-		r.result.Broken = fmt.Sprintf("client %s: Generate returned an operation with key %q and value %q: "+
+		r.result.Broken = fmt.Sprintf("%s: an operation of Generate or Agree has key %q and value %q: "+
 			"both must be UTF-8; encode binary data in hexadecimal", c.Name, o.Key, o.Value)
 	}
 	o.Client, o.ServedBy, o.Call = c.Number, c.At, r.world.Now()

@@ -47,7 +47,7 @@ func (s *shrinker) tried(c Case, what string, fails bool) {
 	s.search.Logf("%s: still fails with %s", c.System, what)
 }
 
-// replaceTimesWithTriggers replaces the times of the smallest case's faults by triggers, as long as the case still fails.
+// replaceTimesWithTriggers replaces the times of the smallest case's faults by triggers, as long as it still fails.
 func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) error {
 	with := func(faults []nemesis.Fault) Case {
 		c := smallest

@@ -12,8 +12,8 @@ import (
 
 // State is the state that a node's program reports.
 type State struct {
-	// Role is the node's role now, such as "leader"; "" for none. The page of a run shows it while it lasts, and
-	// faults may target it (System.Roles).
+	// Role is the node's role now, such as "leader"; "" for none. The run's HTML page shows it, and faults may
+	// target it if it is in System.Roles.
 	Role string
 	// Term is the number of the role's term, such as raft's; 0 for roles without terms.
 	Term uint64
@@ -124,7 +124,7 @@ func (r *roles) holder(role string) string {
 	return latest.Node
 }
 
-// end ends all roles, and returns them.
+// end ends the open intervals, and returns all intervals.
 func (r *roles) end() []RoleInterval {
 	r.update(r.world.Now(), nil)
 	return r.intervals
@@ -133,7 +133,7 @@ func (r *roles) end() []RoleInterval {
 // statePart is the key of a node's state in the debugger.
 const statePart = "state"
 
-// Questions implements runs.System.
+// Questions implements runs.System: it returns the debugger's queries for the state of a node.
 func (r *run) Questions(n *sim.Node) []look.Query {
 	if r.system.State == nil || !slices.Contains(r.system.Nodes, n.Name()) {
 		return nil

@@ -42,9 +42,9 @@ type System struct {
 	// that has the role now, or "" if none has it. It is called in the run's child process. If a function is
 	// nil, the role belongs to the node whose State reports it. With a "leader", faults may also target a "follower".
 	Roles map[string]func() string
-	// State returns the state of a node's program, for Roles, the run's HTML page and the debugger. It is
-	// called every 50 ms of virtual time on a goroutine of the node's process, where it sees the
-	// package-level variables of that process. It must not change anything. It may be nil.
+	// State returns the state of a node's program, for Roles, the run's HTML page and the debugger. While
+	// the node's process runs, State is called every 50 ms of virtual time on a goroutine of that process,
+	// where it sees the process's package-level variables. It must not change anything. It may be nil.
 	State func(node string) State
 
 	// Invariants checks the world every 50 ms of virtual time, and reports violations with
@@ -66,9 +66,9 @@ type System struct {
 
 	// Faults configures the generated faults. Its zero fields have defaults: the kinds and shapes of
 	// nemesis.DefaultMix, each kind in 50 percent of the cases, a trigger for 25 percent of the faults, and the
-	// targets random, majority and all roles. If Kinds is empty but not nil, there are no faults. If Triggers
-	// is empty but not nil, faults start at fixed times, unless Together is set. Triggers may include custom ones,
-	// such as a line of the program's log.
+	// targets random, majority and the keys of Roles. If Kinds is empty but not nil, there are no faults. If
+	// Triggers is empty but not nil, faults start at fixed times, unless Together is set. Triggers may include
+	// custom ones, such as a line of the program's log.
 	Faults nemesis.Mix
 	// Network is the name of the network model; "": lan.
 	Network string
@@ -87,11 +87,15 @@ type System struct {
 	Start time.Time
 
 	// Agree lists read requests to which all nodes must give the same response. An extra client sends each of
-	// them to each node with Do, in two comparisons. The first is Settle after the last fault has ended (or the
-	// fault phase, if a fault has a trigger), and is repeated once if it fails. From that end until it is complete,
-	// operations other than get and GET are held back, so that they cannot overwrite a difference. A case without
-	// faults skips this comparison. The second is Settle after the clients are done. Only these last requests are in
-	// the history that Anomalies and Check get, at its end.
+	// them to each node with Do, in two comparisons.
+	//
+	// The first comparison begins when the last fault has ended (or the fault phase, if a fault has a trigger).
+	// It waits for Settle and sends the requests; if the nodes differ or one does not respond, it does both once
+	// more. Meanwhile, operations other than get and GET are held back, so that they cannot overwrite a
+	// difference. A case without faults skips this comparison.
+	//
+	// The second comparison takes place Settle after the clients are done. Its requests are at the end of the
+	// history that Anomalies and Check get; those of the first are not in it.
 	Agree []linearizability.Op
 
 	// Allow lists what a run need not exercise. Otherwise a node that does not recover, a kind of operation
@@ -102,9 +106,9 @@ type System struct {
 	Strict bool
 
 	// Anomalies checks the operations of the clients, in the order in which they
-	// returned, and lists the anomalies among them. Kind is a short name, equal for equal problems.
-	// Ops are the IDs of operations, which are their indices in the history: the page of the
-	// run marks these operations and jumps to the first of them, or to At if that is set.
+	// returned, and lists the anomalies among them. An anomaly's Kind is a short name, equal for equal problems.
+	// Its Ops are the IDs of operations, which are their indices in the history: the run's HTML
+	// page marks these operations and jumps to the first of them, or to At if that is set.
 	//
 	// If both Anomalies and Check are nil, the history of every key must be linearizable, and Generate may return
 	// only the kinds of operations that package linearizability defines. Anomalies is not called if an invariant

@@ -162,8 +162,8 @@ func (s System) validateTriggers() error {
 	allTriggered := nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Triggered: 100, Triggers: triggers,
 		Shapes: nemesis.Shapes(), Targets: []string{"random"}}
 	if f := nemesis.Random(sim.Stream(0, "points"), time.Minute, allTriggered); f[0].On == "" {
-		return errors.New("Faults.Triggers: no fault can be generated for these triggers: each needs a file or a " +
-			"line, happens with every packet, or is another fault")
+		return errors.New("Faults.Triggers: no fault can be generated for these triggers: each takes a file or a " +
+			"line, is the arrival or loss of a packet, or belongs to no node")
 	}
 	return nil
 }

@@ -133,11 +133,11 @@ func TestGeneratedFaultsFollowTheMix(t *testing.T) {
 		mix   nemesis.Mix
 		holds condition
 	}{
-		"a quarter waits for a trigger": {nemesis.Mix{}, someTriggered},
-		"all wait for a trigger":        {nemesis.Mix{Triggered: 100}, allTriggered},
-		"none waits for a trigger":      {nemesis.Mix{Triggers: []nemesis.Trigger{}}, noneTriggered},
-		"triggers without a percentage": {nemesis.Mix{Triggers: nemesis.Triggers()}, someTriggered},
-		"no faults":                     {nemesis.Mix{Kinds: []string{}}, noFaults},
+		"under half have a trigger":        {nemesis.Mix{}, someTriggered},
+		"all have a trigger":               {nemesis.Mix{Triggered: 100}, allTriggered},
+		"none has a trigger":               {nemesis.Mix{Triggers: []nemesis.Trigger{}}, noneTriggered},
+		"under half have a listed trigger": {nemesis.Mix{Triggers: nemesis.Triggers()}, someTriggered},
+		"no faults":                        {nemesis.Mix{Kinds: []string{}}, noFaults},
 	} {
 		s, err := systemWith(func(s *System) { s.Faults = c.mix }).get("s")
 		if err != nil {

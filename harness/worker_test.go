@@ -71,12 +71,13 @@ func TestFindServesAsCampaignWorker(t *testing.T) {
 			failure := call(worker.Request{Run: 2}).Run.Failure
 			if hello.Name != test.system || failure == nil || failure.Cause != test.cause ||
 				!strings.Contains(failure.Case, "clients: 2\n") || failure.Command != binary+" -harness.case" {
-				t.Fatalf("case 2 of %s = %+v, want 2 clients and the cause %q", hello.Name, failure, test.cause)
+				t.Fatalf("case 2 of system %q = %+v; want system %q, 2 clients, the cause %q and the command %q",
+					hello.Name, failure, test.system, test.cause, binary+" -harness.case")
 			}
 			file := filepath.Join(t.TempDir(), "case.yaml")
 			err := os.WriteFile(file, []byte(failure.Case), 0o644)
 			if c, err2 := harness.Load(file); err != nil || err2 != nil || !c.Allow.MissedFaults {
-				t.Errorf("Load(%q) = %+v, %v; want a case that may miss faults", failure.Case, c, errors.Join(err, err2))
+				t.Errorf("Load(%q) = %+v, %v; want Allow.MissedFaults set", failure.Case, c, errors.Join(err, err2))
 			}
 			shrunk := call(worker.Request{Shrink: &worker.Shrink{Failure: *failure, Limit: time.Hour}}).Shrunk
 			if !strings.Contains(shrunk.Case, test.shrunk) || !strings.Contains(shrunk.Description, test.description) {

@@ -44,7 +44,7 @@ func (p *Program) recordCall(c *ast.CallExpr) {
 	}
 }
 
-// recordField records a string field of a struct that has a JSON name.
+// recordField records the JSON name of a struct field of type string, if its tag has one.
 func (p *Program) recordField(f *ast.Field) {
 	kind, _ := f.Type.(*ast.Ident)
 	if kind == nil || kind.Name != "string" || f.Tag == nil {
@@ -149,7 +149,7 @@ func (p *Program) recordMethodOrAddress(n ast.Node) {
 }
 
 // expandMethods replaces each request without a method by requests with GET and all methods in the source:
-// its handler distinguishes the methods itself.
+// its handler may distinguish the methods itself.
 func (p *Program) expandMethods() {
 	var all []Request
 	for _, r := range p.Requests {

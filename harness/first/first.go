@@ -18,12 +18,12 @@ import (
 // Program describes a command, as far as its source reveals.
 type Program struct {
 	Dir      string    // its directory; Options.Write changes it to that of the test
-	Port     string    // its port; "": the source names none
+	Port     string    // its port; "": none was found
 	Args     []string  // arguments with which it listens on all addresses
 	Env      []string  // KEY=VALUE pairs that set its port
 	Loopback string    // a fixed address that is reachable only from the same machine; "": none
 	Requests []Request // HTTP requests for its routes
-	Tests    string    // the file that has a TestMain already; "": none
+	Tests    string    // the test file of package main that has a TestMain already; "": none
 	// Import is the program's import path, for a test in another folder; "": the test is beside it.
 	Import string
 
@@ -43,7 +43,7 @@ func (r Request) Writes() bool { return r.Method != "GET" && r.Method != "DELETE
 // Writes reports whether one of the requests has a body.
 func (p Program) Writes() bool { return slices.ContainsFunc(p.Requests, Request.Writes) }
 
-// Flags lists the program's flags; "" if the source has none.
+// Flags lists the program's flags; "" if none was found.
 func (p Program) Flags() string { return strings.Join(p.flags, ", ") }
 
 // Body returns the Go expression for the body of a request: the value of an operation, wrapped in JSON if the

@@ -44,7 +44,7 @@ func main() { db.Open("db.example.com:5432"); s := http.Server{Addr: address}; s
 		"port flag": {`package main
 func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.Sprintf(":%d", *p), nil) }`,
 			Program{Port: "8082"}},
-		"flags that only contain port": {`package main
+		"port inside another word": {`package main
 func main() { flag.Int("report", 10, ""); flag.Int("export-batch", 20, ""); flag.Int("listenPort", 8083, "") }`,
 			Program{Port: "8083"}},
 		"fixed address": {"package main\nfunc main() { net.Listen(\"tcp\", \":7000\") }", Program{Port: "7000"}},

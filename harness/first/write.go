@@ -105,7 +105,7 @@ func findCommand(dir string) (Program, error) {
 	case err != nil:
 		return Program{}, err
 	case len(found) == 0:
-		return Program{}, fmt.Errorf("there is no package main beneath %s", dir)
+		return Program{}, fmt.Errorf("found no package main that parses and has a func main in or beneath %s", dir)
 	case found[0] != filepath.Clean(dir) && len(found) > 1:
 		return Program{}, fmt.Errorf("there are several commands; give the folder of one: %s", strings.Join(found, ", "))
 	}
@@ -146,7 +146,7 @@ func (p Program) instructions(name string, layout Layout) string {
 	}
 	var b strings.Builder
 	if p.Port == "" {
-		fmt.Fprintf(&b, "the source names no port to listen on: set it in the function do of %s\n", name)
+		fmt.Fprintf(&b, "found no listening port in the source: set it in the function do of %s\n", name)
 	}
 	if p.Loopback != "" {
 		fmt.Fprintf(&b, "the program listens on %s, which clients on other machines cannot reach: use a flag, or :%s\n",

@@ -36,8 +36,8 @@ import (
 // Lab is the world of one test.
 type Lab struct {
 	*sim.World
-	// Commands runs the commands that programs on the machines start, and returns their outcome; nil: all of them fail.
-	// Command.Env holds only the variables that the program added to the environment it inherited.
+	// Commands runs the commands that programs on the machines start, and returns their exit status; nil: all fail.
+	// Command.Env holds only the variables that the program added or changed in the environment it inherited.
 	Commands func(context.Context, host.Command) (status int, err error)
 
 	t *testing.T
@@ -72,7 +72,7 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	}
 	m := &Machine{lab: l, Node: l.World.AddNode(c)}
 	m.Boot()
-	l.After(0, func() { go m.watch() }) // start watch outside the machine, so that it survives the machine's death
+	l.After(0, func() { go m.watch() }) // start watch outside the machine, so that it outlives the machine's process
 	return m
 }
 

@@ -34,7 +34,7 @@ func main() {
 	const wildcard = "/{id}"
 	mux.Handle(wildcard, http.NotFoundHandler())
 	if _, pattern := mux.Handler(&http.Request{Method: "GET", URL: &url.URL{Path: "/7"}}); pattern != "" {
-		log.Fatal("patterns have wildcards, as since Go 1.22")
+		log.Fatal("ServeMux patterns have wildcards, want the behavior of Go 1.21")
 	}
 	log.Fatal(http.ListenAndServe(":"+port, nil))
 }
