@@ -56,7 +56,7 @@ const (
 	defaultOutputMaxSize = 4096
 	// minInterval limits the load that checks cause.
 	minInterval = time.Second
-	// warnInterval is the time between warnings about a check that keeps failing.
+	// warnInterval is the minimum time between warnings about a probe whose status does not change.
 	warnInterval    = time.Minute
 	maxLoggedOutput = 200 // bytes of output in such a warning
 )

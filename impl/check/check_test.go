@@ -48,7 +48,7 @@ func TestInvalidDefinitions(t *testing.T) {
 	} {
 		err := check.Config{}.Validate(c.d)
 		if err == nil || err.Error() != c.want || fault.Of(err) != fault.Invalid {
-			t.Errorf("Validate(%+v) = %v, want %s", c.d, err, c.want)
+			t.Errorf("Validate(%+v) = %v, want %q of kind fault.Invalid", c.d, err, c.want)
 		}
 		if k, err := (check.Config{}).Start(c.d); k != nil || err == nil {
 			t.Errorf("Start(%+v) succeeded, want an error", c.d)

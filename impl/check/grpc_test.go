@@ -39,7 +39,7 @@ func TestGRPCStatus(t *testing.T) {
 		r := w.firstResult(api.CheckDefinition{GRPC: address})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "rpc error: code = Unavailable") ||
 			!strings.Contains(r.output, "connection refused") {
-			t.Errorf("result without a server = %+v, want critical with connection refused", r)
+			t.Errorf("result without a server = %+v, want critical with code Unavailable and connection refused", r)
 		}
 		w.serveGRPC(":1000")
 		w.wantResult(w.firstResult(api.CheckDefinition{GRPC: address}), api.HealthPassing,

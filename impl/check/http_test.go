@@ -60,11 +60,11 @@ func TestHTTPRequest(t *testing.T) {
 				h, body)
 		}
 		r := w.firstResult(api.CheckDefinition{HTTP: url, Method: "POST", Body: "ping", Header: map[string][]string{
-			"Host": {"web.test"}, "X-Of": {"a", "b"}, "user-agent": {"me"},
+			"Host": {"web.test"}, "X-Test": {"a", "b"}, "user-agent": {"me"},
 		}})
 		w.wantResult(r, api.HealthPassing, "HTTP POST "+url+": 200 OK Output: ")
 		h = got.Header
-		if got.Method != "POST" || got.Host != "web.test" || strings.Join(h["X-Of"], " ") != "a b" ||
+		if got.Method != "POST" || got.Host != "web.test" || strings.Join(h["X-Test"], " ") != "a b" ||
 			len(h["User-Agent"]) != 1 || h.Get("User-Agent") != "me" || string(body) != "ping" {
 			t.Errorf("request = %s %s %v %q, want the method, host, headers and body of the definition",
 				got.Method, got.Host, h, body)
@@ -76,13 +76,13 @@ func TestHTTPRedirect(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.serve(":80", func(rw http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/health" {
-				http.Redirect(rw, r, "/well", http.StatusFound)
+				http.Redirect(rw, r, "/moved", http.StatusFound)
 			}
 		})
 		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing,
 			"HTTP GET "+url+": 200 OK Output: ")
 		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: url, DisableRedirects: true}), api.HealthCritical,
-			"HTTP GET "+url+": 302 Found Output: <a href=\"/well\">Found</a>.\n\n")
+			"HTTP GET "+url+": 302 Found Output: <a href=\"/moved\">Found</a>.\n\n")
 	})
 }
 

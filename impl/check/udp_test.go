@@ -10,7 +10,7 @@ import (
 	"tribune/impl/api"
 )
 
-// runUDPProbe runs a UDP probe on the real network, whose kernel reports a closed port.
+// runUDPProbe runs a UDP probe on the real network, outside the simulation.
 func runUDPProbe(t *testing.T, ctx context.Context, address string) result {
 	t.Helper()
 	return Config{}.udp(api.CheckDefinition{UDP: address})(ctx)
@@ -27,7 +27,7 @@ func TestUDP(t *testing.T) {
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if got := runUDPProbe(t, short, address); got != success {
-		t.Errorf("result without a response = %+v, want passing", got)
+		t.Errorf("result without a response = %+v, want %+v", got, success)
 	}
 	peers := make(chan net.Addr, 2)
 	go func() {
@@ -48,7 +48,7 @@ func TestUDP(t *testing.T) {
 	long, cancelLong := context.WithTimeout(t.Context(), time.Minute)
 	defer cancelLong()
 	if got := runUDPProbe(t, long, address); got != success || time.Since(start) > 30*time.Second {
-		t.Errorf("result with a response = %+v after %v, want passing within 30s", got, time.Since(start))
+		t.Errorf("result with a response = %+v after %v, want %+v within 30s", got, time.Since(start), success)
 	}
 	if <-peers; <-peers == nil {
 		t.Error("the server received no datagram from the second probe, want one")

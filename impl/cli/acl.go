@@ -18,7 +18,8 @@ func aclCommands() map[string]command {
 	}
 	return map[string]command{
 		"acl": group("Manages access control",
-			"Start with bootstrap. The other commands need a token, in CONSUL_HTTP_TOKEN or\n-token-file; see docs/acl.md."),
+			"Start with bootstrap. Give the other commands a token with CONSUL_HTTP_TOKEN,\n"+
+				"-token-file or -token; see docs/acl.md."),
 		"acl bootstrap":       aclBootstrapCommand(),
 		"acl set-agent-token": aclSetAgentTokenCommand(),
 
@@ -52,7 +53,7 @@ func aclCommands() map[string]command {
 }
 
 // withoutArguments adapts a command that has only flags. Parsing stops at the first argument, so
-// ignoring one would also ignore the flags after it, such as a token's expiration.
+// ignoring one would also ignore the flags after it, such as -expires-ttl.
 func withoutArguments(run func() error) func([]string) error {
 	return func(args []string) error {
 		if len(args) > 0 {
@@ -88,8 +89,9 @@ func aclBootstrapCommand() command {
 	return command{
 		usage:    "[options] [SECRET | FILE | -]",
 		synopsis: "Creates the first management token",
-		about: "Creates a token with all rights. This works once, unless it is reset (see\ndocs/acl.md). The secret is random, unless a UUID " +
-			"is given as the argument, in a\nfile or on standard input.",
+		about: "Creates a token with all rights. This works once, unless bootstrapping is\n" +
+			"reset (see docs/acl.md). The secret is random, unless a UUID is given as the\n" +
+			"argument, in a file or on standard input.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)
 			return func(args []string) error {
@@ -133,7 +135,8 @@ func aclSetAgentTokenCommand() command {
 	return command{
 		usage:    "[options] TYPE SECRET",
 		synopsis: "Sets one of an agent's own tokens",
-		about: "TYPE is " + agentTokenTypes + ".\nSECRET may be @FILE, or - for standard input; '' removes the token. " +
+		about: "TYPE is one of:\n" + agentTokenTypes + "\n\n" +
+			"SECRET may be @FILE, or - for standard input; '' removes the token. " +
 			"A token\nset this way survives a restart only with acl.enable_token_persistence.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error { return c.setAgentToken },
 	}

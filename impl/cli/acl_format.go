@@ -47,8 +47,8 @@ func printACL[T any](o *aclOutput, v T, format func(aclText, T)) error {
 	return err
 }
 
-// aclText writes ACL objects in Consul's "pretty" format, which scripts parse. Expanded tokens and
-// templated policies have their own layout.
+// aclText writes ACL objects in Consul's "pretty" format, which scripts parse. The layouts of expanded
+// tokens and of templated policies differ from Consul's.
 type aclText struct {
 	b      *strings.Builder
 	meta   bool

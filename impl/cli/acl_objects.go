@@ -140,7 +140,7 @@ func readACL[T any](c *call, r aclRef, q *capi.QueryOptions) (*T, error) {
 }
 
 // readFromPrimary reads a global object in the primary datacenter, for an update: a replica may be
-// outdated, and has a different ModifyIndex.
+// outdated, and its ModifyIndex comes from another Raft log.
 func readFromPrimary[T any](c *call, r aclRef) (*T, error) {
 	var replication capi.ACLReplicationStatus
 	if err := c.get("/v1/acl/replication", nil, &replication); err != nil {

@@ -150,7 +150,7 @@ func templatePreviewCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Shows the policy that a template produces",
-		about:    "Fills in a templated policy, for example:\n\n  -name builtin/service -var name:web",
+		about:    "Renders a templated policy, for example:\n\n  -name builtin/service -var name:web",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)
 			selection := templateFlags{variables: variableFlag(f)}
