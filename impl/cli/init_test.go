@@ -86,15 +86,16 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 // TestInitClusterLeaksNoSecret passes secrets to an agent through its configuration and in requests that
 // succeed and fail, and looks for them in the outputs that operators share: logs, debug archives and errors.
 func TestInitClusterLeaksNoSecret(t *testing.T) {
-	const planted = "5ec2e700-0000-4000-8000-00000000000" // one more digit makes it a UUID
+	const secretPrefix = "5ec2e700-0000-4000-8000-00000000000" // one more digit makes it a UUID
 	onMachine(t, func(t *testing.T, _ *lab.Machine) {
 		outputs := map[string]string{"init": mustRunLine(t, "init -config-dir /c/server-1 -data-dir /data /c")}
 		token, key := strings.TrimSpace(readTree(t, "/c/admin/token")), keyring.NewKey()
 		secrets := slices.Concat(
-			[]string{planted, key, strings.Split(readTree(t, "/c/server-1/key.pem"), "\n")[1]},
+			[]string{secretPrefix, key, strings.Split(readTree(t, "/c/server-1/key.pem"), "\n")[1]},
 			regexp.MustCompile(`[\w+/=-]{36,}`).FindAllString(readTree(t, "/c/server-1/tribune.hcl"), -1))
 		configure := func(hcl string) {
-			if err := os.WriteFile("/c/server-1/z.hcl", []byte(strings.ReplaceAll(hcl, "SECRET", planted)), 0o600); err != nil {
+			hcl = strings.ReplaceAll(hcl, "SECRET", secretPrefix)
+			if err := os.WriteFile("/c/server-1/z.hcl", []byte(hcl), 0o600); err != nil {
 				t.Error(err)
 			}
 		}
@@ -104,14 +105,14 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 			watches = [{ type = "nodes", token = "SECRET4", args = ["handler"] }]`)
 
 		ctx, stop := context.WithCancel(t.Context())
-		var agent, recording sync.WaitGroup
+		var agent, debugCommand sync.WaitGroup
 		var log string
 		agent.Go(func() { _, log = runLine(ctx, "agent -config-dir /c/server-1 -log-level trace") })
 		time.Sleep(time.Second)
 		flags := " -http-addr https://127.0.0.1:8501 -token-file /c/admin/token -ca-file /c/admin/ca.pem" +
 			" -client-cert /c/admin/cert.pem -client-key /c/admin/key.pem "
-		mustRunLine(t, "kv put"+flags+"password "+planted)
-		recording.Go(func() {
+		mustRunLine(t, "kv put"+flags+"password "+secretPrefix)
+		debugCommand.Go(func() {
 			mustRunLine(t, "debug"+flags+"-duration 10s -interval 5s -archive=false -output /debug "+
 				"-capture agent -capture members -capture metrics -capture logs")
 		})
@@ -123,7 +124,7 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 			t.Fatal(err)
 		}
 		send := func(token, line string, wantStatus int) string {
-			parts := append(strings.Fields(strings.NewReplacer("SECRET", planted, "KEY", key).Replace(line)), "")
+			parts := append(strings.Fields(strings.NewReplacer("SECRET", secretPrefix, "KEY", key).Replace(line)), "")
 			req, _ := http.NewRequest(parts[0], "https://127.0.0.1:8501"+parts[1], strings.NewReader(parts[2]))
 			req.Header.Set("X-Consul-Token", token)
 			resp, err := client.Do(req)
@@ -145,7 +146,7 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 		send("", `PUT /v1/acl/bootstrap {"BootstrapSecret":"SECRET6"}`, 403)
 		send("", `GET /v1/kv/password?token=SECRET5`, 403)
 		send("", `GET /v1/kv/password?token=SECRET5%zz`, anyError)
-		send(planted+"7", `GET /v1/kv/password`, 403)
+		send(secretPrefix+"7", `GET /v1/kv/password`, 403)
 		send(token, `PUT /v1/agent/token/dns {"Token":"SECRET5"}`, 200)
 		send(token, `POST /v1/query {"Name":"q","Token":"SECRET5","Service":{"Service":"web"}}`, 200)
 		send(token, `PUT /v1/operator/keyring {"Key":"KEY"}`, 500)
@@ -159,7 +160,7 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 		for _, path := range []string{"self", "metrics", "metrics?format=prometheus", "members", "services", "checks"} {
 			outputs[path] = send(token, "GET /v1/agent/"+path, 200)
 		}
-		recording.Wait()
+		debugCommand.Wait()
 		stop()
 		agent.Wait()
 		time.Sleep(2 * time.Minute) // memberlist and raft do not wait for all their goroutines
@@ -167,7 +168,7 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 		outputs["log"], outputs["debug"] = log, readTree(t, "/debug")
 		for _, name := range []string{"log", "debug"} {
 			if !strings.Contains(outputs[name], "/v1/operator/keyring") {
-				t.Errorf("the %s output lacks the request to /v1/operator/keyring, want all requests in it:\n%s",
+				t.Errorf("the %s output lacks the request to /v1/operator/keyring, want it logged:\n%s",
 					name, outputs[name])
 			}
 		}

@@ -23,7 +23,7 @@ func exportEntry(key string, size int) string {
 
 func smallLimits(c *config.Config) { c.KVMaxValueSize, c.HTTP.MaxTxnLen = 5000, 5000 }
 
-func TestKVImportChecksAllFirst(t *testing.T) {
+func TestKVImportValidatesBeforeWriting(t *testing.T) {
 	withLocalAgent(t, func(a *localAgent) {
 		for entry, want := range map[string]string{
 			`null`:                    "Entry 201 has no key",

@@ -194,8 +194,8 @@ func sessionBehavior(limit int) string {
 }
 
 // runChild runs the child until it ends on its own, or until the lock is lost or the process receives a
-// termination signal. It reports whether the child failed; a child that was stopped because of a signal
-// does not count as failed.
+// termination signal. It reports whether the child failed; a child that runChild stopped because of
+// that signal does not count as failed.
 func (c *call) runChild(stopped, forceCtx context.Context, lost <-chan struct{}, child []string,
 	o lockOptions) (failed bool) {
 	childCtx, stopChild := context.WithCancel(context.Background())
@@ -251,12 +251,12 @@ func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string
 		return "", nil, fmt.Errorf("failed to create session: %w", err)
 	}
 	done := make(chan struct{})
-	var renewing sync.WaitGroup
-	renewing.Go(func() {
+	var renewer sync.WaitGroup
+	renewer.Go(func() {
 		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // callers notice a lost session from its keys
 	})
 	return id, func() {
 		close(done)
-		renewing.Wait()
+		renewer.Wait()
 	}, nil
 }

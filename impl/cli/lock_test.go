@@ -348,7 +348,7 @@ func TestLockAcquisitionFailsWhileHeld(t *testing.T) {
 
 func TestDialTimeout(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		l.Machine("away", "10.0.0.9").Cut()
+		l.Machine("unreachable", "10.0.0.9").Cut()
 		a := &localAgent{T: t}
 		start := time.Now()
 		status, _, stderr := a.run("kv get -http-addr 10.0.0.9:8500 a", 0)
@@ -381,9 +381,9 @@ func TestLockStopsWaitingAtSignal(t *testing.T) {
 				return 3, nil
 			}
 			line := fmt.Sprintf("lock -n %d jobs//a work", holders)
-			var holding sync.WaitGroup
+			var wg sync.WaitGroup
 			for range holders {
-				holding.Go(func() {
+				wg.Go(func() {
 					if status, _, stderr := a.run(line, 0); status != 0 || stderr != "Error running handler: exit status 3\n" {
 						a.Errorf("%s with a failing child: status %d, stderr %q; want 0, and the child's status on stderr",
 							line, status, stderr)
@@ -395,7 +395,7 @@ func TestLockStopsWaitingAtSignal(t *testing.T) {
 			if status, _, _ := a.run(line, time.Second); status != 1 || time.Since(start) > 2*time.Second {
 				a.Errorf("%s with a signal after 1s: status %d after %v, want 1 within 2s", line, status, time.Since(start))
 			}
-			holding.Wait()
+			wg.Wait()
 		})
 	}
 }

@@ -24,14 +24,14 @@ func (c agentCall) notifier(log *slog.Logger) notifier {
 
 const (
 	notifyTimeout = time.Second
-	// While no member of the cluster responds, the start may take longer than systemd's
+	// While no address of retry_join responds, the start may take longer than systemd's
 	// TimeoutStartSec, so the agent requests startExtension every extendInterval.
 	extendInterval = 30 * time.Second
 	startExtension = 90 * time.Second
 )
 
-// notifyStart sends READY=1 once the agent has joined its cluster, or at once if it has none to
-// join.
+// notifyStart sends READY=1 once the agent has joined an address of retry_join, or at once if
+// there is none.
 func (n notifier) notifyStart(ctx context.Context, a *agent.Agent) {
 	extend := time.NewTicker(extendInterval)
 	defer extend.Stop()

@@ -96,7 +96,7 @@ func removePeerCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Removes a server from the raft group",
-		about: "Removes a server that will not return from the raft group. A live server is added\n" +
+		about: "Removes a permanently failed server from the raft group. A live server is added\n" +
 			"again automatically; use `tribune leave` for it instead.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			address := f.String("address", "", "`IP:PORT` of the server")
@@ -132,7 +132,7 @@ func transferLeaderCommand() command {
 		synopsis: "Transfers leadership to another server",
 		about:    "Transfers raft leadership to another server.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			id := f.String("id", "", "`ID` of the new leader; default: the most up-to-date server")
+			id := f.String("id", "", "`ID` of the new leader; default: the most up-to-date other voter")
 			return func(args []string) error {
 				client, err := c.noArguments(args)
 				if err != nil {
@@ -193,7 +193,7 @@ func autopilotSetConfigCommand() command {
 				add(func(s *capi.AutopilotConfiguration) { s.MaxTrailingLogs = v })
 				return err
 			})
-			f.Func("min-quorum", "`VOTERS` below which failed servers are not removed", func(text string) error {
+			f.Func("min-quorum", "`VOTERS` that must remain when failed ones are removed", func(text string) error {
 				v, err := strconv.ParseUint(text, 10, 31)
 				add(func(s *capi.AutopilotConfiguration) { s.MinQuorum = uint(v) })
 				return err
