@@ -27,7 +27,7 @@ func assign(target any, text string) (err error) {
 		var n uint64
 		n, err = strconv.ParseUint(text, 10, 32)
 		if err != nil {
-			return fmt.Errorf("%q is not a whole number of seconds", text)
+			return fmt.Errorf("%q is not a whole number of seconds between 0 and %d", text, uint32(math.MaxUint32))
 		}
 		*t = uint32(n)
 	case *float64:

@@ -140,11 +140,14 @@ type Requests struct {
 
 // Autopilot holds the settings for the leader's management of the raft group.
 type Autopilot struct {
-	CleanupDead   bool          // allow the leader to remove failed servers from the group
-	LastContact   time.Duration // maximum time that a healthy server may be out of contact with the leader
-	MaxTrailing   int           // maximum number of log entries by which a healthy server may lag
-	MinQuorum     int           // removing failed servers leaves at least this many voters
-	Stabilization time.Duration // how long a new server must stay caught up to vote, if there are enough voters
+	CleanupDead bool          // allow the leader to remove failed servers from the group
+	LastContact time.Duration // maximum time that a healthy server may be out of contact with the leader
+	MaxTrailing int           // maximum number of log entries by which a healthy server may lag
+	MinQuorum   int           // removing failed servers leaves at least this many voters
+
+	// Stabilization is how long a new server must stay caught up before it becomes a voter. It applies
+	// once the group has BootstrapExpect voters.
+	Stabilization time.Duration
 }
 
 // Gossip holds the networks that may join the pool, and the timing of gossip.
@@ -222,7 +225,7 @@ type HTTP struct {
 	MergeSlashes bool // redirect repeated slashes within keys and IDs too
 
 	MaxConns       int  // maximum connections per client address; 0 or less: no limit
-	MaxTxnLen      int  // largest transaction, in bytes; KVMaxValueSize applies if it is larger
+	MaxTxnLen      int  // largest transaction, in bytes; raised to KVMaxValueSize if smaller
 	ExemptLoopback bool // MaxConns does not apply to loopback clients
 }
 

@@ -17,8 +17,8 @@ const (
 	refused  treatment = "refused"   // an error: ignoring the key would lose data or protection
 )
 
-// foreignKey is a row of the table of foreign keys: Consul's keys that Tribune does not implement.
-type foreignKey struct {
+// unsupportedKey is a row of the table of Consul's keys that Tribune does not implement.
+type unsupportedKey struct {
 	names     string // dotted, separated by spaces; * stands for any text, including dots
 	treatment treatment
 	reason    string // for the documentation; for a refused key, also the error message
@@ -26,10 +26,10 @@ type foreignKey struct {
 
 const noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
 
-// foreignKeys lists the Consul keys that are not Tribune settings (Consul documentation: Agent
+// unsupportedKeys lists the Consul keys that are not Tribune settings (Consul documentation: Agent
 // Configuration). The first match wins. A pattern such as telemetry.* does not apply to keys that are settings.
-func foreignKeys() []foreignKey {
-	return []foreignKey{
+func unsupportedKeys() []unsupportedKey {
+	return []unsupportedKey{
 		{"acl.disabled_ttl acl_enforce_version_8", accepted, "Consul ignores it, too"},
 		{"acl.msp_disable_bootstrap acl.tokens.managed_service_provider", noEffect, "belongs to Consul Enterprise"},
 		{"auto_config.enabled auto_config.authorization.enabled", refused, noAutoConfig},
@@ -71,28 +71,28 @@ func foreignKeys() []foreignKey {
 	}
 }
 
-// findForeignKey returns the table's row for a lower-case key, and the matching pattern.
-func findForeignKey(name string) (k foreignKey, pattern string) {
-	for _, k := range foreignKeys() {
+// findUnsupportedKey returns the table's row for a lower-case key, and the matching pattern.
+func findUnsupportedKey(name string) (k unsupportedKey, pattern string) {
+	for _, k := range unsupportedKeys() {
 		for _, pattern := range strings.Fields(k.names) {
 			if matches, _ := path.Match(pattern, name); matches { // the patterns are valid
 				return k, pattern
 			}
 		}
 	}
-	return foreignKey{}, ""
+	return unsupportedKey{}, ""
 }
 
 // hasWildcard reports whether the table has a pattern that matches every key of an object, such as "cache.*".
 func hasWildcard(object string) bool {
-	_, pattern := findForeignKey(object + ".")
+	_, pattern := findUnsupportedKey(object + ".")
 	return pattern != ""
 }
 
-// applyForeignKey reports whether name is a Consul key that is not a Tribune setting, and applies its
+// applyUnsupportedKey reports whether name is a Consul key that is not a Tribune setting, and applies its
 // treatment. A value such as false, 0 or "" causes neither an error nor a warning.
-func (c *Config) applyForeignKey(name string, value any) (known bool, err error) {
-	k, pattern := findForeignKey(name)
+func (c *Config) applyUnsupportedKey(name string, value any) (known bool, err error) {
+	k, pattern := findUnsupportedKey(name)
 	switch {
 	case pattern == "" || isDisabled(value):
 	case k.treatment == refused:
@@ -127,9 +127,9 @@ func isDisabled(value any) bool {
 	return value == nil || slices.Contains([]string{"", "false", "0", "-1", "0s", "[]", "map[]"}, fmt.Sprint(value))
 }
 
-// foreignFlags maps Consul's flags that Tribune does not have to their keys. Flags that end in "="
+// unsupportedFlags maps Consul's flags that Tribune does not have to their keys. Flags that end in "="
 // take a value.
-func foreignFlags() map[string]string {
+func unsupportedFlags() map[string]string {
 	return map[string]string{
 		"grpc-port=": "ports.grpc", "grpc-tls-port=": "ports.grpc_tls",
 		"non-voting-server": "non_voting_server", "primary-gateway=": "primary_gateways", "protocol=": "protocol",
@@ -139,12 +139,12 @@ func foreignFlags() map[string]string {
 	}
 }
 
-// defineForeignFlags defines the flags of foreignFlags.
-func defineForeignFlags(fs *flag.FlagSet, l *commandLine) {
-	for name, key := range foreignFlags() {
+// defineUnsupportedFlags defines the flags of unsupportedFlags.
+func defineUnsupportedFlags(fs *flag.FlagSet, l *commandLine) {
+	for name, key := range unsupportedFlags() {
 		set := func(text string) error {
 			l.flags = append(l.flags, func(c *Config) error {
-				_, err := c.applyForeignKey(key, text)
+				_, err := c.applyUnsupportedKey(key, text)
 				return err
 			})
 			return nil

@@ -9,23 +9,23 @@ import (
 
 func TestEachKeyIsInOneTable(t *testing.T) {
 	for _, s := range settings() {
-		if k, pattern := findForeignKey(s.key); pattern != "" && !strings.Contains(pattern, "*") {
-			t.Errorf("%s is a setting, but the table of foreign keys also lists it as %q", s.key, k.treatment)
+		if k, pattern := findUnsupportedKey(s.key); pattern != "" && !strings.Contains(pattern, "*") {
+			t.Errorf("%s is a setting, but the table of unsupported keys also lists it as %q", s.key, k.treatment)
 		}
 	}
 	fs := flag.NewFlagSet("", flag.ContinueOnError)
 	Flags(fs)
-	for name, key := range foreignFlags() {
+	for name, key := range unsupportedFlags() {
 		if fs.Lookup(strings.TrimSuffix(name, "=")) != nil {
-			t.Errorf("-%s is both a foreign flag and the flag of a setting", name)
+			t.Errorf("-%s is both an unsupported flag and the flag of a setting", name)
 		}
-		if _, pattern := findForeignKey(key); pattern == "" {
-			t.Errorf("foreign flag -%s sets %s, want a key in the table of foreign keys", name, key)
+		if _, pattern := findUnsupportedKey(key); pattern == "" {
+			t.Errorf("unsupported flag -%s sets %s, want a key in the table of unsupported keys", name, key)
 		}
 	}
 }
 
-func TestForeignAndUnknownKeys(t *testing.T) {
+func TestUnsupportedAndUnknownKeys(t *testing.T) {
 	for _, c := range []struct {
 		text    string
 		want    string   // part of the error; "" if the text is accepted
@@ -53,7 +53,7 @@ func TestForeignAndUnknownKeys(t *testing.T) {
 		got := Default()
 		err := got.Merge([]byte(c.text), false)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
-			t.Errorf("Merge(%s) = %v, want error %q", c.text, err, c.want)
+			t.Errorf("Merge(%s) = %v, want an error that contains %q (no error if that is empty)", c.text, err, c.want)
 		}
 		slices.Sort(got.ignored)
 		slices.Sort(c.ignored)
@@ -63,7 +63,7 @@ func TestForeignAndUnknownKeys(t *testing.T) {
 	}
 }
 
-func TestForeignFlags(t *testing.T) {
+func TestUnsupportedFlags(t *testing.T) {
 	server := []string{"-server", "-data-dir", "/d"}
 	c, err := Load(append(server, "-ui", "-grpc-port", "8502",
 		"-raft-protocol", "3", "-bootstrap-expect", "2"))

@@ -91,7 +91,7 @@ func Load(args []string) (*Config, error) {
 	fs.SetOutput(io.Discard)
 	var l commandLine
 	define(fs, &l)
-	defineForeignFlags(fs, &l)
+	defineUnsupportedFlags(fs, &l)
 	if err := text.ParseFlags(fs, args); err != nil {
 		return nil, err
 	}

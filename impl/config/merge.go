@@ -220,7 +220,7 @@ func (m *merger) isObject(name string) bool {
 // handleNonSetting handles a key that is not a setting: it applies the treatment of a Consul key that
 // Tribune does not implement, or records an error.
 func (m *merger) handleNonSetting(name string, path []string, value any) {
-	known, err := m.config.applyForeignKey(name, value)
+	known, err := m.config.applyUnsupportedKey(name, value)
 	switch {
 	case err != nil:
 		m.fail(path, err)
@@ -241,7 +241,7 @@ func (m *merger) keysUnder(prefix string) []string {
 	for name := range m.settings {
 		names = append(names, name)
 	}
-	for _, k := range foreignKeys() {
+	for _, k := range unsupportedKeys() {
 		names = append(names, strings.Fields(k.names)...)
 	}
 	var found []string

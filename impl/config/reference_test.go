@@ -30,7 +30,7 @@ func TestReferenceListsAllKeys(t *testing.T) {
 		}
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s | %s |", s.key, flag, s.defaultText(), reload, s.doc))
 	}
-	for _, k := range foreignKeys() {
+	for _, k := range unsupportedKeys() {
 		rows = append(rows,
 			fmt.Sprintf("| `%s` | %s | %s |", strings.ReplaceAll(k.names, " ", "`, `"), k.treatment, k.reason))
 	}

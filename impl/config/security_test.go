@@ -32,7 +32,7 @@ func TestTLSInheritance(t *testing.T) {
 	}
 }
 
-// TestInvalidSecuritySettings also checks that no error reveals a secret, for which PLANTED stands.
+// TestInvalidSecuritySettings also checks that no error reveals a secret. The word PLANTED marks secrets.
 func TestInvalidSecuritySettings(t *testing.T) {
 	for hcl, want := range map[string]string{
 		`encrypt = "PLANTED0"`:                       "encrypt: key size must be 16, 24 or 32 bytes",
