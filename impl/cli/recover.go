@@ -90,8 +90,8 @@ func printPlan(out io.Writer, survivors []recovery.Survivor, plan recovery.Plan)
 		fmt.Fprintln(w, "No acknowledged write is lost: these directories belong to a majority of the voters.\n"+
 			"If all of these servers can run, start them instead; they need no recovery.")
 	} else {
-		fmt.Fprintf(w, "Acknowledged writes after index %d may be lost. They would be on these voters (%d of %d):\n",
-			plan.From.LastIndex, len(plan.Missing), plan.Voters)
+		fmt.Fprintf(w, "Its log ends at index %d. Acknowledged writes that it lacks may be lost.\n"+
+			"They would be on these voters (%d of %d):\n", plan.From.LastIndex, len(plan.Missing), plan.Voters)
 		for _, m := range plan.Missing {
 			fmt.Fprintf(w, "  %s at %s\n", m.ID, m.Address)
 		}

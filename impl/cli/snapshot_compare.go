@@ -85,11 +85,11 @@ func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
 		fmt.Fprintf(c.Stdout, "Missing or different in the cluster: %s.\n", text.Count(mismatches, "item"))
 		return status(2)
 	}
-	held := "everything"
+	scope := "everything"
 	if len(source.Omitted) > 0 {
-		held = "everything else"
+		scope = "everything else"
 	}
-	_, err = fmt.Fprintf(c.Stdout, "The cluster holds %s: 0 missing, 0 different.\n", held)
+	_, err = fmt.Fprintf(c.Stdout, "The cluster holds %s: 0 missing, 0 different.\n", scope)
 	return err
 }
 

@@ -88,7 +88,7 @@ func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 	m := stats.Meta
 	report.Meta.ID, report.Meta.Size, report.Meta.Index, report.Meta.Term, report.Meta.Version =
 		m.ID, m.Size, m.Index, m.Term, int(m.Version)
-	var verified bytes.Buffer
+	var verifyOutput bytes.Buffer
 	if o.verify {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
 			return err
@@ -102,9 +102,9 @@ func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 			return err
 		}
 		report.Items, report.Omitted, report.Digest = maps.Collect(items.Counts()), s.Omitted, items.Digest()
-		fmt.Fprintf(&verified, "\nLoaded and verified, with digest %s:\n", report.Digest)
-		printCounts(&verified, items)
-		printOmissions(&verified, s)
+		fmt.Fprintf(&verifyOutput, "\nLoaded and verified, with digest %s:\n", report.Digest)
+		printCounts(&verifyOutput, items)
+		printOmissions(&verifyOutput, s)
 	}
 	if o.format == "json" {
 		encoder := json.NewEncoder(c.Stdout)
@@ -117,7 +117,7 @@ func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 	if o.depth > 0 {
 		printSizes(w, "Key Name", report.StatsKV)
 	}
-	fmt.Fprint(w, &verified)
+	fmt.Fprint(w, &verifyOutput)
 	return w.Flush()
 }
 

@@ -16,8 +16,8 @@ import (
 	"tribune/impl/system"
 )
 
-// A stalled daemon must not block the agent: if it does not accept a line within syslogTimeout, it
-// is sent none for syslogPause.
+// A stalled daemon must not block the agent: if it does not accept a line within syslogTimeout,
+// sending is suspended for syslogPause.
 const (
 	syslogTimeout = 250 * time.Millisecond
 	syslogPause   = 5 * time.Second
@@ -45,7 +45,7 @@ func openSyslog(sockets []string, facility int, tag string, console io.Writer) (
 }
 
 // dialSyslog connects to the first available socket. If none is available, it returns the
-// error for the first, which is the usual path.
+// first error.
 func dialSyslog(sockets []string) (net.Conn, error) {
 	var first error
 	for _, socket := range sockets {

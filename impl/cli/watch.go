@@ -122,7 +122,7 @@ func (c *call) watch(settings map[string]any, handler []string) error {
 }
 
 // errPrinted ends a watch after its first result.
-var errPrinted = errors.New("shown")
+var errPrinted = errors.New("result printed")
 
 // printChange prints a change as indented JSON and returns errPrinted, which ends the watch.
 func (c *call) printChange(change watch.Change) error {

@@ -20,7 +20,7 @@ const (
 	entryOverhead    = 200 // approximate size of an entry without its key and value
 )
 
-// textBufferFull is the error for a refused response.
+// textBufferFull is the error message for a refused response.
 const textBufferFull = "this agent is buffering too many large responses for slow clients: " +
 	"try again later, or read less at a time"
 

@@ -155,7 +155,7 @@ func (k *Client) updateServers() {
 	}
 	k.servers.set(usable)
 	if err := k.rpc.Keep(usable); err != nil {
-		k.log.Warn("could not close the connection to a failed server", "error", err)
+		k.log.Warn("could not close the connection to a former server", "error", err)
 	}
 }
 
