@@ -45,7 +45,7 @@ func TestACLCommandsMatchConsul(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	varying := regexp.MustCompile(`[0-9a-f][0-9a-f-]{31,}|\d{4}-\d\d-\d\d[T ][\d:.]+|ndex"?: \d+|"Hash": .*`)
+	variableText := regexp.MustCompile(`[0-9a-f][0-9a-f-]{31,}|\d{4}-\d\d-\d\d[T ][\d:.]+|ndex"?: \d+|"Hash": .*`)
 	withACLs(t, func(a *localAgent) {
 		a.writeFile("/data/rules.hcl", `key_prefix "x/" { policy = "read" }`)
 		for _, m := range regexp.MustCompile(`(?s)\$ consul (.*?)\n(.*?)exit (\d)`).FindAllStringSubmatch(string(recording), -1) {
@@ -54,7 +54,8 @@ func TestACLCommandsMatchConsul(t *testing.T) {
 			if status != 0 {
 				got = strings.SplitAfter(stderr, "\n")[0] // only the first line must match: Tribune may add a hint
 			}
-			if status != wantStatus || varying.ReplaceAllString(got, "X") != varying.ReplaceAllString(want, "X") {
+			if status != wantStatus ||
+				variableText.ReplaceAllString(got, "X") != variableText.ReplaceAllString(want, "X") {
 				a.Errorf("tribune %s: status %d and\n%s\nwant %d and\n%s", line, status, got, wantStatus, want)
 			}
 		}

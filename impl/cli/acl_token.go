@@ -149,12 +149,12 @@ func (u *tokenUpdate) apply(c *call, t *capi.ACLToken) error {
 	return nil
 }
 
-// replaceOrAppend returns given in place of old, or appended to it if merge is set. An empty given keeps old.
-func replaceOrAppend[T any](old, given []T, merge bool) []T {
-	if merge || len(given) == 0 {
-		return append(old, given...)
+// replaceOrAppend returns values, or old with values appended if merge is set or values is empty.
+func replaceOrAppend[T any](old, values []T, merge bool) []T {
+	if merge || len(values) == 0 {
+		return append(old, values...)
 	}
-	return given
+	return values
 }
 
 func tokenUpdateCommand() command {

@@ -51,7 +51,7 @@ func (c agentCall) run(args []string) (err error) {
 	if settings.Dev && settings.DataDir == "" {
 		settings.DataDir = filepath.Join(os.TempDir(), fmt.Sprintf("tribune-dev-%016x", rand.Uint64()))
 		defer func() {
-			// Join only on failure: finish does not recognize a status error that is wrapped.
+			// Call errors.Join only if the removal fails: finish does not recognize a wrapped status error.
 			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil {
 				err = errors.Join(err, removeErr)
 			}

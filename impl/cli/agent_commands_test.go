@@ -58,13 +58,14 @@ func TestMaint(t *testing.T) {
 }
 
 func TestMonitor(t *testing.T) {
-	ended := "Error! Remote side ended the monitor"
+	endedError := "Error! Remote side ended the monitor"
 	checkAll(t, []cliCase{
 		{line: "monitor", responses: []string{"200 one\n\ntwo\n"},
-			requests: []string{"GET /v1/agent/monitor?loglevel=INFO"}, stdout: "one\n \ntwo\n", status: 1, stderr: ended},
+			requests: []string{"GET /v1/agent/monitor?loglevel=INFO"}, stdout: "one\n \ntwo\n", status: 1,
+			stderr: endedError},
 		{line: "monitor -log-level debug -log-json", responses: []string{"200 {}\n"},
 			requests: []string{"GET /v1/agent/monitor?logjson=true&loglevel=debug"}, stdout: "{}\n", status: 1,
-			stderr: ended},
+			stderr: endedError},
 		{line: "monitor -log-level loud", responses: []string{"400 Unknown log level: loud"},
 			requests: []string{"GET /v1/agent/monitor?loglevel=loud"}, status: 1,
 			stderr: "Error! Starting monitor: Unexpected response code: 400 (Unknown log level: loud)"},
@@ -195,7 +196,7 @@ func TestServicesFromDirectory(t *testing.T) {
 		}
 		a.wantOutput("services register /defs", "Registered service: a\nRegistered service: b\n")
 		if checks := a.agent.Local().Checks(); len(checks) != 2 || checks[0].Name != "listed" {
-			a.Errorf("Checks() after services register = %+v, want the checks \"listed\" and \"single\"", checks)
+			a.Errorf("Checks() after services register = %+v, want 2 checks, the first named \"listed\"", checks)
 		}
 		a.wantOutput("services deregister /defs", "Deregistered service: a\nDeregistered service: b\n")
 	})

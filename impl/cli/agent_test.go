@@ -206,7 +206,7 @@ func TestReloadDuringStart(t *testing.T) {
 		disk := m.Disk()
 		status, out, stderr := runAgentWith(cli.Terminate, func() <-chan struct{} {
 			if _, err := disk.Stat("/data"); err == nil {
-				t.Error("the agent started before SIGHUP was caught, want the reverse order")
+				t.Error("the agent started before it called Env.Hangups, want the reverse order")
 			}
 			return hangup(0)()
 		}, "-server", "-bootstrap", "-data-dir", "/data")
@@ -280,7 +280,8 @@ func TestDevAgent(t *testing.T) {
 		status, out, stderr := runAgent(cli.Terminate, "-dev", "-log-level", "info")
 		if status != 1 || stderr != "" || !strings.Contains(out, "agent.server: cluster leadership acquired") ||
 			strings.Contains(out, "[WARN]  agent.server: bootstrap") {
-			t.Errorf("tribune agent: status %d, stderr %q, output\n%s\nwant 1, no errors, and a leader without a warning",
+			t.Errorf("tribune agent: status %d, stderr %q, output\n%s\n"+
+				"want 1, no errors, a leader, and no bootstrap warning",
 				status, stderr, out)
 		}
 		if line := regexp.MustCompile(`(\S+) .*leadership acquired`).FindStringSubmatch(out); line != nil {

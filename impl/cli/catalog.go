@@ -77,7 +77,8 @@ func catalogNodesCommand() command {
 			detailed := f.Bool("detailed", false, "show full IDs, tagged addresses and metadata")
 			filter := f.String("filter", "",
 				"show only nodes that match the `EXPRESSION`; - reads it from standard input, @FILE from a file")
-			near := f.String("near", "", "sort by estimated round trip time from this `NODE`; _agent is the agent's own")
+			near := f.String("near", "",
+				"sort by estimated round trip time from this `NODE`;\n_agent means the agent's node")
 			service := f.String("service", "", "show only nodes with this `SERVICE`")
 			meta := pairs{}
 			f.Var(meta, "node-meta", "show only nodes with this metadata, `KEY=VALUE`; may be repeated")
@@ -151,7 +152,8 @@ func catalogServicesCommand() command {
 			node := f.String("node", "", "show only services of the `NODE` with this name or ID")
 			tags := f.Bool("tags", false, "show the tags of each service")
 			meta := pairs{}
-			f.Var(meta, "node-meta", "show only services on nodes with this metadata, `KEY=VALUE`; may be repeated")
+			f.Var(meta, "node-meta",
+				"show only services on nodes with this metadata, `KEY=VALUE`;\nmay be repeated; ignored with -node")
 			return func(args []string) error {
 				client, err := c.noArguments(args)
 				if err != nil {

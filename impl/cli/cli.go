@@ -49,8 +49,7 @@ type Env struct {
 	// MetricsDumps is like Hangups for requests to print the metrics (SIGUSR1). It may be nil.
 	MetricsDumps func() <-chan struct{}
 	// OutliveReaders makes writes to Stdout and Stderr fail once the pipe is closed, instead of
-	// ending the process (SIGPIPE), since an agent must survive the reader of its log. It is nil if
-	// such writes never end the process.
+	// ending the process (SIGPIPE), since an agent must survive the reader of its log. It may be nil.
 	OutliveReaders func()
 }
 
@@ -89,8 +88,8 @@ func Run(env Env, args []string) int {
 	return status
 }
 
-// unknownCommand prints an error for a command that does not exist in a group, and suggests the closest match. The
-// group "" holds the top-level commands.
+// unknownCommand prints an error for a command that does not exist in a group, and suggests a similar one, if
+// any. The group "" holds the top-level commands.
 func (e Env) unknownCommand(group, name string) {
 	var known []string
 	for full := range commands() {

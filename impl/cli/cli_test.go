@@ -98,7 +98,8 @@ func (c cliCase) check(t *testing.T) {
 		t.Errorf("tribune %s printed\n%s\nwant\n%s", c.line, stdout.String(), want)
 	}
 	if !strings.Contains(stderr.String(), c.stderr) || c.stderr == "" && stderr.Len() > 0 {
-		t.Errorf("tribune %s wrote to stderr\n%s\nwant\n%s", c.line, stderr.String(), c.stderr)
+		t.Errorf("tribune %s wrote to stderr\n%s\nwant the substring %q (if empty, no output)",
+			c.line, stderr.String(), c.stderr)
 	}
 }
 

@@ -89,7 +89,7 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 	return w.Flush()
 }
 
-// segmentOf returns a member's network segment: there is only one, and servers belong to all.
+// segmentOf returns a member's network segment as Consul prints it. Tribune has only the default segment.
 func segmentOf(m *capi.AgentMember) string {
 	if roleRank(m) == 0 {
 		return "<all>"
@@ -117,7 +117,7 @@ func joinCommand() command {
 	return command{
 		usage:    "[options] ADDRESS...",
 		synopsis: "Tells the agent to join a cluster",
-		about:    "Tells a running agent to join the cluster of at least one of the addresses.",
+		about:    "Tells a running agent to join a cluster. Fails if no address can be joined.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			wan := f.Bool("wan", false, "join the servers of another datacenter")
 			return func(args []string) error {
@@ -179,11 +179,11 @@ func forceLeaveCommand() command {
 	return command{
 		usage:    "[options] NODE",
 		synopsis: "Forces a member of the cluster to enter the \"left\" state",
-		about: "Moves a failed member to the state \"left\", so that agents stop reconnecting to it.\n" +
-			"A member that is alive stays in the cluster.",
+		about: "Moves a failed member to the state \"left\", so that agents stop reconnecting\n" +
+			"to it. A member that is alive stays in the cluster.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			prune := f.Bool("prune", false, "remove the member from the member list")
-			wan := f.Bool("wan", false, "NODE is a member of the WAN pool, or a datacenter for all its servers")
+			wan := f.Bool("wan", false, "NODE is a member of the WAN pool, or a datacenter (all its servers)")
 			return func(args []string) error {
 				if len(args) != 1 {
 					return fmt.Errorf("a single node name must be specified to force leave")
@@ -206,7 +206,7 @@ func infoCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Provides debugging information for operators",
-		about:    "Prints statistics about the agent, its raft group and its gossip pool.",
+		about:    "Prints statistics about the agent, its gossip pool and, on a server, raft.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func([]string) error { return c.info() }
 		},

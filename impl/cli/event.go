@@ -13,8 +13,8 @@ func eventCommand() command {
 	return command{
 		usage:    "[options] -name NAME [PAYLOAD]",
 		synopsis: "Fires a new event",
-		about: "Fires an event on all agents of the datacenter, or on those that match the filters.\n" +
-			"Name and payload together are limited to about 400 bytes.",
+		about: "Fires an event on all agents of the datacenter, or on those that match the\n" +
+			"filters. Name, payload and filters together are limited to about 400 bytes.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var ev capi.UserEvent
 			f.StringVar(&ev.Name, "name", "", "`NAME` of the event")

@@ -31,9 +31,9 @@ func execCommand() command {
 	return command{
 		usage:    "[options] [-|COMMAND...]",
 		synopsis: "Executes a command on nodes of the cluster",
-		about: "Runs COMMAND, or with \"-\" the script on standard input, on all agents of the datacenter\n" +
-			"or on those that match the filters, if their configuration allows that\n" +
-			"(disable_remote_exec = false), and prints their output.",
+		about: "Runs COMMAND, or with \"-\" the script on standard input, on all agents of the\n" +
+			"datacenter or on those that match the filters, if their configuration allows\n" +
+			"that (disable_remote_exec = false), and prints their output.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o execOptions
 			f.StringVar(&o.node, "node", "", "regular `EXPRESSION`: only agents whose name matches")
