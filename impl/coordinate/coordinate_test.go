@@ -64,11 +64,11 @@ func TestDistance(t *testing.T) {
 		{"along an axis", list(in("", coordAt(1))), list(in("", coordAt(11))), 10 * time.Millisecond},
 		{"with heights", list(in("", coordAt(1))), list(in("", high)), 4 * time.Millisecond},
 		{"no coordinate", list(in("", coordAt(1))), nil, coordinate.Unknown},
-		{"other segments", list(in("a", coordAt(1))), list(in("b", coordAt(2))), coordinate.Unknown},
+		{"different segments", list(in("a", coordAt(1))), list(in("b", coordAt(2))), coordinate.Unknown},
 		{"the shared segment", list(in("a", coordAt(1)), in("b", coordAt(5))),
 			list(in("b", coordAt(7)), in("c", coordAt(1))), 2 * time.Millisecond},
 		{"nil coordinate", list(in("", nil)), list(in("", coordAt(1))), coordinate.Unknown},
-		{"other dimensions", list(in("", coordAt(1))), list(in("", &api.Coordinate{Vec: []float64{1}})),
+		{"different dimensions", list(in("", coordAt(1))), list(in("", &api.Coordinate{Vec: []float64{1}})),
 			coordinate.Unknown},
 		{"more than a time.Duration", list(in("", coordAt(1))), list(in("", huge)), coordinate.Unknown},
 	} {

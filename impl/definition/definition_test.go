@@ -78,7 +78,7 @@ func TestServiceInHCLAndBothSpellingsOfJSON(t *testing.T) {
 	}
 }
 
-func TestErrorsNameTheirLocation(t *testing.T) {
+func TestErrorMessagesForFile(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"Port": "80"}`:                                      `Port: "80" is not a whole number`,
 		`{"Check": {"Interval": "soon"}}`:                     `"soon" is not a duration`,

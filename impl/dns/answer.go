@@ -49,7 +49,7 @@ func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration
 		port int
 	}
 	listed := make(map[target]bool, len(instances))
-	seen := make(map[string]bool, len(instances)) // names with additional records
+	seen := make(map[string]bool, len(instances)) // targets whose addresses have been looked up
 	metaAdded := map[string]bool{}                // nodes whose metadata has been added
 	entries := make([]entry, 0, len(instances))
 	for _, n := range instances {

@@ -10,14 +10,14 @@ import (
 )
 
 // listTimeout limits the wait for the list of datacenters. It is short because, with our domain as a search
-// domain, every misspelled host name arrives as NAME.DOMAIN, which looks like a datacenter.
+// domain, a misspelled host name arrives as NAME.DOMAIN, which looks like a datacenter.
 const listTimeout = time.Second
 
 // remote reports whether the query is about another datacenter.
 func (r *request) remote() bool { return !strings.EqualFold(r.datacenter, r.config.Datacenter) }
 
-// emptyName answers for an empty non-terminal (a name without records), which exists only if its
-// datacenter does.
+// emptyName answers for an empty non-terminal (a name without records, but with names below it), which
+// exists only if its datacenter does.
 func (r *request) emptyName() (reply, error) {
 	if !r.remote() {
 		return reply{}, nil

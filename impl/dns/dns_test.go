@@ -37,7 +37,7 @@ func sampleCatalog() *fake {
 		instance(n3, api.NodeService{ID: "web3", Service: "Web", Port: 80, Weights: weights}, api.HealthPassing),
 		instance(n1, api.NodeService{ID: "web4", Service: "Web", Port: 80, Weights: weights, Address: "10.1.0.4"},
 			api.HealthCritical),
-		instance(n1, api.NodeService{ID: "sick", Service: "sick", Port: 80, Weights: weights}, api.HealthCritical),
+		instance(n1, api.NodeService{ID: "down", Service: "down", Port: 80, Weights: weights}, api.HealthCritical),
 		instance(n1, api.NodeService{ID: "db", Service: "db", Port: 5432, Weights: weights}, api.HealthPassing),
 		instance(n1, api.NodeService{ID: "far", Service: "far", Port: 443, Weights: weights,
 			Address: "far.example.com"}, api.HealthPassing),
@@ -49,12 +49,13 @@ func sampleCatalog() *fake {
 			TaggedAddresses: map[string]api.ServiceAddress{"lan_ipv4": {Address: "10.1.0.8"}}}, api.HealthPassing),
 		instance(n1, api.NodeService{ID: "alias", Service: "alias", Port: 443, Weights: weights,
 			Address: "db.service.consul"}, api.HealthPassing),
-		instance(n1, api.NodeService{ID: "round", Service: "round", Port: 443, Weights: weights,
-			Address: "about.service.consul"}, api.HealthPassing),
-		instance(n1, api.NodeService{ID: "about", Service: "about", Port: 443, Weights: weights,
-			Address: "round.service.consul"}, api.HealthPassing),
+		instance(n1, api.NodeService{ID: "loop2", Service: "loop2", Port: 443, Weights: weights,
+			Address: "loop1.service.consul"}, api.HealthPassing),
+		instance(n1, api.NodeService{ID: "loop1", Service: "loop1", Port: 443, Weights: weights,
+			Address: "loop2.service.consul"}, api.HealthPassing),
 		instance(n1, api.NodeService{ID: "self", Service: "self", Port: 443, Weights: weights,
 			Address: "self.service.consul"}, api.HealthPassing),
+		// The name of this node cannot be an SRV target.
 		instance(n5, api.NodeService{ID: "odd", Service: "odd", Port: 7, Weights: weights}, api.HealthPassing),
 		instance(n1, api.NodeService{ID: "consul", Service: "consul", Port: 8300, Weights: weights}, api.HealthPassing),
 	}}
@@ -127,7 +128,7 @@ func TestServiceNames(t *testing.T) {
 		{"_db._tcp.dc1.consul", miekg.TypeSRV, response{ok, "_db._tcp.dc1.consul. 0 SRV 1 3 5432 n1.node.dc1.consul.",
 			"", "n1.node.dc1.consul. 0 A 10.0.0.1" + n1Meta}},
 		{"_db._udp.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
-		{"sick.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
+		{"down.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"missing.service.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"web.service.dc2.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"db.service.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
@@ -136,7 +137,7 @@ func TestServiceNames(t *testing.T) {
 	})
 }
 
-func TestHostNameAddressYieldsCNAME(t *testing.T) {
+func TestServiceAddressIsHostName(t *testing.T) {
 	checkResponses(t, []testCase{
 		{"far.service.consul", miekg.TypeA, response{ok, "far.service.consul. 0 CNAME far.example.com.", "", ""}},
 		{"far.service.consul", miekg.TypeSRV, response{ok, "far.service.consul. 0 SRV 1 3 443 far.example.com.", "",
@@ -144,8 +145,8 @@ func TestHostNameAddressYieldsCNAME(t *testing.T) {
 		{"alias.service.consul", miekg.TypeA,
 			response{ok, "alias.service.consul. 0 CNAME db.service.consul.\ndb.service.consul. 0 A 10.0.0.1", "", ""}},
 		{"self.service.consul", miekg.TypeA, response{ok, "self.service.consul. 0 A 10.0.0.1", "", ""}},
-		{"round.service.consul", miekg.TypeA, response{ok,
-			"about.service.consul. 0 CNAME round.service.consul.\nround.service.consul. 0 CNAME about.service.consul.", "", ""}},
+		{"loop2.service.consul", miekg.TypeA, response{ok,
+			"loop1.service.consul. 0 CNAME loop2.service.consul.\nloop2.service.consul. 0 CNAME loop1.service.consul.", "", ""}},
 	})
 }
 

@@ -139,12 +139,12 @@ func (svc randomService) limit() int {
 	return max(svc.edns, 512)
 }
 
-func TestAnswersEqualModelAndFitClient(t *testing.T) {
+func TestResponsesMatchModelAndFitSizeLimit(t *testing.T) {
 	catalog := &fake{}
 	inWorld(t, catalog, nil, func(w *world) { rapid.Check(w.T, func(rt *rapid.T) { checkAgainstModel(rt, w, catalog) }) })
 }
 
-// checkAgainstModel compares the answers to a query for generated instances with the model.
+// checkAgainstModel compares the responses to a query for generated instances with the model.
 func checkAgainstModel(rt *rapid.T, w *world, catalog *fake) {
 	svc := genService(rt)
 	q := query("web.service.consul", svc.qtype)
@@ -285,7 +285,8 @@ func TestAnswerMayReachExactLimit(t *testing.T) {
 				for _, size := range []int{full - 1, full, full + 1} {
 					m, got := w.exchange(query("web.service.consul", qtype).SetEdns0(uint16(size), false), false)
 					if m.Truncated != (size < full) || got > size || size >= full && got != full {
-						t.Errorf("type %d, uncompressed %v, limit %d: got %d of %d bytes, TC %v; want truncation only if needed",
+						t.Errorf("type %d, uncompressed %v, limit %d: got %d of %d bytes, TC %v; "+
+							"want all bytes without TC if they fit, or else TC within the limit",
 							qtype, uncompressed, size, got, full, m.Truncated)
 					}
 				}

@@ -27,7 +27,8 @@ func FuzzDatagram(f *testing.F) {
 				limit = max(limit, int(q.IsEdns0().UDPSize()))
 			}
 			if err := m.Unpack(got); err != nil || !m.Response || got[0] != b[0] || got[1] != b[1] || len(got) > limit {
-				t.Fatalf("response of %d bytes = %v, %v; want a valid one within %d bytes", len(got), m, err, limit)
+				t.Fatalf("response of %d bytes = %v, %v; want a valid one with the query's ID, within %d bytes",
+					len(got), m, err, limit)
 			}
 		})
 	})

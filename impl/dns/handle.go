@@ -25,7 +25,7 @@ type request struct {
 	ctx    context.Context // limits lookups, including those of host names at a recursor
 	msg    *dns.Msg
 	q      dns.Question
-	name   string // in lower case
+	name   string // q.Name in lower case
 	domain string // domainOf(name), or the first of our domains in a reverse lookup
 	client netip.Addr
 	tcp    bool
@@ -79,7 +79,8 @@ func (t transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
 
 func (t transport) write(w dns.ResponseWriter, m *dns.Msg) {
 	if err := w.WriteMsg(m); err != nil {
-		t.config.Logger.Warn("DNS answer not sent", "client", w.RemoteAddr().String(), "question", m.Question, "error", err)
+		t.config.Logger.Warn("DNS response not sent", "client", w.RemoteAddr().String(), "question", m.Question,
+			"error", err)
 	}
 }
 
