@@ -60,8 +60,9 @@ func wanSettings() []setting {
 }
 
 // expandWAN expands and checks the WAN settings. For compatibility with earlier releases, which ignore
-// them, an invalid setting is no error: an invalid join address is skipped with a warning, a retry interval
-// that is not positive gets its default, and an error from checkWAN keeps the server out of the WAN pool.
+// them, an invalid setting is not an error. A join entry is skipped with a warning if its template fails or it
+// uses cloud auto-join. A retry interval that is not positive gets its default. An error from checkWAN keeps the
+// server out of the WAN pool.
 func (c *Config) expandWAN() {
 	w := &c.WAN
 	if !c.Server || w.Port <= 0 {

@@ -57,9 +57,8 @@ func New(s Settings, log *slog.Logger, r *metrics.Registry) *Limit {
 		refused: r.Counter("http.connections_refused",
 			"connections to the HTTP API that were over limits.http_max_conns_per_client (not in Consul)", nil),
 	}
-	r.Gauge("http.connections", "connections to the HTTP API that are open (not in Consul)", nil, func() float64 {
-		return float64(l.Open())
-	})
+	r.Gauge("http.connections", "open TCP connections to the HTTP API, except those being refused (not in Consul)",
+		nil, func() float64 { return float64(l.Open()) })
 	return l
 }
 
@@ -96,9 +95,9 @@ func (l listener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		counted, limit := l.limit.admit(c)
-		if counted != nil {
-			return counted, nil
+		wrapped, limit := l.limit.admit(c)
+		if wrapped != nil {
+			return wrapped, nil
 		}
 		refuse(c, limit)
 	}
@@ -134,7 +133,7 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// admit counts a connection. If the client is over the limit and already has maxRefusing
+// admit wraps a new connection. If the client is over the limit and already has maxRefusing
 // connections awaiting a 429, it returns nil and the limit.
 func (l *Limit) admit(c net.Conn) (*conn, int) {
 	remote, err := netip.ParseAddrPort(c.RemoteAddr().String())
@@ -187,8 +186,8 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	if outer, ok := c.(interface{ NetConn() net.Conn }); ok { // TLS
 		c = outer.NetConn()
 	}
-	if counted, ok := c.(*conn); ok && counted.exceeded > 0 {
-		return context.WithValue(ctx, exceededKey{}, counted.exceeded)
+	if wrapped, ok := c.(*conn); ok && wrapped.exceeded > 0 {
+		return context.WithValue(ctx, exceededKey{}, wrapped.exceeded)
 	}
 	return ctx
 }

@@ -124,7 +124,8 @@ func TestConnectionOverLimit(t *testing.T) {
 		r, text := w.request(third)
 		if r.StatusCode != 429 || r.Header.Get("Retry-After") != "1" || !r.Close ||
 			!strings.Contains(text, "the agent allows 2 (limits.http_max_conns_per_client)") {
-			w.Errorf("response over the limit = %+v %s, want 429 with Retry-After and the limit", r, text)
+			w.Errorf("response over the limit = %+v %s, want 429 with Retry-After, Connection: close and the limit",
+				r, text)
 		}
 		for _, c := range []net.Conn{first, second, otherClient, first} {
 			if r, text := w.request(c); r.StatusCode != 200 || text != "fine" {
@@ -225,7 +226,7 @@ func TestExemptLoopback(t *testing.T) {
 			}
 			first, second := w.dial(loopback), w.dial(loopback)
 			if r, _ := w.request(second); (r.StatusCode == 200) != exempt {
-				w.Errorf("ExemptLoopback %t: status over the limit from loopback = %d, want 200 if exempt, else 429",
+				w.Errorf("ExemptLoopback %t: status over the limit from loopback = %d, want 200 if and only if exempt",
 					exempt, r.StatusCode)
 			}
 			for _, c := range []net.Conn{remote1, remote2, first, second} {
@@ -262,24 +263,24 @@ func TestCountMatchesModel(t *testing.T) {
 			i := rapid.IntRange(0, 2).Draw(rt, "client")
 			if conns := open[i]; len(conns) > 0 && rapid.Bool().Draw(rt, "close") {
 				n := rapid.IntRange(0, len(conns)-1).Draw(rt, "which")
-				_ = conns[n].counted.Close()
-				_ = conns[n].counted.Close() // a second Close has no effect
+				_ = conns[n].wrapped.Close()
+				_ = conns[n].wrapped.Close() // a second Close has no effect
 				open[i] = append(append([]*fakeConn{}, conns[:n]...), conns[n+1:]...)
 				continue
 			}
 			p := &fakeConn{from: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1)}
 			source.next = p
 			var err error
-			if p.counted, err = ln.Accept(); err != nil {
+			if p.wrapped, err = ln.Accept(); err != nil {
 				rt.Fatal(err)
 			}
 			ctx := context.Background()
-			refused := connlimit.ConnContext(ctx, p.counted) != ctx
+			refused := connlimit.ConnContext(ctx, p.wrapped) != ctx
 			if refused != (len(open[i]) >= limit) {
 				rt.Fatalf("client %d with %d connections: refused = %t, want %t", i, len(open[i]), refused, !refused)
 			}
 			if refused {
-				_ = p.counted.Close()
+				_ = p.wrapped.Close()
 			} else {
 				open[i] = append(open[i], p)
 			}
@@ -302,7 +303,7 @@ func (l *fakeListener) Accept() (net.Conn, error) { return l.next, nil }
 type fakeConn struct {
 	net.Conn
 	from    netip.AddrPort
-	counted net.Conn // the wrapper that the limited listener returned for it
+	wrapped net.Conn // what the limited listener returned for it
 }
 
 func (c *fakeConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.from) }

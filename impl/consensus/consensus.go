@@ -54,8 +54,8 @@ type Config struct {
 	// an election timeout of one second and a leader lease of half a second.
 	// Zero counts as 1. (Consul: performance.raft_multiplier)
 	Multiplier int
-	// Alone is set if this server will never have peers. Its timeouts are a twentieth of the
-	// normal ones, so it becomes leader almost at once.
+	// Alone is set for a server that is meant to run without peers. The durations that Multiplier
+	// scales are divided by 20, so the server becomes leader almost at once.
 	Alone      bool
 	Compaction Compaction
 	// SegmentSize is the size in bytes at which the log continues in a new file. Zero means 16 MiB.
@@ -66,8 +66,8 @@ type Config struct {
 var (
 	// ErrNotLeader is returned by a server that is not the leader, or is transferring leadership; nothing was done.
 	ErrNotLeader = errors.New("node is not the leader")
-	// ErrUnknownOutcome is returned if leadership or the server was lost while a command was being
-	// committed. The command may or may not take effect.
+	// ErrUnknownOutcome is returned if the server loses leadership, stops or restores a snapshot while a command
+	// is being committed. The command may or may not take effect.
 	ErrUnknownOutcome = errors.New("leadership lost while committing log: the write may or may not have happened")
 )
 

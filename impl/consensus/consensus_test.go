@@ -158,12 +158,12 @@ func TestReopenedServerHasEveryCommand(t *testing.T) {
 			t.Error("HadState() after reopening = false, want true")
 		}
 		if v := n.Vote(); v.Term == 0 || v.For == "" {
-			t.Errorf("Vote() after reopening = %+v, want the earlier vote", v)
+			t.Errorf("Vote() after reopening = %+v, want a term and a candidate", v)
 		}
 		waitForLeadership(t, n)
 		apply(t, n, 50, 60)
 		if s := n.Status(); !s.Leader || s.Applied < 60 || s.Committed < s.Applied {
-			t.Errorf("Status() = %+v, want a leader with at least 60 entries committed and applied", s)
+			t.Errorf("Status() = %+v, want a leader with 60 <= Applied <= Committed", s)
 		}
 		e, err := n.Entry(n.Status().Last)
 		if err != nil || e.Term != n.Status().Term || !e.Command || string(e.Data) != "command 59" {
@@ -174,7 +174,7 @@ func TestReopenedServerHasEveryCommand(t *testing.T) {
 		}
 		stop(t, n)
 		if len(f.applied) != 60 || f.applied[7] != "command 7" {
-			t.Errorf("snapshot %t: %d commands applied, want 60 in order", snapshot, len(f.applied))
+			t.Errorf("snapshot %t: applied = %q, want 60 commands with command 7 at index 7", snapshot, f.applied)
 		}
 	}
 }
@@ -198,7 +198,7 @@ func damage(t *testing.T, pattern string, offset func(size int) int) string {
 	return files[0]
 }
 
-func TestDamagedFileFailsOpenAndIsUnchanged(t *testing.T) {
+func TestOpenRejectsDamagedFileWithoutChangingIt(t *testing.T) {
 	for _, c := range []struct {
 		name, pattern string
 		offset        func(int) int
@@ -225,7 +225,7 @@ func TestDamagedFileFailsOpenAndIsUnchanged(t *testing.T) {
 			}
 			after, err := os.ReadFile(file)
 			if err != nil || !bytes.Equal(before, after) {
-				t.Errorf("Open() changed %s (read error: %v), want it unchanged", file, err)
+				t.Errorf("after Open(), %s differs or is unreadable (%v), want it unchanged", file, err)
 			}
 		})
 	}

@@ -50,7 +50,7 @@ func TestFollowerFreshnessFromPromises(t *testing.T) {
 		"unapplied entries do not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, 0}},
 				{30 * ms, 1, promise{3, 2, 6, 0}}}, 5, 10 * ms},
-		"a response of another term does not count": {
+		"a receipt from an earlier term does not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 2, promise{2, 1, 5, 0}}}, 9, -1},
 		"an evicted receipt does not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{1 + maxReceipts, 0, 5, 0}},
@@ -67,7 +67,8 @@ func TestFollowerFreshnessFromPromises(t *testing.T) {
 			}
 			fresh := follower.latest()
 			if c.want < 0 && !fresh.IsZero() || c.want >= 0 && !fresh.Equal(start.Add(c.want)) {
-				t.Errorf("%s: latest() = %v (start + %v), want start + %v", name, fresh, fresh.Sub(start), c.want)
+				t.Errorf("%s: latest() = %v (start + %v), want start + %v (negative: the zero time)",
+					name, fresh, fresh.Sub(start), c.want)
 			}
 		})
 	}
@@ -133,7 +134,7 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 			t.Errorf("next(b, 3) = %+v, want number 3, acked 2 and an unknown age", p)
 		}
 		c.recordResponse("d", 2, 9, at(90))
-		check("a response to an earlier term", at(20), "a")
+		check("a response in an earlier term", at(20), "a")
 		if _, ok := c.next("b", 2); ok {
 			t.Error("next() in an earlier term succeeded, want a failure")
 		}
