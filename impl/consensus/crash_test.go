@@ -194,16 +194,16 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 			heal()
 			s.disk.Crash()
 			if got := s.appliedAfterRestart(); !containsInOrder(got, acknowledged) {
-				t.Fatalf("disk failed at operation %d: applied after the restart:\n%q\n"+
+				t.Fatalf("disk set to fail after %d operations: applied after the restart:\n%q\n"+
 					"want all acknowledged commands:\n%q", failAt, got, acknowledged)
 			}
 		}
 	})
 }
 
-// TestServerRecoversFromAnyDiskState starts a server repeatedly, and each time makes its disk fail from a
+// TestServerRecoversFromDiskFailures starts a server repeatedly, and each time makes its disk fail from a
 // random operation on. In about half the rounds the power then fails too.
-func TestServerRecoversFromAnyDiskState(t *testing.T) {
+func TestServerRecoversFromDiskFailures(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		for seed := range uint64(30) {
 			r := rand.New(rand.NewPCG(seed, 8))
@@ -274,7 +274,7 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 		want     string
 	}{
 		{"the log continues from the older snapshot", 1000, false, ""},
-		{"the log begins at the start", 1000, true, ""},
+		{"the log begins at index 1", 1000, true, ""},
 		{"the log begins after the older snapshot", 1, false, ".snap is corrupt: checksum mismatch"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -330,8 +330,8 @@ func TestCompactedLogNeedsSnapshot(t *testing.T) {
 	})
 }
 
-// TestLogWithoutMetaFileIsNotTouched removes the file that names the segments.
-func TestLogWithoutMetaFileIsNotTouched(t *testing.T) {
+// TestMissingMetaFileIsErrorAndKeepsLastSegment removes the file that names the segments.
+func TestMissingMetaFileIsErrorAndKeepsLastSegment(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, nil).servers[0]
 		if n := len(s.runWorkload(0, 10)); n != 10 {

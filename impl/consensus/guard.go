@@ -24,7 +24,7 @@ type guard struct {
 	closing chan struct{}
 	running atomic.Bool // raft has started
 
-	pendingVoteTerm uint64 // the term of the vote that raft is about to write; only raft uses it
+	pendingVoteTerm uint64 // the stored value of voteTermKey; its candidate may not be written yet
 	vote            atomic.Pointer[Vote]
 
 	mu  sync.Mutex

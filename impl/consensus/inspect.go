@@ -18,9 +18,9 @@ type Disk struct {
 	ID            string   // the server's raft ID; empty if the log is missing or does not record it
 	LastIndex     uint64   // index of the last entry in the log or the snapshot, committed or not
 	LastTerm      uint64   // term of the entry at LastIndex
-	SnapshotIndex uint64   // index of the last entry in the newest snapshot; 0 if there is none
+	SnapshotIndex uint64   // index of the last entry in the newest intact snapshot; 0 if there is none
 	Group         []Server // the latest raft group that the server knew
-	Incomplete    bool     // the server once had entries that are now missing or damaged
+	Incomplete    bool     // there is a snapshot but no log, or the end of the log is missing or damaged
 }
 
 // Inspect reads the raft directory of a stopped server without changing it. If fsm is not nil, it

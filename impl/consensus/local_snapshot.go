@@ -16,7 +16,7 @@ import (
 //     other snapshot can be renamed.
 type localSnapshot struct {
 	raft.FSMSnapshot
-	locked *snapshotStore // the store whose renameMu this snapshot holds, or nil
+	lockedStore *snapshotStore // the store whose renameMu this snapshot holds, or nil
 }
 
 // errSuperseded fails a local snapshot that is older than an installed one.
@@ -32,8 +32,8 @@ func (s *localSnapshot) Persist(sink raft.SnapshotSink) error {
 
 // Release implements raft.FSMSnapshot. raft always calls it last.
 func (s *localSnapshot) Release() {
-	if s.locked != nil {
-		s.locked.renameMu.Unlock()
+	if s.lockedStore != nil {
+		s.lockedStore.renameMu.Unlock()
 	}
 	s.FSMSnapshot.Release()
 }

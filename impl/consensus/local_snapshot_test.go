@@ -59,7 +59,7 @@ func TestSupersededLocalSnapshotFails(t *testing.T) {
 	}
 }
 
-func TestInstallationWaitsForLocalSnapshot(t *testing.T) {
+func TestLocalSnapshotHoldsRenameLockUntilRelease(t *testing.T) {
 	s, create := newTestStore(t)
 	local := &localSnapshot{FSMSnapshot: textSnapshot("mine")}
 	sink := create(854)

@@ -34,7 +34,7 @@ func (s modelLog) String() string {
 	return fmt.Sprintf("from %d: %v", s.first, lengths)
 }
 
-// equal reports whether a log equals the model; an empty log has no first entry.
+// equal reports whether a log equals the model; the first index of an empty log is ignored.
 func (s modelLog) equal(model modelLog) bool {
 	return slices.Equal(s.entries, model.entries) && (s.first == model.first || len(s.entries) == 0)
 }

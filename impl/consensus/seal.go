@@ -51,8 +51,8 @@ func (s *stored) checkSealedEnd(dir string, newest raft.SnapshotMeta) error {
 	if last = max(last, newest.Index); last >= end {
 		return nil
 	}
-	return fmt.Errorf("the raft log in %s ended at entry %d when the server stopped, and ends at entry %d now: %d "+
-		"entries are missing or damaged. "+
+	return fmt.Errorf("the raft log in %s ended at entry %d when the server stopped, and ends at entry %d now "+
+		"(missing or damaged entries: %d). "+
 		"Restore it from a backup. If other servers run, empty the data directory instead: they have all the data. "+
 		"If this is the only copy, write %s to continue without these entries", dir, end, last, end-last, path.Join(dir,
 		peersFile))

@@ -18,7 +18,7 @@ func TestMissingEntriesAfterStop(t *testing.T) {
 			stop(t, n)
 			t.Fatal("Open() succeeded, want an error")
 		}
-		if text := err.Error(); !strings.Contains(text, "1 entries are missing or damaged") ||
+		if text := err.Error(); !strings.Contains(text, "(missing or damaged entries: 1)") ||
 			!strings.Contains(text, "peers.json") {
 			t.Errorf("Open() = %q, want an error about one missing entry that names peers.json", text)
 		}

@@ -157,7 +157,7 @@ func scan(b []byte) (batch, error) {
 	}
 	for offset := max(complete.end, segmentHeader); offset+frameHeader <= len(b); offset += frameHeader {
 		if later, ok := readBatch(b, offset, offset); ok && later.entries > 0 {
-			return batch{}, fmt.Errorf("unreadable data at byte %d, with valid data after it at byte %d",
+			return batch{}, fmt.Errorf("unreadable data at byte %d, with valid data after it that ends at byte %d",
 				complete.end, later.end)
 		}
 	}

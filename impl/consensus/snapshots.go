@@ -110,7 +110,7 @@ type snapshotSink struct {
 	id    string
 	index uint64
 	local *localSnapshot // nil: sent by a leader, or written by recover
-	file  *os.File       // nil once closed
+	file  *os.File       // nil once renamed or canceled
 	sum   hash.Hash32
 	out   *bufio.Writer
 	size  uint64
@@ -167,7 +167,7 @@ func (sink *snapshotSink) rename() error {
 	s.renameMu.Lock()
 	if sink.local == nil {
 		defer s.renameMu.Unlock()
-	} else if sink.local.locked = s; sink.index < s.newest {
+	} else if sink.local.lockedStore = s; sink.index < s.newest {
 		return errSuperseded
 	}
 	if err := system.Rename(sink.path(snapshotTemp), sink.path(snapshotSuffix)); err != nil {
@@ -209,7 +209,7 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	for _, name := range names {
 		meta, r, err := s.Open(strings.TrimSuffix(name, snapshotSuffix))
 		if err != nil {
-			s.log.Error("ignoring a damaged snapshot", "error", err)
+			s.log.Error("ignoring an unreadable snapshot", "error", err)
 			continue
 		}
 		list = append(list, meta)

@@ -131,8 +131,8 @@ func (n *Node) Fresh() time.Time {
 	return n.contact.latest()
 }
 
-// CaughtUp reports whether this server has applied all entries that were acknowledged before it was
-// opened. Once true, it stays true, also for the Node that Reopen returns.
+// CaughtUp reports whether this server is known to have applied all entries that were acknowledged before it
+// was opened. Once true, it stays true, also for the Node that Reopen returns.
 func (n *Node) CaughtUp() bool {
 	if !n.caughtUp.Load() && !n.Fresh().Before(n.opened) {
 		n.caughtUp.Store(true)
@@ -143,5 +143,5 @@ func (n *Node) CaughtUp() bool {
 // Opened returns the time when the Node was opened.
 func (n *Node) Opened() time.Time { return n.opened }
 
-// Lease returns for how long a leader without contact to a majority continues to lead.
+// Lease returns how long a leader continues to lead without contact with a majority.
 func (n *Node) Lease() time.Duration { return n.lease }

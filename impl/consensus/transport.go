@@ -91,7 +91,7 @@ func (t serialTransport) refuse(rpc raft.RPC, reason error) {
 	})
 }
 
-// AppendEntries sends entries or a heartbeat, with a promise.
+// AppendEntries sends entries or a heartbeat, normally with a freshness promise (see contact.go).
 func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
 	n := t.node
