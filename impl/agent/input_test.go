@@ -103,6 +103,8 @@ func missingNameRequests() []badRequest {
 func badCatalogRequests() []badRequest {
 	return []badRequest{
 		{"PUT /v1/catalog/register", `{}`, 500, "Must provide node"},
+		{"PUT /v1/catalog/register", `{"Node": "a\u0000b", "Address": "192.0.2.1"}`, 500, "contains a zero byte"},
+		{"PUT /v1/txn", `[{"Node": {"Verb": "set", "Node": {"Node": "a\u0000b"}}}]`, 409, "contains a zero byte"},
 		{"PUT /v1/catalog/register", `{"Node": "a"}`, 500, "Must provide address if SkipNodeUpdate is not set"},
 		{"PUT /v1/catalog/register", `{"Node": "a", "Address": "b", "ID": "7"}`, 500, "Bad node ID: "},
 		{"PUT /v1/catalog/register", `{"Node": "a", "Address": "b", "Service": {"ID": "x"}}`, 500,

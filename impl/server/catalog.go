@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"strings"
 	"slices"
 
 	"github.com/hashicorp/go-uuid"
@@ -40,7 +41,7 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	case r.Service != nil && api.AnyAddress(r.Service.Address):
 		return fault.New(fault.Internal, textUnspecifiedAddress)
 	}
-	if err := checkNodeID(r.ID); err != nil {
+	if err := cmp.Or(checkNodeName(r.Node), checkNodeID(r.ID)); err != nil {
 		return err
 	}
 	checks := append([]api.HealthCheck{}, r.Checks...)
@@ -73,6 +74,15 @@ func (s *Server) register(ctx context.Context, c *call, r api.RegisterRequest) (
 // supportsReplace reports whether all servers support RegisterRequest.Replace. If only some did, their
 // states would diverge.
 func (s *Server) supportsReplace() bool { return !s.addressBook.hasLegacy(netip.Addr{}) }
+
+// checkNodeName refuses a name with a zero byte. That byte separates the parts of the catalog's keys, so such a
+// node could overwrite the services and checks of another.
+func checkNodeName(name string) error {
+	if strings.Contains(name, "\x00") {
+		return fault.New(fault.Internal, "Bad node name: %q contains a zero byte", name)
+	}
+	return nil
+}
 
 // checkNodeID refuses an ID that is neither empty nor a UUID.
 func checkNodeID(id string) error {

@@ -66,6 +66,8 @@ func (s *Server) validateTxn(ops []api.TxnOp) (refused []api.TxnError, delayed b
 			reason, delayed = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key), true
 		case op.Node != nil && op.Node.Node.Node == "" && !op.Reads():
 			reason = "Must provide node"
+		case op.Node != nil && isSet(op.Node.Verb) && checkNodeName(op.Node.Node.Node) != nil:
+			reason = checkNodeName(op.Node.Node.Node).Error()
 		case op.Node != nil && !op.Reads() && checkNodeID(op.Node.Node.ID) != nil:
 			reason = checkNodeID(op.Node.Node.ID).Error()
 		case op.Service != nil && op.Service.Service.Service == "" && isSet(op.Service.Verb):
