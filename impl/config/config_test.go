@@ -103,7 +103,7 @@ dns_config {
 		`dns_config { service_ttl = 5 }`:                 "dns_config.service_ttl: 5 is not an object",
 		`dns_config { soa { min_ttl = -1 } }`:            `dns_config.soa.min_ttl: "-1" is not a whole number`,
 		`dns_config { recursor_strategy = "sometimes" }`: `dns_config: recursor_strategy: "sometimes" is neither`,
-		`recursors = ["10.0.0.300"]`:                     `dns_config: recursors: "10.0.0.300" is neither an IP`,
+		`recursors = ["10.0.0.300"]`:                     `recursors: "10.0.0.300" is neither an IP`,
 		`dns_config { node_tll = "1s" }`:                 `unknown key "dns_config.node_tll"`,
 	} {
 		if _, err := load(t, "-data-dir", "/d", "-hcl", text); err == nil || !strings.Contains(err.Error(), want) {
@@ -309,7 +309,7 @@ func checkAddressTemplates(t *testing.T) {
 		`recursors: this host has no address for the template "{{ GetPublicIP }}"`: func(c *config.Config) {
 			c.DNS.Recursors = []string{"{{ GetPublicIP }}"}
 		},
-		`dns_config: recursors: "10.0.0.7:dns" is neither an IP nor an IP with a`: func(c *config.Config) {
+		`recursors: "10.0.0.7:dns" is neither an IP nor an IP with a`: func(c *config.Config) {
 			c.DNS.Recursors = []string{"{{ GetPrivateIP }}:dns"}
 		},
 	} {

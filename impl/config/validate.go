@@ -45,8 +45,8 @@ func (c *Config) Validate() error {
 	check(!isDomain(c.AltDomain), "alt_domain: %q is not a domain name", c.AltDomain)
 	check(!regexp.MustCompile(`^[a-z0-9_-]+$`).MatchString(c.Datacenter),
 		"datacenter: %q may contain only letters, 0-9, _ and -, and must not be empty", rawDatacenter)
-	check(strings.ContainsAny(c.NodeName, "\"'`\t\r\n"),
-		"node_name: %q must not contain quotation marks, tabs or line breaks", c.NodeName)
+	check(strings.ContainsAny(c.NodeName, "\"'`\t\r\n\x00"),
+		"node_name: %q must not contain quotation marks, tabs, line breaks or zero bytes", c.NodeName)
 	check(c.Syslog.FacilityNumber() < 0, "syslog_facility: %q is not a facility such as DAEMON or LOCAL0",
 		c.Syslog.Facility)
 	_, known := ParseLevel(c.LogLevel)
@@ -172,6 +172,12 @@ func (c *Config) validateDNS() error {
 	s.Recursors = slices.DeleteFunc(slices.Clone(s.Recursors), func(r string) bool {
 		return isTemplate(r) || isHostName(r)
 	})
+	// The key recursors is at the top level, so its errors get no prefix.
+	recursors := Default().DNS
+	recursors.Recursors = s.Recursors
+	if err := recursors.Validate(); err != nil {
+		return err
+	}
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("dns_config: %w", err)
 	}
@@ -270,7 +276,7 @@ func (c *Config) addWarnings() {
 			fmt.Sprintf("node_name: %q contains a space and cannot be resolved through DNS", c.NodeName))
 	}
 	if c.Primary != "" && c.Primary != c.Datacenter && !c.ACL.Enabled {
-		c.ignored = append(c.ignored, "primary_datacenter")
+		c.Warnings = append(c.Warnings, "primary_datacenter has no effect without acl.enabled")
 	}
 	if len(c.ignored) > 0 {
 		slices.Sort(c.ignored)
