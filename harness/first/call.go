@@ -67,12 +67,21 @@ func (p *Program) recordAddressFlag(args []ast.Expr) {
 	p.Args = append(p.Args, "-"+name, ":"+port)
 }
 
-// portFlag matches names such as port, http-port, listenPort and httpport, but not report or export-batch.
-var portFlag = regexp.MustCompile(`(?i:(^|[^a-z]|https?|tcp|rpc|api|listen|server)port)|[a-z]Port`)
+// wordWithPort matches English words that contain "port" but do not name one.
+var wordWithPort = regexp.MustCompile(`(?i)\b(re|ex|im|sup|trans|view|pass)port|portion|portal`)
+
+// isPortFlag reports whether a flag has a name such as port, http-port, listenPort or adminport, unlike report or
+// export-batch.
+func isPortFlag(name string) bool {
+	words := camelCase.ReplaceAllString(strings.ReplaceAll(name, "_", "-"), "$1-$2")
+	return strings.Contains(strings.ToLower(wordWithPort.ReplaceAllString(words, "")), "port")
+}
+
+var camelCase = regexp.MustCompile(`([a-z])([A-Z])`)
 
 // recordPortFlag records the default of an integer flag as the port, if the flag's name is that of a port.
 func (p *Program) recordPortFlag(args []ast.Expr) {
-	if len(args) < 2 || !portFlag.MatchString(stringLiteral(args, 0)) {
+	if len(args) < 2 || !isPortFlag(stringLiteral(args, 0)) {
 		return
 	}
 	if l, ok := args[1].(*ast.BasicLit); ok {

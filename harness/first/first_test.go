@@ -47,6 +47,9 @@ func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.
 		"port inside another word": {`package main
 func main() { flag.Int("report", 10, ""); flag.Int("export-batch", 20, ""); flag.Int("listenPort", 8083, "") }`,
 			Program{Port: "8083"}},
+		"port flag in one word": {`package main
+func main() { flag.Int("maxImports", 10, ""); flag.Int("adminport", 8084, "") }`,
+			Program{Port: "8084"}},
 		"fixed address": {"package main\nfunc main() { net.Listen(\"tcp\", \":7000\") }", Program{Port: "7000"}},
 		"empty main":    {"package main\nfunc main() {}", Program{}},
 	} {
