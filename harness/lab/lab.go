@@ -72,11 +72,16 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	}
 	m := &Machine{lab: l, Node: l.World.AddNode(c)}
 	m.Boot()
-	l.After(0, func() { go m.watch() }) // start watch outside the machine, so that it outlives the machine's process
 	return m
 }
 
-// watch exits the test binary if the machine's first process panics. The runtime has already printed the panic.
+// Boot starts a new process on the machine, for example after Kill or Crash. If it panics, the test binary exits.
+func (m *Machine) Boot() {
+	m.Node.Boot()
+	m.lab.After(0, func() { go m.watch() }) // start watch outside the machine, so that it outlives the process
+}
+
+// watch exits the test binary if the machine's current process panics. The runtime has already printed the panic.
 func (m *Machine) watch() {
 	m.Wait()
 	var p *sim.PanicError

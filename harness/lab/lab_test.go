@@ -81,6 +81,15 @@ func failingTests() map[string]struct {
 	}{
 		"error": {func(t *testing.T, _ *lab.Lab) { t.Fatal("too late") }, "too late"},
 		"panic": {func(*testing.T, *lab.Lab) { panic("oh") }, "node test panics: oh"},
+		"panic after a reboot": {func(_ *testing.T, l *lab.Lab) {
+			m := l.Machine("m", "10.0.0.1")
+			l.Quiesce()
+			m.Kill()
+			l.Quiesce()
+			m.Boot()
+			m.Go(func() { panic("second process") })
+			l.Quiesce()
+		}, "second process"},
 		"leak": {func(_ *testing.T, l *lab.Lab) {
 			l.Machine("m", "10.0.0.1").Do(func() { go func() { select {} }() })
 		}, "goroutines are still running"},
