@@ -73,6 +73,9 @@ func formatAnomaly(a linearizability.Anomaly) string { return fmt.Sprintf("%s: %
 // panicProblem is the prefix of a Result.Problem that reports a node's panic.
 const panicProblem = "a node panics"
 
+// undecidedProblem is Result.Problem when the history could not be checked in full.
+const undecidedProblem = "undecided: the linearizability check reached its search limit"
+
 // panicPrefix is the prefix of End.Text after a panic.
 const panicPrefix = "panic: "
 
@@ -139,7 +142,7 @@ func (r *Result) linearizable() error {
 	switch r.verdict.Verdict {
 	case linearizability.Holds:
 	case linearizability.Undecided:
-		r.Problem = "undecided: the linearizability check reached its search limit"
+		r.Problem = undecidedProblem
 	default:
 		r.Problem = "not linearizable: the history of " + strings.Join(r.verdict.Keys, ", ")
 	}

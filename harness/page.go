@@ -98,7 +98,7 @@ func (r Result) pageVerdict() page.Verdict {
 		return v
 	}
 	v.Got = "violated"
-	if strings.HasPrefix(r.Problem, "undecided") {
+	if r.Problem == undecidedProblem {
 		v.Got = "undecided"
 	}
 	for _, x := range r.Violations {
