@@ -1,9 +1,9 @@
 // Package coverage reads the coverage counters of runs.
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
-// that dies writes no counters. [Measure] returns the counters of one run; a [Collector] merges any number of runs
-// into a coverage profile; [Discard] drops their data. Without one of these, the binary prints a warning unless
-// GOCOVERDIR is set. For a search, a [Timeline] reads the counters during a run.
+// that dies writes no counters. A [Collector] merges any number of runs into a coverage profile; [Discard] drops their
+// data. Without one of these, the binary prints a warning unless GOCOVERDIR is set. For a search, a [Timeline] reads
+// the counters during a run.
 package coverage
 
 import (
@@ -71,29 +71,4 @@ func (c *Collector) Profile(ctx context.Context, pattern string) ([]byte, error)
 		return nil, fmt.Errorf("go tool covdata: %w\n%s", err, out)
 	}
 	return os.ReadFile(profile)
-}
-
-// Measure calls run, which starts a run with the given context, and returns the counters of that run, or
-// the error of run. There are no counters if the process died. Measure is safe for concurrent use.
-func Measure(ctx context.Context, run func(context.Context) error) ([]Counter, error) {
-	c, err := NewCollector()
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = c.Close() }() // a failure only costs space
-	if err := run(c.Context(ctx)); err != nil {
-		return nil, err
-	}
-	files, err := c.counterFiles()
-	if err != nil || len(files) == 0 {
-		return nil, err
-	}
-	if len(files) > 1 {
-		return nil, fmt.Errorf("measure coverage: %d processes have written counters, want one", len(files))
-	}
-	data, err := os.ReadFile(files[0])
-	if err != nil {
-		return nil, err
-	}
-	return decode(data)
 }
