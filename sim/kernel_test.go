@@ -178,6 +178,24 @@ func rawClocks(s *fixture) {
 	expect(s, "CLOCK_MONOTONIC after a power failure", afterBoot, monotonic)
 }
 
+// unboundRead tests that a read on an unbound datagram socket blocks, and returns a datagram that arrives after the
+// socket was bound.
+func unboundRead(s *fixture) {
+	n := s.booted("n")
+	n.Do(func() {
+		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
+		s.must(err)
+		time.AfterFunc(time.Second, func() {
+			self := &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: 53}
+			s.must(unix.Bind(fd, self))
+			s.must(unix.Sendto(fd, []byte("ping"), 0, self))
+		})
+		size, err := unix.Read(fd, make([]byte, 10))
+		s.must(err)
+		expect(s, "the size of the datagram", size, 4)
+	})
+}
+
 // withOption returns a Control function of package net that sets an option.
 func withOption(level, name, value int) func(_, _ string, c syscall.RawConn) error {
 	return func(_, _ string, c syscall.RawConn) (err error) {

@@ -95,7 +95,8 @@ func testCases() map[string]testCase {
 		"ipv6": ipVersions, "directory entries persist": directoryEntriesPersist,
 		"interleaved inotify events": interleavedEvents, "full descriptor table": fullDescriptorTable,
 		"failed syncs": failedSyncs, "mmap on a full disk": mmapOnFullDisk, "mmap across a crash": mmapAcrossCrash,
-		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "misc flags": miscFlags,
+		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
+		"shared port": sharedPort, "misc flags": miscFlags,
 		"invalid mmap access": invalidMmapAccess,
 		"chatter":             chatter(false), "chatter with extra draws": chatter(true),
 	}
