@@ -92,6 +92,9 @@ func (d *descriptors) get(fd int) *descriptor {
 // add stores x and returns its number. It uses maxDescriptors new numbers first, and then reuses free ones
 // round-robin, so that the finalizer of a stale os.File is unlikely to close an unrelated file.
 func (d *descriptors) add(x *descriptor) int {
+	if d.first > (MaxMachines+1)*detrt.FirstDescriptor {
+		panic(fmt.Sprintf("only the first %d nodes of a world can open files and sockets", MaxMachines))
+	}
 	d.numOpen++
 	if len(d.slots) < maxDescriptors {
 		d.slots = append(d.slots, x)

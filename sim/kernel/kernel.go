@@ -44,7 +44,7 @@ import (
 // Machine describes the machine of a process.
 type Machine struct {
 	Name   string
-	Number int // index of the node, from 0; less than MaxMachines
+	Number int // index of the node, from 0; see MaxMachines
 	Net    *simnet.Stack
 	Disk   *simdisk.Disk
 	// Hosts returns the names and the addresses in /etc/hosts.
@@ -55,8 +55,8 @@ type Machine struct {
 	Uptime func() time.Duration
 }
 
-// MaxMachines is the maximum number of machines: each has its own range of descriptors, and a
-// descriptor has 31 bits.
+// MaxMachines is the number of machines that can open descriptors: each has its own range of them, and a
+// descriptor has 31 bits. An attempt on a further machine aborts the run.
 const MaxMachines = 1<<31/detrt.FirstDescriptor - 2
 
 // Effects are the functions through which the kernel acts on the world.
