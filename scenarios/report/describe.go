@@ -79,7 +79,7 @@ func recoveryFindings(r verdict.Result) []page.Finding {
 		if !p.Asked || p.OK {
 			continue
 		}
-		text := fmt.Sprintf("the faults ended at %.3f s, and there was no %s in time", r.Healed.Seconds(), p.Name)
+		text := fmt.Sprintf("the faults ended at %.3f s, and the cluster did not recover in time (%s)", r.Healed.Seconds(), p.Name)
 		switch {
 		case p.Text != "":
 			text += ": " + p.Text

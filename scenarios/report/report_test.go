@@ -379,7 +379,7 @@ func TestWriteAndRead(t *testing.T) {
 		"FAILED  linearizable: violated, expected holds", "lost write: client 2 read k=c1-1 at 0.300 s from s2; c1-1 " +
 			"was overwritten by c1-2 of client 1, acknowledged at 0.220 s",
 		"election safety: at 0.333 s s1 and s2 both lead in term 2 (at most one leader per term)",
-		"the faults ended at 1.000 s, and there was no leader in time: no server leads; the last leader was s1, in " +
+		"the faults ended at 1.000 s, and the cluster did not recover in time (leader): no server leads; the last leader was s1, in " +
 			"term 2, seen until 0.350 s",
 		"late write: at 1.500 s a write of h1 with token 3, after token 4;", "simctl replay " + dir,
 	} {
@@ -395,7 +395,7 @@ func TestFindingsOfTheRecovery(t *testing.T) {
 		var r verdict.Result
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(verdict.Reached{Asked: true, Text: "not there"}))
 		found := report.Findings(r, verdict.Verdict{Check: "recovery", Got: "violated"})
-		if len(found) != 1 || !strings.Contains(found[0].Text, "in time: not there") {
+		if len(found) != 1 || !strings.Contains(found[0].Text, "): not there") {
 			t.Errorf("Findings() with Recovery.%s not reached = %+v, want one about the recovery",
 				parts.Field(i).Name, found)
 		}
@@ -427,11 +427,11 @@ func crashedRun(t *testing.T) (r report.Run, recording []byte) {
 			"found=false @0 No cluster leader"},
 		trace.Event{At: 200 * ms, Node: "s1", Kind: trace.Log, Text: "INFO election won part=raft term=2 tally=2"},
 		trace.Event{At: 200 * ms, Node: "s1", Kind: trace.Log, Text: "INFO entering leader state part=raft"},
-		trace.Event{At: 250 * ms, Kind: trace.Fault, Text: "the network cuts s1 off from the other servers"},
+		trace.Event{At: 250 * ms, Kind: trace.Fault, Text: "the network cuts s1 off from the other nodes"},
 		trace.Event{At: 260 * ms, Kind: trace.Fault, Text: "s2 gets an empty disk"},
 		trace.Event{At: 300 * ms, Node: "s1", Kind: trace.Log, Text: "INFO entering follower state part=raft"},
 		trace.Event{At: 333 * ms, Kind: trace.Check, Text: "election safety: s1 and s2 both lead in term 2"},
-		trace.Event{At: 400 * ms, Kind: trace.Fault, Text: "over: the network cuts s1 off from the other servers"},
+		trace.Event{At: 400 * ms, Kind: trace.Fault, Text: "over: the network cuts s1 off from the other nodes"},
 		trace.Event{At: 500 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "cas k c1-2"},
 		trace.Event{At: 600 * ms, Node: "s2", Kind: trace.Life, Text: "kill"},
 		trace.Event{At: 700 * ms, Node: "s1", Kind: trace.Log, Text: "INFO cut off in the middle"},
@@ -466,7 +466,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 			{Check: "invariants", Expected: "holds", Got: "violated", Text: "1 violations before the end"},
 		},
 		Faults: []verdict.Fault{{At: 250 * ms, Until: 400 * ms, Kind: "partition", Nodes: []string{"s1"},
-			Text: "the network cuts s1 off from the other servers"}},
+			Text: "the network cuts s1 off from the other nodes"}},
 		Leaders:    []verdict.Leader{{At: 200 * ms, Until: 260 * ms, Term: 2, Server: "s1"}},
 		Violations: []sim.Violation{{At: 333 * ms, Invariant: "election safety", Text: "s1 and s2 both lead in term 2"}},
 		History: []linearizability.Op{

@@ -133,16 +133,16 @@ func (s Injection) describePartition(loc location) string {
 		return fmt.Sprintf("a partition between %s and %s", strings.Join(loc.targets[:half], ", "),
 			strings.Join(loc.targets[half:], ", "))
 	case "ring":
-		return "a partition in which each server sees only its neighbours in the ring " + loc.target
+		return "a partition in which each node sees only its neighbours in the ring " + loc.target
 	case "bridge":
 		return "a partition into halves, bridged only by " + loc.target
 	case "one-way":
 		if s.cuts() == inward {
-			return "a one-way partition drops packets from the other servers to " + loc.target
+			return "a one-way partition drops packets from the other nodes to " + loc.target
 		}
-		return "a one-way partition drops packets from " + loc.target + " to the other servers"
+		return "a one-way partition drops packets from " + loc.target + " to the other nodes"
 	}
-	return "the network cuts " + loc.target + " off from the other servers"
+	return "the network cuts " + loc.target + " off from the other nodes"
 }
 
 func flap() Kind {

@@ -310,8 +310,10 @@ func (c Topology) When(s Injection) string {
 	switch r, role := c.role(s.Of); {
 	case role:
 		subject = r.Words
-	case s.Of == "" || s.Of == servers:
+	case s.Of == "":
 		subject = "a node"
+	case s.Of == servers:
+		subject = "a server"
 	case s.Of == c.Other:
 		subject = "an " + s.Of
 	}

@@ -197,11 +197,11 @@ func TestFilter(t *testing.T) {
 // TestFilterFindsFaultsOfNode checks that a node's name selects the faults that affect it.
 func TestFilterFindsFaultsOfNode(t *testing.T) {
 	for text, want := range map[string]bool{
-		"the network cuts s1 off from the other servers":     true,
+		"the network cuts s1 off from the other nodes":     true,
 		"a partition between s2, s1 and s3":                  true,
 		"over: the link from s2 to s1 is cut, on elected":    true,
-		"the network cuts s11 off from the other servers":    false,
-		"the network cuts web-s1 off from the other servers": false,
+		"the network cuts s11 off from the other nodes":    false,
+		"the network cuts web-s1 off from the other nodes": false,
 	} {
 		e := trace.Event{Kind: trace.Fault, Text: text}
 		if got := (trace.Filter{Node: "s1"}).Match(e); got != want {
