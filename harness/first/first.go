@@ -23,7 +23,7 @@ type Program struct {
 	Env      []string  // KEY=VALUE pairs that set its port
 	Loopback string    // a fixed address that is reachable only from the same machine; "": none
 	Requests []Request // HTTP requests for its routes
-	Tests    string    // the test file of package main that has a TestMain already; "": none
+	Tests    string    // the test file that has a TestMain already; "": none
 	// Import is the program's import path, for a test in another folder; "": the test is beside it.
 	Import string
 
@@ -110,11 +110,11 @@ func sources(dir string) ([]source, error) {
 	return files, nil
 }
 
-// declaringFile returns the name of the file that declares a function of package main, or "". It searches only
-// the test files if test is true, and only the other files otherwise.
+// declaringFile returns the name of the file that declares a function of package main or main_test, or "". It
+// searches only the test files if test is true, and only the other files otherwise.
 func declaringFile(files []source, name string, test bool) string {
 	for _, f := range files {
-		if f.test != test || f.ast.Name.Name != "main" {
+		if f.test != test || strings.TrimSuffix(f.ast.Name.Name, "_test") != "main" {
 			continue
 		}
 		for _, d := range f.ast.Decls {

@@ -101,6 +101,7 @@ func TestCommands(t *testing.T) {
 		"cmd/b/main.go":    "package main\nfunc main() {}",
 		"cmd/a/main.go":    "package main\nfunc main() {}",
 		"cmd/a/x_test.go":  "package main\nfunc TestMain(m *testing.M) {}",
+		"cmd/b/x_test.go":  "package main_test\nfunc TestMain(m *testing.M) {}",
 		"vendor/v/main.go": "package main\nfunc main() {}",
 		"broken/main.go":   "package main\nfunc main( {}",
 	} {
@@ -115,8 +116,10 @@ func TestCommands(t *testing.T) {
 	if found, err := Commands(dir); err != nil || !reflect.DeepEqual(found, []string{a, b}) {
 		t.Errorf("Commands() = %v, %v; want [%s %s]", found, err, a, b)
 	}
-	if p, err := Analyze(a); err != nil || !strings.HasSuffix(p.Tests, "x_test.go") {
-		t.Errorf("Analyze() = %+v, %v; want Tests to name x_test.go", p, err)
+	for _, command := range []string{a, b} {
+		if p, err := Analyze(command); err != nil || !strings.HasSuffix(p.Tests, "x_test.go") {
+			t.Errorf("Analyze(%s) = %+v, %v; want Tests to name x_test.go", command, p, err)
+		}
 	}
 	if _, err := Analyze(dir); err == nil {
 		t.Error("Analyze() of a library package succeeded, want an error")
