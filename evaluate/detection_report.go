@@ -112,7 +112,7 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 			claim.Explanation = fmt.Sprintf("The paper also has blocks with shorter pauses in between. With 16 ms instead of a quarter "+
 				"of a second, and blocks of 16 s, the ratio is %.3f", shortRatio)
 			claim.Shown = shortRatio <= c.high
-		} else {
+		} else if d.probe {
 			lossRatio := ratioIn(withLoss(), d)
 			claim.Explanation = fmt.Sprintf("A blocked member's only probe is stuck while it is sent, so there are no probes to "+
 				"postpone. Where packets are lost instead, the ratio is %.2f, and the published one lies between the two",
