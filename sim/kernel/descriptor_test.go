@@ -1,6 +1,10 @@
 package kernel
 
-import "testing"
+import (
+	"testing"
+
+	"tribune/sim/detrt"
+)
 
 // TestClosedDescriptorNumberIsReusedLast checks that add cycles through all free numbers in order, and skips
 // one that is still open.
@@ -16,5 +20,20 @@ func TestClosedDescriptorNumberIsReusedLast(t *testing.T) {
 	}
 	if d.get(keptOpen) == nil {
 		t.Errorf("get(%d) = nil, want the descriptor that stayed open", keptOpen)
+	}
+}
+
+func TestOnlyMaxMachinesOpenDescriptors(t *testing.T) {
+	for number, want := range map[int]bool{MaxMachines - 1: false, MaxMachines: true} {
+		var d descriptors
+		d.setFirst(0, (number+1)*detrt.FirstDescriptor+1)
+		func() {
+			defer func() {
+				if got := recover() != nil; got != want {
+					t.Errorf("add() on machine %d: panicked = %v, want %v", number, got, want)
+				}
+			}()
+			d.add(&descriptor{})
+		}()
 	}
 }
