@@ -31,12 +31,12 @@ func plantedSystems() harness.Systems {
 		}
 	}
 	return harness.Systems{
-		"window":  system(planted.Window),
-		"repair":  system(planted.Repair),
-		"ladder":  system(planted.Ladder(100)),
-		"tower":   system(planted.Tower),
-		"stairs":  system(planted.Ladder(40)),
-		"standby": system(planted.Standby("10.0.0.2"), planted.Standby("10.0.0.1")),
+		"window":               system(planted.Window),
+		"repair":               system(planted.Repair),
+		"three-steps":          system(planted.ThreeSteps(100)),
+		"five-steps":           system(planted.FiveSteps),
+		"three-likelier-steps": system(planted.ThreeSteps(40)),
+		"standby":              system(planted.Standby("10.0.0.2"), planted.Standby("10.0.0.1")),
 	}
 }
 
@@ -48,9 +48,9 @@ func BenchmarkSearch(b *testing.B) {
 	if _, err := systems().Find(b.Context(), "window", harness.Search{Last: 1, Cover: cover}); err != nil {
 		b.Fatal(err)
 	}
-	for _, system := range []string{"window", "repair", "ladder", "standby", "tower"} {
+	for _, system := range []string{"window", "repair", "three-steps", "standby", "five-steps"} {
 		maxCases := uint64(600) // maximum number of cases per search
-		if system == "tower" {
+		if system == "five-steps" {
 			maxCases = 1500
 		}
 		for _, kind := range []struct {
@@ -94,7 +94,7 @@ func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
 	// Whether a branch or another case finds the bug first is a matter of chance, and can change with the runtime.
 	const searches, maxCases = 30, 200
 	for i := range uint64(searches) {
-		f, err := systems().Find(t.Context(), "stairs", harness.Search{
+		f, err := systems().Find(t.Context(), "three-likelier-steps", harness.Search{
 			First: i*maxCases + 1, Last: (i + 1) * maxCases, Parallel: 1, Branch: true, Cover: []string{plantedPackage},
 		})
 		if err != nil {
@@ -110,5 +110,5 @@ func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
 		}
 		return
 	}
-	t.Errorf("Find(stairs) returned no finding with branches in %d searches, want at least one", searches)
+	t.Errorf("Find(three-likelier-steps) returned no finding with branches in %d searches, want at least one", searches)
 }

@@ -240,7 +240,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"execs":           "node n leaves the simulated world: execve /bin/ls, by syscall.Exec",
 		"invalid-utf8":    `and value "\xff`,
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",
-		"do-hangs":        "client1 did not return from Do", "check-panics": "the system's Check panics: cannot count",
+		"do-hangs":        "client1 did not return from Generate or Do", "check-panics": "the system's Check panics: cannot count",
 		"unknown-op-id":   "the system's Anomalies names operation ",
 		"unknown-op-kind": `an operation of kind "take" was generated`, "repeats": "both write register=1",
 	} {

@@ -145,7 +145,7 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 				return
 			}
 		case <-deadline:
-			r.result.Broken = n.Name() + " did not return from Do: it must return when its context ends"
+			r.result.Broken = n.Name() + " did not return from Generate or Do: Do must return when its context ends"
 			return
 		}
 	}

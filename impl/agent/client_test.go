@@ -315,7 +315,8 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 			m.wantBody(a, "PUT", "/v1/agent/"+c.path, c.body, "")
 			_, response, err := m.request(a, "GET", "/v1/health/service/web", "")
 			if err != nil || !strings.Contains(response, c.want) ||
-				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) {
+				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) ||
+				c.want == "[]" && strings.TrimSpace(response) != c.want {
 				w.Errorf("GET /v1/health/service/web after %s = %s, %v; want %s and no deregistered check",
 					c.path, response, err, c.want)
 			}

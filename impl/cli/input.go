@@ -14,14 +14,15 @@ import (
 func (c *call) input(argument string) (b []byte, err error) {
 	switch {
 	case argument == "-":
-		b, err = io.ReadAll(c.Stdin)
+		if b, err = io.ReadAll(c.Stdin); err != nil {
+			return nil, fmt.Errorf("failed to read standard input: %w", err)
+		}
 	case strings.HasPrefix(argument, "@"):
-		b, err = os.ReadFile(argument[1:])
+		if b, err = os.ReadFile(argument[1:]); err != nil {
+			return nil, fmt.Errorf("failed to read file: %w", err)
+		}
 	default:
-		return []byte(argument), nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("failed to read file: %w", err)
+		b = []byte(argument)
 	}
 	return b, nil
 }

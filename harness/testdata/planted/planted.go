@@ -62,8 +62,8 @@ func Repair(_ context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// Ladder panics after three unlikely events, without any fault. Each has a chance of one in odds every second.
-func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
+// ThreeSteps panics after three unlikely events, without any fault. Each has a chance of one in odds every second.
+func ThreeSteps(odds int) func(context.Context, host.Host, *slog.Logger) error {
 	return func(context.Context, host.Host, *slog.Logger) error {
 		for step := 0; ; time.Sleep(time.Second) {
 			if rand.IntN(odds) != 0 {
@@ -81,8 +81,8 @@ func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
 	}
 }
 
-// Tower panics after five unlikely events, without any fault. Each has a chance of one in 100 every second.
-func Tower(context.Context, host.Host, *slog.Logger) error {
+// FiveSteps panics after five unlikely events, without any fault. Each has a chance of one in 100 every second.
+func FiveSteps(context.Context, host.Host, *slog.Logger) error {
 	awaitEvent := func() {
 		for time.Sleep(time.Second); rand.IntN(100) != 0; {
 			time.Sleep(time.Second)
