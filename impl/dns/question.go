@@ -33,8 +33,8 @@ type grammar struct {
 	severalTags bool
 }
 
-// parse parses a lower-case name in domain. The rightmost keyword decides the kind of the name,
-// so that a service may be called "node".
+// parse parses a lower-case name in domain. The rightmost keyword or label with a leading underscore
+// decides the kind of the name, so that a service may be called "node".
 func (g grammar) parse(name, domain string) question {
 	labels := dns.SplitDomainName(name)
 	labels = labels[:len(labels)-dns.CountLabel(domain)]
@@ -63,7 +63,7 @@ func (g grammar) parse(name, domain string) question {
 	return g.parseLabels(emptyNonTerminal, nil, labels)
 }
 
-// parseLabels parses the labels before and after the keyword that decides the kind. Those after it are
+// parseLabels parses the labels before and after the keyword that decides the kind. Those after it must be
 // DC, DC.dc or none.
 func (g grammar) parseLabels(k kind, before, after []string) question {
 	q := g.parsePrefix(k, before)

@@ -25,7 +25,8 @@ func (r *request) recurse() *dns.Msg {
 	}
 	m, err := r.exchange(r.Server.ctx, r.msg)
 	if err != nil {
-		r.config.Logger.Warn("no recursor responded", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype], "error", err)
+		r.config.Logger.Warn("all recursors failed", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype],
+			"error", err)
 		return r.fit(reply{rcode: dns.RcodeServerFailure})
 	}
 	m.Id = r.msg.Id
@@ -37,7 +38,7 @@ func (r *request) recurse() *dns.Msg {
 	return m
 }
 
-// resolve returns the records for a host name, with our TTL: from the catalog for our own names,
+// resolve returns the records for a host name, with their TTL set to ttl: from the catalog for our own names,
 // else from a recursor. If there are none, the client has to resolve the name itself.
 func (r *request) resolve(name string, ttl time.Duration) []dns.RR {
 	var types []uint16
@@ -87,7 +88,7 @@ func (r *request) queryRecords(name string, qtype uint16) []dns.RR {
 	m, err := r.exchange(r.ctx, new(dns.Msg).SetQuestion(name, qtype).SetEdns0(queryMaxSize, false))
 	if err != nil {
 		r.recursorsFailed = true
-		r.config.Logger.Warn("no recursor responded", "name", name, "type", dns.TypeToString[qtype], "error", err)
+		r.config.Logger.Warn("all recursors failed", "name", name, "type", dns.TypeToString[qtype], "error", err)
 		return nil
 	}
 	return m.Answer
@@ -107,7 +108,7 @@ func (r *request) exchange(ctx context.Context, query *dns.Msg) (*dns.Msg, error
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%v: %w", addr, err))
 		case resp.Rcode != dns.RcodeSuccess && resp.Rcode != dns.RcodeNameError:
-			errs = append(errs, fmt.Errorf("%v answered %s", addr, dns.RcodeToString[resp.Rcode]))
+			errs = append(errs, fmt.Errorf("%v responded with %s", addr, dns.RcodeToString[resp.Rcode]))
 		default:
 			return resp, nil
 		}
@@ -148,7 +149,7 @@ func (r *request) queryRecursor(ctx context.Context, addr netip.AddrPort, query 
 	}
 }
 
-// isResponseTo reports whether m matches the ID and question of query. Late or spoofed responses do not.
+// isResponseTo reports whether m matches the ID and question of query.
 func isResponseTo(m, query *dns.Msg) bool {
 	if !m.Response || m.Id != query.Id || len(m.Question) != 1 {
 		return false

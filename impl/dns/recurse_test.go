@@ -95,7 +95,8 @@ func TestRecursionUsesSameTransport(t *testing.T) {
 			m, _ := w.exchange(query("Example.com", miekg.TypeA), tcp)
 			if text(m.Answer) != "example.com. 60 A 192.0.2.1" || !m.RecursionAvailable || m.Authoritative ||
 				m.Question[0].Name != "Example.com." {
-				t.Errorf("TCP %v: response = %v, want the recursor's answer, not authoritative", tcp, m)
+				t.Errorf("TCP %v: response = %v, want our question and the recursor's answer, with RA and without AA",
+					tcp, m)
 			}
 		}
 		if want := []string{"udp Example.com. A", "tcp Example.com. A"}; !slices.Equal(u.received(), want) {
@@ -137,11 +138,11 @@ func TestRecursorsInOrder(t *testing.T) {
 				started := time.Now()
 				m := w.lookup("example.com", miekg.TypeA)
 				if got := miekg.RcodeToString[m.Rcode]; got != c.want || time.Since(started) != c.took || !m.RecursionAvailable {
-					t.Errorf("response after %v = %v, want %s after %v", time.Since(started), m, c.want, c.took)
+					t.Errorf("response after %v = %v, want %s with RA after %v", time.Since(started), m, c.want, c.took)
 				}
 				for i, u := range upstreams {
 					if len(u.received()) != c.queries[i] {
-						t.Errorf("recursor %d received %q, want %d queries", i, u.received(), c.queries[i])
+						t.Errorf("recursor %d: queries = %q, want %d", i, u.received(), c.queries[i])
 					}
 				}
 			})
@@ -198,7 +199,7 @@ func TestMismatchedRecursorResponseIsIgnored(t *testing.T) {
 				func(m *miekg.Msg) { m.Question[0].Qtype = miekg.TypeAAAA },
 				func(m *miekg.Msg) { m.Response = false },
 				func(m *miekg.Msg) { m.Question = nil },
-				func(m *miekg.Msg) { m.Answer[0].(*miekg.A).A = net.IPv4(192, 0, 2, 1) },
+				func(m *miekg.Msg) { m.Answer[0].(*miekg.A).A = net.IPv4(192, 0, 2, 1) }, // the matching response
 			} {
 				m := respondWith(0, "example.com. 60 A 203.0.113.66")(q)
 				change(m)

@@ -65,7 +65,7 @@ func newServerMetrics(c Config) serverMetrics {
 		domain:  r.Times("dns.domain_query", "duration of DNS queries other than reverse queries"),
 		reverse: r.Times("dns.ptr_query", "duration of reverse DNS queries"),
 		stale: r.Counter("dns.stale_queries",
-			"lookups for DNS whose answer was more than five seconds behind the leader", nil),
+			"reads for DNS queries whose result was more than five seconds stale", nil),
 	}
 }
 
@@ -171,7 +171,7 @@ func (s *Server) rulesFor(settings Settings) (*rules, error) {
 	return r, nil
 }
 
-// listensOn reports whether this server listens at an address.
+// listensOn reports whether packets sent to addr may reach this server.
 func (s *Server) listensOn(addr netip.AddrPort) (bool, error) {
 	for _, sock := range s.sockets {
 		if isSelf, err := s.reaches(addr, addrPort(sock.tcp.Addr())); isSelf || err != nil {
@@ -181,7 +181,7 @@ func (s *Server) listensOn(addr netip.AddrPort) (bool, error) {
 	return false, nil
 }
 
-// reaches reports whether packets sent to addr arrive at a local socket that listens on bound.
+// reaches reports whether packets sent to addr may arrive at a local socket that listens on bound.
 func (s *Server) reaches(addr, bound netip.AddrPort) (bool, error) {
 	if addr.Port() != bound.Port() {
 		return false, nil

@@ -18,7 +18,7 @@ import (
 	"tribune/impl/dns"
 )
 
-func TestRcodesOfInvalidQueries(t *testing.T) {
+func TestRcodesOfUnusualQueries(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		set  func(*miekg.Msg)
@@ -54,7 +54,7 @@ func TestRcodesOfInvalidQueries(t *testing.T) {
 					}
 					m := new(miekg.Msg)
 					if err := m.Unpack(b); err != nil || m.Rcode != c.want || m.Id != q.Id || m.Opcode != q.Opcode {
-						t.Errorf("TCP %v: response = %v, %v; want rcode %d with the query's ID and opcode",
+						t.Errorf("TCP %v: response = %v, %v; want rcode %d (-1: no response), same ID and opcode",
 							tcp, m, err, c.want)
 					}
 				}
@@ -158,7 +158,7 @@ func TestTCPConnectionServesQueriesUntilIdle(t *testing.T) {
 	})
 }
 
-// flood sends queries without reading responses until the server cannot send any more.
+// flood sends 40 queries over TCP without reading the responses, and waits until the server blocks.
 func (w *world) flood() net.Conn {
 	c, err := w.client.Dial(w.Context(), "tcp", serverAddr.String())
 	if err != nil {

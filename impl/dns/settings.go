@@ -26,7 +26,7 @@ type Settings struct {
 	OnlyPassing        bool // exclude instances with a warning
 	EnableTruncate     bool // set the TC bit if UDPAnswerLimit or the size limit shortens our own UDP response
 	UDPAnswerLimit     int  // maximum answers from the catalog for a client limited to 512 bytes; 0: no limit
-	ARecordLimit       int  // maximum A and AAAA records in the answer for a service or query; 0: no limit
+	ARecordLimit       int  // maximum instance addresses in the answer for a service or prepared query; 0: no limit
 	DisableCompression bool // do not compress names, except to make a recursor's response fit
 	NodeMetaTXT        bool // add node metadata as TXT records to the additional section
 

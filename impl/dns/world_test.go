@@ -123,7 +123,7 @@ func (f *fake) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List
 func instance(n api.Node, s api.NodeService, status string) api.CheckServiceNode {
 	return api.CheckServiceNode{Node: &n, Service: &s, Checks: []api.HealthCheck{
 		{Node: n.Node, CheckID: api.SerfCheckID, Status: api.HealthPassing},
-		{Node: n.Node, CheckID: "own", ServiceID: s.ID, Status: status},
+		{Node: n.Node, CheckID: "service", ServiceID: s.ID, Status: status},
 	}}
 }
 

@@ -2,7 +2,7 @@
 // of a datacenter (Consul documentation: Events).
 //
 // Events are sent in Consul's format: a serf user event with a prefix before the event's name. Its
-// payload is the event in msgpack, including its filters. Every agent receives it, and applies the
+// payload is the event in msgpack, including its filters. Each agent that receives it applies the
 // filters itself. An agent keeps its last 256 events in a list, in the order of arrival.
 //
 // # Guarantees
@@ -14,8 +14,10 @@
 // # The index of a list
 //
 // A list has no raft index. Its index is derived from the ID of its last event (Index), so it
-// identifies the last event that a reader has seen and does not count events. It is not monotonic: a read
-// blocks while the index equals the reader's.
+// identifies the last event that a reader has seen and does not count events. It is not monotonic, so a read
+// blocks only while the index equals the reader's.
+//
+// # Files
 //
 //   - event.go fires and receives events.
 //   - list.go keeps and lists received events.

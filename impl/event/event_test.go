@@ -143,7 +143,8 @@ func TestInvalidEvents(t *testing.T) {
 		_, err := e.EventFire(t.Context(), api.EventFireRequest{Event: c.event,
 			WriteOptions: api.WriteOptions{Datacenter: c.dc}})
 		if err == nil || !strings.HasPrefix(err.Error(), c.want) || fault.Of(err) != c.kind {
-			t.Errorf("EventFire(%+v) = %v of kind %v, want %q of kind %v", c.event, err, fault.Of(err), c.want, c.kind)
+			t.Errorf("EventFire(%+v) = %v of kind %v, want prefix %q and kind %v",
+				c.event, err, fault.Of(err), c.want, c.kind)
 		}
 	}
 }

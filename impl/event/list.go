@@ -23,7 +23,7 @@ const maxEvents = 256
 type list struct {
 	mu      sync.Mutex
 	events  []api.UserEvent
-	changed chan struct{} // closed and replaced at each event
+	changed chan struct{} // closed and replaced when an event is added
 }
 
 // add appends an event, unless its ID is already listed, and reports whether it did.

@@ -14,13 +14,13 @@ type Kind uint8
 // The kinds. The numbers are sent between servers.
 const (
 	Internal    Kind = 0 // the default; also for invalid requests to which Consul responds with HTTP 500
-	NoLeader    Kind = 1 // no leader is known; nothing was done
-	NotLeader   Kind = 2 // the server is not the leader; nothing was done
+	NoLeader    Kind = 1 // no leader is known, or the server has not caught up with one; nothing was done
+	NotLeader   Kind = 2 // the server is not the leader, or is shutting down; nothing was done
 	Invalid     Kind = 3 // the request is invalid
 	NotFound    Kind = 4
 	Denied      Kind = 5
 	TooLarge    Kind = 6
-	Unavailable Kind = 7  // the server is unreachable or cannot serve the request; nothing was done
+	Unavailable Kind = 7  // the server is unreachable or unable to serve; no effect, unless the call is an rpc.Stream
 	Unknown     Kind = 8  // the request may or may not have taken effect
 	Busy        Kind = 9  // over a limit; nothing was done
 	Later       Kind = 10 // like Busy, but no other server can serve the request either: retry later

@@ -10,7 +10,7 @@ import (
 )
 
 func TestOf(t *testing.T) {
-	inner := fault.New(fault.NotLeader, "server %d does not lead", 2)
+	inner := fault.New(fault.NotLeader, "server %d is not the leader", 2)
 	for _, c := range []struct {
 		name string
 		err  error
@@ -19,10 +19,10 @@ func TestOf(t *testing.T) {
 	}{
 		{"no error", nil, fault.Internal, ""},
 		{"an error without a kind", io.EOF, fault.Internal, "EOF"},
-		{"a fault", inner, fault.NotLeader, "server 2 does not lead"},
-		{"wrapped by fmt", fmt.Errorf("reading: %w", inner), fault.NotLeader, "reading: server 2 does not lead"},
-		{"a fault that wraps a fault", fault.Wrap(fault.Unknown, inner), fault.Unknown, "server 2 does not lead"},
-		{"joined", errors.Join(io.EOF, inner), fault.NotLeader, "EOF\nserver 2 does not lead"},
+		{"an error with a kind", inner, fault.NotLeader, "server 2 is not the leader"},
+		{"wrapped by fmt", fmt.Errorf("reading: %w", inner), fault.NotLeader, "reading: server 2 is not the leader"},
+		{"the outer kind wins", fault.Wrap(fault.Unknown, inner), fault.Unknown, "server 2 is not the leader"},
+		{"joined", errors.Join(io.EOF, inner), fault.NotLeader, "EOF\nserver 2 is not the leader"},
 		{"a plain error given a kind", fault.Wrap(fault.Denied, io.EOF), fault.Denied, "EOF"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
