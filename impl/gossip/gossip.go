@@ -231,7 +231,8 @@ func counters(c Config) map[serf.EventType]metrics.Counter {
 	return map[serf.EventType]metrics.Counter{
 		serf.EventMemberJoin: r.Counter("serf.member.join",
 			"members that joined or rejoined the gossip pool", network),
-		serf.EventMemberLeave: r.Counter("serf.member.left", "members that left the gossip pool gracefully", network),
+		serf.EventMemberLeave: r.Counter("serf.member.left",
+			"members that left the gossip pool, gracefully or by force-leave", network),
 		serf.EventMemberFailed: r.Counter("serf.member.failed",
 			"members of the gossip pool that were declared failed", network),
 		serf.EventUser: r.Counter("serf.events", "events that agents fired", network),
@@ -469,7 +470,7 @@ func (p *Pool) Leave() error {
 // Remove moves a failed member to "left"; with prune it removes the member. A live member refutes
 // the leave and stays. It is never pruned, because memberlist reports a join only for a member that it
 // considered dead, so serf would not list it again. It is an error if the name is unknown, or if it
-// belongs to a live member and no third member is alive.
+// belongs to a live member and nobody but that member and this agent is alive.
 func (p *Pool) Remove(name string, prune bool) error {
 	status, othersAlive := 0, 0
 	for _, m := range p.serf.Members() {

@@ -42,8 +42,8 @@ func TestRestartWithNewAddress(t *testing.T) {
 				for i := 1; i <= 2; i++ {
 					m := w.pool(i).Members()[2]
 					if m.Addr != tt.want.String() || (m.Status == gossip.StatusAlive) != (tt.want == addr(9)) {
-						w.Errorf("after %v, %s lists %s at %s with status %d, want %s (alive only if new)",
-							tt.wait, name(i), m.Name, m.Addr, m.Status, tt.want)
+						w.Errorf("after %v, %s lists %s at %s with status %d, want address %s and alive = %t",
+							tt.wait, name(i), m.Name, m.Addr, m.Status, tt.want, tt.want == addr(9))
 					}
 				}
 			})
