@@ -11,12 +11,12 @@ import (
 	"tribune/impl/filter"
 )
 
-func matches(expression string, c crate) (bool, error) {
-	keep, err := filter.By[crate](expression)
+func matches(expression string, c config) (bool, error) {
+	keep, err := filter.By[config](expression)
 	if err != nil {
 		return false, err
 	}
-	kept, err := keep([]crate{c})
+	kept, err := keep([]config{c})
 	return len(kept) == 1, err
 }
 
@@ -27,7 +27,7 @@ func TestQuotedTextIsComparedAsWritten(t *testing.T) {
 		"Labels[%q] == v", "any Items as i { i.Name == %q }",
 	} {
 		for _, stored := range texts {
-			c := crate{Name: stored, Items: []item{{stored, []string{stored}}}, Labels: map[string]string{stored: "v"}}
+			c := config{Name: stored, Items: []item{{stored, []string{stored}}}, Labels: map[string]string{stored: "v"}}
 			for _, text := range texts {
 				expression := fmt.Sprintf(format, text)
 				if got, err := matches(expression, c); err != nil || got != (text == stored) {
@@ -46,7 +46,7 @@ func TestLargeAndUnusualExpressions(t *testing.T) {
 		{nested("Items.Name == x and ", "", 10000), "true"},
 		{nested("(Items.Name == y or ", ")", 1000), "true"},
 		{nested("any Items as i {", "}", 3), "true"},
-		{`Lid is nil and Lid.Name == "" and Items.7.Name != x and all not in Items.Tags`, "true"},
+		{`Owner is nil and Owner.Name == "" and Items.7.Name != x and all not in Items.Tags`, "true"},
 		{nested("Items.Name == x and ", "", 40000), "the limit is 262144"},
 		{nested("(", ")", 1001), "nested more than 1000 deep"},
 		{nested("not ", "", 1001), "nested more than 1000 deep"},
@@ -55,7 +55,7 @@ func TestLargeAndUnusualExpressions(t *testing.T) {
 		{"Name ==", `1:8 (7): no match found, expected: "-", "0", `},
 		{"(Name == a\n b", `2:2 (12): no match found, expected: ")"`},
 	} {
-		got := fmt.Sprint(matches(tt.expression, crate{Name: "a", Items: []item{{Name: "x"}}}))
+		got := fmt.Sprint(matches(tt.expression, config{Name: "a", Items: []item{{Name: "x"}}}))
 		if !strings.Contains(got, tt.want) {
 			t.Errorf("filter %.60s = %s, want %s", tt.expression, got, tt.want)
 		}
@@ -65,11 +65,11 @@ func TestLargeAndUnusualExpressions(t *testing.T) {
 func TestAgreesWithBexpr(t *testing.T) {
 	word := rapid.SampledFrom([]string{"a", "b", "ab", ""})
 	formats := rapid.SampledFrom([]string{
-		"Name==%q", "Labels.a != %q", "%q in Lid.Tags", "%q not in Labels", "Labels.b contains %q",
-		"Labels.a not matches %q", "Labels[%q] is empty", "Labels[%q] is not empty", `"/Lid/Name" == %q`,
-		"Count == -1 or Name not contains %q", "Lid.Tags is nil and Name matches %q",
+		"Name==%q", "Labels.a != %q", "%q in Owner.Tags", "%q not in Labels", "Labels.b contains %q",
+		"Labels.a not matches %q", "Labels[%q] is empty", "Labels[%q] is not empty", `"/Owner/Name" == %q`,
+		"Count == -1 or Name not contains %q", "Owner.Tags is nil and Name matches %q",
 		"(any Labels as k { k == %q })", "(all Labels as _, v { v != %q })",
-		"(any Lid.Tags as i, tag { i == 1 and tag == %q })",
+		"(any Owner.Tags as i, tag { i == 1 and tag == %q })",
 	})
 	var generate func(t *rapid.T, depth int) string
 	generate = func(t *rapid.T, depth int) string {
@@ -86,11 +86,11 @@ func TestAgreesWithBexpr(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 10 {
-			c := crate{
+			c := config{
 				Name:   word.Draw(t, "name"),
 				Count:  rapid.IntRange(-1, 1).Draw(t, "count"),
 				Labels: rapid.MapOfN(word, word, 0, 3).Draw(t, "labels"),
-				Lid:    &item{word.Draw(t, "lid"), rapid.SliceOfN(word, 0, 3).Draw(t, "tags")},
+				Owner:  &item{word.Draw(t, "owner"), rapid.SliceOfN(word, 0, 3).Draw(t, "tags")},
 			}
 			want, wantErr := reference.Evaluate(c)
 			if got, err := matches(expression, c); got != want || err != nil || wantErr != nil {

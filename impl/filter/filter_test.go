@@ -47,30 +47,30 @@ func TestByValidatesExpressionAgainstType(t *testing.T) {
 		`any Labels as k, v { v.x == "y" }`,
 		`all Items as i { Items.Name == "x" }`, `any Items as i { any i.Tags as t { t.x == "y" } }`,
 	} {
-		if _, err := filter.By[crate](expression); err == nil || fault.Of(err) != fault.Internal ||
+		if _, err := filter.By[config](expression); err == nil || fault.Of(err) != fault.Internal ||
 			!strings.HasPrefix(err.Error(), "Failed to create boolean expression evaluator: ") {
 			t.Errorf("By(%q) = %v, want an internal error about the evaluator", expression, err)
 		}
 	}
-	_, err := filter.By[crate](`Items.Color == "red"`)
+	_, err := filter.By[config](`Items.Color == "red"`)
 	if want := `Selector "Items.Color" is not valid`; err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("By() with an unknown field = %v, want %s", err, want)
 	}
 	for _, expression := range []string{
-		`Indexed.Index == 1 and Lid is nil`, `Labels.any != "x" and "y" not in Labels`,
+		`Indexed.Index == 1 and Owner is nil`, `Labels.any != "x" and "y" not in Labels`,
 		`any Labels as k { k == "x" }`, `any Labels as _, v { v == "x" }`,
 		`any Items as i { any i.Tags as n, t { t == "x" and n == 0 and i.Name != Name } }`, `Labels["a b"] == "x"`,
-		`Lid.Tags.0 == "x" or Count == 1`,
+		`Owner.Tags.0 == "x" or Count == 1`,
 	} {
-		if _, err := filter.By[crate](expression); err != nil {
+		if _, err := filter.By[config](expression); err != nil {
 			t.Errorf("By(%q) failed: %v", expression, err)
 		}
 	}
 }
 
-type crate struct {
+type config struct {
 	Name   string
-	Lid    *item
+	Owner  *item
 	Labels map[string]string
 	Items  []item
 	Count  int
@@ -82,11 +82,11 @@ type crate struct {
 type Indexed struct{ Index int }
 
 func TestFieldOfObjectsInList(t *testing.T) {
-	all := []crate{
-		{Name: "a", Lid: &item{}, Items: []item{{Name: "x", Tags: []string{"red"}}, {Name: "y"}},
+	all := []config{
+		{Name: "a", Owner: &item{}, Items: []item{{Name: "x", Tags: []string{"red"}}, {Name: "y"}},
 			Labels: map[string]string{`k "1"`: `v\`}},
-		{Name: "b", Items: []item{{Name: "y"}}, Lid: &item{Name: "x"}},
-		{Name: "c", Lid: &item{}, secret: "x"},
+		{Name: "b", Items: []item{{Name: "y"}}, Owner: &item{Name: "x"}},
+		{Name: "c", Owner: &item{}, secret: "x"},
 	}
 	for expression, want := range map[string]string{
 		`Items.Name == "x"`:                                           "a",
@@ -104,14 +104,14 @@ func TestFieldOfObjectsInList(t *testing.T) {
 		`Items.Name == "x" or (Name == "c" or Name == b)`:             "abc",
 		`Items is not empty and Items.0.Name == "y"`:                  "b",
 		`"/Items/Name" == "x"`:                                        "a",
-		`Lid.Name == "x" and Items.Name == "y"`:                       "b",
+		`Owner.Name == "x" and Items.Name == "y"`:                     "b",
 		`Items.Name == "y" and (any Items as i { i.Name == "x" })`:    "a",
 		`Items.Name == "y" and (any Items as n, i { i.Name == "x" })`: "a",
 		`Items.Name == "y" and (any Items as _, i { i.Name == "x" })`: "a",
 		`Items.Name == "y" and (all Items as n, _ { n == 0 })`:        "b",
 		"Items.Name == \"x\" and Labels[`k \"1\"`] == \"v\\\\\"":      "a",
 	} {
-		keep, err := filter.By[crate](expression)
+		keep, err := filter.By[config](expression)
 		if err != nil {
 			t.Errorf("By(%q) failed: %v", expression, err)
 			continue
@@ -129,16 +129,18 @@ func TestFieldOfObjectsInList(t *testing.T) {
 
 type port struct{ Host, Port string }
 
-type site struct {
+type node struct {
 	Name  string
 	Ports map[string]port
-	Near  map[string]map[string]port
+	Peers map[string]map[string]port
 }
 
 func TestMissingMapKey(t *testing.T) {
-	all := []site{
-		{Name: "a", Ports: map[string]port{"wan": {"h", "1"}}, Near: map[string]map[string]port{"x": {"y": {"h", "1"}}}},
-		{Name: "b", Ports: map[string]port{"lan": {"h", "1"}, "wan": {"", "2"}}, Near: map[string]map[string]port{"x": {}}},
+	all := []node{
+		{Name: "a", Ports: map[string]port{"wan": {"h", "1"}},
+			Peers: map[string]map[string]port{"x": {"y": {"h", "1"}}}},
+		{Name: "b", Ports: map[string]port{"lan": {"h", "1"}, "wan": {"", "2"}},
+			Peers: map[string]map[string]port{"x": {}}},
 		{Name: "c", Ports: map[string]port{"lan": {"h", "1"}}},
 		{Name: "d"},
 	}
@@ -156,19 +158,19 @@ func TestMissingMapKey(t *testing.T) {
 		`"/Ports/wan/Host" contains "h"`:                "a",
 		`Ports["no such"].Host == ""`:                   "",
 		`Ports.wan.Port != "1" and Ports.lan.Port == 1`: "bc",
-		`Near.x.y.Port == 1`:                            "a",
-		`Near.x.y.Port != 1`:                            "bcd",
-		`Near.x.y is nil`:                               "bcd",
+		`Peers.x.y.Port == 1`:                           "a",
+		`Peers.x.y.Port != 1`:                           "bcd",
+		`Peers.x.y is nil`:                              "bcd",
 	} {
-		keep, err := filter.By[site](expression)
+		keep, err := filter.By[node](expression)
 		if err != nil {
 			t.Errorf("By(%q) failed: %v", expression, err)
 			continue
 		}
 		kept, err := keep(all)
 		got := ""
-		for _, p := range kept {
-			got += p.Name
+		for _, n := range kept {
+			got += n.Name
 		}
 		if err != nil || got != want {
 			t.Errorf("filter %s kept %q, %v; want %q", expression, got, err, want)
@@ -186,9 +188,9 @@ func FuzzExpression(f *testing.F) {
 		f.Add(expression)
 	}
 	f.Fuzz(func(t *testing.T, expression string) {
-		keep, err := filter.By[crate](expression)
+		keep, err := filter.By[config](expression)
 		if err == nil {
-			_, err = keep([]crate{{Name: "a", Items: []item{{Name: "x", Tags: []string{"y"}}}}})
+			_, err = keep([]config{{Name: "a", Items: []item{{Name: "x", Tags: []string{"y"}}}}})
 		}
 		if err != nil && fault.Of(err) != fault.Internal {
 			t.Errorf("expression %q: error = %v, want none or fault.Internal", expression, err)

@@ -90,7 +90,7 @@ func (s *scanner) word() string {
 func (s *scanner) quoted() string {
 	literal, err := strconv.QuotedPrefix(s.rest())
 	if err != nil {
-		s.expected("a closed string with valid escapes; backslashes are literal between back quotes")
+		s.expected("a terminated string with valid escapes; backslashes are literal between back quotes")
 		return ""
 	}
 	s.pos += len(literal)

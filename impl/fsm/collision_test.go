@@ -17,16 +17,16 @@ import (
 func genNameGroup() *rapid.Generator[[]string] {
 	return rapid.SampledFrom([][]string{
 		{"s", "S", "ſ"},                        // ſ folds to s, but its lower case differs
-		{"k", "K", "\u212a"},                   // the Kelvin sign is shorter in lower case
+		{"k", "K", "\u212a"},                   // the Kelvin sign has fewer bytes in lower case
 		{"i", "İ", "ı"},                        // İ is i in lower case, but does not fold to it
 		{"\xff", "\xfe", "\ufffd"},             // strings.ToLower replaces invalid UTF-8
-		{"a", "a\x00a", "a\x00a\x00a"},         // a zero byte separates the parts of a key
+		{"a", "a\x00a", "a\x00a\x00a"},         // a zero byte separates the fields of an index key
 		{"a", "a\x00", "\x00a", "\x00"},        // and ends each of them
-		{"s", "ſ", "s\x00ſ", "S\x00s\x00\xff"}, // all at once
+		{"s", "ſ", "s\x00ſ", "S\x00s\x00\xff"}, // folding, zero bytes and invalid UTF-8 together
 	})
 }
 
-// commandGen generates commands whose names, IDs and keys all come from one group.
+// commandGen generates commands whose names, IDs and keys are drawn from one group.
 type commandGen struct {
 	t     *rapid.T
 	names []string

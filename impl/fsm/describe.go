@@ -92,7 +92,7 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	case CoordinateType:
 		var r api.CoordinateBatch
 		err := d.Decode(&r)
-		return fmt.Sprintf("of %d nodes", len(r.Updates)), err
+		return fmt.Sprintf("(updates: %d)", len(r.Updates)), err
 	case AuthorityType:
 		var r api.CAInstallRequest
 		err := d.Decode(&r)
@@ -100,7 +100,7 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	case TxnType:
 		var r api.TxnRequest
 		err := d.Decode(&r)
-		return fmt.Sprintf("of %d operations", len(r.Ops)), err
+		return fmt.Sprintf("(operations: %d)", len(r.Ops)), err
 	case ACLType:
 		var r api.ACLApplyRequest
 		err := d.Decode(&r)
@@ -135,7 +135,7 @@ func describeRegistration(r api.RegisterRequest) string {
 func describeKV(r api.KVApplyRequest) string {
 	text := join(string(r.Op), r.Entry.Key)
 	if r.Op == api.KVCAS || r.Op == api.KVDeleteCAS {
-		text += fmt.Sprintf(" if at %d", r.Entry.ModifyIndex)
+		text += fmt.Sprintf(" if at index %d", r.Entry.ModifyIndex)
 	}
 	return join(text, labeled("session", r.Entry.Session))
 }

@@ -16,7 +16,7 @@ func TestDescribe(t *testing.T) {
 	}{
 		"kv set a/b": {fsm.KVSType, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a/b",
 			Value: []byte("secret")}}},
-		"kv cas a if at 7": {fsm.KVSType, api.KVApplyRequest{Op: api.KVCAS, Entry: api.DirEntry{Key: "a",
+		"kv cas a if at index 7": {fsm.KVSType, api.KVApplyRequest{Op: api.KVCAS, Entry: api.DirEntry{Key: "a",
 			RaftIndex: api.RaftIndex{ModifyIndex: 7}}}},
 		"kv lock a session x-y": {fsm.KVSType, api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "a",
 			Session: "x-y"}}},
@@ -28,11 +28,11 @@ func TestDescribe(t *testing.T) {
 			Session: api.Session{ID: "x-y", Node: "n", TTL: "15s"}}},
 		"query create q-r best": {fsm.QueryType, api.QueryApplyRequest{Op: api.QueryCreate,
 			Query: api.PreparedQuery{ID: "q-r", Name: "best"}}},
-		"tombstone up to 9":      {fsm.TombstoneType, fsm.ReapRequest{UpTo: 9}},
-		"coordinates of 2 nodes": {fsm.CoordinateType, api.CoordinateBatch{Updates: make([]api.NodeCoordinate, 2)}},
-		"txn of 3 operations":    {fsm.TxnType, api.TxnRequest{Ops: make([]api.TxnOp, 3)}},
-		"critical time":          {fsm.CriticalTimeType, api.CriticalTimeRequest{}},
-		"type 250":               {250, 1},
+		"tombstone up to 9":        {fsm.TombstoneType, fsm.ReapRequest{UpTo: 9}},
+		"coordinates (updates: 2)": {fsm.CoordinateType, api.CoordinateBatch{Updates: make([]api.NodeCoordinate, 2)}},
+		"txn (operations: 3)":      {fsm.TxnType, api.TxnRequest{Ops: make([]api.TxnOp, 3)}},
+		"critical time":            {fsm.CriticalTimeType, api.CriticalTimeRequest{}},
+		"type 250":                 {250, 1},
 	} {
 		b, err := f.Encode(c.kind, c.request)
 		if err != nil {

@@ -106,7 +106,7 @@ func genNonKV(t *rapid.T) (fsm.Type, any) {
 			api.QueryDelete}).Draw(t, "query op")
 		return fsm.QueryType, api.QueryApplyRequest{Op: op, Query: api.PreparedQuery{
 			ID: rapid.SampledFrom([]string{"q1", "q2"}).Draw(t, "query"), Name: node,
-			Session:  rapid.SampledFrom([]string{"", id}).Draw(t, "for"),
+			Session:  rapid.SampledFrom([]string{"", id}).Draw(t, "query session"),
 			Service:  api.ServiceQuery{Service: rapid.SampledFrom([]string{"web", "${name.full}", "${"}).Draw(t, "service")},
 			Template: api.QueryTemplate{Type: rapid.SampledFrom([]string{"", api.QueryNamePrefix}).Draw(t, "template")},
 		}}

@@ -67,8 +67,8 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 	}
 	index := max(f.StateIndex(raftIndex), c.Index+1)
 	next.Restore = restore.Status{Last: restore.Record{ID: c.ID, Index: index, Offset: index - raftIndex, Grace: c.Grace}}
-	// The leader stamps each lock request with the sessions' index (AsOf), to show which lock-delays it has seen.
-	// Raise that index, so that requests stamped after the restore cover the locks that the restore releases.
+	// The leader stamps each lock request with the index of the session table (AsOf), and a newer lock-delay record
+	// refuses the lock. Raise that index, so that the restore's records do not refuse requests stamped after it.
 	next.Sessions.Index = index
 	lockDelays := map[string]time.Duration{}
 	for _, s := range old.Sessions.Sessions {
@@ -78,11 +78,11 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 		if err := next.insert(tx); err != nil {
 			return err
 		}
-		lost, err := kv.Supersede(tx, index, old.KV, lockDelays)
+		lostLocks, err := kv.Supersede(tx, index, old.KV, lockDelays)
 		if err != nil {
 			return err
 		}
-		for _, l := range slices.Concat(newDelays(next.KV, old.KV), lost) {
+		for _, l := range slices.Concat(newDelays(next.KV, old.KV), lostLocks) {
 			f.setLockDelay(l.Key, l.Delay)
 		}
 		f.offset.Store(next.Restore.Last.Offset)

@@ -163,7 +163,8 @@ func TestRestoreKeepsLockGuarantees(t *testing.T) {
 		}
 		r.write(api.KVLock, "lost", "s")
 		if got := r.state().KV; got.Entries[1].LockIndex != 2 || len(got.LockMarks) != 0 {
-			t.Errorf("after locking again: entry %+v, marks %v; want LockIndex 2 and no marks", got.Entries[1], got.LockMarks)
+			t.Errorf("after locking again: entry %+v, LockMarks %v; want LockIndex 2 and no LockMarks",
+				got.Entries[1], got.LockMarks)
 		}
 	}
 }

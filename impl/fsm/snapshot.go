@@ -67,7 +67,7 @@ func decodeState(from io.Reader, handle *codec.MsgpackHandle) (*State, error) {
 	r := bufio.NewReader(from)
 	header, err := r.ReadSlice('\n')
 	if err != nil {
-		return nil, fmt.Errorf("incomplete header: %w", err)
+		return nil, fmt.Errorf("read the header: %w", err)
 	}
 	var format int
 	if _, err := fmt.Sscanf(string(header), snapshotHeader, &format); err != nil || format < 1 || format > newestFormat {
@@ -89,8 +89,8 @@ func (f *FSM) load(tx *store.Txn, from io.Reader) error {
 	if err := s.insert(tx); err != nil {
 		return err
 	}
-	for _, lost := range s.KV.Freed {
-		f.setLockDelay(lost.Key, lost.Delay)
+	for _, record := range s.KV.Freed {
+		f.setLockDelay(record.Key, record.Delay)
 	}
 	f.offset.Store(s.Restore.Last.Offset)
 	return nil

@@ -54,7 +54,7 @@ func lockDelayForgotten() Mutant {
 			Name: "lock-delay-forgotten",
 			Why:  "as leader it grants a lock before the last holder knows of its session's end",
 			File: "tribune/impl/fsm/snapshot.go",
-			Old:  "	for _, lost := range s.KV.Freed {\n		f.setLockDelay(lost.Key, lost.Delay)\n	}\n",
+			Old:  "	for _, record := range s.KV.Freed {\n		f.setLockDelay(record.Key, record.Delay)\n	}\n",
 			New:  "",
 		}},
 	}
