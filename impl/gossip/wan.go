@@ -29,7 +29,7 @@ func OnlyWAN(m api.Member) error {
 	return nil
 }
 
-// CoordinateOf returns the coordinate that a member of the WAN pool had at its last successful probe, or
+// CoordinateOf returns the last valid coordinate that a member of the WAN pool sent in response to a probe, or
 // nil if none is known. For this agent it returns the current coordinate. A LAN pool keeps no coordinates of other
 // members: those are in the catalog.
 func (p *Pool) CoordinateOf(name string) *api.Coordinate {

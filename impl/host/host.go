@@ -41,7 +41,7 @@ type Host interface {
 // Exec runs commands.
 type Exec interface {
 	// Run runs a command and returns its exit status. Background processes of the command continue;
-	// their output is lost after a moment. If the context ends first, Run stops the command as
+	// their output is discarded soon after it exits. If the context ends first, Run stops the command as
 	// described at Command.Grace, and returns an error that wraps the context's cause. If the
 	// command ends on its own within its grace period, Run returns its status. Run also returns an error if
 	// the command could not be started or died of a signal.

@@ -244,7 +244,7 @@ func TestMakeDir(t *testing.T) {
 	}
 }
 
-// A data directory's parent often belongs to another user; permission to enter it must be enough.
+// A data directory's parent often belongs to another user; MakeDir must not need permission to read it.
 func TestMakeDirInUnreadableParent(t *testing.T) {
 	fsys := host.Real().FS()
 	parent := path.Join(t.TempDir(), "parent")
@@ -306,11 +306,11 @@ func TestLockEndsWithProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = holder.Wait() // returns an error for the killed process
-	held, err := fsys.Lock(name)
+	lock, err := fsys.Lock(name)
 	if err != nil {
 		t.Fatalf("Lock() after the holder was killed = %v, want nil", err)
 	}
-	if err := held.Close(); err != nil {
+	if err := lock.Close(); err != nil {
 		t.Error(err)
 	}
 }

@@ -22,7 +22,7 @@ const (
 	outlierResidual = .15 // relative residual at which a peer's weight is halved
 
 	// Round trips shorter than minRTT seconds are weighted as if they took minRTT. Every coarseEvery-th step
-	// uses coarseMinRTT instead, which weakens the pull of nearby members so that a whole site can move.
+	// uses coarseMinRTT instead, which weakens the pull of nearby members so that they can move as a group.
 	minRTT       = .003
 	coarseMinRTT = .05
 	coarseEvery  = 4
@@ -44,7 +44,7 @@ type fit struct {
 	peers     []peer
 	probes    int       // number of probes so far
 	recent    []float64 // the last relative residuals, signed; at most shiftWindow
-	meanError float64   // mean absolute relative residual over the peers
+	meanError float64   // mean absolute relative residual over the peers, each capped at errorMax
 }
 
 // peer is a probed member.

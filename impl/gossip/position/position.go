@@ -3,13 +3,13 @@
 //
 // A Client runs two estimators on the same probes. Vivaldi (F. Dabek et al., 2004), as
 // serf implements it, corrects the coordinate a little after each probe. The fit (fit.go)
-// solves for the coordinate that best matches the round trips to the last 64 members probed.
+// solves for the coordinate that best matches the round trips to up to 64 recently probed members.
 // The fit is more accurate on the Internet, Vivaldi in clusters with a few sites of many members.
-// The member's own coordinate is the one that predicted its recent probes better.
+// A member uses the estimator that predicted its recent round trips better, with hysteresis.
 //
-// A member advertises Vivaldi's coordinate, and the fit's while that is in use (Advertisement). Vivaldi uses only
-// Vivaldi's coordinates, as in a cluster of unmodified serf members. Fitted coordinates would disturb serf's
-// members, since they lack the dynamics that Vivaldi's steps expect.
+// A member advertises Vivaldi's coordinate, and the fit's while that is in use (Advertisement). Vivaldi is updated
+// only with the other members' Vivaldi coordinates, as in a cluster of unmodified serf members: fitted
+// coordinates would disturb it.
 //
 // `simctl evaluate coordinates` measures both.
 package position
@@ -33,7 +33,7 @@ const (
 	// shortestRTT is the lower bound on a round trip, in seconds, since a coarse clock may measure 0.
 	shortestRTT = 1e-6
 
-	// compareWindow is the number of probes on which the estimators are compared, and
+	// compareWindow is the maximum number of probes on which the estimators are compared, and
 	// minCompared the number needed for a first choice.
 	compareWindow = 64
 	minCompared   = 20
@@ -49,11 +49,11 @@ const (
 type Advertisement struct {
 	// Coordinate is Vivaldi's.
 	coordinate.Coordinate
-	// Fitted, if set, is more accurate. serf's members ignore it.
+	// Fitted is the fit's coordinate, or nil while the member uses Vivaldi's. serf's members ignore it.
 	Fitted *coordinate.Coordinate `codec:",omitempty"`
 }
 
-// best returns the more accurate coordinate.
+// best returns the coordinate that the member uses.
 func (a *Advertisement) best() *coordinate.Coordinate {
 	if a.Fitted != nil {
 		return a.Fitted
@@ -111,10 +111,10 @@ func (c *Client) Fitted() bool {
 	return c.fitted
 }
 
-// Resets counts how often an invalid coordinate was replaced by the origin.
+// Resets counts how often Vivaldi's coordinate became invalid and was reset to the origin.
 func (c *Client) Resets() int { return c.vivaldi.Stats().Resets }
 
-// Forget drops all data about a member.
+// Forget drops the stored round trips and coordinate of a member.
 func (c *Client) Forget(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,7 +127,7 @@ func (c *Client) Forget(name string) {
 func (c *Client) Update(name string, advertised Advertisement, rtt time.Duration) error {
 	other := advertised.best()
 	if !plausible(&advertised.Coordinate) || !plausible(other) {
-		return errors.New("coordinate is too far from the origin")
+		return errors.New("coordinate is too far from the origin, or is NaN")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -137,11 +137,11 @@ func (c *Client) Update(name string, advertised Advertisement, rtt time.Duration
 		return errors.New("dimensions aren't compatible")
 	}
 	expected := local.DistanceTo(&advertised.Coordinate).Seconds()
-	bounded := rtt
+	boundedRTT := rtt
 	if limit := max(seconds, maxProbeError); expected-seconds > limit {
-		bounded = time.Duration((expected - limit) * float64(time.Second))
+		boundedRTT = time.Duration((expected - limit) * float64(time.Second))
 	}
-	if _, err := c.vivaldi.Update(name, &advertised.Coordinate, bounded); err != nil {
+	if _, err := c.vivaldi.Update(name, &advertised.Coordinate, boundedRTT); err != nil {
 		return err
 	}
 	c.probes++

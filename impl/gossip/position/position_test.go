@@ -100,7 +100,8 @@ func table(n int, rtt func(i, j int) float64) network {
 	return t
 }
 
-// probe makes every member probe a random one in each cycle, with 0.1 ms of jitter.
+// probe runs probe cycles. In each, every member picks a random member and probes it, unless it picked itself.
+// The mean jitter is 0.1 ms.
 func (n network) probe(all []estimator, cycles int, advertised func(member int) position.Advertisement) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range cycles {
@@ -113,12 +114,12 @@ func (n network) probe(all []estimator, cycles int, advertised func(member int) 
 	}
 }
 
-// medianError returns the median relative error over the pairs of chosen members.
-func (n network) medianError(all []estimator, chosen func(i int) bool) float64 {
+// medianError returns the median relative error over the pairs of members that include accepts.
+func (n network) medianError(all []estimator, include func(i int) bool) float64 {
 	var errs []float64
 	for i := range all {
 		for j := range i {
-			if chosen(i) && chosen(j) {
+			if include(i) && include(j) {
 				d := all[i].Coordinate().DistanceTo(all[j].Coordinate()).Seconds()
 				errs = append(errs, math.Abs(d-n[i][j])/n[i][j])
 			}
@@ -136,7 +137,7 @@ func TestErrorAgainstSerf(t *testing.T) {
 		name     string
 		truth    network
 		stride   int     // every stride-th member is a position.Client
-		maxRatio float64 // the error must stay below serf's times this factor, plus slack
+		maxRatio float64 // the error must not exceed serf's times this factor, plus slack
 		slack    float64
 	}{
 		{"internet", internet(n), 1, .7, 0},
@@ -176,10 +177,10 @@ func TestErrorAgainstSerf(t *testing.T) {
 }
 
 func TestFalseCoordinates(t *testing.T) {
-	const n, every = 60, 20
+	const n, dishonestStride = 60, 20
 	truth := internet(n)
 	r := rand.New(rand.NewPCG(5, 6))
-	honest := func(i int) bool { return i%every != 0 }
+	honest := func(i int) bool { return i%dishonestStride != 0 }
 	var all []estimator
 	for range n {
 		all = append(all, newClient(t))
@@ -202,7 +203,7 @@ func TestFalseCoordinates(t *testing.T) {
 
 func TestUpdateRejectsInvalidInput(t *testing.T) {
 	good := newClient(t).Coordinate()
-	changed := func(f func(c *coordinate.Coordinate)) *coordinate.Coordinate {
+	modify := func(f func(c *coordinate.Coordinate)) *coordinate.Coordinate {
 		c := good.Clone()
 		f(c)
 		return c
@@ -212,10 +213,10 @@ func TestUpdateRejectsInvalidInput(t *testing.T) {
 		other *coordinate.Coordinate
 		rtt   time.Duration
 	}{
-		{"not a number", changed(func(c *coordinate.Coordinate) { c.Vec[0] = math.NaN() }), time.Millisecond},
-		{"infinite", changed(func(c *coordinate.Coordinate) { c.Height = math.Inf(1) }), time.Millisecond},
-		{"too far", changed(func(c *coordinate.Coordinate) { c.Height = 100 }), time.Millisecond},
-		{"two dimensions", changed(func(c *coordinate.Coordinate) { c.Vec = c.Vec[:2] }), time.Millisecond},
+		{"not a number", modify(func(c *coordinate.Coordinate) { c.Vec[0] = math.NaN() }), time.Millisecond},
+		{"infinite", modify(func(c *coordinate.Coordinate) { c.Height = math.Inf(1) }), time.Millisecond},
+		{"too far", modify(func(c *coordinate.Coordinate) { c.Height = 100 }), time.Millisecond},
+		{"two dimensions", modify(func(c *coordinate.Coordinate) { c.Vec = c.Vec[:2] }), time.Millisecond},
 		{"negative RTT", good, -1},
 		{"RTT too long", good, 11 * time.Second},
 	} {

@@ -18,13 +18,13 @@ import (
 	"tribune/impl/host"
 )
 
-// Disk is a host.FS in memory that guarantees no more than the interface's durability rules. In a
+// Disk is a host.FS in memory that models the interface's durability rules. In a
 // power failure it may lose each unsynced sector of a file and each unsynced name in a directory,
 // independently. After a failed sync, reads return the written bytes, but they are not durable.
 type Disk struct {
 	mu      sync.Mutex
 	live    map[string]*inode // the state that programs see, by clean path
-	durable map[string]*inode // the synced state; a power failure may keep more
+	durable map[string]*inode // the names as of their directory's last sync, or the last power failure
 	locks   map[string]*lock
 	boot    int // counts power failures, which invalidate open files
 	fault   func(op, name string) error
@@ -35,7 +35,7 @@ type inode struct {
 	dir     bool
 	live    []byte
 	durable []byte
-	dirty   map[int]bool // sectors written since the last sync, successful or not
+	dirty   map[int]bool // sectors changed since the last sync, successful or not
 	resized bool         // the length has changed since the last sync, successful or not
 }
 
@@ -104,10 +104,10 @@ func (n *inode) powerFailure(r *rand.Rand) {
 	copy(content, n.durable)
 	for _, s := range slices.Sorted(maps.Keys(n.dirty)) {
 		if from := s * sectorSize; from < size && r.IntN(2) == 0 {
-			part := content[from:min(from+sectorSize, size)]
-			clear(part)
+			sector := content[from:min(from+sectorSize, size)]
+			clear(sector)
 			if from < len(n.live) {
-				copy(part, n.live[from:])
+				copy(sector, n.live[from:])
 			}
 		}
 	}
@@ -130,9 +130,9 @@ func (n *inode) markDirty(from, to int) {
 func (n *inode) resize(size int) {
 	n.markDirty(min(size, len(n.live)), max(size, len(n.live)))
 	n.resized = n.resized || size != len(n.live)
-	grown := make([]byte, size)
-	copy(grown, n.live)
-	n.live = grown
+	content := make([]byte, size)
+	copy(content, n.live)
+	n.live = content
 }
 
 func (n *inode) sync() {
@@ -212,8 +212,8 @@ func (d *Disk) MkdirAll(name string, _ fs.FileMode) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	dir := "/"
-	for _, part := range strings.FieldsFunc(clean(name), func(r rune) bool { return r == '/' }) {
-		dir = path.Join(dir, part)
+	for _, elem := range strings.FieldsFunc(clean(name), func(r rune) bool { return r == '/' }) {
+		dir = path.Join(dir, elem)
 		if n := d.live[dir]; n != nil && !n.dir {
 			return &fs.PathError{Op: "mkdir", Path: name, Err: syscall.ENOTDIR}
 		} else if n != nil {

@@ -129,14 +129,14 @@ func TestLock(t *testing.T) {
 		if err := fsys.MkdirAll(name[:len(name)-5], 0o700); err != nil {
 			t.Fatal(err)
 		}
-		held, err := fsys.Lock(name)
+		first, err := fsys.Lock(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := fsys.Lock(name); !errors.Is(err, syscall.EWOULDBLOCK) {
 			t.Errorf("%T: second Lock() = %v, want EWOULDBLOCK", fsys, err)
 		}
-		if err := held.Close(); err != nil {
+		if err := first.Close(); err != nil {
 			t.Fatal(err)
 		}
 		second, err := fsys.Lock(name)
@@ -149,8 +149,8 @@ func TestLock(t *testing.T) {
 	}
 }
 
-// withPowerFailures runs f with a power failure at each of its disk operations in turn, and finally with one after
-// f has finished. Each time, check verifies the disk; done reports whether f had finished.
+// withPowerFailures runs f on fresh disks, injecting EIO from operation n on, for n = 0, 1, ... until f
+// succeeds. Each run ends with a power failure; then check verifies the disk. done reports whether f succeeded.
 func withPowerFailures(t *testing.T, prepare, f func(d *hosttest.Disk) error, check func(d *hosttest.Disk, done bool)) {
 	t.Helper()
 	for failAfter, done := 0, false; !done; failAfter++ {

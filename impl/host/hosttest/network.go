@@ -2,7 +2,7 @@
 //
 // The network connects several hosts in one process, without latency or loss; a test can disconnect
 // hosts. In a power failure, the disk loses a random part of the unsynced data. Both work inside
-// testing/synctest bubbles, because every wait is durably blocking in that package's sense. For latency,
+// testing/synctest bubbles, because blocked calls wait on a sync.Cond. For latency,
 // packet loss and disk timing, use the simulator.
 //
 // Deprecated: Use the machines of [tribune/harness/lab], which also serve packages net and os.
@@ -27,7 +27,7 @@ import (
 // Network connects hosts.
 type Network struct {
 	mu          sync.Mutex
-	cond        *sync.Cond // signals possible progress of reads, writes and accepts
+	cond        *sync.Cond // signals possible progress of reads, writes, dials and accepts
 	listeners   map[netip.AddrPort]*listener
 	packetConns map[netip.AddrPort]*packetConn
 	cut         map[netip.Addr]bool // disconnected hosts
@@ -67,7 +67,7 @@ func (n *Network) HostWith(name string, address netip.Addr, disk host.FS, comman
 	return machine{name, stack{n, address}, disk, commands}
 }
 
-// Cut disconnects a host. Until Heal, its streams stall in both directions and datagrams are lost.
+// Cut disconnects a host from the others. Until Heal, streams between it and them stall, and datagrams are lost.
 func (n *Network) Cut(a netip.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -171,6 +171,7 @@ func (s stack) ListenPacket(_ context.Context, network, address string) (net.Pac
 	return c, nil
 }
 
+// Dial opens a stream, regardless of network: connected datagram sockets are not supported.
 func (s stack) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {

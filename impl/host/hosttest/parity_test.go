@@ -138,8 +138,8 @@ var parityTests = []struct {
 		s.recordOpen("create without its directory", "none/f", os.O_RDWR|os.O_CREATE)
 		s.recordOpen("create below a file", "f/g", os.O_RDWR|os.O_CREATE)
 		s.recordOpen("open below a file", "f/g", os.O_RDONLY)
-		s.recordOpen("read a directory", ".", os.O_RDONLY)
-		s.recordOpen("write a directory", ".", os.O_RDWR)
+		s.recordOpen("open a directory for reading", ".", os.O_RDONLY)
+		s.recordOpen("open a directory for writing", ".", os.O_RDWR)
 		s.recordEntries(".")
 	}, `
 open a missing file: does not exist
@@ -149,8 +149,8 @@ open it: done
 create without its directory: does not exist
 create below a file: not a directory
 open below a file: not a directory
-read a directory: done
-write a directory: is a directory
+open a directory for reading: done
+open a directory for writing: is a directory
 list .: [f]`},
 
 	{"reading and writing", func(s *transcript) {
@@ -165,11 +165,11 @@ list .: [f]`},
 		do("write at the offset", n, err)
 		s.recordContent("f")
 		n, err = f.ReadAt(b, 8)
-		do("read at the end", n, err)
+		do("read across the end", n, err)
 		n, err = f.ReadAt(b, 20)
 		do("read past the end", n, err)
 		n, err = f.ReadAt(b, -1)
-		s.add("read before the beginning", n == 0 && err != nil)
+		s.add("read at a negative offset fails", n == 0 && err != nil)
 		off, err := f.Seek(-3, io.SeekEnd)
 		do("seek from the end", int(off), err)
 		n, err = f.Read(b)
@@ -199,9 +199,9 @@ read an empty file: 0, end of file
 write past the end: 5, done
 write at the offset: 5, done
 f: "hello\x00world"
-read at the end: 3, end of file
+read across the end: 3, end of file
 read past the end: 0, end of file
-read before the beginning: true
+read at a negative offset fails: true
 seek from the end: 8, done
 read the rest: 3, done
 read again: 0, end of file
@@ -241,7 +241,7 @@ close it again: closed`},
 		s.add("WriteAt in append mode fails", err != nil)
 		s.add("close", f.Close())
 		s.recordContent("f")
-		s.recordOpen("empty it", "f", os.O_RDWR|os.O_TRUNC)
+		s.recordOpen("open with O_TRUNC", "f", os.O_RDWR|os.O_TRUNC)
 		s.recordContent("f")
 	}, `
 write: 0, bad file descriptor
@@ -255,7 +255,7 @@ append: 8, done
 WriteAt in append mode fails: true
 close: done
 f: "old and new"
-empty it: done
+open with O_TRUNC: done
 f: ""`},
 
 	{"directories", func(s *transcript) {
@@ -403,13 +403,13 @@ func TestDiskMatchesRealFileSystem(t *testing.T) {
 
 func TestMakeDirSurvivesPowerFailure(t *testing.T) {
 	withPowerFailures(t,
-		func(d *hosttest.Disk) error { return host.MakeDir(d, "/there", 0o700) },
-		func(d *hosttest.Disk) error { return host.MakeDir(d, "/there/a/b", 0o700) },
+		func(d *hosttest.Disk) error { return host.MakeDir(d, "/parent", 0o700) },
+		func(d *hosttest.Disk) error { return host.MakeDir(d, "/parent/a/b", 0o700) },
 		func(d *hosttest.Disk, done bool) {
-			if _, err := d.Stat("/there/a/b"); done && err != nil {
+			if _, err := d.Stat("/parent/a/b"); done && err != nil {
 				t.Fatalf("Stat() after a completed MakeDir() and a power failure = %v, want nil", err)
 			}
-			if err := host.MakeDir(d, "/there/a/b", 0o700); err != nil {
+			if err := host.MakeDir(d, "/parent/a/b", 0o700); err != nil {
 				t.Fatalf("MakeDir() after the power failure = %v, want nil", err)
 			}
 		})
