@@ -134,10 +134,10 @@ func (b fakeLocal) Health(func(api.AgentService) bool) []api.AgentServiceHealth 
 // backendErrors returns nil and a sample of the errors that a backend can return.
 func backendErrors() []error {
 	return []error{
-		nil, fault.New(fault.Internal, "broken"), fault.New(fault.NoLeader, fault.TextNoLeader),
-		fault.New(fault.Invalid, "nonsense"),
-		fault.New(fault.NotFound, "nowhere"), fault.New(fault.Denied, fault.TextPermissionDenied),
-		fault.New(fault.TooLarge, "too much"),
+		nil, fault.New(fault.Internal, "internal error"), fault.New(fault.NoLeader, fault.TextNoLeader),
+		fault.New(fault.Invalid, "invalid request"),
+		fault.New(fault.NotFound, "not found"), fault.New(fault.Denied, fault.TextPermissionDenied),
+		fault.New(fault.TooLarge, "too large"),
 	}
 }
 

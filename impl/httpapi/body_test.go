@@ -62,7 +62,7 @@ func TestKeysThatConsulAcceptsAreAccepted(t *testing.T) {
 	}
 }
 
-// TestAllFieldsOfOfficialClient checks that the official client's request types are decoded with every field set.
+// TestAllFieldsOfOfficialClient checks that the official client's request types are decoded after fill.
 func TestAllFieldsOfOfficialClient(t *testing.T) {
 	for _, c := range []struct {
 		target string

@@ -191,13 +191,13 @@ func withMeshObjects(n api.NodeService) api.NodeService {
 	return n
 }
 
-// nodeServices is a node in the form of /v1/catalog/node.
+// nodeServices is the response body of /v1/catalog/node.
 type nodeServices struct {
 	Node     *api.Node
 	Services map[string]api.NodeService
 }
 
-// nodeServiceList is a node in the form of /v1/catalog/node-services.
+// nodeServiceList is the response body of /v1/catalog/node-services.
 type nodeServiceList struct {
 	Node     *api.Node
 	Services []api.NodeService

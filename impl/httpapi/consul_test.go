@@ -31,8 +31,9 @@ func TestKeyValidation(t *testing.T) {
 				h.ServeHTTP(w, httptest.NewRequest(method, "/v1/kv/"+key+"?recurse", nil))
 				refused := w.Code == 500 && strings.HasPrefix(w.Body.String(), "invalid key name ")
 				if want := check && i >= len(good); refused != want || want && (f.get.Recurse || f.applied.Op != "") {
-					t.Errorf("%s %s with CheckKeys = %t: response = %d %s; want refused: %t",
-						method, key, check, w.Code, w.Body, want)
+					t.Errorf("%s %s with CheckKeys = %t: response = %d %s, read %+v, write %+v; "+
+						"want refused without a read or write: %t",
+						method, key, check, w.Code, w.Body, f.get, f.applied, want)
 				}
 			}
 		}
@@ -80,7 +81,7 @@ func TestNonPositiveDurationsMeanDefault(t *testing.T) {
 		var f fake
 		do(&f, "GET", "/v1/kv/a"+query, "")
 		if f.get.Key != "a" || f.get.QueryOptions != want {
-			t.Errorf("%s: query options = %+v, want %+v", query, f.get.QueryOptions, want)
+			t.Errorf("%s: key = %q, query options = %+v; want a, %+v", query, f.get.Key, f.get.QueryOptions, want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// FuzzRequest sends requests to newHandler with each of backendErrors, and checks the response:
+// FuzzRequest sends requests to newHandler with one of backendErrors, and checks the response:
 // no panic, a valid status, valid JSON if the header says so, and a body with every 5xx status.
 func FuzzRequest(f *testing.F) {
 	for _, s := range []struct{ method, target, body string }{

@@ -135,13 +135,13 @@ func (s *server) withCompression() http.Handler {
 	if err != nil {
 		panic(fmt.Sprintf("httpapi: compression: %v", err))
 	}
-	compressing := compress(s)
+	gzipHandler := compress(s)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/v1/agent/monitor" {
 			s.ServeHTTP(w, r)
 			return
 		}
-		compressing.ServeHTTP(w, r)
+		gzipHandler.ServeHTTP(w, r)
 	})
 }
 
@@ -257,16 +257,16 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // refuseEnterprise refuses requests that name a namespace or partition, which only Consul Enterprise has.
 // Ignoring the name would return the wrong data. The name "default" is accepted, since some clients send it.
 func refuseEnterprise(q url.Values, h http.Header) error {
-	for _, part := range []struct{ parameter, header, feature string }{
+	for _, scope := range []struct{ parameter, header, feature string }{
 		{"ns", "X-Consul-Namespace", "Namespaces"}, {"partition", "X-Consul-Partition", "Partitions"},
 	} {
-		if v := q.Get(part.parameter); v != "" && v != "default" {
+		if v := q.Get(scope.parameter); v != "" && v != "default" {
 			return fault.New(fault.Invalid, "Invalid query parameter: %q - %s are a Consul Enterprise feature",
-				part.parameter, part.feature)
+				scope.parameter, scope.feature)
 		}
-		if v := h.Get(part.header); v != "" && v != "default" {
-			return fault.New(fault.Invalid, "Invalid header: %q - %s are a Consul Enterprise feature", part.header,
-				part.feature)
+		if v := h.Get(scope.header); v != "" && v != "default" {
+			return fault.New(fault.Invalid, "Invalid header: %q - %s are a Consul Enterprise feature", scope.header,
+				scope.feature)
 		}
 	}
 	return nil

@@ -22,7 +22,7 @@ type fake struct {
 	keys     api.KVKeysRequest  // the last request to KVKeys
 	applied  api.KVApplyRequest // the last request to KVApply
 	entries  []api.DirEntry
-	meta     *api.QueryMeta // if nil, the package variable meta is used
+	meta     *api.QueryMeta // returned by KVGet; if nil, the package variable meta is used
 	err      error
 	casFails bool // KVApply returns OK: false
 
@@ -213,7 +213,7 @@ func TestAgentEndpointsAndRouting(t *testing.T) {
 		{"GET of leave", "GET", "/v1/agent/leave", "", fake{}, 405, "method GET not allowed"},
 		{"GET of join", "GET", "/v1/agent/join/10.0.0.9", "", fake{}, 405, "method GET not allowed"},
 		{"GET of a check update", "GET", "/v1/agent/check/pass/a", "", fake{}, 405, "method GET not allowed"},
-		{"a HEAD", "HEAD", "/v1/kv/a", "", fake{}, 405, "method HEAD not allowed"},
+		{"HEAD of a key", "HEAD", "/v1/kv/a", "", fake{}, 405, "method HEAD not allowed"},
 		{"an unknown path", "GET", "/v1/nothing", "", fake{}, 404,
 			"Invalid URL path: not a recognized HTTP API endpoint\n"},
 		{"a path without a version", "GET", "/kv/a", "", fake{}, 404,
