@@ -14,7 +14,7 @@ import (
 	"tribune/impl/text"
 )
 
-// MaxRulesSize is the size limit of the rules of a new policy, in bytes: enough for about ten
+// MaxRulesSize is the size limit of a policy's new or changed rules, in bytes: enough for about ten
 // thousand rules. Package hclfile limits their nesting.
 const MaxRulesSize = 512 << 10
 
@@ -28,7 +28,7 @@ func Parse(source string) (*Rules, error) {
 	return p.rules, nil
 }
 
-// Validate checks the rules of a new policy. Unlike Parse it rejects unknown keywords, repeated arguments
+// Validate checks new or changed rules. Unlike Parse it rejects unknown keywords, repeated arguments
 // and malformed JSON, since a deny rule that is skipped protects nothing. It also enforces MaxRulesSize.
 func Validate(source string) error {
 	if len(source) > MaxRulesSize {
@@ -191,7 +191,7 @@ func (p parser) namedRule(r Resource, s scope, f field) error {
 
 func levelHeading(r Resource) string { return "Invalid " + r.String() + " policy" }
 
-// level parses the value of f, which an earlier field may have set to previous.
+// level parses the value of f. If f repeats an argument, previous is the level that was already set.
 func (p parser) level(r Resource, f field, previous Level) (Level, error) {
 	literal, ok := f.value.(*ast.LiteralType)
 	if !ok || literal.Token.Type != token.STRING {

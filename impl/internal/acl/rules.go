@@ -165,7 +165,7 @@ func (set ruleSet) match(r Resource, name string) rule {
 	return set.longestPrefix(r, name)
 }
 
-// restrictsBelow reports whether a key rule whose name begins with root grants less than Write.
+// restrictsBelow reports whether a merged key rule whose name begins with root grants less than Write.
 func (set ruleSet) restrictsBelow(root string) bool {
 	restricted := false
 	for _, p := range set {

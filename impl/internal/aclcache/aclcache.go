@@ -40,7 +40,7 @@ func (p DownPolicy) Fallback(env acl.Environment, secret string) *acl.Authorizer
 	if secret == "" {
 		return acl.New(env, api.ACLAnonymousID)
 	}
-	return acl.New(env, "primary-dc-down") // Consul's name, whichever servers are down
+	return acl.New(env, "primary-dc-down") // Consul's placeholder accessor ID, used here for any outage
 }
 
 // IsOutage reports whether the down policy applies after a failed resolution. A rate limit is not an

@@ -57,7 +57,7 @@ func (f *fixture) mustApply(r api.ACLApplyRequest) api.ACLApplyResponse {
 	return resp
 }
 
-// createToken creates a token with a TTL of one hour that may write the key name through a new role and policy.
+// createToken creates a token with a TTL of one hour. A new role and policy let it write the named key.
 func (f *fixture) createToken(name string) (*api.ACLToken, *api.ACLRole, *api.ACLPolicy) {
 	link := []api.ACLLink{{Name: name}}
 	p := f.mustApply(api.ACLApplyRequest{
@@ -104,7 +104,7 @@ func TestRejectedCommandsChangeNothing(t *testing.T) {
 			t.Errorf("apply(%+v) = %v, want an error with %q", r, err, want)
 		}
 		if after := f.dump(); !reflect.DeepEqual(after, before) {
-			t.Fatalf("after apply() failed with %q: state = %+v, want it unchanged: %+v", want, after, before)
+			t.Fatalf("case %q: after apply(), state = %+v, want it unchanged: %+v", want, after, before)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestResolveUsesTransactionSnapshot(t *testing.T) {
 	f := newFixture(t)
 	token, _, policy := f.createToken("a")
 	before := f.store.Read()
-	f.index = 0 // even if the change index does not rise
+	f.index = 0 // so that the deletion does not raise the change index
 	f.mustApply(api.ACLApplyRequest{Op: api.ACLDelete, Policy: policy})
 	after := f.store.Read()
 	for i, tx := range []*store.Txn{before, after, before, after} {

@@ -109,8 +109,8 @@ func (expiryIndexer) FromArgs(...any) ([]byte, error) {
 	return nil, errors.New("the expiry index can only be scanned")
 }
 
-// A table is the name of a memdb table with rows of type Row. Reads can fail only for a table or index
-// that is not in the schema, which is a bug; they panic then, so that no caller can mistake a
+// A table is the name of a memdb table with rows of type Row. Reads can fail only because of a bug,
+// such as an unknown table or index; they panic then, so that no caller can mistake a
 // failed lookup of a denying policy for its absence.
 type table[Row any] string
 
@@ -164,7 +164,7 @@ func (t table[Row]) remove(tx *store.Txn, index uint64, ids ...string) error {
 }
 
 // recordChange raises the change index. It replaces the index's row even if the number stays the same,
-// so that the memo of Resolve never depends on the indexes in an imported state.
+// to discard the memo of Resolve.
 func recordChange(tx *store.Txn, index uint64) error {
 	last, err := tx.Index(changeIndex)
 	return errors.Join(err, tx.DropIndex(changeIndex), tx.SetIndex(changeIndex, max(last, index)))

@@ -1,6 +1,6 @@
 // Package archive reads and writes the container of Consul's snapshots: a gzip-compressed tar file
 // with meta.json, state.bin, and their hashes in SHA256SUMS. It streams the state in both directions
-// and does not interpret it. The error messages follow Consul's, since clients match on them.
+// and does not interpret it. Most error messages follow Consul's, since clients match on them.
 package archive
 
 import (

@@ -20,8 +20,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// A Source passes the state of a snapshot to consume, and returns the snapshot's metadata. The
-// checksums follow the state, so what consume has read may be used only if the Source succeeds.
+// A Source passes the state of a snapshot to consume, and returns the snapshot's metadata. An archive's
+// checksums are verified after consume returns, so what it has read may be used only if the Source succeeds.
 // A corrupt archive is reported in preference to an error from consume, since corruption may have caused that error.
 type Source func(consume func(state io.Reader) error) (Meta, error)
 
