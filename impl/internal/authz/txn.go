@@ -19,21 +19,21 @@ func Txn(tx *store.Txn, a *acl.Authorizer, ops []api.TxnOp) []api.TxnError {
 	var refused []api.TxnError
 	w := catalogWrite{tx: tx, a: a}
 	for i, op := range ops {
-		if err := w.step(op); err != nil {
+		if err := w.txnOp(op); err != nil {
 			refused = append(refused, api.TxnError{OpIndex: i, What: err.Error()})
 		}
 	}
 	return refused
 }
 
-// step authorizes one operation. If several fields of op are set, it picks the same field as the state machine.
-func (w *catalogWrite) step(op api.TxnOp) error {
+// txnOp authorizes one operation. If several fields of op are set, it picks the same field as the state machine.
+func (w *catalogWrite) txnOp(op api.TxnOp) error {
 	sets := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	switch {
 	case op.KV != nil:
-		return kvStep(w.a, op.KV)
+		return kvOp(w.a, op.KV)
 	case op.Session != nil:
-		return sessionStep(w.tx, w.a, op.Session.Session)
+		return sessionOp(w.tx, w.a, op.Session.Session)
 	case op.Reads():
 		return nil
 	case op.Node != nil && sets(op.Node.Verb):
@@ -53,9 +53,9 @@ func (w *catalogWrite) step(op api.TxnOp) error {
 	return errors.New("no operation specified")
 }
 
-// sessionStep authorizes the destruction of a session. If the session no longer exists, it checks the node in the
+// sessionOp authorizes the destruction of a session. If the session no longer exists, it checks the node in the
 // request, since a transaction that needs no right at all would let anyone fill the log.
-func sessionStep(tx *store.Txn, a *acl.Authorizer, s api.Session) error {
+func sessionOp(tx *store.Txn, a *acl.Authorizer, s api.Session) error {
 	stored, err := session.Find(tx, s.ID)
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func sessionStep(tx *store.Txn, a *acl.Authorizer, s api.Session) error {
 	return OnNode(tx, a, acl.Session, cmp.Or(stored, &s).Node)
 }
 
-func kvStep(a *acl.Authorizer, op *api.TxnKVOp) error {
+func kvOp(a *acl.Authorizer, op *api.TxnKVOp) error {
 	switch op.Verb {
 	case api.TxnGet, api.TxnGetOrEmpty, api.TxnGetTree:
 		return nil

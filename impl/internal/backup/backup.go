@@ -38,8 +38,10 @@ const (
 
 // Schedule saves snapshots at an interval.
 type Schedule struct {
-	config   Config
-	last     atomic.Pointer[time.Time] // time of the newest verified snapshot; initially at most the start time
+	config Config
+	// last is the time of the newest verified snapshot. New sets it to the current time if there is none,
+	// or if the newest is dated in the future.
+	last     atomic.Pointer[time.Time]
 	failures metrics.Counter
 }
 
@@ -60,7 +62,8 @@ func New(c Config) (*Schedule, error) {
 	s.last.Store(&last)
 	s.failures = c.Metrics.Counter("snapshot.failures", "scheduled snapshots that failed (not in Consul)", nil)
 	c.Metrics.Gauge("snapshot.interval_seconds", "the setting snapshots.interval (not in Consul)", nil, c.Interval.Seconds)
-	c.Metrics.Gauge("snapshot.age_seconds", "age of the newest verified scheduled snapshot (not in Consul)", nil,
+	c.Metrics.Gauge("snapshot.age_seconds",
+		"age of the newest verified scheduled snapshot, or the uptime if there is none (not in Consul)", nil,
 		func() float64 { return s.age().Seconds() })
 	return s, nil
 }

@@ -95,7 +95,7 @@ func Record(ctx context.Context, config *capi.Config, dir string, o Options) err
 }
 
 // contextTransport gives ctx to requests that cannot be canceled. The Consul client's Heap and Goroutine
-// take no context, and its PProf can only request the change of those profiles over a period.
+// take no context, and its PProf can request those profiles only as delta profiles.
 type contextTransport struct {
 	ctx  context.Context
 	next http.RoundTripper

@@ -51,7 +51,7 @@ func (r *redactor) text(s string) string {
 		s = secret.ReplaceAllString(s, "${1}"+hidden+"${2}")
 	}
 	// A gossip key of 24 bytes has no padding to recognize it by. Unlike hexadecimal IDs and most paths
-	// of the same length, it has letters of both cases.
+	// of the same length, it almost always has letters of both cases.
 	s = r.base64Run.ReplaceAllStringFunc(s, func(run string) string {
 		if len(run) == 32 && run != strings.ToLower(run) && run != strings.ToUpper(run) {
 			return hidden
@@ -69,7 +69,8 @@ func (r *redactor) text(s string) string {
 	})
 }
 
-// tree redacts decoded JSON in place. Every string nested in a field whose name suggests a secret is hidden.
+// tree redacts decoded JSON in place. It hides all non-empty strings under a field whose name
+// suggests a secret.
 func (r *redactor) tree(v any, secret bool) any {
 	switch v := v.(type) {
 	case map[string]any:

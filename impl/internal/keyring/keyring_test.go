@@ -91,7 +91,7 @@ func TestParse(t *testing.T) {
 		_, err := parse([]byte(content))
 		if (err == nil) != (wantErr == "") ||
 			err != nil && (!strings.Contains(err.Error(), wantErr) || strings.Contains(err.Error(), a)) {
-			t.Errorf("parse(%q): error = %v, want an error containing %q but no key", content, err, wantErr)
+			t.Errorf("parse(%q): error = %v, want %q in it (nil if that is empty) and no key", content, err, wantErr)
 		}
 	}
 }

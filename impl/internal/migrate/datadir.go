@@ -50,7 +50,7 @@ func ReadDataDir(dir string) (s *snapshot.Snapshot, laterEntries uint64, err err
 func newestSnapshot(dir string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return "", fmt.Errorf("not the data directory of a Consul server: %w", err)
+		return "", fmt.Errorf("the source is unreadable or not the data directory of a Consul server: %w", err)
 	}
 	var name string
 	var newest []uint64

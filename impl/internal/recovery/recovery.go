@@ -35,7 +35,7 @@ func Inspect(dir string) (Survivor, error) { return inspect(dir, nil) }
 
 func inspect(dir string, state raft.FSM) (Survivor, error) {
 	if _, err := os.Stat(path.Join(dir, "raft", "snapshots")); err != nil {
-		return Survivor{}, fmt.Errorf("%s is not the data directory of a server: %w", dir, err)
+		return Survivor{}, fmt.Errorf("%s is unreadable or not the data directory of a server: %w", dir, err)
 	}
 	if exists(dir, "raft", "peers.info") && !exists(dir, "raft", "wal", "meta.json") {
 		return Survivor{}, fmt.Errorf("%s belongs to a Consul server: see 'tribune migrate -h'", dir)
@@ -46,7 +46,7 @@ func inspect(dir string, state raft.FSM) (Survivor, error) {
 		case err == nil:
 			defer lock.Close()
 		case !errors.Is(err, syscall.EROFS):
-			return Survivor{}, fmt.Errorf("the server must be stopped: %w", err)
+			return Survivor{}, fmt.Errorf("cannot lock the data directory (the server must be stopped): %w", err)
 		}
 	}
 	disk, err := consensus.Inspect(path.Join(dir, "raft"), state)
