@@ -46,7 +46,7 @@ func TestServiceHealth(t *testing.T) {
 		httpapi.New(httpapi.Config{Local: l, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w, r)
 		if w.Code != c.status || w.Header().Get("X-Consul-Reason") != c.reason ||
 			!strings.HasPrefix(w.Body.String(), c.body) {
-			t.Errorf("states %q, GET %s, Accept %q: got %d, reason %q, body %s; want %d, %q, %s",
+			t.Errorf("states %q, GET %s, Accept %q: got %d, reason %q, body %s; want %d, %q, body prefix %s",
 				c.states, c.path, c.accept, w.Code,
 				w.Header().Get("X-Consul-Reason"), w.Body, c.status, c.reason, c.body)
 		}

@@ -16,8 +16,8 @@ func (s metricsAPI) endpoints() []endpoint {
 	return []endpoint{{"/v1/agent/metrics", []string{"GET"}, agentRead, s.metrics}}
 }
 
-// metrics responds in Prometheus' format with ?format=prometheus or Prometheus' Accept header, and otherwise in
-// Consul's JSON.
+// metrics responds in Prometheus' text format if the request has ?format=prometheus or its Accept header lists
+// application/openmetrics-text, and otherwise in Consul's JSON.
 func (s metricsAPI) metrics(w http.ResponseWriter, r *http.Request) (any, error) {
 	if r.URL.Query().Get("format") != "prometheus" && !strings.Contains(r.Header.Get("Accept"),
 		"application/openmetrics-text") {

@@ -11,8 +11,8 @@ import (
 )
 
 // refusesCharacters reports whether a request is refused for unprintable characters in its path.
-// Such names can still be created through a request body or a configuration file, so DELETE requests,
-// force-leave, and the routes that take the ID of a local service or check are exempt.
+// Names with such characters can still be created through a request body or a configuration file, so DELETE
+// requests, force-leave, and the routes that take the ID of a local service or check are exempt.
 func refusesCharacters(r *http.Request) bool {
 	path := r.URL.Path
 	return strings.ContainsFunc(path, func(c rune) bool { return !unicode.IsPrint(c) }) &&

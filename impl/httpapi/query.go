@@ -104,7 +104,7 @@ func (s queryAPI) read(w http.ResponseWriter, r *http.Request, id string) (any, 
 	return listResponse(w, resp, err)
 }
 
-// executeRequest reads the parameters of an execution.
+// executeRequest reads the parameters of a request to execute or explain a query.
 func (s queryAPI) executeRequest(r *http.Request, name string) (api.QueryExecuteRequest, error) {
 	o, err := options(r)
 	request := api.QueryExecuteRequest{QueryIDOrName: name, Source: source(r, s.Agent),

@@ -108,12 +108,12 @@ func TestServiceMeshRegistrationIsKept(t *testing.T) {
 func TestCheckTypeIsInferred(t *testing.T) {
 	r := register(t, "/v1/catalog/register",
 		`{"Node":"n","Address":"a","Check":{"Name":"a","Definition":{"TCP":"x:1"}},"Checks":[{"Name":"b",`+
-			`"Definition":{"HTTP":"x"}},{"Name":"c","Type":"own","Definition":{"UDP":"x:1"}},{"Name":"d"}]}`).node
+			`"Definition":{"HTTP":"x"}},{"Name":"c","Type":"custom","Definition":{"UDP":"x:1"}},{"Name":"d"}]}`).node
 	got := []string{r.Check.Type}
 	for _, c := range r.Checks {
 		got = append(got, c.Type)
 	}
-	if diff := cmp.Diff([]string{"tcp", "http", "own", ""}, got); diff != "" {
+	if diff := cmp.Diff([]string{"tcp", "http", "custom", ""}, got); diff != "" {
 		t.Errorf("types of the checks (-want +got):\n%s", diff)
 	}
 }

@@ -20,7 +20,7 @@ func transact(query, body string) *http.Response {
 	return w.Result()
 }
 
-func TestConsistencyOfTransactions(t *testing.T) {
+func TestReadOptionsOfTransactions(t *testing.T) {
 	for _, query := range []string{"?stale&consistent", "?index=x", "?wait=soon", "?max_stale=1"} {
 		if r := transact(query, `[{"KV": {"Verb": "set", "Key": "a"}}]`); r.StatusCode != 200 {
 			t.Errorf("write transaction with %s: status = %d, want 200", query, r.StatusCode)
@@ -43,6 +43,7 @@ func TestPrettyTransactionErrors(t *testing.T) {
 	b, _ := io.ReadAll(r.Body)
 	if !strings.HasPrefix(string(b), "{\n    \"Results\": null,") || r.StatusCode != 409 ||
 		r.Header.Get("Content-Type") != "application/json" {
-		t.Errorf("PUT /v1/txn = %d %s, want 409 with indented JSON", r.StatusCode, b)
+		t.Errorf("PUT /v1/txn = %d, Content-Type %q, body %s; want 409, application/json, indented, null Results",
+			r.StatusCode, r.Header.Get("Content-Type"), b)
 	}
 }

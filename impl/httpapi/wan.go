@@ -15,7 +15,7 @@ type WAN interface {
 	// Datacenters lists the agent's own datacenter, then the others by distance.
 	Datacenters(context.Context) ([]string, error)
 	Members() []api.Member
-	// Join returns a warning for each datacenter to or from which requests cannot be forwarded.
+	// Join joins the WAN pool. Its warnings name datacenters to or from which requests cannot be forwarded.
 	Join(ctx context.Context, address string) (warnings []string, err error)
 	ForceLeave(name string, prune bool) error
 }

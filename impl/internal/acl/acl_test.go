@@ -89,7 +89,7 @@ func modelAllows(rules []keyRule, defaultAllow bool, need Level, key string) boo
 }
 
 // TestAgainstModel compares an Authorizer with modelAllows.
-// It also shows that syntax, case, order and the split into policies do not matter.
+// It also shows that the syntax, the case of levels, the order of rules and their split into policies do not matter.
 func TestAgainstModel(t *testing.T) {
 	names := []string{"", "a", "a/", "a/b", "ab"}
 	keys := append([]string{"z", "az", "a/z", "a/bz", "abz"}, names...)

@@ -48,7 +48,7 @@ func Recovery(node string) *Authorizer {
 	return &Authorizer{accessor: "agent-recovery:" + node, rules: ruleSet{rules}}
 }
 
-// Compile returns the authorizer of an identity that a server has sent.
+// Compile returns the authorizer for the token, roles and policies of id.
 func Compile(env Environment, id api.ACLIdentity) (*Authorizer, error) {
 	a := New(env, id.Token.AccessorID)
 	a.Add(id.Token.ModifyIndex, ImplicitGrants(id.Token.ACLGrants)...)

@@ -97,7 +97,7 @@ const (
 	NodeTemplate    = "builtin/node"
 )
 
-// Templates returns all templates. Their descriptions are part of the API.
+// Templates returns all templates. Their descriptions are Consul's, verbatim, and are part of the API.
 func Templates() []Template {
 	const gives = "Gives the token or role permissions "
 	return []Template{{
