@@ -29,7 +29,8 @@ func nameRefused(err error) bool {
 func txnCall(op api.TxnKVOp) (call, error) {
 	if !utf8.ValidString(op.Key) { // JSON would turn it into another key
 		return call{}, errorf(http.StatusBadRequest,
-			"Accessing the key %q requires disable_http_unprintable_char_filter and disable_kv_key_validation.", op.Key)
+			"Accessing the key %q requires disable_http_unprintable_char_filter, disable_kv_key_validation or both.",
+			op.Key)
 	}
 	body, err := json.Marshal([]api.TxnOp{{KV: &op}})
 	return call{method: http.MethodPut, path: "/v1/txn", body: body}, err

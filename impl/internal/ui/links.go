@@ -33,8 +33,8 @@ func (l links) KeyLink(page, key string) string {
 }
 
 // Browsers and routers normalize the segments "", "." and ".." away, even if they are
-// percent-encoded, and http.ServeMux takes "%2F" for a trailing slash. These segments are marked with
-// a leading tilde. A segment such as "~." gets another tilde, which keeps the encoding reversible.
+// percent-encoded, and http.ServeMux treats the segment "%2F" as a trailing slash. These segments are marked
+// with a leading tilde. A segment such as "~." gets another tilde, which keeps the encoding reversible.
 const mark = "~"
 
 func needsMark(segment string) bool {

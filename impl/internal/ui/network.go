@@ -102,7 +102,7 @@ func (n *network) draw(peers []peer) {
 	slices.SortStableFunc(n.Dots, func(a, b dot) int { return cmp.Compare(a.direction, b.direction) })
 	for i := range n.Dots {
 		d := &n.Dots[i]
-		// The first and the last dot keep clear of the scale, which points up.
+		// Angle 0 (straight up) is left free for the labels of the rings.
 		sin, cos := math.Sincos(2 * math.Pi * float64(i+1) / float64(len(n.Dots)+1))
 		radius := mapRadius * float64(d.RTT) / (rings * float64(step))
 		d.X, d.Y = int(radius*sin), int(-radius*cos)

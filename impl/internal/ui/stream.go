@@ -15,8 +15,8 @@ const (
 	writeTimeout   = 30 * time.Second // a browser that stops reading is disconnected after this time
 )
 
-// stream sends a page as a server-sent event, and again whenever it may have changed. The script
-// works out which rows differ, so the server keeps no copy and a reconnect needs no state.
+// stream sends a page as a server-sent event, and, unless it is static, again whenever it may have changed.
+// The script works out which rows differ, so the server keeps no copy and a reconnect needs no state.
 func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func() (*visit, view)) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no") // disables response buffering in nginx
