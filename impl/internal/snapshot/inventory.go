@@ -72,7 +72,7 @@ func NewInventory(s *fsm.State) (*Inventory, error) {
 	}
 	b.begin("nodes")
 	for _, n := range s.Catalog.Nodes {
-		// A restore moves nodes to its own datacenter, and early releases of Consul do not save their indexes.
+		// A restore can change a node's datacenter, and early releases of Consul do not save a node's indexes.
 		n.Datacenter, n.RaftIndex = "", api.RaftIndex{}
 		b.add(n.Node, n, nodeVolatility[n.Node])
 	}

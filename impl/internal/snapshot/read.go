@@ -83,7 +83,7 @@ func (r *reader) add(record Record) error {
 	return nil
 }
 
-// decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts every non-empty field that
+// decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts the non-empty fields that
 // T lacks as omitted, and omits the whole record if it belongs to a non-default namespace or partition, or to a
 // peered cluster.
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {

@@ -138,7 +138,7 @@ func TestACLsAndProxiesSurviveRestore(t *testing.T) {
 	}
 }
 
-// Consul 1.7.3 has no built-in read-only policy, so it must not be counted as data to migrate.
+// Consul 1.7.3 has no built-in read-only policy, and Read must not add one: it would count as data to migrate.
 func TestReadAddsNoBuiltinPolicy(t *testing.T) {
 	source, stored := must(Read(fromFile(aclFixture))), 0
 	must(Scan(fromFile(aclFixture), func(r Record) error {
@@ -192,10 +192,12 @@ func TestLoadReportsOmissionsAndErrors(t *testing.T) {
 		record any
 		want   string // in the error, or in the summary below
 	}{
-		{consul, typeKV, object{"Key": "k", "Namespace": "default"}, "1 keys, 0 nodes, omitted []"},
-		{consul, typeKV, object{"Key": "k", "Namespace": "a"}, `0 keys, 0 nodes, omitted [KVS records with Namespace "a": 1]`},
-		{consul, typeKV, object{"Key": "k", "New": 1}, `1 keys, 0 nodes, omitted [values of the field "KVS.New": 1]`},
-		{consul, typeRegister, object{"Node": "n", "PeerName": "p"}, `0 nodes, omitted [Register records with PeerName "p": 1]`},
+		{consul, typeKV, object{"Key": "k", "Namespace": "default"}, "keys=1 nodes=0 omitted []"},
+		{consul, typeKV, object{"Key": "k", "Namespace": "a"},
+			`keys=0 nodes=0 omitted [KVS records with Namespace "a": 1]`},
+		{consul, typeKV, object{"Key": "k", "New": 1}, `keys=1 nodes=0 omitted [values of the field "KVS.New": 1]`},
+		{consul, typeRegister, object{"Node": "n", "PeerName": "p"},
+			`nodes=0 omitted [Register records with PeerName "p": 1]`},
 		{consul, 200, []int{1}, "omitted [Unknown(200) records: 1]"},
 		{consul, typeChunking, object{"ChunkMap": map[uint64][]int{7: {1}}}, "unfinished writes of large values: 1"},
 		{consul, typeKV, object{}, "record 1 (KVS) of state.bin: the entry has no key"},
@@ -208,10 +210,11 @@ func TestLoadReportsOmissionsAndErrors(t *testing.T) {
 		s, err := Load(rawSource(encodeState(tt.head, tt.typ, tt.record)))
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = fmt.Sprintf("%d keys, %d nodes, omitted %s", len(s.State.KV.Entries), len(s.State.Catalog.Nodes), s.Omissions())
+			got = fmt.Sprintf("keys=%d nodes=%d omitted %s",
+				len(s.State.KV.Entries), len(s.State.Catalog.Nodes), s.Omissions())
 		}
 		if !strings.Contains(got, tt.want) {
-			t.Errorf("Load(%v, %v %v) = %s, want %s", tt.head, tt.typ, tt.record, got, tt.want)
+			t.Errorf("Load(%v, %v %v) = %s, want it to contain %s", tt.head, tt.typ, tt.record, got, tt.want)
 		}
 	}
 }

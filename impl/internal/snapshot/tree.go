@@ -41,7 +41,7 @@ func mapLeaves(key string, tree any, f func(key string, leaf any) any) any {
 }
 
 // unknownFields calls report for every field that is set in a tree but would be dropped by decoding
-// the tree into a value of type t.
+// the tree into a value of type t. It does not descend into fields of map type.
 func unknownFields(parent string, tree any, t reflect.Type, report func(parent, name string, value any)) {
 	switch t.Kind() {
 	case reflect.Pointer:

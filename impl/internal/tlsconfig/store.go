@@ -50,7 +50,7 @@ func (s *Store) ReportRejected() {
 func (s *Store) Rejected() <-chan struct{} { return s.rejected }
 
 func (e *endpoint) config() *tls.Config {
-	// A resumed session would bypass the certificates of a reload.
+	// A resumed session would keep using the certificates from before a reload.
 	return &tls.Config{MinVersion: e.minVersion, CipherSuites: e.suites, SessionTicketsDisabled: true}
 }
 

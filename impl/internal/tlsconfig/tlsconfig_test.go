@@ -72,7 +72,7 @@ func TestLoadAndCheck(t *testing.T) {
 			err = b.Check(time.Now())
 		}
 		if (err == nil) != (tt.wantErr == "") || err != nil && !strings.Contains(err.Error(), tt.wantErr) {
-			t.Errorf("%s: Load() and Check(): error = %v, want %q", tt.name, err, tt.wantErr)
+			t.Errorf("%s: Load() and Check(): error = %v, want substring %q (nil if empty)", tt.name, err, tt.wantErr)
 		}
 	}
 }
