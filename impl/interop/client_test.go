@@ -14,7 +14,9 @@ import (
 	"github.com/hashicorp/serf/coordinate"
 )
 
-func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
+// TestOfficialClient tests the API with the official client, and checks that each endpoint that [endpoints]
+// lists received a successful request, except those that need several servers.
+func TestOfficialClient(t *testing.T) {
 	c := startCluster(t, "", "enable_script_checks = true")
 	for _, area := range []struct {
 		name string
@@ -80,7 +82,8 @@ func testKV(t *testing.T, c cluster) {
 	put("other", "", 0)
 	a, meta, err := kv.Get("site/a", nil)
 	if err != nil || string(a.Value) != "1" || a.Flags != 42 || meta.LastIndex < a.ModifyIndex || !meta.KnownLeader {
-		t.Errorf("Get() = %+v, %+v, %v; want the value 1 with flags 42", a, meta, err)
+		t.Errorf("Get() = %+v, %+v, %v; want the value 1, flags 42, LastIndex >= ModifyIndex and KnownLeader",
+			a, meta, err)
 	}
 	if pair, _, err := kv.Get("site/none", nil); pair != nil || err != nil {
 		t.Errorf("Get() of a missing key = %+v, %v; want nil", pair, err)

@@ -226,7 +226,7 @@ func startCluster(t *testing.T, server, client string) cluster {
 		eventually(t, a.name+" sees both agents", func() error {
 			checks, _, err := a.Health().State(api.HealthPassing, nil)
 			if err == nil && len(checks) != 2 {
-				err = fmt.Errorf("%d agents are healthy, want 2", len(checks))
+				err = fmt.Errorf("number of passing checks = %d, want 2", len(checks))
 			}
 			return err
 		})

@@ -22,7 +22,7 @@ const (
 	minProbeDelay = 100 * time.Millisecond // limits the rate of the probes that failed requests trigger
 
 	rttSamples   = 8  // the round-trip time is the minimum of this many, which excludes queueing delay
-	oneWayProbes = 10 // value of link.oneWay that logs a warning; the directions recover at different times
+	oneWayProbes = 10 // link.oneWay must reach this for a warning, since one direction may recover later
 )
 
 // state is the result of a link's latest probes.
