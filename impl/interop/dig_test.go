@@ -124,7 +124,7 @@ func startRecursor(t *testing.T) string {
 	return address
 }
 
-func TestDigResolvesEveryFormOfName(t *testing.T) {
+func TestDigResolvesNames(t *testing.T) {
 	requireProgram(t, "dig", "dnsutils")
 	c := startDNSCluster(t)
 	web1 := "web1.node.dc1.consul. 7 IN A 10.1.0.1"
@@ -189,7 +189,7 @@ func TestDigResolvesEveryFormOfName(t *testing.T) {
 }
 
 // digNegative sends queries with a negative response: for an unknown name, a name without a record of the
-// type, and another domain or class.
+// type, and another domain or class. It also queries the SOA record.
 func digNegative(t *testing.T, c cluster) {
 	for args, status := range map[string]string{
 		"nothing.service.consul":    "NXDOMAIN",
@@ -238,8 +238,8 @@ func digSizes(t *testing.T, c cluster) {
 		d := dig(t, c.client.dns, strings.Fields(q.args)...)
 		if d.status != "NOERROR" || d.flags != q.flags || d.transport != q.transport || len(d.answer) < q.minAnswers ||
 			len(d.answer) > q.maxAnswers {
-			t.Errorf("dig %s: %d answers; want %d to %d, flags %q, transport %s; output:\n%s", q.args, len(d.answer),
-				q.minAnswers, q.maxAnswers, q.flags, q.transport, d.raw)
+			t.Errorf("dig %s: %d answers; want %d to %d, NOERROR, flags %q, transport %s; output:\n%s", q.args,
+				len(d.answer), q.minAnswers, q.maxAnswers, q.flags, q.transport, d.raw)
 		}
 		if targets := len(d.additional); strings.Contains(q.args, "SRV") && targets != len(d.answer) {
 			t.Errorf("dig %s: %d additional records, want one for each of %d answers", q.args, targets, len(d.answer))

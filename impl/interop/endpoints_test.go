@@ -40,8 +40,8 @@ var (
 	method   = regexp.MustCompile(`[A-Z]+`)
 )
 
-// endpoints reads the agent's endpoints from the sources, as "METHOD /path". It finds only rows whose path is
-// a string literal.
+// endpoints reads the agent's endpoints from the sources, as "METHOD /path", except those of ACLs, the
+// keyring and the UI's overviews. It finds only rows whose path is a string literal.
 func endpoints(t *testing.T) []string {
 	t.Helper()
 	files, err := filepath.Glob("../httpapi/*.go")

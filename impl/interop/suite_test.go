@@ -62,7 +62,7 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 			case pass && reason != "":
 				t.Errorf("%s passes: remove it from suite.txt, where its reason is %q", name, reason)
 			case !pass && reason == "":
-				t.Errorf("the client's test %s failed twice, want it to pass or be listed in suite.txt", name)
+				t.Errorf("the client's test %s did not pass in two runs, want it to pass or be in suite.txt", name)
 			}
 			if pass {
 				passed++
@@ -72,7 +72,7 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 		}
 		pending = slices.DeleteFunc(pending, func(name string) bool { _, done := results[name]; return done })
 	}
-	t.Logf("%d tests of the official client pass, %d fail, %d are out of scope", passed, failed, len(exceptions)-failed)
+	t.Logf("%d tests of the official client pass, %d fail, %d are not run", passed, failed, len(exceptions)-failed)
 }
 
 // exception is the reason why a test is not expected to pass.

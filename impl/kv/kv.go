@@ -12,7 +12,7 @@ import (
 // entry is a row of the table of entries. Rows never change once inserted.
 type entry = api.DirEntry
 
-// Apply applies a write at a raft index and reports whether it took effect. It does not if a
+// Apply applies a write at a raft index and reports whether it succeeded. It fails if a
 // check-and-set finds a different ModifyIndex, or if a lock cannot be acquired or released (lock.go). Other
 // writes ignore locks. The caller must check that the session of a lock exists. An invalid request returns
 // an error and changes nothing.
@@ -141,7 +141,7 @@ func Get(tx *store.Txn, ws store.WatchSet, key string) (uint64, *api.DirEntry, e
 }
 
 // List returns the entries with a key prefix, sorted, with the index for a blocking query: the
-// highest ModifyIndex or deletion under the prefix, or the table's index if there is neither or the
+// highest index of an entry or tombstone under the prefix, or the table's index if there is neither or the
 // prefix is empty. Callers must not change the entries, which belong to the store.
 func List(tx *store.Txn, ws store.WatchSet, prefix string) (uint64, []*api.DirEntry, error) {
 	rows, err := tx.Get(entries, "id_prefix", prefix)

@@ -53,7 +53,7 @@ type agent struct {
 
 func startAgent(t *testing.T, name, config string) *agent {
 	t.Helper()
-	// Three digits in each part give the address the same width in every run.
+	// Three digits in each octet give the address the same width in every run.
 	ip := fmt.Sprintf("127.%d.%d.%d", 100+rand.IntN(150), 100+rand.IntN(150), 100+rand.IntN(150))
 	a := &agent{t: t, ip: ip, url: "http://" + ip + ":28500", args: []string{
 		"agent", "-ui", "-node", name, "-bind", ip, "-client", ip, "-data-dir", t.TempDir(), "-hcl", config,

@@ -96,13 +96,13 @@ func newTab(t *testing.T, prefix string) *tab {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		for _, e := range b.errors {
-			if !slices.ContainsFunc(b.tolerated, func(part string) bool { return strings.Contains(e, part) }) {
-				t.Errorf("browser console reported %q, want no errors or warnings", e)
+			if !slices.ContainsFunc(b.tolerated, func(s string) bool { return strings.Contains(e, s) }) {
+				t.Errorf("browser console reported %q, want only tolerated messages", e)
 			}
 		}
 		for _, r := range b.requests {
 			if !strings.HasPrefix(r, prefix) && !strings.HasPrefix(r, "data:") && !strings.HasPrefix(r, "about:") {
-				t.Errorf("the page requested %s, want only %s", r, prefix)
+				t.Errorf("the page requested %s, want only URLs that begin with %s", r, prefix)
 			}
 		}
 		if len(b.requests) == 0 {

@@ -192,13 +192,14 @@ func TestMarkupIsEscaped(t *testing.T) {
 			b.await("#freshness", "live")
 		}
 		page := evaluate[struct {
-			Text          string
-			Planted, Wide bool
-			Links         []string
-		}](b, `({text: document.documentElement.textContent, planted: !!document.querySelector('.planted'),
+			Text           string
+			Injected, Wide bool
+			Links          []string
+		}](b, `({text: document.documentElement.textContent, injected: !!document.querySelector('.planted'),
 			wide: document.documentElement.scrollWidth > innerWidth, links: [...document.links].map((a) => a.href)})`)
-		if raw := strings.ContainsAny(page.Text, "\u202e\x1b"); raw || page.Planted || page.Wide {
-			t.Errorf("%s: control characters %t, injected element %t, too wide %t; want none", queue[i], raw, page.Planted, page.Wide)
+		if raw := strings.ContainsAny(page.Text, "\u202e\x1b"); raw || page.Injected || page.Wide {
+			t.Errorf("%s: control characters %t, injected element %t, too wide %t; want none",
+				queue[i], raw, page.Injected, page.Wide)
 		}
 		if strings.Contains(page.Text, markup) {
 			withMarkup++

@@ -173,7 +173,7 @@ func checkTimeline(b *tab) {
 		"Event('input')) })()")
 	b.do(chromedp.Click(chromedp.CSS("label:has([data-show=done])")))
 	if got := evaluate[bool](b, "report.run.ops.every((o) => o.shown === (o.outcome !== 'done'))"); !got {
-		t.Error("after a click on the filter done: hidden operations differ from the completed ones, want the same")
+		t.Error("after a click on the filter \"done\": want exactly the operations with that outcome hidden")
 	}
 
 	// Messages appear once there are few enough to tell apart.
@@ -191,8 +191,8 @@ func checkTimeline(b *tab) {
 	}
 }
 
-// TestColoursFollowThemeAndPrint checks that the light and dark themes differ, and that the report prints to PDF.
-func TestColoursFollowThemeAndPrint(t *testing.T) {
+// TestThemesAndPrinting checks that the light and dark themes differ, and that the report prints to PDF.
+func TestThemesAndPrinting(t *testing.T) {
 	b := open(t, runScenario(t, "partition", "-duration", "20s"))
 	if got := b.text("#outcome"); got != "all as expected" {
 		t.Errorf("outcome = %q, want all as expected", got)
