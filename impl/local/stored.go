@@ -52,7 +52,7 @@ func (s *storedService) UnmarshalJSON(b []byte) error {
 //	{"Check": {"CheckID": "up", "ServiceID": "web-1", ...},
 //	 "ChkType": {"HTTP": ..., "Interval": 10000000000, ...}, "Token": "", "Source": "remote"}
 //
-// in which ChkType defines how to run the check, and may lack a name. It is null for a maintenance check.
+// ChkType defines how to run the check. It may lack a name, and is null for a maintenance check.
 type storedCheck struct{ api.CheckDefinition }
 
 func (s *storedCheck) id() string { return s.CheckID }

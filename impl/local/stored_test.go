@@ -51,7 +51,7 @@ func TestLoadConsulRegistrations(t *testing.T) {
 		}
 		const want = "db[_service_maintenance:db=critical pg=critical] web-1[service:web-1=critical] " +
 			"node[_node_maintenance=critical job=warning]"
-		for range 2 { // the second start reads the files as the first one renamed them
+		for range 2 { // the second start reads the files that the first one renamed
 			a.start(local.Definitions{})
 			a.settle()
 			if got := a.summary(); got != want {

@@ -35,7 +35,7 @@ type syncer struct {
 	log        *slog.Logger
 	pushNow    chan struct{} // push pending changes now
 	compareNow chan struct{} // compare with the catalog
-	// flushes takes channels to close once everything has been pushed, or an attempt has failed.
+	// flushes receives channels that run closes after the next sync, whether or not it succeeds.
 	flushes chan chan struct{}
 	done    chan struct{} // closed when run has ended
 

@@ -260,7 +260,7 @@ func TestNodeMetaAndDiscardOutputMayChange(t *testing.T) {
 			a.SetDiscardOutput(discard)
 			a.UpdateCheck("up", api.HealthPassing, "noise")
 			if got := a.Checks()[0].Output; (got == "") != discard {
-				t.Errorf("with discard %t the output = %q, want it empty only if discarded", discard, got)
+				t.Errorf("output after SetDiscardOutput(%t) = %q, want empty: %t", discard, got, discard)
 			}
 		}
 		time.Sleep(2 * time.Minute)
@@ -290,7 +290,8 @@ func TestDeregisterCriticalServiceAfter(t *testing.T) {
 	})
 }
 
-// step is an event at an agent, or a change of the catalog by another client.
+// step is an event at an agent, a change of the catalog by another client, the start or end of a catalog
+// outage, or a delay.
 type step struct {
 	kind   string
 	id     string
@@ -300,8 +301,8 @@ type step struct {
 func steps() *rapid.Generator[[]step] {
 	return rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) step {
 		return step{
-			kind: rapid.SampledFrom([]string{"add", "remove", "result", "remove check", "restart", "stray", "lose", "fail",
-				"heal", "pause", "wait"}).Draw(rt, "kind"),
+			kind: rapid.SampledFrom([]string{"add", "remove", "result", "remove check", "restart",
+				"foreign register", "foreign deregister", "fail", "heal", "pause", "wait"}).Draw(rt, "kind"),
 			id:     rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "id"),
 			number: rapid.IntRange(0, 2).Draw(rt, "number"),
 		}
@@ -351,11 +352,11 @@ func (m model) apply(a *agent, s step) error {
 		for c := range m.checks {
 			m.checks[c] = api.HealthCritical // only Touch saves a result on disk, not UpdateCheck
 		}
-	case "stray":
+	case "foreign register":
 		n := []string{"a", "b", "x"}[s.number]
 		_, _ = a.catalog.Register(ctx, api.RegisterRequest{Node: node, Address: "10.9.9.9",
-			Service: &api.NodeService{ID: n, Service: "stray"}, Check: &api.HealthCheck{CheckID: "of-" + n, ServiceID: n}})
-	case "lose":
+			Service: &api.NodeService{ID: n, Service: "other"}, Check: &api.HealthCheck{CheckID: "of-" + n, ServiceID: n}})
+	case "foreign deregister":
 		_, _ = a.catalog.Deregister(ctx, api.DeregisterRequest{Node: node, ServiceID: []string{"", "a", "b"}[s.number]})
 	case "fail":
 		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))

@@ -43,7 +43,7 @@ func (h *Hub) SetLevel(minLevel slog.Level) { h.level.Set(minLevel) }
 // must never block on a listener.
 const maxUnread = 512
 
-// Listen delivers further lines at or above minLevel, formatted by the handler that format returns, until
+// Listen delivers new lines at or above minLevel, formatted by the handler that format returns, until
 // stop is called. Lines are dropped while the channel is full.
 func (h *Hub) Listen(format func(io.Writer, slog.Level) slog.Handler,
 	minLevel slog.Level) (lines <-chan string, stop func()) {

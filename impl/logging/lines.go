@@ -55,7 +55,7 @@ func (h *lineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	derived := *h
 	derived.attrs = slices.Clip(h.attrs)
 	for _, a := range attrs {
-		if a.Key == partKey && h.group == "" {
+		if a.Key == componentKey && h.group == "" {
 			derived.logger = derived.logger.Named(a.Value.String())
 		} else {
 			derived.attrs = appendAttr(derived.attrs, h.group, a)

@@ -23,12 +23,12 @@ import (
 // Trace is the level below slog.LevelDebug, Consul's TRACE.
 const Trace = slog.LevelDebug - 4
 
-// partKey is the attribute that holds the name given to Component.
-const partKey = "part"
+// componentKey is the attribute that holds the name given to Component.
+const componentKey = "part"
 
 // Component returns a named logger for a component of the agent. Calls can be nested: joined by dots, the names
 // form the module in Consul's formats, such as agent.server.raft.
-func Component(l *slog.Logger, name string) *slog.Logger { return l.With(partKey, name) }
+func Component(l *slog.Logger, name string) *slog.Logger { return l.With(componentKey, name) }
 
 // HCLog returns an hclog.Logger that writes to l.
 func HCLog(l *slog.Logger) hclog.Logger {

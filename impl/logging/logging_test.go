@@ -102,9 +102,9 @@ func TestMinimumLevel(t *testing.T) {
 		}
 		std := logging.Std(log)
 		for _, name := range []string{"TRACE", "DEBUG", "INFO", "WARN", "ERR"} {
-			std.Printf("[%s] part: x", name)
+			std.Printf("[%s] serf: x", name)
 		}
-		if got := strings.Count(lines(), " agent: part: x"); got != len(levels)-i {
+		if got := strings.Count(lines(), " agent: serf: x"); got != len(levels)-i {
 			t.Errorf("Std at level %v logged %d lines, want %d", minLevel, got, len(levels)-i)
 		}
 	}
@@ -120,7 +120,7 @@ func TestHCLog(t *testing.T) {
 	h.Error("e", "entry", hclog.Fmt("%d of %d", 3, 7))
 	h.Log(hclog.Warn, "f")
 	h.Log(hclog.NoLevel, "g")
-	h.Info("h", "lonely")
+	h.Info("h", "unpaired")
 	want(t, lines(), `[TRACE] agent: a: n=1
 [DEBUG] agent: b
 [INFO]  agent: c: peers=["x", "y"]
@@ -128,27 +128,27 @@ func TestHCLog(t *testing.T) {
 [ERROR] agent: e: entry="3 of 7"
 [WARN]  agent: f
 [INFO]  agent: g
-[INFO]  agent: h: !BADKEY=lonely`)
+[INFO]  agent: h: !BADKEY=unpaired`)
 }
 
-func TestPart(t *testing.T) {
+func TestHCLogNamedAndWith(t *testing.T) {
 	log, lines := newLogger(slog.LevelInfo)
 	root := logging.HCLog(log)
-	part := root.Named("raft").With("id", 7)
-	part.Info("a")
-	part.Named("snapshot").With("n", 1).Info("b")
-	part.ResetNamed("wal").Info("c")
+	raft := root.Named("raft").With("id", 7)
+	raft.Info("a")
+	raft.Named("snapshot").With("n", 1).Info("b")
+	raft.ResetNamed("wal").Info("c")
 	root.Info("d")
 	want(t, lines(), `[INFO]  agent.raft: a: id=7
 [INFO]  agent.raft.snapshot: b: id=7 n=1
 [INFO]  agent.wal: c: id=7
 [INFO]  agent: d`)
 
-	if got := part.Named("snapshot").Name(); got != "raft.snapshot" {
+	if got := raft.Named("snapshot").Name(); got != "raft.snapshot" {
 		t.Errorf("Name() = %s, want raft.snapshot", got)
 	}
-	one, other := part.With("x", 1), part.With("x", 2)
-	for l, want := range map[hclog.Logger]string{root: "[]", part: "[id 7]", one: "[id 7 x 1]", other: "[id 7 x 2]"} {
+	one, other := raft.With("x", 1), raft.With("x", 2)
+	for l, want := range map[hclog.Logger]string{root: "[]", raft: "[id 7]", one: "[id 7 x 1]", other: "[id 7 x 2]"} {
 		if got := fmt.Sprint(l.ImpliedArgs()); got != want {
 			t.Errorf("ImpliedArgs() = %s, want %s", got, want)
 		}
@@ -163,7 +163,7 @@ func TestStd(t *testing.T) {
 		for _, line := range []string{
 			"[TRACE] t", "[DEBUG] memberlist: Stream connection from=10.0.0.1:1\n", "[INFO] serf: EventMemberJoin: s1",
 			"[WARN] w", "[ERR] e", "[ERROR] e2",
-			"http: a plain line", "[::1]:8500: an address", "[half",
+			"http: a plain line", "[::1]:8500: an address", "[unclosed",
 		} {
 			std.Print(line)
 		}
@@ -175,7 +175,7 @@ func TestStd(t *testing.T) {
 [ERROR] agent: e2
 [INFO]  agent: http: a plain line
 [INFO]  agent: [::1]:8500: an address
-[INFO]  agent: [half`)
+[INFO]  agent: [unclosed`)
 	}
 }
 

@@ -21,7 +21,7 @@ func mustText(t *testing.T, r *metrics.Registry) string {
 	return b.String()
 }
 
-func TestSummaryAndWriteTextAreSorted(t *testing.T) {
+func TestSummaryAndWriteText(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := metrics.New()
 		level := 7.0

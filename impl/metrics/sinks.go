@@ -7,7 +7,7 @@ import (
 
 import gometrics "github.com/hashicorp/go-metrics"
 
-// blockedPrefixes lists the metrics of libraries whose names end in the name of an event or the
+// blockedPrefixes lists the metrics of libraries whose names end in the name of an event or query, or the
 // ID of a server. Such names are unbounded and may be invalid. Each also exists without the suffix.
 func blockedPrefixes() []string {
 	return []string{
