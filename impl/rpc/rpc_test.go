@@ -325,7 +325,8 @@ func TestFirstByte(t *testing.T) {
 				t.Errorf("Read() after the first byte %q = %v, want io.EOF", first, err)
 			}
 			if took := time.Since(start); (took == 0) != (first != "") || took > 5*time.Second {
-				t.Errorf("first byte %q: closed after %v, want at once, or within 5s without a byte", first, took)
+				t.Errorf("first byte %q: closed after %v, want 0s after a byte, or a timeout of at most 5s without one",
+					first, took)
 			}
 			if err := c.Close(); err != nil {
 				t.Error(err)

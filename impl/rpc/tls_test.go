@@ -67,6 +67,7 @@ func role(t *testing.T, c *rpc.Client) string {
 	return "refused"
 }
 
+// inTLSLab runs f on a simulated machine. It passes a new CA, and a server's settings with all verify_* options set.
 func inTLSLab(t *testing.T, f func(t *testing.T, ca tlstest.CA, strict *tlsconfig.Store)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		l.Machine("a", addr(1).String(), addr(2).String()).Enter()
@@ -159,7 +160,7 @@ func TestEnrollmentNeedsNoCertificate(t *testing.T) {
 		}
 		if _, err := c.Enroll(t.Context(), addrPort(1).String(),
 			rpc.Enrollment{Token: strings.Repeat("t", 1<<16)}); err == nil {
-			t.Error("Enroll with 64 KiB succeeded, want an error")
+			t.Error("Enroll with a token of 64 KiB succeeded, want an error")
 		}
 	})
 }

@@ -97,7 +97,8 @@ func (s *Server) aclApply(ctx context.Context, c *call, r api.ACLApplyRequest) (
 	tx := s.fsm.Store().Read()
 	if s.secondary() && r.Op != api.ACLDelete && !s.hasTokenReplica(tx) {
 		return api.ACLApplyResponse{}, fault.New(fault.Internal,
-			"Local tokens are disabled: they need acl.enable_token_replication and a replication token")
+			"Local tokens are disabled: they need acl.enable_token_replication, a replication token, "+
+				"and a completed first replication")
 	}
 	command, err := aclstate.Prepare(tx, r, time.Now())
 	if err != nil {

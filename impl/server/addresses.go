@@ -15,7 +15,7 @@ import (
 // connection, even before gossip has started.
 //
 // A server ID belongs to one address. If live servers at two addresses have the same ID, one of
-// them runs on a copy of the other's data directory: a cloned machine, or a backup restored on the wrong
+// them usually runs on a copy of the other's data directory: a cloned machine, or a backup restored on the wrong
 // one. Both servers could vote under that ID with different logs, so the book keeps the address that it saw first.
 type addressBook struct {
 	log *slog.Logger
@@ -113,6 +113,6 @@ func (b *addressBook) admit(id, address string) error {
 
 // errDuplicateID returns the error for a refused server.
 func errDuplicateID(id, address, refused string) error {
-	return fmt.Errorf("conflicting node ID %s: the server at %s has it, so the one at %s runs on a copy of its "+
-		"data directory; start that one with an empty data directory", id, address, refused)
+	return fmt.Errorf("conflicting node ID %s: the server at %s has it, so the one at %s is refused; if that one "+
+		"runs on a copy of the other's data directory, start it with an empty data directory", id, address, refused)
 }

@@ -99,7 +99,7 @@ func (s *Server) signingRoot(ctx context.Context) (api.CAKey, error) {
 	if err := s.checkCertificateSupport(); err != nil {
 		return api.CAKey{}, err
 	}
-	s.log.Info("creating a root certificate for services", "cluster", domain)
+	s.log.Info("creating a root certificate", "cluster", domain)
 	pair, err := pki.NewRoot(domain, time.Now(), api.CARootTTL)
 	if err != nil {
 		return api.CAKey{}, err
@@ -120,7 +120,7 @@ func (s *Server) checkCertificateSupport() error {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft &&
 			m.Tags["build"] != s.config.Build {
 			return fault.New(fault.Internal,
-				"cannot create a root certificate: the server %s runs release %s; upgrade all servers first",
+				"cannot create a root certificate: the server %s advertises version %s; upgrade all servers first",
 				m.Name, m.Tags["build"])
 		}
 	}

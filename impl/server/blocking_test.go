@@ -35,13 +35,13 @@ func TestIndexAheadOfStore(t *testing.T) {
 		changed := w.mustPut(1, "key", "w")
 		<-r.done
 		if r.err != nil || r.took < 10*time.Second || r.took > 11*time.Second || r.meta.Index != changed || r.value != "w" {
-			t.Errorf("blocking read = %+v, want index %d after ten seconds", r, changed)
+			t.Errorf("blocking read = %+v, want the value w and index %d after 10s to 11s", r, changed)
 		}
 	})
 }
 
 // A client that has seen a key on one server queries a lagging server, which then applies the key's
-// creation and deletion together. The blocking query must return. A single server plays the lagging one: the
+// creation and deletion together. The blocking query must return. The test simulates this on one server: the
 // query has a future index, and one transaction creates and deletes the key.
 func TestDeletionReachesClientOfLaggingServer(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
@@ -62,7 +62,7 @@ func TestDeletionReachesClientOfLaggingServer(t *testing.T) {
 		}
 		<-r.done
 		if r.err != nil || r.took > 2*time.Second || r.value != "" {
-			w.Errorf("blocking read = %+v, want no value within 2s", r)
+			w.Errorf("blocking read = %+v, want it to return within 2s, without a value", r)
 		}
 	})
 }
@@ -132,7 +132,7 @@ func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 					go addNode(string(rune('x' + i)))
 					if index, err = read(w, api.QueryOptions{MinQueryIndex: index,
 						MaxQueryTime: 10 * time.Second}); err != nil || time.Since(start) < 10*time.Second {
-						w.Fatalf("blocking read %d returned after %v with error %v, want a timeout after 10s",
+						w.Fatalf("blocking read %d returned after %v with error %v, want success after at least 10s",
 							i, time.Since(start), err)
 					}
 				}

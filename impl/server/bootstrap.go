@@ -81,11 +81,11 @@ func initialVoters(seen []gossip.Server, self string, expect int) (group []conse
 	return group[:min(len(group), max(expect, 1))], others, ""
 }
 
-// hasGroup reports whether another server has a raft group; ok is false if it does not respond.
+// hasGroup reports whether another server has a raft group; ok is false if the request fails.
 func (s *Server) hasGroup(other gossip.Server) (exists, ok bool) {
 	group, err := dutyServer{s}.GroupOf(s.ctx, other.Address)
 	if err != nil {
-		s.log.Warn("cannot bootstrap yet: a server does not respond", "server", other.Name, "error", err)
+		s.log.Warn("cannot bootstrap yet: the request to a server failed", "server", other.Name, "error", err)
 		return false, false
 	}
 	return len(group) > 0, true

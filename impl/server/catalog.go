@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
-	"strings"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/go-uuid"
 
