@@ -201,7 +201,7 @@ func keyPEM(key *ecdsa.PrivateKey) (string, error) {
 func parseKey(text string) (crypto.Signer, error) {
 	block, _ := pem.Decode([]byte(text))
 	if block == nil || block.Type != ecKey {
-		return nil, errors.New("read a private key: not a PEM block with an elliptic curve key")
+		return nil, errors.New("read a private key: not a PEM block of type EC PRIVATE KEY")
 	}
 	key, err := x509.ParseECPrivateKey(block.Bytes)
 	if err != nil {

@@ -13,7 +13,7 @@ func Choose(q api.ServiceQuery, all []api.CheckServiceNode) []api.CheckServiceNo
 	var found []api.CheckServiceNode
 	for _, i := range all {
 		if !q.Connect && eligible(q, i.Checks) && includes(i.Node.Meta, q.NodeMeta) &&
-			includes(i.Service.Meta, q.ServiceMeta) && tagged(i.Service.Tags, q.Tags) {
+			includes(i.Service.Meta, q.ServiceMeta) && matchesTags(i.Service.Tags, q.Tags) {
 			found = append(found, i)
 		}
 	}
@@ -38,9 +38,9 @@ func includes(m, subset map[string]string) bool {
 	return true
 }
 
-// tagged reports whether tags satisfies want, ignoring case: each "tag" in want must be present, and each
+// matchesTags reports whether tags satisfies want, ignoring case: each "tag" in want must be present, and each
 // "!tag" absent.
-func tagged(tags, want []string) bool {
+func matchesTags(tags, want []string) bool {
 	for _, w := range want {
 		w, unwanted := strings.CutPrefix(w, "!")
 		if slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, w) }) == unwanted {

@@ -48,7 +48,9 @@ type prefixKey struct{}
 func (prefixKey) FromObject(r any) (bool, []byte, error) {
 	q := r.(*row)
 	if q.Template.Type == "" {
-		return false, nil, nil // no key: on an update, memdb does not delete an old key that equals the new one
+		// Return a nil key. When a template becomes a plain query, memdb deletes its old key only if
+		// that differs from the returned one.
+		return false, nil, nil
 	}
 	return true, []byte("=" + strings.ToLower(q.Name)), nil
 }
@@ -163,6 +165,7 @@ func list(tx *store.Txn, indexName, arg string) ([]*row, error) {
 }
 
 // Resolve returns the query for an ID or a name, with its template expanded; nil if there is none.
+// The ID of a template is an error.
 func Resolve(tx *store.Txn, idOrName string) (*api.PreparedQuery, error) {
 	if idOrName == "" {
 		return nil, nil

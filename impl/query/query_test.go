@@ -100,8 +100,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestNamesAreUnique checks that a command that would give two queries the same name is refused, as are
-// other invalid commands, and changes nothing.
+// TestNamesAreUnique checks that Apply refuses duplicate names and other invalid commands, and that a
+// refused command changes nothing.
 func TestNamesAreUnique(t *testing.T) {
 	s := newStore(t)
 	for i, c := range []struct {
@@ -148,7 +148,8 @@ func TestUpdateKeepsCreateIndex(t *testing.T) {
 	index, found, err := query.Read(s.Read(), nil, api.QueryRequest{ID: "1"})
 	if err != nil || index != 8 || len(found) != 1 ||
 		found[0].RaftIndex != (api.RaftIndex{CreateIndex: 7, ModifyIndex: 8}) {
-		t.Errorf("Read() = index %d, %+v, %v; want one query, created at 7 and modified at 8", index, found, err)
+		t.Errorf("Read() = index %d, %+v, %v; want index 8 and one query, created at 7 and modified at 8",
+			index, found, err)
 	}
 }
 

@@ -57,7 +57,7 @@ type Call struct {
 type Job struct {
 	Command string        `json:",omitempty"` // a line for the shell
 	Args    []string      `json:",omitempty"` // a program and its arguments
-	Script  []byte        `json:",omitempty"` // a script, run by the interpreter in its first line or the shell
+	Script  []byte        `json:",omitempty"` // the contents of a script or binary
 	Wait    time.Duration // the client's idle timeout, roughly, and the agent's heartbeat interval
 }
 
@@ -141,7 +141,7 @@ func (r *Runner) run(ctx context.Context, payload []byte) error {
 }
 
 // fetch reads a job. It tries a stale read first, to spread the load of all agents reading at once, and
-// falls back to the leader if that server does not have the job yet.
+// falls back to the leader if that read fails or does not find the job.
 func (r *Runner) fetch(ctx context.Context, call Call) (job Job, err error) {
 	key := path.Join(call.Prefix, call.Session, JobKey)
 	resp, err := r.config.KV.KVGet(ctx, api.KVRequest{Key: key, QueryOptions: api.QueryOptions{AllowStale: true}})

@@ -173,7 +173,7 @@ func TestRunScript(t *testing.T) {
 				return written
 			}
 		}
-		t.Fatalf("script %q did not exit within a minute", script)
+		t.Fatalf("no exit status of script %q was written within a minute", script)
 		return nil
 	}
 	for _, dir := range []string{".", "data", "a b", "-c", "$(exit 3); '", t.TempDir() + "/a b"} {

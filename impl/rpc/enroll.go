@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Enrollment is how an agent without a certificate asks for one. The caller is unknown, so it gets no
-// access to gRPC: a connection carries one small request and one response, both in JSON.
+// Enrollment is how an agent without a certificate asks for one. Its connection gives no access to
+// gRPC: it carries one small request and one response, both in JSON.
 const (
 	enrollByte    = 'E'
 	maxEnrollment = 32 << 10 // maximum size of the request and of the response, in bytes

@@ -3,9 +3,9 @@
 // that keeps a connection per server.
 //
 // The first byte 8 opens a gRPC connection, as in Consul. Raft connections have a byte that Consul
-// does not use. A server may get the address of a former Consul server, or the reverse, while the
-// other servers still connect to it, and neither may accept the other's log entries or votes.
-// Only for servers of release 0.1.0 is Consul's raft byte still used; see Listen.
+// does not use, so that Tribune and Consul do not accept each other's log entries or votes if one
+// reuses a server address of the other. Consul's raft byte is used and accepted only while a server
+// of release 0.1.0 is known; see Listen.
 //
 // A Port owns every incoming connection and every raft connection that it dialled; its Close ends
 // them all. (raft leaves them open, with their goroutines.)
@@ -260,7 +260,7 @@ func (r *raftLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net
 }
 
 // queue is a net.Listener for the connections put into it. Its user closes it, not the port: if
-// Accept failed before raft closed the listener, raft would treat that as a failure.
+// Accept failed before raft closed the listener, raft would log an error and retry.
 type queue struct {
 	port   *Port
 	conns  chan net.Conn
