@@ -31,10 +31,10 @@ func Tables() []*memdb.TableSchema {
 			"id": {Name: "id", Unique: true, AllowMissing: false, Indexer: keyIndex{}},
 		}
 	}
-	rows := byKey()
-	rows["session"] = sessionIndex()
+	entryIndexes := byKey()
+	entryIndexes["session"] = sessionIndex()
 	return []*memdb.TableSchema{
-		{Name: entries, Indexes: rows},
+		{Name: entries, Indexes: entryIndexes},
 		{Name: tombstones, Indexes: byKey()},
 		{Name: lockDelayRecords, Indexes: byKey()},
 		{Name: lockMarks, Indexes: byKey()},

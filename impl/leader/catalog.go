@@ -18,9 +18,9 @@ import (
 
 // syncCatalog syncs the catalog's nodes with the members in gossip. The catalog has a node for every
 // member (but see resolveConflicts), with the check serfHealth for its state, and for every server the service
-// consul. A member that left, that was renamed, or that gossip has removed, is removed from the catalog with its
-// services and checks, unless a current member or a node without an agent has its name, ignoring case.
-// If this server itself has left, the next leader removes it.
+// consul. A member that left, that was renamed, or that gossip has removed (but see handleAbsence), is removed
+// from the catalog with its services and checks, unless a current member or a node without an agent has its
+// name, ignoring case. If this server itself has left, the next leader removes it.
 func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	listed := d.Server.Members()
 	d.memberHistory.record(listed)
@@ -32,7 +32,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 		return false
 	}
 	done = true
-	known := folded(listed)
+	known := foldedNames(listed)
 	hasSerfCheck := map[string]bool{} // nodes with the check serfHealth, by folded name
 	for _, c := range checks {
 		if c.CheckID != api.SerfCheckID {
@@ -45,7 +45,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	}
 	winners, others := resolveConflicts(members, nodes)
 	d.warnExcluded(others)
-	taken := folded(winners)
+	taken := foldedNames(winners)
 	for _, m := range listed {
 		name := fold(m.Name)
 		leaving := m.Status == gossip.StatusLeft && m.Name == d.NodeName // the next leader deregisters this server
@@ -68,8 +68,8 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 // the catalog does not.
 func fold(name string) string { return strings.ToLower(name) }
 
-// folded returns the set of the members' names, in lower case.
-func folded(members []api.Member) map[string]bool {
+// foldedNames returns the set of the members' names, in lower case.
+func foldedNames(members []api.Member) map[string]bool {
 	names := map[string]bool{}
 	for _, m := range members {
 		names[fold(m.Name)] = true
@@ -88,8 +88,9 @@ func (d *Duties) warnExcluded(others []api.Member) {
 	}
 }
 
-// handleAbsence handles a node with the check serfHealth that gossip does not list. It returns false
-// until the node has been removed or its check is critical, unless the grace period of a restore protects the node.
+// handleAbsence handles the check serfHealth of a node that gossip does not list. It returns true if the
+// grace period of a restore protects the node, if the node has been removed, or if it is presumed dead and
+// its check was already critical.
 func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done bool) {
 	if c.CreateIndex < d.graceIndex() {
 		return true // its agent may not have moved to this cluster yet

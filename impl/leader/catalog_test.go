@@ -101,7 +101,7 @@ func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 				alive := m.Status == gossip.StatusAlive
 				if alive && byID[id].Status != gossip.StatusAlive ||
 					alive && nodes[m.Name].ID == id && nodes[byID[id].Name].ID != id {
-					t.Fatalf("resolveConflicts(%q) gave the ID %s to %s, want the live member %s to keep it",
+					t.Fatalf("resolveConflicts(%q) gave the ID %s to %s, want the live member %s to take precedence",
 						names(members), id, byID[id].Name, m.Name)
 				}
 			}

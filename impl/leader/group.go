@@ -18,7 +18,8 @@ type group struct {
 func newGroup(d *Duties) *group { return &group{Duties: d, history: newHistory()} }
 
 // sync makes the changes that are possible now. It returns false, so that it soon runs again, if more may
-// follow: if it planned any change, while the group has a non-voter, and while two or more voters have failed.
+// follow: after an error or a planned change, while the group has a non-voter, and while two or more voters
+// have failed.
 func (g *group) sync(ctx context.Context) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {
@@ -58,8 +59,8 @@ func (g *group) apply(c change) error {
 	return g.Server.SetServer(c.server)
 }
 
-// admissible reports whether a server may be added, by querying its raft group. A server that does not respond
-// would only make majorities harder to reach. A server with a group of entirely other servers
+// admissible reports whether a server may be added, or its address changed. It asks the server for its raft
+// group, and returns false if the request fails or the groups are disjoint. In the latter case the server
 // belongs to another cluster, and would lose its data here.
 func (g *group) admissible(ctx context.Context, members []consensus.Server, c change) bool {
 	if c.server.ID == g.RaftID {
@@ -67,8 +68,8 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 	}
 	theirs, err := g.Server.GroupOf(ctx, c.server.Address)
 	if err != nil {
-		g.Logger.Warn("not adding a server to the raft group: it does not respond", "server", c.name, "address",
-			c.server.Address, "error", err)
+		g.Logger.Warn("not adding a server to the raft group: could not read its group", "server", c.name,
+			"address", c.server.Address, "error", err)
 		return false
 	}
 	if disjoint(members, theirs) {
@@ -79,8 +80,7 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 	return true
 }
 
-// promote makes non-voters into voters, once they have all writes acknowledged before their
-// start. (A voter without these entries would help to lose them; Ongaro's thesis, section 4.2.1.)
+// promote makes a non-voter a voter once it has caught up (see Server.CaughtUp; Ongaro's thesis, section 4.2.1).
 // If the group has at least Expect voters, a non-voter must also stay caught up for the stabilization period.
 // promote reports whether the group had no non-voters.
 func (g *group) promote(ctx context.Context, stabilization time.Duration) (done bool) {

@@ -296,7 +296,7 @@ func TestNodeWithNameOfFormerMember(t *testing.T) {
 		stays bool
 	}{
 		{"the member's node", api.RegisterRequest{ID: "1", Node: "a", Check: serf}, false},
-		{"the member's node, unknown to the leader so far", api.RegisterRequest{ID: "1", Node: "a"}, false},
+		{"the member's node, without serfHealth", api.RegisterRequest{ID: "1", Node: "a"}, false},
 		{"the node of an earlier agent", api.RegisterRequest{ID: "2", Node: "a", Check: serf}, false},
 		{"a node without an agent", api.RegisterRequest{Node: "A"}, true},
 		{"a node without an agent, with an ID", api.RegisterRequest{ID: "2", Node: "a"}, true},

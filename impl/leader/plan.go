@@ -61,7 +61,7 @@ type change struct {
 // A failed voter stays, since it may return. It is removed when another server has replaced it, that is, when the
 // group is larger than its intended size and minVoters. It is also removed together with a second one if the
 // others can then tolerate one more failure (see removableDead). A failed non-voter is removed at once.
-// If want is zero, no server is removed for having failed.
+// If want is zero, no server is removed for having failed. The leader (self) is never removed.
 //
 // Except to free an address (see additions), no voter is removed if the rest would have no live majority: raft
 // could not commit that change, and the leader would lose its leadership.
@@ -157,8 +157,8 @@ func (h *history) removableDead(group []consensus.Server, byID map[string]gossip
 
 // additions returns the changes that add live servers under their addresses. No two servers of a
 // group may have one address. So a server that is in the group under another, live server's address,
-// but is not alive there itself, must be removed first: it has moved, or its disk was lost and the live
-// one is its successor with a new ID.
+// but is not alive there itself, is first given its new address or, unless it is self, removed. For example,
+// its disk was lost, and the live one is its successor with a new ID.
 func additions(group []consensus.Server, seen []gossip.Server, byID map[string]gossip.Server, self string) []change {
 	var plan []change
 	group = slices.Clone(group)

@@ -9,7 +9,7 @@ import (
 )
 
 // restoreCleanup finishes what a restore leaves behind: its grace period, or its chunks if the leader
-// that sent them failed. Like a session's TTL, the grace period restarts with each leader.
+// that sent them lost its leadership. Like a session's TTL, the grace period restarts with each leader.
 type restoreCleanup struct {
 	*Duties
 	graceID    string // the restore whose grace period is being measured

@@ -19,7 +19,7 @@ const (
 //
 // The leader measures the time with its own clock from when it first saw the critical state, and
 // records the elapsed time after every eighth of the limit. The next leader continues from there.
-// So a change of leaders delays a removal by at most an eighth of the limit, this duty's interval and the
+// So a change of leaders delays a removal by at most an eighth of the limit plus this duty's interval plus the
 // time without a leader, and never makes it early.
 type criticalServices struct {
 	*Duties
@@ -27,12 +27,12 @@ type criticalServices struct {
 }
 
 // criticalChecks holds the critical checks that the leader has observed.
-type criticalChecks map[checkKey]observed
+type criticalChecks map[checkKey]observation
 
 type checkKey struct{ node, check string }
 
-// observed is a check's recorded CriticalTime, and the local time to which it applies.
-type observed struct {
+// observation is a check's recorded CriticalTime, and the local time to which it applies.
+type observation struct {
 	critical api.CriticalTime
 	at       time.Time
 }
@@ -61,7 +61,7 @@ func (s *criticalServices) remove(ctx context.Context) (done bool) {
 	}
 	if err := s.commit(ctx, fsm.CriticalTimeType, api.CriticalTimeRequest{Notes: updates}); err != nil {
 		if ctx.Err() == nil {
-			s.Logger.Warn("could not record critical checks, retrying at the next check", "error", err)
+			s.Logger.Warn("could not record critical checks, retrying", "error", err)
 		}
 		return false
 	}
@@ -77,7 +77,7 @@ func (c criticalChecks) updates(all []api.HealthCheck, now time.Time) []api.Crit
 		key := checkKey{check.Node, check.CheckID}
 		present[key] = true
 		if c[key].critical != check.CriticalTime {
-			c[key] = observed{check.CriticalTime, now}
+			c[key] = observation{check.CriticalTime, now}
 		}
 		limit := max(time.Duration(check.Definition.DeregisterCriticalServiceAfter), minCriticalLimit)
 		update := api.CriticalTimeNote{Node: check.Node, CheckID: check.CheckID, CriticalTime: check.CriticalTime}
@@ -98,6 +98,6 @@ func (c criticalChecks) updates(all []api.HealthCheck, now time.Time) []api.Crit
 // markRecorded stores recorded updates, with the time to which they apply.
 func (c criticalChecks) markRecorded(updates []api.CriticalTimeNote, at time.Time) {
 	for _, n := range updates {
-		c[checkKey{n.Node, n.CheckID}] = observed{n.CriticalTime, at}
+		c[checkKey{n.Node, n.CheckID}] = observation{n.CriticalTime, at}
 	}
 }
