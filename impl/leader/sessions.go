@@ -13,7 +13,7 @@ import (
 	"tribune/impl/session"
 )
 
-// expireSessions ends the sessions that were not renewed in time.
+// expireSessions ends the sessions that were not renewed in time, unless a restore's grace period protects them.
 func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 	all, err := session.All(d.State.Read())
 	if err != nil {

@@ -27,8 +27,8 @@ type mark struct {
 
 func newTombstones(d *Duties) *tombstones { return &tombstones{Duties: d} }
 
-// due records the latest index, and returns the index up to which all entries are older than
-// tombstoneTTL, or 0 if that index has not advanced since the last call.
+// due records the latest index, and drops the marks that are at least tombstoneTTL old. It returns the index of
+// the last mark that it dropped, or 0 if it dropped none.
 func (t *tombstones) due(now time.Time, latest uint64) uint64 {
 	if n := len(t.marks); latest > 0 && (n == 0 || t.marks[n-1].index < latest) {
 		t.marks = append(t.marks, mark{now, latest})

@@ -78,7 +78,7 @@ func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOpti
 }
 
 // entry returns the cache entry for key. When it adds one, it removes the entries that have no
-// valid certificate and are not in use.
+// valid certificate and are not locked.
 func (c *Certificates) entry(key cacheKey) *cachedCert {
 	c.mu.Lock()
 	defer c.mu.Unlock()

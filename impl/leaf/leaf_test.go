@@ -97,9 +97,10 @@ func TestRenewalWhenDueAndAfterRootRotation(t *testing.T) {
 		}
 		started := time.Now()
 		second := get(first.ModifyIndex)
+		// The certificate is backdated, so its renewal can be due slightly before 60 % of the TTL.
 		if age := time.Since(started); age < api.CALeafTTL*59/100 || age > api.CALeafTTL*9/10 ||
 			second.ModifyIndex <= first.ModifyIndex {
-			t.Errorf("blocking Leaf(web) took %v, index %d to %d; want 60 to 90 %% of the TTL and a higher index",
+			t.Errorf("blocking Leaf(web) took %v, index %d to %d; want 59 to 90 %% of the TTL and a higher index",
 				age, first.ModifyIndex, second.ModifyIndex)
 		}
 		go func() {
@@ -172,7 +173,7 @@ func TestDatacentersAreCachedSeparately(t *testing.T) {
 	} {
 		_, err := certs.Leaf(t.Context(), "web", api.QueryOptions{Datacenter: c.datacenter, Token: c.token})
 		if err != nil || local.signed != c.local || remote.signed != c.remote {
-			t.Errorf("Leaf(web) in %q with token %s = %v, with %d signed locally and %d in dc2; want %d and %d",
+			t.Errorf("Leaf(web) in %q with token %s = %v, with %d signed locally and %d in dc2; want nil, %d and %d",
 				c.datacenter, c.token, err, local.signed, remote.signed, c.local, c.remote)
 		}
 	}

@@ -74,7 +74,8 @@ func TestAgentTakesNameBack(t *testing.T) {
 				a.wantWrites(c.wantWrites)
 				found, err := a.catalog.NodeServices(t.Context(), api.CatalogRequest{Node: node})
 				if err != nil || len(found.Services) != 2 || found.Node.Address != "10.0.0.1" || !a.InSync() {
-					t.Errorf("NodeServices() = %+v, %v; want db and web1 on the agent's node", found, err)
+					t.Errorf("NodeServices() = %+v, %v, InSync() = %t; want db and web1 on the agent's node, in sync",
+						found, err, a.InSync())
 				}
 			})
 		})

@@ -72,8 +72,8 @@ func (f files) save(dir, id string, v any) error {
 	return nil
 }
 
-// saveTTLResult writes a file without durability. If a crash loses or tears it, the check is critical,
-// or has an earlier result that has not expired, until its next update.
+// saveTTLResult writes a file without fsync. If a crash loses or tears it, the check restarts without a result,
+// or with an earlier one that has not expired.
 func (f files) saveTTLResult(result ttlResult) error {
 	b, err := json.Marshal(result)
 	if err != nil {
@@ -113,12 +113,12 @@ func (f files) remove(dir string, ids ...string) error {
 	}
 	for _, id := range ids {
 		if err := os.Remove(f.file(dir, id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("remove the registration of %q: %w", id, err)
+			return fmt.Errorf("remove the file of %q: %w", id, err)
 		}
 	}
 	// Sync even if no file existed, since an earlier removal may not be durable.
 	if err := system.SyncDir(path.Join(f.dir, dir)); err != nil {
-		return fmt.Errorf("remove the registration of %q: %w", ids[0], err)
+		return fmt.Errorf("remove the file of %q: %w", ids[0], err)
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func readAll[Record any, Pointer interface {
 			err = json.Unmarshal(b, &r)
 		}
 		if err != nil {
-			f.log.Error("ignoring an unreadable registration on disk", "file", name, "error", err)
+			f.log.Error("ignoring an unreadable file of a service or check", "file", name, "error", err)
 			complete = false
 			continue
 		}

@@ -51,9 +51,9 @@ func TestReloadAppliesOnlyDifferences(t *testing.T) {
 			t.Errorf("Reload() = %v, want an error that names service y", err)
 		}
 		bad = local.Definitions{Services: []api.ServiceDefinition{web()},
-			Checks: []api.CheckDefinition{{Name: "lost", HTTP: "x", ServiceID: "db"}}}
+			Checks: []api.CheckDefinition{{Name: "orphan", HTTP: "x", ServiceID: "db"}}}
 		if err := a.Reload(bad); err == nil || !strings.Contains(err.Error(),
-			`check "lost": ServiceID "db" does not exist`) {
+			`check "orphan": ServiceID "db" does not exist`) {
 			t.Errorf("Reload() = %v, want an error about the check's missing service", err)
 		}
 		a.wantWrites("")
@@ -67,7 +67,7 @@ func TestReloadDeregistersRemovedCheck(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		a.restart(local.Definitions{Checks: []api.CheckDefinition{{Name: "cpu", HTTP: "x"}}})
 		a.catalog.take()
-		a.probes.onStop = a.settle // so all other changes of the reload are in the catalog by then
+		a.probes.onStop = a.settle // let pending pushes finish before the check is marked as removed
 		a.must(a.Reload(local.Definitions{}))
 		a.wantWrites("deregister cpu")
 	})
@@ -93,11 +93,11 @@ func TestReloadKeepsOtherChecksOfService(t *testing.T) {
 			c.ServiceID = "web1"
 			return c
 		}
-		fromConfig := local.Definitions{Services: []api.ServiceDefinition{web(http("inside"))},
-			Checks: []api.CheckDefinition{forWeb(namedHTTP("beside")), forWeb(namedHTTP("old"))}}
+		fromConfig := local.Definitions{Services: []api.ServiceDefinition{web(http("embedded"))},
+			Checks: []api.CheckDefinition{forWeb(namedHTTP("standalone")), forWeb(namedHTTP("old"))}}
 		a.restart(fromConfig)
 		a.must(a.AddCheck(forWeb(namedHTTP("api"))))
-		for _, id := range []string{"inside", "beside", "api"} {
+		for _, id := range []string{"embedded", "standalone", "api"} {
 			a.UpdateCheck(id, api.HealthPassing, "fine")
 		}
 		a.settle()
@@ -109,13 +109,13 @@ func TestReloadKeepsOtherChecksOfService(t *testing.T) {
 		fromConfig.Checks = fromConfig.Checks[:1]
 		a.must(a.Reload(fromConfig))
 		a.wantWrites("deregister old")
-		if got, want := a.summary(), "web1[api=passing beside=passing inside=passing] node[]"; got != want {
+		if got, want := a.summary(), "web1[api=passing embedded=passing standalone=passing] node[]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
 		// A check may move between a service's definition and the top level.
-		a.must(a.Reload(local.Definitions{Services: []api.ServiceDefinition{web(namedHTTP("beside"))},
-			Checks: []api.CheckDefinition{forWeb(namedHTTP("inside"))}}))
-		if got, want := a.summary(), "web1[api=passing beside=passing inside=passing] node[]"; got != want {
+		a.must(a.Reload(local.Definitions{Services: []api.ServiceDefinition{web(namedHTTP("standalone"))},
+			Checks: []api.CheckDefinition{forWeb(namedHTTP("embedded"))}}))
+		if got, want := a.summary(), "web1[api=passing embedded=passing standalone=passing] node[]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})

@@ -264,7 +264,7 @@ func TestRegistrationsSurvivePowerFailure(t *testing.T) {
 	})
 }
 
-// One disk operation fails. A removal that is repeated until it succeeds must survive a
+// At most one disk operation fails. A removal that is repeated until it succeeds must survive a
 // power failure.
 func TestRemovalSurvivesPowerFailure(t *testing.T) {
 	for want, remove := range map[string]func(a *agent) error{

@@ -125,7 +125,7 @@ func (s *syncer) pushService(ctx context.Context, id string) error {
 }
 
 // addChecks adds the checks of a service to its registration, so that the service never appears
-// without them. It includes synced checks too, since the catalog may have dropped the node since then.
+// without them. It includes synced checks too, since the catalog may have dropped the node meanwhile.
 // It excludes checks registered with another token. The caller holds mu.
 func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map[*check]api.HealthCheck {
 	sent := map[*check]api.HealthCheck{}
@@ -281,8 +281,9 @@ func (s *syncer) finish(err error, done func()) error {
 		return err
 	}
 	if denied {
-		s.log.Warn("the catalog denied a registration of this agent", "error", err,
-			"hint", "the node needs an agent token with its node identity: see 'tribune acl set-agent-token'")
+		s.log.Warn("the catalog denied a write of this agent", "error", err,
+			"hint", "a service needs a token with service:write, and the node needs an agent token with its node "+
+				"identity: see 'tribune acl set-agent-token'")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

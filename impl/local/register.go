@@ -259,7 +259,7 @@ func (s *State) removeService(id string) error {
 			c.probe.Stop()
 		}
 	}
-	// Mark the service and its checks in one critical section: without its checks it would count as passing.
+	// Mark the service and its checks as removed atomically: without its checks it would count as passing.
 	s.mu.Lock()
 	s.services[id].syncState = syncState{deleted: true}
 	s.dirtyServices[id] = true
