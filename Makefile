@@ -43,7 +43,7 @@ interop:
 	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript' ./impl/interop -secure
 
 # Runs the test suite of Consul's Go client, copied unmodified from the module cache, against
-# the agent installed as "consul". impl/interop/suite.txt lists the tests that are out of scope.
+# the agent installed as "consul". impl/interop/suite.txt lists the exceptions.
 client-suite:
 	go test -tags interop -count 1 -timeout 40m -run SuiteOfOfficialClient -v ./impl/interop
 
