@@ -72,7 +72,7 @@ func TestSessionsEqualModel(t *testing.T) {
 				})
 				want, exists := m.sessions[id]
 				if exists != (ended != nil) || exists && cmp.Diff(want, *ended) != "" {
-					t.Fatalf("End(%s) = %+v, want %+v", id, ended, want)
+					t.Fatalf("End(%s) = %+v, want %+v (session exists: %t)", id, ended, want, exists)
 				}
 				if exists {
 					delete(m.sessions, id)

@@ -194,7 +194,7 @@ func (t *Txn) Watch(ws WatchSet, tables ...string) (uint64, error) {
 	return highest, nil
 }
 
-// DropIndex removes the raft index recorded for a table, or for a named part of one.
+// DropIndex removes the raft index that SetIndex recorded under a name.
 func (t *Txn) DropIndex(table string) error {
 	if _, err := t.tx.DeleteAll(indexTable, "id", table); err != nil {
 		return fmt.Errorf("store: index of %s: %w", table, err)
@@ -202,7 +202,7 @@ func (t *Txn) DropIndex(table string) error {
 	return nil
 }
 
-// SetIndex records that a table changed at a raft index; the recorded index never decreases.
+// SetIndex records a raft index under a name, such as that of a table, unless a higher index is recorded there.
 func (t *Txn) SetIndex(table string, index uint64) error {
 	current, err := t.Index(table)
 	if err != nil || current >= index {

@@ -168,7 +168,7 @@ func change(t *rapid.T, tx *store.Txn, ref reference, index uint64) {
 		}
 		maps.DeleteFunc(ref.rows[name], func(_ string, r row) bool { return q.match(r) })
 	case "index":
-		newIndex := index - min(index, rapid.Uint64Range(0, 3).Draw(t, "back"))
+		newIndex := index - min(index, rapid.Uint64Range(0, 3).Draw(t, "index decrement"))
 		if err := tx.SetIndex(name, newIndex); err != nil {
 			t.Fatal(err)
 		}

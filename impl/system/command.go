@@ -13,7 +13,7 @@ import (
 // Command is a command to run.
 type Command struct {
 	Args           []string // the program, looked up in PATH, and its arguments
-	Env            []string // KEY=VALUE, in addition to the agent's own environment
+	Env            []string // KEY=VALUE, in addition to this process's environment
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer // may be the same; nil: discarded
 	// Grace is the time that the command gets to end on its own once the context has ended: it
@@ -34,11 +34,11 @@ type Command struct {
 const outputWait = time.Second
 
 // Run runs a command and returns its exit status. Background processes of the command continue;
-// their output is discarded after outputWait. If the context ends first, Run stops the command as
-// described at Command.Grace, and returns an error that wraps the context's cause, or the status if the
-// command exits on its own within the grace period. Descendants get the same signals as the command, so
-// they are killed only if it is. Run also returns an error if the command could not be started or died
-// of a signal.
+// their output is discarded after outputWait, unless it goes to an *os.File. If the context ends first, Run
+// stops the command as described at Command.Grace, and returns an error that wraps the context's cause, or
+// the status if the command exits on its own within the grace period. Descendants get the same signals as
+// the command, so they are killed only if it is. Run also returns an error if the command could not be
+// started or died of a signal.
 //
 // On Unix the command gets its own process group, unless it shares the terminal. On Windows it runs in a job object.
 func Run(ctx context.Context, c Command) (int, error) {

@@ -114,7 +114,7 @@ func TestRunKillsDescendants(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-rest; err != nil {
-		t.Errorf("reading the output after Run returned: %v; want its end, since the shell's child is dead", err)
+		t.Errorf("reading the output after Run returned: %v; want EOF, since the shell's child is dead", err)
 	}
 }
 

@@ -101,12 +101,12 @@ func (w *Watch) parseHandler(plan *plans.Plan) error {
 			w.args = append(w.args, text)
 		}
 		if !ok || len(w.args) == 0 {
-			return errors.New("watch args must be a list of strings")
+			return errors.New("watch args must be a non-empty list of strings")
 		}
 	case isLine:
 		text, ok := line.(string)
 		if !ok || text == "" {
-			return errors.New("watch handler must be a string")
+			return errors.New("watch handler must be a non-empty string")
 		}
 		w.args = system.Shell(text)
 	default:

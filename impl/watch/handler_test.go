@@ -104,10 +104,10 @@ func TestInvalidWatches(t *testing.T) {
 		`{"type": "key", "args": ["h"]}`:                           "Must specify a single key to watch",
 		`{"type": "nodes", "key": "a", "args": ["h"]}`:             "Invalid parameters: [key]",
 		`{"type": "nodes"}`:                                        "a watch must define a handler",
-		`{"type": "nodes", "args": []}`:                            "watch args must be a list of strings",
-		`{"type": "nodes", "args": [1]}`:                           "watch args must be a list of strings",
-		`{"type": "nodes", "args": "h"}`:                           "watch args must be a list of strings",
-		`{"type": "nodes", "handler": ["h"]}`:                      "watch handler must be a string",
+		`{"type": "nodes", "args": []}`:                            "watch args must be a non-empty list of strings",
+		`{"type": "nodes", "args": [1]}`:                           "watch args must be a non-empty list of strings",
+		`{"type": "nodes", "args": "h"}`:                           "watch args must be a non-empty list of strings",
+		`{"type": "nodes", "handler": ["h"]}`:                      "watch handler must be a non-empty string",
 		`{"type": "nodes", "args": ["h"], "handler": "h"}`:         "only one watch handler allowed",
 		`{"type": "nodes", "handler_type": "mail", "args": ["h"]}`: "handler type 'mail' not recognized",
 		`{"type": "nodes", "handler_type": "http"}`: "Handler type 'http' requires " +
@@ -134,14 +134,14 @@ func TestHandlerOutputIsTruncated(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log bytes.Buffer
 		w.lab.Commands = func(_ context.Context, c system.Command) (int, error) {
-			_, err := io.Copy(c.Stdout, io.LimitReader(strings.NewReader(strings.Repeat("talk ", 100000)), 1e6))
+			_, err := io.Copy(c.Stdout, io.LimitReader(strings.NewReader(strings.Repeat("word ", 100000)), 1e6))
 			return 1, err
 		}
 		e := watch.New(watch.Config{Address: agentAddress, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		e.Set([]*watch.Watch{w.key()})
 		w.lab.Quiesce()
 		e.Close()
-		if text := log.String(); !strings.Contains(text, "exit status 1") || !strings.Contains(text, "talk talk") ||
+		if text := log.String(); !strings.Contains(text, "exit status 1") || !strings.Contains(text, "word word") ||
 			len(text) > 5000 {
 			w.Errorf("log = %d bytes (%.200s), want at most 5000 with the exit status and the output", len(text), text)
 		}
