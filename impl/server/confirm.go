@@ -28,8 +28,8 @@ type termResponse struct {
 	Behind bool // the server may lack writes that were acknowledged before it started
 }
 
-// round is one leadership confirmation by a majority. The calls of confirm that wait for it to begin
-// share it.
+// round is one leadership confirmation by a majority. It is shared by the calls of confirm that arrive
+// before it begins.
 type round struct {
 	done chan struct{}
 	term uint64 // term confirmed by a majority; 0: none

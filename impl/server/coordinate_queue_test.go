@@ -36,8 +36,8 @@ func TestCoordinateQueueMatchesModel(t *testing.T) {
 			}
 			for _, c := range b {
 				if height, known := last[c.Node]; !known || c.Coord.Height != height || c.Node <= previous {
-					t.Fatalf("take(): %q is followed by %q with height %v, want sorted nodes and height %v",
-						previous, c.Node, c.Coord.Height, height)
+					t.Fatalf("take() has node %q with height %v, want a queued node that sorts after %q, with height %v",
+						c.Node, c.Coord.Height, previous, height)
 				}
 				previous = c.Node
 				delete(last, c.Node)

@@ -92,7 +92,7 @@ func TestNearestFirst(t *testing.T) {
 		w.leader()
 		for _, n := range []struct {
 			name, address string
-			ms            float64
+			ms            float64 // position; negative: no coordinate
 		}{{"a", "192.0.2.1", 1}, {"b", "192.0.2.2", 9}, {"c", "192.0.2.3", -1}, {"d", "192.0.2.4", 4}, {"e",
 			"db.example", 6}} {
 			_, err := s.Register(w.Context(), api.RegisterRequest{

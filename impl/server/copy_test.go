@@ -46,37 +46,37 @@ func TestServerOnCopiedDataIsRefused(t *testing.T) {
 		inWorld(t, 3, func(w *world) {
 			w.startCluster(3)
 			leader := w.leader()
-			victim := w.follower()
+			target := w.follower()
 			source := leader
 			if !fromLeader {
-				source = 6 - leader - victim
+				source = 6 - leader - target
 			}
-			w.copyData(source, victim)
-			c := w.config(victim)
+			w.copyData(source, target)
+			c := w.config(target)
 			withID(source)(&c)
 			_, err := server.New(w.Context(), c)
 			if err == nil || !strings.Contains(err.Error(), addr(source).String()) ||
-				!strings.Contains(err.Error(), addr(victim).String()) {
+				!strings.Contains(err.Error(), addr(target).String()) {
 				w.Errorf("New() with a copy of server %d's data on machine %d = %v, want an error with both addresses",
-					source, victim, err)
+					source, target, err)
 			}
 			w.mustPut(leader, "a", "b")
 		})
 	}
 }
 
-// TestCopyStartedFirstKeepsItsID starts the copy while the original server is down. When the original
-// returns, writes must continue under the same leader.
-func TestCopyStartedFirstKeepsItsID(t *testing.T) {
+// TestCopyStartedFirstKeepsLeaderStable starts a server on a copy of another's data while the original is down.
+// When the original returns, writes must continue under the same leader.
+func TestCopyStartedFirstKeepsLeaderStable(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
 		leader := w.leader()
 		source := w.follower()
-		victim := 6 - leader - source
-		w.copyData(source, victim)
+		target := 6 - leader - source
+		w.copyData(source, target)
 		w.close(source)
-		w.start(victim, withID(source))
-		w.join(victim, leader)
+		w.start(target, withID(source))
+		w.join(target, leader)
 		w.waitFor(30*time.Second, "a write with the copy", func() bool {
 			_, err := w.put(w.Context(), leader, "a", "1")
 			return err == nil

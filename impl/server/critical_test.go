@@ -118,7 +118,8 @@ func (w *world) checkStatuses(i int, node, state string, effective bool) string 
 	return strings.Join(found, ", ")
 }
 
-// TestEffectiveStatusOnDeadAgent kills a server with a passing service.
+// TestEffectiveStatusOnDeadAgent stops a server with a passing service. Requests with Effective set must then
+// report its check as critical, while the stored status stays passing.
 func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
@@ -176,13 +177,13 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 			w.Errorf("stored statuses after reading the effective ones = %s, want %s", got, passing)
 		}
 		if got := statuses("any", true); got != critical {
-			w.Errorf("effective statuses for the state any = %s, want %s", got, critical)
+			w.Errorf("effective statuses for the state \"any\" = %s, want %s", got, critical)
 		}
 		if got := statuses("passing", true); strings.Contains(got, "state") {
-			w.Errorf("effective statuses for the state passing = %s, want no result from ChecksInState", got)
+			w.Errorf("effective statuses for the state \"passing\" = %s, want no result from ChecksInState", got)
 		}
 		if found := <-blockingResult; strings.Contains(found, "up") {
-			w.Errorf("the blocking query returned %q, want no check up", found)
+			w.Errorf("the blocking query returned %q, want no check \"up\"", found)
 		}
 	})
 }

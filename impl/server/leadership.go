@@ -11,7 +11,7 @@ type leadership struct {
 	mu        sync.Mutex
 	term      uint64        // the term in which the server leads and may serve reads; 0: none
 	ended     chan struct{} // closed at the end of the term
-	epoch     int           // number of leadership changes that raft has reported
+	epoch     int           // increases with each leadership change that raft reports
 	forfeited bool          // the server has given up this epoch's leadership
 }
 
@@ -84,8 +84,8 @@ func (s *Server) leads() (ended <-chan struct{}, ok bool) {
 }
 
 // watchLeadership starts the leader's duties when leadership is won and cancels them when it is
-// lost. It waits for them only when the server closes, since raft waits for watchLeadership; new duties
-// wait for the end of the previous ones.
+// lost. It must not block, since raft blocks until its notifications are read, so it waits for the duties
+// only when the server closes. New duties start after the previous ones have ended.
 func (s *Server) watchLeadership() {
 	stopDuties := func() {}
 	lastDone := make(chan struct{})

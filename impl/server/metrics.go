@@ -37,7 +37,7 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		queries: r.Counter("rpc.query", "reads that this server served", nil),
 		crossDC: r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
 		consistent: r.Times("rpc.consistentRead",
-			"time to confirm leadership before a consistent read"),
+			"time to confirm leadership before a read"),
 		applied:      r.Counter("raft.apply", "commands that this server committed as the leader", nil),
 		commit:       r.Times("raft.commitTime", "time until a command was committed and applied on the leader"),
 		becameLeader: r.Counter("raft.state.leader", "how often this server became the leader", nil),

@@ -65,7 +65,8 @@ func TestOperator(t *testing.T) {
 	})
 }
 
-// TestRemovePeerWithoutMajority checks that the error tells whether the server may have been removed.
+// TestRemovePeerWithoutMajority checks that the error is fault.Unknown (the server may have been removed)
+// or fault.NoLeader.
 func TestRemovePeerWithoutMajority(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
@@ -106,8 +107,7 @@ func TestMinQuorumKeepsFailedServers(t *testing.T) {
 	}
 }
 
-// TestQuota sets rate limits that block all writes, as before a migration to other servers, and limit reads.
-// Only the enforcing mode refuses requests.
+// TestQuota sets rate limits of no writes and one read per second. Only the enforcing mode refuses requests.
 func TestQuota(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		s := w.start(1)
