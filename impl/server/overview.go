@@ -16,7 +16,7 @@ func summarize[Item any](
 ) func(context.Context, *call, overview.Request) (overview.Page[Item], error) {
 	return func(ctx context.Context, c *call, r overview.Request) (page overview.Page[Item], err error) {
 		err = s.run(ctx, c, &page.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (index uint64, _ bool, err error) {
-			s.listSlots <- struct{}{} // limit concurrency: one change wakes every open UI page, which could starve raft
+			s.listSlots <- struct{}{} // limit concurrency: one change can wake many UI queries, which could starve raft
 			defer func() { <-s.listSlots }()
 			hidden := false
 			readable := func(resource acl.Resource) func(string) bool {

@@ -8,7 +8,8 @@ import (
 )
 
 // origin says where a request comes from. It bounds how far the request may be forwarded, so that
-// servers with different views of the cluster cannot pass it back and forth.
+// servers with different views of the cluster cannot pass it back and forth. A relay to the primary
+// datacenter makes a new request, to which the bound does not apply.
 type origin int
 
 const (
@@ -36,7 +37,7 @@ type call struct {
 	origin   origin
 	// ended is closed when this server stops leading. It is nil unless the handler runs as the leader.
 	ended <-chan struct{}
-	// principal is the token, as resolved in the state that the handler reads.
+	// principal is the resolved token; Server.authorize sets it.
 	principal
 }
 

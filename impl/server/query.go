@@ -97,8 +97,8 @@ func querySecret(tx *store.Txn, c *call) string {
 	return *c.Token
 }
 
-// queryExecute returns the instances that match a prepared query, from another datacenter if this
-// one has none.
+// queryExecute returns the instances that match a prepared query. If this datacenter has none, it tries
+// the query's failover datacenters.
 func (s *Server) queryExecute(ctx context.Context, c *call,
 	r api.QueryExecuteRequest) (api.QueryExecuteResponse, error) {
 	var resp api.QueryExecuteResponse

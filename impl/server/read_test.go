@@ -266,7 +266,7 @@ func TestReadsOnIsolatedLeader(t *testing.T) {
 		w.mustPut(next, "key", "new")
 		<-r.done
 		if fault.Of(r.err) != fault.NoLeader || !strings.HasPrefix(r.err.Error(), fault.TextNoLeader) {
-			w.Errorf("consistent read = %+v, want fault.NoLeader", r)
+			w.Errorf("consistent read = %+v, want fault.NoLeader with the prefix %q", r, fault.TextNoLeader)
 		}
 		if _, _, err := w.get(old, "key", api.QueryOptions{}); fault.Of(err) != fault.NoLeader {
 			w.Errorf("default read after the lease = %v, want fault.NoLeader", err)
@@ -296,7 +296,7 @@ func TestStaleReadReturnsAge(t *testing.T) {
 		time.Sleep(time.Second)
 		if m := w.wantGet(follower, "key", stale(), "v"); m.LastContact > time.Second || !m.KnownLeader ||
 			m.ConsistencyLevel != "stale" {
-			w.Errorf("metadata of a stale read = %+v, want a known leader and a contact within 1s", m)
+			w.Errorf("metadata of a stale read = %+v, want the level stale, a known leader and a contact within 1s", m)
 		}
 	})
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestEveryRequestNeedsARight walks the table of requests: only those listed here may have no ACL check.
-func TestEveryRequestNeedsARight(t *testing.T) {
+// TestOnlyListedRequestsArePublic walks the table of requests: only those listed here may have no ACL check.
+func TestOnlyListedRequestsArePublic(t *testing.T) {
 	noToken := strings.Fields(`ACL.Bootstrap ACL.Replication Catalog.Datacenters ConnectCA.Roots
 		Coordinate.ListDatacenters Status.Leader Status.Peers`)
 	// These requests are protected only by the caller's server certificate.

@@ -1,7 +1,7 @@
 // Package server implements a server agent: it combines gossip, raft, the state machine and the
 // server port, and serves requests.
 //
-//   - server.go starts and stops the parts; startup.go first checks that this server may rejoin its group.
+//   - server.go starts and stops the components; startup.go first checks that this server may rejoin its group.
 //   - bootstrap.go creates the first raft group from the servers in gossip.
 //   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
@@ -98,7 +98,7 @@ type Times struct {
 type RaftConfig struct {
 	NewID      bool // NodeID was created at this start
 	Multiplier int  // scales raft's timeouts
-	Alone      bool // the server will never have peers, so it uses much shorter timeouts
+	Alone      bool // the server is meant to run without peers, so it uses much shorter timeouts
 	Compaction Compaction
 	Autopilot  api.AutopilotConfig // applies until an operator sets another one; zero: Consul's defaults
 }
@@ -128,7 +128,7 @@ type Server struct {
 	client    *rpc.Client
 	rpc       *rpc.Server
 	endpoints map[string]*endpoint // by the name of the request
-	started   atomic.Bool          // all parts are open
+	started   atomic.Bool          // Server.open has succeeded
 	quota     *quota.Quota
 	listSlots chan struct{} // semaphore for concurrent reads of large lists
 
@@ -171,7 +171,7 @@ type closeState struct {
 	err  error
 }
 
-// New starts a server. If a part cannot start, New stops the others and returns the error.
+// New starts a server. On an error, it stops the components that it has started.
 func New(ctx context.Context, c Config) (*Server, error) {
 	c.Limits.MaxValueSize = cmp.Or(c.Limits.MaxValueSize, DefaultMaxValueSize)
 	c.Times.SessionTTLMin = cmp.Or(c.Times.SessionTTLMin, api.MinSessionTTL)
@@ -202,7 +202,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	return s, nil
 }
 
-// open opens the parts, and gossip last, since it announces to other agents that the server is ready.
+// open opens the components, and gossip last, since it announces to other agents that the server is ready.
 func (s *Server) open(ctx context.Context) error {
 	var err error
 	c := s.config
@@ -293,7 +293,7 @@ func (s *Server) watchMembers() {
 }
 
 // servers lists the servers of this datacenter among the members, including this one, sorted by name.
-// It omits servers with a duplicate ID; see addressBook.
+// Of live servers with the same ID, it keeps those at one address; see addressBook.
 func (s *Server) servers() []gossip.Server {
 	return s.addressBook.update(s.pool.Servers(s.config.Datacenter))
 }

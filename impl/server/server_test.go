@@ -18,7 +18,8 @@ func TestSingleServer(t *testing.T) {
 		}{{api.QueryOptions{}, "leader"}, {consistent(), "consistent"}, {stale(), "stale"}} {
 			m := w.wantGet(1, "a", c.o, "1")
 			if m.ConsistencyLevel != c.level || !m.KnownLeader || m.Index == 0 || m.LastContact != 0 {
-				w.Errorf("metadata of a %s read = %+v, want that level, a known leader and an index", c.level, m)
+				w.Errorf("metadata of a %s read = %+v, want that level, a known leader, an index and LastContact 0",
+					c.level, m)
 			}
 		}
 	})

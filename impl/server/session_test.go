@@ -283,7 +283,7 @@ func TestSessionExpires(t *testing.T) {
 	})
 }
 
-// TestRenewalWhileOtherSessionEnds: two sessions expire at once, and a slow disk delays
+// TestRenewalWhileOtherSessionEnds: two sessions expire together, and a slow disk delays
 // the end of the first one.
 func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 	const ttl = 10 * time.Second

@@ -57,7 +57,7 @@ func (s *Server) capture() (index uint64, write func(io.Writer) error) {
 // behind the leader's, so that an outdated state is not mistaken for a new backup.
 func (s *Server) WriteSnapshot(w io.Writer) error {
 	if s.age() > maxBackupLag {
-		return fmt.Errorf("this server has been out of sync with the leader for more than %v", maxBackupLag)
+		return fmt.Errorf("this server's state may be more than %v behind the leader's", maxBackupLag)
 	}
 	_, write := s.capture()
 	return write(w)
@@ -68,7 +68,7 @@ func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) 
 	if c.ended == nil && !s.Raft().CaughtUp() {
 		// After a start, a server applies no log entries until it receives the commit index from a leader.
 		return rpc.Stream{}, fault.New(fault.NoLeader, "%s: this server has not caught up since its start, so its "+
-			"state is incomplete; stop it and use 'tribune recover -save'", fault.TextNoLeader)
+			"state may be incomplete; stop it and use 'tribune recover -save'", fault.TextNoLeader)
 	}
 	c.Query.RequireConsistent = !c.Query.AllowStale
 	var stream rpc.Stream
@@ -152,7 +152,7 @@ func (s *Server) replicateSnapshot(ctx context.Context, c *call, snap *snapshot.
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			// If this fails too, the next leader discards the chunks.
 			_, _, _ = s.commit(s.ctx, fsm.RestoreType, restore.Command{Op: restore.OpDiscard, ID: id})
-			return fault.New(fault.Internal, "the snapshot was not restored: replicate part %d: %w", seq+1, err)
+			return fault.New(fault.Internal, "the snapshot was not restored: replicate chunk %d: %w", seq+1, err)
 		}
 		seq++
 	}

@@ -99,8 +99,8 @@ func (s *Server) MembersWAN() []api.Member {
 	return s.wan.pool.Members()
 }
 
-// JoinWAN contacts servers of other datacenters. It returns a warning for each datacenter with
-// which requests do not work both ways.
+// JoinWAN contacts servers of other datacenters. It returns a warning for each datacenter that has
+// live servers but with which requests do not work both ways.
 func (s *Server) JoinWAN(ctx context.Context, addresses []string) (warnings []string, err error) {
 	if s.wan.err != nil {
 		return nil, s.wan.err
