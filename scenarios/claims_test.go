@@ -35,8 +35,8 @@ func TestLongClaims(t *testing.T) {
 			page, err := os.ReadFile(filepath.Join(dir, "index.html"))
 			plots := strings.Count(string(page), "<svg")
 			if err != nil || plots != len(sections[0].Figures) || len(sections[0].Claims) == 0 {
-				t.Errorf("index.html has %d plots and %d claims (error %v), want %d plots and at least one claim",
-					plots, len(sections[0].Claims), err, len(sections[0].Figures))
+				t.Errorf("index.html has %d plots (error %v), the study has %d claims; want %d plots and a claim",
+					plots, err, len(sections[0].Claims), len(sections[0].Figures))
 			}
 		})
 	}

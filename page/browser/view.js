@@ -27,7 +27,7 @@ class View {
     this.onChange();
   }
 
-  // zoom multiplies the window's length by factor, and keeps the time at in the same place on the screen.
+  // zoom multiplies the window's length by factor, around the given time, which keeps its screen position.
   zoom(factor, at = (this.from + this.until) / 2) {
     const length = Math.min(this.length * factor, this.end);
     const fraction = (at - this.from) / this.length;
