@@ -15,7 +15,7 @@ type Gossip struct {
 	Failed  int     // members that died; live members still send to them
 	Fanout  int     // messages per member and interval
 	Limit   int     // maximum number of messages in which a member sends the event
-	Loss    float64 // share of messages that get lost
+	Loss    float64 // probability that a message is lost
 	// Probes is the number of random members that each member probes in an interval, to detect failures. After a probe
 	// without a response, it asks Helpers more members to probe the same one. These messages also carry the event
 	// and count towards Limit, if their sender is informed and has not reached it.
@@ -23,7 +23,7 @@ type Gossip struct {
 	Helpers int
 }
 
-// Limit returns the number of messages that each of n members sends about an event, like memberlist's
+// Limit returns the maximum number of messages that each of n members sends about an event, like memberlist's
 // retransmitLimit.
 func Limit(multiplier, n int) int { return multiplier * int(math.Ceil(math.Log10(float64(n+1)))) }
 

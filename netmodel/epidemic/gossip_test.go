@@ -38,7 +38,7 @@ func TestGossipTakesTheExpectedTime(t *testing.T) {
 	}
 }
 
-// TestGossipStops compares the share of the live members informed at the end with the final size of an epidemic: a
+// TestGossipStops compares the fraction of live members informed at the end with the final size of an epidemic: a
 // member is missed by all messages with probability e^-(limit x informed members / members).
 func TestGossipStops(t *testing.T) {
 	const members, failed, runs = 1000, 200, 50
@@ -56,7 +56,7 @@ func TestGossipStops(t *testing.T) {
 		for range 100 {
 			want = 1 - math.Exp(-float64(limit)*want*(members-failed)/members)
 		}
-		t.Logf("Limit %d: informed share %.4f, expected %.4f", limit, reached, want)
+		t.Logf("Limit %d: informed fraction %.4f, expected %.4f", limit, reached, want)
 		if math.Abs(reached-want) > .005 {
 			t.Errorf("Run() with Limit %d informed %.4f of the live members, want %.4f", limit, reached, want)
 		}
@@ -73,7 +73,7 @@ func TestGossipPicksDistinctMembers(t *testing.T) {
 		missed += float64(g.Members-len(g.Run(r))) / runs / 30
 	}
 	want := math.Pow((1-.75*3/29)*(1-.75*3/29)*(1-.75*2/29), 29)
-	t.Logf("missed share %.5f, expected %.5f", missed, want)
+	t.Logf("missed fraction %.5f, expected %.5f", missed, want)
 	if math.Abs(missed/want-1) > .1 {
 		t.Errorf("Run() misses %.5f of the members, want %.5f", missed, want)
 	}

@@ -17,7 +17,7 @@ type Rumour struct {
 
 // Outcome is the result of spreading a rumour.
 type Outcome struct {
-	Residue float64 // share of members that never received it
+	Residue float64 // fraction of members that never received it
 	Traffic float64 // updates sent per member
 	Average float64 // mean rounds until a member received it, among those that did, except the source
 	Last    float64 // rounds until the last of them received it

@@ -51,7 +51,7 @@ func main() {
 	os.Exit(status)
 }
 
-// checkDockerfile parses a Dockerfile and applies the rules of BuildKit's linter.
+// checkDockerfile parses a Dockerfile and applies the rules of BuildKit's linter that run during parsing.
 func checkDockerfile(text []byte) error {
 	parsed, err := parser.Parse(bytes.NewReader(text))
 	if err != nil {
@@ -80,15 +80,15 @@ func checkPlist(text []byte) error {
 	var errs []error
 	for key, value := range job {
 		if got, want := reflect.TypeOf(value), reflect.TypeOf(known[key]); got != want {
-			errs = append(errs, fmt.Errorf("%s has type %v, want %v", key, got, want))
+			errs = append(errs, fmt.Errorf("%s has type %v, want %v (<nil> means an unknown key)", key, got, want))
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // checkManifests decodes each document into the type of its kind, with an error for an unknown field or
-// a wrong type. It checks that mounted volumes exist, and that each spec.selector, except a Job's, matches the pods
-// of exactly one StatefulSet, DaemonSet or Deployment.
+// a wrong type. It checks the volume mounts of Jobs and workloads (StatefulSets, DaemonSets and Deployments), and that
+// the selector of each workload, Service and PodDisruptionBudget matches the pods of exactly one workload.
 func checkManifests(text []byte) error {
 	scheme := runtime.NewScheme()
 	groups := runtime.NewSchemeBuilder(appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme)

@@ -110,7 +110,7 @@ func readOptions(text string) ([]option, error) {
 		}
 		all = append(all, option{name: row[1], value: row[2], description: row[3]})
 	}
-	for i, o := range all { // drop a repeated placeholder, as in "FILE: write there"
+	for i, o := range all { // drop a repeated placeholder, as in "FILE: output file"
 		all[i].description = strings.TrimPrefix(o.description, o.value+": ")
 	}
 	return all, nil

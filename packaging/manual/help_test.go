@@ -12,13 +12,13 @@ var helps = map[string]string{
 	"": `Usage: tool [--help] <command> [<args>]
 
 Available commands are:
-    kv      Keeps keys
+    kv      Stores keys
     wait    Waits
 
 `,
 	"kv": `Usage: tool kv <subcommand> [options] [args]
 
-  Keeps keys and their values.
+  Stores keys and their values.
 
 Subcommands:
     put    Sets a key
@@ -26,7 +26,7 @@ Subcommands:
 	"kv put": `Usage: tool kv put [options] KEY [DATA]
 
   Sets a key to DATA.
-  Nothing is an empty value.
+  DATA may be omitted.
 
 Options
 
@@ -34,7 +34,7 @@ Options
     	only if it is unchanged
   -token-file FILE
     	FILE with the token,
-    	of all things (default none)
+    	on one line (default none)
 `,
 	"wait": `Usage: tool wait FILE
 
@@ -43,7 +43,7 @@ Waits for a file.
 Options:
   -h	explain the command
   -o FILE
-    	FILE: write there
+    	FILE: output file
 `,
 }
 
@@ -63,21 +63,21 @@ func TestRead(t *testing.T) {
 	want := command{
 		words: []string{"tool"}, usage: "[--help] <command> [<args>]",
 		subcommands: []command{{
-			words: []string{"tool", "kv"}, summary: "Keeps keys", usage: "<subcommand> [options] [args]",
-			text: "\nKeeps keys and their values.\n\n",
+			words: []string{"tool", "kv"}, summary: "Stores keys", usage: "<subcommand> [options] [args]",
+			text: "\nStores keys and their values.\n\n",
 			subcommands: []command{{
 				words: []string{"tool", "kv", "put"}, summary: "Sets a key", usage: "[options] KEY [DATA]",
-				text: "\nSets a key to DATA.\nNothing is an empty value.\n\n",
+				text: "\nSets a key to DATA.\nDATA may be omitted.\n\n",
 				options: []option{
 					{name: "-cas", description: "only if it is unchanged"},
-					{name: "-token-file", value: "FILE", description: "FILE with the token, of all things (default none)"},
+					{name: "-token-file", value: "FILE", description: "FILE with the token, on one line (default none)"},
 				},
 			}},
 		}, {
 			words: []string{"tool", "wait"}, summary: "Waits", usage: "FILE", text: "\nWaits for a file.\n\n",
 			options: []option{
 				{name: "-h", description: "explain the command"},
-				{name: "-o", value: "FILE", description: "write there"},
+				{name: "-o", value: "FILE", description: "output file"},
 			},
 		}},
 	}
@@ -91,7 +91,7 @@ func TestRead(t *testing.T) {
 // in an unknown format are errors.
 func TestReadRejectsOtherFormats(t *testing.T) {
 	for name, text := range map[string]string{
-		"no usage":    "tool keeps keys\n",
+		"no usage":    "tool stores keys\n",
 		"no commands": "Usage: tool <command>\n\nnone\n",
 		"options":     "Usage: tool\n\nOptions:\n  --cas=N, -c  only if unchanged\n",
 	} {

@@ -8,7 +8,7 @@
 data_dir = "/var/lib/tribune"
 
 # The address for cluster communication. An agent on a machine with several private
-# addresses starts only if one is chosen here, as an address or by its interface.
+# addresses needs this or advertise_addr. Give an address, or name its interface.
 #bind_addr = "10.0.0.1"
 #bind_addr = "{{ GetInterfaceIP \"eth0\" }}"
 

@@ -47,7 +47,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Writes in {{ $labels.job }} take more than 500 ms."
+          summary: "The 99th percentile of commit latency in {{ $labels.job }} is above 500 ms."
           description: Check the latency of the servers' disks.
 
       - alert: TribuneServerBehind
