@@ -38,7 +38,7 @@ type Death struct {
 	Output string `json:"output"` // the beginning and the end of the process's output
 }
 
-// Facts identify a run and hold its statistics.
+// Facts identify a run and hold its statistics. Done, Refused and Unknown do not count transactions or lock operations.
 type Facts struct {
 	Scenario    string `json:"scenario"`
 	About       string `json:"about"`

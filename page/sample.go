@@ -172,7 +172,7 @@ func (b *builder) events(windows []Window) {
 func (b *builder) faultTexts() map[string]bool {
 	texts := map[string]bool{}
 	for _, f := range b.run.Faults {
-		injected, _, _ := strings.Cut(f.Text, "; ") // the event lacks the losses that follow
+		injected, _, _ := strings.Cut(f.Text, "; ") // the event's text omits the lost data listed after "; "
 		texts[f.Text], texts[injected] = true, true
 	}
 	return texts

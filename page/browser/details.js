@@ -1,7 +1,6 @@
 "use strict";
 
-// make creates an element. Strings from a run are only set as text, never as HTML, since a key may have any
-// name.
+// make creates an element. It adds string children as text, never as HTML, since a key may have any name.
 function make(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
@@ -70,7 +69,8 @@ class Details {
     return make("div", { class: "violation" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
-  // nearbyWrites lists up to 12 operations other than reads on the same key, within 0.5 s of an operation.
+  // nearbyWrites lists up to 12 other operations on the key of op, within 0.5 s of it. It omits those whose
+  // description begins with "get" or "read".
   nearbyWrites(op) {
     const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !/^(get|read)/i.test(o.what));
     if (same.length === 0) return [];
@@ -145,7 +145,7 @@ class Details {
     return [
       heading(`${this.name(r.node)} is the ${r.role}`, r.term > 0 ? `term ${r.term}` : "role"),
       definitionList([["first seen", formatSeconds(r.from)], ["last seen", formatSeconds(r.until)], ["for", formatDuration(r.until - r.from)], ["server", this.nodeLink(r.node)]]),
-      make("p", {}, "Nodes are polled every 50 ms. A paused leader does not know that it is deposed."),
+      make("p", {}, "Roles are polled every 50 ms, or read from the trace if the run crashed. A paused leader does not know that it is deposed."),
       this.zoomTo(r.from, r.until),
       ...this.logs(this.app.run.nodes[r.node]),
     ];
@@ -222,7 +222,7 @@ class Details {
       return svg;
     };
     const rows = [...OUTCOMES.map((o) => [outcomeShape(o), "operation: " + o]),
-      [[["rect", { x: 2, y: 1, width: 24, height: 12, rx: 4, fill: "none", stroke: "var(--bad)", "stroke-width": 2 }]], "operation in a finding"],
+      [[["rect", { x: 2, y: 1, width: 24, height: 12, rx: 4, fill: "none", stroke: "var(--bad)", "stroke-width": 2 }]], "first operation of a finding"],
       [[["rect", { x: 0, y: 1, width: 28, height: 12, rx: 3, fill: "var(--leader)" }]], "leader, with its term"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M7 14L21 0M14 14L28 0M21 14L28 7M0 7L7 0", stroke: "var(--paused)", "stroke-width": 1.6 }]], "paused"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M4 14L18 0M8 14L22 0M12 14L26 0M16 14L28 2M20 14L28 6M0 10L10 0M0 6L6 0", stroke: "var(--down)", "stroke-width": 1.6 }]], "down"],

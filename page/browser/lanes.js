@@ -4,9 +4,11 @@
 const RULER = 26;
 const HEIGHTS = { server: 46, agent: 30, client: 22, other: 20, group: 24 };
 const FAULT_ROW = 15;
+
+// Maximum number of rows in the lane of the faults.
 const FAULT_ROWS = 9;
 
-// computeLayout computes the position of each lane. Faults come first, in rows without overlaps, then the nodes.
+// computeLayout computes the position of each lane. The lane of the faults comes first, then the nodes.
 function computeLayout(run, filter) {
   const rows = packFaults(run.faults.filter((f) => f.shown));
   const lanes = [];

@@ -13,7 +13,7 @@ function drawMessages(scene) {
   if (messages.length > MAX_ARROWS) {
     return drawNotice(scene, `${messages.length.toLocaleString("en")} messages in this window: zoom in to see them`);
   }
-  if (messages.length === 0) drawNotice(scene, "no messages here");
+  if (messages.length === 0) drawNotice(scene, "no messages to show in this window");
   for (const m of messages) drawArrow(scene, m);
 }
 
@@ -37,7 +37,7 @@ function wantedMessage(run, layout, filter, m) {
   return !filter.node || from.name === filter.node || to.name === filter.node;
 }
 
-// drawArrow draws a packet. The arrow of a lost one ends halfway with a cross. UDP packets are dashed.
+// drawArrow draws a packet. The arrow of a lost one ends halfway with a cross. Delivered UDP packets are dashed.
 function drawArrow(scene, m) {
   const { ctx, view, layout, colors } = scene;
   const a = layout.byNode.get(m.from);
