@@ -194,9 +194,8 @@ func (e *explainer) checkValue(i int, against evidence) *Anomaly {
 	w, written := e.writers[o.Seen]
 	if !written {
 		if f, ok := e.refused[o.Seen]; ok {
-			return e.anomaly(NeverWritten, []int{i, f}, "%s, though the %s that wrote it was refused",
-				e.describeRead(i),
-				e.history[f].Kind)
+			return e.anomaly(NeverWritten, []int{i, f}, "%s, though the %s of that value failed",
+				e.describeRead(i), e.history[f].Kind)
 		}
 		return e.anomaly(NeverWritten, []int{i}, "%s; no client ever wrote that value", e.describeRead(i))
 	}
@@ -237,7 +236,7 @@ func (e *explainer) staleRead(i, witness, x int) *Anomaly {
 	note := ""
 	if later.Kind != Delete && e.neverRead(x, o.Return) {
 		kind = LostWrite
-		note = ", and was never seen"
+		note = " but never read"
 	}
 	return e.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", e.describeRead(i), o.Seen, readBy,
 		e.describeOverwrite(x), seconds(later.Return), note)

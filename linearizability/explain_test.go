@@ -91,8 +91,7 @@ func TestExplainWrongReads(t *testing.T) {
 			"a write that was never read",
 			[]op{put(1, "4", 0, 10), put(1, "7", 20, 30), read(3, "4", 0, 40, 50), read(3, "4", 0, 60, 70)},
 			linearizability.LostWrite, []int{2, 1},
-			"client 3 read x=4 at 0.040 s from s2; 4 was overwritten by 7 of client 1, acknowledged at 0.030 s, and was never " +
-				"seen",
+			"client 3 read x=4 at 0.040 s from s2; 4 was overwritten by 7 of client 1, acknowledged at 0.030 s but never read",
 		},
 		{
 			"a lost first write", []op{put(1, "4", 0, 10), read(3, "", 0, 40, 50)},
@@ -119,7 +118,7 @@ func TestExplainWrongReads(t *testing.T) {
 		{
 			"a value of a refused write", []op{put(1, "4", 0, 10), cas(2, "9", 77, false, 20, 30), read(3, "9", 0, 40, 50)},
 			linearizability.NeverWritten, []int{2, 1},
-			"client 3 read x=9 at 0.040 s from s2, though the cas that wrote it was refused",
+			"client 3 read x=9 at 0.040 s from s2, though the cas of that value failed",
 		},
 		{
 			"a value before its write", []op{read(3, "4", 0, 10, 20), put(1, "4", 30, 40)},
@@ -294,7 +293,7 @@ func TestExplainTxns(t *testing.T) {
 			[]linearizability.Txn{
 				txn(1, 0, 10, set("z+a", "1")), txn(2, 20, 30, set("z+a", "2")), txn(3, 40, 50, get("z+a", "1")),
 			},
-			"client 3 read z+a=1 at 0.040 s; 1 was overwritten by 2 of client 2, acknowledged at 0.030 s, and was never seen",
+			"client 3 read z+a=1 at 0.040 s; 1 was overwritten by 2 of client 2, acknowledged at 0.030 s but never read",
 			[]int{2, 1},
 		},
 		{

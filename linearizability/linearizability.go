@@ -45,7 +45,7 @@ type Op struct {
 	Client  int           `json:"client"`
 	Key     string        `json:"key"`
 	Kind    Kind          `json:"kind"`
-	Mode    string        `json:"mode,omitempty"` // a get's consistency mode: consistent, default or stale
+	Mode    string        `json:"mode,omitempty"` // consistent, default or stale; meaningful only for a get
 	Value   string        `json:"value,omitempty"`
 	Index   uint64        `json:"index,omitempty"` // the index that a CAS or DeleteCAS requires
 	Outcome Outcome       `json:"outcome"`

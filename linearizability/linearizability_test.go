@@ -52,10 +52,11 @@ func TestVerdicts(t *testing.T) {
 			put(1, "a", 0, 1), put(1, "b", 2, 9), get(2, "b", 6, 3, 4), get(2, "a", 5, 5, 6),
 		},
 			violated},
-		{"an unknown write takes effect late",
+		{"a write with an unknown outcome takes effect late",
 			[]op{lost(put(1, "a", 0, 1)), get(2, "", 0, 2, 3), get(2, "a", 5, 4, 5)}, holds},
-		{"an unknown write never takes effect", []op{lost(put(1, "a", 0, 1)), get(2, "", 0, 2, 3)}, holds},
-		{"an unknown write takes effect and disappears",
+		{"a write with an unknown outcome never takes effect",
+			[]op{lost(put(1, "a", 0, 1)), get(2, "", 0, 2, 3)}, holds},
+		{"a write with an unknown outcome takes effect and disappears",
 			[]op{lost(put(1, "a", 0, 1)), get(2, "a", 5, 2, 3), get(2, "", 0, 4, 5)}, violated},
 		{"a CAS with the current index", []op{put(1, "a", 0, 1), get(1, "a", 5, 2, 3), cas(1, "b", 5, true, 4, 5)},
 			holds},
@@ -136,7 +137,7 @@ func TestRegisterIsLinearizable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := history(t)
 		if r := linearizability.Check(h, linearizability.DefaultBudget); r.Verdict != linearizability.Holds {
-			t.Fatalf("Check() of a correct history: keys %v are %s, want holds\n%+v", r.Keys, r.Verdict, h)
+			t.Fatalf("Check() of a correct history = %s (violated keys: %v), want holds\n%+v", r.Verdict, r.Keys, h)
 		}
 	})
 }

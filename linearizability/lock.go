@@ -34,7 +34,7 @@ type LockOp struct {
 	Error   string        `json:"error,omitempty"`
 
 	// The result.
-	Done   bool   `json:"done,omitempty"`   // the acquire, release or renewal succeeded; meaningless otherwise
+	Done   bool   `json:"done,omitempty"`   // the acquire, release or renewal succeeded; meaningless for other kinds
 	Gone   bool   `json:"gone,omitempty"`   // the acquire was refused because the session has ended
 	Holder string `json:"holder,omitempty"` // the session that the read saw holding the lock; empty if none
 	Token  uint64 `json:"token,omitempty"`  // the fencing token (LockIndex) that the read returned
@@ -43,8 +43,8 @@ type LockOp struct {
 // CheckLock checks the history of one lock and its sessions. Initially the lock is free, its
 // token is 0 and all sessions are alive.
 //
-// A session may expire at any moment. It then stays ended, and its lock becomes free. Any
-// live session can acquire a free lock. It may be refused one only during a lock-delay, that is, if the
+// A session may expire at any moment. It then stays ended, and its lock becomes free. A
+// live session's attempt to acquire a free lock can be refused only during a lock-delay, that is, if the
 // last holder's session ended while holding the lock. Each acquisition of a free lock increments the token.
 //
 // If the search exceeds its budget, CheckLock searches again without the acquisitions that were refused to
@@ -275,7 +275,7 @@ func (l lock) acquire(session int, facts sessionFacts) (lock, bool) {
 func describeLockOp(input any) string {
 	o, ok := input.(LockOp)
 	if !ok {
-		return "the end"
+		return "end of history"
 	}
 	session := o.Session
 	if len(session) > 8 {

@@ -76,15 +76,15 @@ func TestLockVerdicts(t *testing.T) {
 		{"released by another session", violated, []lockOp{acquire("a", true, 0, 1), release("b", true, 2, 3)}},
 		{"held by a destroyed session", violated,
 			[]lockOp{acquire("a", true, 0, 1), destroy("a", 2, 3), read("a", 1, 4, 5)}},
-		{"unknown acquisition takes effect late", holds,
+		{"acquisition with an unknown outcome takes effect late", holds,
 			[]lockOp{lost(acquire("a", true, 0, 1)), read("", 0, 2, 3), acquire("b", false, 4, 5), read("a", 1, 6, 7)}},
-		{"unknown acquisition never takes effect", holds,
+		{"acquisition with an unknown outcome never takes effect", holds,
 			[]lockOp{lost(acquire("a", true, 0, 1)), acquire("b", true, 2, 3), read("b", 1, 4, 5)}},
-		{"unknown acquisition takes effect after its session's end", violated, []lockOp{
+		{"acquisition with an unknown outcome takes effect after its session's end", violated, []lockOp{
 			lost(acquire("a", true, 0, 1)), destroy("a", 2, 3), acquire("b", true, 4, 5), release("b", true, 6, 7),
 			read("a", 2, 8, 9),
 		}},
-		{"unknown release", holds,
+		{"release with an unknown outcome", holds,
 			[]lockOp{acquire("a", true, 0, 1), lost(release("a", true, 2, 3)), read("a", 1, 4, 5), acquire("b", true, 6, 7)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -161,7 +161,7 @@ func TestLockIsLinearizable(t *testing.T) {
 	})
 }
 
-func TestSearchIsShortWithManyUnknownAcquisitions(t *testing.T) {
+func TestSearchIsShortWithManyUnknownOutcomes(t *testing.T) {
 	acquire := func(client int, session string, call, ret time.Duration) linearizability.LockOp {
 		return linearizability.LockOp{
 			Client: client, Kind: linearizability.LockAcquire, Session: session, Done: true, Outcome: ok, Call: call,
@@ -179,7 +179,7 @@ func TestSearchIsShortWithManyUnknownAcquisitions(t *testing.T) {
 		lost.Done, lost.Outcome = false, unknown
 		history = append(history, lost)
 	}
-	// One of the unknown acquisitions got token 2; the history does not show which.
+	// One of the acquisitions with an unknown outcome got token 2; the history does not show which.
 	history = append(history, acquire(1, "last", 10, 11), read("last", 3, 12, 13))
 	if r := linearizability.CheckLock(history, 10_000); r.Verdict != linearizability.Holds {
 		t.Errorf("CheckLock() = %s, want holds", r.Verdict)

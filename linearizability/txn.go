@@ -45,7 +45,7 @@ type Txn struct {
 	ID      int           `json:"id"` // see Op.ID
 	Client  int           `json:"client"`
 	Steps   []Step        `json:"steps"`
-	Done    bool          `json:"done,omitempty"` // it committed; false if it was refused because a step failed
+	Done    bool          `json:"done,omitempty"` // it committed; if Outcome is OK, false means that a step failed
 	Outcome Outcome       `json:"outcome"`
 	Call    time.Duration `json:"call"`
 	Return  time.Duration `json:"return"`
@@ -296,7 +296,7 @@ func (ts *txnState) resolveIndex(writer int, index uint64) {
 	}
 	for i := range ts.entries {
 		switch e := &ts.entries[i]; {
-		case e.writer == 0: // no entry, or its index is known
+		case e.writer == 0: // no entry, its index is known, or the current transaction wrote it
 		case e.writer == writer:
 			*e = keyState{entry: entry{exists: true, value: e.value, index: index, latest: index}}
 		case e.writer > writer:
@@ -371,7 +371,7 @@ func (ts *txnState) observeIndex(i int, index uint64) bool {
 func describeTxn(input any) string {
 	t, ok := input.(Txn)
 	if !ok {
-		return "the end"
+		return "end of history"
 	}
 	var steps []string
 	for _, s := range t.Steps {
