@@ -15,10 +15,12 @@ type (
 	step = linearizability.Step
 )
 
+// done returns a committed transaction.
 func done(client int, call, ret time.Duration, steps ...step) txn {
 	return txn{Client: client, Steps: steps, Done: true, Outcome: ok, Call: call, Return: ret}
 }
 
+// refused returns t as rolled back because a condition failed.
 func refused(t txn) txn {
 	t.Done = false
 	return t
@@ -100,6 +102,7 @@ func TestTxnVerdicts(t *testing.T) {
 }
 
 func TestTxnVerdictsWithUnknownOutcomes(t *testing.T) {
+	// lost returns t with an unknown outcome, as if its response had been lost.
 	lost := func(t txn) txn {
 		t.Outcome, t.Done = unknown, false
 		return t

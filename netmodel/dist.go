@@ -11,7 +11,7 @@ import (
 
 // Dist is a distribution of durations, never negative.
 type Dist interface {
-	// Draw returns the next duration from r.
+	// Draw samples a duration, using random numbers from r.
 	Draw(r *rand.Rand) time.Duration
 }
 
@@ -21,12 +21,12 @@ type DistFunc func(r *rand.Rand) time.Duration
 // Draw implements Dist.
 func (f DistFunc) Draw(r *rand.Rand) time.Duration { return f(r) }
 
-// Constant always draws d.
+// Constant always draws d, or zero if d is negative.
 func Constant(d time.Duration) Dist {
 	return DistFunc(func(*rand.Rand) time.Duration { return max(d, 0) })
 }
 
-// Between draws from the uniform distribution between low and high.
+// Between draws from the uniform distribution between low and high; negative values become zero.
 func Between(low, high time.Duration) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
 		return max(low+time.Duration(r.Float64()*float64(high-low)), 0)

@@ -44,14 +44,14 @@ type Altered struct {
 // Link implements Model.
 func (a Altered) Link(from, to string) Link { return a.Change(a.Model.Link(from, to)) }
 
-// LAN is a datacenter's network: a quarter of a millisecond one way in the
-// median, and more than 0.86 ms for one packet in a thousand.
+// LAN is a datacenter's network: the median one-way latency is 0.25 ms,
+// and it is more than 0.86 ms for one packet in a thousand.
 func LAN() Model {
 	return Uniform{"lan", Link{Latency: LogNormal(250*time.Microsecond, 0.4), Bandwidth: 10e9}}
 }
 
-// WAN is a network between sites on one continent: 40 ms one way in the
-// median, and one packet in a thousand lost.
+// WAN is a network between sites on one continent: the median one-way latency is 40 ms,
+// and one packet in a thousand is lost.
 func WAN() Model {
 	return Uniform{"wan", Link{Latency: LogNormal(40*time.Millisecond, 0.15), Loss: Bernoulli(0.001), Bandwidth: 1e9}}
 }

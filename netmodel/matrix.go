@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Matrices of measured round-trip times. The first lines of each file name its origin and licence.
+// Matrices of measured round-trip times. The first lines of each file give its origin and licence.
 var (
 	//go:embed data/aws.csv
 	aws []byte

@@ -33,7 +33,7 @@ func TestMomentsOfDistributions(t *testing.T) {
 		{"between", netmodel.Between(time.Second, 3*time.Second), 2, 2 / math.Sqrt(12)},
 		{"normal", netmodel.Normal(10*time.Second, time.Second), 10, 1},
 		{"log-normal", netmodel.LogNormal(time.Second, 0.4), math.Exp(0.08), math.Exp(0.08) * math.Sqrt(math.Exp(0.16)-1)},
-		{"measured", netmodel.Empirical([]time.Duration{4 * time.Second, 0, 2 * time.Second}), 2, 4 / math.Sqrt(12)},
+		{"empirical", netmodel.Empirical([]time.Duration{4 * time.Second, 0, 2 * time.Second}), 2, 4 / math.Sqrt(12)},
 		{"sum", netmodel.Sum(netmodel.Constant(time.Second), netmodel.Normal(10*time.Second, time.Second)), 11, 1},
 		{"Pareto", netmodel.Pareto(time.Second, 4), 4.0 / 3, math.Sqrt(4.0 / (9 * 2))},
 	} {
@@ -79,12 +79,12 @@ func TestLossRatesAndBursts(t *testing.T) {
 		return float64(lost) / n, float64(lost) / float64(bursts)
 	}
 	if rate, burst := measure(netmodel.Bernoulli(0.2)); math.Abs(rate-0.2) > 0.005 || math.Abs(burst-1.25) > 0.02 {
-		t.Errorf("Bernoulli(0.2): rate %.3f, mean burst %.2f; want 0.2 and 1.25", rate, burst)
+		t.Errorf("Bernoulli(0.2): rate %.3f, mean burst length %.2f; want 0.2 and 1.25", rate, burst)
 	}
 	// The link is in the bad state for a fifth of the time, for ten packets on average.
 	if rate, burst := measure(netmodel.GilbertElliott{ToBad: 0.025, ToGood: 0.1, LossBad: 1}); math.Abs(rate-0.2) > 0.01 ||
 		math.Abs(burst-10) > 0.5 {
-		t.Errorf("GilbertElliott: rate %.3f, mean burst %.2f; want 0.2 and 10", rate, burst)
+		t.Errorf("GilbertElliott: rate %.3f, mean burst length %.2f; want 0.2 and 10", rate, burst)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Matrices of round-trip times between individual hosts. The first lines of each file name its origin and licence.
+// Matrices of round-trip times between individual hosts. The first lines of each file give its origin and licence.
 var (
 	//go:embed data/planetlab.txt.gz
 	planetLab []byte

@@ -43,7 +43,7 @@ type Observation struct {
 	Address  string   // its address in the group
 	VoteTerm uint64   // the term of its last vote; 0: none
 	VotedFor string   // the address of the candidate it voted for
-	Voters   []string // the IDs of the voters in its configuration; nil: unknown
+	Voters   []string // the IDs of the voters in its configuration; required if Leader is set
 
 	// Entry returns an entry of its log; false if it was compacted. It is not called if Silent
 	// is set, since reading the log would block on the disk.

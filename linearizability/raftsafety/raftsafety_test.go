@@ -78,7 +78,7 @@ func checkObservations(t *testing.T, cases []raftCase) {
 				m.Observe(all)
 			}
 			if c.want == "" && len(got.names) > 0 || c.want != "" && !slices.Contains(got.names, c.want) {
-				t.Errorf("Observe() reported the violations %q, want %q", got.names, c.want)
+				t.Errorf("Observe() reported the violations %q, want %q among them (none if empty)", got.names, c.want)
 			}
 		})
 	}
@@ -175,8 +175,8 @@ func TestLogRules(t *testing.T) {
 	})
 }
 
-// TestRulesWithUnresponsiveDisk checks that rules that need no log apply immediately, and the others once
-// the log is readable.
+// TestRulesWithUnresponsiveDisk checks that invariants that need no log are checked immediately, and the others
+// once the log is readable.
 func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	leader := func(log ...uint64) raftsafety.Observation {
 		return with(asLeader(server(2, 3, log...)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })
@@ -186,12 +186,12 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	}
 	initial := server(1, 3, 2, 2)
 	voter := voted(server(1, 3, 2, 2), 3, 2)
-	opponent1 := voted(server(1, 3, 2, 2), 3, 3)
-	opponent3 := voted(server(3, 3), 3, 3)
+	s1VotedForS3 := voted(server(1, 3, 2, 2), 3, 3)
+	s3VotedForS3 := voted(server(3, 3), 3, 3)
 	for _, c := range []struct {
 		name                  string
 		during                observation            // observed while the disk is unresponsive
-		wantDuring, wantAfter string                 // violations while the disk is unresponsive, and afterwards
+		wantDuring, wantTotal string                 // violations while the disk is unresponsive, and in total
 		after                 raftsafety.Observation // observed once the log can be read
 	}{
 		{"a leader", observation{unresponsive(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
@@ -203,13 +203,12 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 			leader(2, 3)},
 		{"a former leader with a different committed entry", observation{unresponsive(leader(2, 3)), voter},
 			"", "leader completeness", follower(2, 3)},
-		{"a leader without votes", observation{unresponsive(leader(2, 2)), opponent1, opponent3},
+		{"a leader without votes", observation{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3},
 			"", "votes of a majority", leader(2, 2, 3)},
-		{"a leader that has changed the membership", observation{unresponsive(leader(2, 2)), opponent1, opponent3}, "",
-			"",
-			withConfigChange(leader(2, 2, 3), 3)},
+		{"a leader that has changed the membership", observation{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3},
+			"", "", withConfigChange(leader(2, 2, 3), 3)},
 		{"a former leader that may have changed the membership",
-			observation{unresponsive(leader(2, 2)), opponent1, opponent3}, "", "",
+			observation{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3}, "", "",
 			follower(2, 2, 4)},
 		{"a different entry at one index", observation{unresponsive(server(2, 3, 2, 3))},
 			"", "state machine safety", server(2, 3, 2, 3)},
@@ -229,8 +228,8 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 			}
 			m.Observe(observation{c.after})
 			m.Observe(observation{c.after})
-			if names := strings.Join(slices.Compact(got.names), ", "); names != c.wantAfter {
-				t.Errorf("Observe() reported the violations %q once the log can be read, want %q", names, c.wantAfter)
+			if names := strings.Join(slices.Compact(got.names), ", "); names != c.wantTotal {
+				t.Errorf("Observe() reported the violations %q in total, want %q", names, c.wantTotal)
 			}
 		})
 	}

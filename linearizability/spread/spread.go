@@ -1,5 +1,5 @@
 // Package spread summarizes durations: their number and common quantiles. A quantile is the
-// smallest value that is at least as large as the given share of the values (Hyndman and Fan,
+// smallest value that is at least as large as the given fraction of the values (Hyndman and Fan,
 // Sample Quantiles in Statistical Packages, 1996, definition 1), so it is a measured value.
 // The package also computes confidence intervals for rates ([Wilson]).
 package spread

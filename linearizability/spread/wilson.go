@@ -10,7 +10,7 @@ func Wilson(successes, trials int) (low, high float64) {
 	if trials <= 0 {
 		return 0, 1
 	}
-	const z = 1.959963984540054 // 95 % of a normal distribution lie within this many standard deviations
+	const z = 1.959963984540054 // 95 % of a normal distribution lies within this many standard deviations
 	n := float64(trials)
 	p := float64(successes) / float64(trials)
 	scale := 1 / (1 + z*z/n)

@@ -37,7 +37,7 @@ func Durable(history []linearizability.Op) Durability {
 	for _, name := range names {
 		read := last[name]
 		if age, write := all[name].age(read); age > 0 {
-			d.Lost = append(d.Lost, fmt.Sprintf("%s, acknowledged at %v, is lost: at %v there is %s, which is older",
+			d.Lost = append(d.Lost, fmt.Sprintf("%s, acknowledged at %v, is lost: at %v a read found an older state: %s",
 				describeWrite(write), write.Return, read.Call, describeRead(read)))
 		}
 	}

@@ -16,7 +16,7 @@ type Staleness struct {
 	Age   spread.Spread `json:"age"`   // ages of all reads
 }
 
-// String returns the share of fresh reads, and the ages.
+// String returns the percentage of fresh reads, and the ages.
 func (s Staleness) String() string {
 	if s.Reads == 0 {
 		return "no reads"
@@ -54,7 +54,7 @@ func Measure(history []linearizability.Op) map[string]Staleness {
 
 // age returns the age of a read, and the write that replaced the returned value.
 func (k *keyHistory) age(read linearizability.Op) (time.Duration, linearizability.Op) {
-	c := k.overwritten(read)
+	c := k.firstOverwrite(read)
 	if c.ackedAt >= read.Call {
 		return 0, linearizability.Op{}
 	}

@@ -30,7 +30,7 @@ type keyHistory struct {
 	writes        []linearizability.Op     // writes that may have taken effect
 	version       map[string]uint64        // the version of each value, as reads returned it
 	writtenAt     map[string]time.Duration // for each value, a time by which it had certainly been written
-	overwrittenBy map[string]*overwrite    // caches the result of overwritten for each value
+	overwrittenBy map[string]*overwrite    // caches the result of firstOverwrite for each value
 }
 
 // overwrite is the acknowledged write that replaced a value.
@@ -82,9 +82,9 @@ func isPut(o linearizability.Op) bool {
 	return o.Kind == linearizability.Put || o.Kind == linearizability.CAS
 }
 
-// overwritten returns the first acknowledged write that certainly came after the one that a read
+// firstOverwrite returns the first acknowledged write that certainly came after the one that a read
 // returned.
-func (k *keyHistory) overwritten(read linearizability.Op) overwrite {
+func (k *keyHistory) firstOverwrite(read linearizability.Op) overwrite {
 	if !read.Found {
 		return k.firstWriteAfterDelete(read)
 	}
@@ -113,7 +113,7 @@ func (k *keyHistory) overwritten(read linearizability.Op) overwrite {
 	return first
 }
 
-// firstWriteAfterDelete is like overwritten, for a read that found no entry: it returns the first acknowledged
+// firstWriteAfterDelete is like firstOverwrite, for a read that found no entry: it returns the first acknowledged
 // put after the last deletion that the read may have seen, or none if such a deletion has an unknown outcome.
 func (k *keyHistory) firstWriteAfterDelete(read linearizability.Op) overwrite {
 	deletedAt := time.Duration(-1)

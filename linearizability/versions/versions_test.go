@@ -100,7 +100,7 @@ func TestAgeIsTimeSinceValueWasOverwritten(t *testing.T) {
 			12,
 		},
 		{
-			"no entry, and an unknown delete",
+			"no entry, and a delete of unknown outcome",
 			[]op{put("a", 0, 4), lost(remove(5, 6)), put("b", 7, 8), get("stale", "", 0, 20, 21)},
 			0,
 		},
@@ -108,7 +108,8 @@ func TestAgeIsTimeSinceValueWasOverwritten(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := versions.Measure(c.history)["stale"]
 			if s.Age.Max != c.want || (s.Fresh == s.Reads) != (c.want == 0) {
-				t.Errorf("Measure() = maximum age %v, %d of %d reads fresh; want maximum age %v", s.Age.Max, s.Fresh, s.Reads, c.want)
+				t.Errorf("Measure() = maximum age %v, %d of %d reads fresh; want maximum age %v, all fresh: %t",
+					s.Age.Max, s.Fresh, s.Reads, c.want, c.want == 0)
 			}
 		})
 	}
@@ -141,14 +142,14 @@ func TestTooOld(t *testing.T) {
 		history []op
 		want    int
 	}{
-		{"within the last contact", history(servedBy("s1", 1, 40, get("stale", "a", 5, 140, 141))), 0},
-		{"within the last contact and the lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 149, 150))), 0},
-		{"beyond the last contact and the lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 151, 152))), 1},
+		{"age within LastContact", history(servedBy("s1", 1, 40, get("stale", "a", 5, 140, 141))), 0},
+		{"age within LastContact plus lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 149, 150))), 0},
+		{"age beyond LastContact plus lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 151, 152))), 1},
 		{"from a server without a leader", history(get("stale", "a", 5, 999, 1000)), 1},
 		{"within max_stale", history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 139, 140)))), 0},
 		{"beyond max_stale", history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 141, 142)))), 1},
 		{
-			"within max_stale and beyond the last contact",
+			"within max_stale and beyond LastContact plus lag",
 			history(withMaxStale(60, servedBy("s1", 1, 40, get("stale", "a", 5, 151, 152)))),
 			1,
 		},
@@ -179,9 +180,9 @@ func TestOrderReportsReadsThatWentBack(t *testing.T) {
 		{"after the server restarted", []op{s1("b", 6, 0, 1), servedBy("s1", 2, 0, get("stale", "a", 5, 2, 3))}, ""},
 		{"deleted value reappears", []op{s1("a", 5, 0, 1), s1("", 0, 2, 3), s1("a", 5, 4, 5)}, "went back"},
 		{"deleted and written again", []op{s1("a", 5, 0, 1), s1("", 0, 2, 3), s1("b", 8, 4, 5)}, ""},
-		{"absent while it is first read", []op{s1("", 0, 0, 9), s1("a", 5, 0, 9), s1("a", 5, 10, 11)}, ""},
+		{"concurrent reads of no entry and a value", []op{s1("", 0, 0, 9), s1("a", 5, 0, 9), s1("a", 5, 10, 11)}, ""},
 		{
-			"consistent reads on two servers",
+			"consistent reads of unknown servers",
 			[]op{get("consistent", "b", 6, 0, 1), get("consistent", "a", 5, 2, 3)},
 			"went back",
 		},
@@ -197,14 +198,14 @@ func TestOrderReportsReadsThatWentBack(t *testing.T) {
 				servedBy("s1", 2, 0, get("default", "a", 5, 2, 3))},
 			"",
 		},
-		{"default reads on two servers", []op{get("default", "b", 6, 0, 1), get("default", "a", 5, 2, 3)}, ""},
+		{"default reads of unknown servers", []op{get("default", "b", 6, 0, 1), get("default", "a", 5, 2, 3)}, ""},
 		{"one version with two values", []op{get("default", "a", 5, 0, 1), get("default", "b", 5, 0, 1)}, "had been a"},
 		{"one value with two versions", []op{get("default", "a", 5, 0, 1), get("default", "a", 6, 2, 3)}, "had version 5"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := strings.Join(versions.Order(c.history), "\n")
 			if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
-				t.Errorf("Order() = %q, want %q", got, c.want)
+				t.Errorf("Order() = %q, want the substring %q (no violations if empty)", got, c.want)
 			}
 		})
 	}
@@ -233,7 +234,7 @@ func TestDurableReportsLostWrites(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			d := versions.Durable(c.history)
 			if (len(d.Lost) > 0) != c.lost || d.Keys != 1 || d.Acknowledged == 0 {
-				t.Errorf("Durable() = %+v, want a lost write: %t", d, c.lost)
+				t.Errorf("Durable() = %+v, want one key, acknowledged writes, and a lost write: %t", d, c.lost)
 			}
 		})
 	}
@@ -266,12 +267,12 @@ func TestOfTransactions(t *testing.T) {
 // replicaHistory generates a history of a store with a replica: writes take effect at a random moment between
 // call and return, and stale reads are served with a replication delay of lag.
 func replicaHistory(t *rapid.T, lag time.Duration) []op {
-	type written struct {
+	type logEntry struct {
 		at    time.Duration
 		value string
 		index uint64
 	}
-	var log []written
+	var log []logEntry
 	var all []op
 	var now time.Duration
 	for i := range rapid.IntRange(1, 60).Draw(t, "ops") {
@@ -280,10 +281,10 @@ func replicaHistory(t *rapid.T, lag time.Duration) []op {
 		ret := now + time.Duration(rapid.IntRange(0, 6).Draw(t, "after"))
 		switch rapid.IntRange(0, 4).Draw(t, "kind") {
 		case 0:
-			log = append(log, written{now, fmt.Sprint("v", i), uint64(i + 1)})
+			log = append(log, logEntry{now, fmt.Sprint("v", i), uint64(i + 1)})
 			all = append(all, put(fmt.Sprint("v", i), call, ret))
 		case 1:
-			log = append(log, written{now, "", 0})
+			log = append(log, logEntry{now, "", 0})
 			all = append(all, remove(call, ret))
 		default:
 			o := servedBy("s1", 1, 0, get("stale", "", 0, now, now))

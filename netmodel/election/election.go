@@ -1,5 +1,6 @@
 // Package election holds pure models of how long a raft group is without a leader after
-// the leader's crash. Times are in units of the minimum election timeout T.
+// the leader's crash. Times are in units of the minimum election timeout T. U(a, b) is a time
+// that is uniformly distributed between a and b.
 package election
 
 import (

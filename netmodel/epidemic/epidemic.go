@@ -84,8 +84,8 @@ func Rounds(n int, d Direction) float64 {
 	return math.Log(x)/math.Log(3) + math.Log2(math.Log(x))
 }
 
-// Next returns the expected share of uninformed members after a round of Spread with fanout 1 and no loss, if the
-// share was p before: p (1-1/n)^(n(1-p)) for push and p² for pull (Demers et al., section 1.3), and
+// Next returns the expected fraction of uninformed members after a round of Spread with fanout 1 and no loss, if
+// the fraction was p before: p (1-1/n)^(n(1-p)) for push and p² for pull (Demers et al., section 1.3), and
 // p² (1-1/n)^(n(1-p)) for both.
 func Next(p float64, n int, d Direction) float64 {
 	pushed := math.Pow(1-1/float64(n), float64(n)*(1-p))
@@ -98,19 +98,19 @@ func Next(p float64, n int, d Direction) float64 {
 	return p * p * pushed
 }
 
-// Convergence returns the share of n members that have received an event after x rounds of gossip by
+// Convergence returns the fraction of n members that have received an event after x rounds of gossip by
 // serf's published formula: a logistic curve. Each member sends to fanout members per
-// round; loss and failed are shares of packets and of members.
+// round; loss and failed are fractions of packets and of members.
 func Convergence(n, fanout int, loss, failed, x float64) float64 {
 	size := float64(n)
 	contact := float64(fanout) / size * (1 - loss) * (1 - failed) * .5
 	return 1 / (1 + (size+1)*math.Exp(-contact*size*x))
 }
 
-// ConvergenceRound returns the first whole round at which Convergence reaches share.
-func ConvergenceRound(n, fanout int, loss, failed, share float64) int {
+// ConvergenceRound returns the first whole round at which Convergence reaches fraction.
+func ConvergenceRound(n, fanout int, loss, failed, fraction float64) int {
 	x := 0
-	for Convergence(n, fanout, loss, failed, float64(x)) < share {
+	for Convergence(n, fanout, loss, failed, float64(x)) < fraction {
 		x++
 	}
 	return x

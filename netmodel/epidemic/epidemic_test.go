@@ -30,12 +30,12 @@ func TestSpreadTakesTheExpectedRounds(t *testing.T) {
 func TestSpreadFollowsItsRecurrence(t *testing.T) {
 	const n = 20_000
 	for _, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
-		known := epidemic.Spread(newRand(7), n, 1, d, 0)
-		for i := 1; i < len(known); i++ {
-			previous, got := 1-float64(known[i-1])/n, 1-float64(known[i])/n
+		counts := epidemic.Spread(newRand(7), n, 1, d, 0)
+		for i := 1; i < len(counts); i++ {
+			previous, got := 1-float64(counts[i-1])/n, 1-float64(counts[i])/n
 			want := epidemic.Next(previous, n, d)
 			if slack := 5 * math.Sqrt(want*(1-want)/n+1e-9); math.Abs(got-want) > slack+1e-4 {
-				t.Errorf("Spread(%v), round %d: uninformed share = %.4f, want %.4f", d, i, got, want)
+				t.Errorf("Spread(%v), round %d: uninformed fraction = %.4f, want %.4f", d, i, got, want)
 			}
 		}
 	}
@@ -50,11 +50,11 @@ func TestLossSlowsSpreading(t *testing.T) {
 		return sum
 	}
 	if a, b := totalRounds(0), totalRounds(.25); b <= a {
-		t.Errorf("Spread() took %d rounds without loss and %d with it, want more with loss", a, b)
+		t.Errorf("len(Spread()), summed over 30 runs = %d without loss and %d with it, want more with loss", a, b)
 	}
 }
 
-// TestRumours compares residue and traffic with the tables of Demers et al. for 1,000 sites.
+// TestRumours compares residue and traffic with the tables of Demers et al. for 1,000 members.
 func TestRumours(t *testing.T) {
 	const n, runs = 1000, 60
 	blind := func(k int) epidemic.Rumour { return epidemic.Rumour{Direction: epidemic.Push, Coin: true, K: k} }
@@ -106,10 +106,10 @@ func TestConvergence(t *testing.T) {
 		{1000, 3, .25, 0, [3]int{7, 11, 15}},
 		{1000, 3, 0, .25, [3]int{7, 11, 15}},
 	} {
-		for i, share := range []float64{.5, .99, .9999} {
-			if got := epidemic.ConvergenceRound(c.n, c.fanout, c.loss, c.failed, share); got != c.want[i] {
+		for i, fraction := range []float64{.5, .99, .9999} {
+			if got := epidemic.ConvergenceRound(c.n, c.fanout, c.loss, c.failed, fraction); got != c.want[i] {
 				t.Errorf("ConvergenceRound(%d, %d, %v, %v, %v) = %d, want %d",
-					c.n, c.fanout, c.loss, c.failed, share, got, c.want[i])
+					c.n, c.fanout, c.loss, c.failed, fraction, got, c.want[i])
 			}
 		}
 	}
