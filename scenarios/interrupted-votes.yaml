@@ -1,6 +1,6 @@
 about: >
-  Servers crash or lose power while they write a vote or a term, at every step from the first write to
-  the response. No server may vote twice in a term.
+  Servers crash or lose power at several steps of writing and sending a vote, or after writing a term.
+  No server may vote twice in a term.
 disk: {sync: 3ms}
 workload: {rate: 40, keys: 3}
 duration: 90s

@@ -1,6 +1,7 @@
 about: >
   An operator rotates gossip keys and certificates, and reloads agents with damaged files. Agents lose
-  power at each step of writing their keyring. No key and no member is lost, and a failed reload changes nothing.
+  power after they write, sync or rename a keyring file. No key and no member is lost, and a reload with
+  a damaged file changes nothing.
 topology: {servers: 3, agents: 2, clients: 2}
 agent: {encryption: rotating}
 disk: {sync: 3ms}

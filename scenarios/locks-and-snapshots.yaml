@@ -1,7 +1,6 @@
 about: >
   Clients share a lock while an operator destroys its holders' sessions, and all servers restart from
-  snapshots. No client gets the lock before the last holder's lock-delay is over, and no two clients get
-  the same fencing token.
+  snapshots. No client gets the lock during a lock-delay, and no two clients get the same fencing token.
 agent: {raft_snapshot_threshold: 20, raft_trailing_logs: 5}
 topology: {servers: 3, clients: 2}
 workload: {rate: 10, keys: 2, contenders: 4, lock_delay: 30s}
