@@ -86,8 +86,8 @@ type Op struct {
 	Client, Agent string
 	Call, Return  time.Duration
 
-	Status    int    // 0: there was no response
-	Body      []byte // the response body, or the error's text if there was no response
+	Status    int    // 0: there was no complete response
+	Body      []byte // the response body, or the error's text if Status is 0
 	Index     uint64 // X-Consul-Index
 	Abandoned bool   // the client was stopped before the response
 }
@@ -185,7 +185,7 @@ func (c *checker) violate(p Property, format string, args ...any) {
 	}
 }
 
-// addElections marks the time around each change of leader as disturbed and stalled, like a fault.
+// addElections marks the time around each change of term in the log as disturbed and stalled, like a fault.
 func (c *checker) addElections() {
 	const before, after = 15 * time.Second, 5 * time.Second
 	var elections []Span

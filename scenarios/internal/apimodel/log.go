@@ -29,7 +29,7 @@ const (
 	optionalCommand = 128 // flag bit in the type, which the model ignores
 )
 
-// command holds the fields of all commands that identify a request or that the leader chooses.
+// command is a decoded command of any type, reduced to the fields that the checker uses.
 type command struct {
 	Op, Datacenter     string
 	AsOf, UpTo         uint64

@@ -66,7 +66,7 @@ func (c coordinate) signature() string    { return "coordinate " + string(marsha
 func (c coordinate) encode() message      { return put("/v1/coordinate/update", c) }
 func (c coordinate) apply(*step) response { return response{status: http.StatusOK} }
 
-// setCoordinate commits a coordinate.
+// setCoordinate stores a coordinate, if its node exists.
 func (s *step) setCoordinate(c coordinate) {
 	if n, found := s.nodes[fold(c.Node)]; found {
 		c.Node, s.changed = n.Node, true

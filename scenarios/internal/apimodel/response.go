@@ -164,8 +164,8 @@ func (c *checker) delayMayLast(l lockDelay, t time.Duration) bool {
 	return !found || t <= end || !c.faultFree(t-limit, t+limit)
 }
 
-// indexMismatch checks X-Consul-Index. It returns why the index is wrong, or "". A client that blocks on the index must
-// miss no change and see none twice, so the result must be the same in all versions since that index.
+// indexMismatch checks X-Consul-Index. It returns why the index is wrong, or "". If the model does not predict the
+// index, the result must be the same in all versions since that index (or since reapIndex, if that is higher).
 func (c *checker) indexMismatch(o *observation, ver int, in inputs, r response) string {
 	v := &c.versions[ver]
 	switch {

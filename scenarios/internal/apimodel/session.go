@@ -31,7 +31,7 @@ type sessionCreate struct {
 	Behavior, TTL string
 	LockDelay     string         `json:",omitzero"`
 	NodeChecks    []string       `json:",omitzero"` // nil means the default, serfHealth
-	Checks        []string       `json:",omitzero"` // deprecated in the API; merged with NodeChecks
+	Checks        []string       `json:",omitzero"` // deprecated in the API; see nodeChecks
 	ServiceChecks []serviceCheck `json:",omitzero"`
 }
 

@@ -28,7 +28,7 @@ type write interface {
 	signature() string
 }
 
-// message is an HTTP request, with the parts of its response that the model does not describe.
+// message is an HTTP request. It also says which parts of the response are not compared.
 type message struct {
 	method, path string
 	query        url.Values
