@@ -69,10 +69,11 @@ class Details {
     return make("div", { class: "violation" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
-  // nearbyWrites lists up to 12 other operations on the key of op, within 0.5 s of it. It omits those whose
-  // description begins with "get" or "read".
+  // nearbyWrites lists up to 12 other operations on the key of op, within 0.5 s of it. It omits those in whose
+  // description every step begins with "get" or "read".
   nearbyWrites(op) {
-    const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !/^(get|read)/i.test(o.what));
+    const onlyReads = (o) => o.what.split("; ").every((step) => /^(get|read)/i.test(step));
+    const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !onlyReads(o));
     if (same.length === 0) return [];
     return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.slice(0, 12).map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${o.outcome})`, o, 0]))];
   }
@@ -155,7 +156,7 @@ class Details {
     return [
       heading(`${this.name(m.from)} → ${this.name(m.to)}`, "message"),
       definitionList([
-        ["sent", formatSeconds(m.sent, 6)], [m.fate ? "lost" : "arrived", m.fate || formatSeconds(m.arrived, 6)], ["latency", m.fate ? "" : formatDuration(m.took)],
+        [m.fate ? "dropped at" : "sent", formatSeconds(m.sent, 6)], [m.fate ? "lost" : "arrived", m.fate || formatSeconds(m.arrived, 6)], ["latency", m.fate ? "" : formatDuration(m.took)],
         ["bytes", m.bytes.toLocaleString("en")], ["protocol", m.protocol], ["from", this.nodeLink(m.from)], ["to", this.nodeLink(m.to)],
       ]),
       this.commands(m.sent - 0.01 * SECOND, m.arrived + 0.01 * SECOND),
@@ -182,7 +183,7 @@ class Details {
         ["at", `${formatSeconds(middle)} (the middle of the window)`],
         ["state", state ? `${state.state} (${state.why})` : ""],
         ["clock", n.role === "server" && offset !== null ? (Math.round(offset) === 0 ? "accurate" : `off by ${formatDuration(Math.round(offset))}`) : ""],
-        ["terms led", n.terms.map((r) => r.term).filter((t) => t > 0).join(", ")],
+        [n.terms.every((r) => r.role === "leader") ? "terms led" : "terms", [...new Set(n.terms.map((r) => r.term))].filter((t) => t > 0).join(", ")],
         ["operations", n.ops.length > 0 ? n.ops.length.toLocaleString("en") : ""],
         ["faults", n.faults.length > 0 ? String(n.faults.length) : ""],
       ]),
