@@ -3,6 +3,7 @@
 package system
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -110,7 +111,10 @@ func Lock(name string) (io.Closer, error) {
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		_ = f.Close()
-		return nil, &fs.PathError{Op: "lock", Path: name, Err: fmt.Errorf("in use by another process: %w", err)}
+		if errors.Is(err, syscall.EWOULDBLOCK) {
+			err = fmt.Errorf("in use by another process: %w", err)
+		}
+		return nil, &fs.PathError{Op: "lock", Path: name, Err: err}
 	}
 	return f, nil
 }

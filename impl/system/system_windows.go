@@ -1,6 +1,7 @@
 package system
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -126,7 +127,10 @@ func Lock(name string) (io.Closer, error) {
 	if err := windows.LockFileEx(windows.Handle(f.Fd()),
 		windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &windows.Overlapped{}); err != nil {
 		_ = f.Close()
-		return nil, &fs.PathError{Op: "lock", Path: name, Err: fmt.Errorf("in use by another process: %w", err)}
+		if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
+			err = fmt.Errorf("in use by another process: %w", err)
+		}
+		return nil, &fs.PathError{Op: "lock", Path: name, Err: err}
 	}
 	return f, nil
 }
