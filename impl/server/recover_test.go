@@ -121,7 +121,8 @@ func TestRejoinAge(t *testing.T) {
 				w.join(3, 2)
 				w.wantGet(w.leader(), "a", consistent(), "b")
 			}
-			if refused := err != nil && strings.Contains(err.Error(), "the server at 10.0.0.2:8300 ran"); refused != otherRan {
+			refused := err != nil && strings.Contains(err.Error(), "the server at 10.0.0.2:8300 ran")
+			if refused != otherRan || !refused && err != nil {
 				w.Errorf("New() = %v; want refused = %t", err, otherRan)
 			}
 		})
