@@ -113,7 +113,7 @@ func TestLongPerturbationsDoNotChangeARun(t *testing.T) {
 		want := fingerprint(t, s, seed, launch.Perturb{})
 		for name, p := range map[string]launch.Perturb{
 			"no perturbation":                 {},
-			"64 KB more environment":          {EnvBytes: 64 << 10},
+			"64 KiB more environment":         {EnvBytes: 64 << 10},
 			"a ticker outside the simulation": {Ticker: time.Millisecond},
 			"ballast on the heap":             {Ballast: 8 << 20},
 			"twice as many GC cycles":         {ExtraGC: 1},

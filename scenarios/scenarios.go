@@ -33,7 +33,7 @@ import (
 //go:embed *.yaml
 var shipped embed.FS
 
-// Shipped returns the scenario files, which are embedded in every program that imports this package.
+// Shipped returns the embedded scenario files.
 func Shipped() fs.FS { return shipped }
 
 type (
@@ -59,7 +59,7 @@ func Load(file string) (*Scenario, error) { return format.Load(file) }
 // Parse is like [Load] for the text of a file.
 func Parse(file string, text []byte) (*Scenario, error) { return format.Parse(file, text) }
 
-// Children returns the table for [launch.ChildMain].
+// Children returns the entry points of child processes, for [launch.ChildMain].
 func Children() map[string]launch.Main { return runner.Children() }
 
 // Run runs a scenario in a child process of binary, or of this program if binary is empty.

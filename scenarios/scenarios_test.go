@@ -109,7 +109,7 @@ func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
 		}
 		// Additional seeds are for variety, and need not fire each trigger.
 		if warnings := r.Exercised.Texts(exercise.Warning); len(warnings) > 0 && i == 0 && !s.Storm {
-			t.Errorf("the run does not test what the scenario describes: %q", warnings)
+			t.Errorf("warnings of the check exercised = %q, want none", warnings)
 		}
 		if r.Ops.OK < 20 {
 			t.Errorf("%d operations succeeded, want at least 20", r.Ops.OK)

@@ -1,6 +1,6 @@
 about: >
   Services fail and recover, and agents die, without any other fault. The catalog must show this
-  within the time of a check and a sync, or the time that gossip needs to detect a dead member.
+  within the interval and timeout of a check plus 1 s, or the time that gossip needs to detect a dead member.
 topology: {servers: 3, agents: 6, clients: 1}
 workload: {rate: 2, health_watchers: 4}
 duration: 150s

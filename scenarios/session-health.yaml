@@ -1,6 +1,6 @@
 about: >
   Lock sessions depend on the health of a client agent and of its service named job, which fail.
-  The session must end in time, and another client gets the lock. No holder writes after a later one.
+  Such a session must end in time, and another client gets the lock. Writes of successive holders do not interleave.
 topology: {servers: 3, agents: 5, clients: 1}
 workload: {rate: 2, contenders: 5, sessions: health, lock_delay: 6s}
 duration: 150s
