@@ -10,14 +10,14 @@ import (
 )
 
 func TestRemoteReadTakesOneRoundTrip(t *testing.T) {
-	const connected = 10 * time.Second // by then each server has sent its first request
+	const warmUp = 10 * time.Second // by then each server has sent its first request
 	s := load(t, "wan-flapping.yaml")
-	s.Topology.Servers, s.Faults, s.Duration.Duration = 1, nil, 2*connected
+	s.Topology.Servers, s.Faults, s.Duration.Duration = 1, nil, 2*warmUp
 	rtt := s.Cloud().RoundTrip(s.Datacenters[0].Region, s.Datacenters[1].Region)
 	_, client := spec.WANClient(0, 1)
 	reads := 0
 	for _, o := range run(t, s, 1, launch.Perturb{}).History {
-		if o.Client != client || o.Kind != linearizability.Get || o.Call < connected || o.Outcome != linearizability.OK {
+		if o.Client != client || o.Kind != linearizability.Get || o.Call < warmUp || o.Outcome != linearizability.OK {
 			continue
 		}
 		reads++

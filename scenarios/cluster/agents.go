@@ -139,14 +139,14 @@ func (c *Cluster) StartAgent(name string) {
 	if c.closed || c.down[name] > 0 || node.Running() {
 		return
 	}
-	c.ended(name)
+	c.removeIfStopped(name)
 	c.notify(name, true)
 	node.Start(c.program(name))
 	incarnation := node.Starts()
 	go func() {
 		node.Wait()
-		c.panicked(name, node.Err())
-		c.ended(name)
+		c.checkPanic(name, node.Err())
+		c.removeIfStopped(name)
 		time.Sleep(restartDelay)
 		if node.Starts() == incarnation {
 			c.StartAgent(name)
@@ -154,8 +154,8 @@ func (c *Cluster) StartAgent(name string) {
 	}()
 }
 
-// ended removes an agent after the end of its process.
-func (c *Cluster) ended(name string) {
+// removeIfStopped removes an agent after the end of its process.
+func (c *Cluster) removeIfStopped(name string) {
 	if !c.World.Node(name).Running() {
 		delete(c.agents, name)
 		c.notify(name, false)

@@ -152,7 +152,7 @@ func canaries(w *sim.World) map[string]func() {
 	return all
 }
 
-// raftCanaries returns sequences of invalid states of a raft group.
+// raftCanaries returns canaries that each show the monitor an invalid sequence of raft states.
 func raftCanaries(w *sim.World) map[string]func() {
 	state := func(n int, change func(o *raftsafety.Observation)) raftsafety.Observation {
 		o := raftsafety.Observation{

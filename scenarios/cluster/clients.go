@@ -18,7 +18,7 @@ func (c *Cluster) CheckRunning(name string) bool {
 	switch {
 	case n == nil:
 		return false
-	case !n.Running() && !c.panicked(name, n.Err()):
+	case !n.Running() && !c.checkPanic(name, n.Err()):
 		c.World.Violate("clients keep running", "%s exited unexpectedly: %v", name, n.Err())
 	}
 	return n.Running()
@@ -38,11 +38,11 @@ func (c *Cluster) StopClient(n *sim.Node) {
 	if err := n.Stop(2 * c.Timeout()); errors.Is(err, sim.ErrStopTimeout) {
 		n.Kill()
 	}
-	c.panicked(n.Name(), n.Err())
+	c.checkPanic(n.Name(), n.Err())
 }
 
-// panicked reports whether a process ended with a panic, and if so records a violation.
-func (c *Cluster) panicked(name string, err error) bool {
+// checkPanic reports whether a process ended with a panic, and if so records a violation.
+func (c *Cluster) checkPanic(name string, err error) bool {
 	var p *sim.PanicError
 	if !errors.As(err, &p) {
 		return false

@@ -41,7 +41,7 @@ func (c *Cluster) Who(ref string) string {
 func (c *Cluster) Down(name string, end func()) {
 	c.down[name]++
 	end()
-	c.ended(name)
+	c.removeIfStopped(name)
 }
 
 // Up implements nemesis.Cluster.

@@ -21,7 +21,7 @@ type members struct {
 	times        []time.Duration          // detection times; see observe for the deaths that count
 	missed       int                      // members that restarted before their death was detected
 	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead; see Monitor.Suspected
-	lastMismatch string                   // the last agent that saw a live member as not alive
+	lastMismatch string                   // the last agent that did not see a member as alive; see agree
 }
 
 // member is the true state of an agent.

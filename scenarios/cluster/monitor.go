@@ -36,7 +36,7 @@ type Monitor struct {
 	replicas []*replicas // one for each raft group
 	levels   *levels.Watch
 	commits  Commits
-	replica  *fsm.FSM // the state after all committed entries; nil before the replay
+	replica  *fsm.FSM // the state after all committed entries; set by replay, dropped by MeasureMemory
 	shrunk   bool     // checkQuorum has reported a violation
 
 	connected   bool          // the servers of all datacenters have seen each other once
@@ -282,7 +282,7 @@ func (m *Monitor) Report(r *verdict.Result) {
 	m.recordLeadership(true)
 	m.cluster.World.Reap() // a very recent panic may not have been noticed yet
 	for _, n := range m.cluster.World.Nodes() {
-		m.cluster.panicked(n.Name(), n.Err())
+		m.cluster.checkPanic(n.Name(), n.Err())
 	}
 	r.Leaders = m.leaders
 	for _, remote := range m.remote {
@@ -297,16 +297,16 @@ func (m *Monitor) Report(r *verdict.Result) {
 // Otherwise it names a difference.
 func (m *Monitor) Equal() (bool, string) {
 	for _, group := range append([]*Monitor{m}, m.remote...) {
-		if _, _, err := group.applied(); err != nil {
+		if _, _, err := group.commonState(); err != nil {
 			return false, err.Error()
 		}
 	}
 	return true, ""
 }
 
-// applied returns the last index that all servers have applied, and the digest of their state. An error
+// commonState returns the last index that all servers have applied, and the digest of their state. An error
 // names the servers that differ.
-func (m *Monitor) applied() (index uint64, digest string, err error) {
+func (m *Monitor) commonState() (index uint64, digest string, err error) {
 	first := ""
 	for _, name := range m.servers {
 		a := m.cluster.agents[name]
@@ -358,7 +358,7 @@ func (m *Monitor) checkQuorum(o raftsafety.Observation) {
 	voters, size := len(o.Voters), len(m.servers)
 	if voters > 0 && voters < size/2+1 && !m.shrunk {
 		m.shrunk = true
-		m.cluster.World.Violate("size of the raft group", "%s leads a group of %d voters, which began with %d", o.Server,
-			voters, size)
+		m.cluster.World.Violate("size of the raft group", "%s leads a group that began with %d voters and now has %d",
+			o.Server, size, voters)
 	}
 }

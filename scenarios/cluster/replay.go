@@ -23,7 +23,7 @@ const replayLimit = 5 * time.Second
 // restarts all servers have the state of a state machine that applies the committed entries one by
 // one. (Comparing the servers with each other does not show an error that they all share.)
 func (m *Monitor) Replay(r *verdict.Result) {
-	if gap := m.replay(m.applied); gap != nil {
+	if gap := m.replay(m.commonState); gap != nil {
 		r.Figures.Unreplayed = gap.Error()
 	}
 	for _, remote := range m.remote {

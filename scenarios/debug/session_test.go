@@ -182,7 +182,7 @@ func TestSessionMatchesItsGoldenFile(t *testing.T) {
 	run := fakeRun().run()
 	run.Look = func(_ context.Context, stop look.Stop) (look.Snapshot, error) {
 		if stop.Event < 9 {
-			return look.Snapshot{}, errors.New("there is nothing to see there")
+			return look.Snapshot{}, errors.New("no snapshot at this event")
 		}
 		snapshot := fakeState(t)
 		snapshot.Events = stop.Event + 1

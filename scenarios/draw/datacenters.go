@@ -8,8 +8,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// datacenters generates the datacenters. They make a run expensive, so if the bounds allow a single
-// one, three scenarios in four have only one.
+// datacenters generates the datacenters. They make a run expensive, so if the bounds allow both one
+// and several, three scenarios in four have only one.
 func (d *generator) datacenters() {
 	bounds, r := d.bounds.Datacenters, d.stream("datacenters")
 	if len(bounds) != 2 || len(d.base.Datacenters) > 0 && len(d.base.Explore.Datacenters) == 0 {

@@ -125,7 +125,7 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 	if Sensitive(s) {
 		return spec.Explore{}
 	}
-	around := func(n, minimum int) []int {
+	rangeAround := func(n, minimum int) []int {
 		if n == 0 {
 			return nil
 		}
@@ -133,14 +133,14 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 	}
 	t, w := s.Topology, s.Workload
 	e := spec.Explore{
-		Clients: around(t.Clients, 2),
-		Agents:  around(t.Agents, 1),
-		Keys:    around(w.Keys, 1),
+		Clients: rangeAround(t.Clients, 2),
+		Agents:  rangeAround(t.Agents, 1),
+		Keys:    rangeAround(w.Keys, 1),
 		Rate:    []float64{w.Rate / 2, min(2*w.Rate, 10000)},
 		Kinds:   kinds(s),
 	}
 	for group, n := range w.Groups {
-		e.Groups = e.Groups.With(group, around(n, 1))
+		e.Groups = e.Groups.With(group, rangeAround(n, 1))
 	}
 	if t.Servers >= 3 {
 		e.Servers = []int{max(3, t.Servers-2), min(t.Servers+2, 21)}
