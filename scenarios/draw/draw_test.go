@@ -58,8 +58,8 @@ func TestDefaultMembersRecoveryLimit(t *testing.T) {
 	}
 }
 
-// bounded returns a scenario that sets every bound except the one for restorers.
-func bounded(t *testing.T) spec.Scenario {
+// boundedScenario returns a scenario that sets every bound except the one for restorers.
+func boundedScenario(t *testing.T) spec.Scenario {
 	t.Helper()
 	s, err := format.Parse("bounded.yaml", []byte(`
 topology: {servers: 5, agents: 2, clients: 4}
@@ -155,7 +155,7 @@ func removals() map[string]func(*spec.Explore) {
 }
 
 func TestRestorersRunAlone(t *testing.T) {
-	s := bounded(t)
+	s := boundedScenario(t)
 	s.Explore.Groups[spec.Restorers] = []int{1, 1}
 	for seed := range uint64(20) {
 		got := draw.Scenario(s, seed)
@@ -218,7 +218,7 @@ func TestRemovingABoundKeepsOtherValues(t *testing.T) {
 		}
 		differs := false
 		for seed := range uint64(60) {
-			withBound := bounded(t)
+			withBound := boundedScenario(t)
 			withBound.Storm = seed%2 == 0
 			withoutBound := withBound
 			remove(&withoutBound.Explore)

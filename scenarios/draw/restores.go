@@ -16,7 +16,7 @@ func (d *generator) restores() {
 		return
 	}
 	requested := d.base.Workload.Groups[spec.Restorers] > 0 || len(d.base.Explore.Groups[spec.Restorers]) > 0
-	// A storm with bounds or faults of its own needs the clients and agents that restorers would exclude.
+	// Bounds, faults or datacenters in the file may need clients and agents that restorers would exclude.
 	generic := len(d.base.Faults)+len(d.base.Datacenters) == 0 && reflect.ValueOf(d.base.Explore).IsZero()
 	if !requested && (!generic || d.stream("restores").IntN(5) > 0) {
 		w.Groups = w.Groups.With(spec.Restorers, 0)

@@ -53,13 +53,13 @@ func settings(s spec.Scenario) string {
 		fmt.Fprintf(&b, "%.2f %% of packets are lost.\n", 100*s.Network.Loss)
 	}
 	if s.Network.Bandwidth > 0 {
-		fmt.Fprintf(&b, "Each link carries %d bits per second.\n", s.Network.Bandwidth)
+		fmt.Fprintf(&b, "Each link carries at most %d bits per second.\n", s.Network.Bandwidth)
 	}
 	if s.Agent.SnapshotThreshold > 0 {
-		fmt.Fprintf(&b, "A snapshot is due after %d entries.\n", s.Agent.SnapshotThreshold)
+		fmt.Fprintf(&b, "The snapshot threshold, in log entries, is %d.\n", s.Agent.SnapshotThreshold)
 	}
 	if s.Agent.TrailingLogs > 0 {
-		fmt.Fprintf(&b, "After a snapshot %d entries stay in the log.\n", s.Agent.TrailingLogs)
+		fmt.Fprintf(&b, "The number of log entries kept after a snapshot is %d.\n", s.Agent.TrailingLogs)
 	}
 	if s.Disk.Sync.Duration > 0 {
 		fmt.Fprintf(&b, "The median fsync takes %v.\n", s.Disk.Sync.Round(time.Microsecond))
@@ -83,7 +83,7 @@ func clocks(p spec.Plan) string {
 	return b.String()
 }
 
-// checks lists the expected verdicts.
+// checks lists the expected verdicts and the limits of the checks.
 func checks(s spec.Scenario) string {
 	var b strings.Builder
 	c := s.Checks
@@ -104,7 +104,7 @@ func checks(s spec.Scenario) string {
 		fmt.Fprintf(&b, "A leader keeps its leadership unless a fault targets it by name: %s.\n", c.Reigns)
 	}
 	if s.Strict {
-		b.WriteString("Every fault is injected, every kind of operation succeeds, and no check is weakened.\n")
+		b.WriteString("Warnings, such as one about a fault that was never injected, fail the run.\n")
 	}
 	if c.Outage.Duration > 0 {
 		fmt.Fprintf(&b, "During the fault phase, the longest time without a write is at most %v.\n", c.Outage)

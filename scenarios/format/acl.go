@@ -6,6 +6,7 @@ func (c *checker) acls() {
 		c.oneOf("agent.acl_down_policy", a.ACLDownPolicy, []string{"extend-cache", "deny"})
 	}
 	if a.ACLBootstrap && len(c.scenario.Datacenters) > 0 {
-		c.fail("agent.acl_bootstrap", "agent.acl_bootstrap: several datacenters need a replication token from the start")
+		c.fail("agent.acl_bootstrap", "agent.acl_bootstrap requires a single datacenter, since further ones need a "+
+			"replication token from the start")
 	}
 }

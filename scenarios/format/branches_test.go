@@ -10,7 +10,8 @@ import (
 func invalidBranches() []invalidCase {
 	return []invalidCase{
 		{"a branch without a time", "branches:\n  - {seed: 1}\n", "x.yaml:2: a branch needs at"},
-		{"branches out of order", "branches:\n  - {at: 2s}\n  - {at: 2s}\n", "x.yaml:3: at: 2s is not after the previous"},
+		{"two branches at the same time", "branches:\n  - {at: 2s}\n  - {at: 2s}\n",
+			"x.yaml:3: at: 2s is not after the previous"},
 		{"a branch that extends the fault phase", "branches:\n  - {at: 50s, for: 11s}\n",
 			"x.yaml:2: for: 11s after 50s is beyond"},
 		{"faults after the fault phase",

@@ -283,7 +283,8 @@ func (c *checker) allow() {
 		c.oneOf("allow.failing", kind, known)
 	}
 	if len(a.Down) > 0 {
-		c.fail("allow.down", "allow.down: a scenario expects a node to stay down with checks: {recovery: violated}")
+		c.fail("allow.down", "allow.down is only for package harness; to expect that a node stays down, set "+
+			"checks: {recovery: violated}")
 	}
 }
 

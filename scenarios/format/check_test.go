@@ -12,7 +12,8 @@ import (
 type invalidCase struct{ name, text, want string }
 
 func TestParseRejectsInvalidScenarios(t *testing.T) {
-	for _, c := range slices.Concat(invalidFiles(), invalidFaultsAndChecks(), invalidBounds(), invalidBranches()) {
+	cases := slices.Concat(invalidFiles(), invalidFaultsAndChecks(), invalidBoundsAndModels(), invalidBranches())
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := format.Parse("x.yaml", []byte(c.text))
 			if err == nil {
@@ -36,7 +37,7 @@ func invalidFiles() []invalidCase {
 		{"too many servers", "topology: {servers: 100000000000}\nfaults: [{kind: kill}]\n", "x.yaml:1: topology.servers"},
 		{"too many agents", "topology: {agents: 100000000000}\n", "x.yaml:1: topology.agents"},
 		{"too many servers to explore", "explore: {servers: [1, 100000000000]}\n", "x.yaml:1: explore.servers"},
-		{"an empty file", "# nothing\n", "x.yaml: there are only comments in it"},
+		{"a file with only comments", "# nothing\n", "x.yaml: there are only comments in it"},
 		{"invalid YAML", "{{{", "x.yaml:1: "},
 		{"a name that is a path", "seed: 1\nname: ../up\n",
 			`x.yaml:2: name: "../up" is used in file names, so it must not contain a slash`},
@@ -99,7 +100,7 @@ func invalidFaultsAndChecks() []invalidCase {
 	}
 }
 
-func invalidBounds() []invalidCase {
+func invalidBoundsAndModels() []invalidCase {
 	return []invalidCase{
 		{"reversed bounds", "name: x\nexplore:\n  servers: [7, 3]\n",
 			"x.yaml:3: explore.servers: [7 3] is not a minimum and a maximum, between 1 and 21, such as [2, 5]"},

@@ -29,7 +29,7 @@ func TestErrorsIncludeHints(t *testing.T) {
 	}
 }
 
-func TestSignedClockRatesAreRelative(t *testing.T) {
+func TestSignedClockPercentagesAreRelative(t *testing.T) {
 	for text, want := range map[string]float64{
 		"faults: [{kind: clock-drift, target: s1, rate: +10%}]": 1.1,
 		"faults: [{rate: -10%, kind: Clock-Drift, target: s1}]": 0.9,

@@ -10,7 +10,7 @@ import (
 	"tribune/scenarios/format"
 )
 
-// TestErrorsNameTheExpectedValue checks that a message names the key and its type.
+// TestErrorsNameTheExpectedValue checks that a message says what would be valid.
 func TestErrorsNameTheExpectedValue(t *testing.T) {
 	for text, want := range map[string]string{
 		"storm: perhaps\n": `x.yaml:1: storm takes true or false, not "perhaps"`,
@@ -71,7 +71,7 @@ func TestEquivalentSpellings(t *testing.T) {
 }
 
 // FuzzParse checks that any bytes lead to a scenario with a plan, or to an error of one line.
-// The fuzzer itself reports an input that takes ten seconds.
+// Go's fuzzing engine itself reports an input that takes ten seconds.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		"faults: [{kind: partition, shape: ring}, {kind: kill, target: random, every: 1ms, jitter: 5s}]\n",

@@ -27,7 +27,7 @@ func TestAllow(t *testing.T) {
 }
 
 func TestCheck(t *testing.T) {
-	only := func(key string) Rules { return Rules{{"key", key, false, Read}} }
+	mayRead := func(key string) Rules { return Rules{{"key", key, false, Read}} }
 	read := func(keys ...string) (all []Decision) {
 		for _, key := range keys {
 			all = append(all, Decision{Right{"key", key, Read}, true})
@@ -35,9 +35,9 @@ func TestCheck(t *testing.T) {
 		return all
 	}
 	h := History{Versions: []Version{
-		{Exists: true, Rules: only("a"), Called: 10, Acknowledged: 15, Index: 1},
-		{Exists: true, Rules: only("b"), Called: 20, Acknowledged: 25, Index: 2},
-		{Exists: true, Rules: only("c"), Called: 30},
+		{Exists: true, Rules: mayRead("a"), Called: 10, Acknowledged: 15, Index: 1},
+		{Exists: true, Rules: mayRead("b"), Called: 20, Acknowledged: 25, Index: 2},
+		{Exists: true, Rules: mayRead("c"), Called: 30},
 		{Called: 40, Acknowledged: 45},
 	}}
 	for name, c := range map[string]struct {

@@ -134,8 +134,8 @@ func (t aclTarget) message(body []byte) message {
 	return m
 }
 
-// stale returns the response to an update that is based on another version of the object, and reports whether this
-// update is one.
+// stale reports whether the request has a cas index that differs from old.ModifyIndex, and returns the response for
+// that case.
 func (t aclTarget) stale(old indexes) (response, bool) {
 	return fail(http.StatusBadRequest, "cas index %d is stale: the object was modified at index %d", t.cas,
 		old.ModifyIndex), t.cas != 0 && t.cas != old.ModifyIndex
