@@ -162,9 +162,9 @@ func filterKeepsOldResult() Mutant {
 			Why:  "the client does not learn that the last match is gone",
 			File: "tribune/impl/server/catalog.go",
 			Old:  "		if resp.Items, err = keep(found); err == nil {\n",
-			New: `			fits, err := keep(found)
-			if len(fits) > 0 {
-				resp.Items = fits
+			New: `			matches, err := keep(found)
+			if len(matches) > 0 {
+				resp.Items = matches
 			}
 			if err == nil {
 `,

@@ -13,7 +13,7 @@ func Table(measured Rates) string {
 	b.WriteString("# Mutants\n\n" +
 		"A mutant is a deliberate bug. `simctl mutants NAME` builds an agent with one and runs its\n" +
 		"scenario until a check fails, to show that the checks detect it. A mutant with an origin repeats a real\n" +
-		"bug of Consul, etcd or a library; the origin links to its issue.\n" +
+		"bug of Consul, etcd or a library; the origin links to its issue or pull request.\n" +
 		"`simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md` writes this page.\n\n")
 	writeGenerated(&b, measured.Generated)
 	b.WriteString("\n## Written mutants\n\n")
@@ -101,7 +101,7 @@ func writeDetectionRates(b *strings.Builder, measured Rates) {
 	if len(measured.Rates) == 0 {
 		return
 	}
-	fmt.Fprintf(b, "\n## Detection rates\n\n    %s\n\nOn %s, each mutant's scenario ran with consecutive "+
+	fmt.Fprintf(b, "\n## Detection rates\n\n    %s\n\nOn %s, the scenario of each mutant below ran with consecutive "+
 		"seeds from 1.\n\n", measured.Command, measured.Machine)
 	b.WriteString("- **caught**: seeds with which a check fails with the mutant, and none without it.\n" +
 		"- **interval**: Wilson's interval for the rate, 95 %.\n" +
@@ -109,8 +109,8 @@ func writeDetectionRates(b *strings.Builder, measured Rates) {
 		"- **plain**: the first random storm (scenarios/storm.yaml) that catches the mutant; needs `-plain`.\n" +
 		"- **guided**: the same with `simctl explore`, which varies storms from a corpus that it built with as many\n" +
 		"  runs of the correct agent; needs `-guided`.\n\n" +
-		"Storms know nothing of the mutant, and cannot find bugs in features that they do not use. An empty cell was not\n" +
-		"measured.\n\n" +
+		"Storms know nothing of the mutant, and cannot find bugs in features that they do not use. An empty cell under\n" +
+		"plain or guided was not measured.\n\n" +
 		"| mutant | area | scenario | caught | rate | interval | time to catch | most often by | plain | guided |\n" +
 		"|---|---|---|---|---|---|---|---|---|---|\n")
 	for _, r := range measured.Rates {

@@ -50,22 +50,22 @@ func TestBetween(t *testing.T) {
 }
 
 func TestFindsLongestOutage(t *testing.T) {
-	always := []outage.Span{{From: 0, To: 300}}
+	longAttempt := []outage.Span{{From: 0, To: 300}}
 	for name, c := range map[string]struct {
 		attempts  []outage.Span
 		successes []time.Duration
 		end       time.Duration
 		want      outage.Span
 	}{
-		"between two writes": {always, []time.Duration{60, 10, 70}, 90,
+		"between two writes": {longAttempt, []time.Duration{60, 10, 70}, 90,
 			outage.Span{From: 10, To: 60}},
-		"after the last": {always, []time.Duration{60, 10, 70}, 200,
+		"after the last": {longAttempt, []time.Duration{60, 10, 70}, 200,
 			outage.Span{From: 70, To: 200}},
-		"not before the first": {always, []time.Duration{60, 62}, 65, outage.Span{From: 62, To: 65}},
-		"nothing counts after the end": {always, []time.Duration{60, 62, 80}, 65,
+		"not before the first": {longAttempt, []time.Duration{60, 62}, 65, outage.Span{From: 62, To: 65}},
+		"nothing counts after the end": {longAttempt, []time.Duration{60, 62, 80}, 65,
 			outage.Span{From: 62, To: 65}},
-		"a success at the end": {always, []time.Duration{90}, 90, outage.Span{To: 90}},
-		"no success":           {always, nil, 90, outage.Span{To: 90}},
+		"a success at the end": {longAttempt, []time.Duration{90}, 90, outage.Span{To: 90}},
+		"no success":           {longAttempt, nil, 90, outage.Span{To: 90}},
 		"no attempt":           {nil, nil, 90, outage.Span{}},
 		"a late attempt": {[]outage.Span{{From: 5, To: 10}, {From: 55, To: 60}},
 			[]time.Duration{10, 60}, 61, outage.Span{From: 55, To: 60}},

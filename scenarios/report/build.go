@@ -93,7 +93,7 @@ func (r Run) rerunCommand(extra ...string) string {
 	return simctl(slices.Concat(words, r.seedFlag(), r.Flags, extra, []string{r.File})...)
 }
 
-// explainCommand returns the command that describes the generated plan. The log level does not change it.
+// explainCommand returns the command that describes the plan. It omits -v, which does not affect the plan.
 func (r Run) explainCommand() string {
 	flags := slices.DeleteFunc(slices.Clone(r.Flags), func(flag string) bool { return flag == "-v" })
 	return simctl(slices.Concat([]string{"explain"}, r.seedFlag(), flags, []string{r.File})...)
@@ -110,7 +110,7 @@ func simctl(args ...string) string {
 
 func (r Run) seedFlag() []string { return []string{"-seed", strconv.FormatUint(r.Plan.Seed, 10)} }
 
-// ops returns the operations of all histories, concatenated.
+// ops returns the KV operations, the transactions and the lock operations, in that order.
 func ops(run Run) []page.Op {
 	r := run.Result
 	name := run.Plan.ClientName

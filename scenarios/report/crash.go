@@ -39,7 +39,7 @@ func resultFromTrace(r Run, recording io.Reader) (verdict.Result, error) {
 	if n := len(s.result.Violations); n > 0 {
 		s.result.Verdicts = append(s.result.Verdicts,
 			verdict.Verdict{Check: "invariants", Expected: "holds", Got: "violated",
-				Text: fmt.Sprintf("%d violations before the end", n)})
+				Text: fmt.Sprintf("violations in the trace: %d", n)})
 	}
 	return s.result, nil
 }

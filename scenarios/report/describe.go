@@ -19,8 +19,8 @@ func describeCheck(check string) string {
 		"linearizable": "Each operation on a key, except a stale read, takes effect at one moment between its call and its return.",
 		"sequential": "Reads never go backwards: stale and default reads on one process of a server, consistent " +
 			"reads everywhere.",
-		"staleness": "Consistent reads are current. Stale reads are no older than their responses state, plus the " +
-			"scenario's lag.",
+		"staleness": "Consistent reads are current. A stale read is no older than the age in its response plus " +
+			"the scenario's lag.",
 		"behind":  "Default reads are no older than the scenario allows.",
 		"durable": "No acknowledged write is missing at the end.",
 		"outage": "In the fault phase, once a write has succeeded, no attempt to write precedes the next success by " +
@@ -72,7 +72,7 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	return all
 }
 
-// recoveryFindings lists the parts of the recovery that were not reached in time, and a failed final read.
+// recoveryFindings lists the recovery conditions that were not reached in time, and a failed final read.
 func recoveryFindings(r verdict.Result) []page.Finding {
 	var all []page.Finding
 	for _, p := range r.Recovery.Parts() {

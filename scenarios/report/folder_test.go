@@ -13,10 +13,10 @@ import (
 )
 
 func TestReportReplacesAnEarlierOne(t *testing.T) {
-	died, torn := crashedRun(t)
-	dir := writeReport(t, died, torn)
+	crashed, recording := crashedRun(t)
+	dir := writeReport(t, crashed, recording)
 	r, events := tinyRun()
-	if err := report.Write(dir, r, recorded(t, events)); err != nil {
+	if err := report.Write(dir, r, encodeTrace(t, events)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, report.DeathFile)); !errors.Is(err, fs.ErrNotExist) {
@@ -26,13 +26,13 @@ func TestReportReplacesAnEarlierOne(t *testing.T) {
 
 func TestReportOfAnotherVersionIsRefused(t *testing.T) {
 	r, events := tinyRun()
-	dir := writeReport(t, r, recorded(t, events).Bytes())
+	dir := writeReport(t, r, encodeTrace(t, events).Bytes())
 	name := filepath.Join(dir, report.OrderFile)
 	text, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(name, bytes.Replace(text, []byte(`"Seed"`), []byte(`"Sown"`), 1), 0o600); err != nil {
+	if err := os.WriteFile(name, bytes.Replace(text, []byte(`"Seed"`), []byte(`"UnknownField"`), 1), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := report.Read(dir); !errors.Is(err, report.ErrOtherVersion) || !strings.Contains(err.Error(), name) {

@@ -108,7 +108,7 @@ type (
 
 // WriteJUnit writes runs as JUnit XML, with a testsuite for each scenario file, and a testcase for each check
 // and seed. A run's wall-clock time is attributed to its first testcase.
-// The text of a failure ends with the command that repeats the run.
+// The text of a failure includes the command that repeats the run.
 func WriteJUnit(w io.Writer, runs []Summary) error {
 	var all testSuites
 	suites := map[string]int{}
@@ -183,7 +183,7 @@ func (r Summary) cases() []testCase {
 				}
 				fmt.Fprintf(&text, "%s\n", f.Text)
 			}
-			c.Failure = &junitProblem{Message: fmt.Sprintf("%s is %s, expected %s", v.Check, v.Got, v.Expected),
+			c.Failure = &junitProblem{Message: fmt.Sprintf("%s: %s, expected %s", v.Check, v.Got, v.Expected),
 				Type: v.Check, Text: text.String() + replayHint}
 		}
 		all = append(all, c)

@@ -70,7 +70,7 @@ func TestVerdictsAsJUnit(t *testing.T) {
 	}
 	if suites.Tests != 5 || suites.Failures != 3 || suites.Errors != 1 || len(suites.Suites) != 2 ||
 		suites.Suites[0].Tests != 4 {
-		t.Errorf("WriteJUnit() wrote %+v, want 2 suites with 5 tests, 3 failures and 1 error", suites)
+		t.Errorf("WriteJUnit() wrote %+v, want 2 suites with 4 + 1 tests, 3 failures and 1 error", suites)
 	}
 	first := suites.Suites[0].Cases[0]
 	if first.Name != "linearizable, seed 7" || first.Failure == nil ||
@@ -85,7 +85,7 @@ func TestVerdictsAsJUnit(t *testing.T) {
 		t.Errorf("test case of the crashed run = %+v, want the panic as its error", other)
 	}
 
-	// The findings are included even if the report could not be written.
+	// The failed checks are included even if the report could not be written.
 	runs[0].Unreported = "no space"
 	b.Reset()
 	suites.Suites = nil

@@ -118,7 +118,7 @@ func tinyRun() (report.Run, []trace.Event) {
 		Took: time.Second, File: "scenarios/tiny.yaml"}, events
 }
 
-func recorded(t *testing.T, events []trace.Event) *bytes.Buffer {
+func encodeTrace(t *testing.T, events []trace.Event) *bytes.Buffer {
 	t.Helper()
 	var b bytes.Buffer
 	r := trace.NewRecording(&b, 0)
@@ -133,7 +133,7 @@ func recorded(t *testing.T, events []trace.Event) *bytes.Buffer {
 
 func build(t *testing.T, r report.Run, events []trace.Event) page.Data {
 	t.Helper()
-	d, err := report.Build(r, "runs/tiny-7", recorded(t, events))
+	d, err := report.Build(r, "runs/tiny-7", encodeTrace(t, events))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -274,7 +274,8 @@ func TestPageOfALongRun(t *testing.T) {
 	}
 	if d.Sample.AllMessages || d.Sample.AllEvents || d.Sample.Messages != 270_000 || len(d.Messages.Rows) > 60_000 ||
 		len(d.Messages.Rows) < 50_000 {
-		t.Errorf("the page has %d of %d messages, want 50000 to 60000 of 270000", len(d.Messages.Rows), d.Sample.Messages)
+		t.Errorf("the page has %d of %d messages, AllMessages = %v, AllEvents = %v; want 50000 to 60000 of 270000, "+
+			"and both false", len(d.Messages.Rows), d.Sample.Messages, d.Sample.AllMessages, d.Sample.AllEvents)
 	}
 	if len(d.Ops.Rows) != 30_000 {
 		t.Errorf("the page has %d operations, want 30000", len(d.Ops.Rows))
@@ -311,7 +312,7 @@ func TestPageOfALongRun(t *testing.T) {
 func TestCommandsIncludeMutantSeedAndFlags(t *testing.T) {
 	r, events := tinyRun()
 	r.Mutant, r.Flags = "blind-cas", []string{"-duration", "20s"}
-	d, err := report.Build(r, "runs/tiny-7", recorded(t, events))
+	d, err := report.Build(r, "runs/tiny-7", encodeTrace(t, events))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -336,7 +337,7 @@ func TestCommandsIncludeMutantSeedAndFlags(t *testing.T) {
 func TestCommandsQuotePaths(t *testing.T) {
 	r, events := tinyRun()
 	r.File = "my files/tiny.yaml"
-	d, err := report.Build(r, "my runs/tiny-7", recorded(t, events))
+	d, err := report.Build(r, "my runs/tiny-7", encodeTrace(t, events))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -349,7 +350,7 @@ func TestCommandsQuotePaths(t *testing.T) {
 
 func TestFolderWithoutAReportIsRefused(t *testing.T) {
 	r, events := tinyRun()
-	dir := writeReport(t, r, recorded(t, events).Bytes())
+	dir := writeReport(t, r, encodeTrace(t, events).Bytes())
 	if _, _, err := report.Read(filepath.Dir(dir)); err == nil ||
 		!strings.Contains(err.Error(), "use one of the reports in it: "+dir) {
 		t.Errorf("Read(parent of a report) = %v, want an error that names the report", err)
@@ -362,7 +363,7 @@ func TestFolderWithoutAReportIsRefused(t *testing.T) {
 
 func TestWriteAndRead(t *testing.T) {
 	r, events := tinyRun()
-	dir := writeReport(t, r, recorded(t, events).Bytes())
+	dir := writeReport(t, r, encodeTrace(t, events).Bytes())
 	inputs, result, err := report.Read(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -436,7 +437,7 @@ func crashedRun(t *testing.T) (r report.Run, recording []byte) {
 		trace.Event{At: 600 * ms, Node: "s2", Kind: trace.Life, Text: "kill"},
 		trace.Event{At: 700 * ms, Node: "s1", Kind: trace.Log, Text: "INFO cut off in the middle"},
 	)
-	all := recorded(t, events).Bytes()
+	all := encodeTrace(t, events).Bytes()
 	return r, all[:len(all)-5]
 }
 
@@ -463,7 +464,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		Ops:   verdict.Counts{OK: 2, Failed: 1, Unknown: 1},
 		Verdicts: []verdict.Verdict{
 			{Check: "the run", Expected: "a result", Got: "no result", Text: "panic: <no> lock"},
-			{Check: "invariants", Expected: "holds", Got: "violated", Text: "1 violations before the end"},
+			{Check: "invariants", Expected: "holds", Got: "violated", Text: "violations in the trace: 1"},
 		},
 		Faults: []verdict.Fault{{At: 250 * ms, Until: 400 * ms, Kind: "partition", Nodes: []string{"s1"},
 			Text: "the network cuts s1 off from the other nodes"}},
