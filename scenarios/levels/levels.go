@@ -1,10 +1,10 @@
 // Package levels checks that the processes of a simulated world release their resources, as goleak does for
-// tests. A server keeps running, so its resources must return to a level instead of zero.
+// tests. A server keeps running, so its resources must return to their initial level instead of zero.
 //
 // It checks three things at the end of a run, after the clients have stopped:
 //
 //   - The numbers of goroutines and TCP streams are not much higher than early in the run, when clients were active.
-//   - No blocking query still waits on a watch channel of a server's state store.
+//   - No client's blocking query still waits on a watch channel of a server's state store.
 //   - The memory that becomes free when the processes end is within a limit (memory.go).
 package levels
 
@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/impl/text"
 	"tribune/sim"
 )
 
@@ -20,7 +21,7 @@ import (
 type Level struct {
 	Goroutines int `json:"goroutines"` // including those of blocking queries
 	Streams    int `json:"streams"`    // TCP streams that it has not closed
-	Watched    int `json:"watched"`    // channels on which its blocking queries wait
+	Watched    int `json:"watched"`    // channels on which its clients' blocking queries wait
 }
 
 func (l Level) max(o Level) Level {
@@ -31,7 +32,7 @@ func (l Level) max(o Level) Level {
 type Kind struct {
 	Name  string
 	Nodes []*sim.Node
-	// Watched returns the number of channels on which blocking queries wait at a node. It may be nil.
+	// Watched returns the number of channels on which clients' blocking queries wait at a node. It may be nil.
 	Watched func(*sim.Node) int
 }
 
@@ -146,7 +147,8 @@ func DescribeLeaks(start, end map[string]Level, servers, agents int) string {
 			return fmt.Sprintf("%s has %v, but had %v at the start", DescribeKind(kind), e, s)
 		}
 		if e.Watched > 0 {
-			return fmt.Sprintf("%s waits on %d watch channels after all clients have stopped", DescribeKind(kind), e.Watched)
+			return fmt.Sprintf("%s waits on %s after all clients have stopped", DescribeKind(kind),
+				text.Count(e.Watched, "watch channel"))
 		}
 	}
 	return ""
@@ -168,5 +170,6 @@ func DescribeKind(kind string) string {
 
 // String lists the resources.
 func (l Level) String() string {
-	return fmt.Sprintf("%d goroutines, %d streams and %d watch channels", l.Goroutines, l.Streams, l.Watched)
+	return fmt.Sprintf("%s, %s and %s", text.Count(l.Goroutines, "goroutine"), text.Count(l.Streams, "stream"),
+		text.Count(l.Watched, "watch channel"))
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // Memory is the memory of processes at the end of a run, in bytes. Only small objects count
-// (sim.World.Live). The large ones are connection buffers, and Level.Streams already covers those.
+// (sim.World.Live). Large ones include connection buffers, which Level.Streams covers.
 //
 // The memory of a process is the part that becomes free when the process ends. It is measured for all nodes
 // of a kind together, because each garbage collection takes 1 to 2% of the run's real time.

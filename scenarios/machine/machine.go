@@ -198,6 +198,7 @@ func (m *Machine) Up(service string) bool {
 }
 
 // Healthy reports whether the agent is running and the service Job has been up for longer than minUptime.
+// The uptime excludes the time before the agent's latest start, and the restartGrace after it.
 func (m *Machine) Healthy(now, minUptime time.Duration) bool {
 	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > minUptime
 }

@@ -45,7 +45,7 @@ func greedyAntiEntropy() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "greedy-anti-entropy",
-			Why:  "the node's failure is not detected any more",
+			Why:  "the catalog no longer shows whether the node is alive",
 			File: "tribune/impl/local/diff.go",
 			Old:  "case c == nil && r.CheckID == api.SerfCheckID:",
 			New:  "case c == nil && r.CheckID == \"\":",

@@ -15,7 +15,7 @@ func auditMutants() []Mutant {
 		},
 		{
 			"volatile-check", "anti-entropy", "audit-agent.yaml",
-			"a check that was registered without a service is gone after a restart",
+			"a check that was registered through `/v1/agent/check/register` is gone after a restart",
 			"local/register.go", "if err := s.files.saveCheck(c); err != nil {", "if err := s.files.saveChecks(nil); err != nil {",
 		},
 		{

@@ -88,7 +88,7 @@ func clampedValidity(name, state, condition string) Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: name,
-			Why:  "the server ignores the validity period",
+			Why:  "the server ignores one end of the validity period",
 			File: "tribune/impl/internal/tlsconfig/verify.go",
 			Old:  line,
 			New:  "	if " + condition + " {\n		at = chain[0].NotBefore\n	}\n" + line,

@@ -141,7 +141,7 @@ func leaderLoopDies() Mutant {
 	return Mutant{
 		Name:     "leader-loop-dies",
 		Area:     "raft",
-		Bug:      "a leader abandons a duty after one failure, and continues to lead",
+		Bug:      "a leader abandons a periodic task after one failure, and continues to lead",
 		Origin:   "hashicorp/consul#3545",
 		Scenario: "servers-leave.yaml",
 		MaxSeeds: 10,
@@ -200,7 +200,7 @@ func unheardSnapshot() Mutant {
 	return Mutant{
 		Name:     "unheard-snapshot",
 		Area:     "raft",
-		Bug:      "a server refuses a snapshot it already has, and the leader sends it forever",
+		Bug:      "a server refuses a snapshot it already has, and the leader keeps resending it",
 		Scenario: "lost-answers.yaml",
 		MaxSeeds: 30,
 		Patches: []overlay.Patch{{

@@ -138,8 +138,7 @@ func Halved(baseline, current Rate) bool {
 }
 
 // lowerTail returns the probability that at most first.Caught of all catches are in the first
-// measurement if both have the same rate: the one-sided exact test of R. A. Fisher (On the
-// interpretation of chi squared from contingency tables, JRSS 85, 1922, pages 87 to 94).
+// measurement if both have the same rate: Fisher's exact test, one-sided.
 func lowerTail(first, second Rate) float64 {
 	a := float64(first.Seeds)
 	b := float64(second.Seeds)

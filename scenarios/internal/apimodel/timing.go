@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// latency is the tolerance for how late an undisturbed cluster may be. It covers network delays and a commit.
+// latency is the delay that the checks tolerate in a cluster without faults. It covers network delays and a commit.
 const latency = 2 * time.Second
 
 // checkTimes checks the timing properties. A lock-delay that lasts too long and the expiry of a token show in
@@ -87,8 +87,8 @@ func (c *checker) checkSession(n session, versions []version) {
 		if aliveAt = end.notBefore; end.expiredSession == n.ID {
 			aliveAt = end.committed - latency
 			if n.ttl() == 0 || end.committed < earliest+c.Clocks.earliest(2*n.ttl()) {
-				c.violate(Expiry, "the session %s with the TTL %q was created or renewed at %v, and expired by %v", n.ID,
-					n.TTL, earliest, end.committed)
+				c.violate(Expiry, "the session %s with the TTL %q was created or renewed at %v or later, and expired by %v",
+					n.ID, n.TTL, earliest, end.committed)
 			}
 		}
 	}

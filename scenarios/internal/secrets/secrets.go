@@ -24,7 +24,7 @@ const (
 	Enforced        // incoming traffic is verified too
 )
 
-// The settings of every agent.
+// The settings that Provision applies.
 const (
 	GossipKey = "c2ltdWxhdGVkIGdvc3NpcCBrZXkgMDEyMzQ1Njc4OTA=" // the configuration keeps it after a key rotation
 	HTTPSPort = 8501
