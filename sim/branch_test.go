@@ -141,8 +141,8 @@ type probeInput struct {
 
 const samples = 60 // one per second
 
-// branched is the main function of a child process. It prints the samples of a probe, one per line.
-func branched(in []byte, out io.Writer) {
+// runProbe is the main function of a child process. It prints the samples of a probe, one per line.
+func runProbe(in []byte, out io.Writer) {
 	var o probeInput
 	if err := json.Unmarshal(in, &o); err != nil {
 		panic(err)
@@ -167,7 +167,7 @@ func TestBranchReseedsEveryStream(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run := func(branches ...sim.Branch) []string {
 				in, _ := json.Marshal(probeInput{name, branches})
-				out, err := launch.Output(t.Context(), launch.Spec{Main: "branched", Input: in})
+				out, err := launch.Output(t.Context(), launch.Spec{Main: "probe", Input: in})
 				lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 				if err != nil || len(lines) != samples {
 					t.Fatalf("run with branches %v: %d lines, error %v; want %d lines:\n%s",

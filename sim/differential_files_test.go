@@ -419,7 +419,7 @@ func mmapCalls(s *sequence) {
 		size, offset := uintptr(s.IntN(4*page)), pick[int64](s, 0, 0, 0, page, 2*page, 1)
 		prot, flags := protection(), pick[uintptr](s, unix.MAP_SHARED, unix.MAP_SHARED, unix.MAP_PRIVATE)
 		address, err := call(unix.SYS_MMAP, 0, size, prot, flags, uintptr(fd), uintptr(offset))
-		s.logf("map %d = mmap(%d, %d, %d, #%d, %d): %v", len(mappings), size, prot, flags, slot, offset, err)
+		s.logf("mapping %d = mmap(%d, %d, %d, #%d, %d): %v", len(mappings), size, prot, flags, slot, offset, err)
 		if err == nil {
 			add(mapping{address, (size + page - 1) &^ (page - 1), offset, fd})
 		}
@@ -438,11 +438,11 @@ func mmapCalls(s *sequence) {
 		if size, pos := statOf(m.fd).Size, m.offset+int64(offset); pos >= size && pos/page == size/page && size%page != 0 {
 			store = 0 // the effect of a store between the end of the file and the end of its page is unspecified
 		}
-		s.logf("map %d at %d, store %d: %d", i, offset, store, m.touch(offset, store))
+		s.logf("mapping %d at %d, store %d: %d", i, offset, store, m.touch(offset, store))
 	})
 	unmap := func(i int, m mapping, from, to uintptr) {
 		_, err := call(unix.SYS_MUNMAP, m.address+from, to-from)
-		s.logf("munmap(map %d, %d to %d): %v", i, from, to, err)
+		s.logf("munmap(mapping %d, %d to %d): %v", i, from, to, err)
 		mappings = slices.Delete(mappings, i, i+1)
 		if from > 0 {
 			add(mapping{m.address, from, m.offset, m.fd})
@@ -461,7 +461,7 @@ func mmapCalls(s *sequence) {
 		}), onMapping(func(i int, m mapping) {
 			size := uintptr(s.IntN(6)) * page
 			address, err := call(unix.SYS_MREMAP, m.address, m.size, size, unix.MREMAP_MAYMOVE)
-			s.logf("mremap(map %d, %d): %v", i, size, err)
+			s.logf("mremap(mapping %d, %d): %v", i, size, err)
 			if err == nil {
 				mappings[i].address, mappings[i].size = address, size
 			}
@@ -470,15 +470,15 @@ func mmapCalls(s *sequence) {
 			case 0:
 				prot := protection()
 				_, err := call(unix.SYS_MPROTECT, m.address, m.size, prot)
-				s.logf("mprotect(map %d, %d): %v", i, prot, err)
+				s.logf("mprotect(mapping %d, %d): %v", i, prot, err)
 			case 1:
 				flags := pick[uintptr](s, unix.MS_ASYNC, unix.MS_INVALIDATE, unix.MS_SYNC, unix.MS_SYNC|unix.MS_ASYNC, 64)
 				_, err := call(unix.SYS_MSYNC, m.address+pick[uintptr](s, 0, 0, 1), m.size, flags)
-				s.logf("msync(map %d, %d): %v", i, flags, err)
+				s.logf("msync(mapping %d, %d): %v", i, flags, err)
 			default:
 				advice := pick[uintptr](s, unix.MADV_DONTNEED, unix.MADV_RANDOM)
 				_, err := call(unix.SYS_MADVISE, m.address, m.size, advice)
-				s.logf("madvise(map %d, %d): %v", i, advice, err)
+				s.logf("madvise(mapping %d, %d): %v", i, advice, err)
 			}
 		}))
 	for len(mappings) > 0 {

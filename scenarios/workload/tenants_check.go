@@ -111,7 +111,7 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 func (u tokenUse) replicated() bool { return spec.DatacenterOf(u.agent) != u.token.home }
 
 // horizon returns the time before which all acknowledged changes must show in a response, as docs/acl.md guarantees.
-// It is 0 if no bound applies.
+// It is 0 or negative if no bound applies.
 func (l faultLog) horizon(u tokenUse) time.Duration {
 	const instant = 1 // a request may follow an acknowledgment without virtual time passing
 	s, quiet := l.scenario, l.quiet(u.call, u.Return)

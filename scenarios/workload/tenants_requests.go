@@ -124,7 +124,7 @@ func (t *tenant) useToken(ctx context.Context, tok *token) {
 }
 
 // use sends a request about a name to an agent, and keeps the response for checkUses. If the request
-// fails for another reason than its token, the response is empty.
+// fails for a reason other than its token, use keeps nothing and returns an empty response.
 func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenRequest, name string) aclmodel.Response {
 	if r.mode == "" {
 		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.rng.IntN(3)]

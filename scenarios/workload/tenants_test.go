@@ -51,7 +51,7 @@ func tenantCanaries() map[string]func(*run) {
 		"revocation takes effect, deletion never replicated":          tokenUsed("dc2-s1", modeConsistent, 2*minute, allowedKey("a", 0)),
 		"revocation takes effect, rights cached beyond the TTL":       tokenUsed("a1", modeAgent, 2*minute, allowedKey("a", 0)),
 		"valid token works, new token unknown on a follower":          tokenUsed("s2", modeStale, 11*second, tokenNotFound),
-		"valid token works, replica lost with the primary":            tokenUsed("dc2-s1", modeDefault, 22*second, tokenNotFound),
+		"valid token works, token unknown in a cut-off secondary":     tokenUsed("dc2-s1", modeDefault, 22*second, tokenNotFound),
 		"valid token works, down policy after the outage":             tokenUsed("a1", modeAgent, 2*minute, byDownPolicy),
 		"revocation available":                                        deletionFailedInSecondary(1),
 		"revocation ends queries":                                     tokenUsed("s1", modeDefault, 2*minute, func(u *tokenUse) { u.blocks, u.NotFound = true, true }),
@@ -64,9 +64,9 @@ func tenantCanaries() map[string]func(*run) {
 
 func tenantControls() map[string]func(*run) {
 	return map[string]func(*run){
-		"rights as old as the stale data":       tokenUsed("s1", modeStale, 29*second, allowedKey("a", 5*second)),
-		"deletion not replicated while cut off": tokenUsed("dc2-s1", modeConsistent, 29*second, allowedKey("a", 0)),
-		"down policy during an outage":          tokenUsed("dc2-s1", modeAgent, 22*second, byDownPolicy),
-		"global token not revocable":            deletionFailedInSecondary(0),
+		"rights as old as the stale data":          tokenUsed("s1", modeStale, 29*second, allowedKey("a", 5*second)),
+		"deletion not replicated while cut off":    tokenUsed("dc2-s1", modeConsistent, 29*second, allowedKey("a", 0)),
+		"down policy during an outage":             tokenUsed("dc2-s1", modeAgent, 22*second, byDownPolicy),
+		"global token not revocable while cut off": deletionFailedInSecondary(0),
 	}
 }

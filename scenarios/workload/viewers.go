@@ -105,7 +105,7 @@ func (v viewer) iterate(ctx context.Context) error {
 		return err
 	}
 	if len(found) != 1 || len(found[0].Checks) == 0 || found[0].Checks[0].Output != version {
-		return fmt.Errorf("%s was overwritten", version) // by a delayed write
+		return fmt.Errorf("%s was overwritten", version) // for example by a delayed write
 	}
 	for events := bufio.NewReader(resp.Body); ; {
 		page, err := readEvent(events)

@@ -23,14 +23,14 @@ var prefixWatchersGroup = Group{
 // watchedPrefix is the prefix that prefix watchers watch: some of the keys.
 const watchedPrefix = "k1"
 
-// prefixWatcher watches all keys with a prefix. Half of these watchers use stale reads and stay with one agent,
-// even a server that installs a snapshot. The others use consistent reads from any agent.
+// prefixWatcher watches all keys with a prefix. Half of these watchers use stale reads and stay with one agent.
+// The others use consistent reads, and pick a random agent after an error.
 type prefixWatcher struct {
 	*client
 	stale      bool
-	lastSource string // the last response's source; only responses from the same source are comparable
-	index      uint64 // index of the last response
-	list       string // the last response
+	lastSource string // source of index and list, or "" if unknown; only responses from one source are comparable
+	index      uint64 // index for the next blocking query
+	list       string // the result at index
 }
 
 // prefixWatchers are the watchers of the prefix.

@@ -12,7 +12,7 @@ import (
 
 const (
 	watchWait  = 4 * time.Second         // wait time of a watcher's blocking queries
-	watchSlack = 1500 * time.Millisecond // the longest time from an acknowledged write to its watchers
+	watchSlack = 1500 * time.Millisecond // time within which watchers must see an acknowledged write
 )
 
 // watchers are the clients that watch the same kind of state with blocking queries.

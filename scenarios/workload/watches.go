@@ -104,8 +104,8 @@ func (w *watches) checkQueriesEnd() {
 		limit := w.clientTimeout(c.wait) + retryEvery + s.Latest(c.wait+c.wait/16) + endSlack
 		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
 		if !ended.OK {
-			w.World.Violate("blocking queries end", "%s waits for up to %v, and no query has succeeded since %v",
-				c.name, c.wait, since)
+			w.World.Violate("blocking queries end",
+				"%s waits for up to %v, and none of its queries has succeeded since %v", c.name, c.wait, since)
 		}
 	}
 }

@@ -83,9 +83,9 @@ func watchControls() map[string]func(*run) {
 			r.watchKey("old",
 				idleServer{write: writeOp("x", linearizability.DeleteCAS, false)})
 		},
-		"write of another key":          func(r *run) { r.watchKey("old", idleServer{write: put("y")}) },
-		"write of a key outside a list": func(r *run) { r.watchPrefix(false, idleServer{write: put("k2")}) },
-		"delete of a key outside a list": func(r *run) {
+		"write of another key":     func(r *run) { r.watchKey("old", idleServer{write: put("y")}) },
+		"write outside the prefix": func(r *run) { r.watchPrefix(false, idleServer{write: put("k2")}) },
+		"delete of a missing key in the prefix": func(r *run) {
 			r.watchPrefix(false,
 				idleServer{write: writeOp("k12", linearizability.Delete, false)})
 		},
@@ -102,7 +102,7 @@ func watchControls() map[string]func(*run) {
 			r.Plan.Scenario.Clocks.Rates = []float64{1, 2}
 			r.watchKey("", idleServer{write: put("x"), writeDelay: second})
 		},
-		"query that ends when its time is up": func(r *run) {
+		"query that succeeds after one timeout": func(r *run) {
 			c := r.blockingClient()
 			r.watches.keys.all = []*keyWatcher{{client: c}}
 			go func() {
