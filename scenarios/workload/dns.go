@@ -27,9 +27,9 @@ const (
 	dnsPort        = 8600
 	resolveEvery   = 2 * time.Second
 	resolveTimeout = 2 * time.Second // timeout of one query
-	// A round after the first queries up to maxResolvedAgents agents, or 1/resolveShare of all agents if that is more.
+	// A round after the first queries up to maxResolvedAgents agents, or 1/resolveDivisor of all agents if that is more.
 	maxResolvedAgents = 12
-	resolveShare      = 20
+	resolveDivisor    = 20
 	// dnsLag is the time by which the responding server may be behind the leader without faults.
 	dnsLag = time.Second
 	// dnsSilence is how long an agent may go without answering in a healthy cluster, since UDP packets can be lost.
@@ -98,7 +98,7 @@ func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) err
 // perRound returns the number of agents queried in each round after the first.
 func (s *resolver) perRound() int {
 	n := len(s.Plan.AgentNames())
-	return min(n, max(maxResolvedAgents, n/resolveShare))
+	return min(n, max(maxResolvedAgents, n/resolveDivisor))
 }
 
 // query sends all questions to the DNS of an agent.
@@ -200,13 +200,13 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 			s.World.Violate("DNS", "%s resolved %s to the instance on %s at %v, although that agent died at %v",
 				agent, q.name, m.Agent, r.sent, m.Stopped)
 		case m.Stopped == 0 && changed > 0 && r.sent-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
-			s.World.Violate("DNS", "%s resolved %s: the instance on %s at %v has listed=%t, but since %v up=%t",
-				agent, q.name, m.Agent, r.sent, listed, changed, m.Up(q.service))
+			s.World.Violate("DNS", "%s resolved %s at %v: the instance on %s has listed=%t, but has had up=%t since %v",
+				agent, q.name, r.sent, m.Agent, listed, m.Up(q.service), changed)
 		}
 	}
 }
 
-// resolved reports whether the DNS of all agents returns exactly the instances that are up in their group.
+// resolved reports whether the DNS of all client agents returns exactly the instances that are up in their group.
 func (s *resolver) resolved() (bool, string) {
 	for group := range s.machines.Groups {
 		if ok, reason := s.resolvedIn(group); !ok {

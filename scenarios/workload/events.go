@@ -162,7 +162,7 @@ func (e *events) recordEvents(member string, incarnation int, events []*api.User
 // settled reports whether every agent has the last events.
 func (e *events) settled() (bool, string) {
 	if len(e.last) < lastEvents {
-		return false, fmt.Sprintf("only %d events could be sent", len(e.last))
+		return false, fmt.Sprintf("only %d of %d events could be sent after the faults ended", len(e.last), lastEvents)
 	}
 	for _, member := range e.Plan.MemberNames() {
 		for _, payload := range e.last {

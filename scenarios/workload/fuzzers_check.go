@@ -149,15 +149,15 @@ func (w *fuzzers) clocks() apimodel.Clocks {
 // but some settings, such as a clock rate outside 0.8 to 1.25, make the whole run disturbed.
 func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 	s, faults, clocks := w.Plan.Scenario, w.faultLog(), w.clocks()
-	always := []apimodel.Span{{To: math.MaxInt64}}
+	wholeRun := []apimodel.Span{{To: math.MaxInt64}}
 	if s.Agent.Encryption != "" {
-		return always, always // the encryption workload restarts or reloads agents
+		return wholeRun, wholeRun // the encryption workload restarts or reloads agents
 	}
 	disturbed = []apimodel.Span{{To: faults.startupTime()}}
 	if !hasWANBounds(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {
-		disturbed = always
+		disturbed = wholeRun
 	}
-	abrupt := []string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "kill", "power"}
+	nonStalling := []string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "kill", "power"}
 	for _, f := range faults.faults {
 		if f.Kind == "clock-jump" || f.Kind == "clock-drift" {
 			continue
@@ -166,7 +166,7 @@ func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 		if f.Until == 0 {
 			span.To = math.MaxInt64
 		}
-		if disturbed = append(disturbed, span); !slices.Contains(abrupt, f.Kind) {
+		if disturbed = append(disturbed, span); !slices.Contains(nonStalling, f.Kind) {
 			stalled = append(stalled, span)
 		}
 	}

@@ -49,7 +49,7 @@ func describeKeys(s spec.Scenario) string {
 		fmt.Fprintf(&b, "\nStale reads, and the DNS of client agents, allow data to be %v old.", w.MaxStale)
 	}
 	if w.Twice > 0 {
-		fmt.Fprintf(&b, "\nWith probability %g a write is followed at once by another one of its key.", w.Twice)
+		fmt.Fprintf(&b, "\nWith probability %g a write is followed at once by another write to the same key.", w.Twice)
 	}
 	return b.String()
 }
