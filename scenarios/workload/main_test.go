@@ -120,7 +120,7 @@ func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
 	}
 }
 
-func TestEachPartOfTheRecoveryRejectsItsCanary(t *testing.T) {
+func TestRecoveryConditionsRejectTheirCanaries(t *testing.T) {
 	found, err := canary.Result[map[string]string](t.Context(), "recoveries")
 	if err != nil {
 		t.Fatal(err)
@@ -130,19 +130,19 @@ func TestEachPartOfTheRecoveryRejectsItsCanary(t *testing.T) {
 	}
 	delete(found, "nothing")
 	missing := map[string]bool{}
-	for part := range reflect.TypeFor[verdict.Recovered]().Fields() {
-		missing[part.Name] = part.Name != "Write" // the probe measures it
+	for field := range reflect.TypeFor[verdict.Recovered]().Fields() {
+		missing[field.Name] = field.Name != "Write" // the probe measures it
 	}
 	for name, reason := range found {
 		if reason == "" {
 			t.Errorf("canary %q: recovery check passed, want a failure", name)
 		}
-		part, _, _ := strings.Cut(name, ", ")
-		missing[part] = false
+		field, _, _ := strings.Cut(name, ", ")
+		missing[field] = false
 	}
-	for part, isMissing := range missing {
+	for field, isMissing := range missing {
 		if isMissing {
-			t.Errorf("verdict.Recovered.%s has no canary; add one to recovery_test.go", part)
+			t.Errorf("verdict.Recovered.%s has no canary; add one to recovery_test.go", field)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 		if len(survivors) == 0 {
 			continue
 		}
-		a, advice, err := startRecovered(ctx, survivors, fmt.Sprint("127.0.0.", i+1))
+		a, output, err := startRecovered(ctx, survivors, fmt.Sprint("127.0.0.", i+1))
 		var read api.KVResponse
 		if err == nil {
 			defer a.Close()
@@ -91,7 +91,7 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 		if ctx.Err() != nil || err != nil && r.unrecoverable(err) {
 			return err
 		}
-		r.checkRecovered(survivors, advice, len(read.Entries) > 0, err)
+		r.checkRecovered(survivors, output, len(read.Entries) > 0, err)
 	}
 	if len(halves) < 2 {
 		return nil
@@ -138,12 +138,12 @@ func withoutFreeSpace(disk *simdisk.Disk, f simdisk.FileInfo) []byte {
 }
 
 // startRecovered runs tribune recover and starts the server that it chooses, at another address.
-func startRecovered(ctx context.Context, survivors []string, address string) (_ *agent.Agent, advice string, _ error) {
-	advice, err := tribune(append([]string{"recover", "-write"}, survivors...)...)
+func startRecovered(ctx context.Context, survivors []string, address string) (_ *agent.Agent, output string, _ error) {
+	output, err := tribune(append([]string{"recover", "-write"}, survivors...)...)
 	if err != nil {
 		return nil, "", err
 	}
-	file := regexp.MustCompile(`\S+/peers\.json`).FindString(advice)
+	file := regexp.MustCompile(`\S+/peers\.json`).FindString(output)
 	peers, err := os.ReadFile(file)
 	if err != nil {
 		return nil, "", err
@@ -161,7 +161,7 @@ func startRecovered(ctx context.Context, survivors []string, address string) (_ 
 	c.Ports.HTTP, c.Ports.DNS = -1, -1
 	c.Raft.Multiplier = 1
 	a, err := agent.New(ctx, c, slog.New(slog.DiscardHandler))
-	return a, advice, err
+	return a, output, err
 }
 
 // unrecoverable reports whether a recovery is allowed to fail with this error.
@@ -170,8 +170,8 @@ func (r recoverer) unrecoverable(err error) bool {
 		r.Injected("bit-rot", 0, r.Plan.ServerNames()...)
 }
 
-func (r recoverer) checkRecovered(survivors []string, advice string, hasWrite bool, err error) {
-	if err == nil && !hasWrite && !strings.Contains(advice, "may be lost") {
+func (r recoverer) checkRecovered(survivors []string, output string, hasWrite bool, err error) {
+	if err == nil && !hasWrite && !strings.Contains(output, "may be lost") {
 		err = errors.New("an acknowledged write is lost, and there was no warning")
 	}
 	if err != nil {

@@ -153,13 +153,13 @@ func (h *healedRun) canaries() map[string]func() string {
 			[]*healthWatcher{{client: h.client(), agent: "a1"}}, h.watches.settled),
 		"Events, missing on a server": withValue(&h.events.received,
 			map[string]map[string]bool{"s1": h.events.received["s1"]}, h.events.settled),
-		"Events, one is lost":        withValue(&h.events.last[2], "e4", h.events.settled),
-		"Events, too few sent":       withValue(&h.events.last, []string{"e1", "e2"}, h.events.settled),
-		"Services, without a leader": h.withoutAgents(h.services.settled),
-		"Services, one is down":      withValue(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
+		"Events, one is lost":      withValue(&h.events.last[2], "e4", h.events.settled),
+		"Events, too few sent":     withValue(&h.events.last, []string{"e1", "e2"}, h.events.settled),
+		"Services, without agents": h.withoutAgents(h.services.settled),
+		"Services, one is down":    withValue(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
 		"Services, never registered": withValue(registered, map[string]*registration{"d": {port: 7}},
 			h.services.settled),
-		"Services, in maintenance mode": withValue(registered, map[string]*registration{
+		"Services, not in maintenance mode": withValue(registered, map[string]*registration{
 			machine.Web: {port: 80, maintenance: true},
 		}, h.services.settled),
 		"Services, DNS without an answer": withValue(&h.services.dns.last, nil, h.services.settled),
@@ -183,10 +183,10 @@ func (h *healedRun) registrations() map[string]func() string {
 	return map[string]func() string{
 		"Services, another node": func() string {
 			defer h.send(func(c *capi.Client) error {
-				_, err := c.Catalog().Deregister(&capi.CatalogDeregistration{Node: "stranger"}, nil)
+				_, err := c.Catalog().Deregister(&capi.CatalogDeregistration{Node: "unknown"}, nil)
 				return err
 			})
-			return register(&capi.CatalogRegistration{Node: "stranger", Address: "10.0.14.1"})
+			return register(&capi.CatalogRegistration{Node: "unknown", Address: "10.0.14.1"})
 		},
 		"Services, another service": func() string {
 			r := base

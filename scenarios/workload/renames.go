@@ -124,8 +124,8 @@ func (rn *renamer) handleClaim(agent string, err error) {
 	rn.nodeName = agent
 }
 
-// lostName ends the node's claim to its last name, and reports whether another node may have taken that name from it.
-// The catalog then keeps the services of both nodes under the name, as Consul does.
+// lostName ends the node's claim to its previous name, and reports whether another node may have taken that name from
+// it. The catalog then keeps the services of both nodes under the name, as Consul does.
 func (rn *renamer) lostName() bool {
 	r := rn.records[rn.nodeName]
 	if r == nil { // the name was not an agent's
@@ -213,7 +213,7 @@ func (rn *renamer) readNodes(ctx context.Context) {
 	rn.checkNodes(nodes)
 }
 
-// checkNodes reports a service that is not on exactly one node, under its last name.
+// checkNodes reports a violation unless the service is listed only under the node's current name.
 func (rn *renamer) checkNodes(nodes []string) {
 	if !slices.Equal(nodes, []string{rn.nodeName}) {
 		rn.World.Violate("renamed nodes", "the service of the node now named %s is on the nodes %v", rn.nodeName, nodes)

@@ -19,7 +19,7 @@ import (
 
 var restorersGroup = Group{
 	Key: spec.Restorers, Nodes: "restore", Most: 2,
-	Does: "import a snapshot of Consul, and save and restore snapshots around their own locks and watches",
+	Does: "import a snapshot of Consul, then undo their own writes and locks by restoring snapshots",
 }
 
 var restorersInvariants = []verdict.Invariant{

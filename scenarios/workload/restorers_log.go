@@ -110,8 +110,8 @@ func (l *restoreLog) checkRestore(index uint64, state *fsm.State, saved uint64) 
 func (l *restoreLog) checkAcknowledged(acknowledged map[uint64]int) {
 	for _, saved := range slices.Sorted(maps.Keys(acknowledged)) {
 		if l.restores[saved] < acknowledged[saved] {
-			l.world.Violate("restored state", "%d restores of index %d were acknowledged, but %d took effect",
-				acknowledged[saved], saved, l.restores[saved])
+			l.world.Violate("restored state", "restores of index %d: %d acknowledged, but %d applied",
+				saved, acknowledged[saved], l.restores[saved])
 		}
 	}
 }

@@ -384,7 +384,7 @@ func (s *services) checkCommands(since, end uint64, commandAt func(uint64) ([]by
 	}
 	if n > 0 {
 		s.World.Violate("anti-entropy quiesces",
-			"%d registrations or deregistrations were written although nothing had changed, such as %s", n, example)
+			"nothing had changed, but the log has new registrations or deregistrations (%d), such as %s", n, example)
 	}
 }
 

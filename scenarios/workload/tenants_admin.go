@@ -66,7 +66,8 @@ func (t *tenant) setUp(ctx context.Context) bool {
 		aclmodel.Rule{Resource: "node", Prefix: true, Level: aclmodel.Read},
 		aclmodel.Rule{Resource: "key", Name: t.watched(), Level: aclmodel.Read},
 		aclmodel.Rule{Resource: "service", Name: t.watched(), Level: aclmodel.Read})
-	// The data are created before the tokens, so any state that has a token, however stale, has all the data.
+	// The data are created before the tokens, so any state of the primary datacenter that has a token, however
+	// stale, has all the data.
 	return retryUntilSuccess(ctx, t.bootstrap) && retryUntilSuccess(ctx, t.findManagement) &&
 		retryUntilSuccess(ctx, t.createData) && retryUntilSuccess(ctx, t.createPermanent)
 }
