@@ -43,7 +43,7 @@ type Observation struct {
 	Address  string   // its address in the group
 	VoteTerm uint64   // the term of its last vote; 0: none
 	VotedFor string   // the address of the candidate it voted for
-	Voters   []string // the IDs of the voters in its configuration; required if Leader is set
+	Voters   []string // the IDs of the voters in its configuration; nil if unknown
 
 	// Entry returns an entry of its log; false if it was compacted. It is not called if Silent
 	// is set, since reading the log would block on the disk.
@@ -264,6 +264,9 @@ func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observati
 // checkMajority reports a violation if too many voters did not vote for a leader. A voter that is down or
 // has voted in a later term may have voted for it.
 func (m *Monitor) checkMajority(o Observation, all []Observation) {
+	if len(o.Voters) == 0 {
+		return
+	}
 	var withheld []string // voters that certainly did not vote for o
 	for _, v := range all {
 		if slices.Contains(o.Voters, v.ID) && (v.VoteTerm < o.Term || v.VoteTerm == o.Term && v.VotedFor != o.Address) {

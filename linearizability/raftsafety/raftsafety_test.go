@@ -43,6 +43,11 @@ func asLeader(o raftsafety.Observation) raftsafety.Observation {
 	return voted(o, o.Term, int(o.Server[1]-'0'))
 }
 
+func withoutVoters(o raftsafety.Observation) raftsafety.Observation {
+	o.Voters = nil
+	return o
+}
+
 // withConfigChange marks the entry at an index as a membership change.
 func withConfigChange(o raftsafety.Observation, index uint64) raftsafety.Observation {
 	entry := o.Entry
@@ -101,6 +106,8 @@ func TestElectionRules(t *testing.T) {
 			"votes of a majority"},
 		{"a leader that has changed the membership",
 			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
+		{"a leader whose voters are unknown",
+			[]observation{{withoutVoters(asLeader(server(1, 3))), server(2, 3), server(3, 3)}}, ""},
 		{"a leader without votes after a membership change in an earlier term",
 			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}},
 			"votes of a majority"},
