@@ -104,10 +104,13 @@ func ReadMatrix(name string, src io.Reader) (*Matrix, error) {
 	return m, nil
 }
 
+// maxRoundTripMillis is the longest round trip that a file may have: a day.
+const maxRoundTripMillis = 24 * 60 * 60 * 1000
+
 func milliseconds(text string) (time.Duration, error) {
 	ms, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-	if err != nil || ms < 0 {
-		return 0, fmt.Errorf("%q is not a non-negative number of milliseconds", text)
+	if valid := ms >= 0 && ms <= maxRoundTripMillis; err != nil || !valid { // NaN is not valid either
+		return 0, fmt.Errorf("%q is not a number of milliseconds from 0 to %d", text, maxRoundTripMillis)
 	}
 	return time.Duration(ms * float64(time.Millisecond)), nil
 }

@@ -123,6 +123,7 @@ func TestMatrix(t *testing.T) {
 	for _, bad := range []string{
 		"", "from,to,avg_ms\n", "from,to,avg_ms\nx,y,fast\n", "from,to,avg_ms\nx,y,-1\n",
 		"from,to,avg_ms\n,y,1\n", "from,avg_ms\nx,1\n",
+		"from,to,avg_ms\nx,y,NaN\n", "from,to,avg_ms\nx,y,Inf\n", "from,to,avg_ms\nx,y,1e30\n",
 	} {
 		if _, err := netmodel.ReadMatrix("m", strings.NewReader(bad)); err == nil {
 			t.Errorf("ReadMatrix(%q) succeeded, want an error", bad)
