@@ -50,7 +50,7 @@ func settings(s spec.Scenario) string {
 		fmt.Fprintf(&b, "The median one-way latency is %v.\n", s.Network.Latency)
 	}
 	if s.Network.Loss > 0 {
-		fmt.Fprintf(&b, "%.2f %% of packets are lost.\n", 100*s.Network.Loss)
+		fmt.Fprintf(&b, "%.3g %% of packets are lost.\n", 100*s.Network.Loss)
 	}
 	if s.Network.Bandwidth > 0 {
 		fmt.Fprintf(&b, "Each link carries at most %d bits per second.\n", s.Network.Bandwidth)

@@ -90,7 +90,7 @@ func TestClockRatePrecision(t *testing.T) {
 		if got := plan.Servers[0].Clock(); got.Num != c.num || got.Den != c.den {
 			t.Errorf("Clock() at rate %v = %d/%d, want %d/%d", c.rate, got.Num, got.Den, c.num, c.den)
 		}
-		mentioned := strings.Contains(explain.Plan(plan), "The clock of s1 runs at "+c.text+" of true time.")
+		mentioned := strings.Contains(explain.Plan(plan), "The clock of s1 runs at "+c.text)
 		if mentioned != (c.text != "") {
 			t.Errorf("Plan() with a rate of %v =\n%swant the rate as %q", c.rate, explain.Plan(plan), c.text)
 		}

@@ -201,7 +201,7 @@ func Describe(r verdict.Result) string {
 		case v.Got == "": // Shrink's last run was cancelled, and Text holds the signature
 			fmt.Fprintln(&b, v.Text)
 		default:
-			fmt.Fprintf(&b, "%s is %s, expected %s: %s\n", v.Check, v.Got, v.Expected, v.Text)
+			fmt.Fprintf(&b, "%s: %s (expected: %s): %s\n", v.Check, v.Got, v.Expected, v.Text)
 			for _, a := range v.Anomalies[:min(len(v.Anomalies), maxAnomalies)] {
 				fmt.Fprintf(&b, "  %s: %s\n", a.Kind, a.Text)
 			}

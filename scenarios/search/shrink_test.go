@@ -24,7 +24,7 @@ func TestDescribe(t *testing.T) {
 			{At: 4 * time.Second, Term: 3, Server: "s2"}},
 		Faults: []nemesis.FaultRecord{{At: 2 * time.Second, Until: 3 * time.Second, Text: "kill -9 of s1"}},
 	}
-	const want = `linearizable is violated, expected holds: 7 operations
+	const want = `linearizable: violated (expected: holds): 7 operations
   stale read: one
   stale read: two
   stale read: three

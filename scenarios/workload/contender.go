@@ -71,7 +71,7 @@ func (l *lock) operate(number int, name string) sim.Program {
 				return nil
 			case session := <-l.destroy:
 				err := operator.destroySession(ctx, session)
-				l.World.Recordf(trace.Op, name, "", "session %s is destroyed: %v", session, err)
+				l.World.Recordf(trace.Op, name, "", "destroy session %s: %v", session, err)
 				c.current = c.rng.IntN(len(c.apis))
 			}
 		}
