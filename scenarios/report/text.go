@@ -69,7 +69,7 @@ func Text(run Run, d page.Data) string {
 func statistics(run Run) string {
 	r := run.Result
 	return fmt.Sprintf("Fingerprint %s\nSchedule %v: %d turns of goroutines, %d of them preempted; about %.0f "+
-		"different pairs and %.0f\nsequences of four.\n\n%s",
+		"distinct pairs and %.0f\ndistinct sequences of four successive turns.\n\n%s",
 		r.Fingerprint, run.Plan.Scenario.Schedule, r.Figures.Turns.Count, r.Figures.Turns.Preempted,
 		r.Figures.Turns.Pairs.Estimate(), r.Figures.Turns.Windows.Estimate(), r.Figures.Text())
 }

@@ -74,7 +74,7 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d faults became %d in %d runs", len(original.Faults), len(smallest.Faults), tries)
+	t.Logf("%d faults became %d after %d candidates", len(original.Faults), len(smallest.Faults), tries)
 	if !slices.ContainsFunc(smallest.Faults, func(f spec.Fault) bool { return f.Kind == "expel" }) {
 		t.Errorf("Shrink() =\n%swant it to keep the expel fault", format.Write(smallest, ""))
 	}
@@ -113,7 +113,7 @@ func checkEachFaultIsNeeded(t *testing.T, s spec.Scenario, signature []string) {
 	}
 }
 
-func TestStoppedShrinkingReturnsErrStopped(t *testing.T) {
+func TestShrinkingStopsWhenItsContextEnds(t *testing.T) {
 	s, err := format.Parse("late-write", []byte(lateWrite))
 	if err != nil {
 		t.Fatal(err)

@@ -10,15 +10,16 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// Signature describes a failure in words that are equal for similar failures: the failed checks with the
-// kinds of their anomalies, the violated invariants, and the missing parts of a recovery. It is empty for a
-// run that ended as expected.
+// Signature describes a failure by strings that are equal for similar failures: the failed checks with the
+// kinds of their anomalies, the violated invariants, and the recovery conditions that were not reached. It is empty
+// for a run that ended as expected.
 func Signature(r verdict.Result) []string {
 	var parts []string
 	for _, v := range r.Verdicts {
 		switch {
 		case v.OK:
-		case v.Check == verdict.Exercised && len(parts) > 0: // otherwise shrinking could trade a bug for an idle run
+		case v.Check == verdict.Exercised && len(parts) > 0:
+			// Omitted, or shrinking could accept a run that tests too little in place of one that shows the bug.
 		case v.Check == "invariants" && len(r.Violations) > 0:
 			for _, violation := range r.Violations {
 				parts = append(parts, violation.Invariant)

@@ -125,7 +125,7 @@ func (l *list) withoutGroups() {
 func (l *list) fewerNodes() {
 	for _, n := range []int{1, 3, 5} {
 		if n < l.From.Topology.Servers {
-			l.Add(fmt.Sprintf("%d servers", n), func(s *spec.Scenario) {
+			l.Add(fmt.Sprintf("a %d-server cluster", n), func(s *spec.Scenario) {
 				s.Faults = retarget(s.Faults, s.Topology.Servers, n)
 				s.Topology.Servers = n
 			})
@@ -163,7 +163,7 @@ func retarget(faults []spec.Fault, oldServers, newServers int) []spec.Fault {
 func (l *list) lessWork() {
 	w := l.From.Workload
 	if half := float64(int(w.Rate / 2)); half >= 1 {
-		l.Add(fmt.Sprintf("%.0f operations per second", half), func(s *spec.Scenario) { s.Workload.Rate = half })
+		l.Add(fmt.Sprintf("a rate of %.0f per second", half), func(s *spec.Scenario) { s.Workload.Rate = half })
 	}
 	l.Halves("keys", 1, func(s *spec.Scenario) *int { return &s.Workload.Keys })
 	equalWeights := map[string]int{}

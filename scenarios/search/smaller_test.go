@@ -35,7 +35,7 @@ func defaultScenario(t interface{ Fatal(...any) }) spec.Scenario {
 func anyScenario(t *rapid.T) spec.Scenario {
 	s := defaultScenario(t)
 	number := func(what string, low, high int) int { return rapid.IntRange(low, high).Draw(t, what) }
-	span := func(what string, d *spec.Duration, low, high time.Duration) {
+	duration := func(what string, d *spec.Duration, low, high time.Duration) {
 		d.Duration = time.Duration(rapid.Int64Range(int64(low), int64(high)).Draw(t, what))
 	}
 	s.Topology = spec.Topology{Servers: number("servers", 1, 7), Agents: number("agents", 0, 3),
@@ -43,12 +43,12 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	s.Network.Model = rapid.SampledFrom([]string{"lan", "wan", "geo:aws"}).Draw(t, "network")
 	s.Network.Loss = float64(number("loss", 0, 1)) / 100
 	s.Network.Bandwidth = int64(1e6 * number("bandwidth", 0, 2))
-	span("latency", &s.Network.Latency, 0, time.Second)
+	duration("latency", &s.Network.Latency, 0, time.Second)
 	s.Agent = spec.Agent{RaftMultiplier: number("multiplier", 1, 3), SnapshotThreshold: number("threshold", 0, 2),
 		TrailingLogs: number("trailing", 0, 2), JoinOnce: rapid.Bool().Draw(t, "join once")}
-	span("sync", &s.Disk.Sync, 0, time.Second)
-	span("write", &s.Disk.Write, 0, time.Second)
-	span("skew", &s.Clocks.Skew, 0, time.Minute)
+	duration("sync", &s.Disk.Sync, 0, time.Second)
+	duration("write", &s.Disk.Write, 0, time.Second)
+	duration("skew", &s.Clocks.Skew, 0, time.Minute)
 	s.Clocks.Rates = rapid.SampledFrom([][]float64{nil, {0.9, 1.1}}).Draw(t, "rates")
 	s.Schedule = rapid.SampledFrom([]spec.Schedule{{}, {Kind: "shuffle"}, {Kind: "walk"},
 		{Kind: "pct", Depth: 2}}).Draw(t, "schedule")
@@ -57,14 +57,14 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	w.Keys = number("keys", 1, 9)
 	w.Reads = rapid.SampledFrom([]string{"consistent", "default", "stale"}).Draw(t, "reads")
 	if w.Reads == "stale" {
-		span("max stale", &w.MaxStale, 0, time.Second)
+		duration("max stale", &w.MaxStale, 0, time.Second)
 	}
 	w.Mix = rapid.MapOfN(rapid.SampledFrom([]string{"get", "put", "cas", "delete", "delete-cas"}),
 		rapid.IntRange(1, 50), 1, 5).Draw(t, "mix")
 	w.Twice = float64(number("twice", 0, 2)) / 10
 	w.Stick = rapid.Bool().Draw(t, "stick")
-	span("timeout", &w.Timeout, time.Second, 9*time.Second)
-	span("lock-delay", &w.LockDelay, 0, 15*time.Second)
+	duration("timeout", &w.Timeout, time.Second, 9*time.Second)
+	duration("lock-delay", &w.LockDelay, 0, 15*time.Second)
 	for _, g := range workload.Groups() {
 		if g.Key != spec.Restorers && (!g.Agents || s.Topology.Agents > 0) {
 			w.Groups = w.Groups.With(g.Key, number(g.String(), 0, 4))
@@ -77,7 +77,7 @@ func anyScenario(t *rapid.T) spec.Scenario {
 		w.Via = rapid.SampledFrom([]string{"servers", "agents"}).Draw(t, "via")
 		w.Sessions = rapid.SampledFrom([]string{"ttl", "health"}).Draw(t, "sessions")
 	}
-	span("duration", &s.Duration, 5*time.Second, time.Minute)
+	duration("duration", &s.Duration, 5*time.Second, time.Minute)
 	s.Seed = rapid.Uint64().Draw(t, "seed")
 	m := draw.Mix(s, s)
 	m.Targets = append(slices.Clone(m.Targets), s.FaultTopology().Servers...)
@@ -95,11 +95,11 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	return s
 }
 
-// changedFields lists the fields of a workload that differ from the defaults.
-func changedFields(w, defaults spec.Workload) []string {
+// changedFields lists the fields in which two workloads differ.
+func changedFields(w, other spec.Workload) []string {
 	var names []string
 	got := reflect.ValueOf(w)
-	base := reflect.ValueOf(defaults)
+	base := reflect.ValueOf(other)
 	for _, field := range workloadFields() {
 		if !reflect.DeepEqual(got.FieldByIndex(field.Index).Interface(), base.FieldByIndex(field.Index).Interface()) {
 			names = append(names, field.Name)
@@ -232,12 +232,13 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 	}
 	if !reflect.DeepEqual(smallest, want) || len(smallest.Faults) > 0 || len(smallest.Workload.Mix) != 1 ||
 		smallest.Duration.Seconds() > 7 {
-		t.Fatalf("Smallest() =\n%swant\n%s", format.Write(smallest, ""), format.Write(want, ""))
+		t.Fatalf("Smallest() =\n%swant no faults, one kind of operation, a duration of at most 7s, and otherwise\n%s",
+			format.Write(smallest, ""), format.Write(want, ""))
 	}
 }
 
-// TestEachPartOfAWorkloadCanBeRemovedAlone also checks that its scenarios cover every field of a workload.
-func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
+// TestWorkloadFieldsShrinkIndependently also checks that its scenarios cover every field of a workload.
+func TestWorkloadFieldsShrinkIndependently(t *testing.T) {
 	defaults := defaultScenario(t).Workload
 	generated := map[string]bool{}
 	check := func(t rapid.TB, s spec.Scenario) {

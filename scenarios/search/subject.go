@@ -64,7 +64,7 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 			return c
 		}
 	}
-	// No variation was valid, for example because the numbers of servers differ. Change only the seed.
+	// No variation was valid. Change only the seed.
 	parent.Seed = number
 	return parent
 }

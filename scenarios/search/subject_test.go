@@ -16,7 +16,7 @@ import (
 )
 
 // checkWithinBounds checks that c is within the bounds of from. Groups that need client agents may be
-// smaller, since there may be no client agent. Restorers displace client agents and most other groups.
+// smaller, since there may be no client agent. Restorers exclude client agents and most other groups.
 func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 	e, w := from.Explore, c.Workload
 	noAgents := c.Topology.Agents == 0
@@ -61,7 +61,7 @@ func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 // checkExpectations checks that c expects only what the agent guarantees.
 func checkExpectations(t *rapid.T, c, from spec.Scenario) {
 	defaultLag := func(s spec.Scenario) time.Duration {
-		parsed, err := format.Parse("usual.yaml",
+		parsed, err := format.Parse("default.yaml",
 			fmt.Appendf(nil, "agent: {raft_multiplier: %d}", s.Agent.RaftMultiplier))
 		if err != nil {
 			t.Fatal(err)
@@ -147,7 +147,7 @@ func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 			}
 			checkWithinBounds(t, c, from)
 			text := format.Write(c, "")
-			if _, err := format.Parse("again.yaml", text); err != nil {
+			if _, err := format.Parse("written.yaml", text); err != nil {
 				t.Fatalf("Parse() failed: %v\n%s", err, text)
 			}
 			c, other = subject.Vary(number+2+n, c, other), c

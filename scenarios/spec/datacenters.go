@@ -13,8 +13,8 @@ import (
 // MaxDatacenters is the largest number of datacenters in a scenario.
 const MaxDatacenters = 9
 
-// Datacenter is a datacenter of a scenario. Datacenters are named dc1, dc2 and so on. The first holds
-// everything that Topology and Workload describe; nodes of the others are named like dc2-s1.
+// Datacenter is a datacenter of a scenario. Datacenters are named dc1, dc2 and so on. The first has the nodes of
+// Topology; the servers of the others are named like dc2-s1.
 type Datacenter struct {
 	Region  string `yaml:"region" takes:"word" example:"us-east-1"` // an AWS or GCP region; see Clouds
 	Servers int    `yaml:"servers"`                                 // default 3; dc1 uses Topology.Servers

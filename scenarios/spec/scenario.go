@@ -195,8 +195,8 @@ type Recovery struct {
 	Converge Duration `yaml:"converge"` // replicas are equal, watchers are current, and WAN requests work
 	Lock     Duration `yaml:"lock"`     // a contender acquires the lock
 	Services Duration `yaml:"services"` // the catalog and DNS agree with all agents, and ACL tokens work
-	Events   Duration `yaml:"events"`   // user events reach all agents
-	Members  Duration `yaml:"members"`  // every agent sees every other one as alive
+	Events   Duration `yaml:"events"`   // user events reach all agents of the first datacenter
+	Members  Duration `yaml:"members"`  // every agent sees all members of its gossip pools as alive
 }
 
 // The expected results of a check.
