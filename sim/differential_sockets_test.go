@@ -80,10 +80,10 @@ func (s *sequence) tcpStates() string {
 		switch info.State {
 		case unix.BPF_TCP_LISTEN:
 			fmt.Fprintf(&b, " #%d listens, %d queued", slot, info.Unacked)
-		case unix.BPF_TCP_ESTABLISHED: // its peer may not be in a slot yet
-			unsent, err := unix.IoctlGetUint32(fd, unix.SIOCOUTQ)
-			fmt.Fprintf(&b, " #%d has %d unsent, %v", slot, unsent, err)
-		case unix.BPF_TCP_FIN_WAIT1, unix.BPF_TCP_FIN_WAIT2: // a delayed acknowledgement would only slow the test
+		case unix.BPF_TCP_ESTABLISHED: // the peer may not be in a slot yet, so report the sender's queue
+			unacked, err := unix.IoctlGetUint32(fd, unix.SIOCOUTQ)
+			fmt.Fprintf(&b, " #%d has %d unacknowledged, %v", slot, unacked, err)
+		case unix.BPF_TCP_FIN_WAIT1, unix.BPF_TCP_FIN_WAIT2: // treated alike, so as not to wait for a delayed ACK
 			fmt.Fprintf(&b, " #%d has sent its FIN", slot)
 		default:
 			fmt.Fprintf(&b, " #%d in state %d", slot, info.State)
@@ -98,7 +98,7 @@ func tcpCalls(s *sequence) {
 	mustDo(unix.SetsockoptInt(server, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1))
 	mustDo(unix.Bind(server, anyPort()))
 	s.setSlot(0, server)
-	settled := func(step func()) func() {
+	withAwait := func(step func()) func() {
 		return func() {
 			step()
 			s.await(s.tcpStates)
@@ -110,8 +110,8 @@ func tcpCalls(s *sequence) {
 		s.await(s.tcpStates)
 		return slot
 	}
-	listen := settled(func() { s.logf("listen(#0): %v", unix.Listen(s.fds[0], 100)) })
-	connect := settled(func() {
+	listen := withAwait(func() { s.logf("listen(#0): %v", unix.Listen(s.fds[0], 100)) })
+	connect := withAwait(func() {
 		if s.fds[0] < 0 {
 			return
 		}
@@ -120,7 +120,7 @@ func tcpCalls(s *sequence) {
 		mustDo(unix.SetsockoptInt(s.fds[slot], unix.IPPROTO_TCP, unix.TCP_NODELAY, 1))
 		s.logf("connect(#%d): %v", slot, unix.Connect(s.fds[slot], addressOf(server)))
 	})
-	accept := settled(func() {
+	accept := withAwait(func() {
 		slot := freeSlot()
 		fd, _, err := unix.Accept4(s.fds[0], unix.SOCK_NONBLOCK)
 		s.logf("#%d = accept: %v", slot, err)
@@ -128,15 +128,15 @@ func tcpCalls(s *sequence) {
 			s.setSlot(slot, fd)
 		}
 	})
-	send, receive := settled(s.send), settled(s.receive)
-	shutdown := settled(func() {
+	send, receive := withAwait(s.send), withAwait(s.receive)
+	shutdown := withAwait(func() {
 		slot, fd := s.slot()
 		how := pick(s, unix.SHUT_RD, unix.SHUT_WR, unix.SHUT_WR, unix.SHUT_RDWR)
 		if slot > 0 { // shutting down the server would release its port
 			s.logf("shutdown(#%d, %d): %v", slot, how, unix.Shutdown(fd, how))
 		}
 	})
-	closeSocket := settled(func() {
+	closeSocket := withAwait(func() {
 		slot, fd := s.slot()
 		if s.IntN(3) == 0 {
 			err := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
@@ -183,7 +183,8 @@ func udpCalls(s *sequence) {
 		}
 		s.await(s.unread)
 	}
-	// An unconnected socket gets no error for a rejected datagram, so all calls of connect precede the first send.
+	// An unconnected socket gets no error for a rejected datagram, so the test cannot wait for its arrival.
+	// All calls of connect therefore precede the first send.
 	s.repeat(3, func() {
 		from, fd := s.slot()
 		to, target := s.slot()
@@ -207,7 +208,7 @@ func udpCalls(s *sequence) {
 
 // pairCalls uses pipes and Unix sockets, which deliver without delay.
 func pairCalls(s *sequence) {
-	kind := pick(s, 0, unix.SOCK_STREAM, unix.SOCK_STREAM, unix.SOCK_DGRAM, unix.SOCK_SEQPACKET)
+	kind := pick(s, 0, unix.SOCK_STREAM, unix.SOCK_STREAM, unix.SOCK_DGRAM, unix.SOCK_SEQPACKET) // 0: a pipe
 	var pair [2]int
 	var err error
 	if kind == 0 {

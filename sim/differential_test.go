@@ -23,15 +23,15 @@ import (
 )
 
 // The differential test makes the same random system calls in a simulated world and on Linux, and compares their
-// results. The calls stay in a temporary directory and on the test's own loopback sockets. They omit results that
-// depend on the user, the file system or the timing.
+// results. The calls stay in a temporary directory and on the test's own pipes and local sockets. The comparison omits
+// results that depend on the user, the file system or the timing.
 
 var firstSequence = flag.Uint64("first-sequence", 1, "the seed of the first sequence of the differential test")
 
 // families returns the generators of call sequences, keyed by name.
 func families() map[string]func(*sequence) {
 	return map[string]func(*sequence){
-		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "maps": mmapCalls,
+		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "mmap": mmapCalls,
 		"tcp": tcpCalls, "udp": udpCalls, "pairs": pairCalls, "bind": bindCalls, "options": optionCalls,
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// The test cases in this file cover what the differential test cannot do on the real machine, such as faults,
-// resource limits and long waits.
+// The test cases in this file cover what the differential test does not, such as faults, resource limits and long
+// waits.
 
 func expect[T comparable](s *fixture, what string, got, want T) {
 	if got != want {
@@ -34,8 +34,8 @@ func expectError(s *fixture, what string, got, want error) {
 	}
 }
 
-// booted returns a node with a process.
-func (s *fixture) booted(name string) *sim.Node {
+// bootNode adds a node and starts a process without a program on it.
+func (s *fixture) bootNode(name string) *sim.Node {
 	n := s.node(name)
 	n.Boot()
 	return n
@@ -43,7 +43,7 @@ func (s *fixture) booted(name string) *sim.Node {
 
 // failedSyncs tests that synchronous writes and msync return EIO if the sync fails.
 func failedSyncs(s *fixture) {
-	n := s.booted("n")
+	n := s.bootNode("n")
 	n.Disk().Fail(simdisk.FailRule{Op: "sync"})
 	n.Do(func() {
 		for _, flags := range []int{unix.O_SYNC, unix.O_DSYNC, unix.O_DSYNC | unix.O_APPEND} {
@@ -80,8 +80,8 @@ func (s *fixture) mapFile(name string, allocate bool) []byte {
 	return memory
 }
 
-// mmapOnFullDisk tests that, on a full disk, an mmap write succeeds if its page is already allocated, and kills the
-// process with SIGBUS otherwise.
+// mmapOnFullDisk tests that, on a full disk, an mmap write succeeds if its page is already allocated, and otherwise
+// ends the process with a SIGBUS error.
 func mmapOnFullDisk(s *fixture) {
 	n := s.node("n")
 	n.Exec(sim.Main{Func: func() {
@@ -102,7 +102,7 @@ func mmapOnFullDisk(s *fixture) {
 	expect(s, "the content of the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
 }
 
-// invalidMmapAccess tests that an invalid access to a mapping ends the process that made it, and that the run continues.
+// invalidMmapAccess tests that an invalid access to a mapping ends the process that made it, not the run.
 func invalidMmapAccess(s *fixture) {
 	n := s.node("n")
 	for _, c := range []struct {
@@ -128,7 +128,7 @@ func invalidMmapAccess(s *fixture) {
 // mmapAcrossCrash tests that all mmap writes survive a kill of the process, and that only writes covered by an msync
 // are sure to survive a power failure.
 func mmapAcrossCrash(s *fixture) {
-	n := s.booted("n")
+	n := s.bootNode("n")
 	n.Do(func() {
 		memory := s.mapFile("f", false)
 		memory[0], memory[4096] = 1, 2
@@ -181,7 +181,7 @@ func rawClocks(s *fixture) {
 // unboundRead tests that a read on an unbound datagram socket blocks, and returns a datagram that arrives after the
 // socket was bound.
 func unboundRead(s *fixture) {
-	n := s.booted("n")
+	n := s.bootNode("n")
 	n.Do(func() {
 		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
 		s.must(err)
@@ -203,7 +203,8 @@ func withOption(level, name, value int) func(_, _ string, c syscall.RawConn) err
 	}
 }
 
-// halfOpen tests how long a read blocks after the peer has lost power, for each keepalive and timeout setting.
+// halfOpen tests how long a read blocks after the peer has lost power, with several keepalive and timeout
+// settings.
 func halfOpen(s *fixture) {
 	const never = 24 * time.Hour
 	userTimeout := withOption(unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 20_000)
@@ -224,7 +225,7 @@ func halfOpen(s *fixture) {
 		{"a user timeout without data", net.Dialer{KeepAlive: -1, Control: userTimeout}, false, never},
 		{"a user timeout with data", net.Dialer{Control: userTimeout}, true, 20 * time.Second},
 	} {
-		server, client := s.booted(fmt.Sprint("server", i)), s.booted(fmt.Sprint("client", i))
+		server, client := s.bootNode(fmt.Sprint("server", i)), s.bootNode(fmt.Sprint("client", i))
 		var l net.Listener
 		server.Do(func() {
 			var err error
@@ -253,9 +254,10 @@ func halfOpen(s *fixture) {
 	}
 }
 
-// sharedPort tests that listeners with SO_REUSEPORT share the connections, and that a full backlog delays them.
+// sharedPort tests that listeners with SO_REUSEPORT share the connections, and that a dial fails while the
+// backlog stays full.
 func sharedPort(s *fixture) {
-	s.booted("n").Do(func() {
+	s.bootNode("n").Do(func() {
 		config := net.ListenConfig{Control: withOption(unix.SOL_SOCKET, unix.SO_REUSEPORT, 1)}
 		var accepted [2]int
 		for i := range accepted {
@@ -283,9 +285,9 @@ func sharedPort(s *fixture) {
 	})
 }
 
-// miscFlags tests flags and limits whose effects on Linux depend on the machine or take time.
+// miscFlags tests various flags and limits, such as O_DIRECT, IN_ONESHOT, SO_RCVTIMEO and RLIMIT_NOFILE.
 func miscFlags(s *fixture) {
-	s.booted("n").Do(func() {
+	s.bootNode("n").Do(func() {
 		fd, err := unix.Open("f", unix.O_CREAT|unix.O_RDWR|unix.O_DIRECT, 0)
 		s.must(err)
 		expect(s, "the permissions of a file created with 0", statOf(fd).Mode&0o777, 0)
@@ -306,7 +308,8 @@ func miscFlags(s *fixture) {
 		s.must(errors.Join(err, unix.Fchmod(fd, 0o600), unix.Ftruncate(fd, 0)))
 		events := make([]byte, 100)
 		size, _ := unix.Read(watcher, events)
-		expect(s, "the masks with IN_ONESHOT", fmt.Sprintf("%d: %x %x", size, events[4:6], events[20:22]), "32: 0400 0080")
+		expect(s, "the read size and the event masks with IN_ONESHOT",
+			fmt.Sprintf("%d: %x %x", size, events[4:6], events[20:22]), "32: 0400 0080")
 
 		pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 		s.must(errors.Join(err, unix.SetsockoptTimeval(pair[0], unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Sec: 3})))
@@ -327,7 +330,7 @@ func miscFlags(s *fixture) {
 // interleavedEvents tests that the inotify event for a removed directory has IN_ISDIR, even if a file is created
 // during the removal.
 func interleavedEvents(s *fixture) {
-	n := s.booted("n")
+	n := s.bootNode("n")
 	n.Do(func() {
 		watcher, err := unix.InotifyInit1(unix.IN_NONBLOCK)
 		s.must(errors.Join(err, os.Mkdir("d", 0o700)))
@@ -355,7 +358,7 @@ func interleavedEvents(s *fixture) {
 
 // fullDescriptorTable tests that a process which leaks descriptors gets EMFILE.
 func fullDescriptorTable(s *fixture) {
-	s.booted("n").Do(func() {
+	s.bootNode("n").Do(func() {
 		fd, err := unix.Open("f", unix.O_CREAT|unix.O_RDWR, 0o600)
 		s.must(err)
 		for err == nil {

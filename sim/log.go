@@ -8,7 +8,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// handler records the log lines of a node in the trace. It stamps them with true time, not with the
+// handler records the log lines of a node in the trace. It stamps them with the world's time, not with the
 // node's clock.
 type handler struct {
 	node   *Node

@@ -98,7 +98,7 @@ func testCases() map[string]testCase {
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
 		"shared port": sharedPort, "misc flags": miscFlags,
 		"invalid mmap access": invalidMmapAccess,
-		"chatter":             chatter(false), "chatter with extra draws": chatter(true),
+		"chatter":             chatter(false), "chatter with extra random numbers": chatter(true),
 	}
 }
 
@@ -168,7 +168,7 @@ func TestMainsAreDeterministic(t *testing.T) {
 func TestRandomNumbersOfNodesAreIndependent(t *testing.T) {
 	for seed := range uint64(3) {
 		if a, b := runCase(t, "chatter", seed, launch.Perturb{}),
-			runCase(t, "chatter with extra draws", seed, launch.Perturb{}); a != b {
+			runCase(t, "chatter with extra random numbers", seed, launch.Perturb{}); a != b {
 			t.Errorf("seed %d: fingerprint with extra random numbers consumed on one node = %s, want %s", seed, b, a)
 		}
 	}

@@ -28,7 +28,7 @@ var (
 	mu       sync.Mutex
 )
 
-func ordinary() {
+func ordinaryMain() {
 	flag.Parse()
 	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		mu.Lock()
@@ -51,7 +51,7 @@ func ordinary() {
 func mains(s *fixture) {
 	a, b := s.node("a"), s.node("b")
 	for _, n := range []*sim.Node{a, b} {
-		n.Exec(sim.Main{Func: ordinary, Args: []string{"-name", n.Name()}})
+		n.Exec(sim.Main{Func: ordinaryMain, Args: []string{"-name", n.Name()}})
 	}
 	client := s.node("client")
 	expectResponse := func(want string) {
@@ -83,7 +83,7 @@ func mains(s *fixture) {
 	}
 	expectResponse("a 7 b 4 ")
 	b.Kill()
-	b.Exec(sim.Main{Func: ordinary, Args: []string{"-name", "new"}})
+	b.Exec(sim.Main{Func: ordinaryMain, Args: []string{"-name", "new"}})
 	expectResponse("a 14 new 4 ")
 	var exit *sim.ExitError
 	if err := a.Stop(time.Minute); !errors.As(err, &exit) || exit.Status != 1 || exit.Said != "terminated after 14" {
@@ -120,7 +120,7 @@ func processExits(s *fixture) {
 		"panic: no":                  func() { panic("no") },
 		"signal: killed":             func() { check("kill", syscall.Kill(os.Getpid(), syscall.SIGKILL)) },
 		"signal: hangup":             func() { check("kill", syscall.Kill(0, syscall.SIGHUP)) },
-		"exit status 1, after: 2000": func() { log.Fatal("x") },
+		"exit status 1, after: 2000": func() { log.Fatal("x") }, // the log line starts with the date
 	} {
 		n.Exec(sim.Main{Func: f})
 		n.Wait()
@@ -165,7 +165,7 @@ func leaks(s *fixture) {
 		c, err := l.Accept()
 		check("accept", err)
 		_, err = c.Read(make([]byte, 1))
-		fmt.Println("the end:", err)
+		fmt.Println("read:", err)
 		select {}
 	}})
 	client.Exec(sim.Main{Func: func() {
@@ -176,7 +176,7 @@ func leaks(s *fixture) {
 	time.Sleep(time.Second)
 	s.Live()
 	time.Sleep(time.Second)
-	if output := s.lines(trace.Log); !strings.Contains(output, "the end: EOF") {
+	if output := s.lines(trace.Log); !strings.Contains(output, "read: EOF") {
 		s.errorf("the server printed %q, want EOF from the leaked connection", output)
 	}
 }
@@ -235,8 +235,8 @@ func ipVersions(s *fixture) {
 			s.errorf("on %s, http.Get(%q) printed %q, want suffix %q", n.Name(), url, output, want)
 		}
 	}
-	v4Only := s.AddNode(sim.NodeConfig{Name: "old", Addrs: []netip.Addr{netip.MustParseAddr("10.0.1.2")}})
-	v6Only := s.AddNode(sim.NodeConfig{Name: "modern", Addrs: []netip.Addr{netip.MustParseAddr("fd00::2")}})
+	v4Only := s.AddNode(sim.NodeConfig{Name: "ipv4", Addrs: []netip.Addr{netip.MustParseAddr("10.0.1.2")}})
+	v6Only := s.AddNode(sim.NodeConfig{Name: "ipv6", Addrs: []netip.Addr{netip.MustParseAddr("fd00::2")}})
 	expectResponse(v4Only, "http://both", "10.0.1.2 <nil>")
 	expectResponse(v4Only, "http://[fd00::1]", "connect: network is unreachable")
 	expectResponse(v6Only, "http://both", "fd00::2 <nil>")

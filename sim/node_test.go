@@ -17,14 +17,14 @@ import (
 	"tribune/sim/trace"
 )
 
-// forever is a program that runs until it is stopped.
-func forever(ctx context.Context, _ host.Host, _ *slog.Logger) error {
+// waitForStop is a program that runs until it is stopped.
+func waitForStop(ctx context.Context, _ host.Host, _ *slog.Logger) error {
 	<-ctx.Done()
 	return nil
 }
 
-// counting returns a program that increments count every second.
-func counting(count *int) sim.Program {
+// secondsCounter returns a program that increments count every second.
+func secondsCounter(count *int) sim.Program {
 	return func(context.Context, host.Host, *slog.Logger) error {
 		for range time.Tick(time.Second) {
 			*count++
@@ -44,7 +44,7 @@ func exit(s *fixture) {
 	n.Wait()
 	count := 0
 	n.Start(func(context.Context, host.Host, *slog.Logger) error {
-		go counting(&count)(nil, nil, nil)
+		go secondsCounter(&count)(nil, nil, nil)
 		time.AfterFunc(6*time.Second, func() { count = 1000 })
 		time.Sleep(5*time.Second + time.Millisecond)
 		return errBroken
@@ -58,20 +58,20 @@ func exit(s *fixture) {
 	}
 	time.Sleep(10 * time.Second)
 	if count != 5 {
-		s.errorf("count = %d, want 5: a goroutine or a timer outlived its process", count)
+		s.errorf("count 10s after the exit = %d, want 5", count)
 	}
 	n.Start(func(context.Context, host.Host, *slog.Logger) error { return nil })
 	n.Wait()
 	if n.Err() != nil || n.Starts() != 2 {
 		s.errorf("Err(), Starts() = %v, %d; want nil, 2", n.Err(), n.Starts())
 	}
-	n.Start(forever)
+	n.Start(waitForStop)
 	defer func() {
 		if recover() == nil {
 			s.errorf("Start() on a running node returned, want a panic")
 		}
 	}()
-	n.Start(forever)
+	n.Start(waitForStop)
 }
 
 // stop tests that a process shuts down gracefully on request, or that Stop reports a timeout.
@@ -89,7 +89,7 @@ func stop(s *fixture) {
 	if err := n.Stop(time.Minute); !errors.Is(err, errBroken) || n.Running() || s.Now() != 3*time.Second {
 		s.errorf("Running(), Stop() = %t, %v; want false and the program's error at 3s", n.Running(), err)
 	}
-	n.Start(forever)
+	n.Start(waitForStop)
 	s.After(time.Second, n.Kill)
 	n.Pause()
 	if err := n.Stop(time.Minute); err != nil || s.Now() != 4*time.Second {
@@ -100,7 +100,7 @@ func stop(s *fixture) {
 // stopSignal tests that SIGSTOP pauses a process until SIGCONT, however often each is sent.
 func stopSignal(s *fixture) {
 	n := s.node("n")
-	n.Start(forever)
+	n.Start(waitForStop)
 	for i, signal := range []syscall.Signal{syscall.SIGCONT, syscall.SIGSTOP, syscall.SIGSTOP, syscall.SIGCONT} {
 		n.Signal(signal)
 		if want := signal == syscall.SIGSTOP; !n.Running() || n.Paused() != want {
@@ -115,7 +115,7 @@ func stopSignal(s *fixture) {
 func startWriter(s *fixture, n *sim.Node) {
 	done := make(chan struct{})
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		defer s.errorf("a deferred function of a dead process ran")
+		defer s.errorf("the writer's deferred function ran, want the process to end without running it")
 		if err := host.ReplaceFile(h.FS(), "synced", []byte("synced")); err != nil {
 			return err
 		}
@@ -186,7 +186,7 @@ func powerFailure(s *fixture) {
 		case err == nil && string(b) == "written":
 			kept++
 		case err != nil || !strings.HasPrefix("written", strings.TrimRight(string(b), "\x00")):
-			s.errorf("ReadFile(written) after Crash() = %q, %v; want a prefix of \"written\"", b, err)
+			s.errorf("ReadFile(written) after Crash() = %q, %v; want a prefix of \"written\", then only zeros", b, err)
 		}
 		s.must(n.Disk().RemoveAll("written"))
 		s.must(n.Disk().SyncDir("/"))
@@ -243,9 +243,9 @@ func pause(s *fixture) {
 	var firedAt time.Duration
 	n.Start(func(context.Context, host.Host, *slog.Logger) error {
 		time.AfterFunc(20*time.Second, func() { firedAt = s.Now() })
-		return counting(&count)(nil, nil, nil)
+		return secondsCounter(&count)(nil, nil, nil)
 	})
-	m.Start(counting(&other))
+	m.Start(secondsCounter(&other))
 	time.Sleep(10*time.Second + time.Millisecond)
 	resumeFirst, resumeSecond := n.Pause(), n.Pause()
 	time.AfterFunc(20*time.Second, resumeFirst) // the second pause is still active
@@ -260,7 +260,7 @@ func pause(s *fixture) {
 	}
 	resumeSecond()
 	time.Sleep(10 * time.Second)
-	// A ticker drops ticks that are not received: at most one was delivered and one buffered.
+	// Of the ticks during the pause, at most two count: one that was delivered and one that was buffered.
 	if count < 20 || count > 22 || other != 50 || firedAt != 40*time.Second+time.Millisecond {
 		s.errorf("after the pause: count = %d, other process = %d, timer fired at %v; want 20 to 22, 50 and 40.001s",
 			count, other, firedAt)
@@ -270,7 +270,7 @@ func pause(s *fixture) {
 		s.errorf("Running() = true after Kill() of a paused process, want false")
 	}
 	n.Pause()
-	n.Start(counting(&count)) // the pause belonged to the killed process
+	n.Start(secondsCounter(&count)) // the pause belonged to the killed process
 	count = 0
 	time.Sleep(5*time.Second + time.Millisecond)
 	if count != 5 {
@@ -282,17 +282,17 @@ func pause(s *fixture) {
 	}
 }
 
-// panics tests that a panic ends its process, and no other, even if no other event happens.
+// panics tests that a panic ends its process within a second, and ends no other process.
 func panics(s *fixture) {
 	n, m := s.node("n"), s.node("m")
 	count := 0
-	m.Start(counting(&count))
+	m.Start(secondsCounter(&count))
 	n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
 		go func() {
 			time.Sleep(time.Minute)
 			panic("test panic")
 		}()
-		return forever(ctx, nil, nil)
+		return waitForStop(ctx, nil, nil)
 	})
 	n.Wait()
 	var panicked *sim.PanicError
@@ -302,7 +302,7 @@ func panics(s *fixture) {
 	if now := s.Now(); now < time.Minute || now > time.Minute+time.Second {
 		s.errorf("the panic was detected at %v, want between 1m0s and 1m1s", now)
 	}
-	n.Start(forever)
+	n.Start(waitForStop)
 	time.Sleep(time.Minute)
 	if !n.Running() || count != 120 && count != 119 {
 		s.errorf("after a restart: Running() = %t, the other process counted to %d; want true and 119 or 120",
@@ -316,7 +316,7 @@ func panicAtKill(s *fixture) {
 	n := s.node("n")
 	for _, value := range []any{"test panic", "", errors.New("")} {
 		for event, end := range map[string]func(){"kill": n.Kill, "power failure": n.Crash, "": s.Reap} {
-			n.Start(forever)
+			n.Start(waitForStop)
 			n.Go(func() { panic(value) })
 			for range 100 {
 				runtime.Gosched() // the goroutine panics, but no event lets the world notice it

@@ -106,6 +106,7 @@ func httpOverUnixSocket() {
 	fmt.Println(errors.Is(err, syscall.ECONNREFUSED))
 }
 
+// must prints err, if any, and returns value.
 func must[T any](value T, err error) T {
 	check("must", err)
 	return value
@@ -233,7 +234,7 @@ func dualStack() {
 			peer.LocalAddr().(*net.TCPAddr).IP)
 		fmt.Println(peer.RemoteAddr().String() == c.LocalAddr().String(), c.Close(), peer.Close())
 	}
-	for range 10 { // another program may use the port with IPv4
+	for range 10 { // retry if another program uses the port with IPv4
 		v6, err := net.Listen("tcp6", "[::]:0")
 		check("listen", err)
 		port = v6.Addr().(*net.TCPAddr).Port

@@ -224,7 +224,7 @@ func fileLocks() {
 	fmt.Println("free:", kind == unix.F_UNLCK, err)
 }
 
-func memoryMaps() {
+func memoryMappings() {
 	f, err := os.Create("f")
 	check("create", err)
 	check("truncate", f.Truncate(3*4096))
