@@ -29,7 +29,7 @@ type Raft struct {
 	Digest                  string            // SHA-256 of the replicated state, or the error of computing it
 }
 
-// Log is the end of a server's raft log.
+// Log is the tail of a server's raft log.
 type Log struct {
 	Entries []Entry // latest first
 	Err     string  // why earlier entries could not be read

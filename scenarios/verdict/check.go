@@ -119,7 +119,7 @@ func (r *Result) exclusive(expected string) {
 	got, text := spec.Holds, fmt.Sprintf("%d writes under %d tokens", r.Lock.Writes, r.Lock.Tokens)
 	if late := r.Lock.Late; len(late) > 0 {
 		got = spec.Violated
-		text += fmt.Sprintf(", %d of them late: %s", len(late), late[0])
+		text += fmt.Sprintf("; late writes: %d, the first: %s", len(late), late[0])
 	}
 	r.verdict("exclusive", expected, got, text)
 }

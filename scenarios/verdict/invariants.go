@@ -11,7 +11,7 @@ type Invariant struct {
 	Source string // publication or documentation that states the property, if any
 }
 
-// Invariants lists the invariants that do not belong to a workload.
+// Invariants lists the invariants of raft and of the cluster as a whole. Package workload adds the others.
 func Invariants() []Invariant { return slices.Concat(raftInvariants(), clusterInvariants()) }
 
 func raftInvariants() []Invariant {
@@ -84,8 +84,9 @@ func raftInvariants() []Invariant {
 func clusterInvariants() []Invariant {
 	return []Invariant{
 		{
-			Names:  "nodes stay in the catalog",
-			Means:  "no agent is deregistered, unless agents leave",
+			Names: "nodes stay in the catalog",
+			Means: "no client agent is deregistered, unless agents leave, an audit removes it or a renamed node " +
+				"takes its name",
 			Source: "Consul, \"Reaping\" of failed members after 72 hours",
 		},
 		{

@@ -3,14 +3,14 @@
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
 //   - exercised.go: what the run exercised, and what it did not.
-//   - invariants.go: the descriptions of the invariants that belong to no workload.
+//   - invariants.go: the descriptions of the invariants of raft and of the cluster as a whole.
 //
 // docs/checks.md lists all checks with their sources. To add one:
 //
-//   - call Result.problems in check.go or history.go, and plant a violation in verdict_test.go;
+//   - call Result.problems in check.go or history.go, and add a canary to verdict_test.go;
 //   - describe the check in docs/checks.md and scenarios/report/describe.go;
 //   - if a scenario may expect violations, add a field to Checks in scenarios/spec/scenario.go, with its default in
-//     defaults.go, its name in scenarios/format/check.go, and its part of Sensitive in scenarios/draw.
+//     defaults.go and its name in scenarios/format/check.go, and update draw.Sensitive.
 package verdict
 
 import (
@@ -45,7 +45,7 @@ type Result struct {
 	Leaders      []Leader         `json:"Reigns"`
 	Recovery     Recovered
 	Violations   []Violation
-	Unread       string // the error of a key that could not be read at the end
+	Unread       string // the error of the final reads of keys and bank accounts, if they failed
 	Lock         *Locking
 	History      []linearizability.Op
 	Transactions []linearizability.Txn // nil: no client uses transactions
@@ -150,7 +150,7 @@ func (c Recovered) Missing() []string {
 // Reached records whether and when a condition was reached.
 type Reached struct {
 	Asked bool // the condition applies to the scenario
-	OK    bool
+	OK    bool // it was reached in time
 	After time.Duration
 	Text  string // the reason if it was not reached
 }
@@ -203,7 +203,7 @@ func (f Figures) Text() string {
 	for _, o := range f.Outages {
 		fmt.Fprintf(&b, "  %-12s %3d  leader: %v; write: %v\n", o.Kind, o.Leaderless.Count, o.Leaderless, o.Writeless)
 	}
-	fmt.Fprintf(&b, "\nTime to detect a dead member: %d, %v; %d restarted before detection\n",
+	fmt.Fprintf(&b, "\nTime to detect a dead member (%d detected): %v; %d restarted before detection\n",
 		f.Detection.Time.Count, f.Detection.Time, f.Detection.Missed)
 	if len(f.Memory.Held) > 0 {
 		fmt.Fprintf(&b, "Memory at the end, without buffers: %v\n", f.Memory)

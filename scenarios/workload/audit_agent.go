@@ -60,7 +60,7 @@ func auditAntiEntropy(a *auditor) {
 	services := a.catalogServices(auditedAgent)
 	for _, id := range []string{"revived", "patient", "unlimited"} {
 		if services[id].ID == "" {
-			a.failf("the service %s was deregistered too early", id)
+			a.failf("the service %s is missing from the catalog, want it to remain", id)
 		}
 		a.put(auditedAgent, "/v1/agent/service/deregister/"+id, nil)
 	}

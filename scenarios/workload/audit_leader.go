@@ -86,7 +86,7 @@ func auditForceLeave(a *auditor) {
 	a.expect(http.StatusInternalServerError, "s1", "PUT /v1/agent/force-leave/nobody", nil)
 	a.records[auditedAgent].forcedOut = true
 	a.Down(auditedAgent, a.World.Node(auditedAgent).Kill)
-	a.within(machine.SuspicionBound(len(a.Plan.MemberNames())), "a dead agent failed", health(api.HealthCritical))
+	a.within(machine.SuspicionBound(len(a.Plan.MemberNames())), "a dead agent was detected", health(api.HealthCritical))
 
 	a.sleep(2 * time.Second) // until all servers have learned of the failure
 	a.put(leader, "/v1/agent/force-leave/"+auditedAgent, nil)
@@ -109,7 +109,7 @@ var absentNodesAudit = Audit{
 
 func auditAbsentNodes(a *auditor) {
 	const (
-		nodes   = 60 // the leader is still marking these one by one when the deregistration arrives
+		nodes   = 60 // so many that the leader is still marking them as failed when the deregistration arrives
 		prefix  = externalNode + "-absent-"
 		absence = time.Minute
 	)
@@ -172,7 +172,7 @@ func auditExternalServices(a *auditor) {
 	a.transferLeadership()
 
 	removal := func(id string, limit time.Duration) deadline {
-		const slack = 20 * time.Second // each step of the removal waits for the leader's check, every 5 s
+		const slack = 20 * time.Second // each step of the removal waits for a leader task that runs every 5 s
 		return deadline{"the critical service " + id + " was removed", limit, limit + limit/8 + slack, func() bool {
 			return a.catalogServices(node)[id].ID == ""
 		}}
@@ -181,7 +181,7 @@ func auditExternalServices(a *auditor) {
 	services := a.catalogServices(node)
 	for _, id := range []string{"revived", "unlimited", "warning"} {
 		if services[id].ID == "" && (id != "revived" || a.World.Now() < start+110*time.Second) {
-			a.failf("the service %s was removed too early", id)
+			a.failf("the service %s is missing from the catalog, want it to remain", id)
 		}
 	}
 }

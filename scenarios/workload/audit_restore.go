@@ -17,7 +17,7 @@ var needsIsolation = Requirement{"no client agents and no other audit", func(s s
 
 var graceAudit = Audit{
 	Name: "grace", Needs: needsIsolation, MaxDuration: 170 * time.Second, run: auditGrace,
-	Checks: "after an import, sessions expire and absent nodes fail when the grace period has ended, and not before",
+	Checks: "after an import, sessions expire and absent nodes fail only after the grace period has ended",
 }
 
 // auditGrace imports a snapshot of Consul, that is, restores it, with a grace period.

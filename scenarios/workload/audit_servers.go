@@ -27,8 +27,8 @@ var compactionAudit = Audit{
 			return needsServers.Met(s) && min(threshold, trailing) >= 20 && max(threshold, trailing) <= 100
 		},
 	},
-	Checks: "every server takes snapshots, keeps the two newest and shortens its log to the trailing entries; one that " +
-		"restarts has all keys",
+	Checks: "every server takes snapshots, keeps two of them and compacts its log except for the trailing entries; " +
+		"a follower that restarts has all keys",
 }
 
 func auditCompaction(a *auditor) {
@@ -61,12 +61,13 @@ func auditCompaction(a *auditor) {
 		})
 		for _, name := range servers {
 			if first, last := logOf(name); last+1-first < uint64(settings.TrailingLogs) {
-				a.failf("%s has the entries %d to %d, want at least %d", name, first, last, settings.TrailingLogs)
+				a.failf("%s has the entries %d to %d, want at least %d entries",
+					name, first, last, settings.TrailingLogs)
 			}
 		}
 	}
 	for _, name := range servers {
-		a.within(time.Second, name+" has only its two newest snapshots", func() bool {
+		a.within(time.Second, name+" has exactly two snapshots", func() bool {
 			files, err := a.World.Node(name).Disk().ReadDir("/data/raft/snapshots")
 			return err == nil && len(files) == retained
 		})
@@ -167,7 +168,8 @@ func locations(instances []api.ServiceEntry) (all []location) {
 
 var connectionsAudit = Audit{
 	Name: "connections", MaxDuration: 20 * time.Second, run: auditConnections,
-	Checks: "the server port accepts 100 connections of one address at a time, and closes those that stay silent for 5 s",
+	Checks: "the server port accepts 100 connections from one address at a time, and closes those that stay " +
+		"silent for 5 s",
 }
 
 func auditConnections(a *auditor) {

@@ -22,7 +22,7 @@ var auditsInvariants = []verdict.Invariant{
 // AuditStart is when the first audit starts. A cluster without faults is ready by then.
 const AuditStart = 10 * time.Second
 
-// An Audit takes one feature through its documented behaviour, in a scenario whose only faults are clock jumps.
+// An Audit tests the documented behaviour of one feature, in a scenario with no faults except clock jumps.
 // So it can require exact results and deadlines, which the other workloads cannot do during faults.
 type Audit struct {
 	Name        string

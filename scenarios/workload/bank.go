@@ -31,7 +31,7 @@ var bankInvariants = []verdict.Invariant{
 	},
 	{
 		Names:  "transaction responses",
-		Means:  "a response names the failed step, or has the result of each step, in order",
+		Means:  "a response lists an error, or has the results of the steps, in order",
 		Source: "Consul, \"Transactions\"",
 	},
 }
@@ -212,7 +212,7 @@ func (bc *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 	o.Done = done
 	if !done {
 		if len(resp.Errors) == 0 {
-			return bc.invalidResponse("the transaction was refused, and no step failed")
+			return bc.invalidResponse("the transaction was refused, but the response lists no error")
 		}
 		return nil
 	}
