@@ -25,7 +25,7 @@ type Collector struct{ dir string }
 func NewCollector() (*Collector, error) {
 	dir, err := os.MkdirTemp("", "tribune-cover-*")
 	if err != nil {
-		return nil, fmt.Errorf("create a folder for coverage data: %w", err)
+		return nil, fmt.Errorf("create a directory for coverage data: %w", err)
 	}
 	return &Collector{dir}, nil
 }

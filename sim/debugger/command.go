@@ -33,11 +33,12 @@ func moveCommands() []Command {
 		{"step", "[N]", "go N events forward", "Only events that pass the filter count.", stepCommand},
 		{"back", "[N]", "go N events back", "Only events that pass the filter count.", backCommand},
 		{"next", "KIND|NODE|TRIGGER", "go to the next event of a kind or a node, or the next hit of a trigger",
-			`The filter does not apply. "next trigger" goes to the next hit of any trigger, "next elected"
-to the next hit of that one; simctl triggers lists the triggers.
+			`The filter does not apply. "next trigger" goes to the next hit of any trigger,
+"next elected" to the next hit of that one. simctl triggers lists the triggers;
+the hits of some are not recorded.
 
 ` + trace.Legend, nextCommand},
-		{"prev", "KIND|NODE|TRIGGER", "go back to the previous one", "See next.", prevCommand},
+		{"prev", "KIND|NODE|TRIGGER", "like next, but backwards", "See help next.", prevCommand},
 		{"until", "[-back] PREDICATE", "go to the next event that matches, or back to the previous one", trace.PredicateHelp,
 			untilCommand},
 		{"list", "[N]", "list the events around this one",
@@ -55,10 +56,10 @@ func machineCommands() []Command {
 	return []Command{
 		{"nodes", "", "list the nodes with their state", "", nodesCommand},
 		{"goroutines", "[NODE] [REGEXP]", "list goroutines, with what they wait for and since when",
-			`Without a node, the command counts the goroutines of each node. With a node, equal
-goroutines share a line with their number. With an expression it prints the whole
-stacks of goroutines whose state or stack matches ("." matches all). The node - is the
-world itself.`, goroutinesCommand},
+			`Without NODE, the command counts the goroutines of each node. With NODE, it
+prints one line for each group of goroutines with the same state and stack. With
+REGEXP, it prints the full stacks of goroutines whose state or stack matches
+("." matches all). The NODE "-" selects goroutines that belong to no node.`, goroutinesCommand},
 		{"conns", "NODE", "list sockets and streams", "", connsCommand},
 		{"files", "NODE", "list files, and the data that a power failure may lose", "", filesCommand},
 		{"clock", "[NODE]", "show the offset and rate of clocks",

@@ -236,7 +236,7 @@ func (s *Session) printRoles() {
 		s.Printf("\n")
 	}
 	if len(last) == 0 {
-		s.Printf("no node has had a role yet\n")
+		s.Printf("no leader is recorded up to here\n")
 	}
 }
 

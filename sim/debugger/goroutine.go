@@ -80,7 +80,7 @@ func parseFrame(line string) frame {
 	if created {
 		name, _, _ = strings.Cut(name, " in goroutine ")
 	} else if i := strings.LastIndex(name, "("); i > 0 {
-		name = name[:i] // its arguments are addresses
+		name = name[:i] // drop the arguments
 	}
 	root, _, _ := strings.Cut(name, "/")
 	library := !strings.Contains(root, ".") || !strings.Contains(name, "/")

@@ -217,7 +217,8 @@ func (s *Session) seekNamed(arg string, back bool) error {
 func (s *Session) seekHit(name string, back bool) error {
 	hits := s.run.Passages
 	if len(hits) == 0 {
-		return errors.New("no trigger hit is recorded for this run; debug records hits when it starts from a file")
+		return errors.New("no trigger hit is recorded for this run; " +
+			"simctl debug records hits for a scenario file, but not for a report")
 	}
 	found := -1
 	for i, hit := range hits {
@@ -233,7 +234,7 @@ func (s *Session) seekHit(name string, back bool) error {
 		}
 	}
 	if found < 0 {
-		return fmt.Errorf("no hit of this trigger is recorded %s %v", map[bool]string{true: "before", false: "after"}[back], s.now())
+		return fmt.Errorf("no such hit is recorded %s %v", map[bool]string{true: "before", false: "after"}[back], s.now())
 	}
 	s.Printf("%s hits the trigger %s\n", hits[found].Node, hits[found].Point)
 	s.move(s.positionAt(hits[found].At))

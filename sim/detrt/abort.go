@@ -6,13 +6,13 @@ import (
 	"runtime/debug"
 )
 
-// Abort ends the OS process after a panic of the simulator's own code, such as an event in the event queue. The first
-// line of the output contains the argument code, which says what panicked; the stack follows.
+// Abort ends the OS process after a panic of the simulator's own code, such as an event in the event queue. It prints
+// source (a description of that code), the panic value and the stack.
 //
 // Call it in a deferred function with the result of recover. Otherwise the panic would end only the node on whose
 // goroutine the code runs, and leave the world's mutexes locked.
-func Abort(code string, value any) {
-	text := fmt.Sprintf("tribune: %s panics: %v\n%s", code, value, debug.Stack())
+func Abort(source string, value any) {
+	text := fmt.Sprintf("tribune: %s panics: %v\n%s", source, value, debug.Stack())
 	OutOfBand(func() { // the node's own standard error and exit are simulated
 		print(text)
 		os.Exit(2)

@@ -94,7 +94,7 @@ var faster = []overlay.Patch{{
 	Times: 2,
 }, {
 	Name: "timer-move",
-	Why:  "stock Go only marks a timer that is reset to an earlier time, and later checks and sorts all timers",
+	Why:  "stock Go only marks a timer that is reset to an earlier time, and later scans the whole heap for it",
 	File: "runtime/time.go",
 	Old: `	if t.state&timerHeaped != 0 {
 		t.state |= timerModified
@@ -107,9 +107,8 @@ var faster = []overlay.Patch{{
 		if t.state&timerZombie != 0 {
 			// In`,
 }, {
-	Name: "timer-zombies",
-	Why: "stock Go removes stopped timers from a P's heap when there are many, but from the bubble's heap only " +
-		"when they expire",
+	Name:  "timer-zombies",
+	Why:   "when many timers are stopped, stock Go purges them from a P's heap, but not from the bubble's heap",
 	File:  "runtime/time.go",
 	Old:   "= ts == &getg().m.p.ptr().timers && ",
 	New:   "= (simOn || ts == &getg().m.p.ptr().timers) && ",

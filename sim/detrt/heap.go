@@ -45,7 +45,8 @@ var heap = []overlay.Patch{{
 `,
 }, {
 	Name: "heap-buffers",
-	Why:  "the garbage collector would allocate pages of the run, and objects from before the run decide how many",
+	Why: "the garbage collector would free its work buffers and allocate new ones in the run's part of the heap; " +
+		"their number depends on objects from before the run",
 	File: "runtime/mgcwork.go",
 	Old:  "	if gcphase != _GCoff || work.wbufSpans.free.isEmpty() {\n",
 	New:  "	if simOn || gcphase != _GCoff || work.wbufSpans.free.isEmpty() {\n",

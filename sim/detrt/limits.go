@@ -6,7 +6,7 @@ import "tribune/sim/overlay"
 // from forcing a garbage collection, because all nodes share one runtime.
 var limits = []overlay.Patch{{
 	Name: "limit-cpus",
-	Why:  "a program that sets the number of CPUs would make goroutines run in parallel",
+	Why:  "a program that raises GOMAXPROCS would make goroutines run in parallel",
 	File: "runtime/debug.go",
 	Old: `func GOMAXPROCS(n int) int {
 `,

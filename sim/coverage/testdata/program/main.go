@@ -1,4 +1,4 @@
-// Command program is a child that calls counted.Loop.
+// Command program is a child process that calls counted.Loop.
 package main
 
 import (
