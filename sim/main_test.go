@@ -103,8 +103,9 @@ func testCases() map[string]testCase {
 }
 
 func TestMain(m *testing.M) {
-	mains := map[string]launch.Main{"recorded": recorded, "stopped": stopped, "refused": refused, "linux": onLinux,
-		"world": inTheWorld, "calls on linux": callsOnLinux, "calls in the world": callsInTheWorld, "probe": runProbe}
+	mains := map[string]launch.Main{"recorded": recordRun, "stopped": stopRun, "refused": runUnsupported,
+		"linux": onLinux, "world": inTheWorld, "calls on linux": callsOnLinux, "calls in the world": callsInTheWorld,
+		"probe": runProbe}
 	for name, s := range testCases() {
 		mains[name] = childMain(s)
 	}

@@ -34,9 +34,9 @@ func unsupportedPrograms() map[string]struct {
 	}{
 		"packet": {func() { _, _ = syscall.Socket(syscall.AF_PACKET, 3, 0) },
 			[]string{"socket 17 3 0, by syscall.Socket", "TCP, UDP and Unix"}},
-		"mount":   {func() { _ = syscall.Mount("a", "/b", "", 0, "") }, []string{"mount /b, by syscall.Mount"}},
-		"threads": {func() { _ = syscall.Setuid(5) }, []string{"setuid 5, by syscall.Setuid", "other users"}},
-		"sync":    {unix.Sync, []string{"sync", "a sync of all files"}},
+		"mount":  {func() { _ = syscall.Mount("a", "/b", "", 0, "") }, []string{"mount /b, by syscall.Mount"}},
+		"setuid": {func() { _ = syscall.Setuid(5) }, []string{"setuid 5, by syscall.Setuid", "other users"}},
+		"sync":   {unix.Sync, []string{"sync", "a sync of all files"}},
 		"multicast": {func() {
 			_, _ = net.ListenMulticastUDP("udp", nil, &net.UDPAddr{IP: net.IPv4(224, 0, 0, 251), Port: 5353})
 		}, []string{"setsockopt 0 35, by net.ListenMulticastUDP", "the socket option IP_ADD_MEMBERSHIP"}},
@@ -50,14 +50,14 @@ func unsupportedPrograms() map[string]struct {
 		"stop": {func() { _ = syscall.Kill(syscall.Getpid(), syscall.SIGSTOP) },
 			[]string{"by syscall.Kill", "SIGSTOP from a process"}},
 		"exec": {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
-		"poll": {func() { _, _ = unix.EpollCreate1(0) }, []string{"epoll_create1, by syscall.RawSyscall",
+		"epoll": {func() { _, _ = unix.EpollCreate1(0) }, []string{"epoll_create1, by syscall.RawSyscall",
 			"in golang.org/x/sys/unix.EpollCreate1"}},
 		"unknown": {func() { _, _, _ = syscall.Syscall(unix.SYS_ACCT, 0, 0, 0) }, []string{"system call 163", "such a call"}},
 	}
 }
 
-// refused runs one of the unsupportedPrograms on a node and writes the error.
-func refused(in []byte, out io.Writer) {
+// runUnsupported runs one of the unsupportedPrograms on a node and writes the error.
+func runUnsupported(in []byte, out io.Writer) {
 	o := sim.Options{Seed: 1, Model: netmodel.LAN(), Refused: func(err error) { _, _ = io.WriteString(out, err.Error()) }}
 	err := sim.Run(o, func(w *sim.World) {
 		s := &fixture{w, nil, out}

@@ -15,8 +15,8 @@ import (
 
 var errSignaled = errors.New("received a signal")
 
-// notified returns errSignaled a second after it receives SIGTERM or SIGINT, or ctx.Err() if ctx ends first.
-func notified(ctx context.Context) error {
+// exitOnSignal returns errSignaled a second after it receives SIGTERM or SIGINT, or ctx.Err() if ctx ends first.
+func exitOnSignal(ctx context.Context) error {
 	c := make(chan os.Signal, 1)
 	signal.Notify(c, syscall.SIGTERM, os.Interrupt)
 	select {
@@ -28,8 +28,8 @@ func notified(ctx context.Context) error {
 	}
 }
 
-// interrupted handles SIGINT but not SIGTERM, and returns when its context is canceled.
-func interrupted(ctx context.Context) error {
+// handleOnlySIGINT handles SIGINT but not SIGTERM, and returns when its context is canceled.
+func handleOnlySIGINT(ctx context.Context) error {
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	<-ctx.Done()
 	return ctx.Err()
@@ -44,14 +44,14 @@ func signals(s *fixture) {
 		run  func(context.Context) error
 		want error
 	}{
-		"notified": {notified, errSignaled},
+		"notified": {exitOnSignal, errSignaled},
 		"context": {func(ctx context.Context) error {
 			ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 			defer stop()
 			<-ctx.Done()
 			return errors.Join(errSignaled, context.Cause(ctx))
 		}, errSignaled},
-		"another signal": {interrupted, context.Canceled},
+		"another signal": {handleOnlySIGINT, context.Canceled},
 		"stopped": {func(ctx context.Context) error {
 			c := make(chan os.Signal, 1)
 			signal.Notify(c, syscall.SIGTERM)
@@ -72,7 +72,7 @@ func signals(s *fixture) {
 		}, context.Canceled},
 	}
 	other := s.node("other")
-	other.Start(program(notified))
+	other.Start(program(exitOnSignal))
 	for name, p := range programs {
 		n := s.node(name)
 		for range 2 { // handlers must not outlive their process
@@ -95,7 +95,7 @@ func signals(s *fixture) {
 		s.errorf("Running() = false (Err() = %v) on a node that got no signal, want true", other.Err())
 	}
 	paused := s.node("paused")
-	paused.Start(program(notified))
+	paused.Start(program(exitOnSignal))
 	time.Sleep(time.Second)
 	resume := paused.Pause()
 	s.After(5*time.Second, resume)

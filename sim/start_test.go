@@ -62,7 +62,7 @@ func providedFiles(s *fixture) {
 			n.Crash()
 		}
 		if got, want := s.output(n, m), c.want+" true"; got != want {
-			s.errorf("process %d reads %q, want %q", i+1, got, want)
+			s.errorf("case %d: the process printed %q, want %q", i+1, got, want)
 		}
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// recorded writes the trace of a world in which four nodes exchange datagrams.
-func recorded(in []byte, out io.Writer) {
+// recordRun writes the trace of a world in which four nodes exchange datagrams.
+func recordRun(in []byte, out io.Writer) {
 	recording := trace.NewRecording(out, recentEvents)
 	o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording}
 	err := sim.Run(o, func(w *sim.World) { chatter(false)(&fixture{w, recording, io.Discard}) })
@@ -26,9 +26,9 @@ func recorded(in []byte, out io.Writer) {
 	}
 }
 
-// stopped runs the same world as recorded, stops it after the event given in the input, and writes the time, the
+// stopRun runs the same world as recordRun, stops it after the event given in the input, and writes the time, the
 // number of events and the fingerprint.
-func stopped(in []byte, out io.Writer) {
+func stopRun(in []byte, out io.Writer) {
 	recording := trace.NewRecording(nil, recentEvents)
 	var w *sim.World
 	o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording}
@@ -81,7 +81,7 @@ func TestStopDoesNotChangeRunBeforeIt(t *testing.T) {
 				t.Fatalf("stop at event %d: error %v, output %q; want a time, a count and a fingerprint", event, err, out)
 			}
 			if want := events[event].At + after; now < want || now > want+10 {
-				t.Errorf("event %d: the run stopped at %v, want %v", event, now, want)
+				t.Errorf("event %d: the run stopped at %v, want %v or up to 10ns later", event, now, want)
 			}
 			if count <= event || count < len(events) && events[count].At <= events[event].At+after {
 				t.Errorf("stop at event %d: Count() = %d, want it to include all events up to %v",

@@ -18,7 +18,7 @@ func isolateVariables() error {
 }
 
 // sharedPackages lists the import path prefixes of packages that the world itself uses while nodes run. All processes
-// share their variables.
+// share the variables of these packages, except those under testdata.
 var sharedPackages = []string{"tribune/harness", "tribune/linearizability", "tribune/netmodel", "tribune/page",
 	"tribune/sim", "gonum.org", "golang.org/x/text"}
 
@@ -34,11 +34,11 @@ var perProcessStdPackages = []string{
 // isPerProcess reports whether each process has its own copy of a package's variables. Processes share most of the
 // standard library, because there is only one runtime, and much of the library's state is tied to it.
 func isPerProcess(pkg string) bool {
-	if strings.Contains(pkg, "/testdata/") { // a program for tests of this package
+	if strings.Contains(pkg, "/testdata/") { // a program for tests
 		return true
 	}
-	if slices.ContainsFunc(sharedPackages, func(module string) bool {
-		return pkg == module || strings.HasPrefix(pkg, module+"/")
+	if slices.ContainsFunc(sharedPackages, func(prefix string) bool {
+		return pkg == prefix || strings.HasPrefix(pkg, prefix+"/")
 	}) {
 		return false
 	}

@@ -386,7 +386,7 @@ func (w *World) Now() time.Duration { return w.loop.Now() }
 // After schedules f to run after d, on the goroutine of the event queue. f must not block.
 func (w *World) After(d time.Duration, f func()) { w.loop.After(d, f) }
 
-// Go runs f in a goroutine of the world. The goroutine ends with the world at the latest.
+// Go runs f in a new goroutine, like a go statement. The goroutine ends with the world at the latest.
 func (w *World) Go(f func()) { go f() }
 
 // Net returns the network.

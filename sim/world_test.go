@@ -197,7 +197,7 @@ func manyRestarts(s *fixture) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	if m.HeapAlloc > 20*size {
-		s.errorf("after %d processes with %d MB each, %d MB are in use, want at most %d",
+		s.errorf("after %d processes with %d MiB each, %d MiB are in use, want at most %d",
 			starts, size>>20, m.HeapAlloc>>20, 20*size>>20)
 	}
 }

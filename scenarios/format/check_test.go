@@ -37,7 +37,7 @@ func invalidFiles() []invalidCase {
 		{"too many servers", "topology: {servers: 100000000000}\nfaults: [{kind: kill}]\n", "x.yaml:1: topology.servers"},
 		{"too many agents", "topology: {agents: 100000000000}\n", "x.yaml:1: topology.agents"},
 		{"too many servers to explore", "explore: {servers: [1, 100000000000]}\n", "x.yaml:1: explore.servers"},
-		{"a file with only comments", "# nothing\n", "x.yaml: there are only comments in it"},
+		{"a file with only comments", "# nothing\n", "x.yaml: there are only comments or document markers in it"},
 		{"invalid YAML", "{{{", "x.yaml:1: "},
 		{"a name that is a path", "seed: 1\nname: ../up\n",
 			`x.yaml:2: name: "../up" is used in file names, so it must not contain a slash`},

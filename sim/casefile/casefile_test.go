@@ -21,20 +21,20 @@ type file struct {
 	Wait   casefile.Duration   `yaml:"wait"`
 	Count  int                 `yaml:"count"`
 	Seed   uint64              `yaml:"seed"`
-	Share  float64             `yaml:"share"`
+	Ratio  float64             `yaml:"ratio"`
 	Lost   float64             `yaml:"lost" takes:"share"`
 	Limit  casefile.Duration   `yaml:"limit" takes:"positive"`
 	Loud   bool                `yaml:"loud"`
-	Places []string            `yaml:"places"`
+	Labels []string            `yaml:"labels"`
 	Pair   [2]float64          `yaml:"pair"`
 	Pause  []casefile.Duration `yaml:"pause"`
 	Mix    map[string]int      `yaml:"mix"`
-	One    part                `yaml:"one"`
-	Many   []part              `yaml:"many"`
+	One    fault               `yaml:"one"`
+	Many   []fault             `yaml:"many"`
 	Inline `yaml:",inline"`
 }
 
-type part struct {
+type fault struct {
 	Kind string            `yaml:"kind" takes:"word" example:"kill"`
 	At   casefile.Duration `yaml:"at" example:"10s"`
 }
@@ -44,7 +44,7 @@ type Inline struct {
 }
 
 func defaults() file {
-	return file{Name: "usual", Wait: casefile.Duration{Duration: time.Second}, Count: 3, One: part{Kind: "plain"}}
+	return file{Name: "usual", Wait: casefile.Duration{Duration: time.Second}, Count: 3, One: fault{Kind: "plain"}}
 }
 
 // text generates ordinary strings, and strings that YAML may read as another type.
@@ -58,8 +58,8 @@ var text = rapid.OneOf(
 	rapid.String(),
 )
 
-func genPart(t *rapid.T) part {
-	return part{strings.ToLower(text.Draw(t, "kind")), genDuration(t)}
+func genFault(t *rapid.T) fault {
+	return fault{strings.ToLower(text.Draw(t, "kind")), genDuration(t)}
 }
 
 func genDuration(t *rapid.T) casefile.Duration {
@@ -70,12 +70,12 @@ func genFile(t *rapid.T) file {
 	return file{
 		Name: text.Draw(t, "name"), Wait: genDuration(t), Count: rapid.Int().Draw(t, "count"),
 		Seed:  rapid.Uint64().Draw(t, "seed"),
-		Share: rapid.Float64Range(-1e9, 1e9).Draw(t, "share"), Loud: rapid.Bool().Draw(t, "loud"),
-		Places: rapid.SliceOfN(text, 0, 3).Draw(t, "places"),
+		Ratio: rapid.Float64Range(-1e9, 1e9).Draw(t, "ratio"), Loud: rapid.Bool().Draw(t, "loud"),
+		Labels: rapid.SliceOfN(text, 0, 3).Draw(t, "labels"),
 		Pause:  rapid.SliceOfN(rapid.Custom(genDuration), 0, 3).Draw(t, "pause"),
 		Mix:    rapid.MapOfN(rapid.StringMatching(`[a-z][a-z-]{0,5}`), rapid.IntRange(-5, 5), 0, 3).Draw(t, "mix"),
 		Pair:   [2]float64{rapid.Float64Range(0, 2).Draw(t, "low"), rapid.Float64Range(0, 2).Draw(t, "high")},
-		One:    genPart(t), Many: rapid.SliceOfN(rapid.Custom(genPart), 0, 3).Draw(t, "many"),
+		One:    genFault(t), Many: rapid.SliceOfN(rapid.Custom(genFault), 0, 3).Draw(t, "many"),
 		Inline: Inline{text.Draw(t, "last")},
 	}
 }
@@ -98,7 +98,7 @@ func TestWriteOmitsDefaults(t *testing.T) {
 	value := defaults()
 	value.Wait.Duration = 90 * time.Minute
 	value.One.At.Duration = 5 * time.Second
-	value.Many = []part{{Kind: "kill"}, {At: casefile.Duration{Duration: time.Millisecond}}}
+	value.Many = []fault{{Kind: "kill"}, {At: casefile.Duration{Duration: time.Millisecond}}}
 	const want = "# Why.\nwait: 1h30m\none: {at: 5s}\nmany:\n  - {kind: kill}\n  - {at: 1ms}\n"
 	if got := string(casefile.Write(value, defaults(), "Why.")); got != want {
 		t.Errorf("Write() =\n%s\nwant:\n%s", got, want)
@@ -107,7 +107,7 @@ func TestWriteOmitsDefaults(t *testing.T) {
 
 func TestInvalidFiles(t *testing.T) {
 	const (
-		top   = " (valid here: name, wait, count, seed, share, lost, limit, loud, places, pair, pause, mix, one, many, last)"
+		top   = " (valid here: name, wait, count, seed, ratio, lost, limit, loud, labels, pair, pause, mix, one, many, last)"
 		inner = " (valid here: kind, at)"
 	)
 	for text, want := range map[string]string{
@@ -132,9 +132,9 @@ func TestInvalidFiles(t *testing.T) {
 		"count: 1e30\n":                `f.yaml:1: count takes a whole number, such as 3, not "1e30"`,
 		"count: many\n":                `f.yaml:1: count takes a whole number, such as 3, not "many"`,
 		"one: {at: 1s}\nloud: maybe\n": `f.yaml:2: loud takes true or false, not "maybe"`,
-		"share: often\n":               `f.yaml:1: share takes a number, such as 0.5, not "often"`,
-		"share: 5%\n":                  `f.yaml:1: share takes a number, such as 0.5, not "5%"`,
-		"share: .nan\n":                `f.yaml:1: share takes a number, such as 0.5, not ".nan"`,
+		"ratio: often\n":               `f.yaml:1: ratio takes a number, such as 0.5, not "often"`,
+		"ratio: 5%\n":                  `f.yaml:1: ratio takes a number, such as 0.5, not "5%"`,
+		"ratio: .nan\n":                `f.yaml:1: ratio takes a number, such as 0.5, not ".nan"`,
 		"lost: 5 of 100\n": `f.yaml:1: lost takes a number from 0 to 1 or a percentage, such as 0.05 or ` +
 			`5%, not "5 of 100"`,
 		"many: kill\n": `f.yaml:1: many takes a list, such as [{kind: kill, at: 10s}], not "kill"`,
@@ -143,26 +143,26 @@ func TestInvalidFiles(t *testing.T) {
 		"one: [a]\n":       `f.yaml:1: one takes keys and values, such as {kind: kill, at: 10s}, not a list`,
 		"mix: 5\n":         `f.yaml:1: mix takes keys and values, such as {word: 3}, not "5"`,
 		"pair: [1]\n":      `f.yaml:1: pair takes a list of 2, such as [0.5, 0.5], not a list`,
-		"places: {a: 1}\n": `f.yaml:1: places takes a list, such as [word], not keys and values`,
+		"labels: {a: 1}\n": `f.yaml:1: labels takes a list, such as [word], not keys and values`,
 		"name: {a: 1}\n":   `f.yaml:1: name takes a string, such as word, not keys and values`,
 		"name: [a\n":       "f.yaml:1: a bracket is not closed, or a comma is missing",
 		"name: \"a\n":      "f.yaml:1: a quotation mark is not closed",
 		"name: a: b\n": `f.yaml:1: text with a colon and a space in it needs quotation marks, such as ` +
 			`about: "first: a partition"`,
 		"one:\n\tkind: a\n": "f.yaml:2: there is a tab in the indentation; YAML takes spaces",
-		"one: &a {<<: *a}\n": "f.yaml:1: lists and maps are nested more than 50 deep here, or aliases repeat " +
+		"one: &a {<<: *a}\n": "f.yaml:1: lists and maps are nested more than 50 deep here, or the file expands to " +
 			"more than 100000 values",
-		aliasBomb(): "f.yaml:1: lists and maps are nested more than 50 deep here, or aliases repeat " +
+		aliasBomb(): "f.yaml:1: lists and maps are nested more than 50 deep here, or the file expands to " +
 			"more than 100000 values",
 		"name: *a\n": "f.yaml:1: no anchor is called &a",
 		"- name\n": "f.yaml:1: a file takes keys and values, such as {name: word, wait: 10s}, not " +
 			"a list",
 		"just words\n": `f.yaml:1: a file takes keys and values, such as {name: word, wait: 10s}, not ` +
 			`"just words"`,
-		"# nothing but this\n":         "f.yaml: there are only comments in it",
+		"# nothing but this\n":         "f.yaml: there are only comments or document markers in it",
 		"":                             "f.yaml: it is empty",
 		"\r\n \r\n":                    "f.yaml: it is empty",
-		"name: a\nplaces: [caf\xe9]\n": `f.yaml:2: "places: [caf�]" is not UTF-8; save the file as UTF-8`,
+		"name: a\nlabels: [caf\xe9]\n": `f.yaml:2: "labels: [caf�]" is not UTF-8; save the file as UTF-8`,
 		"name: a\x00\n": "f.yaml:1: there is a NUL character, as in a binary file; save the file as " +
 			"UTF-8 text",
 		"name: " + strings.Repeat("[", 99): "f.yaml:1: lists and maps are nested more than 50 deep here",
@@ -216,7 +216,7 @@ func TestRead(t *testing.T) {
 		want.Mix = map[string]int{"get": 1}
 		want.Wait.Duration = 10 * time.Second
 		if strings.HasPrefix(name, "anchors") {
-			want.Many = []part{{Kind: "kill", At: casefile.Duration{Duration: time.Second}}}
+			want.Many = []fault{{Kind: "kill", At: casefile.Duration{Duration: time.Second}}}
 		}
 		if _, err := casefile.Read("f.yaml", []byte(text), &got); err != nil {
 			t.Errorf("Read(%s) failed: %v", name, err)
@@ -226,15 +226,15 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestAliasUsesPrecedingAnchor(t *testing.T) {
+func TestAliasPrefersPrecedingAnchor(t *testing.T) {
 	for text, want := range map[string][]string{
-		"places: [&x a, *x, &x b, *x]\n":         {"a", "a", "b", "b"},
-		"name: &x a\nplaces: [*x]\nlast: &x b\n": {"a"},
-		"places: [*x]\nlast: &x b\n":             {"b"},
+		"labels: [&x a, *x, &x b, *x]\n":         {"a", "a", "b", "b"},
+		"name: &x a\nlabels: [*x]\nlast: &x b\n": {"a"},
+		"labels: [*x]\nlast: &x b\n":             {"b"},
 	} {
 		var got file
-		if _, err := casefile.Read("f.yaml", []byte(text), &got); err != nil || !cmp.Equal(got.Places, want) {
-			t.Errorf("Read(%q): places = %q, %v; want %q", text, got.Places, err, want)
+		if _, err := casefile.Read("f.yaml", []byte(text), &got); err != nil || !cmp.Equal(got.Labels, want) {
+			t.Errorf("Read(%q): labels = %q, %v; want %q", text, got.Labels, err, want)
 		}
 	}
 }

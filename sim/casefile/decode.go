@@ -58,7 +58,7 @@ func (a anchors) value(alias *ast.AliasNode) ast.Node {
 	return a.last[alias.Value.GetToken().Value]
 }
 
-// value reads a node into the field at a path. The field's tag lists the values that it accepts.
+// value reads a node into the field at a path. tag is the field's struct tag, see Read.
 func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect.StructTag) error {
 	takes := tag.Get("takes")
 	unresolved := n
@@ -164,7 +164,7 @@ func errorAt(n ast.Node, text string) error {
 func (d *decoder) enter(n ast.Node) (ast.Node, error) {
 	if d.values++; d.depth == maxDepth || d.values > maxValues {
 		return nil, errorAt(n, fmt.Sprintf("lists and maps are nested more than %d deep here, "+
-			"or aliases repeat more than %d values", maxDepth, maxValues))
+			"or the file expands to more than %d values", maxDepth, maxValues))
 	}
 	n, err := d.resolve(n)
 	if err == nil {

@@ -51,7 +51,7 @@ func parse(text string) (ast.Node, error) {
 		return nil, &lineError{0, "it is empty"}
 	}
 	if document == nil {
-		return nil, &lineError{0, "there are only comments in it"}
+		return nil, &lineError{0, "there are only comments or document markers in it"}
 	}
 	return document, nil
 }
