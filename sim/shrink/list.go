@@ -80,7 +80,7 @@ func (l *List[C]) Halves(what string, minimum int, field func(*C) *int) {
 func (l *List[C]) Fewer(what string, minimum, n int, set func(c *C, n int)) {
 	for _, fewer := range slices.Compact([]int{n / 2, n - 1}) {
 		if fewer >= minimum && fewer < n {
-			l.Add(fmt.Sprintf("%d %s", fewer, what), func(c *C) { set(c, fewer) })
+			l.Add(fmt.Sprintf("%s reduced to %d", what, fewer), func(c *C) { set(c, fewer) })
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestList(t *testing.T) {
 		},
 		"half as many, and one less": {
 			func(l *shrink.List[run]) { l.Halves("clients", 1, func(r *run) *int { return &r.Clients }) },
-			[]string{"2 clients: {2 8s 2 wan}", "4 clients: {2 8s 4 wan}"},
+			[]string{"clients reduced to 2: {2 8s 2 wan}", "clients reduced to 4: {2 8s 4 wan}"},
 		},
 		"small numbers, each once": {
 			func(l *shrink.List[run]) {
@@ -39,7 +39,7 @@ func TestList(t *testing.T) {
 					l.Fewer("clients", 0, n, func(r *run, n int) { r.Clients = n })
 				}
 			},
-			[]string{"0 clients: {2 8s 0 wan}", "1 clients: {2 8s 1 wan}"},
+			[]string{"clients reduced to 0: {2 8s 0 wan}", "clients reduced to 1: {2 8s 1 wan}"},
 		},
 		"none below the minimum": {
 			func(l *shrink.List[run]) { l.Halves("clients", 5, func(r *run) *int { return &r.Clients }) }, nil,
