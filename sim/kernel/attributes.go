@@ -78,7 +78,7 @@ func fchmod(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case err != 0:
 		return 0, err
 	case f == nil:
-		return 0, p.refuseFeature(c, "permissions of sockets, pipes and devices")
+		return 0, p.refuseFeature(c, "fchmod for objects that are not on the disk, such as sockets and pipes")
 	}
 	mode := fileMode(c.Args[1])
 	return 0, p.setAttributes(f, func() { f.SetMode(mode) })

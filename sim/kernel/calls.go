@@ -45,7 +45,7 @@ var calls = map[uintptr]call{
 	unix.SYS_MMAP:              {"mmap", nil, ""},
 	unix.SYS_MREMAP:            {"mremap", nil, ""},
 	unix.SYS_FCNTL:             {"fcntl", number1, "this command of fcntl"},
-	unix.SYS_SOCKET:            {"socket", socketArgs, "sockets of this kind, only TCP, UDP and Unix sockets"},
+	unix.SYS_SOCKET:            {"socket", socketArgs, "sockets of this kind (it has TCP, UDP and Unix sockets)"},
 	unix.SYS_SETSOCKOPT:        {"setsockopt", number2, ""},
 	unix.SYS_GETSOCKOPT:        {"getsockopt", number2, ""},
 	unix.SYS_SENDTO:            {"sendto", destination, ""},

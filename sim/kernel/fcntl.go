@@ -52,7 +52,7 @@ func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errn
 	case flags&unix.O_ASYNC != 0:
 		return p.refuseFeature(c, "the flag O_ASYNC")
 	case flags&^d.flags&unix.O_DIRECT != 0 && !isFile:
-		return p.refuseFeature(c, "the flag O_DIRECT for anything but regular files")
+		return p.refuseFeature(c, "the flag O_DIRECT for anything but regular files on the disk")
 	}
 	if d.flags = d.flags&^settable | flags&settable; isFile {
 		r.flags = d.flags

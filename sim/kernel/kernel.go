@@ -3,8 +3,8 @@
 //
 // The patched runtime (package detrt) passes it every system call of a node's goroutines, so
 // packages net and os, and everything built on them, work unchanged. The errors are those of Linux:
-// the tests of package sim run the same programs and random calls on both. Most calls and flags that are not
-// simulated end the run with a [Refusal], which names the call and the caller. Passing them to the real
+// the tests of package sim run the same programs and random calls on this kernel and on Linux. Most calls and flags
+// that are not simulated end the run with a [Refusal], which names the call and the caller. Passing them to the real
 // machine instead would make runs nondeterministic and bypass the injected faults.
 //
 //   - table.go: the function that handles each call; flags.go: the flags that it takes.

@@ -23,7 +23,7 @@ func initialLimits() (limits [numResources]unix.Rlimit) {
 	return limits
 }
 
-// unenforcedLimit returns the name of a limit that would have an effect, but is not simulated; "" for the others.
+// unenforcedLimit returns the name of a resource for which prlimit refuses a finite soft limit; "" for the others.
 func unenforcedLimit(resource uint32) string {
 	switch resource {
 	case unix.RLIMIT_AS:
