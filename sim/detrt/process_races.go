@@ -31,15 +31,15 @@ func simRaceShow(bool)  {}
 `,
 }, {
 	Name:  "race-locks",
-	Why:   "a lock in a package-level variable would order the goroutines of different processes, and not those of one",
+	Why:   "a package-level lock has the same address in all processes, so the detector would treat all copies as one",
 	File:  "runtime/race.go",
 	Old:   "racectx, uintptr(addr), 0, 0)\n",
 	New:   "racectx, simRaceAlias(addr), 0, 0)\n",
 	Times: 5,
 }, {
 	Name: "race-remote-read",
-	Why: "for the detector a read comes after all earlier writes of its process. Handlers take no virtual time and " +
-		"never overlap, so it would find no race between requests",
+	Why: "the detector orders a read system call after all earlier write system calls of its process. Computation " +
+		"takes no virtual time, so request handlers rarely overlap, and it would miss races between them",
 	File: "syscall/syscall_unix.go",
 	Old: `	n, err = read(fd, p)
 	if race.Enabled {

@@ -23,11 +23,11 @@ type Options struct {
 // With "shuffle", or "", the next goroutine is chosen uniformly from the runnable ones whenever a
 // goroutine waits or yields. A goroutine keeps running until then, so its work between two waits is
 // atomic. The exception, in every kind, is a busy loop. If the goroutines are never all blocked, every 100,000th
-// operation of nodes on locks or channels preempts its goroutine and advances virtual time by 10 ms. After
+// scheduling point (see below) preempts its goroutine and advances virtual time by 10 ms. After
 // 10,000 clock reads and yields, each further one does the same, by 1 µs.
 //
-// The other kinds also have scheduling points, at which a goroutine can lose its turn: before it
-// locks a mutex, sends, receives, closes or selects, even if it would not have to wait. Between two
+// In the other kinds a goroutine can lose its turn at any scheduling point: before it locks a mutex, sends,
+// receives, closes, selects or makes a simulated system call, even if it would not have to wait. Between two
 // points or waits no other goroutine runs, so unsynchronized reads, writes and atomic operations are not
 // interleaved; the race detector checks them. With "walk" each point is a coin toss.
 //

@@ -25,7 +25,7 @@ func TestScheduleTextRoundTrip(t *testing.T) {
 	}
 }
 
-func TestInvalidSchedulesAreRefused(t *testing.T) {
+func TestParseScheduleErrors(t *testing.T) {
 	for text, wantErr := range map[string]string{
 		"":               "not one of shuffle, walk, pct",
 		"random":         "not one of shuffle, walk, pct",
@@ -47,7 +47,7 @@ func TestFeaturesAreCountedAndJoined(t *testing.T) {
 	a, b := detrt.Features{0b0011, 0}, detrt.Features{0b0110, 1}
 	union, added := a.Join(b)
 	if added != 2 || union.Len() != 4 || a.Len() != 2 {
-		t.Errorf("Join() = %b, %d; want 4 bits, 2 of them added", union, added)
+		t.Errorf("Join() = %b, %d with receiver %b; want 4 bits, 2 of them added, and 2 in the receiver", union, added, a)
 	}
 	if e := union.Estimate(); math.Abs(e-16*math.Log(16.0/12)) > 1e-9 {
 		t.Errorf("Estimate() with 4 of 16 bits set = %.2f, want %.2f", e, 16*math.Log(16.0/12))

@@ -25,7 +25,7 @@ var statistics = []overlay.Patch{{
 `,
 	New: `func readGCStats(pauses *[]uint64) {
 	if simOn && getg().simNode != nil {
-		*pauses = (*pauses)[:3] // the last collection, their number, and the sum of the pauses
+		*pauses = (*pauses)[:3] // time of the last collection, number of collections, total pause time
 		clear(*pauses)
 		return
 	}
