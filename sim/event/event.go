@@ -108,15 +108,15 @@ func (l *Loop) After(d time.Duration, f func()) *Event {
 	return e
 }
 
-// Run runs events at their times until the context ends. After each event it calls between, if that
+// Run runs events at their times until the context ends. After each event it calls afterEach, if that
 // is not nil.
-func (l *Loop) Run(ctx context.Context, between func()) {
+func (l *Loop) Run(ctx context.Context, afterEach func()) {
 	defer l.timer.Stop()
 	for ctx.Err() == nil {
 		if e := l.next(); e != nil {
 			e.run()
-			if between != nil {
-				between()
+			if afterEach != nil {
+				afterEach()
 			}
 			continue
 		}

@@ -31,11 +31,12 @@ type origin[C any] struct {
 // archive keeps, for each state, the passing run that reached it earliest, preferring runs that reached it before
 // their horizon: branches from that run are the cheapest, and have the most time left.
 type archive[K comparable, C any] struct {
-	cells []cell[C] // in the order of their discovery
-	index map[K]int
+	records []stateRecord[C] // in the order of their discovery
+	index   map[K]int
 }
 
-type cell[C any] struct {
+// stateRecord is the archive's entry for one state.
+type stateRecord[C any] struct {
 	hits   int        // runs that reached the state
 	origin *origin[C] // nil if every run that reached the state failed
 }
@@ -48,22 +49,22 @@ func (a *archive[K, C]) add(states []K, o *origin[C]) (added int) {
 	for _, state := range states {
 		i, known := a.index[state]
 		if !known {
-			i = len(a.cells)
+			i = len(a.records)
 			a.index[state] = i
-			a.cells = append(a.cells, cell[C]{})
+			a.records = append(a.records, stateRecord[C]{})
 			added++
 		}
-		c := &a.cells[i]
-		c.hits++
-		if o != nil && (c.origin == nil || o.before(c.origin)) {
-			c.origin = o
+		r := &a.records[i]
+		r.hits++
+		if o != nil && (r.origin == nil || o.betterThan(r.origin)) {
+			r.origin = o
 		}
 	}
 	return added
 }
 
-// before reports whether o is a better origin for branches than other.
-func (o *origin[C]) before(other *origin[C]) bool {
+// betterThan reports whether o is a better origin for branches than other.
+func (o *origin[C]) betterThan(other *origin[C]) bool {
 	if o.late != other.late {
 		return other.late
 	}
@@ -75,15 +76,15 @@ func (o *origin[C]) before(other *origin[C]) bool {
 func (a *archive[K, C]) sampler(includeLate bool) sampler[C] {
 	var s sampler[C]
 	rarest := map[*origin[C]]int{}
-	for _, c := range a.cells {
-		if c.origin == nil || c.origin.late && !includeLate {
+	for _, r := range a.records {
+		if r.origin == nil || r.origin.late && !includeLate {
 			continue
 		}
-		hits, known := rarest[c.origin]
+		hits, known := rarest[r.origin]
 		if !known {
-			s.origins = append(s.origins, c.origin)
+			s.origins = append(s.origins, r.origin)
 		}
-		rarest[c.origin] = min(cmp.Or(hits, c.hits), c.hits)
+		rarest[r.origin] = min(cmp.Or(hits, r.hits), r.hits)
 	}
 	total := 0.0
 	for _, o := range s.origins {

@@ -38,7 +38,7 @@ func (s dice) Run(_ context.Context, c string) (explore.Outcome, error) {
 		if s.asBlocks {
 			m.Blocks = []uint32{uint32(n)}
 		} else {
-			m.Features = []string{fmt.Sprint(n, " sixes")}
+			m.Features = []string{fmt.Sprint("leading sixes: ", n)}
 		}
 		o.Moments, o.Features = append(o.Moments, m), append(o.Features, m.Features...)
 	}

@@ -16,8 +16,8 @@
 // inherits nothing of it, and every new seed reaches new sequences. Keeping cases with new
 // sequences did not find the bugs in sim/detrt/canary sooner.
 //
-// Cases are generated in rounds. All cases of a round are generated from the corpus at its beginning, and
-// their results are processed in the same order. So an exploration is determined by the subject, the cases passed
-// to [Explorer.Add] and [Explorer.Seed], and the options. It does not depend on Options.Parallel or on how long
-// runs take.
+// Cases are generated in rounds. All cases of a round are generated from the corpus as it was when the round
+// began, and their results are processed in the order of their numbers. So an exploration is determined by the
+// subject, the cases passed to [Explorer.Add] and [Explorer.Seed], and the options. It does not depend on
+// Options.Parallel or on how long runs take.
 package explore

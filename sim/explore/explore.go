@@ -106,8 +106,8 @@ const freshOneIn = 3
 // Once there is a moment to branch from, one in varyOneIn of the other cases is a variation instead of a branch.
 const varyOneIn = 4
 
-// New returns an exploration. It calls report for every completed case, in the order of the numbers, on the
-// goroutine that calls Explore.
+// New returns an exploration. Explore passes completed cases to report, in the order of their numbers, on its
+// caller's goroutine.
 func New[C any](s Subject[C], o Options, report func(Run[C])) *Explorer[C] {
 	o.Parallel = max(o.Parallel, 1)
 	return &Explorer[C]{subject: s, options: o, report: report, hits: map[string]int{}}

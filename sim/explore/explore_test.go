@@ -96,7 +96,7 @@ func (l *combinationLock) Run(_ context.Context, c string) (explore.Outcome, err
 		correct++
 	}
 	for i := range correct {
-		o.Features = append(o.Features, fmt.Sprintf("%d letters", i+1))
+		o.Features = append(o.Features, fmt.Sprintf("prefix %d", i+1))
 	}
 	if c == l.word {
 		o.Failure = "open"
@@ -194,7 +194,7 @@ func TestAddUsesEarlierCorpus(t *testing.T) {
 		func(r explore.Run[string]) { runs = append(runs, r) })
 	var features []string
 	for i := range 7 {
-		features = append(features, fmt.Sprintf("%d letters", i+1))
+		features = append(features, fmt.Sprintf("prefix %d", i+1))
 	}
 	e.Add("gabehcfa", features)
 	if err := e.Explore(t.Context()); err != nil {
@@ -204,9 +204,9 @@ func TestAddUsesEarlierCorpus(t *testing.T) {
 		t.Errorf("Explore() after Add(gabehcfa): last run = %+v, want the failing case gabehcfd", last)
 	}
 	names, hits := e.Reached()
-	if !slices.IsSorted(names) || hits["7 letters"] < 2 {
-		t.Errorf("Reached() = %s, with %d hits of \"7 letters\"; want sorted names and at least 2 hits",
-			strings.Join(names, ", "), hits["7 letters"])
+	if !slices.IsSorted(names) || hits["prefix 7"] < 2 {
+		t.Errorf("Reached() = %s, with %d hits of \"prefix 7\"; want sorted names and at least 2 hits",
+			strings.Join(names, ", "), hits["prefix 7"])
 	}
 }
 

@@ -51,10 +51,10 @@ var perturbations = []struct {
 		Hash: true}},
 }
 
-// fingerprints runs a canary once under each perturbation that applies to it, and returns the names of the
+// runPerturbed runs a canary once under each perturbation that applies to it, and returns the names of the
 // perturbations by outcome: a hash of the output, or an error.
 // A run counts as hung if virtual time does not advance for the duration watch.
-func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule,
+func runPerturbed(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule,
 	watch time.Duration) map[string][]string {
 	t.Helper()
 	outcomes := map[string][]string{}
@@ -91,7 +91,7 @@ func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
 		}
 		t.Run(c.name, func(t *testing.T) {
 			for seed, schedule := range schedules {
-				got := fingerprints(t, binary, c.name, uint64(seed+1), schedule, time.Minute)
+				got := runPerturbed(t, binary, c.name, uint64(seed+1), schedule, time.Minute)
 				for outcome := range got {
 					if len(got) != 1 || strings.HasPrefix(outcome, "run ") {
 						t.Errorf("seed %d, %v: perturbations by outcome = %v, want a single, successful outcome",
@@ -196,7 +196,7 @@ func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
 }
 
 // TestStoppedNodesHoldNoLocks tests that a node leaves no shared lock behind if it is paused, is
-// killed or panics after a goroutine has lost its turn.
+// killed or panics, under schedules that preempt goroutines.
 func TestStoppedNodesHoldNoLocks(t *testing.T) {
 	binary := build(t)
 	for _, schedule := range []detrt.Schedule{{Kind: "walk"}, {Kind: "pct", Depth: 2, Window: 64},
@@ -204,7 +204,7 @@ func TestStoppedNodesHoldNoLocks(t *testing.T) {
 		for seed := range uint64(5) {
 			out, err := launch.Output(t.Context(), launch.Spec{Binary: binary, Main: "stop-with-lock",
 				Input: input(seed, schedule), Stderr: &bytes.Buffer{}})
-			const want = "pause loses the lock 0 times\nfreeze loses the lock 0 times\npanic loses the lock 0 times\n"
+			const want = "pause: leaked locks: 0\nfreeze: leaked locks: 0\npanic: leaked locks: 0\n"
 			if err != nil || string(out) != want {
 				t.Errorf("schedule %v, seed %d: output = %q, %v; want %q", schedule, seed, out, err, want)
 			}
@@ -272,11 +272,11 @@ var neededBy = map[string]string{
 	"point-pool":                  "point-pool",
 }
 
-// TestLongEveryPatchIsNeeded omits one patch at a time. The outcomes of its canary must then differ
-// from the outcomes with all patches. Each patch takes a build of the whole
-// program, so the test tries only two. TRIBUNE_CANARIES=all selects all of neededBy; it can also be a
-// comma-separated list of its keys.
-func TestLongEveryPatchIsNeeded(t *testing.T) {
+// TestLongPatchesAreNeeded omits one patch at a time. The outcomes of its canary must then differ
+// from the outcomes with all patches. Each patch takes a build of the whole program, so by default the
+// test tries only two. TRIBUNE_CANARIES selects others: "all" for all of neededBy, or a comma-separated list
+// of its keys.
+func TestLongPatchesAreNeeded(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
 	}
@@ -296,8 +296,8 @@ func TestLongEveryPatchIsNeeded(t *testing.T) {
 				schedule.Kind = "walk"
 			}
 			const watch = 5 * time.Second // some canaries hang without their patch
-			want := fingerprints(t, patched, neededBy[name], 1, schedule, watch)
-			got := fingerprints(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule, watch)
+			want := runPerturbed(t, patched, neededBy[name], 1, schedule, watch)
+			got := runPerturbed(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule, watch)
 			if maps.EqualFunc(want, got, slices.Equal) {
 				t.Errorf("outcomes of canary %s without patch %s = %v, want them to differ from those with the patch",
 					neededBy[name], name, got)

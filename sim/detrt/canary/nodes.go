@@ -282,7 +282,7 @@ func stopWithLock(out io.Writer) {
 		}},
 	}
 	for _, s := range stops {
-		lost := 0
+		leaked := 0
 		for i := range 20 {
 			n := detrt.NewNode(fmt.Sprint(s.name, i), uint64(i))
 			for range 3 {
@@ -301,18 +301,18 @@ func stopWithLock(out io.Writer) {
 			}
 			time.Sleep(10 * time.Millisecond)
 			for range i {
-				runtime.Gosched() // so that some of them start
+				runtime.Gosched() // so that some of the node's goroutines run before the stop
 			}
 			s.stop(n)
 			if !outer.TryLock() {
-				lost++
+				leaked++
 				outer = sync.Mutex{}
 				continue
 			}
 			outer.Unlock()
 			n.Freeze()
 		}
-		fmt.Fprintln(out, s.name, "loses the lock", lost, "times")
+		fmt.Fprintln(out, s.name+": leaked locks:", leaked)
 	}
 }
 

@@ -196,7 +196,7 @@ func closing(n *noise) bool {
 		n.steps(8)
 		if s := conn.get(); s.closing && !s.closed {
 			n.steps(1)
-			bug = conn.get().closed // the rest would be written to a closed connection
+			bug = conn.get().closed // the connection was closed while in use
 		}
 		n.steps(10)
 	})
