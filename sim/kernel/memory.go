@@ -131,7 +131,7 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case flags&unix.MAP_FIXED == 0:
 		addr, err = p.findFree(size)
 	case !p.owns(addr, size):
-		return 0, p.refuseFeature(c, "memory at addresses chosen by the program")
+		return 0, p.refuseFeature(c, "MAP_FIXED mappings outside its address range")
 	}
 	if err != 0 {
 		return 0, err

@@ -135,7 +135,8 @@ func (s *socketSettings) set(id optionID, value int32) {
 	s.values = append(slices.DeleteFunc(s.values, func(v setting) bool { return v.optionID == id }), setting{id, value})
 }
 
-// hasLevel reports whether a socket supports the options of a protocol level, such as IPPROTO_TCP.
+// hasLevel reports whether a socket supports the options of a protocol level. It is true for all levels other than
+// IP, TCP and IPv6.
 func hasLevel(sock socketObject, level int32) bool {
 	s, ok := sock.(*inet)
 	switch level {
@@ -149,8 +150,7 @@ func hasLevel(sock socketObject, level int32) bool {
 	return true
 }
 
-// option returns the description of an option, and refuses the call if the option is unknown or marked as
-// refused.
+// option returns an option's row in options. It refuses the call if the option is unknown or marked as refused.
 func (p *Process) option(c detrt.Call, id optionID) (*option, syscall.Errno) {
 	for i := range options {
 		switch o := &options[i]; {

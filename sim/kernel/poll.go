@@ -51,7 +51,8 @@ func direction(write bool) int {
 	return 0
 }
 
-// pollState returns PollClosing or PollTimeout if a read or a write would fail.
+// pollState returns PollClosing if the descriptor is being closed, PollTimeout if the read or write deadline has
+// passed, and PollReady otherwise.
 func (d *descriptor) pollState(write bool) uintptr {
 	if d.closing {
 		return detrt.PollClosing

@@ -18,7 +18,7 @@ const (
 	userID = 1000
 )
 
-// uname returns the names of the system and the machine.
+// uname returns the system's name and release, and the host name.
 func uname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	var u unix.Utsname
 	copy(u.Sysname[:], "Linux")

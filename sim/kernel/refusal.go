@@ -134,7 +134,7 @@ func creator(dump, goroutine string) string {
 }
 
 // frames parses the part of a dump for one goroutine. Each call has two lines: the function with
-// its arguments, and the file with the line number. The last entry is the go statement that started the goroutine.
+// its arguments, and the file with the line number. The go statement that started the goroutine, if any, comes last.
 func frames(goroutine string) (list []Frame) {
 	call := regexp.MustCompile(`(?m)^(?:created by )?(.+?)(?:\([^()]*\)| in goroutine \d+)\n\t(.+?:\d+)(?: |$)`)
 	for _, m := range call.FindAllStringSubmatch(goroutine, -1) {

@@ -34,7 +34,7 @@ type Options struct {
 	// Programs are the import paths of the programs that nodes run; see sim.Main.Package. If go.mod has a replace
 	// directive for a program's module, the build uses the dependency versions that module requires.
 	Programs []string
-	// Patches are applied in addition to the patches of sim/detrt, for mutants.
+	// Patches are applied in addition to the patches of sim/detrt, for example to build a mutant.
 	Patches []overlay.Patch
 	// Cover lists patterns of the packages that get coverage counters, as for go build -coverpkg. Package
 	// coverage reads them.
@@ -52,8 +52,8 @@ type Options struct {
 // that builds itself keeps its build flags. Concurrent builds are safe: a binary's path in the
 // cache depends on its content, so a running one is never overwritten.
 //
-// SIGINT, SIGTERM and SIGHUP cancel the build, and are then raised again. If the process survives the signal, the
-// error wraps context.Canceled.
+// Unless the process ignores them, SIGINT, SIGTERM and SIGHUP cancel the build, and are then raised again. If the
+// process survives the signal, the error of a canceled build wraps context.Canceled.
 func Build(o Options) (string, error) {
 	binary, s, err := buildUntilSignal(o, 0)
 	if s, ok := s.(syscall.Signal); ok { // raise it again for other handlers; without one it ends this process
@@ -200,7 +200,7 @@ func (t *tool) list(packages ...string) error {
 	}
 	for line := range strings.Lines(string(out)) {
 		parts := strings.Split(strings.TrimRight(line, "\r\n"), "\t")
-		if len(parts) != 4 { // the last one is empty for a vendored module, which has no folder of its own
+		if len(parts) != 4 { // the last field is empty for a vendored module, which has no folder of its own
 			return fmt.Errorf("go list printed %q", line)
 		}
 		t.listed[parts[0]] = parts[1:]

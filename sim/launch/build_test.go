@@ -86,8 +86,8 @@ func TestTagsAreAdded(t *testing.T) {
 
 func TestBuildLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var shown bytes.Buffer
-		log := &buildLog{line: progress.New(&shown), packages: map[string]bool{}}
+		var output bytes.Buffer
+		log := &buildLog{line: progress.New(&output), packages: map[string]bool{}}
 		log.list = func() string { return "runtime\nfmt\nexample.com/x\nexample.com/x [example.com/x.test]\n" }
 		for _, text := range []string{
 			"internal/cpu\nrun", "time\n", "fmt\nexample.com/x [example.com/x.test]\n# example.com/x\n./x.go:1:1: wrong\n",
@@ -103,7 +103,7 @@ func TestBuildLog(t *testing.T) {
 			t.Errorf("buildLog.diagnostics = %q, want %q", got, want)
 		}
 		want := "building (later runs start at once): 2 of 4 packages, about 10 s left\n"
-		if got := shown.String(); !strings.HasPrefix(got, want) {
+		if got := output.String(); !strings.HasPrefix(got, want) {
 			t.Errorf("buildLog printed %q, want the prefix %q", got, want)
 		}
 	})
@@ -111,8 +111,8 @@ func TestBuildLog(t *testing.T) {
 
 func TestBuildLogGivesNoEarlyEstimate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var shown bytes.Buffer
-		log := &buildLog{line: progress.New(&shown), packages: map[string]bool{}}
+		var output bytes.Buffer
+		log := &buildLog{line: progress.New(&output), packages: map[string]bool{}}
 		log.list = func() string { return "a\nb\nc\nd\ne\nf\ng\nh\ni\n" }
 		time.Sleep(time.Hour)
 		log.parseLine("go: downloading example.com/x v1.0.0")
@@ -125,7 +125,7 @@ func TestBuildLogGivesNoEarlyEstimate(t *testing.T) {
 building (later runs start at once): 2 of 9 packages
 building (later runs start at once): 3 of 9 packages, about 40 s left
 `
-		if got := shown.String(); got != want {
+		if got := output.String(); got != want {
 			t.Errorf("buildLog printed:\n%swant:\n%s", got, want)
 		}
 	})
@@ -143,7 +143,7 @@ func TestWithoutDWARF(t *testing.T) {
 	}
 }
 
-func TestBuildEndsWithinTimeoutOfGoTest(t *testing.T) {
+func TestBuildIsCanceledAtTestTimeout(t *testing.T) {
 	timeout := testTimeout([]string{"x.test", "-test.v", "-test.timeout=1ns"})
 	_, _, err := buildUntilSignal(Options{Package: "tribune/sim/detrt/canary"}, timeout)
 	if err == nil || !strings.Contains(err.Error(), "the -timeout of go test (1ns) has expired; repeat the command") {
@@ -197,12 +197,12 @@ esac
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	compiler, err := os.Open(fifo)
+	reader, err := os.Open(fifo)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = compiler.Close() }()
-	if _, err := compiler.Read(make([]byte, 1)); err != nil {
+	defer func() { _ = reader.Close() }()
+	if _, err := reader.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
@@ -213,10 +213,10 @@ esac
 		t.Errorf("buildUntilSignal() in the child printed:\n%s\nwant the interrupt and a canceled build",
 			output.String())
 	}
-	if err := compiler.SetReadDeadline(time.Now().Add(2 * time.Minute)); err != nil {
+	if err := reader.SetReadDeadline(time.Now().Add(2 * time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.ReadAll(compiler); err != nil {
-		t.Errorf("ReadAll(fifo) = %v, want EOF: a process of the build is still running", err)
+	if _, err := io.ReadAll(reader); err != nil {
+		t.Errorf("ReadAll(fifo) = %v, want nil: a process of the build is still running", err)
 	}
 }

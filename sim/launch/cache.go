@@ -16,9 +16,9 @@ import (
 	"tribune/sim/progress"
 )
 
-// The cache has a folder in overlay for each set of patches, with the patched sources, and a folder
-// in bin for each program built with such a set. The newest modification time in a folder is its last use.
-// The folder links holds the symbolic links of outsideModuleCache.
+// In the cache, overlay/ has a folder of patched sources for each set of patches, bin/ has a folder for each program
+// built with such a set, and links/ has the symbolic links of outsideModuleCache. The newest modification time in a
+// folder is its last use.
 const (
 	// maxCacheBytes is the maximum total size of the folders that have not been used for minRetention.
 	maxCacheBytes = 4 << 30
@@ -180,7 +180,7 @@ func awaitLock(ctx context.Context, line *progress.Line, dir string, how int) (u
 			return unlock, err
 		}
 		if line != nil {
-			line.Show(func() string { return "waiting for another process with the same build" })
+			line.Show(func() string { return "waiting for another process that uses the build cache" })
 		}
 		select {
 		case <-ctx.Done():
