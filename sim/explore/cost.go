@@ -6,6 +6,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"tribune/impl/text"
 )
 
 // Cost is what one search needed to find a failure, or to reach its limit.
@@ -34,11 +36,11 @@ func processorTime() (total time.Duration) {
 
 // String describes the cost: "3.1 s, 40 cases", or "more than" that if nothing was found.
 func (c Cost) String() string {
-	text := fmt.Sprintf("%.1f s, %d cases", c.Time.Seconds(), c.Cases)
+	cost := fmt.Sprintf("%.1f s, %s", c.Time.Seconds(), text.Count(c.Cases, "case"))
 	if !c.Found {
-		return "more than " + text
+		return "more than " + cost
 	}
-	return text
+	return cost
 }
 
 // Costs are the costs of one kind of search, repeated with different first cases.
