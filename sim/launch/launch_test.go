@@ -148,15 +148,15 @@ func TestContextKillsChild(t *testing.T) {
 // TestBuildAppliesPatch builds with a patch of the module and checks its effect.
 func TestBuildAppliesPatch(t *testing.T) {
 	binary, err := launch.Build(launch.Options{Package: "tribune/sim/launch", Test: true, Patches: []overlay.Patch{{
-		Name: "polite", Why: "shows that the module can be patched",
-		File: "tribune/sim/launch/child.go", Old: `no function %q`, New: `alas, no function %q`,
+		Name: "error-text", Why: "shows that the module can be patched",
+		File: "tribune/sim/launch/child.go", Old: `no function %q`, New: `patched: no function %q`,
 	}}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var stderr bytes.Buffer
 	_, err = launch.Output(t.Context(), launch.Spec{Binary: binary, Main: "nonsense", Stderr: &stderr})
-	if err == nil || !strings.Contains(stderr.String(), "alas, no function") {
+	if err == nil || !strings.Contains(stderr.String(), "patched: no function") {
 		t.Errorf("Output() = %v, want a failure with the patched message; stderr:\n%s", err, stderr.String())
 	}
 }

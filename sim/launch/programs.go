@@ -130,7 +130,7 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 		}
 		pos := int(parsed.Name.Pos()) - 1
 		patches = append(patches, overlay.Patch{
-			Name: "program " + program + " " + filepath.Base(file), Why: "Go imports no package main",
+			Name: "program " + program + " " + filepath.Base(file), Why: "a package main cannot be imported",
 			File: program + "/" + filepath.Base(file), Old: text,
 			New: text[:pos] + linkedPackage + text[pos+len("main"):],
 		})

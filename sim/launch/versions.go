@@ -219,7 +219,7 @@ func (v *versions) keepReplacements(program *tool, test goMod) error {
 
 // drop unpins a module, so that the go command selects its version, and records why in a note.
 func (v *versions) drop(path, why string) {
-	v.notes = append(v.notes, fmt.Sprintf("the test has a newer version of %v than the program: %s",
+	v.notes = append(v.notes, fmt.Sprintf("%v is not pinned, so the test may use a newer version: %s",
 		v.pins[path].moduleVersion, why))
 	v.edits = append(v.edits, "-require="+v.pins[path].String())
 	delete(v.pins, path)

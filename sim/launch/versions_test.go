@@ -58,48 +58,48 @@ func serveModules(t *testing.T, modules ...moduleVersion) {
 
 func TestProgramKeepsItsVersions(t *testing.T) {
 	serveModules(t,
-		moduleVersion{"lib.test/raised", "v1.0.0"}, moduleVersion{"lib.test/raised", "v1.1.0"},
-		moduleVersion{"lib.test/chosen", "v1.0.0"}, moduleVersion{"lib.test/chosen", "v1.2.0"},
-		moduleVersion{"lib.test/own", "v1.0.0"})
+		moduleVersion{"lib.test/shared", "v1.0.0"}, moduleVersion{"lib.test/shared", "v1.1.0"},
+		moduleVersion{"lib.test/override", "v1.0.0"}, moduleVersion{"lib.test/override", "v1.2.0"},
+		moduleVersion{"lib.test/exclusive", "v1.0.0"})
 	dir := t.TempDir()
 	files := map[string]string{
-		"harness/go.mod": "module harness.test\ngo 1.21\nrequire lib.test/raised v1.1.0\n",
+		"harness/go.mod": "module harness.test\ngo 1.21\nrequire lib.test/shared v1.1.0\n",
 		"harness/h.go":   "package harness\n",
 		"local/go.mod":   "module lib.test/local\ngo 1.21\n",
 		"local/lib.go":   "package lib\n",
-		"mine/go.mod": `module mine.test/v2
+		"app/go.mod": `module app.test/v2
 go 1.21
 require (
-	lib.test/chosen v1.0.0
+	lib.test/exclusive v1.0.0
 	lib.test/local v0.0.0
-	lib.test/own v1.0.0
-	lib.test/raised v1.0.0
+	lib.test/override v1.0.0
+	lib.test/shared v1.0.0
 )
 replace lib.test/local => ../local
 `,
-		"mine/main.go": `package main
-import (_ "lib.test/chosen"; _ "lib.test/local"; _ "lib.test/own"; _ "lib.test/raised")
+		"app/main.go": `package main
+import (_ "lib.test/override"; _ "lib.test/local"; _ "lib.test/exclusive"; _ "lib.test/shared")
 func main() {}
 `,
-		"mine/world/go.mod": `module mine.test/v2/world
+		"app/world/go.mod": `module app.test/v2/world
 go 1.26
 require harness.test v0.0.0
 replace harness.test => ../../harness
-replace mine.test/v2 => ../
-replace lib.test/chosen => lib.test/chosen v1.2.0
+replace app.test/v2 => ../
+replace lib.test/override => lib.test/override v1.2.0
 `,
-		"mine/world/w.go": "package world\nimport _ \"harness.test\"\n",
+		"app/world/w.go": "package world\nimport _ \"harness.test\"\n",
 	}
 	writeFiles(t, dir, files)
-	testTool, err := findTool(module{"mine.test/v2/world", filepath.Join(dir, "mine/world")})
+	testTool, err := findTool(module{"app.test/v2/world", filepath.Join(dir, "app/world")})
 	if err != nil {
 		t.Fatal(err)
 	}
 	// Write the program's go.sum.
-	if _, err := testTool.in(filepath.Join(dir, "mine")).run("mod", "download", "all"); err != nil {
+	if _, err := testTool.in(filepath.Join(dir, "app")).run("mod", "download", "all"); err != nil {
 		t.Fatal(err)
 	}
-	v, err := testTool.programVersions(Options{Programs: []string{"mine.test/v2"}}, nil)
+	v, err := testTool.programVersions(Options{Programs: []string{"app.test/v2"}}, nil)
 	if err != nil || v == nil {
 		t.Fatalf("programVersions() = %v, %v; want versions to pin", v, err)
 	}
@@ -107,7 +107,7 @@ replace lib.test/chosen => lib.test/chosen v1.2.0
 	if err != nil {
 		t.Fatal(err)
 	}
-	packages, err := pinned.listPackages("mine.test/v2", "mine.test/v2/world")
+	packages, err := pinned.listPackages("app.test/v2", "app.test/v2/world")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,9 +119,9 @@ replace lib.test/chosen => lib.test/chosen v1.2.0
 		godebug += p.DefaultGODEBUG
 	}
 	want := map[string]string{
-		"lib.test/raised": "lib.test/raised@v1.0.0", "lib.test/own": "lib.test/own@v1.0.0",
-		"lib.test/local":  filepath.Join(dir, "local"),
-		"lib.test/chosen": "lib.test/chosen@v1.2.0", // the test's go.mod decides
+		"lib.test/shared": "lib.test/shared@v1.0.0", "lib.test/exclusive": "lib.test/exclusive@v1.0.0",
+		"lib.test/local":    filepath.Join(dir, "local"),
+		"lib.test/override": "lib.test/override@v1.2.0", // the test's go.mod decides
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("listPackages() with pinned versions: modules = %v, want %v", got, want)
@@ -129,7 +129,7 @@ replace lib.test/chosen => lib.test/chosen v1.2.0
 	if !strings.Contains(godebug, "httpmuxgo121=1") || strings.Contains(godebug, "asynctimerchan") {
 		t.Errorf("listPackages(): DefaultGODEBUG = %q, want Go 1.21's defaults without asynctimerchan", godebug)
 	}
-	for _, name := range []string{"mine/go.mod", "mine/world/go.mod"} {
+	for _, name := range []string{"app/go.mod", "app/world/go.mod"} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(text) != files[name] {
 			t.Errorf("after pinned(), %s = %q, %v; want it unchanged: %q", name, text, err, files[name])
 		}
@@ -151,7 +151,7 @@ func TestRelaxUnpinsOnlyModulesThatBreakTheBuild(t *testing.T) {
 	for _, c := range []struct{ failure, kept string }{
 		{"# tribune/sim/kernel\nstat.go:1:1: undefined: unix.Statx", "x.test/net"},
 		{"a.go:1:1: module x.test/net@latest found, but does not contain package x.test/net/idna\n", "x.test/sys"},
-		{"# mine.test\nmain.go:1:1: undefined: unix.Typo", "x.test/net x.test/sys"},
+		{"# app.test\nmain.go:1:1: undefined: unix.Typo", "x.test/net x.test/sys"},
 	} {
 		v := versions{pins: map[string]listedModule{
 			"x.test/sys": *moduleAt("x.test/sys", "v0.1.0"), "x.test/net": *moduleAt("x.test/net", "v0.1.0"),
@@ -159,7 +159,8 @@ func TestRelaxUnpinsOnlyModulesThatBreakTheBuild(t *testing.T) {
 		relaxed := v.relax(c.failure, test)
 		kept := strings.Join(slices.Sorted(maps.Keys(v.pins)), " ")
 		if kept != c.kept || relaxed != (len(v.pins) < 2) || len(v.notes) != 2-len(v.pins) {
-			t.Errorf("relax(%q) = %v, keeps %q with the notes %q; want it to keep %q",
+			t.Errorf("relax(%q) = %v, keeps %q with the notes %q; want it to keep %q, "+
+				"add a note for each unpinned module, and report whether there is one",
 				c.failure, relaxed, kept, v.notes, c.kept)
 		}
 	}

@@ -158,8 +158,8 @@ func (c Curve) Rise() (from, to Point, ok bool) {
 	return from, to, ok
 }
 
-// likelyThreshold is the minimum lower confidence bound of the first point at which Summary says that a failure was
-// likely from the start.
+// likelyThreshold is the probability from which a failure counts as likely. Summary compares it with the lower
+// confidence bound of the first point.
 const likelyThreshold = 0.25
 
 // Summary describes the curve in one sentence.

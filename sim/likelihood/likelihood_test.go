@@ -62,7 +62,7 @@ func TestSummary(t *testing.T) {
 		o := likelihood.Options{End: 10 * time.Second, Futures: c.futures, Fails: failing(c.probability)}
 		curve, err := likelihood.Estimate(t.Context(), o)
 		if got := curve.Summary(); err != nil || !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: Summary() = %q (%v), want %q\n%s", c.name, got, err, c.want, curve.Table())
+			t.Errorf("%s: Summary() = %q (%v), want the prefix %q\n%s", c.name, got, err, c.want, curve.Table())
 		}
 		o.Parallel = 4
 		if got, _ := likelihood.Estimate(t.Context(), o); !slices.Equal(got, curve) {
