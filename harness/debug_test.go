@@ -77,7 +77,7 @@ func TestStateIsRecorded(t *testing.T) {
 		t.Errorf("Replay(): leaders = %s, want the prefix n m m n m", got)
 	}
 	for _, want := range []string{`"term":2,"role":"leader"`,
-		`For 10s faults are injected:\n      4.000s  kill -9 of the current leader`} {
+		`For 10s, faults are injected:\n      4.000s  kill -9 of the current leader`} {
 		if !strings.Contains(page.String(), want) {
 			t.Errorf("Replay() wrote a page that does not contain %s", want)
 		}

@@ -26,10 +26,12 @@ func All() []Mutant { return mutants.All() }
 func Escaped() []Mutant { return mutants.Escaped() }
 
 // Deprecated: Use [mutants.Halved].
-func Halved(kept, now Rate) bool { return mutants.Halved(kept, now) }
+func Halved(baseline, current Rate) bool { return mutants.Halved(baseline, current) }
 
 // Deprecated: Use [mutants.Median].
-func Median(caught []time.Duration, of int) (time.Duration, bool) { return mutants.Median(caught, of) }
+func Median(caught []time.Duration, total int) (time.Duration, bool) {
+	return mutants.Median(caught, total)
+}
 
 // Deprecated: Use [mutants.NewFirst].
 func NewFirst(m Mutant, trials []Trial) (First, bool) { return mutants.NewFirst(m, trials) }
@@ -41,7 +43,7 @@ func NewRate(m Mutant, trials []Trial) Rate { return mutants.NewRate(m, trials) 
 func ReadRates(file string) (Rates, error) { return mutants.ReadRates(file) }
 
 // Deprecated: Use [mutants.Rows].
-func Rows(measured Rates, some []Mutant) string { return mutants.Rows(measured, some) }
+func Rows(measured Rates, list []Mutant) string { return mutants.Rows(measured, list) }
 
 // Deprecated: Use [mutants.Table].
 func Table(measured Rates) string { return mutants.Table(measured) }

@@ -78,7 +78,7 @@ func (c *checker) all(end time.Duration) {
 			c.fail("", "a partition of shape %q needs target", f.Shape)
 		}
 		if f.Shape == "bridge" && c.topology.isSite(f.Target) {
-			c.fail("target", "target: a bridge is one node, and %s has several", f.Target)
+			c.fail("target", "target: a bridge is one node, but %s is a group of nodes", f.Target)
 		}
 		if f.dividesAll() && f.Target != "" {
 			c.fail("target", "target: a partition of shape %q divides all nodes, and takes no target", f.Shape)
@@ -87,7 +87,7 @@ func (c *checker) all(end time.Duration) {
 	if f.Cuts != "" {
 		c.oneOf("cuts", "cuts", f.Cuts, []string{inward, outward})
 		if f.Shape != "one-way" {
-			c.fail("cuts", "cuts: only a partition of shape \"one-way\" has a direction")
+			c.fail("cuts", "cuts: only a partition of shape \"one-way\" takes it")
 		}
 	}
 	c.groups()
@@ -154,7 +154,7 @@ func (c *checker) fields(kind Kind) {
 // notNegative checks the field by, which may be negative only for a clock jump.
 func (c *checker) notNegative() {
 	if c.fault.By.Duration < 0 {
-		c.fail("by", "by: %v is negative; only a clock jumps back", c.fault.By)
+		c.fail("by", "by: %v is negative; only clock-jump allows that", c.fault.By)
 	}
 }
 

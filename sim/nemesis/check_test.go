@@ -12,7 +12,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// invalidFault is a fault and the problem that Check finds, as "field: text".
+// invalidFault is a fault and the text of the problem that Check finds, which begins with its field and a colon.
+// For a problem without a field, want is ": " and the text.
 type invalidFault struct {
 	want  string
 	fault nemesis.Fault
@@ -68,14 +69,14 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 		{`rate: NaN of true time is not between 0.1 and 10`, timed("clock-drift", "n1", 0, 0, rate(math.NaN()))},
 		{`by: 1000000h0m0s is a jump of more than 100 years`, timed("clock-jump", "n1", 0, 0, by(1000000*time.Hour))},
 		{`by: 2h0m0s is more than 1h0m0s`, timed("slow-link", "n1", 0, 0, by(2*time.Hour))},
-		{`by: -1s is negative; only a clock jumps back`, timed("disk-slow", "n1", 0, 0, by(-time.Second))},
+		{`by: -1s is negative; only clock-jump allows that`, timed("disk-slow", "n1", 0, 0, by(-time.Second))},
 		{`size: no packet has more than 65536 bytes, so none would be lost`, timed("gray", "n1", 0, 0, size(70000))},
 		{`size: -1 is negative`, timed("gray", "n1", 0, 0, size(-1))},
 		{`size: 2000000 bits exceed the limit of 1000000`, timed("bit-rot", "n1", 0, 0, size(2000000))},
 	})
 }
 
-func TestCheckTriggers(t *testing.T) {
+func TestCheckTriggeredFaults(t *testing.T) {
 	every := func(f *nemesis.Fault) { f.Every.Duration = time.Second }
 	checkInvalid(t, []invalidFault{
 		{`times: 200000 injections exceed the limit of 10000`, fault("kill", "here", "greets", 0, times(200000))},
@@ -134,7 +135,7 @@ func TestCheckPartitions(t *testing.T) {
 	checkInvalid(t, []invalidFault{
 		{`cuts: "up" is not one of in, out; did you mean "in"?`,
 			nemesis.Fault{Kind: "partition", Shape: "one-way", Target: "n1", Cuts: "up"}},
-		{`cuts: only a partition of shape "one-way" has a direction`,
+		{`cuts: only a partition of shape "one-way" takes it`,
 			nemesis.Fault{Kind: "partition", Shape: "isolate", Target: "n1", Cuts: "in"}},
 		{`target: a partition of shape "ring" divides all nodes, and takes no target`,
 			nemesis.Fault{Kind: "partition", Shape: "ring", Target: "n1"}},
@@ -146,7 +147,7 @@ func TestDescriptions(t *testing.T) {
 		"when a node greets another: kill -9 of the node on the other side": fault("kill", "peer", "greets", 0),
 		"20ms after n1 logs a line (counted), for the 3rd time, from 1s on: kill -9 of n3": fault("kill", "n3", "logged", 0,
 			line("counted"), of("n1"), at(time.Second), nth(3), delay(20*ms)),
-		"when the first that runs has written to a file count: power failure of that node": fault("power", "here",
+		"when the first live node has written to a file count: power failure of that node": fault("power", "here",
 			"file-write-after", 0, file("count"), of("first")),
 		"when another fault begins (n1): n2 is paused": fault("pause", "n2",
 			"fault-begins", 0, line("n1")),
@@ -159,6 +160,7 @@ func TestDescriptions(t *testing.T) {
 }
 
 func TestHowLong(t *testing.T) {
+	// Leading and trailing spaces only make the keys distinct.
 	for want, f := range map[string]nemesis.Fault{
 		"for 10s":                             timed("pause", "n1", time.Second, 10*time.Second),
 		"until the fault phase ends at 1m0s":  timed("pause", "n1", time.Second, 0),
@@ -169,7 +171,7 @@ func TestHowLong(t *testing.T) {
 	} {
 		s := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
 		if got := topology().HowLong(s, time.Minute); got != strings.TrimSpace(want) {
-			t.Errorf("HowLong(%s for %v) = %q, want %q", f.Kind, f.For, got, want)
+			t.Errorf("HowLong(%s for %v) = %q, want %q", f.Kind, f.For, got, strings.TrimSpace(want))
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (c Topology) Plan(injections []Injection, end time.Duration) string {
 		}
 		fmt.Fprintf(&timed, "  %9.3fs  %s\n", s.Begin.Seconds(), text)
 	}
-	text := fmt.Sprintf("For %v faults are injected:\n", Duration{Duration: end})
+	text := fmt.Sprintf("For %v, faults are injected:\n", Duration{Duration: end})
 	if timed.Len()+triggered.Len() == 0 {
 		return text + "  none\n"
 	}

@@ -130,7 +130,8 @@ func TestOnceRepeatsInjection(t *testing.T) {
 		want := topology().Describe(s, s.Hits)
 		got := topology().Describe(single[0], single[0].Hits)
 		if len(single) != 1 || single[0].Begin != s.Begin || got != want {
-			t.Errorf("Once() fires at %v: %s\nwant %v: %s", single[0].Begin, got, s.Begin, want)
+			t.Errorf("Once() has %d injections, the first at %v: %s\nwant 1, at %v: %s",
+				len(single), single[0].Begin, got, s.Begin, want)
 		}
 	}
 }
@@ -149,7 +150,7 @@ func TestBridgeIsOneNode(t *testing.T) {
 func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
 	c := nemesis.Topology{Servers: []string{"s1", "s2", "s3", "s4", "s5"}, Others: []string{"a1", "a2", "a3", "a4", "a5"}}
 	for _, bridge := range []string{"s1", "a1"} {
-		partitioned := map[string]bool{}
+		cutSets := map[string]bool{}
 		for seed := range uint64(20) {
 			s := c.Draw([]nemesis.Fault{{Kind: "partition", Shape: "bridge", Target: bridge}}, seed, time.Minute)[0]
 			cuts := simnet.Bridge(s.Hits[0], s.Order[:]...)
@@ -170,10 +171,10 @@ func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
 			if got := [2]int{len(links[0]), len(links[1])}; got != want {
 				t.Errorf("seed %d: the bridge %s cuts the links %v, want %v links", seed, bridge, links, want)
 			}
-			partitioned[fmt.Sprint(links)] = true
+			cutSets[fmt.Sprint(links)] = true
 		}
-		if len(partitioned) < 5 {
-			t.Errorf("Draw() with 20 seeds gave the halves %v, want at least 5 different ones", partitioned)
+		if len(cutSets) < 5 {
+			t.Errorf("Draw() with 20 seeds cut the sets of links %v, want at least 5 different ones", cutSets)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func (c *checker) groups() {
 		return
 	}
 	if f.Shape != "" || f.Target != "" || f.otherEnd() != "" {
-		c.fail("groups", "groups: they name all sides of the partition; leave out shape, target, with and to")
+		c.fail("groups", "groups: cannot be combined with 'shape', 'target', 'with' or 'to'")
 	}
 	known := c.topology.members()
 	for _, s := range c.topology.Sites {

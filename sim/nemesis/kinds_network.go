@@ -243,7 +243,7 @@ func gray() Kind {
 	}
 }
 
-// minBandwidth is the smallest bandwidth of a throttled link, in bits per second. A full packet then takes 12 s.
+// minBandwidth is the smallest bandwidth of a throttled link, in bits per second. At this rate, 1500 bytes take 12 s.
 const minBandwidth = 1000
 
 func throttle() Kind {

@@ -123,7 +123,7 @@ type cluster struct {
 func topology() nemesis.Topology {
 	return nemesis.Topology{
 		Servers: []string{"n1", "n2", "n3"},
-		Roles:   []nemesis.Role{{Name: "first", Words: "the first that runs"}, {Name: "rest", ComplementOf: "first"}},
+		Roles:   []nemesis.Role{{Name: "first", Words: "the first live node"}, {Name: "rest", ComplementOf: "first"}},
 		Kinds:   []nemesis.Kind{{Name: "broken", Instant: true, Words: "the code of the fault panics"}},
 		Points: []nemesis.Trigger{{
 			Name: "greets", About: "greets another",
@@ -200,7 +200,7 @@ func countIn(ctx context.Context, file string, h host.Host, log *slog.Logger) er
 		}
 		log.Info("counted", "n", n)
 		if err := h.FS().SyncDir("/"); err != nil {
-			log.Warn("names may be lost")
+			log.Warn("directory sync failed")
 		}
 	}
 }

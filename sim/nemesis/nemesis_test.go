@@ -299,7 +299,7 @@ func severityCases() map[string]testCase {
 			check: func(s *fixture) {
 				failed := 0
 				for _, e := range s.events {
-					if e.Kind == trace.Log && e.Text == "WARN names may be lost" {
+					if e.Kind == trace.Log && e.Text == "WARN directory sync failed" {
 						failed++
 					}
 				}

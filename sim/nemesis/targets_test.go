@@ -103,7 +103,7 @@ func TestCheckGroups(t *testing.T) {
 		{`groups: n1 is named twice`, sides("n1, n2 | n1")},
 		{`groups: a side has no nodes`, sides("n1 |")},
 		{`groups: all nodes are on one side; write the sides as in [[a, b], [c]]`, sides("n1, n2, n3")},
-		{`groups: they name all sides of the partition; leave out shape, target, with and to`,
+		{`groups: cannot be combined with 'shape', 'target', 'with' or 'to'`,
 			nemesis.Fault{Kind: "partition", Groups: "n1", Shape: "halves"}},
 		{`groups: a fault of kind "kill" takes no groups`, nemesis.Fault{Kind: "kill", Target: "n1", Groups: "n1"}},
 	})
