@@ -52,8 +52,8 @@ func testCases() map[string]testCase {
 	return all
 }
 
-// observerCases are the test cases for TestObserversDoNotChangeRun: triggers that never fire, and runs with and
-// without a recorder.
+// observerCases are the test cases for TestObserversDoNotChangeRun: faults that are never injected, and runs with
+// and without a recorder.
 func observerCases() map[string]testCase {
 	return map[string]testCase{
 		"observes a disk": {
@@ -228,7 +228,7 @@ func linkCases() map[string]testCase {
 	role := link("partition", "first", func(f *nemesis.Fault) { f.With = "random" })
 	role.check = func(s *fixture) {
 		if log := s.nemesis.Log(); len(log) != 1 || log[0].Nodes[0] != "n1" || log[0].Nodes[1] == "n1" {
-			s.errorf("Log() = %+v, want one injection, on a link from n1 to another node", log)
+			s.errorf("Log() = %+v, want one injection, on a link between n1 and another node", log)
 		}
 	}
 	endless := testCase{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}

@@ -12,7 +12,7 @@ import (
 	"tribune/sim/simnet"
 )
 
-// panics are test cases in which code of the simulator panics. Each name is expected in the first line of stderr.
+// panics are test cases in which a fault or a network rule panics. Each name is expected in the first line of stderr.
 func panics() map[string]testCase {
 	return map[string]testCase{
 		"the fault broken panics: no such file": {

@@ -43,17 +43,17 @@ func Moments(hits []Hit, injected []FaultRecord) []explore.Moment {
 		last.Features = append(last.Features, state)
 	}
 	count := map[string]int{}
-	repeated := func(at time.Duration, what string) {
+	countOccurrence := func(at time.Duration, what string) {
 		count[what]++
 		if n := count[what]; n&(n-1) == 0 {
 			reach(at, fmt.Sprintf("%s ×%d", what, n))
 		}
 	}
 	for _, s := range injected {
-		repeated(s.At, "fault "+s.label())
+		countOccurrence(s.At, "fault "+s.label())
 	}
 	for i, p := range hits {
-		repeated(p.At, p.Point)
+		countOccurrence(p.At, p.Point)
 		for _, s := range injected {
 			if s.At <= p.At && (p.At <= s.Until || s.Until == 0) {
 				reach(p.At, p.Point+" during "+s.label())

@@ -46,7 +46,7 @@ func NewRecorder(c Topology, limit int) *Recorder {
 	return r
 }
 
-// Attach connects the recorder to a world without nodes.
+// Attach connects the recorder to a world. Call it before the first node is added.
 func (r *Recorder) Attach(w *sim.World) {
 	w.Observe(slog.LevelDebug, r.event)
 	w.ObserveDisks(func(n *sim.Node, o simdisk.Operation) <-chan struct{} {
@@ -97,14 +97,14 @@ func (r *Recorder) record(watch int, at time.Duration, node string) {
 	}
 }
 
-// Anchors returns variants of f that start at a trigger instead of a fixed time. f was injected once, at the time
-// injected, into the node target. There is one variant for each hit that preceded the injection by at most limit.
+// Anchors returns variants of f that start at a trigger instead of a fixed time. at and target are the time and the
+// node of f's only injection. There is one variant for each hit that preceded the injection by at most limit.
 // They are sorted by Hit.Nth, so that rare triggers come first, and then by closeness to the injection. If target
 // itself hit the trigger and f has a target, the variant's target is "here".
-func Anchors(f Fault, injected time.Duration, target string, hits []Hit, limit time.Duration) []Fault {
+func Anchors(f Fault, at time.Duration, target string, hits []Hit, limit time.Duration) []Fault {
 	var near []Hit
 	for _, p := range hits {
-		if after := injected - p.At; after >= 0 && after <= limit {
+		if after := at - p.At; after >= 0 && after <= limit {
 			near = append(near, p)
 		}
 	}
@@ -117,7 +117,7 @@ func Anchors(f Fault, injected time.Duration, target string, hits []Hit, limit t
 		a.At = Duration{}
 		a.Every = Duration{}
 		a.Jitter = Duration{}
-		a.Aim = TriggerCondition{On: p.Point, Of: p.Node, Nth: p.Nth, After: Duration{Duration: injected - p.At}}
+		a.Aim = TriggerCondition{On: p.Point, Of: p.Node, Nth: p.Nth, After: Duration{Duration: at - p.At}}
 		if target == p.Node && a.Target != "" {
 			a.Target = here
 		}

@@ -19,7 +19,7 @@ func (c Topology) Smaller(faults []Fault, seed uint64, end time.Duration) []shri
 // FewerKinds lists variations with fewer kinds of faults. Most failures need only one or two kinds,
 // so this reduces many faults quickly. It returns none for fewer than eight faults, or for a single kind.
 func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
-	const minFaults = 8 // with fewer, faults are removed one by one
+	const minFaults = 8
 	var names []string
 	for _, f := range faults {
 		if !slices.Contains(names, f.Kind) {
@@ -58,8 +58,8 @@ func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink
 func Simpler(faults []Fault) []shrink.Candidate[[]Fault] {
 	s := reductions{faults: faults}
 	s.withoutDetails()
-	s.shorter()
-	s.earlier()
+	s.shorten()
+	s.moveEarlier()
 	s.roundDown()
 	return s.all
 }
@@ -93,7 +93,7 @@ func (s *reductions) splitRepeated(injections []Injection) {
 				single = append(single, injection.Once())
 			}
 		}
-		s.add(fmt.Sprintf("%s: %d separate injections", s.faults[i].Kind, len(single)),
+		s.add(fmt.Sprintf("%s: one fault per injection (%d)", s.faults[i].Kind, len(single)),
 			slices.Concat(s.faults[:i], single, s.faults[i+1:]))
 	}
 }
@@ -125,8 +125,8 @@ func (s Injection) Once() Fault {
 // minDuration is the minimum duration of a shortened fault.
 const minDuration = 10 * time.Millisecond
 
-// shorter reduces the durations of faults.
-func (s *reductions) shorter() {
+// shorten reduces the durations of faults.
+func (s *reductions) shorten() {
 	for i, f := range s.faults {
 		original := f.For.Duration
 		for _, length := range []time.Duration{minDuration, original / 4, original / 2} {
@@ -161,8 +161,8 @@ func (s *reductions) withoutDetails() {
 	}
 }
 
-// earlier moves faults to earlier times, since a shorter run is easier to read.
-func (s *reductions) earlier() {
+// moveEarlier moves faults to earlier times, since a shorter run is easier to read.
+func (s *reductions) moveEarlier() {
 	for i, f := range s.faults {
 		original := f.At.Duration
 		for _, at := range []time.Duration{earliestFault, original / 2, original * 3 / 4} {

@@ -36,7 +36,7 @@ func Follower() Role {
 // Cluster is the program under test, as far as faults involve it. Unless stated otherwise, its
 // methods are called from goroutines of the world.
 type Cluster interface {
-	// Who returns the node with the named role, or the node that log lines identify by name (see
+	// Who returns the node with the named role, or the node that name stands for in log lines (see
 	// EventMatch); "" for none. It may be called from goroutines of nodes, with locks of the
 	// world held, so it must not use the network or disks.
 	Who(name string) string

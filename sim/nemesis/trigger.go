@@ -40,8 +40,8 @@ const (
 	servers = "servers"
 )
 
-// armed is a fault that waits for its trigger.
-type armed struct {
+// armedFault is a fault that waits for its trigger.
+type armedFault struct {
 	fault   string // the fault's ID
 	watch   *Watch
 	nodes   []string    // the nodes whose hits count
@@ -54,14 +54,14 @@ type armed struct {
 type triggers struct {
 	nemesis *Nemesis
 	mu      detrt.Mutex
-	all     []*armed
+	all     []*armedFault
 }
 
 // Arm arms the injections with a trigger. It observes the trace and the disks only if a trigger needs them.
 // Call it once, before the first node is added.
 func (n *Nemesis) Arm(injections []Injection) {
 	t := &triggers{nemesis: n}
-	byFault := map[string]*armed{}
+	byFault := map[string]*armedFault{}
 	level := slog.LevelInfo
 	events := false
 	disks := false
@@ -96,12 +96,12 @@ func (n *Nemesis) Arm(injections []Injection) {
 	}
 }
 
-func (c Topology) arm(s Injection) *armed {
+func (c Topology) arm(s Injection) *armedFault {
 	p, ok := c.trigger(s.On)
 	if !ok {
 		panic(fmt.Sprintf("nemesis: unknown trigger %q: the fault was not checked", s.On))
 	}
-	m := &armed{fault: s.ID, watch: NewWatch(p, s.File, s.Line)}
+	m := &armedFault{fault: s.ID, watch: NewWatch(p, s.File, s.Line)}
 	m.nodes, m.role = c.nodesOf(s.Of)
 	return m
 }
@@ -190,7 +190,7 @@ func (t *triggers) inject(delay time.Duration, injections []Injection, done chan
 }
 
 // hit counts a hit by a node, and returns the injection that is due, if any. peerName comes from Watch.Event.
-func (t *triggers) hit(m *armed, node, peerName string) (s Injection, due bool) {
+func (t *triggers) hit(m *armedFault, node, peerName string) (s Injection, due bool) {
 	n := t.nemesis
 	now := n.world.Now()
 	first := slices.IndexFunc(m.waiting, func(s Injection) bool { return s.armedAt(now) })
@@ -220,7 +220,7 @@ func (t *triggers) hit(m *armed, node, peerName string) (s Injection, due bool) 
 }
 
 // counts reports whether the node's hits count for the fault.
-func (m *armed) counts(n *Nemesis, node string) bool {
+func (m *armedFault) counts(n *Nemesis, node string) bool {
 	switch {
 	case m.watch.trigger.World:
 		return true

@@ -59,7 +59,7 @@ func Triggers() []Trigger {
 	return slices.Concat([]Trigger{
 		event("process-start", "starts its process", EventMatch{Kind: trace.Life, Text: `^start `}),
 		event("process-stop", "is asked to stop", EventMatch{Kind: trace.Life, Text: `^stop$`}),
-		event("process-exit", "has a process that exits on its own", EventMatch{Kind: trace.Life, Text: `^(exit|panic)`}),
+		event("process-exit", "has a process that exits or panics", EventMatch{Kind: trace.Life, Text: `^(exit|panic)`}),
 		event("process-killed", "is killed or loses power",
 			EventMatch{Kind: trace.Life, Text: `^(kill|power failure)`}),
 		event("process-paused", "is paused", EventMatch{Kind: trace.Life, Text: `^pause`}),
@@ -128,7 +128,7 @@ type Watch struct {
 	last       map[string]string // by node: the last text of the group of DiskMatch.Changed
 }
 
-// NewWatch returns a watch for a trigger, a file pattern and a regular expression for lines; both
+// NewWatch returns a watch for a trigger, a file pattern and a regular expression for lines. file and line
 // may be empty. It panics if an expression is invalid; Topology.Check and Topology.CheckTriggers find such errors.
 func NewWatch(p Trigger, file, line string) *Watch {
 	w := &Watch{trigger: p, file: p.Disk.File, last: map[string]string{}}

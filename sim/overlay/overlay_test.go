@@ -41,8 +41,8 @@ func sources(t *testing.T) (Roots, string) {
 	}, filepath.Join(dir, "out")
 }
 
-// replaced returns the new text of each file in the overlay, by the file's original path.
-func replaced(t *testing.T, r Result) map[string]string {
+// readOverlay returns the new text of each file in the overlay, by the file's original path.
+func readOverlay(t *testing.T, r Result) map[string]string {
 	t.Helper()
 	b, err := os.ReadFile(r.Overlay)
 	if err != nil {
@@ -75,7 +75,7 @@ func TestPatchStandardLibraryAndModule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := replaced(t, r)
+	got := readOverlay(t, r)
 	for name, want := range map[string]string{
 		"go/src/runtime/proc.go": "package runtime\n\nfunc a() { d() }\n\nfunc b() { d() }\n",
 		"go/src/runtime/new.go":  "package runtime\n\nfunc c() {}\n",
@@ -108,7 +108,7 @@ func TestPatchLibrary(t *testing.T) {
 			t.Errorf("after Write(), %s = %q, %v; want %q in it", name, b, err, want)
 		}
 	}
-	if got := replaced(t, r); len(got) != 0 {
+	if got := readOverlay(t, r); len(got) != 0 {
 		t.Errorf("Write() put %v in the overlay, want no files of a library", got)
 	}
 	if _, err := os.Stat(filepath.Join(copied, "sub", "sub_test.go")); err == nil {
@@ -146,7 +146,7 @@ func TestPatchReplacedLibrary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := replaced(t, r)[filepath.Join(filepath.Dir(out), "lib@v1", "raft.go")]
+	text := readOverlay(t, r)[filepath.Join(filepath.Dir(out), "lib@v1", "raft.go")]
 	if !strings.Contains(text, "y = 2") || r.Modfile != "" {
 		t.Errorf("Write(): patched file = %q, modfile %q; want y = 2 and no modfile", text, r.Modfile)
 	}

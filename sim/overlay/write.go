@@ -65,7 +65,7 @@ type writer struct {
 	dir       string
 	roots     Roots
 	text      map[string]string // patched text by file
-	libraries map[string]string // root directories of patched libraries, by module
+	libraries map[string]string // root directories of patched libraries in the module cache, by module
 }
 
 func (w *writer) copies() string { return filepath.Join(cmp.Or(w.roots.Copies, w.dir), "modules") }
@@ -203,7 +203,7 @@ func (w *writer) write() (Result, error) {
 	return r, err
 }
 
-// modfile writes a copy of the module's go.mod that replaces each patched library, and its go.sum
+// modfile writes a copy of the module's go.mod that replaces each copied library, and its go.sum
 // beside it, as the go tool expects.
 func (w *writer) modfile(file string) error {
 	original := cmp.Or(w.roots.Modfile, filepath.Join(w.roots.Dir, "go.mod"))

@@ -26,8 +26,8 @@ type Line struct {
 	interval time.Duration
 
 	mu    sync.Mutex // guards the fields below
-	last  time.Time  // time of the last update
-	shown bool       // there is a line to update
+	last  time.Time  // time of the last update, or of New
+	shown bool       // the line is on the terminal
 }
 
 // New returns a line of progress for a terminal or any other writer.
