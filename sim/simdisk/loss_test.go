@@ -33,7 +33,7 @@ func syncFile(t rapid.TB, d *simdisk.Disk, name string) {
 	must(t, f.Close())
 }
 
-// TestLossesNameTheLostChange checks, for each kind of change, the set of losses that a power failure reports.
+// TestLossesNameTheLostChange checks, for several kinds of change, the losses that a power failure may report.
 func TestLossesNameTheLostChange(t *testing.T) {
 	const dirNotSynced = " (its directory was not synced since)"
 	for _, c := range []struct {

@@ -8,7 +8,7 @@ import (
 
 // Mapping is an in-memory copy of a file that a program has mapped with mmap. The disk keeps the copy and the file
 // coherent. It cannot see the program's writes to the memory as they happen, so it scans for them (collects them)
-// before any operation that they could affect.
+// before operations such as reads and syncs.
 //
 // The disk calls the methods with its lock held, so they must not use the disk.
 type Mapping interface {

@@ -13,7 +13,7 @@ func TestProvidedFileSurvivesEarlierChanges(t *testing.T) {
 		name   string
 		change func(*simdisk.Disk) error // applied to a disk with the durable files a/f and b/f
 		file   string
-		want   []string // the directories that may exist after a power failure
+		want   []string // the possible sets of directories after a power failure
 	}{
 		{"removed", func(d *simdisk.Disk) error { return d.Remove("a/f") }, "a/f", []string{"a b"}},
 		{"renamed", func(d *simdisk.Disk) error { return d.Rename("a/f", "a/g") }, "a/f", []string{"a b"}},

@@ -39,7 +39,7 @@ func open(t *testing.T, d *simdisk.Disk, name string, flag int) host.File {
 	return f
 }
 
-func TestTruncatedBytesReadAsZeroAfterCrash(t *testing.T) {
+func TestExtendingAfterCrashAddsOnlyZeros(t *testing.T) {
 	for seed := range uint64(64) {
 		d := newDisk(seed)
 		f := open(t, d, "f", os.O_RDWR|os.O_CREATE)

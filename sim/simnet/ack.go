@@ -13,7 +13,7 @@ type ack struct {
 	next       uint64        // all bytes before it have arrived
 	window     uint64        // the receive window
 	outOfOrder []span        // data received beyond gaps (SACK, RFC 2018)
-	duplicate  bool          // it acknowledges a duplicate (D-SACK, RFC 2883)
+	duplicate  bool          // the last segment received was a duplicate (D-SACK, RFC 2883)
 	serial     uint64        // counts the acknowledgements of its sender, to detect reordering
 }
 
@@ -181,7 +181,7 @@ func (c *conn) advance(a ack) {
 	c.writable.Broadcast()
 }
 
-// detectLosses marks overdue segments as lost, and reduces the congestion window.
+// detectLosses marks overdue segments as lost, and updates the congestion window (see reduce).
 func (o *sender) detectLosses(now time.Duration, newlyAcked uint64, advanced bool) {
 	found := o.scoreboard.markOverdue(now, o.reorderWindow())
 	if found > 0 {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// armKeepalive sets the keepalive timer, or stops it if the stream has no keepalive.
+// armKeepalive sets the keepalive timer, or stops it if the stream has no keepalive or is not established.
 func (c *conn) armKeepalive(after time.Duration) {
 	if c.keepalive != nil {
 		c.keepalive.Cancel()
