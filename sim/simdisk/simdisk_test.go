@@ -67,7 +67,7 @@ func (m *model) checkPossible(content []byte) error {
 	n := len(content)
 	isOldLength := slices.ContainsFunc(m.versions, func(w []byte) bool { return len(w) == n })
 	if !isOldLength && !slices.ContainsFunc(m.growths, func(g [2]int) bool { return g[0] <= n && n <= g[1] }) {
-		return fmt.Errorf("the file has %d bytes, a length that it has not had since the last sync (synced: %d, cached: %d)",
+		return fmt.Errorf("the file has %d bytes, which it has not had since the last sync (synced: %d, cached: %d)",
 			n, len(m.synced), len(m.cache))
 	}
 	for off := 0; off < len(content); off += sector {
