@@ -10,8 +10,8 @@ import (
 	"tribune/sim/look"
 )
 
-// written returns the bytes that write sends to an Output.
-func written(write func(*Output) error) *bytes.Buffer {
+// encodeFrames returns the bytes that write sends to an Output.
+func encodeFrames(write func(*Output) error) *bytes.Buffer {
 	var b bytes.Buffer
 	if err := write(&Output{&b}); err != nil {
 		panic(err) // writes to a buffer do not fail
@@ -20,7 +20,7 @@ func written(write func(*Output) error) *bytes.Buffer {
 }
 
 func TestReceiveReturnsTheSentFrames(t *testing.T) {
-	out := written(func(o *Output) error {
+	out := encodeFrames(func(o *Output) error {
 		o.Progress(7)
 		o.Line("hello")
 		_, err := o.writer(frameTrace).Write([]byte("events"))
@@ -33,13 +33,13 @@ func TestReceiveReturnsTheSentFrames(t *testing.T) {
 	f, err := receive(out, l, &result)
 	if err != nil || f.Fingerprint != "f00d" || result != "fine" || progress != 7 || line != "hello" ||
 		events.String() != "events" {
-		t.Errorf("receive() = %+v, %v with result %q, progress %d, log %q, trace %q; want what was sent",
+		t.Errorf("receive() = %+v, %v with result %q, progress %d, line %q, trace %q; want what was sent",
 			f, err, result, progress, line, events.String())
 	}
 }
 
 func TestReceiveWithoutResult(t *testing.T) {
-	whole := written(func(o *Output) error { return o.json(frameResult, "fine") }).Bytes()
+	whole := encodeFrames(func(o *Output) error { return o.json(frameResult, "fine") }).Bytes()
 	for n := range whole {
 		if _, err := receive(bytes.NewReader(whole[:n]), Listener[any]{}, new(string)); !errors.Is(err, errNoResult) {
 			t.Errorf("receive(%d of %d bytes) = %v, want errNoResult", n, len(whole), err)
@@ -48,7 +48,7 @@ func TestReceiveWithoutResult(t *testing.T) {
 }
 
 func TestReceiveRefusal(t *testing.T) {
-	out := written(func(o *Output) error {
+	out := encodeFrames(func(o *Output) error {
 		_, err := o.write(frameRefused, []byte("no such call"))
 		return err
 	})
@@ -64,7 +64,7 @@ type fullDisk struct{}
 func (fullDisk) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 func TestReceiveEndsWhenTraceWriteFails(t *testing.T) {
-	out := written(func(o *Output) error {
+	out := encodeFrames(func(o *Output) error {
 		_, err := o.writer(frameTrace).Write([]byte("events"))
 		return err
 	})

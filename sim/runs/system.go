@@ -87,7 +87,7 @@ func (r *run) main() error {
 	r.recording = trace.NewRecording(traceOut, 0)
 	options := r.plan.World
 	options.Trace = r.recording
-	options.Refused = r.refused
+	options.Refused = r.onRefusal
 	if stop := r.options.Look; stop != nil {
 		options.Stop = &sim.Stop{Event: stop.Event, After: stop.After, Do: r.sendSnapshot}
 	}
@@ -174,9 +174,9 @@ func (r *run) queries(n *sim.Node) []look.Query {
 	return r.system.Questions(n)
 }
 
-// refused handles a system call that is not simulated: it flushes the trace and sends the error. The process ends
+// onRefusal handles a system call that is not simulated: it flushes the trace and sends the error. The process ends
 // after it returns.
-func (r *run) refused(err error) {
+func (r *run) onRefusal(err error) {
 	_ = r.recording.Flush() // the error below matters more
 	_, _ = r.out.write(frameRefused, []byte(err.Error()))
 }

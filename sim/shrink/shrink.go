@@ -34,13 +34,13 @@ type Options[C any] struct {
 	Tried func(c Candidate[C], fails bool)
 }
 
-// Smallest returns the smallest case found before the context ends, which is not an error. It
-// assumes that start fails. Given enough time, the result does not depend on Parallel.
+// Smallest reduces start, which is assumed to fail. If the context ends, it returns the smallest case found so far
+// and no error. Given enough time, the result does not depend on Parallel.
 func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 	best := start
 	tried := map[string]bool{o.Key(start): true}
-	// After a success the search continues at the same position in the list: earlier candidates have
-	// mostly failed to help. At the end of the list it wraps around.
+	// After a reduction the search continues at the same position in the new list, because the candidates
+	// before it would probably be rejected again. At the end of the list it wraps around.
 	pos, rejected := 0, 0
 	for ctx.Err() == nil {
 		all := o.Candidates(best)

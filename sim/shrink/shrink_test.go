@@ -69,7 +69,7 @@ func TestResultHasOnlyRelevantElements(t *testing.T) {
 func TestResultIsMinimal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		start := rapid.SliceOfN(rapid.IntRange(0, 30), 1, 12).Draw(t, "start")
-		divisor := rapid.IntRange(0, 4).Draw(t, "divisor")
+		divisor := rapid.IntRange(0, 4).Draw(t, "divisor") // if not 0, lengths divisible by divisor+1 pass
 		minSum := rapid.IntRange(1, 40).Draw(t, "sum")
 		fails := func(list []int) bool { // deliberately not monotone: a list may pass although a shorter one fails
 			sum := 0

@@ -42,12 +42,12 @@ func TestNamesAfterCrash(t *testing.T) {
 		live := map[string]string{}
 		history := map[string][]string{} // all files that each name referred to
 		durable := map[string]int{}      // index in history of the oldest file that a crash may restore
-		changed := func(names ...string) {
+		addToHistory := func(names ...string) {
 			for _, name := range names {
 				history[name] = append(history[name], live[name])
 			}
 		}
-		changed(allNames...)
+		addToHistory(allNames...)
 		name := rapid.SampledFrom(allNames)
 		for i := range rapid.IntRange(1, 25).Draw(t, "steps") {
 			one, two := name.Draw(t, "one"), name.Draw(t, "two")
@@ -60,16 +60,16 @@ func TestNamesAfterCrash(t *testing.T) {
 				_, err = fmt.Fprint(f, live[one])
 				must(t, err)
 				must(t, f.Sync())
-				changed(one)
+				addToHistory(one)
 			case step == "rename" && exists && one != two:
 				must(t, d.Rename(one, two))
 				live[two] = live[one]
 				delete(live, one)
-				changed(one, two)
+				addToHistory(one, two)
 			case step == "remove" && exists:
 				must(t, d.Remove(one))
 				delete(live, one)
-				changed(one)
+				addToHistory(one)
 			case step == "sync":
 				must(t, d.SyncDir(path.Dir(one)))
 				for name := range history {

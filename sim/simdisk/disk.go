@@ -142,9 +142,9 @@ func (d *Disk) beginOp(op, name string, latency func(Options) netmodel.Dist) err
 	d.mu.Lock()
 	epoch := d.epoch
 	for d.stalled != nil {
-		gate := d.stalled
+		stallEnd := d.stalled
 		d.mu.Unlock()
-		<-gate
+		<-stallEnd
 		d.mu.Lock()
 	}
 	if epoch != d.epoch {

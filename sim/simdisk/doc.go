@@ -6,10 +6,10 @@
 // rest, chosen by the seed:
 //
 //   - any subset of the sectors of 512 bytes written since the last sync, so writes are torn;
-//   - one of the file's lengths since its last sync, or one in between during a write that extended
-//     it;
-//   - a prefix of its unsynced truncations. A truncation is atomic, as with ext4's orphan list: if it is
-//     lost, the bytes that it removed are back, and later writes to that range are lost too;
+//   - for each file, one of its lengths since its last sync, including those in the middle of a write
+//     that extended it;
+//   - for each file, a prefix of its unsynced truncations. A truncation is atomic, as with ext4's orphan
+//     list: if it is lost, the bytes that it removed are back, and later writes to that range are lost too;
 //   - for each name in an unsynced directory, a prefix of its changes. A rename is atomic.
 //
 // After a failed sync the data is in the cache and counts as clean, but is not in stable storage. A
@@ -20,6 +20,6 @@
 // operation that takes time blocks its caller until an event of the world, so the disk follows the
 // world's virtual time, and not the caller's clock, which may be skewed.
 //
-// Files are sparse: a page of 4 KiB exists once it was written to, and takes space from then on or
-// from File.Allocate.
+// Files are sparse: a page of 4 KiB takes space only once it has been written to, or reserved by
+// File.Allocate.
 package simdisk

@@ -35,8 +35,8 @@ func (j journal) split(number uint64) (earlier, later journal) {
 	return j[:i], j[i:]
 }
 
-// commit makes changes of names durable after a sync of a file or directory. The sync covers only the changes that
-// were made before it began: those with a sequence number up to last.
+// commit makes changes of names durable after a sync of n. The sync covers only the changes made before it began:
+// those with a sequence number up to last. Without Options.Ordered, the sync of a file covers none.
 func (d *Disk) commit(n *inode, last uint64) {
 	earlier, later := d.journal.split(last)
 	switch {

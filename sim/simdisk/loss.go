@@ -20,11 +20,11 @@ type Losses []Loss
 // String lists the three largest losses, and the number of the others. It is empty if nothing was lost.
 func (l Losses) String() string {
 	const limit = 3
-	var named []string
+	var texts []string
 	for _, x := range l[:min(limit, len(l))] {
-		named = append(named, x.What)
+		texts = append(texts, x.What)
 	}
-	text := strings.Join(named, ", ")
+	text := strings.Join(texts, ", ")
 	if len(l) > limit {
 		text += fmt.Sprintf(", and %d more", len(l)-limit)
 	}
