@@ -11,7 +11,7 @@ import (
 	"tribune/sim/simnet"
 )
 
-func TestDialWithoutAddressOfThatVersion(t *testing.T) {
+func TestDialIPv6FromIPv4OnlyHost(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 		listen(t, n.AddHost("d", netip.MustParseAddr("fd00::4")), "[::]:80")
 		for _, network := range []string{"tcp", "udp"} {

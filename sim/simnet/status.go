@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TCPState is the state of a TCP socket (RFC 9293, section 3.3.2), with the numbers of Linux.
+// TCPState is the state of a TCP socket (RFC 9293, section 3.3.2), numbered as in Linux.
 type TCPState uint8
 
 // The states that a program can see.

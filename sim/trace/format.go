@@ -11,9 +11,9 @@ import (
 // Legend explains the lines of Format.
 const Legend = `Each line is one event:
   TIME  NODE  KIND  DETAILS
-TIME is the true virtual time in seconds since the beginning of the world. NODE is the
-event's node, "-" for the world itself. KIND and DETAILS:
-  deliver drop        a packet: sender, protocol (or the reason of the loss), bytes, checksum,
+TIME is the virtual time in seconds since the run began, without clock skew.
+NODE is the event's node, "-" for the world itself. KIND and DETAILS:
+  deliver drop        a packet: sender, protocol (or the drop reason), bytes, checksum,
                       time in transit
   open close reset    a stream: the other node; whether a reset ended it, or was sent
   write sync          a disk: file, bytes, checksum
@@ -46,7 +46,7 @@ func (k Kind) String() string {
 // Known reports whether the kind exists.
 func (k Kind) Known() bool { return k > KindNone && k < numKinds }
 
-// ParseKind returns the kind with a name. The error for an unknown name lists the known ones.
+// ParseKind returns the kind with the given name. The error for an unknown name lists the known ones.
 func ParseKind(name string) (Kind, error) {
 	if i := slices.Index(kindNames(), name); i > 0 {
 		return Kind(i), nil

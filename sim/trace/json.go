@@ -7,7 +7,7 @@ import (
 
 // JSONLegend explains the lines of JSON.
 const JSONLegend = `Each line is one event, a JSON object. Fields that do not apply are left out:
-  at     nanoseconds of true virtual time since the beginning of the world
+  at     nanoseconds of virtual time since the run began, without clock skew
   node   the event's node; left out: the world itself
   kind   as in the text form
   peer   the other node, the file, or the agent of a request

@@ -18,8 +18,9 @@ const PredicateHelp = `A predicate selects events. Its terms:
   text="exit"                      the whole text
   at>12s  at<=1m30s                the virtual time; also = and !=
   size>1000  number>=500           bytes; the event's number
-Combine terms with and, or, not and parentheses; and binds tighter than or. Put a value
-with spaces, parentheses or operators in double quotes, as in Go.
+Combine terms with "and", "or", "not" and parentheses; "and" binds tighter than
+"or". Put a value with spaces, parentheses or operators in double quotes, as in
+Go.
 `
 
 // Predicate selects events; number is the event's number from 0.
@@ -53,7 +54,7 @@ func ParsePredicate(text string) (p Predicate, err error) {
 	parser.next()
 	p = parser.or()
 	if parser.token != "" {
-		parser.fail(parser.pos, "unexpected %q: want and, or, or the end", parser.token)
+		parser.fail(parser.pos, `unexpected %q: want "and", "or" or the end`, parser.token)
 	}
 	return p, nil
 }
@@ -159,7 +160,7 @@ func (p *parser) unary() Predicate {
 	if begin := p.pos; p.accept("(") {
 		inner := p.or()
 		if !p.accept(")") {
-			p.fail(begin, "this parenthesis is not closed")
+			p.fail(begin, `this parenthesis is not closed, or its terms are not joined by "and" or "or"`)
 		}
 		return inner
 	}
@@ -173,7 +174,7 @@ func (p *parser) term() Predicate {
 	}
 	const fields = " kind node peer text at size number "
 	if !strings.Contains(fields, " "+field+" ") || strings.Contains(field, " ") {
-		p.fail(pos, "unknown field %q: want one of %s, or the word not", field, strings.TrimSpace(fields))
+		p.fail(pos, `unknown field %q: want one of %s, or "not"`, field, strings.TrimSpace(fields))
 	}
 	p.next()
 	op, opPos := p.token, p.pos

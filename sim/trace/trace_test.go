@@ -194,12 +194,12 @@ func TestFilter(t *testing.T) {
 	}
 }
 
-// TestFilterFindsFaultsOfNode checks that a node's name selects the faults that affect it.
+// TestFilterFindsFaultsOfNode checks that a node's name selects the faults whose text contains it as a whole word.
 func TestFilterFindsFaultsOfNode(t *testing.T) {
 	for text, want := range map[string]bool{
 		"the network cuts s1 off from the other nodes":     true,
-		"a partition between s2, s1 and s3":                  true,
-		"over: the link from s2 to s1 is cut, on elected":    true,
+		"a partition between s2, s1 and s3":                true,
+		"over: the link from s2 to s1 is cut, on elected":  true,
 		"the network cuts s11 off from the other nodes":    false,
 		"the network cuts web-s1 off from the other nodes": false,
 	} {
@@ -285,6 +285,6 @@ func TestJSONMatchesLegend(t *testing.T) {
 		}
 	}
 	if got, _ := trace.JSON(trace.Event{Kind: trace.Fault}); string(got) != `{"at":0,"kind":"fault"}` {
-		t.Errorf("JSON() of an empty event = %s, want only at and kind", got)
+		t.Errorf("JSON() of an event with only a kind = %s, want only at and kind", got)
 	}
 }

@@ -1,6 +1,6 @@
 // Package worker lets a program run the cases of a campaign (docs/campaigns.md).
 //
-// A campaign is a search that outlives a process and a machine. The program simctl-campaign stores and
+// A campaign is a search that can be resumed, and run on many machines. The program simctl-campaign stores and
 // distributes its work, and does not depend on the simulator: it treats a case as the text of a file. It
 // starts the program that runs the cases, such as simctl or a test binary, with [Variable] in its
 // environment. That program calls [Search.Serve].

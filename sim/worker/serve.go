@@ -49,7 +49,7 @@ const repeatEvery = 50
 func (s Search[C]) Serve(ctx context.Context) error {
 	for _, fd := range []int{requestFD, responseFD} {
 		syscall.CloseOnExec(fd)
-		// Only a descriptor that does not block can be closed during a read.
+		// Close interrupts a pending read only if the descriptor is non-blocking.
 		if err := syscall.SetNonblock(fd, true); err != nil {
 			return fmt.Errorf("%s is set, but no campaign has started this program: descriptor %d: %w", Variable, fd, err)
 		}

@@ -17,14 +17,14 @@ import (
 	"tribune/sim/explore"
 )
 
-// numbers is a subject whose fresh cases are their numbers. A variation adds 1000 to its parent.
+// numbers is an explore.Subject in which a fresh case is its own case number. A variation adds 1000 to its parent.
 type numbers struct{ runs *atomic.Int64 }
 
 const (
-	failing   = 13
-	broken    = 14
-	endless   = 15
-	diverging = 2 * repeatEvery
+	failingCase   = 13
+	errorCase     = 14
+	blockingCase  = 15
+	divergingCase = 2 * repeatEvery
 )
 
 func (numbers) Fresh(number uint64) int          { return int(number) }
@@ -32,14 +32,14 @@ func (numbers) Vary(_ uint64, parent, _ int) int { return parent + 1000 }
 
 func (n numbers) Run(ctx context.Context, c int) (explore.Outcome, error) {
 	switch c {
-	case failing:
+	case failingCase:
 		return explore.Outcome{Failure: "unlucky"}, nil
-	case broken:
+	case errorCase:
 		return explore.Outcome{}, errors.New("cannot fork")
-	case endless:
+	case blockingCase:
 		<-ctx.Done()
 		return explore.Outcome{}, ctx.Err()
-	case diverging:
+	case divergingCase:
 		return explore.Outcome{Fingerprint: fmt.Sprint(n.runs.Add(1))}, nil
 	}
 	return explore.Outcome{Features: []string{fmt.Sprint("thousands ", c/1000)}}, nil
@@ -105,11 +105,11 @@ func TestResponses(t *testing.T) {
 		want    Response
 	}{
 		{Request{Run: 2}, Response{Run: &Result{Entry: &Entry{2, "2 #", []string{"thousands 0"}}}}},
-		{Request{Run: failing},
+		{Request{Run: failingCase},
 			Response{Run: &Result{Failure: &Failure{"unlucky", "13 #unlucky", "run -twice=false", false}}}},
-		{Request{Run: diverging}, Response{Run: &Result{Failure: &Failure{"one case gave two different runs",
+		{Request{Run: divergingCase}, Response{Run: &Result{Failure: &Failure{"one case gave two different runs",
 			"100 #one case gave two different runs", "run -twice=true", true}}}},
-		{Request{Run: broken}, Response{Error: "case 14: cannot fork"}},
+		{Request{Run: errorCase}, Response{Error: "case 14: cannot fork"}},
 		{Request{Shrink: &Shrink{Failure{Cause: "odd", Case: "13 #"}, time.Minute}},
 			Response{Shrunk: &Shrunk{"6 #odd within 1m0s", "odd within 1m0s"}}},
 		{Request{Shrink: &Shrink{Failure{Case: "x"}, time.Minute}},
@@ -142,7 +142,7 @@ func TestCorpusGuidesCases(t *testing.T) {
 
 func TestAbandonedRequestHasNoResponse(t *testing.T) {
 	s := start(t, "")
-	s.send(Request{ID: 1, Run: endless})
+	s.send(Request{ID: 1, Run: blockingCase})
 	if got := s.call(Request{ID: 2, Run: 2}); got.ID != 2 {
 		t.Errorf("response during an endless run = %+v, want ID 2", got)
 	}

@@ -1,5 +1,5 @@
 // Command counter counts requests, for a test with two programs in one binary. It has the same flag
-// and the same route as the other program.
+// and the same route as command greeter.
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	from  = flag.Int("name", 0, "first number")
+	from  = flag.Int("name", 0, "offset added to the count")
 	count = *from + 100
 )
 

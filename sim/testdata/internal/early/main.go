@@ -1,5 +1,5 @@
 // Command early prints what the initializers of its package-level variables see. It is in an internal
-// folder to test that a program can be linked even if package sim may not import it.
+// directory to test that a program can be linked even if package sim may not import it.
 package main
 
 import (
