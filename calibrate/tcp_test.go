@@ -74,7 +74,7 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 		{"all of ten", []int{10 * full}, 0, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, 67 * time.Millisecond},
 		{"one of ten twice", []int{10 * full}, 0, []int{1, 11}, 225 * time.Millisecond},
 		{"three of thirty", []int{30 * full}, 0, []int{12, 15, 21}, 25 * time.Millisecond},
-		{"two of two flights", []int{30 * full}, 0, []int{2, 12}, 45 * time.Millisecond},
+		{"one in each of two flights", []int{30 * full}, 0, []int{2, 12}, 45 * time.Millisecond},
 		{"last three of thirty", []int{30 * full}, 0, []int{28, 29, 30}, 67 * time.Millisecond},
 		{"five of thirty", []int{30 * full}, 0, []int{1, 3, 5, 7, 9}, 55 * time.Millisecond},
 		{"five of the second flight", []int{30 * full}, 0, []int{12, 14, 16, 18, 20}, 25 * time.Millisecond},
@@ -83,7 +83,8 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 		{"five of the third flight of a hundred", []int{100 * full}, 0, []int{35, 45, 46, 47, 60}, 45 * time.Millisecond},
 		{"a whole flight of a hundred", []int{100 * full}, 0,
 			[]int{11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30}, 147 * time.Millisecond},
-		{"half a flight of a hundred", []int{100 * full}, 0, []int{12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25},
+		{"most of the second flight of a hundred", []int{100 * full}, 0,
+			[]int{12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25},
 			95 * time.Millisecond},
 	} {
 		t.Run(c.name, func(t *testing.T) {

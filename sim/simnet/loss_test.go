@@ -27,8 +27,8 @@ func TestRetransmissionTimes(t *testing.T) {
 		rto    = 210 * time.Millisecond // retransmission timeout: a round trip and 200 ms
 	)
 	for _, c := range []struct {
-		name   string
-		writes []int // bytes
+		name   string // the lost packets
+		writes []int  // bytes
 		pause  time.Duration
 		lost   []int         // numbers of the lost packets, among those with data
 		want   time.Duration // since the first write
@@ -56,7 +56,7 @@ func TestRetransmissionTimes(t *testing.T) {
 		{"all of ten", []int{10 * full}, 0, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, probe + 9*oneWay},
 		{"one of ten twice", []int{10 * full}, 0, []int{1, 11}, 2*oneWay + rto + oneWay},
 		{"three of thirty", []int{30 * full}, 0, []int{12, 15, 21}, 5 * oneWay},
-		{"two of two flights", []int{30 * full}, 0, []int{2, 12}, 9 * oneWay},
+		{"one in each of two flights", []int{30 * full}, 0, []int{2, 12}, 9 * oneWay},
 		{"last three of thirty", []int{30 * full}, 0, []int{28, 29, 30}, probe + 9*oneWay},
 		{"five of thirty", []int{30 * full}, 0, []int{1, 3, 5, 7, 9}, 11 * oneWay},
 		{"five of the second flight", []int{30 * full}, 0, []int{12, 14, 16, 18, 20}, 5 * oneWay},
@@ -71,7 +71,7 @@ func TestRetransmissionTimes(t *testing.T) {
 			probe + 25*oneWay,
 		},
 		{
-			"half a flight of a hundred",
+			"most of the second flight of a hundred",
 			[]int{100 * full},
 			0,
 			[]int{12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25},
@@ -125,7 +125,7 @@ func dropDataPackets(numbers []int) simnet.Rule {
 	const header = 40
 	seen := 0
 	return simnet.Rule{
-		Name:  "some",
+		Name:  "selected packets",
 		Match: func(p *simnet.Packet) bool { return p.From == "b" && p.Size > header },
 		Each:  true,
 		Start: func() simnet.Decide {
@@ -205,8 +205,8 @@ func TestRulesApplyToEachFragment(t *testing.T) {
 		want float64
 	}{
 		{simnet.Lose("loss", nil, netmodel.Bernoulli(p)), 1 - math.Pow(1-p, fragments)},
-		{simnet.Duplicate("double", nil, 1-p, time.Second), math.Pow(1-p, fragments)},
-		{simnet.Reorder("late", nil, p, time.Second), 1 - math.Pow(1-p, fragments)},
+		{simnet.Duplicate("duplicate", nil, 1-p, time.Second), math.Pow(1-p, fragments)},
+		{simnet.Reorder("reorder", nil, p, time.Second), 1 - math.Pow(1-p, fragments)},
 	} {
 		decide := c.rule.Start()
 		r := rand.New(rand.NewPCG(1, 1))
@@ -217,7 +217,7 @@ func TestRulesApplyToEachFragment(t *testing.T) {
 			}
 		}
 		if got := float64(affected) / trials; math.Abs(got-c.want) > 0.02 {
-			t.Errorf("%s: share of affected datagrams = %.3f, want %.3f", c.rule.Name, got, c.want)
+			t.Errorf("%s: fraction of affected datagrams = %.3f, want %.3f", c.rule.Name, got, c.want)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func genStreamCase(t *rapid.T) streamCase {
 		},
 		{Latency: netmodel.Between(0, 300*time.Millisecond), Bandwidth: 2_000_000},
 	}).Draw(t, "link")
-	kinds := rapid.SampledFrom([]string{"cut", "to", "from", "loss", "twice", "late", "slow", "flap"})
+	kinds := rapid.SampledFrom([]string{"cut", "to", "from", "loss", "duplicate", "reorder", "slow", "flap"})
 	for range rapid.IntRange(0, 4).Draw(t, "faults") {
 		s.faults = append(s.faults, fault{kinds.Draw(t, "kind"), ms(0, 2_000, "at"), ms(1, 40_000, "duration")})
 	}
@@ -64,22 +64,22 @@ func genStreamCase(t *rapid.T) streamCase {
 		size := rapid.OneOf(rapid.IntRange(0, 100), rapid.IntRange(1, 400_000)).Draw(t, "size")
 		s.writes = append(s.writes, ioStep{
 			size,
-			ms(0, 3000, "pause") * time.Duration(rapid.IntRange(0, 1).Draw(t, "pauses")),
+			ms(0, 3000, "pause") * time.Duration(rapid.IntRange(0, 1).Draw(t, "hasPause")),
 		})
 	}
 	for range 4 {
 		s.reads = append(s.reads, ioStep{
 			rapid.IntRange(1, 100_000).Draw(t, "buffer"),
-			ms(0, 100, "pause") * time.Duration(rapid.IntRange(0, 1).Draw(t, "pauses")),
+			ms(0, 100, "pause") * time.Duration(rapid.IntRange(0, 1).Draw(t, "hasPause")),
 		})
 	}
-	s.faultsBeforeDial = rapid.Bool().Draw(t, "early")
-	s.halfClose = rapid.Bool().Draw(t, "half")
-	if rapid.IntRange(0, 3).Draw(t, "stops") == 0 {
-		s.maxReads = rapid.IntRange(1, 20).Draw(t, "stop")
+	s.faultsBeforeDial = rapid.Bool().Draw(t, "faultsBeforeDial")
+	s.halfClose = rapid.Bool().Draw(t, "halfClose")
+	if rapid.IntRange(0, 3).Draw(t, "limitReads") == 0 {
+		s.maxReads = rapid.IntRange(1, 20).Draw(t, "maxReads")
 	}
 	fatalKinds := []string{"", "", "reset", "crash a", "crash b", "kill a", "kill b"}
-	s.fatal = fault{rapid.SampledFrom(fatalKinds).Draw(t, "end"), ms(0, 2_000, "at"), ms(1, 40_000, "duration")}
+	s.fatal = fault{rapid.SampledFrom(fatalKinds).Draw(t, "fatal"), ms(0, 2_000, "at"), ms(1, 40_000, "duration")}
 	return s
 }
 
@@ -95,9 +95,9 @@ func (f fault) rule(i int) simnet.Rule {
 		return simnet.Block(name, simnet.OneWay([]string{"a"}, []string{"b"}))
 	case "loss":
 		return simnet.Lose(name, nil, netmodel.Bernoulli(0.3))
-	case "twice":
+	case "duplicate":
 		return simnet.Duplicate(name, nil, 0.3, 3*time.Second)
-	case "late":
+	case "reorder":
 		return simnet.Reorder(name, nil, 0.3, 2*time.Second)
 	case "slow":
 		return simnet.Slow(name, nil, netmodel.LogNormal(500*time.Millisecond, 0.5))

@@ -178,6 +178,7 @@ func (b *bottleneck) enqueue(size int, bandwidth int64, now, latency time.Durati
 	return latency + b.busyUntil - now, false
 }
 
+// lose records a dropped packet in the trace.
 func (n *Network) lose(p *Packet, sum uint64, reason string) {
 	n.rec.Record(trace.Event{
 		At:   n.sched.Now(),

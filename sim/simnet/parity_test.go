@@ -147,10 +147,10 @@ var parityTests = []struct {
 		pt.record("unknown network", err)
 		_, err = pt.net.Dial(pt.t.Context(), "bogus", "127.0.0.1:1")
 		pt.record("unknown network", err)
-		cancelled, cancel := context.WithCancel(pt.t.Context())
+		cancelledCtx, cancel := context.WithCancel(pt.t.Context())
 		cancel()
-		_, err = pt.net.Dial(cancelled, "tcp", l.Addr().String())
-		pt.record("cancelled", err)
+		_, err = pt.net.Dial(cancelledCtx, "tcp", l.Addr().String())
+		pt.record("cancelled context", err)
 		c := must(pt.dial(l.Addr()))
 		server := must(l.Accept())
 		pt.results = append(pt.results, fmt.Sprintf("%T %T %v %v", c.LocalAddr(), c.RemoteAddr(),
@@ -163,19 +163,19 @@ var parityTests = []struct {
 	}},
 	{"deadlines", func(pt *parityTest) {
 		c, server := pt.pair()
-		pt.record("past", c.SetReadDeadline(time.Unix(1, 0)))
+		pt.record("past read deadline", c.SetReadDeadline(time.Unix(1, 0)))
 		pt.write("server", server, "ab")
 		pt.read("client", c, 1)
-		pt.record("none", c.SetReadDeadline(time.Time{}))
+		pt.record("no deadline", c.SetReadDeadline(time.Time{}))
 		pt.read("client", c, 1)
-		pt.record("soon", c.SetReadDeadline(time.Now().Add(10*time.Millisecond)))
+		pt.record("short deadline", c.SetReadDeadline(time.Now().Add(10*time.Millisecond)))
 		pt.read("client", c, 0)
 		pt.read("client", c, 1)
 		pt.read("client", c, 1)
-		pt.record("later", c.SetReadDeadline(time.Now().Add(time.Hour)))
+		pt.record("long deadline", c.SetReadDeadline(time.Now().Add(time.Hour)))
 		pt.write("server", server, "c")
 		pt.read("client", c, 1)
-		pt.record("past", c.SetWriteDeadline(time.Unix(1, 0)))
+		pt.record("past write deadline", c.SetWriteDeadline(time.Unix(1, 0)))
 		pt.write("client", c, "x")
 		pt.close("client", c)
 		pt.record("deadline of a closed stream", c.SetDeadline(time.Time{}))
@@ -289,7 +289,7 @@ var parityTests = []struct {
 		pt.record("unknown network", err)
 		_, err = p.WriteTo([]byte("x"), &net.UDPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 9})
 		pt.record("from loopback to a remote address", err)
-		pt.record("past", p.SetReadDeadline(time.Unix(1, 0)))
+		pt.record("past read deadline", p.SetReadDeadline(time.Unix(1, 0)))
 		pt.readFrom("server", p, 1)
 		pt.close("server", p)
 		pt.readFrom("server", p, 1)
@@ -319,7 +319,7 @@ func TestParityWithRealNetwork(t *testing.T) {
 			})
 			if !slices.Equal(reference.results, simulated.results) {
 				for i := range max(len(reference.results), len(simulated.results)) {
-					t.Errorf("step %d: simnet = %q, want %q (real network)",
+					t.Errorf("step %d: simnet = %q, real network = %q",
 						i, resultAt(simulated.results, i), resultAt(reference.results, i))
 				}
 			}

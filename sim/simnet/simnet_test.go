@@ -34,11 +34,11 @@ func inBubble(t *testing.T, f func(t *testing.T, loop *event.Loop)) {
 	synctest.Test(t, func(t *testing.T) {
 		loop := event.New(detrt.Nanos)
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan struct{})
-		go func() { loop.Run(ctx, nil); close(ended) }()
+		done := make(chan struct{})
+		go func() { loop.Run(ctx, nil); close(done) }()
 		f(t, loop)
 		cancel()
-		<-ended
+		<-done
 	})
 }
 
@@ -96,8 +96,8 @@ func transfer(t *testing.T, hosts map[string]*simnet.Stack, data []byte) ([]byte
 		received <- result{got, err}
 	}()
 	c := dial(t, hosts["b"], "a:80")
-	for part := range slices.Chunk(data, 7001) {
-		if _, err := c.Write(part); err != nil {
+	for chunk := range slices.Chunk(data, 7001) {
+		if _, err := c.Write(chunk); err != nil {
 			t.Errorf("Write() = %v, want nil", err)
 		}
 	}
@@ -132,7 +132,7 @@ func TestStreamSurvivesLossReorderingAndDuplication(t *testing.T) {
 	}
 }
 
-func TestStreamStallsDuringPartition(t *testing.T) {
+func TestTransferWaitsForPartitionToEnd(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 		remove := n.Add(simnet.Block("cut", simnet.Between([]string{"a"}, []string{"b"})))
 		time.AfterFunc(4*time.Second, remove)
@@ -176,9 +176,9 @@ func TestErrorsMatchPackageNet(t *testing.T) {
 			t.Errorf("Accept() after Close() = %v, want ErrClosed", err)
 		}
 		n.Add(simnet.Block("cut", simnet.Between([]string{"a"}, []string{"b"})))
-		short, cancel := context.WithTimeout(ctx, time.Second)
+		shortCtx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		if _, err := hosts["b"].Dial(short, "tcp", "a:80"); !errors.Is(err, os.ErrDeadlineExceeded) {
+		if _, err := hosts["b"].Dial(shortCtx, "tcp", "a:80"); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("Dial() across a partition = %v, want ErrDeadlineExceeded", err)
 		}
 	})
@@ -248,12 +248,12 @@ func TestStreamsMatchesOnlyExistingStreamsOfHost(t *testing.T) {
 		}
 		existing, other := port("b"), port("c")
 		match := n.Streams("b")
-		late := port("b")
+		newPort := port("b")
 		for _, c := range []struct {
 			from string
 			port uint16
 			want bool
-		}{{"b", existing, true}, {"c", other, false}, {"b", late, false}} {
+		}{{"b", existing, true}, {"c", other, false}, {"b", newPort, false}} {
 			request := simnet.Packet{From: c.from, FromPort: c.port, To: "a", ToPort: 80, Protocol: simnet.TCP}
 			response := simnet.Packet{From: "a", FromPort: 80, To: c.from, ToPort: c.port, Protocol: simnet.TCP}
 			if match(&request) != c.want || match(&response) != c.want {
@@ -299,7 +299,7 @@ func TestWriterWaitsForSlowReader(t *testing.T) {
 		}()
 		_ = c.SetWriteDeadline(time.Time{})
 		if _, err := c.Write(make([]byte, 1<<20)); err != nil {
-			t.Errorf("Write() after the reader resumed = %v, want nil", err)
+			t.Errorf("Write() with a reader = %v, want nil", err)
 		}
 		_ = c.Close()
 		if m := <-got; m != int64(n+1<<20) {
@@ -308,14 +308,14 @@ func TestWriterWaitsForSlowReader(t *testing.T) {
 	})
 }
 
-func TestHTTPWorksWithKeepalive(t *testing.T) {
+func TestHTTPWorksOverStreams(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {
 		l := listen(t, hosts["a"], ":80")
 		srv := &http.Server{
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "hello %s", r.URL.Path) }),
 		}
-		served := make(chan error)
-		go func() { served <- srv.Serve(l) }()
+		serveErr := make(chan error)
+		go func() { serveErr <- srv.Serve(l) }()
 		tr := &http.Transport{DialContext: hosts["b"].Dial}
 		client := http.Client{Transport: tr}
 		for i := range 50 {
@@ -331,7 +331,7 @@ func TestHTTPWorksWithKeepalive(t *testing.T) {
 		}
 		tr.CloseIdleConnections()
 		_ = srv.Close()
-		<-served
+		<-serveErr
 	})
 }
 
@@ -374,8 +374,8 @@ func TestDatagramsArriveWholeOrNotAtAll(t *testing.T) {
 	})
 }
 
-// arrivals returns the arrival times of datagrams that a and c send to b every
-// millisecond.
+// arrivals makes a and c send a datagram to b every millisecond. It returns, by sender, the number and the time
+// of each datagram that arrives.
 func arrivals(t *testing.T, seed uint64, rules []simnet.Rule) map[string][]string {
 	got := map[string][]string{}
 	world(t, seed, netmodel.WAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
@@ -415,19 +415,19 @@ func arrivals(t *testing.T, seed uint64, rules []simnet.Rule) map[string][]strin
 // TestRulesDoNotAffectOtherLinks checks that a rule for one link does not change the arrivals on another link.
 func TestRulesDoNotAffectOtherLinks(t *testing.T) {
 	onlyA := simnet.Between([]string{"a"}, []string{"b"})
-	everywhere := []simnet.Rule{
+	globalRules := []simnet.Rule{
 		simnet.Lose("loss", nil, netmodel.Bernoulli(0.1)),
 		simnet.Reorder("reorder", nil, 0.3, 20*time.Millisecond),
 	}
 	for seed := range uint64(20) {
-		want := arrivals(t, seed, everywhere)
+		want := arrivals(t, seed, globalRules)
 		for _, r := range []simnet.Rule{
 			simnet.Block("cut", onlyA),
 			simnet.Lose("more loss", onlyA, netmodel.Bernoulli(0.5)),
 			simnet.Slow("slow", onlyA, netmodel.LogNormal(time.Second, 0.5)),
 			simnet.Duplicate("double", onlyA, 0.5, time.Second),
 		} {
-			got := arrivals(t, seed, slices.Concat([]simnet.Rule{r}, everywhere))
+			got := arrivals(t, seed, slices.Concat([]simnet.Rule{r}, globalRules))
 			if !slices.Equal(got["c"], want["c"]) {
 				t.Errorf("seed %d: with the rule %q between a and b, arrivals from c =\n%v\nwant\n%v",
 					seed, r.Name, got["c"], want["c"])
@@ -445,17 +445,18 @@ func TestRulesDoNotAffectOtherLinks(t *testing.T) {
 func TestDropsDoNotAffectLaterRules(t *testing.T) {
 	for seed := range uint64(20) {
 		loss := simnet.Lose("loss", nil, netmodel.Bernoulli(0.3))
-		alone := arrivals(t, seed, []simnet.Rule{loss})
-		both := arrivals(t, seed, []simnet.Rule{simnet.Flap("flap", nil, 0, 10*time.Millisecond, 20*time.Millisecond), loss})
-		for from, got := range both {
-			if len(got) == 0 || len(got) >= len(alone[from]) {
+		withoutFlap := arrivals(t, seed, []simnet.Rule{loss})
+		withFlap := arrivals(t, seed,
+			[]simnet.Rule{simnet.Flap("flap", nil, 0, 10*time.Millisecond, 20*time.Millisecond), loss})
+		for from, got := range withFlap {
+			if len(got) == 0 || len(got) >= len(withoutFlap[from]) {
 				t.Errorf("seed %d: %d packets arrive without the flap and %d with it, want fewer but some",
-					seed, len(alone[from]), len(got))
+					seed, len(withoutFlap[from]), len(got))
 			}
 			for _, arrival := range got {
-				if !slices.Contains(alone[from], arrival) {
+				if !slices.Contains(withoutFlap[from], arrival) {
 					t.Errorf("seed %d: with the flap, arrivals from %s include %q; want a subset of %q",
-						seed, from, arrival, alone[from])
+						seed, from, arrival, withoutFlap[from])
 				}
 			}
 		}

@@ -56,11 +56,11 @@ func TestBrokenStreamCountsUntilClosed(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		inject      func(*simnet.Network, map[string]*simnet.Stack)
-		release     func(l net.Listener, dialled net.Conn, b *simnet.Stack)
+		release     func(l net.Listener, client net.Conn, b *simnet.Stack)
 		wantStreams int // number of streams afterwards
 	}{
-		{"reset and closed", resetConns, func(_ net.Listener, dialled net.Conn, _ *simnet.Stack) {
-			_ = dialled.Close()
+		{"reset and closed", resetConns, func(_ net.Listener, client net.Conn, _ *simnet.Stack) {
+			_ = client.Close()
 		}, 1},
 		{"reset before it was accepted", resetConns, func(l net.Listener, _ net.Conn, _ *simnet.Stack) {
 			_ = l.Close()
@@ -70,13 +70,13 @@ func TestBrokenStreamCountsUntilClosed(t *testing.T) {
 		{"timed out and closed", func(_ *simnet.Network, hosts map[string]*simnet.Stack) {
 			hosts["a"].Crash()
 			time.Sleep(time.Hour)
-		}, func(_ net.Listener, dialled net.Conn, _ *simnet.Stack) { _ = dialled.Close() }, 1},
+		}, func(_ net.Listener, client net.Conn, _ *simnet.Stack) { _ = client.Close() }, 1},
 	} {
 		world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 			b := hosts["b"]
 			listen(t, hosts["a"], ":80")
 			l := listen(t, b, ":80")
-			dialled := dial(t, b, "a:80")
+			client := dial(t, b, "a:80")
 			dial(t, hosts["a"], "b:80")
 			time.Sleep(time.Second)
 			c.inject(n, hosts)
@@ -84,7 +84,7 @@ func TestBrokenStreamCountsUntilClosed(t *testing.T) {
 			if b.Streams() != 2 || len(broken) != 2 {
 				t.Errorf("%s: Streams() = %d, broken sockets = %+v; want 2 of each", c.name, b.Streams(), broken)
 			}
-			c.release(l, dialled, b)
+			c.release(l, client, b)
 			if b.Streams() != c.wantStreams {
 				t.Errorf("%s: Streams() after the release = %d, want %d", c.name, b.Streams(), c.wantStreams)
 			}
@@ -103,8 +103,8 @@ func TestFailedDialLeavesNoStream(t *testing.T) {
 	})
 }
 
-// resetLog is a trace.Recorder that keeps a line for each reset event. Its text is "sent" if the host sent a
-// reset, and "lost" if a reset broke its established stream.
+// resetLog is a trace.Recorder that keeps a line for each reset event. An event's text is "sent" (the host
+// aborted a stream and sent a reset) or "lost" (a reset broke its established stream).
 type resetLog []string
 
 func (r *resetLog) Record(e trace.Event) {
@@ -117,7 +117,7 @@ func (r *resetLog) Record(e trace.Event) {
 func TestResetEvents(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		inject func(n *simnet.Network, a *simnet.Stack, dialled net.Conn)
+		inject func(n *simnet.Network, a *simnet.Stack, client net.Conn)
 		want   resetLog
 	}{
 		{
@@ -125,15 +125,15 @@ func TestResetEvents(t *testing.T) {
 			func(_ *simnet.Network, a *simnet.Stack, _ net.Conn) { a.Kill() },
 			resetLog{"a: with b sent", "b: with a lost"},
 		},
-		{"after the other end was closed", func(_ *simnet.Network, a *simnet.Stack, dialled net.Conn) {
-			_ = dialled.Close()
+		{"after the other end was closed", func(_ *simnet.Network, a *simnet.Stack, client net.Conn) {
+			_ = client.Close()
 			time.Sleep(time.Second)
 			a.Kill()
 		}, resetLog{"a: with b sent"}},
-		{"unknown to a reopened host", func(_ *simnet.Network, a *simnet.Stack, dialled net.Conn) {
+		{"unknown to a reopened host", func(_ *simnet.Network, a *simnet.Stack, client net.Conn) {
 			a.Crash()
 			a.Reopen()
-			_, _ = dialled.Write([]byte("more")) // the test checks only the resulting reset event
+			_, _ = client.Write([]byte("more")) // the test checks only the resulting reset event
 		}, resetLog{"b: with a lost"}},
 		{
 			"all streams of a host",
@@ -151,12 +151,12 @@ func TestResetEvents(t *testing.T) {
 			a := n.AddHost("a", netip.MustParseAddr("10.0.0.1"))
 			b := n.AddHost("b", netip.MustParseAddr("10.0.0.2"))
 			listen(t, a, ":80")
-			dialled := dial(t, b, "a:80")
-			if _, err := dialled.Write([]byte("hello")); err != nil {
+			client := dial(t, b, "a:80")
+			if _, err := client.Write([]byte("hello")); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
-			c.inject(n, a, dialled)
+			c.inject(n, a, client)
 			time.Sleep(time.Second)
 			if slices.Sort(got); !slices.Equal(got, c.want) {
 				t.Errorf("%s: reset events = %q, want %q", c.name, got, c.want)

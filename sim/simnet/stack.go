@@ -41,6 +41,7 @@ var _ host.Network = (*Stack)(nil)
 // tuple identifies a stream at one of its ends.
 type tuple struct{ local, remote netip.AddrPort }
 
+// The range of ephemeral ports.
 const (
 	firstPort = 32768
 	lastPort  = 60999
@@ -222,7 +223,7 @@ func (s *Stack) bind(a netip.AddrPort, taken func(netip.AddrPort) bool) (netip.A
 	return a, nil
 }
 
-// overlaps reports whether two addresses conflict, so that only one can be bound.
+// overlaps reports whether two addresses have the same port, and one covers the IP address of the other.
 func overlaps(a, b netip.AddrPort) bool {
 	return a.Port() == b.Port() && (covers(a, b.Addr()) || covers(b, a.Addr()))
 }
