@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/impl/text"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/simdisk"
@@ -71,12 +72,13 @@ func bitRot() Kind {
 			// Flipped bits take effect when the file is read again.
 			n.cluster.Down(node.Name(), node.Kill)
 			flipped := node.Disk().Rot(s.File, s.Size)
-			n.world.Recordf(trace.Fault, "", "", "%d bits of the files of %s have flipped", flipped, node.Name())
+			n.world.Recordf(trace.Fault, "", "", "%s flipped in the files of %s", text.Count(flipped, "bit"), node.Name())
 			n.cluster.Up(node.Name())
 			return func() { n.repair(node) }
 		}),
 		describe: func(s Injection, loc location) string {
-			return fmt.Sprintf("%d bits flip on the disk of %s, which is killed and starts again", s.Size, loc.target)
+			return fmt.Sprintf("%s is killed, and starts again with %s flipped on its disk", loc.target,
+				text.Count(s.Size, "bit"))
 		},
 		check: func(c *checker) {
 			switch size := c.fault.Size; {

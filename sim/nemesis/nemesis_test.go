@@ -185,7 +185,7 @@ func correlatedCases() map[string]testCase {
 			},
 			check: func(s *fixture) {
 				for node, want := range map[string]string{"n1": "5", "n2": "0"} {
-					if text := want + " bits of the files of " + node + " have flipped"; s.after("", text) == nil {
+					if text := want + " bits flipped in the files of " + node; s.after("", text) == nil {
 						s.errorf("the trace lacks the event %q", text)
 					}
 				}

@@ -315,7 +315,7 @@ func (c Topology) When(s Injection) string {
 	case s.Of == servers:
 		subject = "a server"
 	case s.Of == c.Other:
-		subject = "an " + s.Of
+		subject = "any " + s.Of
 	}
 	what := subject + " " + p.About
 	if p.World {
