@@ -14,8 +14,8 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// TestLongList checks that a list sent in chunks equals the output of encoding/json.
-func TestLongList(t *testing.T) {
+// TestLargeList checks that a list sent in chunks equals the output of encoding/json.
+func TestLargeList(t *testing.T) {
 	f := &fake{}
 	for i := range 3000 {
 		f.entries = append(f.entries, api.DirEntry{Key: fmt.Sprintf("<%04d>", i), Value: []byte(fmt.Sprint(i))})
@@ -48,9 +48,9 @@ func (r *chunkRecorder) Write(b []byte) (int, error) {
 	return r.ResponseRecorder.Write(b)
 }
 
-// TestLongListIsWrittenInChunks checks that a long list is written in chunks, so that a client
+// TestLargeListIsWrittenInChunks checks that a long list is written in chunks, so that a client
 // that does not read pins only one of them in the agent's memory.
-func TestLongListIsWrittenInChunks(t *testing.T) {
+func TestLargeListIsWrittenInChunks(t *testing.T) {
 	f := &fake{}
 	for i := range 20000 {
 		f.entries = append(f.entries, api.DirEntry{Key: fmt.Sprint(i), Value: make([]byte, 100)})

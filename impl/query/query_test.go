@@ -179,8 +179,8 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-// TestLongestTemplateWins compares Resolve with a search through a list of all queries.
-func TestLongestTemplateWins(t *testing.T) {
+// TestTemplateWithLongestPrefixWins compares Resolve with a search through a list of all queries.
+func TestTemplateWithLongestPrefixWins(t *testing.T) {
 	name := rapid.StringOfN(rapid.SampledFrom([]rune("abABİſ")), 0, 5, -1)
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)

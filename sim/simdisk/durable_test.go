@@ -196,7 +196,7 @@ func TestFaultsFollowRenamedFile(t *testing.T) {
 	}
 }
 
-func TestLongNames(t *testing.T) {
+func TestNameLengthLimit(t *testing.T) {
 	d := newDisk(1)
 	open(t, d, strings.Repeat("x", 255), os.O_CREATE)
 	long := strings.Repeat("x", 256)
