@@ -28,8 +28,8 @@ var locksInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "session health, end of a session, lock handover",
-		Means: "a session ends with the check it depends on, neither before nor much later; then another " +
-			"client gets the lock",
+		Means: "with `bounds`: a session ends when its health check fails, neither before nor much later; then " +
+			"another client gets the lock",
 		Source: "ibid.",
 	},
 	{

@@ -37,7 +37,8 @@ var restorersInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "imported keys",
-		Means: "during the grace period imported keys stay, though their node never joins and no session is renewed",
+		Means: "keys from a restored Consul snapshot stay during the restore's grace period, though their " +
+			"node never joins and no session is renewed",
 	},
 }
 

@@ -37,7 +37,7 @@ var servicesInvariants = []verdict.Invariant{
 	{
 		Names: "detection of a dead service, DNS, watch of checks",
 		Means: "with `bounds`: the failure of a service shows in the catalog, in DNS, in prepared queries and " +
-			"in watches within the time of a check and a sync",
+			"in watches within a health check's interval and timeout, plus 1 to 2.5 s for propagation",
 		Source: "Consul, \"Health checks\"",
 	},
 	{
