@@ -20,13 +20,14 @@ func aclMutants() []Mutant {
 				New:  "Filter: r.Filter,",
 			}),
 		mutant("write-checked-once", "acl-revocation.yaml", "",
-			"only the leader authorizes a transaction, so it can commit after its right was revoked", overlay.Patch{
+			"the state machine does not authorize a transaction, so it can succeed after its permission was revoked",
+			overlay.Patch{
 				File: "tribune/impl/server/authorize.go",
 				Old:  "	if c.stored == nil {\n",
 				New:  "	if c.stored == nil || t == fsm.TxnType {\n",
 			}),
 		mutant("token-resolved-once", "acl-revocation.yaml", "hashicorp/consul#20790",
-			"a blocking query keeps the rights that its token had at the start", overlay.Patch{
+			"a blocking query keeps the permissions that its token had at the start", overlay.Patch{
 				File: "tribune/impl/server/read.go",
 				Old:  authorize,
 				New:  "		if previous != nil {\n		} else" + authorize,
@@ -46,7 +47,8 @@ func aclMutants() []Mutant {
 `,
 			}),
 		mutant("concurrent-bootstraps", "acl-bootstrap.yaml", "",
-			"only the leader checks that a bootstrap is the first, so concurrent ones all succeed", overlay.Patch{
+			"the state machine does not check that an ACL bootstrap is the first, so concurrent ones all succeed",
+			overlay.Patch{
 				File: "tribune/impl/internal/aclstate/bootstrap.go",
 				Old:  "checkReset(tx, b.ResetIndex); err != nil {",
 				New:  "checkReset(tx, b.ResetIndex); err != nil && b.ResetIndex != 0 {",

@@ -22,7 +22,7 @@ func apiMutants() []Mutant {
 		},
 		{
 			"snapshot-forgets-behavior", "snapshots", "api-model.yaml",
-			"after a snapshot, a session releases the keys that it should delete",
+			"a session that is loaded from a snapshot releases the keys that it should delete",
 			"session/session.go", "	return Dump{found, index}, err",
 			"	for i := range found {\n		found[i].Behavior = api.SessionRelease\n	}\n	return Dump{found, index}, err",
 		},

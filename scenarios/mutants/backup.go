@@ -7,7 +7,7 @@ func backupMutants() []Mutant {
 	var all []Mutant
 	for _, m := range []struct{ name, scenario, bug, file, old, new string }{
 		{
-			"save-from-follower", "backups.yaml", "any server serves a request for a snapshot, even one that lags",
+			"save-from-follower", "backups.yaml", "a follower serves a snapshot request itself, even if it lags behind",
 			"httpapi/snapshot.go", "	stream, err := request.SnapshotSave()", "	o.AllowStale = true\n	stream, err := request.SnapshotSave()",
 		},
 		{
@@ -35,11 +35,13 @@ func backupMutants() []Mutant {
 			"fsm/restore.go", "] = s.LockDelay\n", "] = 0\n",
 		},
 		{
-			"restore-reuses-lock-index", "restores.yaml", "after a restore, a lock counts up from its old `LockIndex`",
+			"restore-reuses-lock-index", "restores.yaml",
+			"a restore resets a lock's `LockIndex` to the snapshot's value, so fencing tokens can repeat",
 			"kv/restore.go", "	e.LockIndex = max(e.LockIndex, m.LockIndex+1)\n", "",
 		},
 		{
-			"import-without-grace", "restores.yaml", "imported nodes fail before their agents have moved, and lose their keys",
+			"import-without-grace", "restores.yaml",
+			"imported nodes get no grace period for their agents to join, so their sessions end",
 			"leader/catalog.go", "c.CreateIndex < d.graceIndex()", "false",
 		},
 	} {

@@ -58,7 +58,7 @@ func meekRefutation() Mutant {
 	return Mutant{
 		Name:     "meek-refutation",
 		Area:     "gossip",
-		Bug:      "a restarted member does not raise its incarnation above the one that was declared dead",
+		Bug:      "a restarted member does not raise its incarnation number above the one at which it was declared dead",
 		Origin:   "hashicorp/memberlist#311",
 		Scenario: "old-incarnation.yaml",
 		MaxSeeds: 3,
@@ -77,7 +77,7 @@ func nowhere() Mutant {
 	return Mutant{
 		Name:     "nowhere",
 		Area:     "coordinates",
-		Bug:      "a measured round trip of zero makes coordinates NaN, and they spread to other agents",
+		Bug:      "a round-trip time of zero makes network coordinates NaN, and they spread to other agents",
 		Origin:   "hashicorp/consul#3789",
 		Scenario: "partition.yaml",
 		MaxSeeds: 3,

@@ -43,7 +43,7 @@ func trustedVerifyLeader() Mutant {
 	return Mutant{
 		Name:     "trusted-verify-leader",
 		Area:     "consistent reads",
-		Bug:      "leadership is confirmed by responses that followers sent before the request",
+		Bug:      "leadership is confirmed by responses that followers sent before the read began",
 		Scenario: "leader-naps.yaml",
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
@@ -79,7 +79,7 @@ func lateWatch() Mutant {
 	return Mutant{
 		Name:     "late-watch",
 		Area:     "blocking queries",
-		Bug:      "a blocking query arms its watch after reading",
+		Bug:      "a blocking query registers its watch only after reading, and misses a write in between",
 		Scenario: "watches.yaml",
 		MaxSeeds: 40,
 		Patches: []overlay.Patch{{

@@ -11,12 +11,15 @@ import (
 func Table(measured Rates) string {
 	var b strings.Builder
 	b.WriteString("# Mutants\n\n" +
-		"A mutant is a deliberate bug. `simctl mutants NAME` builds an agent with one and runs its\n" +
-		"scenario until a check fails, to show that the checks detect it. A mutant with an origin repeats a real\n" +
-		"bug of Consul, etcd or a library; the origin links to its issue or pull request.\n" +
+		"A mutant is the agent with a deliberate bug. Mutants measure how well the simulator's [checks](checks.md)\n" +
+		"detect bugs. A *generated* mutant is a mechanical change to the code. A *written* mutant is a specific bug,\n" +
+		"with a scenario that should catch it. The [glossary](glossary.md) defines the other terms.\n" +
 		"`simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md` writes this page.\n\n")
 	writeGenerated(&b, measured.Generated)
-	b.WriteString("\n## Written mutants\n\n")
+	b.WriteString("\n## Written mutants\n\n" +
+		"`simctl mutants NAME` builds a mutant and runs its scenario with consecutive seeds, until a check fails or\n" +
+		"the mutant's limit of seeds is reached. The same seeds must pass without the mutant. A mutant with an\n" +
+		"*origin* reproduces a real bug of Consul, etcd or a library; the origin links to the issue or pull request.\n\n")
 	all := All()
 	withOrigin := 0
 	for _, m := range append(All(), Escaped()...) {
@@ -39,7 +42,7 @@ func Table(measured Rates) string {
 	if median, ok := Median(times, len(all)); ok {
 		fmt.Fprintf(&b, "\nThe median virtual time to the first catch is %v.\n", median)
 	}
-	b.WriteString("\n## Missed\n\nNo scenario catches these mutants within reasonable time.\n\n")
+	b.WriteString("\n## Missed\n\nThese mutants were not caught with the scenario and seeds shown.\n\n")
 	b.WriteString(Rows(measured, Escaped()))
 	writeDetectionRates(&b, measured)
 	return b.String()
@@ -84,11 +87,11 @@ var generatedMethod string
 // writeGenerated writes the section on generated mutants. The score may be nil.
 func writeGenerated(b *strings.Builder, score *Score) {
 	b.WriteString("## Generated mutants\n\n" +
-		"The [written mutants](#written-mutants) come with the scenarios that catch them. `simctl mutants -generate` measures\n" +
-		"the checks with bugs that nobody chose: it draws a random sample of mechanical changes to the agent, and runs scenarios\n" +
-		"and storms against them, without any unit test. It prints each survivor with its diff, and the score.\n\n")
+		"`simctl mutants -generate` takes a random sample of mechanical changes to the agent, and tests each with\n" +
+		"scenarios and *storms* (scenarios whose seed chooses the cluster, workload and faults). It runs no unit tests.\n" +
+		"It prints the diff of each *survivor* (a mutant that was not caught) and the mutation score.\n\n")
 	if score != nil {
-		fmt.Fprintf(b, "    %s\n\nOn %s, this drew %d of %d mutants and had %d runs to choose from.\n\n%s\n", score.Command,
+		fmt.Fprintf(b, "    %s\n\nOn %s, this sampled %d of %d mutants and had %d runs to choose from.\n\n%s\n", score.Command,
 			score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
 	}
 	folders := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
@@ -104,12 +107,14 @@ func writeDetectionRates(b *strings.Builder, measured Rates) {
 	fmt.Fprintf(b, "\n## Detection rates\n\n    %s\n\nOn %s, the scenario of each mutant below ran with consecutive "+
 		"seeds from 1.\n\n", measured.Command, measured.Machine)
 	b.WriteString("- **caught**: seeds with which a check fails with the mutant, and none without it.\n" +
-		"- **interval**: Wilson's interval for the rate, 95 %.\n" +
-		"- **time to catch**: median virtual time until the first catch, over all seeds as starting points.\n" +
-		"- **plain**: the first random storm (scenarios/storm.yaml) that catches the mutant; needs `-plain`.\n" +
-		"- **guided**: the same with `simctl explore`, which varies storms from a corpus that it built with as many\n" +
-		"  runs of the correct agent; needs `-guided`.\n\n" +
-		"Storms know nothing of the mutant, and cannot find bugs in features that they do not use. An empty cell under\n" +
+		"- **interval**: the 95 % Wilson confidence interval of the rate.\n" +
+		"- **time to catch**: virtual time of consecutive runs until the first catch; the median over all starting seeds.\n" +
+		"- **most often by**: the check that failed in the most runs.\n" +
+		"- **plain** (`-plain`): the first random storm (`scenarios/storm.yaml`) that catches the mutant, and the total\n" +
+		"  virtual time up to its end. \"Not in N\" means that none of N storms (`-bound`) did.\n" +
+		"- **guided** (`-guided`): the same with the [guided search](search.md#exploring) of `simctl explore`. Its\n" +
+		"  initial corpus comes from `-bound` runs without a mutant.\n\n" +
+		"Storms are not tailored to a mutant, and cannot find bugs in features that they do not use. An empty cell under\n" +
 		"plain or guided was not measured.\n\n" +
 		"| mutant | area | scenario | caught | rate | interval | time to catch | most often by | plain | guided |\n" +
 		"|---|---|---|---|---|---|---|---|---|---|\n")

@@ -6,7 +6,7 @@ func uiIgnoresNode() Mutant {
 	return Mutant{
 		Name:     "ui-ignores-node",
 		Area:     "web UI",
-		Bug:      "the UI shows an instance as healthy although its node fails",
+		Bug:      "the UI shows an instance as healthy although a check of its node fails",
 		Scenario: "web-ui.yaml",
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
