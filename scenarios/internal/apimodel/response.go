@@ -44,12 +44,7 @@ func (c *checker) observe(op Op) {
 	}
 	switch o.request.(type) {
 	case stateless:
-	case sessionRenew:
-		o.ordered = true
-	case txnWrite:
-		// A deposed leader may report a lock-delay from its stale state, so during faults that error is not ordered.
-		o.ordered = faultFree || !bytes.Contains(o.Body, []byte("due to lock delay"))
-	case write:
+	case sessionRenew, write:
 		o.ordered = true
 	default:
 		o.ordered = o.mode == Consistent || o.mode == Default && faultFree
