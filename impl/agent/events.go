@@ -50,8 +50,14 @@ func (a *Agent) remoteExec(e api.UserEvent) {
 // already open; their requests wait until serve is called.
 func (a *Agent) startWatches() error {
 	list, err := parseWatches(a.config)
-	if err != nil || a.HTTPAddr() == "" && a.web.pipe == nil {
+	if err != nil {
 		return err
+	}
+	if a.HTTPAddr() == "" && a.web.pipe == nil {
+		if len(list) > 0 {
+			a.log.Warn("the watches do not run, since the HTTP API has no address: set client_addr or addresses.http")
+		}
+		return nil
 	}
 	c := watch.Config{
 		Address: dialAddress(a.HTTPAddr()),

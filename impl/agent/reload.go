@@ -62,7 +62,7 @@ func (r *reloader) reload() error {
 		return err
 	}
 	if a.handlers.watches == nil && len(c.Watches) > 0 {
-		return errors.New("watches require the HTTP API, but the agent was started without an HTTP port")
+		return errors.New("watches require the HTTP API, but the agent was started without it")
 	}
 	if a.dns != nil {
 		if err := a.dns.Check(expanded.DNS); err != nil {

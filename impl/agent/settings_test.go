@@ -80,7 +80,7 @@ func TestWithoutHTTPAPI(t *testing.T) {
 		w.eventually(time.Minute, resolves("db"))
 		m.writeEtcFile("/etc/a.hcl", keyWatch)
 		if err := a.Reload(); err == nil ||
-			!strings.HasSuffix(err.Error(), "the agent was started without an HTTP port") {
+			!strings.HasSuffix(err.Error(), "the agent was started without it") {
 			w.Errorf("Reload() with a watch = %v, want an error about ports.http", err)
 		}
 		w.must(resolves("db")())
