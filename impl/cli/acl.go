@@ -89,7 +89,7 @@ func aclBootstrapCommand() command {
 	return command{
 		usage:    "[options] [SECRET | FILE | -]",
 		synopsis: "Creates the first management token",
-		about: "Creates a token with all rights. This works once, unless bootstrapping is\n" +
+		about: "Creates a token with all permissions. This works once, unless bootstrapping is\n" +
 			"reset (see docs/acl.md). The secret is random, unless a UUID is given as the\n" +
 			"argument, in a file or on standard input.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {

@@ -8,7 +8,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// grants are the sources of the rights of a token or role.
+// grants are the sources of the permissions of a token or role.
 type grants struct {
 	policies, roles []*capi.ACLLink
 	services        []*capi.ACLServiceIdentity
@@ -60,8 +60,8 @@ func defineGrantFlags(f *flag.FlagSet, holder aclKind, prefix string, template *
 	if holder == tokenKind {
 		defineLinkFlags(f, prefix, roleKind, &g.roles)
 	}
-	f.Func(prefix+"service-identity", "the rights of a service, as `NAME[:DC1,DC2]`"+repeatable, g.addService)
-	f.Func(prefix+"node-identity", "the rights of a node's agent, as `NAME:DC`"+repeatable, g.addNode)
+	f.Func(prefix+"service-identity", "the permissions of a service, as `NAME[:DC1,DC2]`"+repeatable, g.addService)
+	f.Func(prefix+"node-identity", "the permissions of a node's agent, as `NAME:DC`"+repeatable, g.addNode)
 	return g
 }
 

@@ -159,7 +159,7 @@ func createACL[T any](out *aclOutput, kind aclKind, object *T, format func(aclTe
 }
 
 // updateACL replaces an object and prints it. Unless index is 0, it fails if the object was modified
-// after index, so that it cannot restore a right that someone else has just removed.
+// after index, so that it cannot restore a permission that someone else has just removed.
 func updateACL[T any](out *aclOutput, kind aclKind, id string, index uint64, object *T, format func(aclText, *T)) error {
 	stored := new(T)
 	if err := out.put(kind.path(id), index, object, stored); err != nil {
@@ -208,7 +208,7 @@ func aclDeleteCommand(kind aclKind) command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Deletes a " + string(kind),
-		about:    "Deletes a " + string(kind) + ", which revokes the rights that it granted.",
+		about:    "Deletes a " + string(kind) + ", which revokes the permissions that it granted.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			ref := aclRefFlags(f, kind)
 			return withoutArguments(func() error { return c.deleteACL(*ref) })

@@ -64,7 +64,7 @@ func aclTable() []aclSetting {
 		{"acl.down_policy", "acl_down_policy",
 			"policy that applies while a token cannot be resolved: extend-cache, async-cache, deny or allow",
 			func(a *ACL) any { return &a.DownPolicy }},
-		{"acl.token_ttl", "acl_ttl", "how long an agent caches the rights of a token that it does not store",
+		{"acl.token_ttl", "acl_ttl", "how long an agent caches the permissions of a token that it does not store",
 			func(a *ACL) any { return &a.TokenTTL }},
 		{"acl.policy_ttl", "", "replaces acl.token_ttl if it is shorter and not 0",
 			func(a *ACL) any { return &a.PolicyTTL }},

@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "rewrite the table in docs/http-api.md")
 func TestReferenceListsAllRoutes(t *testing.T) {
 	const (
 		file   = "../../docs/http-api.md"
-		header = "| path | methods | right |\n|---|---|---|\n"
+		header = "| path | methods | permission |\n|---|---|---|\n"
 	)
 	rights := map[right]string{
 		public: "none", byServers: "servers", byHandler: "agent", agentRead: "`agent:read`", agentWrite: "`agent:write`",

@@ -120,8 +120,8 @@ func (a *auditor) catalogCheck(node, id string) api.HealthCheck {
 
 var agentRightsAudit = Audit{
 	Name: spec.AuditAgentRights, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentRights,
-	Checks: "a change of an agent's registrations needs the rights to everything that it replaces, and a request without a " +
-		"token has the rights of the anonymous token",
+	Checks: "a change of an agent's registrations needs the permissions for everything that it replaces, and a request without a " +
+		"token has those of the anonymous token",
 }
 
 func auditAgentRights(a *auditor) {

@@ -19,7 +19,7 @@ import (
 
 var tenantsGroup = Group{
 	Key: spec.Tenants, Nodes: "tenant", Most: 2,
-	Does: "create, use, change and revoke tokens with few rights; the agents then enforce ACLs",
+	Does: "create, use, change and revoke tokens with few permissions; the agents then enforce ACLs",
 }
 
 const (
