@@ -64,7 +64,10 @@ func (r *Registry) CollectProcess(push Push) error {
 	settings.BlockedPrefixes = blockedPrefixes()
 	settings.EnableHostname = false
 	settings.EnableRuntimeMetrics = false // Registry.Process adds them
-	all := append(gometrics.FanoutSink{byPeer(peers, libraries), p.libraries}, sinks...)
+	all := gometrics.FanoutSink{byPeer(peers, libraries), p.libraries}
+	if len(sinks) > 0 {
+		all = append(all, r.withoutOwn(gometrics.FanoutSink(sinks)))
+	}
 	if _, err := gometrics.NewGlobal(settings, all); err != nil {
 		return fmt.Errorf("collecting library metrics: %w", err)
 	}

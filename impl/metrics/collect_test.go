@@ -69,6 +69,7 @@ func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	gometrics.IncrCounter([]string{"serf", "member", "join"}, 777) // a library's metric with the same name
 	joined.Inc()
 	durations("GET").Took(3 * time.Millisecond)
 	r.PushGauges()
@@ -98,6 +99,9 @@ func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 				t.Fatalf("%s: ReadFrom() = %v; want a line that matches %s, got only:\n%s", name, err, missing(), received)
 			}
 			received += string(b[:n]) + "\n"
+		}
+		if strings.Contains(received, "join:777") {
+			t.Errorf("%s received:\n%s\nwant only the agent's own consul.serf.member.join", name, received)
 		}
 	}
 }

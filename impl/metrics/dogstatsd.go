@@ -35,7 +35,7 @@ func (d *dogStatsd) connect() {
 	log.Info("sending metrics to DogStatsD")
 }
 
-func (d *dogStatsd) route([]gometrics.Label) gometrics.MetricSink {
+func (d *dogStatsd) route([]string, []gometrics.Label) gometrics.MetricSink {
 	if sink := d.sink.Load(); sink != nil {
 		return sink
 	}

@@ -2,10 +2,11 @@ package metrics
 
 import (
 	"slices"
+	"strings"
 	"time"
-)
 
-import gometrics "github.com/hashicorp/go-metrics"
+	gometrics "github.com/hashicorp/go-metrics"
+)
 
 // blockedPrefixes lists the metrics of libraries whose names end in the name of an event or query, or the
 // ID of a server. Such names are unbounded and may be invalid. Each also exists without the suffix.
@@ -24,32 +25,43 @@ func blockedPrefixes() []string {
 // replaced, so these series would otherwise accumulate.
 const peerExpiry = time.Hour
 
-// router is a sink that passes each value to the sink that it selects by the labels.
-type router func([]gometrics.Label) gometrics.MetricSink
+// router is a sink that passes each value to the sink that it selects by the key and the labels.
+type router func([]string, []gometrics.Label) gometrics.MetricSink
 
-func (r router) EmitKey(key []string, v float32)     { r(nil).EmitKey(key, v) }
-func (r router) SetGauge(key []string, v float32)    { r(nil).SetGauge(key, v) }
-func (r router) IncrCounter(key []string, v float32) { r(nil).IncrCounter(key, v) }
-func (r router) AddSample(key []string, v float32)   { r(nil).AddSample(key, v) }
+func (r router) EmitKey(key []string, v float32)     { r(key, nil).EmitKey(key, v) }
+func (r router) SetGauge(key []string, v float32)    { r(key, nil).SetGauge(key, v) }
+func (r router) IncrCounter(key []string, v float32) { r(key, nil).IncrCounter(key, v) }
+func (r router) AddSample(key []string, v float32)   { r(key, nil).AddSample(key, v) }
 
 func (r router) SetGaugeWithLabels(key []string, v float32, labels []gometrics.Label) {
-	r(labels).SetGaugeWithLabels(key, v, labels)
+	r(key, labels).SetGaugeWithLabels(key, v, labels)
 }
 
 func (r router) IncrCounterWithLabels(key []string, v float32, labels []gometrics.Label) {
-	r(labels).IncrCounterWithLabels(key, v, labels)
+	r(key, labels).IncrCounterWithLabels(key, v, labels)
 }
 
 func (r router) AddSampleWithLabels(key []string, v float32, labels []gometrics.Label) {
-	r(labels).AddSampleWithLabels(key, v, labels)
+	r(key, labels).AddSampleWithLabels(key, v, labels)
 }
 
 // byPeer returns a sink that separates the series about raft peers from all others.
 func byPeer(peers, others gometrics.MetricSink) router {
-	return func(labels []gometrics.Label) gometrics.MetricSink {
+	return func(_ []string, labels []gometrics.Label) gometrics.MetricSink {
 		if slices.ContainsFunc(labels, func(l gometrics.Label) bool { return l.Name == "peer_id" }) {
 			return peers
 		}
 		return others
+	}
+}
+
+// withoutOwn returns a sink for libraries that drops the metrics that the agent also emits, so that they are not
+// counted twice.
+func (r *Registry) withoutOwn(sink gometrics.MetricSink) router {
+	return func(key []string, _ []gometrics.Label) gometrics.MetricSink {
+		if r.defines(Definition{Name: strings.Join(key, ".")}.Prometheus()) {
+			return &gometrics.BlackholeSink{}
+		}
+		return sink
 	}
 }
