@@ -41,6 +41,9 @@ func LastRun(dir string, log *slog.Logger) (time.Time, error) {
 		log.Warn("could not read the last time at which this server ran", "file", file, "error", err)
 		return time.Time{}, nil
 	}
+	if last.Unix == 0 {
+		return time.Time{}, nil
+	}
 	return time.Unix(last.Unix, 0), nil
 }
 
