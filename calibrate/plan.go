@@ -99,7 +99,7 @@ type node struct {
 const prober = "probe"
 
 // The prober's addresses. Packets from and to the second one are neither delayed nor lost, to
-// measure the machine's own costs.
+// measure the host's overhead per message.
 const (
 	proberAddress = "10.77.0.100"
 	directAddress = "10.77.0.200"

@@ -81,7 +81,7 @@ func TestWithoutHTTPAPI(t *testing.T) {
 		m.writeEtcFile("/etc/a.hcl", keyWatch)
 		if err := a.Reload(); err == nil ||
 			!strings.HasSuffix(err.Error(), "the agent was started without it") {
-			w.Errorf("Reload() with a watch = %v, want an error about ports.http", err)
+			w.Errorf("Reload() with a watch = %v, want an error that the agent was started without the HTTP API", err)
 		}
 		w.must(resolves("db")())
 		w.close(a)

@@ -17,9 +17,9 @@ func debugCommand() command {
 		usage:    "[options]",
 		synopsis: "Records a debugging archive for operators",
 		about: "Records an agent's configuration, members, metrics, log and profiles. The archive\n" +
-			"contains names, addresses and the logged output of watch handlers, but otherwise\n" +
-			"no tokens, encryption keys or KV values. An interrupt ends the recording early\n" +
-			"and keeps the data recorded so far.",
+			"contains names, addresses and the logged output of health checks and watch\n" +
+			"handlers, but otherwise no tokens, encryption keys or KV values. An interrupt\n" +
+			"ends the recording early and keeps the data recorded so far.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o bundle.Options
 			f.DurationVar(&o.Duration, "duration", 5*time.Minute, "`DURATION` of the recording, at least 10s")

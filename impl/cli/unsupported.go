@@ -8,9 +8,10 @@ import (
 // unsupportedCommands returns Consul's commands for features that are out of scope.
 func unsupportedCommands() map[string]command {
 	all := map[string]command{}
-	for _, name := range []string{"config", "connect", "intention", "peering", "troubleshoot"} {
+	for _, name := range []string{"config", "connect", "intention", "troubleshoot"} {
 		all[name] = unsupportedCommand("there is no service mesh", errNoMesh)
 	}
+	all["peering"] = unsupportedCommand("there is no cluster peering", errNoPeering)
 	for _, name := range []string{"acl auth-method", "acl binding-rule", "login", "logout"} {
 		all[name] = unsupportedCommand("there are no auth methods", errNoLogin)
 	}
@@ -18,6 +19,8 @@ func unsupportedCommands() map[string]command {
 }
 
 var (
+	errNoPeering = errors.New("this command belongs to cluster peering, which Tribune does not have; " +
+		"datacenters can be connected with join -wan")
 	errNoMesh = errors.New("this command belongs to the service mesh, which Tribune does not have; " +
 		"docs/coming-from-consul.md lists the available features")
 	errNoLogin = errors.New("auth methods, binding rules and login are out of Tribune's scope; " +

@@ -36,8 +36,8 @@ type State struct {
 	Since []since.Stamp `codec:",omitempty"`
 }
 
-// format returns the number of the oldest snapshot format that can hold the state. Releases that
-// know only format 1 ignore unknown fields, so they must refuse a state that depends on any.
+// format returns 2 if the state has restore or ACL data, so that releases that know only format 1 refuse it, and
+// otherwise 1. Those releases ignore the fields that they do not know, such as Autopilot.
 func (s *State) format() int {
 	if !s.Restore.IsZero() || !s.ACL.Empty() {
 		return 2

@@ -94,7 +94,7 @@ func (s *Server) table() []endpoint {
 
 		public(peerMethod[empty, []consensus.Server](methodGroup), s.group).duringStart(),
 		public(peerMethod[empty, termResponse](methodTerm), s.term).duringStart(),
-		public(peerMethod[claim, claim](methodClaim), s.handleClaim).duringStart(),
+		public(peerMethod[identity, identity](methodClaim), s.handleIdentity).duringStart(),
 		public(peerMethod[empty, progress](methodProgress), s.progress).duringStart(),
 	)
 }

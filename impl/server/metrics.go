@@ -32,7 +32,7 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 	sm := &serverMetrics{
 		latency: map[string]metrics.Times{},
 		handledCounter: func(method string) metrics.Counter {
-			return r.Counter("rpc.handled", "requests that this server handled itself", metrics.Labels{"method": method})
+			return r.Counter("rpc.handled", "requests that this server handled itself (not in Consul)", metrics.Labels{"method": method})
 		},
 		queries: r.Counter("rpc.query", "reads that this server served", nil),
 		crossDC: r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),

@@ -45,18 +45,18 @@ func (s *Server) checkRejoinAge(ctx context.Context) error {
 
 // ranAfter reports whether the server m is known to have run after t.
 func (s *Server) ranAfter(ctx context.Context, m consensus.Server, t time.Time) bool {
-	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
+	ctx, cancel := context.WithTimeout(ctx, startupRPCTimeout)
 	defer cancel()
 	p, err := rpc.Call[progress](ctx, s.client, m.Address, methodProgress, empty{})
 	return err == nil && p.ID == m.ID && p.Ran.After(t)
 }
 
-// claim identifies a server. A server that starts at a new address sends it to its address in the raft
+// identity is a server's ID and address. A server that starts at a new address sends it to its address in the raft
 // group, to find out whether a server with its ID still runs there.
-type claim struct{ ID, Address string }
+type identity struct{ ID, Address string }
 
-// claimTimeout is the timeout of each request that a starting server sends in checkCopy and checkRejoinAge.
-const claimTimeout = 2 * time.Second
+// startupRPCTimeout is the timeout of each request that a starting server sends in checkCopy and checkRejoinAge.
+const startupRPCTimeout = 2 * time.Second
 
 // checkCopy returns an error if a live server with this server's ID responds at the address in the
 // raft group. This server then runs on a copy of that one's data directory.
@@ -66,23 +66,23 @@ func (s *Server) checkCopy(ctx context.Context) error {
 		return err
 	}
 	s.addressBook.init(group)
-	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
+	self := identity{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	i := slices.IndexFunc(group, func(m consensus.Server) bool { return m.ID == self.ID })
 	if i < 0 || group[i].Address == self.Address {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
+	ctx, cancel := context.WithTimeout(ctx, startupRPCTimeout)
 	defer cancel()
-	other, err := rpc.Call[claim](ctx, s.client, group[i].Address, methodClaim, self)
+	other, err := rpc.Call[identity](ctx, s.client, group[i].Address, methodClaim, self)
 	if err != nil || other.ID != self.ID || other == self {
 		return nil // this server has moved, or now has another address as well
 	}
 	return errDuplicateID(self.ID, other.Address, self.Address)
 }
 
-// handleClaim returns this server's identity to a starting server whose raft group lists it at this address.
-func (s *Server) handleClaim(_ context.Context, _ *call, other claim) (claim, error) {
-	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
+// handleIdentity returns this server's identity to a starting server whose raft group lists it at this address.
+func (s *Server) handleIdentity(_ context.Context, _ *call, other identity) (identity, error) {
+	self := identity{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	if other.ID == self.ID && other.Address != self.Address {
 		s.log.Error("refused a server that runs on a copy of this one's data directory", "id", self.ID, "server",
 			self.Address, "refused", other.Address)

@@ -86,7 +86,7 @@ func ttlNotReset() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "ttl-not-reset-begin",
-			Why:  "a new leader's first check must differ from later ones",
+			Why:  "a new leader's first scan for expired sessions must differ from later ones",
 			File: "tribune/impl/leader/sessions.go",
 			Old:  "	l.due = map[string]time.Time{}\n",
 			New:  "	l.due = map[string]time.Time{\"\": {}}\n",

@@ -6,5 +6,5 @@ const Tenants = "tenants"
 
 // HasACLs reports whether the agents enforce ACLs.
 func (s Scenario) HasACLs() bool {
-	return s.Workload.Groups[Tenants] > 0 || s.HasAudit(AuditAgentRights)
+	return s.Workload.Groups[Tenants] > 0 || s.HasAudit(AuditAgentPermissions)
 }

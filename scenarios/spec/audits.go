@@ -4,7 +4,7 @@ import "slices"
 
 // The audits that change the configuration of the agents.
 const (
-	AuditAgentRights      = "agent-rights"      // ACLs
+	AuditAgentPermissions = "agent-permissions" // ACLs
 	AuditExternalServices = "external-services" // reap_critical_services
 	AuditTranslation      = "translation"       // translate_wan_addrs
 )

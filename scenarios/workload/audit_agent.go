@@ -118,8 +118,8 @@ func (a *auditor) catalogCheck(node, id string) api.HealthCheck {
 	return api.HealthCheck{}
 }
 
-var agentRightsAudit = Audit{
-	Name: spec.AuditAgentRights, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentRights,
+var agentPermissionsAudit = Audit{
+	Name: spec.AuditAgentPermissions, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentRights,
 	Checks: "a change of an agent's registrations needs the permissions for everything that it replaces, and a request without a " +
 		"token has those of the anonymous token",
 }

@@ -53,7 +53,7 @@ var (
 // Audits lists the audits.
 func Audits() []Audit {
 	return []Audit{
-		registrationsAudit, antiEntropyAudit, agentRightsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
+		registrationsAudit, antiEntropyAudit, agentPermissionsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
 		absentNodesAudit, sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit,
 		restoredLocksAudit, translationAudit, connectionsAudit,
 	}

@@ -63,8 +63,8 @@ func (r *registration) set(port int, err error) {
 	}
 }
 
-// maintain records the outcome of a request for the maintenance mode.
-func (r *registration) maintain(on bool, err error) {
+// recordMaintenance records the outcome of a request for the maintenance mode.
+func (r *registration) recordMaintenance(on bool, err error) {
 	if err == nil {
 		r.maintenance = on
 	}

@@ -89,7 +89,7 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 		} else {
 			err = ignoreUnknownService(agent.DisableServiceMaintenance(id))
 		}
-		known.maintain(on, err)
+		known.recordMaintenance(on, err)
 	}
 	s.World.Recordf(trace.Op, registrar, a, "%s %s: %v", id, text, err)
 }

@@ -165,7 +165,7 @@ func (rn *renamer) register(ctx context.Context, name string) error {
 		how = "in a transaction"
 	}
 	err := send(ctx, name)
-	rn.World.Recordf(trace.Op, rn.name, rn.agents[rn.current], "the node %s is %s, %s: %v", rn.id(), name, how, err)
+	rn.World.Recordf(trace.Op, rn.name, rn.agents[rn.current], "register node %s as %s %s: %v", rn.id(), name, how, err)
 	return err
 }
 

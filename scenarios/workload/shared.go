@@ -89,7 +89,7 @@ func (s *shared) addNodeAt(name string, net, host int) *sim.Node {
 	return s.World.AddNode(sim.NodeConfig{Name: name, Addrs: cluster.Address(net, host)})
 }
 
-// remaining returns the part of a limit that is left since the faults ended.
+// remaining returns how much of limit is left, counted from the end of the faults and restores.
 func (s *shared) remaining(limit time.Duration) time.Duration {
 	return max(s.healed+limit-s.World.Now(), 0)
 }

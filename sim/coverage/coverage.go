@@ -35,7 +35,7 @@ func (c *Collector) Close() error { return os.RemoveAll(c.dir) }
 
 // Context returns a child of ctx. Runs that are started with it write their coverage data to c.
 func (c *Collector) Context(ctx context.Context) context.Context {
-	return launch.WithInstruments(ctx, launch.Instruments{Env: []string{"GOCOVERDIR=" + c.dir}})
+	return launch.WithProcessOptions(ctx, launch.ProcessOptions{Env: []string{"GOCOVERDIR=" + c.dir}})
 }
 
 // counterFiles returns the path of the counter file of each process that has exited.

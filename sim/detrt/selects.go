@@ -43,8 +43,8 @@ var selects = []overlay.Patch{{
 `,
 }, {
 	Name: "select-order",
-	Why: "sorting channels by address, so that all threads lock them in one order, takes time; and the order in which " +
-		"a select waits for timers decides the order of their random numbers",
+	Why: "sorting channels by address, so that all threads lock them in one order, takes time; and that order decides " +
+		"which timer of a select gets which random tie-breaker (timer.rand), so it must not depend on addresses",
 	File: "runtime/select.go",
 	Old: `	// simple heap sort, to guarantee n log n time and constant stack footprint.
 	for i := range lockorder {

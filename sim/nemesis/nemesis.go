@@ -60,8 +60,8 @@ func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
 	return &Nemesis{world: w, topology: c, cluster: cluster, active: map[int]func(){}}
 }
 
-// Schedule starts the injections without a trigger at their times. Call it once all nodes of the topology
-// exist.
+// Schedule starts the injections without a trigger at their times. Call it at virtual time 0, once all
+// nodes of the topology exist.
 func (n *Nemesis) Schedule(injections []Injection) {
 	for _, s := range injections {
 		switch {
@@ -80,7 +80,7 @@ func (n *Nemesis) Schedule(injections []Injection) {
 }
 
 // Inject starts a fault now and ends it after its duration. It does nothing after Heal. It skips the injection
-// if no node has the role of its target, or if both ends of its link are the same node.
+// if no node has the role of its target, or if both ends of its link are the same node and it has no Spare.
 func (n *Nemesis) Inject(s Injection) {
 	if n.ended {
 		return

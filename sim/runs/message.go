@@ -72,10 +72,10 @@ func (o *Output) json(frame byte, v any) error {
 // errNoResult reports that a run's process ended before it had a result.
 var errNoResult = errors.New("the run ended without a result")
 
-// refusal is the error of a run in which a program made a system call that is not simulated.
-type refusal struct{ text string }
+// unsupportedCallError is the error of a run in which a program made a system call that is not simulated.
+type unsupportedCallError struct{ text string }
 
-func (r *refusal) Error() string { return r.text }
+func (r *unsupportedCallError) Error() string { return r.text }
 
 // Listener receives the output of a run while the run continues. P is the type that the system
 // passes to Output.Progress. Each field may be nil.
@@ -147,7 +147,7 @@ func (l Listener[P]) dispatch(frame byte, b []byte) error {
 			}
 		}
 	case frameRefused:
-		return &refusal{string(b)}
+		return &unsupportedCallError{string(b)}
 	default:
 		return fmt.Errorf("unknown frame %q in the output of a run", frame)
 	}

@@ -52,9 +52,9 @@ func TestReceiveRefusal(t *testing.T) {
 		_, err := o.write(frameRefused, []byte("no such call"))
 		return err
 	})
-	refused := (*refusal)(nil)
-	if _, err := receive(out, Listener[any]{}, nil); !errors.As(err, &refused) || err.Error() != "no such call" {
-		t.Errorf("receive() = %v, want the refusal \"no such call\"", err)
+	unsupported := (*unsupportedCallError)(nil)
+	if _, err := receive(out, Listener[any]{}, nil); !errors.As(err, &unsupported) || err.Error() != "no such call" {
+		t.Errorf("receive() = %v, want an unsupportedCallError \"no such call\"", err)
 	}
 }
 

@@ -124,9 +124,9 @@ func Run[P any](ctx context.Context, spec Spec, l Listener[P], result any) (Fact
 	}
 	werr := child.Wait()
 	facts.Stderr = strings.TrimSpace(stderr.String())
-	refused := (*refusal)(nil)
+	unsupported := (*unsupportedCallError)(nil)
 	switch {
-	case errors.As(err, &refused):
+	case errors.As(err, &unsupported):
 	case err != nil && !errors.Is(err, errNoResult): // the reason why the child was killed
 		return facts, fmt.Errorf("%s, seed %d: %w", spec.Name, spec.Seed, err)
 	case werr != nil:

@@ -44,9 +44,9 @@ type Options struct {
 func (o Options) Validate() error {
 	switch {
 	case o.Duration < 10*time.Second:
-		return errors.New("duration must be longer than 10s")
+		return errors.New("duration must be at least 10s")
 	case o.Interval < 5*time.Second:
-		return errors.New("interval must be longer than 5s")
+		return errors.New("interval must be at least 5s")
 	}
 	for _, target := range o.Targets {
 		if !slices.Contains(Targets(), target) {

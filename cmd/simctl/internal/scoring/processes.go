@@ -54,7 +54,7 @@ func (p Processes) run(ctx context.Context, r Run, env string, limit time.Durati
 		return Trial{}, verdict.Result{}, err
 	}
 	var end exit
-	ctx = launch.WithInstruments(ctx, launch.Instruments{Env: []string{env}, CPULimit: limit, Exited: end.record})
+	ctx = launch.WithProcessOptions(ctx, launch.ProcessOptions{Env: []string{env}, CPULimit: limit, Exited: end.record})
 	result, err := runner.Run(ctx, binary, r.Order, launch.Perturb{}, runner.Listener{})
 	if ctx.Err() != nil {
 		return Trial{}, result, ctx.Err()

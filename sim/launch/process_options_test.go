@@ -8,9 +8,9 @@ import (
 	"tribune/sim/launch"
 )
 
-func TestInstrumentsReachChild(t *testing.T) {
+func TestProcessOptionsReachChild(t *testing.T) {
 	var state *os.ProcessState
-	ctx := launch.WithInstruments(t.Context(), launch.Instruments{
+	ctx := launch.WithProcessOptions(t.Context(), launch.ProcessOptions{
 		Env:    []string{"SWITCH=7"},
 		Exited: func(s *os.ProcessState) { state = s },
 	})
@@ -21,7 +21,7 @@ func TestInstrumentsReachChild(t *testing.T) {
 }
 
 func TestCPULimitEndsSpinningChild(t *testing.T) {
-	ctx := launch.WithInstruments(t.Context(), launch.Instruments{CPULimit: 1})
+	ctx := launch.WithProcessOptions(t.Context(), launch.ProcessOptions{CPULimit: 1})
 	if _, err := launch.Output(ctx, launch.Spec{Main: "spin"}); err == nil || !strings.Contains(err.Error(), "killed") {
 		t.Errorf("Output(spin) = %v, want the child to be killed", err)
 	}
