@@ -26,7 +26,7 @@ func TestCheckThatNeverPassesIsLogged(t *testing.T) {
 			time.Sleep(90 * time.Second)
 			k.Stop()
 			if n := strings.Count(log.String(), tt.line); n != tt.count {
-				t.Errorf("%d lines with %s in 90 s, want %d:\n%s", n, tt.line, tt.count, &log)
+				t.Errorf("log lines with %s in 90 s = %d, want %d:\n%s", tt.line, n, tt.count, &log)
 			}
 		})
 	}

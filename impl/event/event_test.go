@@ -31,7 +31,7 @@ type pool struct {
 	queues []chan api.RawEvent
 	mu     sync.Mutex
 	ltime  uint64
-	wire   []api.RawEvent // all fired events
+	fired  []api.RawEvent // all fired events
 }
 
 func (p *pool) fire(name string, payload []byte) error {
@@ -39,7 +39,7 @@ func (p *pool) fire(name string, payload []byte) error {
 	defer p.mu.Unlock()
 	p.ltime++
 	raw := api.RawEvent{Name: name, Payload: payload, LTime: p.ltime}
-	p.wire = append(p.wire, raw)
+	p.fired = append(p.fired, raw)
 	for _, q := range p.queues {
 		q <- raw
 	}
@@ -159,12 +159,12 @@ func TestWireFormat(t *testing.T) {
 		var wire map[string]any
 		h := &codec.MsgpackHandle{}
 		h.RawToString = true
-		if err := codec.NewDecoderBytes(p.wire[0].Payload, h).Decode(&wire); err != nil {
+		if err := codec.NewDecoderBytes(p.fired[0].Payload, h).Decode(&wire); err != nil {
 			t.Fatal(err)
 		}
 		got, want := fmt.Sprint(wire), fmt.Sprintf("map[ID:%s n:deploy nf:a p:v2 v:1]", sent.ID)
-		if p.wire[0].Name != "consul:event:deploy" || got != want {
-			t.Errorf("fired %s with %s, want consul:event:deploy with %s", p.wire[0].Name, got, want)
+		if p.fired[0].Name != "consul:event:deploy" || got != want {
+			t.Errorf("fired %s with %s, want consul:event:deploy with %s", p.fired[0].Name, got, want)
 		}
 		resp, err := e.EventList(t.Context(), api.EventListRequest{})
 		sent.LTime = 1
@@ -214,7 +214,7 @@ func TestInvalidPayloadsAreDropped(t *testing.T) {
 func TestListEqualsModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := rapid.IntRange(0, 400).Draw(rt, "events")
-		repeats := rapid.SliceOfN(rapid.IntRange(0, 254), n, n).Draw(rt, "distance to the duplicated event")
+		distances := rapid.SliceOfN(rapid.IntRange(0, 254), n, n).Draw(rt, "distance to the duplicated event")
 		synctest.Test(t, func(t *testing.T) {
 			var p pool
 			e := p.join(t, event.Config{})
@@ -223,7 +223,7 @@ func TestListEqualsModel(t *testing.T) {
 				name := fmt.Sprint("e", i)
 				fire(t, e, api.UserEvent{Name: name})
 				model = append(model, name)
-				p.queues[0] <- p.wire[max(i-repeats[i], 0)]
+				p.queues[0] <- p.fired[max(i-distances[i], 0)]
 			}
 			synctest.Wait()
 			model = model[max(len(model)-256, 0):]
@@ -246,7 +246,7 @@ func TestInternalEventsDoNotEvictUserEvents(t *testing.T) {
 		fire(t, e, api.UserEvent{Name: "a"})
 		for range 300 {
 			fire(t, e, api.UserEvent{Name: "_rexec"})
-			p.queues[0] <- p.wire[len(p.wire)-1]
+			p.queues[0] <- p.fired[len(p.fired)-1]
 		}
 		synctest.Wait()
 		if got, _ := list(t, e, api.EventListRequest{}); !slices.Equal(got, []string{"a"}) || internal != 300 {
@@ -293,7 +293,7 @@ func TestEventListFilters(t *testing.T) {
 		fire(t, e, api.UserEvent{Name: "b", NodeFilter: "n[0-9]"})
 		fire(t, e, api.UserEvent{Name: "_rexec"})
 		fire(t, e, api.UserEvent{Name: "c", ServiceFilter: "web", TagFilter: "v1"})
-		p.queues[0] <- p.wire[2] // duplicate
+		p.queues[0] <- p.fired[2] // duplicate
 		synctest.Wait()
 		if internal != 1 {
 			t.Errorf("the internal event was handled %d times, want 1", internal)

@@ -18,7 +18,7 @@ import (
 type Summary struct {
 	Scenario    string         `json:"scenario"`
 	File        string         `json:"file"`
-	Seed        uint64         `json:"seed,string"` // text, since many JSON parsers keep only 53 bits of a number
+	Seed        uint64         `json:"seed,string"` // a string, since many JSON parsers keep only 53 bits
 	OK          bool           `json:"ok"`
 	Error       string         `json:"error,omitempty"` // why the run has no result
 	Verdicts    []page.Verdict `json:"verdicts"`
@@ -54,8 +54,8 @@ func Summarize(r Run, dir string, err error) Summary {
 	if err != nil {
 		s.Error = err.Error()
 	}
-	if died := (*runner.ExitError)(nil); errors.As(err, &died) {
-		s.Error = fmt.Sprintf("%v: %s", died.Err, died.Cause())
+	if exitErr := (*runner.ExitError)(nil); errors.As(err, &exitErr) {
+		s.Error = fmt.Sprintf("%v: %s", exitErr.Err, exitErr.Cause())
 	}
 	return s
 }
@@ -107,7 +107,8 @@ type (
 )
 
 // WriteJUnit writes runs as JUnit XML, with a testsuite for each scenario file, and a testcase for each check
-// and seed. A run's wall-clock time is attributed to its first testcase.
+// and seed. A missing result and a report that could not be written each add a testcase with an error.
+// A run's wall-clock time is attributed to its first testcase.
 // The text of a failure includes the command that repeats the run.
 func WriteJUnit(w io.Writer, runs []Summary) error {
 	var all testSuites

@@ -49,7 +49,7 @@ func Write(dir string, r Run, recording io.Reader) error {
 		return err
 	}
 	write := func(name string, text []byte) error { return os.WriteFile(filepath.Join(dir, name), text, 0o644) }
-	order, err := json.MarshalIndent(r.Made, "", "\t")
+	inputs, err := json.MarshalIndent(r.Made, "", "\t")
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func Write(dir string, r Run, recording io.Reader) error {
 	}
 	errs := []error{
 		write(TurnsFile, turns),
-		write(OrderFile, order), write(ResultFile, result),
+		write(OrderFile, inputs), write(ResultFile, result),
 		write(TextFile, []byte(Text(r, data))), write(PageFile, html.Bytes()),
 	}
 	if r.Died != nil {

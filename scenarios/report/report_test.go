@@ -176,7 +176,7 @@ func TestBuild(t *testing.T) {
 	}
 }
 
-func TestHostileTextInThePage(t *testing.T) {
+func TestPageEscapesHostileText(t *testing.T) {
 	const hostile = `</script><script>alert("x")</script><!-- & '`
 	r, events := tinyRun()
 	r.Plan.Scenario.About, r.Result.Scenario, r.Result.Picture = hostile, hostile, hostile
@@ -390,15 +390,15 @@ func TestWriteAndRead(t *testing.T) {
 	}
 }
 
-func TestFindingsOfTheRecovery(t *testing.T) {
-	parts := reflect.TypeFor[verdict.Recovered]()
-	for i := range parts.NumField() {
+func TestRecoveryFindings(t *testing.T) {
+	conditions := reflect.TypeFor[verdict.Recovered]()
+	for i := range conditions.NumField() {
 		var r verdict.Result
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(verdict.Reached{Asked: true, Text: "not there"}))
 		found := report.Findings(r, verdict.Verdict{Check: "recovery", Got: "violated"})
 		if len(found) != 1 || !strings.Contains(found[0].Text, "): not there") {
 			t.Errorf("Findings() with Recovery.%s not reached = %+v, want one about the recovery",
-				parts.Field(i).Name, found)
+				conditions.Field(i).Name, found)
 		}
 	}
 }

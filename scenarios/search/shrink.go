@@ -168,7 +168,7 @@ func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) 
 	failedEarly := false
 	r, err := runner.Run(runCtx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed}, launch.Perturb{}, runner.Listener{
 		Progress: func(p runner.Progress) {
-			if !failedEarly && (overlap(p.Violated, wanted) || overlap(missing(p.Missing), wanted)) {
+			if !failedEarly && (overlap(p.Violated, wanted) || overlap(recoveryParts(p.Missing), wanted)) {
 				failedEarly = true
 				stop()
 			}

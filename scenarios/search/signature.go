@@ -11,8 +11,8 @@ import (
 )
 
 // Signature describes a failure by strings that are equal for similar failures: the failed checks with the
-// kinds of their anomalies, the violated invariants, and the recovery conditions that were not reached. It is empty
-// for a run that ended as expected.
+// kinds of their anomalies, the violated invariants, and the recovery conditions that were not reached. The check
+// "exercised" is omitted if an earlier check failed. The signature is empty for a run that ended as expected.
 func Signature(r verdict.Result) []string {
 	var parts []string
 	for _, v := range r.Verdicts {
@@ -25,7 +25,7 @@ func Signature(r verdict.Result) []string {
 				parts = append(parts, violation.Invariant)
 			}
 		case v.Check == "recovery" && len(r.Recovery.Missing()) > 0:
-			parts = append(parts, missing(r.Recovery.Missing())...)
+			parts = append(parts, recoveryParts(r.Recovery.Missing())...)
 		case len(v.Anomalies) > 0:
 			for _, a := range v.Anomalies {
 				parts = append(parts, v.Check+": "+string(a.Kind))
@@ -38,8 +38,8 @@ func Signature(r verdict.Result) []string {
 	return slices.Compact(parts)
 }
 
-// missing returns the parts of a signature for conditions that a healed cluster did not reach.
-func missing(conditions []string) []string {
+// recoveryParts returns the parts of a signature for recovery conditions that were not reached.
+func recoveryParts(conditions []string) []string {
 	var parts []string
 	for _, condition := range conditions {
 		parts = append(parts, "no "+condition)
@@ -47,15 +47,15 @@ func missing(conditions []string) []string {
 	return parts
 }
 
-// signatureOf returns the signature of a run that may have ended without a result, which is a bug as well. Any other
-// error is returned.
+// signatureOf is like Signature, but also treats a *runner.ExitError (the process exited without a result) as a
+// failure. It returns any other error.
 func signatureOf(r verdict.Result, err error) ([]string, error) {
-	died := (*runner.ExitError)(nil)
+	exitErr := (*runner.ExitError)(nil)
 	switch {
 	case err == nil:
 		return Signature(r), nil
-	case errors.As(err, &died):
-		return []string{"no result: " + regexp.MustCompile(`[0-9]+`).ReplaceAllString(died.Cause(), "N")}, nil
+	case errors.As(err, &exitErr):
+		return []string{"no result: " + regexp.MustCompile(`[0-9]+`).ReplaceAllString(exitErr.Cause(), "N")}, nil
 	}
 	return nil, err
 }

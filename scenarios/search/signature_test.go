@@ -54,8 +54,8 @@ func TestSignature(t *testing.T) {
 		"panic: index 7 of 3\n\ngoroutine 12:": "no result: panic: index N of N",
 		"":                                     "no result: exit status N",
 	} {
-		died := &runner.ExitError{Name: "x", Seed: 5, Err: errors.New("exit status 2"), Output: output}
-		if got, err := search.SignatureOf(verdict.Result{}, died); err != nil || !slices.Equal(got, []string{want}) {
+		exitErr := &runner.ExitError{Name: "x", Seed: 5, Err: errors.New("exit status 2"), Output: output}
+		if got, err := search.SignatureOf(verdict.Result{}, exitErr); err != nil || !slices.Equal(got, []string{want}) {
 			t.Errorf("signatureOf(output %q) = %q, %v; want %q", output, got, err, want)
 		}
 	}

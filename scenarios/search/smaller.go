@@ -26,7 +26,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	}
 	l.faults(nemesis.FewerKinds(s.Faults))
 	l.Shorter(minDuration, func(s *spec.Scenario) *time.Duration { return &s.Duration.Duration })
-	l.withoutGroups()
+	l.withoutParts()
 	l.Seeds = largeStepSeeds // even with few faults: a fault may only shift the timing, as another seed can
 	l.faults(s.FaultTopology().Fewer(s.Faults, s.Seed, s.Duration.Duration))
 	l.Seeds = 1
@@ -60,7 +60,8 @@ type list struct {
 	shrink.List[spec.Scenario]
 }
 
-// faults adds a candidate for each list of faults. The more faults a list removes, the more seeds are tried.
+// faults adds scenarios with the given lists of faults. The more faults a list removes, the more seeds it gets,
+// up to l.Seeds.
 func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
 	limit := l.Seeds
 	defer func() { l.Seeds = limit }()
@@ -96,9 +97,9 @@ func (l *list) branches() {
 	}
 }
 
-// withoutGroups adds scenarios that each lack one whole part: datacenters, the client agents, a client group, an
+// withoutParts adds scenarios that each lack one whole part: datacenters, the client agents, a client group, an
 // audit, or the routing of clients through agents.
-func (l *list) withoutGroups() {
+func (l *list) withoutParts() {
 	if n := len(l.From.Datacenters); n > 0 {
 		l.Add("one datacenter", func(s *spec.Scenario) { s.Datacenters = nil })
 		l.Fewer("datacenters", 2, n, func(s *spec.Scenario, n int) { s.Datacenters = s.Datacenters[:n] })
@@ -121,7 +122,7 @@ func (l *list) withoutGroups() {
 	}
 }
 
-// fewerNodes removes some nodes of each kind.
+// fewerNodes adds scenarios with fewer servers, client agents or clients.
 func (l *list) fewerNodes() {
 	for _, n := range []int{1, 3, 5} {
 		if n < l.From.Topology.Servers {
@@ -159,7 +160,7 @@ func retarget(faults []spec.Fault, oldServers, newServers int) []spec.Fault {
 	return faults
 }
 
-// lessWork reduces the rate, the number of keys and the kinds of operations.
+// lessWork adds scenarios with a lower rate, fewer keys or a simpler mix of operations.
 func (l *list) lessWork() {
 	w := l.From.Workload
 	if half := float64(int(w.Rate / 2)); half >= 1 {
@@ -192,7 +193,7 @@ func defaultParts() []shrink.Part[spec.Scenario] {
 		{What: "the default agent settings", Of: func(s *spec.Scenario) any { return &s.Agent }},
 		{What: "fast disks", Of: func(s *spec.Scenario) any { return &s.Disk }},
 		{What: "accurate clocks", Of: func(s *spec.Scenario) any { return &s.Clocks }},
-		{What: "the default schedule", Of: func(s *spec.Scenario) any { return &s.Schedule }},
+		{What: "the default goroutine schedule", Of: func(s *spec.Scenario) any { return &s.Schedule }},
 		{What: "no staleness limit", Of: func(s *spec.Scenario) any { return &s.Workload.MaxStale }},
 		{What: "consistent reads", Of: func(s *spec.Scenario) any { return &s.Workload.Reads }},
 		{What: "no back-to-back writes", Of: func(s *spec.Scenario) any { return &s.Workload.Twice }},

@@ -40,8 +40,8 @@ func TestFailover(t *testing.T) {
 	healthy, empty := datacenter{100 * ms, 1}, datacenter{100 * ms, 0}
 	slow, unresponsive := datacenter{time.Second, 1}, datacenter{time.Hour, 1}
 	type outcome struct {
-		position, queried int
-		elapsed           time.Duration
+		index, queried int
+		elapsed        time.Duration
 	}
 	for _, c := range []struct {
 		name        string
@@ -64,7 +64,7 @@ func TestFailover(t *testing.T) {
 			}
 			var queried atomic.Int32
 			start := time.Now()
-			position, _ := wan.Failover(t.Context(), order, func(ctx context.Context, name string) []api.CheckServiceNode {
+			index, _ := wan.Failover(t.Context(), order, func(ctx context.Context, name string) []api.CheckServiceNode {
 				queried.Add(1)
 				dc := c.datacenters[slices.Index(order, name)]
 				select {
@@ -74,7 +74,7 @@ func TestFailover(t *testing.T) {
 					return make([]api.CheckServiceNode, dc.instances)
 				}
 			})
-			if got := (outcome{position, int(queried.Load()), time.Since(start)}); got != c.want {
+			if got := (outcome{index, int(queried.Load()), time.Since(start)}); got != c.want {
 				t.Errorf("%s: Failover() = %+v, want %+v", c.name, got, c.want)
 			}
 		})

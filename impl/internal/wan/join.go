@@ -78,7 +78,8 @@ func (r *Router) reconcile() {
 }
 
 // Join contacts servers of the WAN pool. A join needs only one connection in one direction, so Join
-// then tries requests both ways, and returns a warning for each datacenter that has live members but fails this test.
+// then tries requests both ways, and returns a warning for each datacenter with live members if one direction
+// is known to fail.
 func (r *Router) Join(ctx context.Context, addresses []string) (warnings []string, err error) {
 	if _, err := r.config.Pool.Join(ctx, addresses); err != nil {
 		return nil, err
