@@ -26,7 +26,7 @@ import (
 type cluster struct {
 	system    system
 	servers   []server
-	ctx       context.Context // canceled when the cluster closes or a server exits
+	ctx       context.Context // canceled with start's context, by close, or when a server exits
 	stop      context.CancelCauseFunc
 	processes []*exec.Cmd
 	wg        sync.WaitGroup // waits for the processes to exit
@@ -132,7 +132,7 @@ type usage struct {
 	cpuSeconds float64
 	memory     float64 // resident bytes
 	peakMemory float64 // sum of each server's peak resident bytes
-	otherCPU   float64 // seconds of processor time of all programs but the servers and this one
+	otherCPU   float64 // busySeconds minus the processor time of the servers and of this process
 }
 
 // usage returns the total resource usage of the servers.

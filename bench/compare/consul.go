@@ -57,7 +57,7 @@ func (c consul) command(cluster []server, i int) []string {
 		"-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
 		"-retry-join", cluster[0].addr(portGossip), "-retry-interval", "1s", "-log-level", "warn",
-		// The fastest election timeout, as recommended for production; no update check.
+		// The shortest election timeout, as recommended for production; no update check, WAN gossip or gRPC.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
 	if c.protection == nil {
@@ -108,7 +108,7 @@ func (c consul) connect(srv server) (client, error) {
 			kvStale:       read("?stale"),
 			kvConsistent:  read("?consistent"),
 			serviceQuery:  h.queryHealthy,
-			dnsQuery:      resolver(udp),
+			dnsQuery:      dnsRequest(udp),
 			registration:  put(func(int) string { return "/v1/catalog/register" }, catalogEntry),
 			agentRegister: put(func(int) string { return "/v1/agent/service/register" }, agentEntry),
 		},
@@ -119,7 +119,7 @@ func (c consul) connect(srv server) (client, error) {
 	}, nil
 }
 
-// object is a JSON object. The types of Consul's client have fields that old versions reject.
+// object is a JSON object. It replaces the types of Consul's Go client, which have fields that old servers reject.
 type object map[string]any
 
 // catalogEntry returns the request body that registers an instance with a passing check. The request number n
@@ -140,7 +140,7 @@ func catalogEntry(n int) object {
 	}
 }
 
-// agentEntry returns the request body that registers one of a hundred services with the client's agent. The port
+// agentEntry returns the request body that registers one of a hundred services with an agent. The port
 // changes every hundred requests, since an agent need not write an unchanged service to the catalog.
 func agentEntry(n int) object {
 	return object{
@@ -152,7 +152,7 @@ func agentEntry(n int) object {
 // instancePort returns the port for registration number n. It changes each time all instances have been registered.
 func instancePort(n int) int { return 1024 + n/(services*instances)%60000 }
 
-// httpClient sends requests over one connection. It does not parse the responses, which would take
+// httpClient sends requests over one connection. It does not decode the response bodies, which would take
 // processor time from the servers.
 type httpClient struct {
 	base      string
@@ -194,8 +194,8 @@ func (h *httpClient) queryHealthy(ctx context.Context, n int) error {
 	return err
 }
 
-// resolver returns a request that queries the instances of a service by DNS.
-func resolver(udp *dns.Conn) request {
+// dnsRequest returns a request that queries the instances of a service by DNS.
+func dnsRequest(udp *dns.Conn) request {
 	c := dns.Client{UDPSize: dns.DefaultMsgSize}
 	return func(ctx context.Context, n int) error {
 		name := fmt.Sprintf("service-%d.service.consul.", n%services)

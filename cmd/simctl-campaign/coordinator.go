@@ -189,12 +189,12 @@ func (c *coordinator) unshrunk(from int) (all []finding) {
 	return all
 }
 
-// issue queues new cases, up to campaignflags.MaxRunning outstanding ones. It does nothing until there is room for
+// issue queues new cases, up to the limit campaignflags.MaxOutstanding. It does nothing until there is room for
 // minBatch cases.
 func (c *coordinator) issue(ctx context.Context) error {
 	s := &c.ledger.state
 	outstanding := s.Outstanding.size()
-	n, minBatch := campaignflags.MaxRunning-outstanding, uint64(batchSize/8)
+	n, minBatch := campaignflags.MaxOutstanding-outstanding, uint64(batchSize/8)
 	if limit := c.options.Cases; limit > 0 {
 		left := limit - min(limit, s.Cases+outstanding)
 		n, minBatch = min(n, left), min(minBatch, left)

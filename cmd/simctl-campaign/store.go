@@ -91,7 +91,7 @@ func (s *store) create(ctx context.Context, replicas int) error {
 		if errors.Is(err, jetstream.ErrConsumerNotFound) {
 			_, err = s.js.CreateConsumer(ctx, c.stream, jetstream.ConsumerConfig{
 				Durable: c.name, FilterSubject: c.filter, AckPolicy: jetstream.AckExplicitPolicy,
-				MaxAckPending: 2 * campaignflags.MaxRunning, MaxWaiting: 2 * campaignflags.MaxRunning,
+				MaxAckPending: 2 * campaignflags.MaxOutstanding, MaxWaiting: 2 * campaignflags.MaxOutstanding,
 			})
 		}
 		if err != nil {

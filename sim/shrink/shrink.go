@@ -24,13 +24,13 @@ type Options[C any] struct {
 	// Candidates lists smaller cases, the largest reduction first.
 	Candidates func(C) []Candidate[C]
 	// Fails reports whether a case fails in the expected way. It is called from several goroutines
-	// at once. An error ends the search.
+	// at once. An error ends the search, unless an earlier candidate that runs in parallel fails.
 	Fails func(context.Context, C) (bool, error)
 	// Key returns the same string for equal cases, so that a rejected case is not tried again.
 	Key func(C) string
 	// Parallel is the number of candidates to try in parallel; 0: one.
 	Parallel int
-	// Tried is called for every candidate that influenced the search, in order; it may be nil.
+	// Tried is called for each candidate whose result the search uses, in order; it may be nil.
 	Tried func(c Candidate[C], fails bool)
 }
 
@@ -82,11 +82,11 @@ type indexed[C any] struct {
 	pos int
 }
 
-// nextBatch examines at most limit candidates, starting at index from and wrapping around. It returns up to maximum
+// nextBatch examines at most limit candidates, starting at index from and wrapping around. It returns up to batchSize
 // of them that have not been tried, and the number that it examined.
-func nextBatch[C any](all []Candidate[C], from, limit, maximum int, tried map[string]bool,
+func nextBatch[C any](all []Candidate[C], from, limit, batchSize int, tried map[string]bool,
 	key func(C) string) (batch []indexed[C], examined int) {
-	for examined < limit && len(batch) < maximum {
+	for examined < limit && len(batch) < batchSize {
 		pos := (from + examined) % len(all)
 		examined++
 		if !tried[key(all[pos].Case)] {
@@ -130,8 +130,8 @@ func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]
 	return -1, nil
 }
 
-// Without returns copies of list, each with one chunk removed: the whole list, each half, each quarter, down to
-// single elements, in the order of Zeller and Hildebrandt's ddmin.
+// Without returns copies of list, each with one chunk removed. The chunk size starts at len(list) and is halved down
+// to 1, much as in Zeller and Hildebrandt's ddmin.
 func Without[E any](list []E) [][]E {
 	var all [][]E
 	for size := len(list); size > 0; size /= 2 {

@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// options reduces lists of numbers: it removes and lowers elements.
+// options returns options that reduce a list of numbers by removing and decreasing elements.
 func options(fails func([]int) bool) shrink.Options[[]int] {
 	return shrink.Options[[]int]{
 		Candidates: func(list []int) []shrink.Candidate[[]int] {
@@ -137,6 +137,6 @@ func TestContextEndReturnsBestSoFar(t *testing.T) {
 	}
 	got, err := shrink.Smallest(ctx, []int{1, 2, 3, 4, 5, 6, 7, 8}, o)
 	if err != nil || len(got) != 4 {
-		t.Errorf("Smallest() = %v, %v; want 4 items", got, err)
+		t.Errorf("Smallest() = %v, %v; want 4 items and no error", got, err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 // survive a power failure, except that Links counts only the names that survive.
 type Attributes struct {
 	Inode    uint64      // identifies the file under all its names
-	Kind     fs.FileMode // fs.ModeSymlink, fs.ModeSocket, or 0 for files and directories
+	Kind     fs.FileMode // fs.ModeSymlink, fs.ModeSocket, or 0 for regular files and directories
 	Links    int         // number of names
 	Mode     fs.FileMode // permissions, and the setuid, setgid and sticky bits
 	HasMode  bool        // Mode was set
@@ -36,18 +36,18 @@ func (a attributes) exported() Attributes {
 	}
 }
 
-// assignInode sets the inode number when the inode gets its first name.
+// assignInode sets the inode number and the times when n gets its first name.
 func (t *tree) assignInode(n *inode) {
 	if n.inode == 0 {
 		t.inodes++
 		n.inode = t.inodes
-		t.stamp(n)
+		t.markModified(n)
 		n.accessed = n.modified
 	}
 }
 
-// stamp records the time of a change of content.
-func (t *tree) stamp(n *inode) {
+// markModified records the time of a change of content.
+func (t *tree) markModified(n *inode) {
 	n.modified = t.clock()
 	n.changed = n.modified
 }

@@ -71,13 +71,13 @@ type FileInfo struct {
 	Path     string // without a leading slash
 	Size     int64  // bytes, as programs see it
 	Durable  int64  // size in stable storage, assuming that all truncations have reached it
-	Unsynced int64  // bytes in sectors that are not yet durable; twice for one that is rewritten during a sync
+	Unsynced int64  // bytes in sectors that are not durable; a sector rewritten during a sync counts again
 	// Unnamed is set if the name of the file, or of a directory in its path, is not durable: a power failure may
 	// undo its creation or renaming.
 	Unnamed bool
 }
 
-// Inventory lists all files, sorted by path.
+// Inventory lists all files except directories, sorted by path.
 func (d *Disk) Inventory() []FileInfo {
 	d.mu.Lock()
 	defer d.mu.Unlock()

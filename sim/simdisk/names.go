@@ -85,7 +85,7 @@ func baseName(name string) string { return path.Base(path.Clean("/" + name)) }
 func (d *Disk) change(op, name string, steps ...step) {
 	var removed []*inode
 	for _, s := range steps {
-		d.stamp(s.dir)
+		d.markModified(s.dir)
 		if old := s.dir.live[s.name]; old != nil {
 			old.links--
 			old.changed = s.dir.changed

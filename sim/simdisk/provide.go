@@ -41,7 +41,7 @@ func (v View) ProvideFile(name string, content []byte) error {
 	attrs := n.attributes
 	*n = *newFile() // discard the old content and all unsynced state
 	n.attributes = attrs
-	d.stamp(n)
+	d.markModified(n)
 	for off := 0; off < len(content); off += pageSize {
 		page := new([pageSize]byte)
 		copy(page[:], content[off:])

@@ -55,7 +55,7 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	if size < n.size {
 		d.collect(n, size, n.size-size) // a power failure may bring these bytes back
 	}
-	d.stamp(n)
+	d.markModified(n)
 	old, space := n.size, n.space()
 	switch {
 	case size < old:

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// TestNoMutablePackageState checks that the packages of the agent and the simulator, except sim/detrt/canary, have no
-// mutable package-level state, which all simulated agents of a process would share. They must have no init functions,
-// and must initialize their package-level variables in the declaration (or by go:embed) and never assign to them.
+// TestNoMutablePackageState guards against mutable package-level state, which all simulated agents of a process would
+// share. The packages of the agent and the simulator, except sim/detrt/canary, must have no init functions, and must
+// initialize their package-level variables in the declaration (or by go:embed) and never assign to them. Changes made
+// through calls or pointers are not detected.
 func TestNoMutablePackageState(t *testing.T) {
 	fset, packages := parseModule(t)
 	for pkg, files := range packages {

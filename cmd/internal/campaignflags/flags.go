@@ -30,8 +30,8 @@ type Options struct {
 	Replicas                  int
 }
 
-// MaxRunning is the maximum number of cases that a campaign keeps queued or running.
-const MaxRunning = 4096
+// MaxOutstanding is the maximum number of cases that a campaign keeps queued or running.
+const MaxOutstanding = 4096
 
 // Define adds the options to a flag set.
 func (o *Options) Define(f *flag.FlagSet) {
@@ -77,8 +77,8 @@ func (o *Options) Check(f *flag.FlagSet) error {
 		return errors.New("-for, -shrink and -findings must not be negative")
 	case o.Lease < time.Second:
 		return fmt.Errorf("-lease %v: give at least 1s", o.Lease)
-	case o.Parallel < 0 || o.Parallel > MaxRunning:
-		return fmt.Errorf("-parallel %d: give a number from 0 to %d", o.Parallel, MaxRunning)
+	case o.Parallel < 0 || o.Parallel > MaxOutstanding:
+		return fmt.Errorf("-parallel %d: give a number from 0 to %d", o.Parallel, MaxOutstanding)
 	case o.Port < 0 || o.Port > 65535:
 		return fmt.Errorf("-port %d: give a number from 1 to 65535", o.Port)
 	case o.Replicas < 0 || o.Replicas > 5:

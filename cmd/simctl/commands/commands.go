@@ -23,13 +23,13 @@ import (
 
 // Exit statuses.
 const (
-	exitOK      = 0   // all checks gave the expected verdicts
-	exitFailed  = 1   // a check failed, or another error occurred
-	exitInput   = 2   // bad input, or simctl could not rebuild itself
-	exitStopped = 130 // interrupted, as in shells
+	exitOK          = 0   // all checks gave the expected verdicts
+	exitFailed      = 1   // a check failed, or another error occurred
+	exitInput       = 2   // bad input, or simctl could not rebuild itself, or find or build simctl-campaign
+	exitInterrupted = 130 // interrupted, as in shells
 )
 
-// errInput marks an error in the user's input.
+// errInput marks an error whose exit status is exitInput, usually one in the user's input.
 var errInput = errors.New("bad input")
 
 // errFailed means that a command failed and has already printed why.
@@ -83,7 +83,7 @@ func withoutConsole(run func(context.Context, []string) error) func(*Console, co
 	return func(_ *Console, ctx context.Context, args []string) error { return run(ctx, args) }
 }
 
-// Children returns the table for launch.ChildMain of a program with these commands.
+// Children returns the entry points of the child processes that the commands start, for launch.ChildMain.
 func Children() map[string]launch.Main {
 	children := runner.Children()
 	maps.Copy(children, evaluate.Children())
@@ -123,7 +123,7 @@ func (c *Console) printError(format string, args ...any) {
 	_, _ = fmt.Fprintf(c.Err, format+"\n", args...)
 }
 
-// status prints the error of a command, and returns the exit status.
+// status returns the exit status for the result of a command. It prints the help text or the error, except errFailed.
 func (c *Console) status(ctx context.Context, name string, err error) int {
 	var helpText help
 	switch {
@@ -143,7 +143,7 @@ func (c *Console) status(ctx context.Context, name string, err error) int {
 	switch {
 	case ctx.Err() != nil:
 		c.printError("interrupted")
-		return exitStopped
+		return exitInterrupted
 	case errors.Is(err, errInput):
 		return exitInput
 	}
@@ -164,7 +164,8 @@ func interruptible() (context.Context, context.CancelFunc) {
 // unjoin flattens the errors joined by errors.Join. Any other error is returned as the only element.
 func unjoin(err error) []error {
 	multiErr, ok := err.(interface{ Unwrap() []error })
-	if !ok || err.Error() != errors.Join(multiErr.Unwrap()...).Error() { // from fmt.Errorf, which adds context
+	// fmt.Errorf with several %w also wraps a list of errors, but adds text that flattening would lose.
+	if !ok || err.Error() != errors.Join(multiErr.Unwrap()...).Error() {
 		return []error{err}
 	}
 	var all []error

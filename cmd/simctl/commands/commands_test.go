@@ -160,7 +160,7 @@ func mustRun(t *testing.T, args []string) string {
 func TestErrorMessages(t *testing.T) {
 	const noMutant = `there is no mutant "blind-cass"; simctl mutants -list lists them; did you mean "blind-cas"?`
 	const noUnit = "give a duration with a unit, such as 12.5s or 10m"
-	const noPartition = `, and no scenario of that name; did you mean "partition.yaml"?`
+	const suggestPartition = `, and no scenario of that name; did you mean "partition.yaml"?`
 	t.Chdir("../../..")
 	for _, c := range []struct {
 		args []string
@@ -177,9 +177,9 @@ func TestErrorMessages(t *testing.T) {
 			`invalid value "1..5" for flag -seed: give a non-negative integer; -seeds takes a range`},
 		{[]string{"run", "-sed", "5", "scenarios/storm.yaml"},
 			"flag provided but not defined: -sed (did you mean -seed?)"},
-		{[]string{"run", "partitio"}, noPartition},
-		{[]string{"run", "partition.yml"}, noPartition},
-		{[]string{"explain", "scenario/partitoin.yml"}, noPartition},
+		{[]string{"run", "partitio"}, suggestPartition},
+		{[]string{"run", "partition.yml"}, suggestPartition},
+		{[]string{"explain", "scenario/partitoin.yml"}, suggestPartition},
 		{[]string{"run", "none.yaml"}, "there is no file none.yaml, and no scenario of that name"},
 		{[]string{"run", "-seeds", "1..2000000", "scenarios/storm.yaml"},
 			`-seeds "1..2000000": give a range of at most a million seeds`},
@@ -315,7 +315,7 @@ func TestLateFaultsWarnOrFail(t *testing.T) {
 		all, err := load([]string{file}, duration)
 		if c.wantErr != "" {
 			if !errors.Is(err, errInput) || !strings.Contains(err.Error(), c.wantErr) {
-				t.Errorf("load() with duration %s = %v, want an error with %q", c.duration, err, c.wantErr)
+				t.Errorf("load() with duration %s = %v, want errInput with %q", c.duration, err, c.wantErr)
 			}
 			continue
 		}
@@ -327,7 +327,8 @@ func TestLateFaultsWarnOrFail(t *testing.T) {
 		warning := out.String()
 		if (warning == "") != (c.wantWarning == "") || !strings.Contains(warning, c.wantWarning) ||
 			c.wantWarning != "" && !strings.Contains(warning, file) {
-			t.Errorf("warnLateFaults() with duration %s printed %q, want %q", c.duration, warning, c.wantWarning)
+			t.Errorf("warnLateFaults() with duration %s printed %q, want %q with the file name (no output if empty)",
+				c.duration, warning, c.wantWarning)
 		}
 	}
 }

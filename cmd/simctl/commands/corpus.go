@@ -32,16 +32,16 @@ func openCorpus(name string) (c *corpus, removed bool, err error) {
 		return nil, false, err
 	}
 	all, err := io.ReadAll(f)
-	complete := bytes.LastIndexByte(all, '\n') + 1
-	switch last := all[complete:]; {
+	completeLen := bytes.LastIndexByte(all, '\n') + 1
+	switch last := all[completeLen:]; {
 	case err != nil || len(last) == 0:
 	case !beginsLikeEntry(all) || !beginsLikeEntry(last):
-		err = fmt.Errorf("%w: the file has other content; name a corpus or a new file", errInput)
+		err = fmt.Errorf("%w: the file has text that is not a corpus entry; give a corpus or a new file", errInput)
 	case json.Valid(last):
 		_, err = f.WriteString("\n")
 	default:
 		removed = true
-		err = f.Truncate(int64(complete))
+		err = f.Truncate(int64(completeLen))
 	}
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)
