@@ -10,7 +10,8 @@ import (
 // AnomalyKind is the kind of an anomaly.
 type AnomalyKind string
 
-// The kinds of anomalies. The last three concern locks, and a token is the lock's fencing token.
+// The kinds of anomalies. An index is a key's modify index. NoOrder means that the operations are not linearizable,
+// but no simpler anomaly was found. The last three kinds concern locks, and a token is the lock's fencing token.
 const (
 	NeverWritten  AnomalyKind = "read of a value that was never written"
 	TooEarly      AnomalyKind = "read of a value before it was written"
@@ -42,8 +43,8 @@ type Anomaly struct {
 const maxAnomalies = 200
 
 // Explain describes the contradictions in a history that Check found not to be
-// linearizable. For each key of the result it lists contradictions that involve up to three
-// operations, in time order. If it finds none, it searches for a small set of operations without a
+// linearizable. For each key of the result it lists up to 200 contradictions of at most three
+// operations each, in time order. If it finds none, it searches for a small set of operations without a
 // valid order, for up to limit of real time per key.
 func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 	var all []Anomaly
@@ -64,31 +65,31 @@ func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 }
 
 // explainer finds impossible results in a key's history. Values are unique, so a replaced value
-// never returns.
+// never reappears.
 type explainer struct {
-	key       string
-	history   []Op
-	ops       []int          // indexes in history of the operations on the key
-	writers   map[string]int // the write of each value
-	refused   map[string]int // writes that certainly had no effect, by value
-	firstRead map[string]int // the earliest read to return each value
-	writes    evidence       // writes that certainly took effect
-	reads     evidence
-	deletes   []int // deletes that may have taken effect
+	key        string
+	history    []Op
+	ops        []int          // indexes in history of the operations on the key
+	writers    map[string]int // the write of each value
+	notApplied map[string]int // writes that certainly had no effect, by value
+	firstRead  map[string]int // the earliest read to return each value
+	writes     evidence       // writes that certainly took effect
+	reads      evidence
+	deletes    []int // deletes that may have taken effect
 }
 
 func newExplainer(key string, history []Op, ops []int) *explainer {
 	e := &explainer{
-		key:       key,
-		history:   history,
-		ops:       ops,
-		writers:   map[string]int{},
-		refused:   map[string]int{},
-		firstRead: map[string]int{},
+		key:        key,
+		history:    history,
+		ops:        ops,
+		writers:    map[string]int{},
+		notApplied: map[string]int{},
+		firstRead:  map[string]int{},
 	}
 	for i, o := range history {
 		if o.Key == key && o.Value != "" && (o.Outcome == Failed || o.Kind == CAS && o.Outcome == OK && !o.Done) {
-			e.refused[o.Value] = i
+			e.notApplied[o.Value] = i
 		}
 	}
 	for _, i := range ops {
@@ -117,7 +118,7 @@ func newExplainer(key string, history []Op, ops []int) *explainer {
 	return e
 }
 
-// refused reports whether o is a conditional change that was refused.
+// refused reports whether o is a CAS or DeleteCAS that returned false.
 func (o Op) refused() bool {
 	return (o.Kind == CAS || o.Kind == DeleteCAS) && o.Outcome == OK && !o.Done
 }
@@ -193,7 +194,7 @@ func (e *explainer) checkValue(i int, against evidence) *Anomaly {
 	o := e.history[i]
 	w, written := e.writers[o.Seen]
 	if !written {
-		if f, ok := e.refused[o.Seen]; ok {
+		if f, ok := e.notApplied[o.Seen]; ok {
 			return e.anomaly(NeverWritten, []int{i, f}, "%s, though the %s of that value failed",
 				e.describeRead(i), e.history[f].Kind)
 		}

@@ -10,7 +10,7 @@ import (
 type observation struct {
 	op        int
 	call, end time.Duration
-	value     string
+	content   string // see contentAfter
 }
 
 // evidence is a list of observations, sorted by call time.
@@ -20,7 +20,7 @@ func (e evidence) sort() {
 	slices.SortStableFunc(e, func(a, b observation) int { return cmp.Compare(a.call, b.call) })
 }
 
-// between considers the observations that lie strictly within the interval (from, to) and whose value is not
+// between considers the observations that lie strictly within the interval (from, to) and whose content is not
 // except. It returns the history index of the one that ended first, or -1 if there is none.
 func (e evidence) between(from, to time.Duration, except string) int {
 	first, _ := slices.BinarySearchFunc(e, from, func(p observation, t time.Duration) int {
@@ -35,7 +35,7 @@ func (e evidence) between(from, to time.Duration, except string) int {
 		if best >= 0 && e[i].call > e[best].end {
 			break
 		}
-		if e[i].end < to && e[i].value != except && (best < 0 || e[i].end < e[best].end) {
+		if e[i].end < to && e[i].content != except && (best < 0 || e[i].end < e[best].end) {
 			best = i
 		}
 	}
@@ -45,7 +45,7 @@ func (e evidence) between(from, to time.Duration, except string) int {
 	return e[best].op
 }
 
-// checkIndexes checks the indexes that reads returned: they grow with time, and each belongs to one
+// checkIndexes checks the indexes that reads returned: they never decrease, and each belongs to one
 // value. It does not report IndexWentBack for reads that are already known to be wrong, given by their IDs.
 func (e *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 	var all []Anomaly

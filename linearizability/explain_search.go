@@ -421,10 +421,10 @@ const (
 	visualizedWindow = 2 * time.Second
 )
 
-// Focus returns a result with a smaller visualization. Its history ends where the anomalies prove the
-// contradiction and, if it is still long, omits reads and unobserved writes from long before that. Focus checks
-// the smaller history again, for up to limit of real time. It returns the original result if that search finds no
-// violation, if there are no anomalies, or if the first one names no operations.
+// Focus returns a result for the first anomaly's key, with a smaller visualization. Its history ends where the
+// anomalies prove the contradiction and, if it is still long, omits reads and unobserved writes from long before
+// that. Focus checks the smaller history again, for up to limit of real time. It returns the original result if that
+// search finds no violation, if there are no anomalies, or if the first one names no operations.
 func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Result {
 	if len(anomalies) == 0 || len(anomalies[0].Ops) == 0 {
 		return r

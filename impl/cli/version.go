@@ -45,8 +45,9 @@ func versionCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Prints the version",
-		about: "Prints the version of this program and the Consul version it is compatible with.\n" +
-			"Called as consul, the program prints Consul's version first.",
+		about: "Prints the version of this program and the Consul version it is compatible\n" +
+			"with. Called as consul, the program prints Consul's version first. JSON output\n" +
+			"has only the first of the two versions.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			format := f.String("format", "pretty", "`FORMAT` of the output: pretty or json")

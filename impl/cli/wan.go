@@ -56,11 +56,11 @@ func (r *bodyRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 func (c *call) createSession(client *capi.Client, s *capi.SessionEntry) (string, error) {
 	create := client.Session().Create
 	if dc := c.config().Datacenter; dc != "" {
-		known, err := client.Catalog().Datacenters()
+		datacenters, err := client.Catalog().Datacenters()
 		if err != nil {
 			return "", err
 		}
-		if len(known) > 0 && known[0] != dc {
+		if len(datacenters) > 0 && datacenters[0] != dc { // the agent's datacenter is listed first
 			servers, _, err := client.Health().Service("consul", "", true, nil)
 			if err != nil {
 				return "", err

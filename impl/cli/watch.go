@@ -31,11 +31,12 @@ func watchCommand() command {
 	return command{
 		usage:    "[options] [HANDLER...]",
 		synopsis: "Watches for changes in the cluster",
-		about: "Prints the data that -type selects as JSON. With a HANDLER, runs that command with the\n" +
-			"JSON on its standard input, at once and after each change, until it fails. CONSUL_INDEX\n" +
-			"is the index of the data, CONSUL_PREVIOUS_INDEX that of the previous run. When\n" +
-			"tribune receives a termination signal, a running HANDLER is sent SIGTERM\n" +
-			"(Ctrl-Break on Windows) and killed after 5 seconds, or at a second signal.",
+		about: "Prints the data that -type selects as JSON. With a HANDLER, runs that command\n" +
+			"with the JSON on its standard input, at once and after each change, until it\n" +
+			"fails. In its environment, CONSUL_INDEX is the index of the data,\n" +
+			"CONSUL_PREVIOUS_INDEX that of the previous run. When tribune receives a\n" +
+			"termination signal, a running HANDLER is sent SIGTERM (Ctrl-Break on Windows)\n" +
+			"and killed after 5 seconds, or at a second signal.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			params := map[string]*string{
 				"type":        f.String("type", "", "`TYPE` to watch: key, keyprefix, services, nodes, service, checks or event"),

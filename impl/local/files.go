@@ -60,7 +60,7 @@ func (f files) saveChecks(checks []api.CheckDefinition) error {
 	return g.Wait()
 }
 
-// save writes a file durably, so that a confirmed registration is not lost.
+// save writes a file durably, so that an acknowledged registration is not lost.
 func (f files) save(dir, id string, v any) error {
 	b, err := json.Marshal(v)
 	if err == nil {
@@ -96,10 +96,10 @@ func (f files) deleteChecks(ids ...string) error {
 	return errors.Join(f.remove(ttlResultsDir, ids...), f.remove(checksDir, ids...))
 }
 
-// deleteOrphanCheck removes a check whose service is gone, or that the configuration overrides. It first syncs
+// deleteObsoleteCheck removes a check whose service is gone, or that the configuration overrides. It first syncs
 // the services directory, because the service's removal may not be durable yet: after a power failure the
 // service would come back without the check.
-func (f files) deleteOrphanCheck(id string) error {
+func (f files) deleteObsoleteCheck(id string) error {
 	if err := system.SyncDir(path.Join(f.dir, servicesDir)); err != nil {
 		return fmt.Errorf("remove the check %q: %w", id, err)
 	}
@@ -132,8 +132,8 @@ func (f files) lacksService(id string) bool {
 	})
 }
 
-// readAll reads the files of a directory, sorted by name. An unreadable file is logged and left in
-// place; complete is then false.
+// readAll reads the records in a directory, which it creates if needed, and migrates legacy file names. An
+// unreadable file is logged and left in place; complete is then false.
 func readAll[Record any, Pointer interface {
 	*Record
 	record

@@ -18,7 +18,7 @@ type Definitions struct {
 
 // load registers the definitions of the configuration, and then the other registrations in the data
 // directory. Services come first, since a check may refer to any of them. The configuration
-// overrides registrations on disk.
+// overrides registrations on disk with the same ID, whose files are removed.
 func (s *State) load(d Definitions) error {
 	s.changeMu.Lock()
 	defer s.changeMu.Unlock()
@@ -68,7 +68,7 @@ func (s *State) loadChecks(complete bool) error {
 		c := stored.CheckDefinition
 		orphaned := c.ServiceID != "" && !s.hasService(c.ServiceID)
 		if s.checks[c.CheckID] != nil || orphaned && complete {
-			err = errors.Join(err, s.files.deleteOrphanCheck(c.CheckID))
+			err = errors.Join(err, s.files.deleteObsoleteCheck(c.CheckID))
 			continue
 		}
 		if orphaned {
@@ -137,8 +137,8 @@ func (s *State) defineChecks(list []api.CheckDefinition) error {
 }
 
 // Reload replaces the configuration's definitions. Unchanged ones continue undisturbed, and missing
-// ones are removed. Registrations made through the API under other IDs stay, including checks of services
-// that the configuration still defines.
+// ones are removed. Registrations made through the API under other IDs stay, except for the checks of
+// removed services.
 func (s *State) Reload(d Definitions) error {
 	s.changeMu.Lock()
 	defer s.changeMu.Unlock()

@@ -57,7 +57,7 @@ type Config struct {
 	Token   func() string // default token of requests to the catalog
 	Dir     string        // directory for registrations
 	Catalog Catalog
-	Members func() int // number of agents in the cluster
+	Members func() int // number of members of the LAN pool
 	Logger  *slog.Logger
 	// Tokens replaces Token if ACLs are enabled, and is nil otherwise.
 	Tokens *agenttoken.Store
@@ -109,8 +109,8 @@ func (s *State) Start(p Prober, d Definitions) error {
 	return nil
 }
 
-// StopSync stops anti-entropy and waits for it to finish. The catalog then gets no more changes from
-// this agent. Close must follow.
+// StopSync stops anti-entropy and the deregistration of critical services, and waits for both to finish.
+// The catalog then gets no more changes from this State. Close must follow.
 func (s *State) StopSync() {
 	if s.stop != nil {
 		s.stop()
@@ -148,7 +148,7 @@ func (s *State) SetNodeMeta(meta map[string]string) {
 	}
 }
 
-// SetDiscardOutput discards the output of checks from now on, or keeps it.
+// SetDiscardOutput sets whether the output of checks is discarded from now on.
 func (s *State) SetDiscardOutput(discard bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,8 +159,8 @@ func (s *State) SetDiscardOutput(discard bool) {
 func (s *State) Sync() { trigger(s.sync.compareNow) }
 
 // Flush waits until all changes except delayed outputs (Config.OutputDelay) have been pushed to the catalog, or
-// an attempt has failed. It gives up after ten seconds, or when ctx is done. It lets the HTTP API write a change
-// to the catalog before responding, as Consul does.
+// an attempt has failed. It gives up after ten seconds, when ctx is done, or when anti-entropy stops. It lets the
+// HTTP API write a change to the catalog before responding, as Consul does.
 func (s *State) Flush(ctx context.Context) { s.sync.flush(ctx) }
 
 // push wakes the syncer to write pending changes to the catalog. It does not wait.

@@ -26,7 +26,7 @@ type Order struct {
 	Unchecked bool `json:"Unjudged"` // skip the checks, for callers that need no verdicts
 	// Passages is the maximum number of hits to record per trigger and node; see nemesis.NewRecorder.
 	Passages int
-	// Blocks enables recording when each block of code first ran. The program must have coverage counters.
+	// Blocks enables recording when each basic block first ran. The program must have coverage counters.
 	Blocks bool `json:",omitempty"`
 
 	// Deprecated: Use Unchecked.
@@ -41,7 +41,7 @@ type Progress struct {
 	Faults   int // number of active faults
 	Leader   string
 	Violated []string // names of the invariants violated so far
-	Missing  []string // conditions that the healed cluster did not reach in time
+	Missing  []string // recovery conditions that the cluster did not reach in time
 }
 
 // Listener receives the output of a run while it is in progress. Each field may be nil.
@@ -67,7 +67,7 @@ func (o Order) runSpec(binary string) runs.Spec {
 	}
 }
 
-// Run executes an order in a process of its own: the program binary or, if that is empty, this program.
+// Run executes an order in a process of its own. binary is the executable, or "" for the current one.
 // If the process ends without a result, the error is an *ExitError. An error of the listener, such as a full disk
 // for the trace, also ends the run.
 func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l Listener) (verdict.Result, error) {
@@ -102,8 +102,8 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 	return r, nil
 }
 
-// LookAt executes an order up to a moment, in a process of its own, and returns the state of the world
-// there.
+// LookAt executes an order up to a moment, in a process of its own, and returns a snapshot of the world.
+// If the run ends earlier, the snapshot shows its end.
 func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Snapshot, error) {
 	o.Unchecked = true
 	runSpec := o.runSpec(binary)

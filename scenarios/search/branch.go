@@ -17,8 +17,8 @@ import (
 
 var _ explore.Brancher[spec.Scenario] = Subject{}
 
-// Branch implements explore.Brancher. If parent's file is draw.Sensitive, the branch changes only the random
-// numbers. If the branched scenario is invalid, Branch returns a Fresh case.
+// Branch implements explore.Brancher. If the scenario that parent descends from is draw.Sensitive, the branch only
+// reseeds the run's random streams. If the branched scenario is invalid, Branch returns a Fresh case.
 func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) spec.Scenario {
 	s = s.withOrigin(parent)
 	c := parent
@@ -52,17 +52,17 @@ func (s Subject) withOrigin(c spec.Scenario) Subject {
 // Canary is the name of the shipped scenario that fails on purpose.
 const Canary = "canary"
 
-// Seeds reads the scenario files of a folder, for use as an exploration's initial cases and as Subject.Related. It
+// Seeds reads the scenario files of a directory, for use as an exploration's initial cases and as Subject.Related. It
 // omits storms and the canary. Files without a seed get the given one. The seed also shuffles the result, since a
 // short exploration does not reach all files.
-func Seeds(folder fs.FS, seed uint64) ([]spec.Scenario, error) {
-	names, err := fs.Glob(folder, "*.yaml")
+func Seeds(dir fs.FS, seed uint64) ([]spec.Scenario, error) {
+	names, err := fs.Glob(dir, "*.yaml")
 	if err != nil {
 		return nil, err
 	}
 	var all []spec.Scenario
 	for _, name := range names {
-		text, err := fs.ReadFile(folder, name)
+		text, err := fs.ReadFile(dir, name)
 		if err != nil {
 			return nil, err
 		}

@@ -99,7 +99,8 @@ func TestBranchesAndVariationsOfStormsAndSeedsAreValid(t *testing.T) {
 			c = s.Branch(number+uint64(depth), parent, at)
 			last := len(c.Branches) - 1
 			if last < 0 || c.Branches[last].At.Duration != at || c.End() > c.Duration.Duration {
-				t.Fatalf("Branch of %s at %v = %s, want a branch there", parent.Name, at, format.Write(c, ""))
+				t.Fatalf("Branch of %s at %v = %s, want a branch there, and End() <= Duration",
+					parent.Name, at, format.Write(c, ""))
 			}
 			b := c.Branches[last]
 			faults += len(b.Faults)

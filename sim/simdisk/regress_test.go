@@ -305,9 +305,9 @@ func TestFailRuleSkipAndTimes(t *testing.T) {
 	}
 }
 
-// TestOrderedNames checks that with an ordered journal a power failure keeps a prefix of the changes of names, and
-// that a sync of any file makes all earlier changes durable.
-func TestOrderedNames(t *testing.T) {
+// TestOrderedJournal checks that with an ordered journal a power failure keeps a prefix of the directory
+// operations, and that a sync of a file makes the earlier ones durable.
+func TestOrderedJournal(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
 		for seed := range uint64(20) {
 			d := simdisk.New("d", loop, discardTrace{}, seed, simdisk.Options{Ordered: true})
