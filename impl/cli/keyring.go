@@ -38,8 +38,9 @@ func keyringCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Manages gossip layer encryption keys",
-		about: "Lists or changes the gossip keys of all agents in all datacenters. To replace a key,\n" +
-			"-install the new one, -use it, and -remove the old one. Each step can be repeated.\n" +
+		about: "Lists or changes the gossip keys of all agents in all datacenters.\n" +
+			"To replace a key, -install the new one, -use it, and -remove the old one.\n" +
+			"Each step can be repeated.\n" +
 			"Agents that are down miss a change; -list names them.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			k := &keyringCall{call: c}

@@ -31,7 +31,7 @@ func kvGetCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o getOptions
 			f.BoolVar(&o.base64, "base64", false, "print values in base64")
-			f.BoolVar(&o.detailed, "detailed", false, "print indexes, flags and session too")
+			f.BoolVar(&o.detailed, "detailed", false, "print indexes, flags and session too; with -keys, needs -recurse")
 			f.BoolVar(&o.keys, "keys", false,
 				"print the keys under the prefix, up to the next -separator; with -recurse, all of them")
 			f.BoolVar(&o.recurse, "recurse", false, "print all keys under the prefix with their values")
@@ -149,7 +149,7 @@ func kvPutCommand() command {
 				if (*acquire || *release) && *session == "" {
 					return errors.New("missing -session (required with -acquire and -release)")
 				}
-				key := args[0] // the client refuses keys that begin with a slash
+				key := args[0] // the API client refuses keys that begin with a slash
 				value, err := c.putValue(args[1:], *encoded)
 				if err != nil {
 					return err

@@ -16,7 +16,7 @@ import (
 const (
 	methodGroup    = "Raft.Group"
 	methodTerm     = "Raft.Term"
-	methodClaim    = "Raft.Claim"
+	methodIdentity = "Raft.Claim"
 	methodProgress = "Raft.Progress"
 )
 
@@ -94,7 +94,7 @@ func (s *Server) table() []endpoint {
 
 		public(peerMethod[empty, []consensus.Server](methodGroup), s.group).duringStart(),
 		public(peerMethod[empty, termResponse](methodTerm), s.term).duringStart(),
-		public(peerMethod[identity, identity](methodClaim), s.handleIdentity).duringStart(),
+		public(peerMethod[identity, identity](methodIdentity), s.handleIdentity).duringStart(),
 		public(peerMethod[empty, progress](methodProgress), s.progress).duringStart(),
 	)
 }

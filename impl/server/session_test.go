@@ -68,13 +68,13 @@ func TestInvalidSessions(t *testing.T) {
 		} {
 			if _, err := w.server(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate,
 				Session: s}); err == nil || !strings.Contains(err.Error(), want) {
-				w.Errorf("creating session %+v = %v, want %s", s, err, want)
+				w.Errorf("creating session %+v = %v, want an error containing %q", s, err, want)
 			}
 		}
 		if _, err := w.server(1).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock,
 			Entry: api.DirEntry{Key: "k", Session: "none"}}); err == nil ||
 			err.Error() != `raft apply failed: invalid session "none"` {
-			w.Errorf("lock with an unknown session = %v, want \"invalid session\"", err)
+			w.Errorf(`lock with an unknown session = %v, want raft apply failed: invalid session "none"`, err)
 		}
 	})
 }
@@ -248,7 +248,7 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 	})
 }
 
-// TestSessionExpires checks that a session ends one to two TTLs after its last renewal.
+// TestSessionExpires checks that a session ends one to two TTLs after its last renewal, or up to 2 s later.
 func TestSessionExpires(t *testing.T) {
 	const ttl = 20 * time.Second
 	inWorld(t, 3, func(w *world) {
@@ -273,7 +273,7 @@ func TestSessionExpires(t *testing.T) {
 			return err == nil && len(resp.Items) == 0
 		})
 		if elapsed := time.Since(renewed); elapsed < ttl || elapsed > 2*ttl+2*time.Second {
-			w.Errorf("the session ended %v after its renewal, want one to two TTLs", elapsed)
+			w.Errorf("the session ended %v after its renewal, want between one TTL and two TTLs plus 2s", elapsed)
 		}
 		if resp, err := w.server(follower).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil ||
 			len(resp.Items) != 0 {
@@ -283,8 +283,8 @@ func TestSessionExpires(t *testing.T) {
 	})
 }
 
-// TestRenewalWhileOtherSessionEnds: two sessions expire together, and a slow disk delays
-// the end of the first one.
+// Two sessions expire together, and a stalled disk delays the end of the first one. Meanwhile the second one can
+// still be renewed, but the first one cannot.
 func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 	const ttl = 10 * time.Second
 	inWorld(t, 1, func(w *world) {

@@ -119,8 +119,8 @@ func (s *Server) adaptSnapshot(state *fsm.State) (err error) {
 			n.Datacenter = s.config.Datacenter
 		}
 	}
-	// A snapshot from a cluster without these features must not invalidate the certificates in use, or
-	// reopen the ACL bootstrap to anybody.
+	// A snapshot from a cluster without a certificate authority or without ACLs must not invalidate the
+	// certificates in use, or reopen the ACL bootstrap to anybody.
 	current := s.fsm.Store().Read()
 	if len(state.Authority.Roots) == 0 {
 		if state.Authority, err = authority.Export(current); err != nil {

@@ -17,7 +17,8 @@ const (
 )
 
 // checkRejoinAge returns an error if this server was down for too long and another server of its raft group
-// is known to have run meanwhile. Servers that restart together after an outage of the whole group may all return.
+// is known to have run more than outageWindow after this one stopped. Servers that restart together after an outage
+// of the whole group may all rejoin.
 func (s *Server) checkRejoinAge(ctx context.Context) error {
 	last, err := away.LastRun(s.config.DataDir, s.log)
 	if err != nil {
@@ -51,15 +52,15 @@ func (s *Server) ranAfter(ctx context.Context, m consensus.Server, t time.Time) 
 	return err == nil && p.ID == m.ID && p.Ran.After(t)
 }
 
-// identity is a server's ID and address. A server that starts at a new address sends it to its address in the raft
-// group, to find out whether a server with its ID still runs there.
+// identity is a server's ID and address. A server that starts at a new address sends its identity to the old
+// address, which the raft group still lists, to find out whether a server with its ID runs there.
 type identity struct{ ID, Address string }
 
 // startupRPCTimeout is the timeout of each request that a starting server sends in checkCopy and checkRejoinAge.
 const startupRPCTimeout = 2 * time.Second
 
-// checkCopy returns an error if a live server with this server's ID responds at the address in the
-// raft group. This server then runs on a copy of that one's data directory.
+// checkCopy returns an error if another server with this server's ID responds at the address that the raft group
+// lists for that ID. This server then runs on a copy of that one's data directory.
 func (s *Server) checkCopy(ctx context.Context) error {
 	group, err := s.Raft().Servers()
 	if err != nil {
@@ -73,7 +74,7 @@ func (s *Server) checkCopy(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startupRPCTimeout)
 	defer cancel()
-	other, err := rpc.Call[identity](ctx, s.client, group[i].Address, methodClaim, self)
+	other, err := rpc.Call[identity](ctx, s.client, group[i].Address, methodIdentity, self)
 	if err != nil || other.ID != self.ID || other == self {
 		return nil // this server has moved, or now has another address as well
 	}

@@ -73,8 +73,8 @@ func (s *Server) Stats() map[string]map[string]string {
 // Advertise returns the IP address at which other agents reach this one.
 func (s *Server) Advertise() string { return s.config.RPC.Advertise.Addr().String() }
 
-// explainNoLeader adds advice on recovery to an error about a missing leader, if too few servers are alive to
-// elect one.
+// explainNoLeader adds advice on recovery to an error about a missing leader, if, according to gossip, too
+// few voters are alive to elect one.
 func (s *Server) explainNoLeader(err error) error {
 	group, groupErr := s.Raft().Servers()
 	if fault.Of(err) != fault.NoLeader || groupErr != nil {

@@ -10,7 +10,7 @@ import (
 
 // Owner holds a file's owner and permissions; empty fields keep the system's defaults.
 type Owner struct {
-	User, Group string // names or numbers
+	User, Group string // names or numeric IDs
 	Mode        string // octal, such as 0770
 }
 
@@ -35,7 +35,7 @@ func ListenUnix(path string, o Owner) (net.Listener, error) {
 
 // apply sets a file's owner and permissions.
 func (o Owner) apply(path string) error {
-	number := func(name string, lookup func(string) (string, error)) (int, error) {
+	numericID := func(name string, lookup func(string) (string, error)) (int, error) {
 		if name == "" {
 			return -1, nil // unchanged
 		}
@@ -48,7 +48,7 @@ func (o Owner) apply(path string) error {
 		}
 		return strconv.Atoi(id)
 	}
-	uid, err := number(o.User, func(name string) (string, error) {
+	uid, err := numericID(o.User, func(name string) (string, error) {
 		u, err := user.Lookup(name)
 		if err != nil {
 			return "", err
@@ -58,7 +58,7 @@ func (o Owner) apply(path string) error {
 	if err != nil {
 		return err
 	}
-	gid, err := number(o.Group, func(name string) (string, error) {
+	gid, err := numericID(o.Group, func(name string) (string, error) {
 		g, err := user.LookupGroup(name)
 		if err != nil {
 			return "", err

@@ -76,7 +76,7 @@ func descendants(pid int, parents map[int]int) []int {
 // exited reports whether a process ended on its own, and not by a signal.
 func exited(p *os.ProcessState) bool { return p.Exited() }
 
-// hasTerminal reports whether this process has a terminal.
+// hasTerminal reports whether this process has a controlling terminal.
 func hasTerminal() bool {
 	f, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {

@@ -94,7 +94,8 @@ func recoveryFindings(r verdict.Result) []page.Finding {
 		all = append(all, page.Finding{Kind: "no " + p.Name, Text: text, At: int64(r.Healed)})
 	}
 	if r.Unread != "" {
-		all = append(all, page.Finding{Kind: "unread", Text: "after the faults ended, " + r.Unread, At: int64(r.Virtual)})
+		all = append(all, page.Finding{Kind: "failed final read", Text: "after the faults ended, " + r.Unread,
+			At: int64(r.Virtual)})
 	}
 	return all
 }

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Plan lists the injections as text, the timed ones first and then the triggered ones. The fault phase ends at end.
+// Plan lists the injections as text, the timed ones first and then the triggered ones. It omits the timed ones that
+// a branch cancels, or that do not begin before end, the end of the fault phase.
 func (c Topology) Plan(injections []Injection, end time.Duration) string {
 	var timed, triggered strings.Builder
 	for _, s := range injections {
@@ -36,7 +37,7 @@ func (c Topology) Plan(injections []Injection, end time.Duration) string {
 // roleAtStart returns the role that an injection needs before any node has started; "" for none.
 func (c Topology) roleAtStart(s Injection) string {
 	for _, name := range s.Hits {
-		if _, role := c.role(name); role && s.On == "" && s.Begin == 0 {
+		if _, isRole := c.role(name); isRole && s.On == "" && s.Begin == 0 {
 			return name
 		}
 	}

@@ -53,9 +53,9 @@ func (s Injection) cuts() string {
 	return outward
 }
 
-// Draw returns the injections of faults that begin before end, sorted by time. The seed determines their times and
-// targets. Each fault's random stream is named after its ID (see IDs), so removing one fault changes the injections
-// of another only if that renumbers it.
+// Draw generates the injections of faults, sorted by Begin: all triggered ones, and the timed ones that begin before
+// end. The seed determines their jitter and random targets. Each fault's random stream is named after its ID (see
+// IDs), so removing one fault changes the injections of another only if that renumbers it.
 func (c Topology) Draw(faults []Fault, seed uint64, end time.Duration) []Injection {
 	var all []Injection
 	for i, id := range IDs(faults) {
@@ -165,7 +165,7 @@ func shuffle(names []string, r *rand.Rand) []string {
 func (c Topology) chooseTargets(f Fault, r *rand.Rand) []string {
 	shuffled := shuffle(c.Servers, r)
 	kind, _ := c.kind(f.Kind)
-	_, role := c.role(f.Target)
+	_, isRole := c.role(f.Target)
 	switch {
 	case f.Groups != "":
 		return slices.Concat(f.Groups.named()...)
@@ -183,7 +183,7 @@ func (c Topology) chooseTargets(f Fault, r *rand.Rand) []string {
 		return shuffled[:1] // a bridge is one node
 	case f.Target == "" || f.Target == "all":
 		return slices.Clone(c.Servers)
-	case role:
+	case isRole:
 		return []string{f.Target}
 	case f.Target == "random":
 		return shuffled[:1]

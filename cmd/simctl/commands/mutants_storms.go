@@ -22,20 +22,20 @@ type storms struct {
 	parallel int
 	onRun    func(virtual time.Duration) // called after each run
 
-	once     sync.Once // guards the fields below
-	baseline []explore.Run[stormCase]
-	err      error
+	once       sync.Once // guards the fields below
+	corpusRuns []explore.Run[stormCase]
+	err        error
 }
 
 // corpus explores s.bound storms without a mutant, and returns the passing runs that reached new states. It explores
 // only once, for all mutants.
 func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
 	s.once.Do(func() { s.err = s.explore(ctx, s.subject("")) })
-	return s.baseline, s.err
+	return s.corpusRuns, s.err
 }
 
-// explore stores in s.baseline the passing runs that reached new states. A nondeterministic run is an error, since it
-// would invalidate the comparison with a mutant.
+// explore stores in s.corpusRuns the passing runs that reached new states. A nondeterministic run is an error, since
+// it would invalidate the comparison with a mutant.
 func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]) (err error) {
 	const repeatEvery = 50 // run the first case and every 50th twice
 	options := explore.Options{First: 1, Last: s.bound, Parallel: s.parallel, KeepGoing: true, Again: repeatEvery}
@@ -44,7 +44,7 @@ func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]
 		case r.Differs:
 			err = fmt.Errorf("a bug in the simulator: one case gave two different runs, seed %d", r.Case.Seed)
 		case len(r.New) > 0 && r.Outcome.Failure == "":
-			s.baseline = append(s.baseline, r)
+			s.corpusRuns = append(s.corpusRuns, r)
 		}
 	})
 	exploreErr := e.Explore(ctx)
@@ -122,7 +122,7 @@ func (s *stormSubject) Branch(number uint64, parent stormCase, at time.Duration)
 	return stormCase{number, s.inner.Branch(number, parent.Scenario, at)}
 }
 
-// Run implements explore.Subject. With a mutant, it skips the cases after a failed one, which are no longer needed.
+// Run implements explore.Subject. With a mutant, it skips the cases after one that caught it.
 func (s *stormSubject) Run(ctx context.Context, c stormCase) (explore.Outcome, error) {
 	s.mu.Lock()
 	skip := slices.ContainsFunc(s.caught, func(number uint64) bool { return number < c.number })

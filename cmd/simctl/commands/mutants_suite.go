@@ -29,11 +29,11 @@ type mutantSuite struct {
 	measured mutants.Rates // the baseline plus the new measurements
 
 	mu       sync.Mutex // guards controls
-	controls map[trialKey]func() (mutants.Trial, error)
+	controls map[controlKey]func() (mutants.Trial, error)
 }
 
-// trialKey identifies a run without a mutant.
-type trialKey struct {
+// controlKey identifies a run without a mutant.
+type controlKey struct {
 	file string
 	seed uint64
 }
@@ -56,7 +56,7 @@ func (r mutantResult) ok() bool {
 func newMutantSuite(c *Console, o mutantsOptions, baseline mutants.Rates, wanted []mutants.Mutant,
 	files map[string]spec.Scenario) *mutantSuite {
 	s := &mutantSuite{options: o, baseline: baseline, measured: baseline, wanted: wanted, files: files,
-		controls: map[trialKey]func() (mutants.Trial, error){}}
+		controls: map[controlKey]func() (mutants.Trial, error){}}
 	s.parallel = max(1, o.parallel/len(wanted))
 	s.table = newSuiteTable(c, o, baseline, len(wanted))
 	s.storms = &storms{from: files[stormFile], bound: uint64(o.bound), parallel: s.parallel, onRun: s.table.countRun}
@@ -83,7 +83,7 @@ func (s *mutantSuite) run(ctx context.Context) error {
 	for _, result := range results {
 		r := <-result
 		if all = append(all, r); ctx.Err() == nil {
-			s.table.row(r)
+			s.table.printRow(r)
 			saveErr = errors.Join(saveErr, s.save(r))
 		}
 	}
@@ -205,7 +205,7 @@ func trialOf(r verdict.Result) mutants.Trial {
 
 // control runs a scenario without a mutant. The result is shared by all mutants of that scenario.
 func (s *mutantSuite) control(ctx context.Context, file string, seed uint64) (mutants.Trial, error) {
-	key := trialKey{file, seed}
+	key := controlKey{file, seed}
 	s.mu.Lock()
 	run, known := s.controls[key]
 	if !known {

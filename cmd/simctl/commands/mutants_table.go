@@ -19,7 +19,7 @@ type suiteTable struct {
 	*Console
 	options  mutantsOptions
 	baseline mutants.Rates
-	count    int
+	count    int // number of mutants
 	started  time.Time
 
 	mu      sync.Mutex // guards the fields below
@@ -66,8 +66,8 @@ func (t *suiteTable) printHeader() {
 	t.println(t.formatRow("mutant", "area", names...))
 }
 
-// row prints the result of a mutant.
-func (t *suiteTable) row(result mutantResult) {
+// printRow prints the result of a mutant.
+func (t *suiteTable) printRow(result mutantResult) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.line.Clear()
@@ -137,7 +137,7 @@ func (t *suiteTable) end(mutant string) {
 	t.progress()
 }
 
-// countRun counts a completed run.
+// countRun adds a run and its virtual time to the totals.
 func (t *suiteTable) countRun(virtual time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -180,7 +180,7 @@ func (t *suiteTable) summary(all []mutantResult) bool {
 		}
 	}
 	t.printf("%d of %d caught", caught, len(all))
-	if median, enough := mutants.Median(timesToCatch, len(all)); enough {
+	if median, known := mutants.Median(timesToCatch, len(all)); known {
 		t.printf("; median virtual time to the first catch: %v", median.Round(time.Second))
 	}
 	t.printf("; %s in %v\n", text.Count(t.runs, "run"), time.Since(t.started).Round(time.Second))

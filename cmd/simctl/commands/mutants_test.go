@@ -126,7 +126,7 @@ func TestNondeterministicCorpusIsAnError(t *testing.T) {
 	s := storms{bound: 3, parallel: 1}
 	err := s.explore(t.Context(), &nondeterministic{})
 	if want := "a bug in the simulator: one case gave two different runs, seed 5"; err == nil ||
-		err.Error() != want || len(s.baseline) > 0 {
-		t.Errorf("explore() = %v with %d cases, want %q and none", err, len(s.baseline), want)
+		err.Error() != want || len(s.corpusRuns) > 0 {
+		t.Errorf("explore() = %v with %d cases, want %q and none", err, len(s.corpusRuns), want)
 	}
 }
