@@ -32,7 +32,7 @@ func (w *World) reseed(seed uint64) {
 	for _, n := range w.Nodes() {
 		n.disk.Reseed(seed)
 		if p := n.running(); p != nil {
-			p.tag.Reseed(n.processSeed(n.Starts()))
+			p.runtime.Reseed(n.processSeed(n.Starts()))
 		}
 	}
 }

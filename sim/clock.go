@@ -115,7 +115,7 @@ func (n *Node) Jump(d time.Duration) {
 	n.clock.Skew += d
 	n.bootedAt += d
 	if n.process != nil {
-		n.process.tag.Jump(d)
+		n.process.runtime.Jump(d)
 	}
 }
 
@@ -149,7 +149,7 @@ func (n *Node) setRate() {
 		n.clock = clock{Clock{n.clock.skew(now), num, den}, now}
 	}
 	if changed && n.process != nil {
-		n.process.tag.SetRate(num, den)
+		n.process.runtime.SetRate(num, den)
 	}
 	n.mu.Unlock()
 	if changed {

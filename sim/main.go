@@ -59,8 +59,8 @@ type SignalError struct{ Signal syscall.Signal }
 func (e *SignalError) Error() string { return "signal: " + e.Signal.String() }
 
 // Exec runs an ordinary program in a new process on the node's disk. Each line of its output becomes a log line at
-// level Info; see Options.LogLevel. Exec panics if the node already runs a process, or if a name in Files refers to a
-// directory or has a file as its parent.
+// level Info; see Options.LogLevel. Exec panics if the node already runs a process, or if one of Files cannot be
+// written, for example because its name refers to a directory.
 func (n *Node) Exec(m Main) {
 	if !n.world.options.Mains {
 		panic("sim: Options.Mains is not set, so all nodes would share their package-level variables")
@@ -148,7 +148,7 @@ func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 // exitSelf ends a process from one of its own goroutines. It does not return.
 func (n *Node) exitSelf(p *process, err error) {
 	n.world.After(0, func() { n.exit(p, err) })
-	p.tag.Pause()
+	p.runtime.Pause()
 	select {}
 }
 
@@ -158,8 +158,8 @@ func (n *Node) signal(p *process, s syscall.Signal) (fatal bool) {
 	switch {
 	case s == syscall.SIGKILL:
 		return true
-	case p.tag.Handles(s):
-		p.tag.Signal(s)
+	case p.runtime.Handles(s):
+		p.runtime.Signal(s)
 		return false
 	}
 	return s != syscall.SIGCHLD && s != syscall.SIGURG && s != syscall.SIGWINCH && s != syscall.SIGCONT
@@ -211,7 +211,7 @@ func (n *Node) Host() host.Host {
 	return machine{n}
 }
 
-// plain is the real host, but with simulated commands.
+// plain is the host for Options.Plain: the real one, but with simulated commands.
 type plain struct {
 	host.Host
 	node *Node

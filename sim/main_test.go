@@ -50,7 +50,7 @@ func (s *fixture) nodeWith(name string, c sim.Clock, d simdisk.Options) *sim.Nod
 	return s.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{addr}, Clock: c, Disk: d})
 }
 
-// lines returns the recorded events of one kind.
+// lines returns the recorded events of one kind, one per line.
 func (s *fixture) lines(kind trace.Kind) string {
 	var b strings.Builder
 	for _, e := range s.recording.Recent() {
@@ -90,7 +90,7 @@ func testCases() map[string]testCase {
 		"panic at kill": panicAtKill, "clocks": clocks, "stop signal": stopSignal,
 		"log": logs, "violations": violations, "streams": streams, "event order": eventOrder, "many restarts": manyRestarts,
 		"memory released": memoryReleased, "signals": signals, "machine info": machineInfo, "mains": mains,
-		"process exits": processExits, "plain files": plainFiles, "leaks": leaks,
+		"process exits": processExits, "synced file": syncedFile, "leaked connection": leakedConnection,
 		"programs": linkedPrograms, "initializers": initializers, "provided files": providedFiles,
 		"ipv6": ipVersions, "directory entries persist": directoryEntriesPersist,
 		"interleaved inotify events": interleavedEvents, "full descriptor table": fullDescriptorTable,
@@ -103,7 +103,7 @@ func testCases() map[string]testCase {
 }
 
 func TestMain(m *testing.M) {
-	mains := map[string]launch.Main{"recorded": recordRun, "stopped": stopRun, "refused": runUnsupported,
+	mains := map[string]launch.Main{"recorded": recordRun, "stopped": stopRun, "unsupported": runUnsupported,
 		"linux": onLinux, "world": inTheWorld, "calls on linux": callsOnLinux, "calls in the world": callsInTheWorld,
 		"probe": runProbe}
 	for name, s := range testCases() {

@@ -130,8 +130,8 @@ func processExits(s *fixture) {
 	}
 }
 
-// plainFiles tests that a file synced through package os survives a power failure.
-func plainFiles(s *fixture) {
+// syncedFile tests that a file synced through package os survives a power failure.
+func syncedFile(s *fixture) {
 	n := s.node("n")
 	s.run(n, func() {
 		check("mkdir", os.MkdirAll("/data", 0o755))
@@ -156,8 +156,8 @@ func plainFiles(s *fixture) {
 	}
 }
 
-// leaks tests that the garbage collector closes a leaked connection.
-func leaks(s *fixture) {
+// leakedConnection tests that the garbage collector closes a leaked connection.
+func leakedConnection(s *fixture) {
 	server, client := s.node("server"), s.node("client")
 	server.Exec(sim.Main{Func: func() {
 		l, err := net.Listen("tcp", ":1")

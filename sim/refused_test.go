@@ -77,7 +77,7 @@ func runUnsupported(in []byte, out io.Writer) {
 func TestUnsupportedCallEndsRun(t *testing.T) {
 	for name, program := range unsupportedPrograms() {
 		var stderr bytes.Buffer
-		out, err := launch.Output(t.Context(), launch.Spec{Main: "refused", Input: []byte(name), Stderr: &stderr})
+		out, err := launch.Output(t.Context(), launch.Spec{Main: "unsupported", Input: []byte(name), Stderr: &stderr})
 		if err == nil {
 			t.Errorf("%s: launch.Output() error = nil, want a failed process", name)
 		}

@@ -102,7 +102,7 @@ func (s *subject) receive(responses *os.File, helloReceived chan<- struct{}) {
 	}
 	_ = s.cmd.Process.Kill()
 	_ = s.cmd.Wait()
-	s.err = fmt.Errorf("%s violated the protocol (%w)", s.cmd.Path, err)
+	s.err = fmt.Errorf("%s sent an invalid or truncated message (%w)", s.cmd.Path, err)
 }
 
 // close stops the process, which abandons its work. It is killed if it is slow to exit, since a checker cannot
@@ -123,7 +123,7 @@ func (s *subject) send(r worker.Request) error {
 	s.sendMu.Lock()
 	defer s.sendMu.Unlock()
 	if err := json.NewEncoder(s.requests).Encode(r); err != nil {
-		return fatalError{fmt.Errorf("%s has ended: %w", s.cmd.Path, err)}
+		return fatalError{fmt.Errorf("send a request to %s: %w", s.cmd.Path, err)}
 	}
 	return nil
 }

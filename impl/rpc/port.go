@@ -177,7 +177,7 @@ func (p *Port) route(l *link) {
 	case protocol == raftByte, protocol == legacyRaftByte && p.isLegacy(netip.Addr{}):
 		ok = p.links.markRaft(l) && p.raftQueue().put(conn)
 	case protocol == grpcByte:
-		ok = p.grpc.put(accepted{conn, l})
+		ok = p.grpc.put(acceptedConn{conn, l})
 	case protocol == enrollByte && p.security.Enroll != nil:
 		err = p.serveEnrollment(conn)
 	case protocol <= lastConsulByte:

@@ -32,7 +32,7 @@ type Security struct {
 	TLS *tlsconfig.Store
 	// AgentRoots returns the root certificates of auto_encrypt; it may be nil.
 	AgentRoots func() []*x509.Certificate
-	// Enroll handles the only request that never needs a certificate; it may be nil.
+	// Enroll handles auto_encrypt's certificate requests, whose callers need no certificate; it may be nil.
 	Enroll EnrollHandler
 }
 
@@ -43,8 +43,8 @@ type admission struct {
 	trust  tlsconfig.Trust
 }
 
-// accepted is an incoming connection after its first byte.
-type accepted struct {
+// acceptedConn is an authorized incoming gRPC connection, after its protocol byte.
+type acceptedConn struct {
 	net.Conn
 	link *link
 }
@@ -69,7 +69,8 @@ func readByte(r io.Reader) (byte, error) {
 	return b[0], err
 }
 
-// handshake authenticates an incoming connection, and returns the byte that names its protocol.
+// handshake returns the byte that names the protocol of an incoming connection. It authorizes the caller, except
+// for an enrollment over TLS.
 func (p *Port) handshake(l *link) (conn net.Conn, protocol byte, err error) {
 	if protocol, err = readByte(l); err != nil {
 		return nil, 0, io.EOF // a port scan, or a peer that went away
@@ -103,7 +104,7 @@ func (p *Port) admit(l *link, chain []*x509.Certificate, protocol byte) error {
 	})
 }
 
-// authorize checks a connection against the current settings, and records the result.
+// authorize checks a connection against the current settings, and records the admission if it passes.
 func (p *Port) authorize(l *link, a admission) (err error) {
 	var roots []*x509.Certificate
 	if p.security.AgentRoots != nil && len(a.caller.Chain) > 0 {
@@ -132,7 +133,8 @@ func (p *Port) Reauthorize() {
 	}
 }
 
-// refuse closes a connection and logs the reason. The log is rate-limited, since anyone can cause a refusal.
+// refuse closes a connection and logs the reason, unless that is EOF or net.ErrClosed. The log is rate-limited,
+// since anyone can cause a refusal.
 func (p *Port) refuse(l *link, reason error) {
 	if !errors.Is(reason, io.EOF) && !errors.Is(reason, net.ErrClosed) {
 		p.refusals.Do(func() {
@@ -148,11 +150,11 @@ type portCredentials struct {
 }
 
 func (portCredentials) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return c, c.(accepted), nil
+	return c, c.(acceptedConn), nil
 }
 
 // AuthType implements credentials.AuthInfo.
-func (accepted) AuthType() string { return service }
+func (acceptedConn) AuthType() string { return service }
 
 // FromServer reports whether the caller of a handler is trusted as a server. Without
 // verify_incoming, every caller is.
@@ -161,7 +163,7 @@ func FromServer(ctx context.Context) bool {
 	if !ok {
 		return false
 	}
-	c, ok := p.AuthInfo.(accepted)
+	c, ok := p.AuthInfo.(acceptedConn)
 	return ok && c.link.admission.Load().trust >= tlsconfig.TrustServer
 }
 
@@ -183,7 +185,7 @@ func (d dialer) dial(ctx context.Context, address string, protocol byte) (net.Co
 	}
 	if config, required := d.tls.Outgoing(d.datacenter); config != nil {
 		secure := tlsConn{tls.Client(c, config)}
-		if err = secure.open(ctx, protocol); err == nil {
+		if err = secure.clientHandshake(ctx, protocol); err == nil {
 			return secure, nil
 		}
 		_ = c.Close()
@@ -193,7 +195,7 @@ func (d dialer) dial(ctx context.Context, address string, protocol byte) (net.Co
 		if required || err == errRejected {
 			return nil, fmt.Errorf("TLS with %s: %w", address, err)
 		}
-		// During a roll-out, the server may have no certificate yet.
+		// While TLS is being rolled out, the server may have no certificate yet.
 		if c, err = system.Dial(ctx, "tcp", address); err != nil {
 			return nil, err
 		}
@@ -204,8 +206,8 @@ func (d dialer) dial(ctx context.Context, address string, protocol byte) (net.Co
 	return c, nil
 }
 
-// open performs the caller's side of the handshake.
-func (c tlsConn) open(ctx context.Context, protocol byte) (err error) {
+// clientHandshake performs the caller's side of the handshake.
+func (c tlsConn) clientHandshake(ctx context.Context, protocol byte) (err error) {
 	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
 	defer func() {
 		if !stop() {

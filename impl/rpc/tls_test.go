@@ -96,10 +96,10 @@ func TestCallerRoleDependsOnTLSSettings(t *testing.T) {
 			{"lax to strict", lax, strict, "dc1", "server"},
 			{"plaintext to strict", nil, strict, "dc1", "refused"},
 			{"CA only to strict", caOnly, strict, "dc1", "refused"},
-			{"another authority to strict", untrusted, strict, "dc1", "refused"},
+			{"another CA to strict", untrusted, strict, "dc1", "refused"},
 			{"client to strict", client, strict, "dc1", "client"},
 			{"strict to a client's certificate", strict, client, "dc1", "refused"},
-			{"strict to another authority", strict, untrusted, "dc1", "refused"},
+			{"strict to another CA", strict, untrusted, "dc1", "refused"},
 			{"to another datacenter", strict, remote, "dc2", "server"},
 			{"to the wrong datacenter", strict, remote, "dc3", "refused"},
 		} {

@@ -27,7 +27,7 @@ import (
 // bootstrap), ACLs can be bootstrapped again.
 const resetFile = "acl-bootstrap-reset"
 
-// aclTable returns the endpoints for tokens, policies and roles.
+// aclTable returns the ACL endpoints.
 func (s *Server) aclTable() []endpoint {
 	table := []endpoint{
 		public(request.ACLBootstrap(), s.aclBootstrap),

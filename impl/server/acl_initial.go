@@ -18,8 +18,9 @@ type InitialToken struct {
 	Policies    []api.ACLPolicy // created first, for Grants to link to
 }
 
-// createInitialTokens runs before the management token is created, so if this leader fails midway, the next
-// leader calls it again. The state machine creates a token for each secret only once.
+// createInitialTokens creates the configured InitialTokens. It runs before the management token is created, so if
+// this leader fails midway, the next leader calls it again. The state machine creates a token for each secret only
+// once.
 func (s *Server) createInitialTokens(ctx context.Context) error {
 	for _, t := range s.config.ACL.InitialTokens {
 		if aclstate.InitialTokenCreated(s.fsm.Store().Read(), t.Secret) {

@@ -21,7 +21,7 @@ import (
 // write.
 type row struct {
 	Key, Group string
-	Written    uint64
+	WriteIndex uint64
 }
 
 func table(name string) *memdb.TableSchema {
@@ -107,7 +107,7 @@ func runQuery(t *rapid.T, tx *store.Txn, q query) ([]row, <-chan struct{}) {
 	return found, rows.WatchCh()
 }
 
-// checkEqual reports the differences between a transaction's view and the reference.
+// checkEqual fails the test if a transaction's view differs from the reference.
 func checkEqual(t *rapid.T, tx *store.Txn, want reference) {
 	t.Helper()
 	for _, name := range tables {
@@ -285,7 +285,8 @@ func (m *machine) restore(t *rapid.T) {
 		t.Fatalf("Restore() = %v, want the error of fill", err)
 	}
 	if notified := (watch{changed: abandoned}).fired(); notified != (fillErr == nil) {
-		t.Fatalf("Restore() = %v, watchers notified: %t; want a notification only after success", fillErr, notified)
+		t.Fatalf("Restore() = %v, watchers notified: %t; want them notified if and only if it succeeds",
+			fillErr, notified)
 	}
 	if (watch{changed: m.store.Abandoned()}).fired() {
 		t.Fatal("Abandoned() is closed for the current state, want it open")
@@ -315,12 +316,12 @@ func TestTransactionsAreAtomic(t *testing.T) {
 	const writers, writesEach = 4, 50
 	s := newStore(t)
 	var wg sync.WaitGroup
-	written := func(tx *store.Txn) (sum uint64) {
+	sumRows := func(tx *store.Txn) (sum uint64) {
 		for _, name := range tables {
 			if _, r, err := tx.First(name, "id", "a"); err != nil {
 				t.Error(err)
 			} else if r != nil {
-				sum += r.(*row).Written
+				sum += r.(*row).WriteIndex
 			}
 		}
 		return sum
@@ -329,7 +330,7 @@ func TestTransactionsAreAtomic(t *testing.T) {
 		wg.Go(func() {
 			for range writesEach {
 				tx := s.Write()
-				next := written(tx)/2 + 1
+				next := sumRows(tx)/2 + 1
 				for _, name := range tables {
 					if err := errors.Join(tx.Insert(name, &row{"a", "red", next}), tx.SetIndex(name, next)); err != nil {
 						t.Error(err)
@@ -341,7 +342,7 @@ func TestTransactionsAreAtomic(t *testing.T) {
 		wg.Go(func() {
 			for last := uint64(0); last < 2*writers*writesEach; {
 				tx := s.Read()
-				sum := written(tx)
+				sum := sumRows(tx)
 				index, err := tx.Index(tables...)
 				if err != nil || sum != 2*index || sum < last {
 					t.Errorf("sum of the rows = %d at index %d (%v); want twice the index, and at least %d",
@@ -435,9 +436,9 @@ func TestDerive(t *testing.T) {
 	expect("no index", derive(s.Read()), 0, 1)
 	tx := s.Write()
 	write(tx, "a", 1)
-	expect("own change", derive(tx), 1, 1)
+	expect("uncommitted change", derive(tx), 1, 1)
 	write(tx, "b", 1)
-	expect("own change at the same index", derive(tx), 2, 1)
+	expect("uncommitted change at the same index", derive(tx), 2, 1)
 	tx.Commit()
 	old := s.Read()
 	expect("first read", derive(old), 2, 1)

@@ -36,8 +36,8 @@ const outputWait = time.Second
 // Run runs a command and returns its exit status. Background processes of the command continue;
 // their output is discarded after outputWait, unless it goes to an *os.File. If the context ends first, Run
 // stops the command as described at Command.Grace, and returns an error that wraps the context's cause, or
-// the status if the command exits on its own within the grace period. Descendants get the same signals as
-// the command, so they are killed only if it is. Run also returns an error if the command could not be
+// the status if the command exits on its own within the grace period. Descendants normally get the same
+// signals as the command, and are killed only if it is. Run also returns an error if the command could not be
 // started or died of a signal.
 //
 // On Unix the command gets its own process group, unless it shares the terminal. On Windows it runs in a job object.

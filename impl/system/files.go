@@ -33,8 +33,8 @@ func MakeDir(name string, perm fs.FileMode) error {
 }
 
 // ReplaceFile replaces the content of a file durably and atomically: a crash leaves either the old
-// content or the new one. It writes a temporary file beside it, which only a crash leaves behind
-// and the next call overwrites. Calls for the same file must not run concurrently.
+// content or the new one. It writes name+".tmp" first; if a crash leaves that file behind, the
+// next call overwrites it. Calls for the same file must not run concurrently.
 func ReplaceFile(name string, data []byte) error {
 	temp := name + ".tmp"
 	if err := writeSynced(temp, data); err != nil {

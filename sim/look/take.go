@@ -12,7 +12,7 @@ type Question = Query
 
 // Query requests one part of the state of a node's program.
 type Query struct {
-	Part string
+	Part string // the name of the part, which is its key in Node.State
 	// Ask passes the part to its callback. It runs on its own goroutine, and may block forever. Unless the node is
 	// paused, that goroutine is in the node's process, since the result may depend on the node's clock. The result
 	// is encoded once the world is idle: if Ask is still filling it in then, it is incomplete.
@@ -28,7 +28,7 @@ type pendingQuery struct {
 }
 
 // Take takes a snapshot of an idle world (sim.World.Settle). The function queries lists the queries for a
-// running node. Taking it changes the world: a query may change counters, or block forever. The caller sets
+// running node. Take changes the world: a query may change counters, or block forever. The caller sets
 // Snapshot.Events and Snapshot.Fingerprint.
 func Take(w *sim.World, queries func(*sim.Node) []Query) Snapshot {
 	// Dump the goroutines first, since the queries start new ones.
@@ -73,7 +73,7 @@ func (p *pendingQuery) start(n *sim.Node) {
 	}
 }
 
-// store adds the result to the node's state.
+// store adds the result, if any, to Node.State, and lists the part in Node.Silent if the query has not completed.
 func (p *pendingQuery) store(node *Node) {
 	if !p.done {
 		node.Silent = append(node.Silent, p.Part)

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxAnchorDelay is the longest time between a trigger's hit and the injection that is tied to it.
+	// maxAnchorDelay is the longest time between a trigger's hit and the injection that it triggers.
 	maxAnchorDelay = 3 * time.Second
 	// maxAnchors is the maximum number of hits that are tried for a fault.
 	maxAnchors = 6
@@ -25,7 +25,8 @@ type Anchoring struct {
 	Tried func(what string, fails bool)
 }
 
-// Anchor returns the faults, with triggers where possible. It stops early if the context ends.
+// Anchor returns the faults, with triggers in place of times where it finds one; repeating faults stay as they are.
+// It stops early if the context ends, or if Passages reports false.
 func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) {
 	for i := range faults {
 		if faults[i].On != "" || faults[i].Every.Duration > 0 {
@@ -35,7 +36,7 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 		if !ok {
 			return faults, nil
 		}
-		for _, f := range anchored(faults[i], hits) {
+		for _, f := range triggeredVariants(faults[i], hits) {
 			if ctx.Err() != nil {
 				return faults, nil
 			}
@@ -57,8 +58,8 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 	return faults, nil
 }
 
-// anchored returns up to maxAnchors variants of a fault that fires once, each tied to an earlier hit.
-func anchored(f Fault, hits []Hit) []Fault {
+// triggeredVariants returns up to maxAnchors variants of a fault that fires once, each triggered by an earlier hit.
+func triggeredVariants(f Fault, hits []Hit) []Fault {
 	all := Anchors(f, f.At.Duration, f.Target, hits, maxAnchorDelay)
 	for i := range all {
 		all[i].After.Duration = all[i].After.Round(time.Millisecond)

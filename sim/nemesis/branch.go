@@ -12,7 +12,7 @@ import (
 )
 
 // Branch changes a case from a moment on. Before it, the run is the same as without the branch, event by event.
-// From then on, all random streams are reseeded. Injections that have not begun get new targets and
+// At that moment, all random streams are reseeded. Injections that have not begun get new targets and
 // jitter; those in progress continue unchanged.
 type Branch struct {
 	At      Duration `yaml:"at" takes:"positive" example:"12s"`
@@ -25,8 +25,8 @@ type Branch struct {
 // MaxBranches is the maximum number of branches of a case.
 const MaxBranches = 100
 
-// shifted returns the branch's faults, with times that count from the beginning of the run.
-func (b Branch) shifted() []Fault {
+// absoluteFaults returns the branch's faults, with times that count from the beginning of the run.
+func (b Branch) absoluteFaults() []Fault {
 	faults := slices.Clone(b.Faults)
 	for i := range faults {
 		faults[i].At.Duration += b.At.Duration
@@ -40,7 +40,7 @@ func (b Branch) faultID(id string) string { return fmt.Sprintf("%s of the branch
 // AllFaults returns the faults of a case and of its branches, with times that count from the beginning of the run.
 func AllFaults(faults []Fault, branches []Branch) []Fault {
 	for _, b := range branches {
-		faults = slices.Concat(faults, b.shifted())
+		faults = slices.Concat(faults, b.absoluteFaults())
 	}
 	return faults
 }
@@ -55,8 +55,8 @@ func End(duration time.Duration, branches []Branch) time.Duration {
 	return duration
 }
 
-// Reseeds converts the branches of a case for sim.Options.Branches. Each seed depends on all earlier ones, so
-// that no part of a run repeats the random numbers of another.
+// Reseeds converts the branches of a case for sim.Options.Branches. Each resulting seed derives from the
+// previous one (at first, the run's seed) and from the branch's At and Seed.
 func Reseeds(seed uint64, branches []Branch) []sim.Branch {
 	var all []sim.Branch
 	for _, b := range branches {
@@ -120,10 +120,10 @@ func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Durati
 			}
 			all[j].Until = reseed.At
 			if !b.Replace {
-				next = append(next, c.redraw(s, reseed.At, sim.Stream(reseed.Seed, "planner "+s.name())))
+				next = append(next, c.regenerate(s, reseed.At, sim.Stream(reseed.Seed, "planner "+s.name())))
 			}
 		}
-		for _, s := range c.Draw(b.shifted(), reseed.Seed, duration) {
+		for _, s := range c.Draw(b.absoluteFaults(), reseed.Seed, duration) {
 			s.ID = b.faultID(s.ID)
 			next = append(next, s)
 		}
@@ -137,8 +137,8 @@ func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Durati
 	return all
 }
 
-// redraw generates the nodes and the jitter of an injection again, given that it has not begun before at.
-func (c Topology) redraw(s Injection, at time.Duration, r *rand.Rand) Injection {
+// regenerate chooses new nodes and new jitter for an injection that has not begun before the time at.
+func (c Topology) regenerate(s Injection, at time.Duration, r *rand.Rand) Injection {
 	c.pickNodes(&s, r)
 	jitter := s.Jitter.Duration
 	due := s.At.Duration + time.Duration(s.Turn)*s.Every.Duration

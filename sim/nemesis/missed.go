@@ -41,7 +41,7 @@ func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 		if b.Replace || b.For.Duration > 0 {
 			cancelled = len(ids)
 		}
-		for _, id := range IDs(b.shifted()) {
+		for _, id := range IDs(b.absoluteFaults()) {
 			ids = append(ids, b.faultID(id))
 		}
 	}

@@ -39,11 +39,11 @@ type batch struct {
 	printMu sync.Mutex // held while repeating a failed run or showing the progress; acquired before mu
 	line    *progress.Line
 
-	mu        sync.Mutex        // guards the fields below
-	summaries []*report.Summary // indexed like jobs; nil if the job has not run
-	done      int
-	failed    int
-	virtual   time.Duration
+	mu          sync.Mutex        // guards the fields below
+	summaries   []*report.Summary // indexed like jobs; nil if the job has not completed
+	done        int
+	failed      int
+	virtualTime time.Duration
 }
 
 // run executes the jobs and returns their summaries in order, omitting canceled jobs.
@@ -91,7 +91,7 @@ func (b *batch) runJob(ctx context.Context, i int) {
 	}
 	b.mu.Lock()
 	b.done++
-	b.virtual += r.Virtual
+	b.virtualTime += r.Virtual
 	if failed {
 		b.failed++
 	}
@@ -152,7 +152,7 @@ func (b *batch) progress() string {
 	defer b.mu.Unlock()
 	took := time.Since(b.started)
 	return fmt.Sprintf("  %d of %d runs, %d failed; %.2f runs and %.0f virtual seconds per second, %s",
-		b.done, len(b.jobs), b.failed, float64(b.done)/took.Seconds(), b.virtual.Seconds()/took.Seconds(),
+		b.done, len(b.jobs), b.failed, float64(b.done)/took.Seconds(), b.virtualTime.Seconds()/took.Seconds(),
 		progress.Left(took, b.done, len(b.jobs)))
 }
 
@@ -163,13 +163,13 @@ func (b *batch) printSummary() {
 		return
 	}
 	if left := len(b.jobs) - b.done; left > 0 {
-		b.options.printf("Not executed: %s.\n", text.Count(left, "run"))
+		b.options.printf("Not completed: %s.\n", text.Count(left, "run"))
 	}
 	b.printWarnings()
 	low, high := mutants.Wilson(b.failed, b.done)
 	b.options.printf("%d of %d runs as expected: %v of virtual time in %v. The failure rate is between "+
 		"%.2g and %.2g (95 %% confidence).\n",
-		b.done-b.failed, b.done, b.virtual.Round(time.Second), time.Since(b.started).Round(time.Second), low, high)
+		b.done-b.failed, b.done, b.virtualTime.Round(time.Second), time.Since(b.started).Round(time.Second), low, high)
 }
 
 // printWarnings prints the number of runs with warnings, and the first warning.

@@ -26,7 +26,7 @@ func TestReconcileRerun(t *testing.T) {
 		name        string
 		rerun       report.Summary
 		err         error
-		wantOutput  string // "": no further output
+		wantOutput  string // a substring of the output; "": no output
 		check, text string // expected in the last verdict, which must be a failure
 	}{
 		{"identical rerun", rerunWith(func(*report.Summary) {}), nil, "", "linearizable", "x is lost"},
@@ -47,7 +47,8 @@ func TestReconcileRerun(t *testing.T) {
 	} {
 		keep, output := reconcileRerun(first, c.rerun, runOptions{mutant: "blind-cas", plain: true}, c.err)
 		if (output == "") != (c.wantOutput == "") || !strings.Contains(output, c.wantOutput) {
-			t.Errorf("%s: reconcileRerun() output = %q, want %q", c.name, output, c.wantOutput)
+			t.Errorf("%s: reconcileRerun() output = %q, want it to contain %q (\"\": no output)",
+				c.name, output, c.wantOutput)
 		}
 		last := keep.Verdicts[len(keep.Verdicts)-1]
 		if keep.OK || last.OK || last.Check != c.check || !strings.Contains(last.Text, c.text) {
