@@ -50,7 +50,7 @@ func startFollowerIn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fak
 	if err != nil {
 		t.Fatal(err)
 	}
-	leader := fakeLeader{t: t, target: raft.ServerAddress(address), transport: raft.NewNetworkTransport(loopback{l}, 1,
+	leader := fakeLeader{t: t, target: raft.ServerAddress(address), transport: raft.NewNetworkTransport(tcpLayer{l}, 1,
 		10*time.Second, io.Discard)}
 	leader.header = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"),
 		Addr: []byte(l.Addr().String())}
@@ -153,7 +153,7 @@ func TestOldSnapshotIsNotInstalled(t *testing.T) {
 	}
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2")
 	if !leader.install(2, 2, 2, "old state") {
-		t.Error("InstallSnapshot() of a covered snapshot was refused, want success")
+		t.Error("InstallSnapshot() below the applied index was refused, want success")
 	}
 	if !leader.append(2, 3, 2, 4, entries(2, 4, 4)) {
 		t.Error("AppendEntries() of entry 4 was refused, want success")
@@ -163,7 +163,7 @@ func TestOldSnapshotIsNotInstalled(t *testing.T) {
 
 // Regression test for scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
 // resent the snapshot forever.
-func TestRepeatedSnapshotIsConfirmed(t *testing.T) {
+func TestRepeatedSnapshotIsAcknowledged(t *testing.T) {
 	f, leader := startFollower(t)
 	for range 3 {
 		if !leader.install(2, 10, 2, "one\ntwo") {
@@ -239,8 +239,8 @@ func TestSnapshotOfRefusedServerChangesNothing(t *testing.T) {
 	f.waitFor(t)
 }
 
-// After its log has failed, a server may take a while to close. Meanwhile it must not acknowledge any message.
-func TestServerWithFailedLogStopsTakingPart(t *testing.T) { lab.Test(t, testFailedLog) }
+// After its log has failed, a server may take a while to close. Meanwhile it must refuse entries and snapshots.
+func TestServerWithFailedLogRefusesReplication(t *testing.T) { lab.Test(t, testFailedLog) }
 
 func testFailedLog(t *testing.T, l *lab.Lab) {
 	m := l.Machine("m", "10.0.0.1")
@@ -311,7 +311,7 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 	}
 }
 
-// The entries of an old leader are still in the log when a new leader repeats the common ones.
+// The entries of an old leader are still in the log when a new leader resends those that both logs have.
 func TestFollowerCommitsOnlyEntriesOfItsLeader(t *testing.T) {
 	f, leader := startFollower(t)
 	if !leader.append(2, 0, 0, 2, entries(2, 1, 5)) {

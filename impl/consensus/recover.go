@@ -21,8 +21,7 @@ import (
 const peersFile = "peers.json"
 
 // recover replaces the raft group with the one in peers.json, if that file exists, and removes the file.
-// All entries of the log then count as committed. Without the file, recover only checks that no
-// votes or entries are lost (see checkComplete).
+// All entries of the log then count as committed. Without the file, recover only runs checkComplete.
 func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
 	file := path.Join(c.Dir, peersFile)
 	b, err := os.ReadFile(file)
@@ -60,7 +59,7 @@ func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMe
 	return errors.Join(os.Remove(file), system.SyncDir(c.Dir))
 }
 
-// checkComplete returns an error if there is a snapshot but no log, or if the end of the log is missing.
+// checkComplete returns an error if there is a snapshot but no log, or if checkSealedEnd fails.
 // A stored term of 0 means that there is no log, since the term is stored with it.
 func (s *stored) checkComplete(dir string, newest raft.SnapshotMeta) error {
 	term, err := s.log.GetUint64([]byte(termKey))

@@ -8,12 +8,12 @@ import (
 )
 
 // A damaged or truncated last entry looks like an entry that a crash interrupted, and that was never
-// acknowledged. After an orderly stop there can be no interrupted write, so the
+// acknowledged. After a clean shutdown there can be no interrupted write, so the
 // server records the end of its log when it stops. If entries are missing later, they may have been
 // acknowledged, and the server must not vote without them.
 
-// endKey is the key of the last entry's index at an orderly stop; 0: the server is running, did not stop
-// cleanly, or stopped with an empty log.
+// endKey is the key of the last entry's index at a clean shutdown; 0: the server is running, did not shut down
+// cleanly, or had an empty or failed log.
 const endKey = "LastEntry"
 
 // seal records the end of the log, unless a write has failed.
@@ -37,8 +37,7 @@ func (g *guard) unseal() error {
 	return g.SetUint64([]byte(endKey), 0)
 }
 
-// checkSealedEnd returns an error if the log and the snapshot lack entries that existed when the server
-// stopped.
+// checkSealedEnd returns an error if the log and the snapshot both end before the index that seal recorded.
 func (s *stored) checkSealedEnd(dir string, newest raft.SnapshotMeta) error {
 	end, err := s.log.GetUint64([]byte(endKey))
 	if err != nil {

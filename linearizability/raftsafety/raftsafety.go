@@ -37,16 +37,16 @@ type Observation struct {
 	First     uint64 // first index of its log; 0: empty
 	Last      uint64
 	End       uint64 // last index of its log or of its newest snapshot, whichever is higher
-	Committed uint64
-	Applied   uint64
+	Committed uint64 // its commit index
+	Applied   uint64 // its applied index
 
 	Address  string   // its address in the group
 	VoteTerm uint64   // the term of its last vote; 0: none
 	VotedFor string   // the address of the candidate it voted for
 	Voters   []string // the IDs of the voters in its configuration; nil if unknown
 
-	// Entry returns an entry of its log; false if it was compacted. It is not called if Silent
-	// is set, since reading the log would block on the disk.
+	// Entry returns an entry of its log; false if it cannot be read, as after compaction. It is not called if
+	// Silent is set, since reading the log would block on the disk.
 	Entry  func(index uint64) (Entry, bool)
 	Silent bool // its disk is unresponsive
 }
@@ -55,7 +55,7 @@ type Observation struct {
 type Monitor struct {
 	reporter     Reporter
 	leaders      map[uint64]string       // the leader of each term
-	votes        map[ballot]string       // the address of the candidate that got each vote
+	votes        map[voteKey]string      // the address of the candidate that got each vote
 	entries      map[uint64]Entry        // committed entries, by index
 	hashes       map[uint64]uint64       // hashes of the committed entries' data, by index
 	commits      []commit                // sorted by index
@@ -66,8 +66,8 @@ type Monitor struct {
 // commit records that the log was committed up to an index in a term or before it.
 type commit struct{ index, term uint64 }
 
-// ballot identifies a server's vote.
-type ballot struct {
+// voteKey identifies a server's vote.
+type voteKey struct {
 	id   string
 	term uint64
 }
@@ -92,7 +92,7 @@ func New(reporter Reporter) *Monitor {
 	return &Monitor{
 		reporter:     reporter,
 		leaders:      map[uint64]string{},
-		votes:        map[ballot]string{},
+		votes:        map[voteKey]string{},
 		entries:      map[uint64]Entry{},
 		hashes:       map[uint64]uint64{},
 		incarnations: map[string]*incarnation{},
@@ -177,7 +177,7 @@ func (m *Monitor) checkPersistence(o Observation) {
 	if o.VoteTerm == 0 {
 		return
 	}
-	b := ballot{o.ID, o.VoteTerm}
+	b := voteKey{o.ID, o.VoteTerm}
 	if other, ok := m.votes[b]; ok && other != o.VotedFor {
 		m.reporter.Violate("one vote per term", "%s voted for %s and for %s in term %d", o.Server, other, o.VotedFor,
 			o.VoteTerm)
@@ -186,7 +186,7 @@ func (m *Monitor) checkPersistence(o Observation) {
 }
 
 // checkLeader checks that a term has one leader, and that a new leader's log holds all entries
-// committed before. It reports whether the leader is new.
+// committed in or before its term. It reports whether the leader is new.
 func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 	if other, ok := m.leaders[o.Term]; ok && other != o.Server {
 		m.reporter.Violate("election safety", "%s and %s both lead in term %d", other, o.Server, o.Term)
@@ -216,7 +216,7 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 }
 
 // recordCommit records the commit index that a server knows. The server learned it in its current term or
-// before, so the entries were committed by that term.
+// before, so the entries were committed no later than that term.
 func (m *Monitor) recordCommit(o Observation) {
 	n := len(m.commits)
 	switch {
@@ -229,7 +229,7 @@ func (m *Monitor) recordCommit(o Observation) {
 	}
 }
 
-// committedBy returns the index up to which the log was committed by a term. That term's leader
+// committedBy returns the highest index recorded as committed in or before a term. That term's leader
 // must have these entries. A leader elected late, while there is a leader of a later term, may lack
 // the later leader's entries.
 func (m *Monitor) committedBy(term uint64) uint64 {
@@ -242,7 +242,7 @@ func (m *Monitor) committedBy(term uint64) uint64 {
 }
 
 // checkElection checks that a majority can have voted for a leader. It skips leaders that changed
-// the membership in their term, because other voters may have elected them. It also skips a leader if its
+// the membership in their term, because the previous voters elected them. It also skips a leader if its
 // log can be read only after its term, because the log may have lost the membership change.
 func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observation) {
 	inc.deferred = append(inc.deferred, func(current Observation) {
@@ -267,20 +267,20 @@ func (m *Monitor) checkMajority(o Observation, all []Observation) {
 	if len(o.Voters) == 0 {
 		return
 	}
-	var withheld []string // voters that certainly did not vote for o
+	var nonSupporters []string // voters that certainly did not vote for o
 	for _, v := range all {
 		if slices.Contains(o.Voters, v.ID) && (v.VoteTerm < o.Term || v.VoteTerm == o.Term && v.VotedFor != o.Address) {
-			withheld = append(withheld, v.Server)
+			nonSupporters = append(nonSupporters, v.Server)
 		}
 	}
-	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(withheld) < majority {
+	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(nonSupporters) < majority {
 		m.reporter.Violate("votes of a majority",
 			"%s is the leader in term %d, but of %d voters, %v did not vote for it", o.Server,
-			o.Term, len(o.Voters), withheld)
+			o.Term, len(o.Voters), nonSupporters)
 	}
 }
 
-// checkCommitted compares a server's committed entry with the other servers' entry at its index.
+// checkCommitted compares a server's committed entry with the first one observed at its index.
 func (m *Monitor) checkCommitted(o Observation, i uint64) {
 	e, ok := o.Entry(i)
 	if !ok {

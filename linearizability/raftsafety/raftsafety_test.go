@@ -66,11 +66,12 @@ func unresponsive(o raftsafety.Observation) raftsafety.Observation {
 	return o
 }
 
-type observation = []raftsafety.Observation
+// sample holds the observations of the running servers at one moment.
+type sample = []raftsafety.Observation
 
 type raftCase struct {
 	name         string
-	observations []observation
+	observations []sample
 	want         string // the violated invariant; "" for none
 }
 
@@ -89,92 +90,97 @@ func checkObservations(t *testing.T, cases []raftCase) {
 	}
 }
 
-func TestElectionRules(t *testing.T) {
+func TestElectionInvariants(t *testing.T) {
 	checkObservations(t, []raftCase{
-		{"an election", []observation{
+		{"an election", []sample{
 			{server(1, 2), server(2, 2), server(3, 2)},
 			{asLeader(server(1, 3)), voted(server(2, 3), 3, 1), server(3, 3)},
 			{asLeader(server(1, 3, 3, 3)), voted(server(2, 3, 3), 3, 1), server(3, 3)},
 		}, ""},
 		{"two leaders in two terms",
-			[]observation{{asLeader(server(1, 3)), voted(asLeader(server(2, 4)), 4, 2), voted(server(3, 4), 4, 2)}}, ""},
+			[]sample{{asLeader(server(1, 3)), voted(asLeader(server(2, 4)), 4, 2), voted(server(3, 4), 4, 2)}}, ""},
 		{"two leaders in one term",
-			[]observation{{asLeader(server(1, 3)), voted(server(2, 3), 3, 1)}, {asLeader(server(2, 3)), voted(server(3, 3), 3, 2)}},
+			[]sample{{asLeader(server(1, 3)), voted(server(2, 3), 3, 1)},
+				{asLeader(server(2, 3)), voted(server(3, 3), 3, 2)}},
 			"election safety"},
 		{"a leader without votes",
-			[]observation{{asLeader(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
+			[]sample{{asLeader(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
 			"votes of a majority"},
 		{"a leader that has changed the membership",
-			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
+			[]sample{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
 		{"a leader whose voters are unknown",
-			[]observation{{withoutVoters(asLeader(server(1, 3))), server(2, 3), server(3, 3)}}, ""},
+			[]sample{{withoutVoters(asLeader(server(1, 3))), server(2, 3), server(3, 3)}}, ""},
 		{"a leader without votes after a membership change in an earlier term",
-			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}},
+			[]sample{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}},
 			"votes of a majority"},
 		{"a leader with voters that have forgotten their votes",
-			[]observation{{asLeader(server(1, 3)), server(2, 3), server(3, 3)}}, "votes of a majority"},
+			[]sample{{asLeader(server(1, 3)), server(2, 3), server(3, 3)}}, "votes of a majority"},
 		{"a leader with voters that are down or have voted again",
-			[]observation{{asLeader(server(1, 3)), voted(server(2, 4), 4, 3)}}, ""},
+			[]sample{{asLeader(server(1, 3)), voted(server(2, 4), 4, 3)}}, ""},
 		{"a second vote",
-			[]observation{
+			[]sample{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 3, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 			},
 			"one vote per term"},
 		{"a vote that is forgotten",
-			[]observation{
+			[]sample{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 2, 1), func(o *raftsafety.Observation) { o.Life = 2 })},
 			},
 			"monotonic vote"},
 		{"a term that is forgotten",
-			[]observation{{server(2, 3)}, {with(server(2, 2), func(o *raftsafety.Observation) { o.Life = 2 })}}, "monotonic term"},
+			[]sample{{server(2, 3)}, {with(server(2, 2), func(o *raftsafety.Observation) { o.Life = 2 })}},
+			"monotonic term"},
 		{"a disk that is replaced",
-			[]observation{
+			[]sample{
 				{voted(server(2, 3), 3, 1)}, {with(server(2, 0), func(o *raftsafety.Observation) { o.Life, o.ID = 2, "id9" })},
 			},
 			""},
 		{"a bootstrap that is forgotten",
-			[]observation{{server(2, 1)}, {with(server(2, 0), func(o *raftsafety.Observation) { o.Life = 2 })}}, ""},
+			[]sample{{server(2, 1)}, {with(server(2, 0), func(o *raftsafety.Observation) { o.Life = 2 })}}, ""},
 	})
 }
 
-func TestLogRules(t *testing.T) {
+func TestLogInvariants(t *testing.T) {
 	checkObservations(t, []raftCase{
-		{"a different entry at one index", []observation{{server(1, 3, 2, 2)}, {server(2, 3, 2, 3)}}, "state machine safety"},
+		{"a different entry at one index", []sample{{server(1, 3, 2, 2)}, {server(2, 3, 2, 3)}}, "state machine safety"},
 		{"a leader without a committed entry",
-			[]observation{{server(1, 3, 2, 2)}, {voted(server(1, 3, 2, 2), 3, 2), asLeader(server(2, 3, 2))}},
+			[]sample{{server(1, 3, 2, 2)}, {voted(server(1, 3, 2, 2), 3, 2), asLeader(server(2, 3, 2))}},
 			"leader completeness"},
-		{"a leader with the committed entries in its snapshot", []observation{
+		{"a leader with the committed entries in its snapshot", []sample{
 			{server(1, 3, 2, 2, 2)},
 			{voted(server(1, 3, 2, 2, 2), 3, 2),
 				with(asLeader(server(2, 3)), func(o *raftsafety.Observation) { o.End, o.Committed, o.Applied = 3, 3, 3 })},
 		}, ""},
-		{"a leader with a different committed entry", []observation{
+		{"a leader with a different committed entry", []sample{
 			{server(1, 3, 2, 2)},
 			{voted(server(1, 3, 2, 2), 3, 2),
 				with(asLeader(server(2, 3, 2, 3)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })},
 		}, "leader completeness"},
-		{"a leader that is elected late", []observation{
+		{"a leader that is elected late", []sample{
 			{server(1, 4, 2, 2, 4)},
 			{server(1, 4, 2, 2, 4), voted(asLeader(server(2, 3, 2, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
 		}, ""},
-		{"a late leader without an earlier committed entry", []observation{
+		{"a late leader without an earlier committed entry", []sample{
 			{server(1, 2, 2, 2)}, {server(1, 4, 2, 2, 4)},
 			{server(1, 4, 2, 2, 4), voted(asLeader(server(2, 3, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
 		}, "leader completeness"},
 		{"a commit index that decreases",
-			[]observation{{server(1, 3, 2, 2)}, {with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Committed = 1 })}},
+			[]sample{{server(1, 3, 2, 2)},
+				{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Committed = 1 })}},
 			"monotonic commit index"},
 		{"an applied index that decreases",
-			[]observation{{server(1, 3, 2, 2)}, {with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Applied = 1 })}},
+			[]sample{{server(1, 3, 2, 2)},
+				{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Applied = 1 })}},
 			"monotonic applied index"},
-		{"a log that ends before the applied index", []observation{
+		{"a log that ends before the applied index", []sample{
 			{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
 			{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
 		}, "log covers applied state"},
 		{"a log that ends early while a snapshot is installed",
-			[]observation{{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })}, {server(1, 3, 2, 2)}}, ""},
+			[]sample{{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
+				{server(1, 3, 2, 2)}}, ""},
 		{"both indexes decrease after a restart",
-			[]observation{
+			[]sample{
 				{server(1, 3, 2, 2)},
 				{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Life, o.Committed, o.Applied = 2, 0, 0 })},
 			},
@@ -182,9 +188,8 @@ func TestLogRules(t *testing.T) {
 	})
 }
 
-// TestRulesWithUnresponsiveDisk checks that invariants that need no log are checked immediately, and the others
-// once the log is readable.
-func TestRulesWithUnresponsiveDisk(t *testing.T) {
+// Invariants that need no log are checked immediately, and the others once the log is readable.
+func TestInvariantsWithUnresponsiveDisk(t *testing.T) {
 	leader := func(log ...uint64) raftsafety.Observation {
 		return with(asLeader(server(2, 3, log...)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })
 	}
@@ -197,35 +202,35 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	s3VotedForS3 := voted(server(3, 3), 3, 3)
 	for _, c := range []struct {
 		name                  string
-		during                observation            // observed while the disk is unresponsive
+		during                sample                 // observed while the disk is unresponsive
 		wantDuring, wantTotal string                 // violations while the disk is unresponsive, and in total
 		after                 raftsafety.Observation // observed once the log can be read
 	}{
-		{"a leader", observation{unresponsive(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
-		{"a second leader", observation{unresponsive(leader(2, 2)), asLeader(server(1, 3, 2, 2))},
+		{"a leader", sample{unresponsive(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
+		{"a second leader", sample{unresponsive(leader(2, 2)), asLeader(server(1, 3, 2, 2))},
 			"election safety", "election safety", leader(2, 2)},
-		{"a leader without a committed entry", observation{unresponsive(leader(2)), voter}, "leader completeness",
+		{"a leader without a committed entry", sample{unresponsive(leader(2)), voter}, "leader completeness",
 			"leader completeness", leader(2)},
-		{"a leader with a different committed entry", observation{unresponsive(leader(2, 3)), voter}, "", "leader completeness",
-			leader(2, 3)},
-		{"a former leader with a different committed entry", observation{unresponsive(leader(2, 3)), voter},
+		{"a leader with a different committed entry", sample{unresponsive(leader(2, 3)), voter},
+			"", "leader completeness", leader(2, 3)},
+		{"a former leader with a different committed entry", sample{unresponsive(leader(2, 3)), voter},
 			"", "leader completeness", follower(2, 3)},
-		{"a leader without votes", observation{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3},
+		{"a leader without votes", sample{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3},
 			"", "votes of a majority", leader(2, 2, 3)},
-		{"a leader that has changed the membership", observation{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3},
+		{"a leader that has changed the membership", sample{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3},
 			"", "", withConfigChange(leader(2, 2, 3), 3)},
 		{"a former leader that may have changed the membership",
-			observation{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3}, "", "",
+			sample{unresponsive(leader(2, 2)), s1VotedForS3, s3VotedForS3}, "", "",
 			follower(2, 2, 4)},
-		{"a different entry at one index", observation{unresponsive(server(2, 3, 2, 3))},
+		{"a different entry at one index", sample{unresponsive(server(2, 3, 2, 3))},
 			"", "state machine safety", server(2, 3, 2, 3)},
-		{"a different entry after a restart", observation{unresponsive(leader(2, 3)), voter}, "", "",
+		{"a leader that restarts before its log can be read", sample{unresponsive(leader(2, 3)), voter}, "", "",
 			with(follower(2, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := &violations{}
 			m := raftsafety.New(got)
-			m.Observe(observation{initial})
+			m.Observe(sample{initial})
 			if elected := m.Observe(c.during); (len(elected) > 0) != c.during[0].Leader {
 				t.Errorf("Observe() reported %d new leaders, want any: %t", len(elected), c.during[0].Leader)
 			}
@@ -233,8 +238,8 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 				t.Errorf("Observe() reported the violations %q while the disk is unresponsive, want %q", names,
 					c.wantDuring)
 			}
-			m.Observe(observation{c.after})
-			m.Observe(observation{c.after})
+			m.Observe(sample{c.after})
+			m.Observe(sample{c.after})
 			if names := strings.Join(slices.Compact(got.names), ", "); names != c.wantTotal {
 				t.Errorf("Observe() reported the violations %q in total, want %q", names, c.wantTotal)
 			}
@@ -244,10 +249,10 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 
 func TestCommittedEntriesStartAtIndexOne(t *testing.T) {
 	m := raftsafety.New(&violations{})
-	if elected := m.Observe(observation{asLeader(server(1, 2, 2, 2))}); len(elected) != 1 {
+	if elected := m.Observe(sample{asLeader(server(1, 2, 2, 2))}); len(elected) != 1 {
 		t.Errorf("Observe() of a new leader reported %d elections, want 1", len(elected))
 	}
-	if elected := m.Observe(observation{asLeader(server(1, 2, 2, 2))}); len(elected) != 0 {
+	if elected := m.Observe(sample{asLeader(server(1, 2, 2, 2))}); len(elected) != 0 {
 		t.Errorf("Observe() of a known leader reported %d elections, want 0", len(elected))
 	}
 	all, err := m.Committed(2)

@@ -58,14 +58,14 @@ func controls() map[string]func(*run) {
 		},
 		"long-free lock that was requested only recently": func(r *run) {
 			r.programs.lock = slots{name: "lock", limit: 1, lastRelease: r.World.Now() - longAgo, recovered: true}
-			r.programs.take(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
+			r.programs.recordAcquire(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
 		},
 		"claiming the name of an agent that gossip saw as dead": func(r *run) {
 			r.monitor.Suspect("a1")
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
 		"service that stayed with a name that another node took": func(r *run) {
-			r.records["a1"].claims = map[string]bool{"another node": true}
+			r.records["a1"].claimants = map[string]bool{"another node": true}
 			r.renameFrom("a1")
 		},
 		"name of an agent whose death the monitor sees a little later": func(r *run) {
@@ -128,12 +128,12 @@ func clientCanaries() map[string]func(*run) {
 		},
 		"slots": func(r *run) {
 			r.programs.lock.recovered = true
-			r.programs.take(&r.programs.lock, "u1", r.World.Now())
-			r.programs.take(&r.programs.lock, "u2", r.World.Now())
+			r.programs.recordAcquire(&r.programs.lock, "u1", r.World.Now())
+			r.programs.recordAcquire(&r.programs.lock, "u2", r.World.Now())
 		},
 		"wake-up of a lock": func(r *run) {
 			r.programs.semaphore = slots{name: "semaphore", limit: 2, lastRelease: r.World.Now() - longAgo, recovered: true}
-			r.programs.take(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
+			r.programs.recordAcquire(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
 		"reserved node names": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
 		"read your writes, key missing from a list": func(r *run) {

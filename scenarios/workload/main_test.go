@@ -23,8 +23,8 @@ import (
 // TestMain rebuilds the test binary with the deterministic runtime.
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
-		"canaries":   func(_ []byte, out io.Writer) { canary.World(out, plant(canaries)) },
-		"controls":   func(_ []byte, out io.Writer) { canary.World(out, plant(controls)) },
+		"canaries":   func(_ []byte, out io.Writer) { canary.World(out, canaryProgram(canaries)) },
+		"controls":   func(_ []byte, out io.Writer) { canary.World(out, canaryProgram(controls)) },
 		"recoveries": func(_ []byte, out io.Writer) { canary.World(out, recoveries) },
 
 		"usage":               func(_ []byte, out io.Writer) { canary.World(out, usageOfAll) },
@@ -34,8 +34,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// plant returns a program that runs each canary of list on fresh workloads, and returns the violations by canary name.
-func plant(list func() map[string]func(*run)) func(*sim.World) map[string][]string {
+// canaryProgram returns a program that runs each canary of list on fresh workloads, and returns the violations by
+// canary name.
+func canaryProgram(list func() map[string]func(*run)) func(*sim.World) map[string][]string {
 	return func(w *sim.World) map[string][]string {
 		s := spec.Defaults()
 		s.Topology = spec.Topology{Servers: 3, Agents: 1, Clients: 1}
@@ -156,8 +157,8 @@ func TestFalsePositiveWindowCoversTheFailureDetector(t *testing.T) {
 		suspicion := float64(c.SuspicionMult*c.SuspicionMaxTimeoutMult) * max(1,
 			math.Log10(float64(members))) * float64(c.ProbeInterval)
 		want := time.Duration(c.AwarenessMaxMultiplier)*c.ProbeInterval + time.Duration(suspicion) + time.Second
-		set := &services{shared: &shared{Cluster: &cluster.Cluster{Plan: spec.NewPlan(s, 1)}}}
-		if got := set.falsePositiveWindow(); got < want {
+		w := &services{shared: &shared{Cluster: &cluster.Cluster{Plan: spec.NewPlan(s, 1)}}}
+		if got := w.falsePositiveWindow(); got < want {
 			t.Errorf("falsePositiveWindow() for %d members = %v, want at least %v", members, got, want)
 		}
 	}

@@ -14,18 +14,19 @@ import (
 )
 
 // Probe starts a client that retries a write across the endpoints until it succeeds. healed is when the faults and
-// restores ended. The returned function waits for the success, until recovery.write has passed since healed.
+// restores ended. The returned function waits for the write, at most until healed plus the scenario's
+// recovery.write.
 func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
 	s.healed = healed
-	wrote := make(chan time.Duration, 1)
-	s.probe.Start(s.write(wrote))
+	successTime := make(chan time.Duration, 1)
+	s.probe.Start(s.probeProgram(successTime))
 	return func() verdict.Reached {
 		limit := s.Plan.Scenario.Recovery.Write.Duration
 		select {
-		case at := <-wrote:
+		case at := <-successTime:
 			return verdict.Reached{Asked: true, After: at - healed, OK: at-healed <= limit}
 		case <-time.After(s.remaining(limit)):
-			return verdict.Reached{Asked: true, Text: "no write succeeded"}
+			return verdict.Reached{Asked: true, Text: "no write of the probe succeeded"}
 		}
 	}
 }
@@ -33,7 +34,7 @@ func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
 // StopProbe ends the probe.
 func (s *shared) StopProbe() { s.StopClient(s.probe) }
 
-func (s *shared) write(wrote chan<- time.Duration) sim.Program {
+func (s *shared) probeProgram(successTime chan<- time.Duration) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		c, err := s.newClient(s.Plan.Scenario.Topology.Clients+1, "probe", h.Network(), s.Timeout())
 		if err != nil {
@@ -42,7 +43,7 @@ func (s *shared) write(wrote chan<- time.Duration) sim.Program {
 		for ; ctx.Err() == nil; c.current = (c.current + 1) % len(c.apis) {
 			o := c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: "probe", Value: c.newValue()})
 			if o.Outcome == linearizability.OK {
-				wrote <- s.World.Now()
+				successTime <- s.World.Now()
 				return nil
 			}
 			sleep(ctx, 100*time.Millisecond)
@@ -59,13 +60,13 @@ const (
 )
 
 // ReadAll reads the keys of the KV history and the bank accounts once more, to reveal lost writes. The function that
-// it returns waits for the end and returns the first error.
+// it returns waits for the reads and returns the first error.
 func (s *shared) ReadAll() (wait func() error) {
-	read := make(chan error, 1)
-	s.reader.Start(s.readAll(read))
+	done := make(chan error, 1)
+	s.reader.Start(s.readerProgram(done))
 	return func() error {
 		select {
-		case err := <-read:
+		case err := <-done:
 			return err
 		case <-time.After(readTimeout):
 			return fmt.Errorf("not all keys could be read in %v", readTimeout)
@@ -73,7 +74,7 @@ func (s *shared) ReadAll() (wait func() error) {
 	}
 }
 
-func (s *shared) readAll(done chan<- error) sim.Program {
+func (s *shared) readerProgram(done chan<- error) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		c, err := s.newClient(s.Plan.Scenario.Topology.Clients+2, "reader", h.Network(), s.Timeout())
 		if err != nil {

@@ -38,18 +38,18 @@ const (
 	programTTL      = 10 * time.Second // TTL of a program's check
 	programWait     = 30 * time.Second // wait time of its blocking queries
 	programHoldTime = time.Second      // mean time for which it holds a slot
-	programRestTime = 10 * time.Second // mean pause before it requests the next slot
+	programPause    = 10 * time.Second // mean pause before it requests the next slot
 	// wakeLimit is the longest time for which a slot may stay free while a program waits for it. Consul's client
 	// pauses for 5 s when it fails to acquire a lock that appears free.
 	wakeLimit = 8 * time.Second
-	// programLimit is the time within which all programs must work in a healed cluster. After errors the client's
-	// watch plan pauses for up to 3 minutes.
-	programLimit = 4 * time.Minute
-	// programCheckTime is how long the invariants are checked after all programs have recovered.
+	// programRecoveryLimit is the time within which all programs must recover in a healed cluster. After errors the
+	// client's watch plan pauses for up to 3 minutes.
+	programRecoveryLimit = 4 * time.Minute
+	// programCheckTime is how long Settle lets the programs run after all have recovered, to check the invariants.
 	programCheckTime = 30 * time.Second
 )
 
-// programs is the workload of clients that use Consul's client as programs do. Each works with a client agent:
+// programs is the workload of clients that use Consul's client as applications do. Each works with a client agent:
 // it registers a service and keeps it alive by TTL updates, finds all such services with a watch plan, and takes
 // a Lock and a slot of a Semaphore, which both wait with blocking queries.
 type programs struct {
@@ -66,7 +66,7 @@ type slots struct {
 	name        string
 	limit       int
 	held        int
-	lastRelease time.Duration // time of the last release, or 0 if all slots have been taken since
+	lastRelease time.Duration // when the last release returned; 0 if there was none, or all slots were held since
 	recovered   bool          // the faults have ended, and every program has had a slot since
 }
 
@@ -101,7 +101,7 @@ func (w *programs) Settle(r *verdict.Recovered) {
 	if len(w.nodes) == 0 {
 		return
 	}
-	r.Programs = w.Until(programLimit, w.settled)
+	r.Programs = w.Until(programRecoveryLimit, w.settled)
 	if r.Programs.OK {
 		w.lock.recovered = true
 		w.semaphore.recovered = true
@@ -109,8 +109,8 @@ func (w *programs) Settle(r *verdict.Recovered) {
 	}
 }
 
-// settled reports whether every program has had the lock and a slot since the faults ended, and finds the services
-// of all programs.
+// settled reports whether every program has had the lock and a slot since the faults and restores ended, and
+// finds the services of all programs.
 func (w *programs) settled() (bool, string) {
 	var names []string
 	for _, p := range w.all {
@@ -120,9 +120,9 @@ func (w *programs) settled() (bool, string) {
 	for _, p := range w.all {
 		switch {
 		case p.lockAcquired <= w.healed:
-			return false, p.name + " has not acquired the lock since the faults ended"
+			return false, p.name + " has not acquired the lock since the faults and restores ended"
 		case p.slotAcquired <= w.healed:
-			return false, p.name + " has not acquired a semaphore slot since the faults ended"
+			return false, p.name + " has not acquired a semaphore slot since the faults and restores ended"
 		case !slices.Equal(p.found, names):
 			return false, fmt.Sprintf("%s finds the services of %v, but those of %v are alive", p.name, p.found, names)
 		}
@@ -130,10 +130,10 @@ func (w *programs) settled() (bool, string) {
 	return true, ""
 }
 
-// take records that a program has acquired a slot for which it began to wait at since. Once s.recovered is set, it
-// reports a slot that was free for too long, and more holders than slots. Both are allowed during faults, when a holder
-// may learn late that its session has ended.
-func (w *programs) take(s *slots, program string, since time.Duration) {
+// recordAcquire records that a program has acquired a slot for which it began to wait at since. Once s.recovered is
+// set, it reports a slot that was free for too long, and more holders than slots. Both are allowed during faults, when
+// a holder may learn late that its session has ended.
+func (w *programs) recordAcquire(s *slots, program string, since time.Duration) {
 	now := w.World.Now()
 	s.held++
 	w.World.Recordf(trace.Op, program, "", "%s: taken, %d held", s.name, s.held)
@@ -152,7 +152,7 @@ func (w *programs) take(s *slots, program string, since time.Duration) {
 // recordRelease records the response to the release of a slot.
 func (w *programs) recordRelease(s *slots, program string, err error) {
 	s.lastRelease = w.World.Now()
-	w.World.Recordf(trace.Op, program, "", "%s: released, %d held: %v", s.name, s.held, err)
+	w.World.Recordf(trace.Op, program, "", "%s: release returned, %d held: %v", s.name, s.held, err)
 }
 
 // program is one client of the programs workload.
@@ -218,7 +218,7 @@ func (p *program) compete(ctx context.Context, s *slots, acquired *time.Duration
 		}
 		holding.Add(1)
 		*acquired = p.World.Now()
-		p.take(s, p.name, since)
+		p.recordAcquire(s, p.name, since)
 		select {
 		case <-lost:
 		case <-ctx.Done():
@@ -227,7 +227,7 @@ func (p *program) compete(ctx context.Context, s *slots, acquired *time.Duration
 		s.held-- // another program may get the slot before the response to the release arrives
 		p.recordRelease(s, p.name, release())
 		holding.Done()
-		sleep(ctx, jitter(programRestTime))
+		sleep(ctx, jitter(programPause))
 	}
 }
 
@@ -247,5 +247,5 @@ func (p *program) serve(ctx context.Context) {
 		sleep(ctx, programTTL/4)
 	}
 	err := ignoreUnknownService(agent.ServiceDeregister(p.name))
-	p.World.Recordf(trace.Op, p.name, "", "service is deregistered: %v", err)
+	p.World.Recordf(trace.Op, p.name, "", "deregister service: %v", err)
 }

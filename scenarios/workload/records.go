@@ -10,14 +10,14 @@ import (
 
 // record holds what clients have done to a client agent, and to its node in the catalog.
 type record struct {
-	registered map[string]*registration // the registrars' services, by ID
-	renamed    bool                     // a renamer's node may have taken the agent's name
-	forcedOut  bool                     // an audit removes the agent with force-leave
-	claims     map[string]bool          // IDs of nodes that may have the agent's name, or may still get it
+	registered     map[string]*registration // the registrars' services, by ID
+	nameMayBeTaken bool                     // a renamer's node may have taken the agent's name
+	forcedOut      bool                     // an audit removes the agent with force-leave
+	claimants      map[string]bool          // IDs of nodes that may have the agent's name, or may still get it
 }
 
 func newRecord() *record {
-	return &record{registered: map[string]*registration{}, claims: map[string]bool{}}
+	return &record{registered: map[string]*registration{}, claimants: map[string]bool{}}
 }
 
 // mismatch compares an agent's services (ports, by service ID) and checks with what the registrars have requested.
@@ -30,8 +30,9 @@ func (r *record) mismatch(ports map[string]int, checks []api.HealthCheck) string
 				known.port)
 		}
 		on := slices.ContainsFunc(checks, func(c api.HealthCheck) bool { return c.CheckID == api.ServiceMaintenance+id })
-		if on != known.maintenance && !known.uncertain && len(known.pending) == 0 {
-			return fmt.Sprintf("the maintenance mode of %s is %t, but %t was acknowledged last", id, on, known.maintenance)
+		if on != known.maintenance && !known.maintenanceUnknown && len(known.pending) == 0 {
+			return fmt.Sprintf("the maintenance mode of %s is %t, want %t after the acknowledged requests", id, on,
+				known.maintenance)
 		}
 	}
 	return ""
@@ -39,12 +40,12 @@ func (r *record) mismatch(ports map[string]int, checks []api.HealthCheck) string
 
 // registration is the state of a service as its registrar knows it.
 type registration struct {
-	port int // the last acknowledged port, or 0 if the service is not registered
+	port int // the last acknowledged port, or 0 if there is none or a deregistration was acknowledged since
 	// pending holds the ports of requests with an unknown outcome: each may still take effect,
 	// even after a later request.
-	pending     []int
-	maintenance bool
-	uncertain   bool // a change of the maintenance mode had an unknown outcome
+	pending            []int
+	maintenance        bool
+	maintenanceUnknown bool // a change of the maintenance mode had an unknown outcome
 }
 
 // allows reports whether the service may currently have this port. Port 0 stands for a service that is not registered.
@@ -52,8 +53,8 @@ func (r *registration) allows(port int) bool {
 	return r == nil || r.port == port || slices.Contains(r.pending, port)
 }
 
-// set records the outcome of a registration with a port, or of a deregistration if port is 0.
-func (r *registration) set(port int, err error) {
+// recordPort records the outcome of a registration with a port, or of a deregistration if port is 0.
+func (r *registration) recordPort(port int, err error) {
 	switch {
 	case err == nil:
 		r.port = port
@@ -68,5 +69,5 @@ func (r *registration) recordMaintenance(on bool, err error) {
 	if err == nil {
 		r.maintenance = on
 	}
-	r.uncertain = r.uncertain || err != nil && !notApplied(err)
+	r.maintenanceUnknown = r.maintenanceUnknown || err != nil && !notApplied(err)
 }

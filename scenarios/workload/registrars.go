@@ -25,7 +25,7 @@ var registrarsGroup = Group{
 // dynamicService is the service name that registrars use.
 const dynamicService = "dyn"
 
-// registrar is a program that registers and deregisters services with agents.
+// registrar returns a program that registers and deregisters services with agents.
 func (s *shared) registrar(name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		rng := s.World.Stream("registrar " + name)
@@ -47,14 +47,14 @@ func (s *shared) registrar(name string) sim.Program {
 			if ctx.Err() != nil {
 				return nil
 			}
-			s.register(name, round, clients, rng)
+			s.changeService(name, round, clients, rng)
 		}
 	}
 }
 
-// register registers or deregisters one service, or changes its maintenance mode. Each registrar
+// changeService registers or deregisters one service, or changes its maintenance mode. Each registrar
 // has its own services, so that it knows their state.
-func (s *shared) register(registrar string, round int, clients map[string]*api.Client, rng *rand.Rand) {
+func (s *shared) changeService(registrar string, round int, clients map[string]*api.Client, rng *rand.Rand) {
 	a := s.Plan.AgentNames()[rng.IntN(len(clients))]
 	id := fmt.Sprintf("%s-%s-%d", dynamicService, registrar, rng.IntN(3))
 	services := s.records[a].registered
@@ -64,11 +64,11 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 		known = &registration{}
 		services[id] = known
 	}
-	var text string
+	var action string
 	var err error
 	switch rng.IntN(6) {
 	case 0, 1, 2:
-		text = fmt.Sprintf("port %d", round+1)
+		action = fmt.Sprintf("register with port %d", round+1)
 		err = agent.ServiceRegister(&api.AgentServiceRegistration{
 			ID:      id,
 			Name:    dynamicService,
@@ -76,14 +76,14 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 			Weights: &api.AgentWeights{Passing: round + 1, Warning: round % 3},
 			Check:   &api.AgentServiceCheck{TTL: "24h", Status: api.HealthPassing},
 		})
-		known.set(round+1, err)
+		known.recordPort(round+1, err)
 	case 3, 4:
-		text = "deregistered"
+		action = "deregister"
 		err = ignoreUnknownService(agent.ServiceDeregister(id))
-		known.set(0, err)
+		known.recordPort(0, err)
 	default:
 		on := known.port > 0 && !known.maintenance
-		text = fmt.Sprintf("maintenance %t", on)
+		action = fmt.Sprintf("maintenance %t", on)
 		if on {
 			err = agent.EnableServiceMaintenance(id, "")
 		} else {
@@ -91,7 +91,7 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 		}
 		known.recordMaintenance(on, err)
 	}
-	s.World.Recordf(trace.Op, registrar, a, "%s %s: %v", id, text, err)
+	s.World.Recordf(trace.Op, registrar, a, "%s %s: %v", id, action, err)
 }
 
 // ignoreUnknownService returns err, or nil if it reports that the service does not exist.

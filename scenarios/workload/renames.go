@@ -25,8 +25,8 @@ var renamersGroup = Group{
 var renamesInvariants = []verdict.Invariant{
 	{
 		Names: "renamed nodes, reserved node names",
-		Means: "a renamed node leaves nothing under its old name, and never gets the name of a live " +
-			"agent",
+		Means: "a renamed node leaves nothing under its old name, and never gets the name of an agent " +
+			"that seems alive",
 		Source: "Consul, \"Register entity\"; hashicorp/consul#3974",
 	},
 }
@@ -79,7 +79,7 @@ func (rn *renamer) service() string {
 func (rn *renamer) iterate(ctx context.Context) {
 	if agents := rn.Plan.AgentNames(); rn.nodeName != "" && rn.records[rn.nodeName] == nil && rn.rng.IntN(4) == 0 {
 		agent := agents[rn.rng.IntN(len(agents))]
-		rn.records[agent].claims[rn.id()] = true
+		rn.records[agent].claimants[rn.id()] = true
 		rn.handleClaim(agent, rn.register(ctx, agent))
 		return
 	}
@@ -93,7 +93,7 @@ func (rn *renamer) rename(ctx context.Context) {
 	if rn.renames%2 == 1 {
 		name = externalNode + strings.ToUpper(name[len(externalNode):]) // node names are case-insensitive
 	}
-	if err := rn.register(ctx, name); err != nil || rn.lostName() {
+	if err := rn.register(ctx, name); err != nil || rn.mayHaveLostName() {
 		rn.abandonNode()
 		return
 	}
@@ -101,38 +101,38 @@ func (rn *renamer) rename(ctx context.Context) {
 	rn.readNodes(ctx)
 }
 
-// handleClaim handles the outcome of a request for the name of an agent, and reports a violation if it took the
-// name of a live agent. An agent that gossip saw as dead may lose its name until it is registered
-// again. After an unknown outcome the request may still take the name later.
+// handleClaim handles the outcome of an attempt to claim the name of an agent. It reports a violation if the attempt
+// succeeded although the agent did not seem dead: only an agent that seemed dead may lose its name, until it is
+// registered again. After an unknown outcome the request may still take the name later.
 func (rn *renamer) handleClaim(agent string, err error) {
 	r := rn.records[agent]
 	if err != nil && strings.Contains(err.Error(), "is reserved by node") {
-		delete(r.claims, rn.id())
+		delete(r.claimants, rn.id())
 		return
 	}
-	r.renamed = true
+	r.nameMayBeTaken = true
 	if err != nil {
 		rn.abandonNode()
 		return
 	}
 	time.Sleep(2 * cluster.CheckInterval) // the monitor sees a death a little later than the leader
 	if !rn.monitor.Suspected(agent) {
-		rn.World.Violate("reserved node names", "%s renamed its node to %s, which is the name of a live agent",
-			rn.name, agent)
+		rn.World.Violate("reserved node names",
+			"%s renamed its node to %s, the name of an agent that did not seem dead", rn.name, agent)
 		return
 	}
 	rn.nodeName = agent
 }
 
-// lostName ends the node's claim to its previous name, and reports whether another node may have taken that name from
-// it. The catalog then keeps the services of both nodes under the name, as Consul does.
-func (rn *renamer) lostName() bool {
+// mayHaveLostName ends the node's claim to its previous name, and reports whether another node may have taken that
+// name from it. The catalog then keeps the services of both nodes under the name, as Consul does.
+func (rn *renamer) mayHaveLostName() bool {
 	r := rn.records[rn.nodeName]
 	if r == nil { // the name was not an agent's
 		return false
 	}
-	delete(r.claims, rn.id())
-	return len(r.claims) > 0
+	delete(r.claimants, rn.id())
+	return len(r.claimants) > 0
 }
 
 // releaseName renames the node at the end if it has the name of an agent.
@@ -148,7 +148,8 @@ func (rn *renamer) releaseName() {
 	}
 }
 
-// abandonNode switches to a new node: requests with an unknown outcome may take effect at any later time.
+// abandonNode switches to a new node when the state of the current one is unknown. For example, a failed request
+// may still take effect at any later time.
 func (rn *renamer) abandonNode() {
 	rn.incarnation++
 	rn.renames = 0
@@ -183,7 +184,7 @@ func (rn *renamer) registerDirectly(ctx context.Context, name string) error {
 // registerInTxn is like registerDirectly, but uses a transaction. The transaction also deletes a service and a check
 // with an empty ID, which must have no effect.
 func (rn *renamer) registerInTxn(ctx context.Context, name string) error {
-	done, response, _, err := rn.apis[rn.current].Txn().Txn(api.TxnOps{
+	committed, response, _, err := rn.apis[rn.current].Txn().Txn(api.TxnOps{
 		{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{ID: rn.id(), Node: name, Address: renamedAddress}}},
 		{Service: &api.ServiceTxnOp{Verb: api.ServiceSet, Node: name,
 			Service: api.AgentService{Service: rn.service(), Port: 1}}},
@@ -192,13 +193,13 @@ func (rn *renamer) registerInTxn(ctx context.Context, name string) error {
 		{Service: &api.ServiceTxnOp{Verb: api.ServiceDelete, Node: name}},
 		{Check: &api.CheckTxnOp{Verb: api.CheckDelete, Check: api.HealthCheck{Node: name}}},
 	}, (&api.QueryOptions{}).WithContext(ctx))
-	if err == nil && !done {
+	if err == nil && !committed {
 		err = errors.New(response.Errors[0].What)
 	}
 	return err
 }
 
-// readNodes reads the nodes that have the service.
+// readNodes reads the nodes on which the service is passing, and checks them.
 func (rn *renamer) readNodes(ctx context.Context) {
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	found, _, err := rn.apis[rn.current].Health().Service(rn.service(), "", true, q)

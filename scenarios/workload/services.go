@@ -195,7 +195,7 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	for _, name := range s.Plan.AgentNames() {
 		lastIndex, known := s.lastListed[name]
 		switch _, found := slices.BinarySearchFunc(nodes, name, byName); {
-		case s.records[name].renamed, s.records[name].forcedOut:
+		case s.records[name].nameMayBeTaken, s.records[name].forcedOut:
 		case found:
 			s.lastListed[name] = max(lastIndex, index)
 		case known && index >= lastIndex: // the leader is not behind

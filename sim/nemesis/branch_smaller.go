@@ -9,7 +9,8 @@ import (
 )
 
 // Unbranched returns faults that repeat the injections of a case with branches (Topology.DrawBranched) in a case
-// without any. The fault phase ends at end. The random numbers differ, so the run is only similar.
+// without any. The fault phase ends at end. The run is only similar: its random streams are not reseeded, and
+// no branch cancels a triggered fault.
 func Unbranched(injections []Injection, end time.Duration) []Fault {
 	var faults []Fault
 	listed := map[string]bool{}

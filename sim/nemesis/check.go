@@ -26,7 +26,7 @@ func (p *Problem) Error() string { return p.Text }
 // Check returns the first error in a fault as a *Problem. The fault phase ends at end.
 func (c Topology) Check(f Fault, end time.Duration) error {
 	ch := checker{topology: c, fault: f}
-	ch.all(end)
+	ch.checkFault(end)
 	if ch.found == nil {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (c *checker) probability(field string, p float64) {
 	}
 }
 
-func (c *checker) all(end time.Duration) {
+func (c *checker) checkFault(end time.Duration) {
 	f := c.fault
 	kind, known := c.topology.kind(f.Kind)
 	switch {
@@ -102,7 +102,7 @@ func (c *checker) all(end time.Duration) {
 	c.times(end)
 }
 
-// Limits on faults, which keep runs finite.
+// Limits on the fields of a fault.
 const (
 	maxInjections = 10_000
 	maxDelay      = time.Hour // of a packet or an fsync
@@ -151,7 +151,7 @@ func (c *checker) fields(kind Kind) {
 	}
 }
 
-// notNegative checks the field by, which may be negative only for a clock jump.
+// notNegative rejects a negative Fault.By.
 func (c *checker) notNegative() {
 	if c.fault.By.Duration < 0 {
 		c.fail("by", "by: %v is negative; only clock-jump allows that", c.fault.By)

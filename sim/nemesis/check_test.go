@@ -111,7 +111,7 @@ func TestCheckTriggeredFaults(t *testing.T) {
 	}
 }
 
-func TestChangedNeedsGroup(t *testing.T) {
+func TestDiskChangedNeedsCaptureGroup(t *testing.T) {
 	for changed, valid := range map[string]bool{"": true, `term (\d+)`: true, `term \d+`: false, `(?:term)`: false} {
 		c := topology()
 		c.Points = []nemesis.Trigger{{Name: "saved", Disk: nemesis.DiskMatch{Op: "write", Changed: changed}}}

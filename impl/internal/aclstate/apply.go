@@ -39,7 +39,7 @@ func setToken(tx *store.Txn, index uint64, r api.ACLApplyRequest) (*api.ACLToken
 	case api.ACLUpdate:
 		err = keepImmutable(&t, tokens.get(tx, t.AccessorID), r.CAS)
 	case api.ACLClone:
-		err = cmp.Or(copyGrants(tx, &t, r.CloneOf), checkUnused(tx, t))
+		err = cmp.Or(cloneFrom(tx, &t, r.CloneOf), checkUnused(tx, t))
 	default:
 		err = checkUnused(tx, t)
 	}
@@ -71,8 +71,8 @@ func checkUnused(tx *store.Txn, t api.ACLToken) error {
 	return nil
 }
 
-// keepImmutable rejects an update that changes an immutable field or has a stale CAS index, and copies
-// the immutable fields from old to t.
+// keepImmutable copies the immutable fields from old to t. It returns an error if old is nil, if the update
+// changes one of them, or if the CAS index is stale.
 func keepImmutable(t *api.ACLToken, old *Token, cas uint64) error {
 	switch {
 	case old == nil:
@@ -91,8 +91,8 @@ func keepImmutable(t *api.ACLToken, old *Token, cas uint64) error {
 	return checkCAS(cas, old.RaftIndex)
 }
 
-// copyGrants makes t a clone of the token with the given accessor.
-func copyGrants(tx *store.Txn, t *api.ACLToken, accessor string) error {
+// cloneFrom makes t a clone of the token with the given accessor.
+func cloneFrom(tx *store.Txn, t *api.ACLToken, accessor string) error {
 	row := tokens.get(tx, accessor)
 	switch {
 	case row == nil || row.Expired(t.CreateTime):
