@@ -26,7 +26,7 @@ func Check(s spec.Scenario) error {
 	return c.err
 }
 
-// ValidFaults lists the faults that are valid in a scenario.
+// ValidFaults returns those of the given faults that are valid in s.
 func ValidFaults(s spec.Scenario, faults []spec.Fault) []spec.Fault {
 	topology := s.FaultTopology()
 	return slices.DeleteFunc(slices.Clone(faults), func(f spec.Fault) bool {
@@ -44,7 +44,7 @@ type checker struct {
 	err      error
 }
 
-// fail reports an error at a path such as faults[0].kind.
+// fail records an error at a path such as faults[0].kind, unless there is an earlier error.
 func (c *checker) fail(path, format string, args ...any) {
 	if c.err != nil {
 		return
@@ -99,7 +99,7 @@ func (c *checker) check() {
 	c.workload()
 	c.groups()
 	c.audits()
-	c.times()
+	c.durations()
 	c.clocks()
 	if err := s.Schedule.Check(); err != nil {
 		c.fail("schedule", "%v", err)
@@ -117,7 +117,7 @@ func (c *checker) check() {
 	c.branches(topology)
 }
 
-// name checks the scenario's name, which must be usable as a file name and as a command-line argument.
+// name checks the scenario's name, which is used in file names.
 func (c *checker) name() {
 	invalid := func(r rune) bool { return r == '/' || unicode.IsSpace(r) || unicode.IsControl(r) }
 	if name := c.scenario.Name; strings.HasPrefix(name, ".") || strings.ContainsFunc(name, invalid) {
@@ -191,7 +191,7 @@ const (
 	maxSkew  = 100 * 365 * 24 * time.Hour
 )
 
-func (c *checker) times() {
+func (c *checker) durations() {
 	s := c.scenario
 	r := s.Recovery
 	for _, t := range []struct {
@@ -269,7 +269,7 @@ func (c *checker) checks() {
 			c.fail("checks."+limit.name, "checks.%s: %v is negative", limit.name, limit.Duration)
 		}
 	}
-	c.requiredClients()
+	c.prerequisites()
 }
 
 // allow checks the section allow, which lists the gaps that a run may have.
@@ -288,8 +288,8 @@ func (c *checker) allow() {
 	}
 }
 
-// requiredClients checks that the scenario has the clients and agents that the checks need.
-func (c *checker) requiredClients() {
+// prerequisites checks that the scenario has the clients, agents and consistency mode that its checks need.
+func (c *checker) prerequisites() {
 	e, w := c.scenario.Checks, c.scenario.Workload
 	for _, check := range []struct {
 		name, expected, clients string
@@ -311,7 +311,7 @@ func (c *checker) requiredClients() {
 	}
 }
 
-// explore checks the bounds from which scenarios are generated.
+// explore checks the section explore: the bounds and lists from which scenarios are generated.
 func (c *checker) explore() {
 	e := c.scenario.Explore
 	c.bounds("servers", e.Servers, 1, 21)
@@ -386,16 +386,16 @@ func (c *checker) bounds(key string, pair []int, low, high int) {
 	}
 }
 
-// ordered reports whether bounds are empty or two numbers, the lower first.
+// ordered reports whether pair is empty or consists of a minimum and a maximum, in that order.
 func ordered[N int | float64](pair []N) bool {
 	return len(pair) == 0 || len(pair) == 2 && pair[0] <= pair[1]
 }
 
 func (c *checker) fault(topology nemesis.Topology, path string, f spec.Fault) {
-	var bad *nemesis.Problem
+	var problem *nemesis.Problem
 	switch err := topology.Check(f, c.scenario.Duration.Duration); {
-	case errors.As(err, &bad) && bad.Field != "":
-		c.fail(path+"."+bad.Field, "%v", err)
+	case errors.As(err, &problem) && problem.Field != "":
+		c.fail(path+"."+problem.Field, "%v", err)
 	case err != nil:
 		c.fail(path, "%v", err)
 	case f.Target == faults.Holder && f.Kind != "pause" && f.Shape != "isolate":

@@ -62,8 +62,8 @@ func (r *recoverers) Start() []*sim.Node {
 
 type recoverer struct{ *client }
 
-// splitAndRecover splits the servers in two sets right after a write, recovers each set, and joins the two
-// recovered servers.
+// splitAndRecover copies the servers' disks right after a write, splits the copies into two sets, and recovers
+// a server from each set that is not empty. If it gets two servers, it makes one join the other.
 func (r recoverer) splitAndRecover(ctx context.Context) error {
 	key, err := r.putNewKey(ctx)
 	if err != nil {
@@ -76,7 +76,7 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 	}
 	r.rng.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
 	split := r.rng.IntN(len(dirs) + 1)
-	var halves []*agent.Agent
+	var recovered []*agent.Agent
 	for i, survivors := range [][]string{dirs[:split], dirs[split:]} {
 		if len(survivors) == 0 {
 			continue
@@ -85,22 +85,22 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 		var read api.KVResponse
 		if err == nil {
 			defer a.Close()
-			halves = append(halves, a)
+			recovered = append(recovered, a)
 			read, err = a.Server().KVGet(ctx, api.KVRequest{Key: key})
 		}
-		if ctx.Err() != nil || err != nil && r.unrecoverable(err) {
+		if ctx.Err() != nil || err != nil && r.mayFailWith(err) {
 			return err
 		}
 		r.checkRecovered(survivors, output, len(read.Entries) > 0, err)
 	}
-	if len(halves) < 2 {
+	if len(recovered) < 2 {
 		return nil
 	}
-	if _, err := halves[0].Server().Join(ctx, []string{halves[1].Advertise()}); err != nil {
+	if _, err := recovered[0].Server().Join(ctx, []string{recovered[1].Advertise()}); err != nil {
 		return err
 	}
 	sleep(ctx, mergeTime)
-	for _, a := range halves {
+	for _, a := range recovered {
 		group, err := a.Server().Raft().Servers()
 		if err != nil {
 			return err
@@ -130,7 +130,7 @@ func (r recoverer) copyDisks() (dirs []string, err error) {
 	return dirs, err
 }
 
-// withoutFreeSpace returns the content of a file with only the start of its preallocated part. Copying all
+// withoutFreeSpace returns the content of a file with at most 64 KiB of its preallocated part. Copying all
 // the zeros of a log segment would take longer than the rest of a run.
 func withoutFreeSpace(disk *simdisk.Disk, f simdisk.FileInfo) []byte {
 	content := disk.TrimmedContent(f.Path)
@@ -164,8 +164,8 @@ func startRecovered(ctx context.Context, survivors []string, address string) (_ 
 	return a, output, err
 }
 
-// unrecoverable reports whether a recovery is allowed to fail with this error.
-func (r recoverer) unrecoverable(err error) bool {
+// mayFailWith reports whether a recovery is allowed to fail with this error.
+func (r recoverer) mayFailWith(err error) bool {
 	return strings.Contains(err.Error(), "no data to recover") || strings.Contains(err.Error(), "not in its own raft group") ||
 		r.Injected("bit-rot", 0, r.Plan.ServerNames()...)
 }
@@ -175,7 +175,7 @@ func (r recoverer) checkRecovered(survivors []string, output string, hasWrite bo
 		err = errors.New("an acknowledged write is lost, and there was no warning")
 	}
 	if err != nil {
-		r.World.Violate("safe recovery", "%s recovered from %v: %v", r.name, survivors, err)
+		r.World.Violate("safe recovery", "%s tried to recover from %v: %v", r.name, survivors, err)
 	}
 }
 

@@ -29,7 +29,7 @@ func recoveries(w *sim.World) map[string]string {
 	for name, plant := range h.canaries() {
 		found[name] = plant()
 		if reason := h.firstFailure(); reason != "" {
-			found["nothing"] += name + " leaves an error behind: " + reason
+			found["nothing"] += "after removing the canary " + name + ": " + reason + "\n"
 		}
 	}
 	h.Close()
@@ -76,12 +76,12 @@ func newHealedRun(w *sim.World) *healedRun {
 // firstFailure waits in turn for the recovery conditions, except Write, Datacenters and Tokens. It returns why the
 // first unmet one fails, or "".
 func (h *healedRun) firstFailure() string {
-	for _, reached := range []func() (bool, string){
+	for _, condition := range []func() (bool, string){
 		h.hasLeader, h.monitor.Equal, h.lock.reacquired, h.monitor.Members, h.services.settled, h.watches.settled,
 		h.events.settled,
 		h.programs.settled,
 	} {
-		if got := h.Until(2*minute, reached); !got.OK {
+		if got := h.Until(2*minute, condition); !got.OK {
 			return got.Text
 		}
 	}
@@ -91,8 +91,8 @@ func (h *healedRun) firstFailure() string {
 func (h *healedRun) hasLeader() (bool, string) { return h.Leader() != "", "no server leads" }
 
 // failureReason evaluates a condition once, and returns why it fails, or "" if it holds.
-func failureReason(reached func() (bool, string)) string {
-	ok, text := reached()
+func failureReason(condition func() (bool, string)) string {
+	ok, text := condition()
 	if ok {
 		return ""
 	}
@@ -100,23 +100,23 @@ func failureReason(reached func() (bool, string)) string {
 }
 
 // withValue returns a canary that evaluates a condition with one value replaced.
-func withValue[T any](value *T, other T, reached func() (bool, string)) func() string {
+func withValue[T any](value *T, other T, condition func() (bool, string)) func() string {
 	return func() string {
 		old := *value
 		*value = other
 		defer func() { *value = old }()
-		return failureReason(reached)
+		return failureReason(condition)
 	}
 }
 
 // withoutAgents returns a canary that evaluates a condition with all agents hidden.
-func (h *healedRun) withoutAgents(reached func() (bool, string)) func() string {
+func (h *healedRun) withoutAgents(condition func() (bool, string)) func() string {
 	return func() string {
 		agents := h.Agents()
 		old := maps.Clone(agents)
 		clear(agents)
 		defer maps.Copy(agents, old)
-		return failureReason(reached)
+		return failureReason(condition)
 	}
 }
 
@@ -166,12 +166,12 @@ func (h *healedRun) canaries() map[string]func() string {
 		"Services, wrong DNS answer":      h.withLastDNSAnswer(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
 		"Services, outdated DNS answer":   h.withLastDNSAnswer(func(r *resolution) { r.sent -= dnsSilence + second }),
 	}
-	maps.Copy(all, h.registrations())
+	maps.Copy(all, h.catalogCanaries())
 	return all
 }
 
-// registrations returns canaries that write wrong entries to the catalog.
-func (h *healedRun) registrations() map[string]func() string {
+// catalogCanaries returns canaries that write wrong entries to the catalog.
+func (h *healedRun) catalogCanaries() map[string]func() string {
 	register := func(c *capi.CatalogRegistration) string {
 		h.send(func(k *capi.Client) error {
 			_, err := k.Catalog().Register(c, nil)

@@ -15,7 +15,9 @@ import (
 
 // dice is a subject that throws a die each second, and fails if all six throws are sixes. A case is the string
 // of its throws. A variation replaces all throws, as a different seed would.
-type dice struct{ asBlocks bool }
+type dice struct {
+	asBlocks bool // report states as basic blocks instead of features
+}
 
 const throws = 6
 
@@ -100,13 +102,13 @@ func TestNoBranchAtTheHorizon(t *testing.T) {
 // noisy is a dice subject with a distinct feature for every case. It records the times at which it is asked to branch.
 type noisy struct {
 	dice
-	moments *[]time.Duration
+	branchTimes *[]time.Duration
 }
 
 const noisyMoment = time.Millisecond
 
 func (s noisy) Branch(number uint64, parent string, at time.Duration) string {
-	*s.moments = append(*s.moments, at)
+	*s.branchTimes = append(*s.branchTimes, at)
 	return s.dice.Branch(number, parent, at)
 }
 
@@ -118,10 +120,11 @@ func (s noisy) Run(ctx context.Context, c string) (explore.Outcome, error) {
 }
 
 func TestBlocksReplaceFeaturesAsOrigins(t *testing.T) {
-	var moments []time.Duration
-	allRuns(t, noisy{dice{asBlocks: true}, &moments}, explore.Options{First: 1, Last: 200, Branch: true}, "611111")
-	if len(moments) == 0 || slices.Contains(moments, noisyMoment) {
-		t.Errorf("Explore branched at %v, want branches, and none at %v, which has only features", moments, noisyMoment)
+	var branchTimes []time.Duration
+	allRuns(t, noisy{dice{asBlocks: true}, &branchTimes}, explore.Options{First: 1, Last: 200, Branch: true}, "611111")
+	if len(branchTimes) == 0 || slices.Contains(branchTimes, noisyMoment) {
+		t.Errorf("Explore branched at %v, want branches, and none at %v, which has only features",
+			branchTimes, noisyMoment)
 	}
 }
 

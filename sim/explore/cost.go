@@ -34,7 +34,7 @@ func processorTime() (total time.Duration) {
 	return total
 }
 
-// String describes the cost: "3.1 s, 40 cases", or "more than" that if nothing was found.
+// String describes the cost: "3.1 s, 40 cases", or "more than 3.1 s, 40 cases" if nothing was found.
 func (c Cost) String() string {
 	cost := fmt.Sprintf("%.1f s, %s", c.Time.Seconds(), text.Count(c.Cases, "case"))
 	if !c.Found {

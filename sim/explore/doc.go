@@ -13,8 +13,8 @@
 //
 // States too fine-grained to name, such as sequences of scheduling decisions ([Outcome.Seen]), are
 // only counted. They are not a useful guide: a seed determines a whole schedule, so a variation
-// inherits nothing of it, and every new seed reaches new sequences. Keeping cases with new
-// sequences did not find the bugs in sim/detrt/canary sooner.
+// inherits nothing of its parent's schedule, and nearly every seed reaches new sequences. Keeping cases
+// with new sequences did not find the bugs in sim/detrt/canary sooner.
 //
 // Cases are generated in rounds. All cases of a round are generated from the corpus as it was when the round
 // began, and their results are processed in the order of their numbers. So an exploration is determined by the

@@ -34,8 +34,8 @@ type Outcome struct {
 	// Fingerprint is equal for equal runs.
 	Fingerprint string
 
-	// Moments record when the run reached its features, for Options.Branch, and the blocks that it ran, which
-	// guide the search like features. They may be nil.
+	// Moments record when the run first reached each feature and basic block. Options.Branch uses the times. The
+	// blocks guide the search like features. Moments may be nil.
 	Moments []Moment `json:",omitempty"`
 	// Horizon is the time from which a branch of this run is of no use, such as the end of its faults.
 	Horizon time.Duration `json:",omitempty"`
@@ -76,7 +76,7 @@ type Run[C any] struct {
 	Differs bool
 }
 
-// Explorer is an exploration.
+// Explorer holds the state of an exploration.
 type Explorer[C any] struct {
 	subject Subject[C]
 	options Options
@@ -96,17 +96,18 @@ type entry[C any] struct {
 	features []string
 }
 
-// perRound is the number of cases in a round. It is not the number of parallel runs, since the
+// perRound is the maximum number of cases in a round. It is independent of Options.Parallel, since the
 // exploration must not depend on that.
 const perRound = 16
 
-// Once there is a corpus, one case in freshOneIn is generated from scratch.
+// In a guided exploration with a corpus, about one generated case in freshOneIn comes from Subject.Fresh.
 const freshOneIn = 3
 
-// Once there is a moment to branch from, one in varyOneIn of the other cases is a variation instead of a branch.
+// Once there is a moment to branch from, about one in varyOneIn of the other generated cases is a variation, and
+// the rest are branches.
 const varyOneIn = 4
 
-// New returns an exploration. Explore passes completed cases to report, in the order of their numbers, on its
+// New returns an Explorer. Its method Explore passes completed cases to report, in the order of their numbers, on its
 // caller's goroutine.
 func New[C any](s Subject[C], o Options, report func(Run[C])) *Explorer[C] {
 	o.Parallel = max(o.Parallel, 1)
@@ -181,7 +182,7 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	return round
 }
 
-// origins returns the moments to branch from. It prefers those of blocks to those of features: blocks show what
+// origins returns the moments to branch from. It uses those of features only if blocks provide none: blocks show what
 // the program did, while many features only repeat which faults a case has.
 func (e *Explorer[C]) origins() sampler[C] {
 	if !e.options.Branch {
@@ -213,7 +214,7 @@ func (e *Explorer[C]) choose(rng *rand.Rand) C {
 }
 
 // runAll runs the cases of a round in parallel, and processes each result once all earlier ones are
-// processed. It reports whether the exploration is over; then it interrupts the remaining runs.
+// processed. It reports whether the exploration must stop early; then it interrupts the remaining runs.
 func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (finished bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make([]chan error, len(round))
@@ -284,15 +285,15 @@ func (e *Explorer[C]) record(r *Run[C]) {
 		e.features.add(m.Features, o)
 		r.NewBlocks += e.blocks.add(m.Blocks, o)
 	}
-	e.seen, r.Novel = join(e.seen, r.Outcome.Seen)
+	e.seen, r.Novel = mergeBitmaps(e.seen, r.Outcome.Seen)
 	if r.Kept = len(r.New)+r.NewBlocks > 0 && r.Outcome.Failure == ""; r.Kept {
 		e.corpus = append(e.corpus, entry[C]{r.Case, r.Outcome.Features})
 	}
 	e.report(*r)
 }
 
-// join ORs the bitmap src into dst, growing dst if needed. It returns the union and the number of new bits.
-func join(dst, src []byte) (union []byte, added int) {
+// mergeBitmaps ORs the bitmap src into dst, growing dst if needed. It returns the union and the number of new bits.
+func mergeBitmaps(dst, src []byte) (union []byte, added int) {
 	if len(dst) < len(src) {
 		dst = append(dst, make([]byte, len(src)-len(dst))...)
 	}
@@ -303,7 +304,7 @@ func join(dst, src []byte) (union []byte, added int) {
 	return dst, added
 }
 
-// Seen returns the number of bits that all cases together have set.
+// Seen returns the number of bits set in the union of Outcome.Seen of all reported cases.
 func (e *Explorer[C]) Seen() int {
 	n := 0
 	for _, b := range e.seen {

@@ -42,7 +42,7 @@ func TestOperators(t *testing.T) {
 	for _, m := range load(t, ".", sample) {
 		got = append(got, describe(m))
 		if pkg, ok := PackageOf(m.Name); pkg != "sample" || !ok {
-			t.Errorf("PackageOf(%q) = %q, %t; want sample", m.Name, pkg, ok)
+			t.Errorf("PackageOf(%q) = %q, %t; want sample, true", m.Name, pkg, ok)
 		}
 	}
 	want := []string{
@@ -77,9 +77,9 @@ type importerFunc func(string) (*types.Package, error)
 
 func (f importerFunc) Import(path string) (*types.Package, error) { return f(path) }
 
-// checker returns a function that type-checks the packages with patches applied. It also rejects a patch that changes
-// the number of lines of a file.
-func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
+// typeChecker returns a function that type-checks the packages with patches applied. It also rejects a patch that
+// changes the number of lines of a file.
+func typeChecker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 	fset := token.NewFileSet()
 	all, imports, err := list(t.Context(), fset, ".", packages)
 	if err != nil {
@@ -129,7 +129,7 @@ func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 }
 
 func TestEachMutantTypeChecks(t *testing.T) {
-	all, check := load(t, ".", sample), checker(t, sample)
+	all, check := load(t, ".", sample), typeChecker(t, sample)
 	for _, m := range all {
 		if err := check(m.Patches()); err != nil {
 			t.Errorf("mutant %s does not type-check: %v", describe(m), err)
@@ -142,12 +142,12 @@ func TestEachMutantTypeChecks(t *testing.T) {
 
 func TestSchemataOfAgentTypeCheck(t *testing.T) {
 	all := load(t, ".", mutants.Population()...)
-	if err := checker(t, mutants.Population()...)(Schemata(all)); err != nil {
+	if err := typeChecker(t, mutants.Population()...)(Schemata(all)); err != nil {
 		t.Errorf("Schemata(%d mutants of the agent): %v", len(all), err)
 	}
 	for _, m := range all {
 		if pkg, _ := PackageOf(m.Name); pkg != path.Base(path.Dir(m.File)) {
-			t.Errorf("PackageOf(%q) = %q, want the folder of %s", m.Name, pkg, m.File)
+			t.Errorf("PackageOf(%q) = %q, want the name of the directory of %s", m.Name, pkg, m.File)
 		}
 	}
 }

@@ -10,9 +10,9 @@ import (
 
 // choose returns at most m.Bound of the runs in which mutant n could make a difference, the most promising first.
 //
-// Nearly every run executes some code of a feature, but only a few check it. Those few also reach code nearby that
-// others do not, so runs are ranked by the rare code that they reach in the mutant's file. Code that a chosen run has
-// reached then counts half, so that similar runs do not use up the bound.
+// Nearly every run executes some code of a feature of the agent, but only a few check that feature. Those few tend to
+// reach nearby code that others do not, so a run's [rank] includes the rare code that it reaches in the mutant's file.
+// Each chosen run halves the weight of the code that it reaches, so that the next ones differ from it.
 func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 	candidates = slices.Clone(candidates)
 	rarities := m.rarities(m.All[n].File)
@@ -42,7 +42,7 @@ func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 // A rank orders the runs for a mutant. Earlier fields take precedence.
 type rank struct {
 	clockJump bool    // the mutant is a clock mutant, and a wall clock jumps in the run, which can expose it
-	otherKind bool    // only one of this run and the last chosen one is a storm: the two kinds alternate
+	otherKind bool    // either this run or the last chosen one is a storm, but not both, so the kinds alternate
 	relevance float64 // grows with the rare code reached, and slowly with the mutant's count in Trial.Changed
 	density   float64 // that count per simulated event
 }
