@@ -56,10 +56,10 @@ func (s recordingSnapshot) Persist(sink raft.SnapshotSink) error {
 
 func (recordingSnapshot) Release() {}
 
-// loopback is a raft.StreamLayer on a TCP port.
-type loopback struct{ net.Listener }
+// tcpLayer is a raft.StreamLayer on a TCP port.
+type tcpLayer struct{ net.Listener }
 
-func (loopback) Dial(a raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (tcpLayer) Dial(a raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	return net.DialTimeout("tcp", string(a), timeout)
 }
 
@@ -70,7 +70,7 @@ func open(t *testing.T, dir string, fsm raft.FSM) (*consensus.Node, string, erro
 		t.Fatal(err)
 	}
 	n, err := consensus.Open(consensus.Config{
-		ID: "s1", NewID: true, Dir: dir, FSM: fsm, Stream: loopback{l},
+		ID: "s1", NewID: true, Dir: dir, FSM: fsm, Stream: tcpLayer{l},
 		Logger: slog.New(slog.DiscardHandler), Compaction: consensus.Compaction{Threshold: 1 << 40},
 		Admit: func(id, _ string) error {
 			if id == refusedID {

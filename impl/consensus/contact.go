@@ -11,8 +11,8 @@ import (
 
 // raft's LastContact does not bound the age of a server's data. It counts heartbeats, which bring neither
 // entries nor the commit index. It also counts messages that waited in a socket while the server was paused,
-// and messages from a leader deposed long ago. So leaders send a freshness promise with every AppendEntries
-// request, heartbeats included (Ongaro's thesis, section 6.4, reversed: the leader sends it without being
+// and messages from a leader deposed long ago. So leaders send a freshness promise with AppendEntries
+// requests, heartbeats included (Ongaro's thesis, section 6.4, reversed: the leader sends it without being
 // asked). A promise has three parts.
 //
 //   - Its time. A leader numbers its messages to a follower, and includes the number of the latest
@@ -83,9 +83,9 @@ type contact struct {
 
 // peer is a server that receives this leader's messages.
 type peer struct {
-	sent   uint64    // the number of the last message
-	acked  uint64    // the latest message that it responded to in the term
-	inTerm time.Time // send time of the latest message that it responded to in the term
+	sent          uint64    // the number of the last message
+	acked         uint64    // the latest message that it responded to in the term
+	ackedSendTime time.Time // send time of the latest message that it responded to in the term
 }
 
 // receipt is the arrival of a message.
@@ -105,7 +105,8 @@ const (
 	maxPending  = 64 // limit on pending promises; at the limit, a newer promise replaces the last one
 )
 
-// peer returns the state of a server in a term, nil if the term is over. The caller holds c.mu.
+// peer returns the state of a server in a term, nil if this server has led a later term.
+// The caller holds c.mu.
 func (c *contact) peer(id raft.ServerID, term uint64) *peer {
 	if term < c.leaderTerm {
 		return nil
@@ -123,7 +124,7 @@ func (c *contact) peer(id raft.ServerID, term uint64) *peer {
 }
 
 // next numbers the next message to a server, and returns its promise without an index and an age. It
-// returns false if the term is over.
+// returns false if this server has led a later term.
 func (c *contact) next(to raft.ServerID, term uint64) (promise, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,8 +142,8 @@ func (c *contact) recordResponse(from raft.ServerID, term, number uint64, sent t
 	defer c.mu.Unlock()
 	if p := c.peer(from, term); p != nil {
 		p.acked = max(p.acked, number)
-		if sent.After(p.inTerm) {
-			p.inTerm = sent
+		if sent.After(p.ackedSendTime) {
+			p.ackedSendTime = sent
 		}
 	}
 }
@@ -154,7 +155,7 @@ func (c *contact) recordBarrier(term uint64) {
 	c.barrierTerm = max(c.barrierTerm, term)
 }
 
-// confirmed returns the latest moment at which each server of a majority was in a term. It is zero
+// confirmed returns the latest moment at which a majority of voters is known to have been in a term. It is zero
 // if unknown, or if entries committed by earlier terms are not applied yet. The servers in present
 // count as being in the term now.
 func (c *contact) confirmed(term uint64, voters []raft.ServerID, now time.Time, present ...raft.ServerID) time.Time {
@@ -169,7 +170,7 @@ func (c *contact) confirmed(term uint64, voters []raft.ServerID, now time.Time, 
 		if p := c.peers[id]; slices.Contains(present, id) {
 			moment = now
 		} else if p != nil && c.leaderTerm == term {
-			moment = p.inTerm
+			moment = p.ackedSendTime
 		}
 		moments = append(moments, moment)
 	}
@@ -230,7 +231,7 @@ func (c *contact) resolvePending() {
 	})
 }
 
-// latest returns the moment before which everything acknowledged is applied.
+// latest returns the latest moment such that all writes acknowledged before it are known to be applied.
 func (c *contact) latest() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -45,7 +45,7 @@ func TestFollowerFreshnessFromPromises(t *testing.T) {
 			{90 * ms, 1, promise{2, 1, 5, 20 * ms}}}, 9, 10 * ms},
 		"a delayed message is no fresher": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
 			{20 * ms, 1, promise{2, 1, 5, 0}}, {9000 * ms, 1, promise{3, 1, 5, 0}}}, 9, 10 * ms},
-		"isolated leader promises nothing": {
+		"an unknown age gives no freshness": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, unknownAge}}}, 9, -1},
 		"unapplied entries do not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, 0}},
@@ -141,6 +141,6 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 		if p, _ := c.next("b", 4); p.number != 1 || p.acked != 0 {
 			t.Errorf("next(b, 4) = %+v, want number 1 and acked 0", p)
 		}
-		check("the term is over", time.Time{}, "a")
+		check("a later term has begun", time.Time{}, "a")
 	})
 }

@@ -61,7 +61,7 @@ func (s *server) start() error {
 	}
 	s.fsm = &recordingFSM{}
 	c := consensus.Config{
-		ID: s.id, NewID: true, Dir: "/data/raft", FSM: s.fsm, Stream: loopback{listener},
+		ID: s.id, NewID: true, Dir: "/data/raft", FSM: s.fsm, Stream: tcpLayer{listener},
 		Logger: slog.New(slog.DiscardHandler), Compaction: consensus.Compaction{Threshold: 1 << 40}, SegmentSize: 2048,
 	}
 	if s.group.configure != nil {
@@ -247,8 +247,8 @@ func lastFile(t *testing.T, fsys host.FS, dir, suffix string) string {
 	return ""
 }
 
-// flip changes a byte of a file.
-func flip(t *testing.T, fsys host.FS, name string, offset int64) {
+// corruptByte changes a byte of a file.
+func corruptByte(t *testing.T, fsys host.FS, name string, offset int64) {
 	t.Helper()
 	f, err := fsys.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
@@ -265,7 +265,7 @@ func flip(t *testing.T, fsys host.FS, name string, offset int64) {
 	}
 }
 
-// TestDamagedSnapshotIsErrorUnlessLogCoversIt damages the newest of two snapshots.
+// TestDamagedSnapshotIsErrorUnlessLogCoversIt damages the newest snapshot.
 func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -291,7 +291,7 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 					t.Fatalf("%d commands were acknowledged, want 48", len(acknowledged))
 				}
 				newest := lastFile(t, s.disk, "/data/raft/snapshots", ".snap")
-				flip(t, s.disk, newest, 300)
+				corruptByte(t, s.disk, newest, 300)
 				if c.want == "" {
 					if got := s.appliedAfterRestart(); !containsInOrder(got, acknowledged) {
 						t.Errorf("applied after the restart:\n%q\nwant all acknowledged commands:\n%q", got, acknowledged)
@@ -355,7 +355,7 @@ func TestSetCompactionChangesTrailingLog(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, nil).servers[0]
 		if err := s.start(); err != nil || !s.awaitLeadership() {
-			t.Fatalf("start() = %v, want a running leader", err)
+			t.Fatalf("the server failed to start or to become the leader; start() = %v", err)
 		}
 		defer s.stop()
 		for i := range 30 {

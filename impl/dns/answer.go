@@ -19,7 +19,7 @@ type reply struct {
 	entries       []entry
 	authority     []dns.RR
 	authoritative bool
-	subnet        bool // may depend on the client's subnet, so resolvers must not reuse it for other subnets
+	perSubnet     bool // may depend on the client's subnet, so resolvers must not reuse it for other subnets
 }
 
 // entry is a part of the answer with its additional records, which later entries may rely on.
@@ -38,7 +38,7 @@ func (r *request) answer(instances []api.CheckServiceNode, ttl time.Duration) re
 	if r.q.Qtype == dns.TypeSRV {
 		return reply{entries: r.srvRecords(instances, ttl)}
 	}
-	return reply{entries: r.addresses(instances, ttl)}
+	return reply{entries: r.addressRecords(instances, ttl)}
 }
 
 // srvRecords returns SRV records for instances. The additional records hold the addresses of the targets
@@ -73,8 +73,8 @@ func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration
 		}
 		if r.NodeMetaTXT && len(n.Node.Meta) > 0 && !metaAdded[n.Node.Node] {
 			metaAdded[n.Node.Node] = true
-			if name, ok := r.canonical(n.Node.Node, "node"); ok {
-				e.extra = append(e.extra, metadata(name, n.Node.Meta, ttl)...)
+			if name, ok := r.dnsName(n.Node.Node, "node"); ok {
+				e.extra = append(e.extra, metadataRecords(name, n.Node.Meta, ttl)...)
 			}
 		}
 		entries = append(entries, e)
@@ -82,10 +82,10 @@ func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration
 	return entries
 }
 
-// addresses returns address records for instances, or a CNAME record for the first host name if no
-// instance has an IP address. A name with a CNAME record must have no other records, so an address of
-// the family that was not requested also rules it out.
-func (r *request) addresses(instances []api.CheckServiceNode, ttl time.Duration) []entry {
+// addressRecords returns address records for instances, or a CNAME record for the first host name if no
+// instance has an IP address. A name with a CNAME record must have no other records, so even an address
+// of the family that was not requested prevents the CNAME record.
+func (r *request) addressRecords(instances []api.CheckServiceNode, ttl time.Duration) []entry {
 	listed := make(map[netip.Addr]bool, len(instances))
 	var hostName string
 	var hasIP bool // an instance has an IP address of either family
@@ -123,7 +123,7 @@ func (r *request) namedLocation(n api.CheckServiceNode) location {
 	if !loc.ip.IsValid() {
 		return loc
 	}
-	if name, ok := r.canonical(n.Node.Node, "node"); ok && ofNode {
+	if name, ok := r.dnsName(n.Node.Node, "node"); ok && ofNode {
 		return location{name, loc.ip}
 	}
 	return location{r.addressName(loc.ip), loc.ip}
@@ -138,7 +138,7 @@ func (r *request) hasAddress(n api.CheckServiceNode, qtype uint16) bool {
 // location returns an instance's service address, or else that of its node: an IP address without a name, a
 // host name, or neither. The type of the question selects between IPv4 and IPv6.
 func (r *request) location(n api.CheckServiceNode, qtype uint16) (loc location, ofNode bool) {
-	serviceAddr := r.pick(qtype, n.Service.Address,
+	serviceAddr := r.selectAddress(qtype, n.Service.Address,
 		func(name string) string { return n.Service.TaggedAddresses[name].Address })
 	nodeAddr := r.nodeAddress(qtype, n.Node)
 	nodeIP, isIP := parseIP(nodeAddr)
@@ -165,7 +165,7 @@ func hostLocation(host string) location {
 
 // nodeAddress selects the address of a node that suits the type of a question.
 func (r *request) nodeAddress(qtype uint16, n *api.Node) string {
-	return r.pick(qtype, n.Address, func(name string) string { return n.TaggedAddresses[name] })
+	return r.selectAddress(qtype, n.Address, func(name string) string { return n.TaggedAddresses[name] })
 }
 
 func parseIP(text string) (netip.Addr, bool) {
@@ -181,8 +181,8 @@ func (r *request) addressName(ip netip.Addr) string {
 	return hex.EncodeToString(ip.AsSlice()) + ".addr." + r.datacenter + "." + r.domain
 }
 
-// canonical returns the DNS name of a node or a service, if it is a valid host name.
-func (r *request) canonical(name, kind string) (string, bool) {
+// dnsName returns the DNS name of a node or a service, if it is a valid host name.
+func (r *request) dnsName(name, kind string) (string, bool) {
 	for _, c := range name {
 		if c != '-' && c != '_' && c != '.' && (c < '0' || c > '9') && (c < 'A' || c > 'Z') && (c < 'a' || c > 'z') {
 			return "", false
@@ -196,7 +196,7 @@ func (r *request) canonical(name, kind string) (string, bool) {
 // answerNode answers with the records of a node.
 func (r *request) answerNode(n api.Node) reply {
 	var rep reply
-	meta := metadata(r.q.Name, n.Meta, r.NodeTTL)
+	meta := metadataRecords(r.q.Name, n.Meta, r.NodeTTL)
 	ipFor := func(qtype uint16) netip.Addr {
 		ip, _ := parseIP(r.nodeAddress(qtype, &n))
 		return ip
@@ -248,22 +248,22 @@ func weight(n api.CheckServiceNode) uint16 {
 // verbatimPrefix marks metadata keys whose TXT record holds only the value, without "KEY=".
 const verbatimPrefix = "rfc1035-"
 
-// metadata returns a "KEY=VALUE" TXT record for each key, in the format of RFC 1464, whose escape character
+// metadataRecords returns a "KEY=VALUE" TXT record for each key, in the format of RFC 1464, whose escape character
 // is "`". See verbatimPrefix for the exception.
-func metadata(name string, meta map[string]string, ttl time.Duration) []dns.RR {
+func metadataRecords(name string, meta map[string]string, ttl time.Duration) []dns.RR {
 	var records []dns.RR
 	for _, key := range slices.Sorted(maps.Keys(meta)) {
 		text := meta[key]
 		if !strings.HasPrefix(strings.ToLower(key), verbatimPrefix) {
-			text = attribute(key) + "=" + strings.ReplaceAll(text, "`", "``")
+			text = escapeKey(key) + "=" + strings.ReplaceAll(text, "`", "``")
 		}
 		records = append(records, &dns.TXT{Hdr: header(name, dns.TypeTXT, ttl), Txt: characterStrings(text)})
 	}
 	return records
 }
 
-// attribute escapes the special characters of a key (RFC 1464): "`", "=", and leading and trailing whitespace.
-func attribute(key string) string {
+// escapeKey escapes the special characters of a key (RFC 1464): "`", "=", and leading and trailing whitespace.
+func escapeKey(key string) string {
 	trimmed := strings.Trim(key, " \t")
 	leading, trailing, _ := strings.Cut(key, trimmed)
 	if trimmed == "" {

@@ -60,7 +60,7 @@ func (r *request) nameServers() ([]entry, error) {
 	}
 	var entries []entry
 	for _, n := range found {
-		name, ok := r.canonical(n.Node.Node, "node")
+		name, ok := r.dnsName(n.Node.Node, "node")
 		if !ok || len(entries) == maxNameServers {
 			continue
 		}

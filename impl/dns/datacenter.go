@@ -16,9 +16,9 @@ const listTimeout = time.Second
 // remote reports whether the query is about another datacenter.
 func (r *request) remote() bool { return !strings.EqualFold(r.datacenter, r.config.Datacenter) }
 
-// emptyName answers for an empty non-terminal (a name without records, but with names below it), which
+// emptyNonTerminal answers for a name without records, but with names below it. Such a name
 // exists only if its datacenter does.
-func (r *request) emptyName() (reply, error) {
+func (r *request) emptyNonTerminal() (reply, error) {
 	if !r.remote() {
 		return reply{}, nil
 	}
@@ -31,9 +31,9 @@ func (r *request) emptyName() (reply, error) {
 	return reply{}, err
 }
 
-// pick selects the address that suits the type of a question, from the primary address of a node or a
+// selectAddress selects the address that suits the type of a question, from the primary address of a node or a
 // service and its tagged ones.
-func (r *request) pick(qtype uint16, primary string, tagged func(name string) string) string {
+func (r *request) selectAddress(qtype uint16, primary string, tagged func(name string) string) string {
 	lan, wan := "lan_ipv4", "wan_ipv4"
 	switch qtype {
 	case dns.TypeA:

@@ -32,7 +32,7 @@ func (r *request) fit(rep reply) *dns.Msg {
 	if r.UDPAnswerLimit > 0 && r.limit() == dns.MinMsgSize {
 		entries = entries[:min(len(entries), r.UDPAnswerLimit)]
 	}
-	complete := pack(m, entries, rep.authority, r.opt(rep.subnet), r.limit())
+	complete := pack(m, entries, rep.authority, r.opt(rep.perSubnet), r.limit())
 	m.Truncated = r.EnableTruncate && !r.tcp && (!complete || len(entries) < len(rep.entries))
 	return m
 }

@@ -146,7 +146,7 @@ func (r *request) find() reply {
 	var err error
 	switch q.kind {
 	case emptyNonTerminal:
-		found, err = r.emptyName()
+		found, err = r.emptyNonTerminal()
 	case apex:
 		found, err = r.apex()
 	case service:
@@ -163,7 +163,7 @@ func (r *request) find() reply {
 	if err != nil {
 		found = r.failed(err)
 	}
-	found.subnet = q.kind == prepared
+	found.perSubnet = q.kind == prepared
 	found.authoritative = found.rcode == dns.RcodeSuccess || found.rcode == dns.RcodeNameError
 	if found.authoritative && len(found.entries) == 0 {
 		found.authority = append(found.authority, r.soa()) // how long the answer may be cached (RFC 2308)

@@ -86,7 +86,7 @@ func (r *request) nodeAt(a netip.Addr) (string, error) {
 	}
 	for _, n := range nodes {
 		if ip, ok := parseIP(n.Address); ok && ip == a {
-			if name, ok := r.canonical(n.Node, "node"); ok {
+			if name, ok := r.dnsName(n.Node, "node"); ok {
 				return name, nil
 			}
 		}
@@ -116,7 +116,7 @@ func (r *request) serviceAt(a netip.Addr) (string, error) {
 		return "", err
 	}
 	for _, name := range slices.Sorted(maps.Keys(services)) {
-		full, ok := r.canonical(name, "service")
+		full, ok := r.dnsName(name, "service")
 		if !ok {
 			continue
 		}

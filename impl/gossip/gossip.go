@@ -206,7 +206,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 		})
 	}
 	mc.Transport = t
-	mc.Ping = ping{p.position, &p.coordinates, &p.acked, p.codec, c.Logger}
+	mc.Ping = pingDelegate{p.position, &p.coordinates, &p.acked, p.codec, c.Logger}
 	// Compression allocates 80 KB for each message, even a ping, which is not worth it on a LAN.
 	mc.EnableCompression = c.WAN
 	mc.DeadNodeReclaimTime = time.Nanosecond // 0 means never; admission enforces reclaimAfter

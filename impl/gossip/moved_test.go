@@ -16,9 +16,9 @@ func TestRestartWithNewAddress(t *testing.T) {
 		want       netip.Addr
 	}{
 		{"before the failure is detected", "3", 0, 12 * time.Second, addr(9)},
-		{"after the failure", "3", 12 * time.Second, 2 * time.Second, addr(9)},
-		{"another node too early", "other", 12 * time.Second, 10 * time.Second, addr(3)},
-		{"another node later", "other", 45 * time.Second, 2 * time.Second, addr(9)},
+		{"after the failure is detected", "3", 12 * time.Second, 2 * time.Second, addr(9)},
+		{"another ID before reclaimAfter", "other", 12 * time.Second, 10 * time.Second, addr(3)},
+		{"another ID after reclaimAfter", "other", 45 * time.Second, 2 * time.Second, addr(9)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {

@@ -13,10 +13,10 @@ import (
 )
 
 // peers persists the addresses of the other members as a JSON list. When the agent leaves, the list moves
-// to a file with leftSuffix, which is read only with Settings.Rejoin. It is not safe for concurrent use.
+// to a file with leftSuffix, which is loaded only with Settings.Rejoin. The type is not safe for concurrent use.
 type peers struct {
 	file string // "": no file
-	last []byte // the file's content; nil if it does not exist or could not be read
+	last []byte // the file's content; nil if it does not exist, or is unreadable or corrupt
 	left bool   // the file held an empty list at the start: this agent had left, or no peer remained
 }
 
@@ -85,7 +85,7 @@ func parsePeers(b []byte) ([]string, error) {
 	return addresses, nil
 }
 
-// forget moves the addresses to the file with leftSuffix, and leaves an empty list in the main file.
+// forget moves the addresses, if any, to the file with leftSuffix, and leaves an empty list in their place.
 func (p *peers) forget() error {
 	if p.last != nil && string(p.last) != noPeers {
 		if err := system.ReplaceFile(p.file+leftSuffix, p.last); err != nil {

@@ -17,9 +17,9 @@ import (
 // msgpack: serf's coordinate and a field that serf ignores.
 const pingVersion = 1
 
-// ping estimates the member's coordinate from the acks of its probes. It replaces serf's own
+// pingDelegate estimates this member's coordinate from the acks of its probes. It replaces serf's own
 // delegate and uses the same format.
-type ping struct {
+type pingDelegate struct {
 	position *position.Client
 	others   *coordinateCache
 	acked    *atomic.Int64 // see Pool.acked
@@ -27,10 +27,10 @@ type ping struct {
 	log      *slog.Logger
 }
 
-var _ memberlist.PingDelegate = ping{}
+var _ memberlist.PingDelegate = pingDelegate{}
 
 // AckPayload implements memberlist.PingDelegate.
-func (p ping) AckPayload() []byte {
+func (p pingDelegate) AckPayload() []byte {
 	c, err := p.codec.Encode(p.position.Advertisement())
 	if err != nil {
 		p.log.Error("could not encode the network coordinate", "error", err)
@@ -40,7 +40,7 @@ func (p ping) AckPayload() []byte {
 }
 
 // NotifyPingComplete implements memberlist.PingDelegate.
-func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payload []byte) {
+func (p pingDelegate) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payload []byte) {
 	p.acked.Add(1)
 	if len(payload) == 0 {
 		return // a member without coordinates
@@ -61,7 +61,7 @@ func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payl
 	p.others.put(other.Name, &advertised)
 }
 
-// withResets adds a statistic that serf reports only for its own coordinates.
+// withResets returns a copy of stats with coordinate_resets, which serf omits unless it computes the coordinate.
 func withResets(stats map[string]string, resets int) map[string]string {
 	stats = maps.Clone(stats)
 	stats["coordinate_resets"] = strconv.Itoa(resets)

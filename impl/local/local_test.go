@@ -288,14 +288,14 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 				a.disk.Crash()
 				a.start(local.Definitions{})
 				if got := a.summary(); got != want {
-					t.Errorf("with disk operation %d failing, summary() = %s, want %s", n/5, got, want)
+					t.Errorf("with disk operation %d set to fail, summary() = %s, want %s", n/5, got, want)
 				}
 			})
 		}
 	}
 }
 
-// One disk operation of a removal fails, and then the power fails, at once or after the agent
+// At most one disk operation of a removal fails, and then the power fails, at once or after the agent
 // has restarted. Without its checks the service would count as passing.
 func TestServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
 	for n := range 64 {
@@ -312,7 +312,7 @@ func TestServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
 			a.disk.Crash()
 			a.start(local.Definitions{})
 			if got := a.summary(); got != "node[]" && got != "web1[alive=critical up=critical] node[]" {
-				t.Errorf("run %d, with disk operation %d failing: summary() = %s, want all of web1 or none", n, n%8, got)
+				t.Errorf("run %d, with disk operation %d set to fail: summary() = %s, want all of web1 or none", n, n%8, got)
 			}
 		})
 	}
@@ -378,7 +378,7 @@ func TestCheckOnDiskBeginsCritical(t *testing.T) {
 
 // summary lists the statuses of the agent's checks by service, such as "web1[up=passing] node[]".
 func (a *agent) summary() string {
-	parts := map[string][]string{"node": nil}
+	statuses := map[string][]string{"node": nil}
 	var order []string
 	for _, n := range a.Services() {
 		order = append(order, n.ID)
@@ -388,11 +388,11 @@ func (a *agent) summary() string {
 		if owner == "" {
 			owner = "node"
 		}
-		parts[owner] = append(parts[owner], c.CheckID+"="+c.Status)
+		statuses[owner] = append(statuses[owner], c.CheckID+"="+c.Status)
 	}
 	var list []string
 	for _, id := range append(order, "node") {
-		list = append(list, fmt.Sprintf("%s%v", id, parts[id]))
+		list = append(list, fmt.Sprintf("%s%v", id, statuses[id]))
 	}
 	return strings.Join(list, " ")
 }

@@ -124,8 +124,8 @@ func (s *syncer) pushService(ctx context.Context, id string) error {
 	})
 }
 
-// addChecks adds the checks of a service to its registration, so that the service never appears
-// without them. It includes synced checks too, since the catalog may have dropped the node meanwhile.
+// addChecks adds the checks of a service to its registration, so that the catalog gets them
+// together. It includes synced checks too, since the catalog may have dropped the node meanwhile.
 // It excludes checks registered with another token. The caller holds mu.
 func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map[*check]api.HealthCheck {
 	sent := map[*check]api.HealthCheck{}
@@ -185,7 +185,7 @@ func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 	return s.pushService(ctx, serviceID)
 }
 
-// pushRemoval deregisters a check if it has been removed.
+// pushRemoval deregisters a check if it has been removed, unless its service awaits deregistration too.
 func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 	s.mu.Lock()
 	n := s.services[c.ServiceID]
@@ -216,7 +216,7 @@ func (s *syncer) pushNode(ctx context.Context) error {
 	return s.register(ctx, r, func() {})
 }
 
-// register writes to the catalog. If the write succeeds or is denied (see finish), it calls done under mu.
+// register writes to the catalog, and passes the result and done to finish, unless the error is textNoService.
 func (s *syncer) register(ctx context.Context, r api.RegisterRequest, done func()) error {
 	_, err := s.config.Catalog.Register(ctx, r)
 	if err == nil {
@@ -273,8 +273,8 @@ func (s *syncer) deregister(ctx context.Context, token string, r api.DeregisterR
 	return s.finish(err, done)
 }
 
-// finish handles the result of a write. A denied write counts as done: it is retried only at
-// the next full comparison.
+// finish calls done under mu if a write succeeded or was denied, and returns any other error. Retrying a
+// denied write is left to the next full comparison.
 func (s *syncer) finish(err error, done func()) error {
 	denied := err != nil && fault.Of(err) == fault.Denied
 	if err != nil && !denied {

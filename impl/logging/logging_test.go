@@ -36,7 +36,7 @@ func newLogger(minLevel slog.Level) (*slog.Logger, func() string) {
 	}
 }
 
-func want(t *testing.T, got, want string) {
+func wantLogged(t *testing.T, got, want string) {
 	t.Helper()
 	if got != want {
 		t.Errorf("logged\n%s\nwant\n%s", got, want)
@@ -52,7 +52,7 @@ func TestHandler(t *testing.T) {
 	log.Error("wrong")
 	// An ordinary attribute with the name or type of a level is unchanged.
 	log.Info("levels", "of", logging.Trace, slog.Group("g", "level", "high"))
-	want(t, lines(), `[TRACE] agent: details: n=1
+	wantLogged(t, lines(), `[TRACE] agent: details: n=1
 [DEBUG] agent: fine
 [INFO]  agent: two words: text="with a space" quote="\""
 [WARN]  agent: failure: error="it broke"
@@ -121,7 +121,7 @@ func TestHCLog(t *testing.T) {
 	h.Log(hclog.Warn, "f")
 	h.Log(hclog.NoLevel, "g")
 	h.Info("h", "unpaired")
-	want(t, lines(), `[TRACE] agent: a: n=1
+	wantLogged(t, lines(), `[TRACE] agent: a: n=1
 [DEBUG] agent: b
 [INFO]  agent: c: peers=["x", "y"]
 [WARN]  agent: d: error="it broke"
@@ -139,7 +139,7 @@ func TestHCLogNamedAndWith(t *testing.T) {
 	raft.Named("snapshot").With("n", 1).Info("b")
 	raft.ResetNamed("wal").Info("c")
 	root.Info("d")
-	want(t, lines(), `[INFO]  agent.raft: a: id=7
+	wantLogged(t, lines(), `[INFO]  agent.raft: a: id=7
 [INFO]  agent.raft.snapshot: b: id=7 n=1
 [INFO]  agent.wal: c: id=7
 [INFO]  agent: d`)
@@ -167,7 +167,7 @@ func TestStd(t *testing.T) {
 		} {
 			std.Print(line)
 		}
-		want(t, lines(), `[TRACE] agent: t
+		wantLogged(t, lines(), `[TRACE] agent: t
 [DEBUG] agent: memberlist: Stream connection from=10.0.0.1:1
 [INFO]  agent: serf: EventMemberJoin: s1
 [WARN]  agent: w
