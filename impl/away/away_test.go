@@ -14,7 +14,7 @@ import (
 
 func TestLastRun(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
-	for content, want := range map[string]int64{"": 0, `{"last_seen_unix":1734632000}`: 1734632000, `{"last_se`: 0} {
+	for content, want := range map[string]int64{"": 0, `{"last_seen_unix":1734632000}`: 1734632000, `{"last_se`: 0, `{}`: 0} {
 		dir := t.TempDir()
 		if content != "" {
 			if err := os.WriteFile(filepath.Join(dir, "server_metadata.json"), []byte(content), 0o600); err != nil {
