@@ -149,6 +149,9 @@ func kvPutCommand() command {
 				if (*acquire || *release) && *session == "" {
 					return errors.New("missing -session (required with -acquire and -release)")
 				}
+				if *cas && (*acquire || *release) {
+					return errors.New("-cas cannot be combined with -acquire or -release")
+				}
 				key := args[0] // the API client refuses keys that begin with a slash
 				value, err := c.putValue(args[1:], *encoded)
 				if err != nil {

@@ -103,6 +103,8 @@ func TestKVPut(t *testing.T) {
 		{line: "kv put -release -session=s a", responses: []string{"200 false"},
 			requests: []string{"PUT /v1/kv/a?release=s"}, status: 1, stderr: "Error! Did not release lock\n"},
 		{line: "kv put -acquire a 5", status: 1, stderr: "Error! Missing -session (required with -acquire and -release)\n"},
+		{line: "kv put -cas -acquire -session=s a 5", status: 1,
+			stderr: "Error! -cas cannot be combined with -acquire or -release\n"},
 		{line: "kv put -flags=42 a 5", responses: success, requests: []string{"PUT /v1/kv/a?flags=42 5"}, stdout: written},
 		{line: "kv put -flags=-1 a 5", status: 1, stderr: `invalid value "-1" for flag -flags`},
 		{line: "kv put", status: 1, stderr: "Error! Missing KEY argument\n"},
