@@ -188,7 +188,7 @@ Usage: simctl COMMAND [options] [arguments]
 	c.print(`
 simctl help COMMAND explains a command. Exit status: 0 all as expected,
 1 a check failed or another error occurred, 2 bad input or simctl could not
-rebuild itself, 130 interrupted.
+build itself or simctl-campaign, 130 interrupted.
 `)
 }
 
