@@ -66,7 +66,7 @@ func TestErrorInABranchNamesItsLine(t *testing.T) {
 		"branches:\n  - at: 2s\n    faults:\n      - {kind: kil}\n": "case.yaml:7: branch 1: fault 1: kind of fault",
 	} {
 		if _, err := systems().Run(t.Context(), loadCase(t, lossyCase+text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Run with %q: error %v, want %q", text, err, want)
+			t.Errorf("Run with %q: error %v, want one that contains %q", text, err, want)
 		}
 	}
 }

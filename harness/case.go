@@ -59,8 +59,8 @@ type Result struct {
 	Healed      time.Duration             // when the fault phase ended and all faults were healed
 	History     []linearizability.Op
 	Faults      []nemesis.FaultRecord
-	// Exercised counts the operations that succeeded and the faults that were injected, by kind, and has warnings
-	// about what the run did not exercise.
+	// Exercised counts the operations that succeeded and the faults that were injected, by kind, and lists
+	// what the run did not exercise.
 	Exercised  exercise.Summary
 	Roles      []RoleInterval // sorted by At
 	Violations []sim.Violation
@@ -72,7 +72,7 @@ type Result struct {
 	afterFaults, atEnd responses
 	health             []health
 	missed             []nemesis.Miss
-	broken             bool   // the run has no verdict
+	noVerdict          bool   // the run, or the check of its result, returned an error
 	mayPanic           bool   // System.MayPanic
 	loopback           string // describes a node that listens only on loopback addresses, if any
 	hits               []nemesis.Hit
@@ -116,7 +116,7 @@ func (all Systems) Run(ctx context.Context, c Case) (Result, error) {
 	return r, err
 }
 
-// maxHits is the number of hits per trigger and node that are recorded to guide the search.
+// maxHits is the maximum number of hits per trigger and node that are recorded to guide the search.
 const maxHits = 64
 
 // watchdogTimeout is the real time without progress of virtual time after which a run is aborted.
@@ -166,7 +166,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 			err = c.wrap(err)
 		}
 	}
-	r.broken = err != nil
+	r.noVerdict = err != nil
 	return r, trace.Bytes(), err
 }
 

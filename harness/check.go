@@ -30,7 +30,7 @@ func (r *Result) check(s System) (err error) {
 			err = r.adoptAnomalies()
 		}
 	default:
-		err = r.linearizable()
+		err = r.checkLinearizability()
 	}
 	if err == nil && r.Problem == "" {
 		if r.Anomalies = r.disagreements(s.Allow.Union(r.Case.Allow).Down); len(r.Anomalies) > 0 {
@@ -45,20 +45,20 @@ func (r *Result) check(s System) (err error) {
 
 // adoptAnomalies validates the anomalies that System.Anomalies returned, and makes the first one the run's problem.
 func (r *Result) adoptAnomalies() error {
-	calls := map[int]time.Duration{} // by ID
+	callTimes := map[int]time.Duration{} // by operation ID
 	for _, o := range r.History {
-		calls[o.ID] = o.Call
+		callTimes[o.ID] = o.Call
 	}
 	for i := range r.Anomalies {
 		a := &r.Anomalies[i]
 		for _, id := range a.Ops {
-			if _, known := calls[id]; !known {
+			if _, known := callTimes[id]; !known {
 				return fmt.Errorf("the system's Anomalies names operation %d, which is not in the history "+
 					"(length %d): Ops are the IDs of operations", id, len(r.History))
 			}
 		}
 		if len(a.Ops) > 0 {
-			a.At = cmp.Or(a.At, calls[a.Ops[0]])
+			a.At = cmp.Or(a.At, callTimes[a.Ops[0]])
 		}
 	}
 	if len(r.Anomalies) > 0 {
@@ -132,8 +132,8 @@ func callChecker[T any](name string, check func([]linearizability.Op) T, history
 // explainTimeout limits the search for a small contradiction in the history of one key.
 const explainTimeout = time.Second
 
-// linearizable is the default check.
-func (r *Result) linearizable() error {
+// checkLinearizability is the default check.
+func (r *Result) checkLinearizability() error {
 	history := r.generatedOps()
 	if err := validateHistory(history); err != nil {
 		return err
@@ -149,7 +149,7 @@ func (r *Result) linearizable() error {
 	return nil
 }
 
-// explain describes the contradictions in a history that is not linearizable, which may
+// explain sets r.Anomalies if the default check found that the history is not linearizable. It may
 // take longer than the run.
 func (r *Result) explain() {
 	if r.verdict.Verdict == linearizability.Violated {

@@ -86,7 +86,7 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 			keep[i] = named[opEvent{e.Node, e.At}]
 		}
 	}
-	if r.Problem != "" || r.broken {
+	if r.Problem != "" || r.noVerdict {
 		remaining := map[trace.Kind]int{trace.Log: maxContext}
 		if len(named) == 0 {
 			remaining[trace.Op] = maxContext

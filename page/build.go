@@ -106,7 +106,7 @@ func (b *builder) indexesOf(names []string) []int {
 	return indexes
 }
 
-// sortLanes sorts the nodes for display: by group, then servers, client agents, clients and all others,
+// sortLanes fills in Data.Nodes in display order: by group, then servers, client agents, clients and all others,
 // with s2 before s10.
 func (b *builder) sortLanes(seen map[string]bool) {
 	rank := map[string]int{"server": 0, "agent": 1, "client": 2, "other": 3}
@@ -162,7 +162,7 @@ func (b *builder) read(traceFile io.Reader) error {
 }
 
 // ops returns the table of operations. If there are too many, it keeps all operations named by
-// findings, and a regular sample of the rest.
+// findings, and an evenly spaced sample of the rest.
 func (b *builder) ops() Table {
 	t := Table{Columns: opColumns(), Rows: [][]int64{}}
 	inFinding := map[int]bool{}

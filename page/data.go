@@ -21,12 +21,12 @@ type Data struct {
 	Messages    Table           `json:"messages"`
 	Sample      Sample          `json:"sample"`
 	Texts       []string        `json:"texts"`
-	Settings    string          `json:"settings"` // the scenario or case as YAML, with all generated values
+	Settings    string          `json:"settings"` // the scenario or case that reproduces the run, as YAML
 	Plan        string          `json:"plan"`     // a description of the run, with the planned faults
 	Replay      []Command       `json:"replay"`
 	Picture     string          `json:"picture,omitempty"`      // porcupine's HTML page
 	PictureFile string          `json:"picture_file,omitempty"` // its file name, if it is too large for the page
-	Died        *Death          `json:"died,omitempty"`         // set if the process ended without a result
+	Died        *Death          `json:"died,omitempty"`         // set if the run's process ended without a result
 
 	Likelihood *Likelihood `json:"likelihood,omitempty"` // set if the likelihood of the failure was measured
 }

@@ -6,8 +6,8 @@
 //
 //   - run.go: the input; build.go: its conversion.
 //   - data.go: the page's data, as JSON; likelihood.go: the probability of the failure over time.
-//   - events.go: processes, clocks and events of the trace; sample.go: the selection for long runs.
-//   - write.go, browser/: the page itself, written without any library.
+//   - events.go: processes, clocks and events of the trace; sample.go: the sampling of long runs.
+//   - write.go, browser/: the page itself, which uses no JavaScript library.
 //
 // The page must work offline as a local file, and be fast for a run of ten minutes with tens
 // of thousands of operations. So it is a single file, draws on a canvas, and limits the number of

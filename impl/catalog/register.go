@@ -24,9 +24,9 @@ const (
 )
 
 // Register applies a registration at a raft index and returns the affected nodes. It refuses the
-// registration, and changes nothing, if the node's name or ID is taken, or if a check names another node
-// or an unknown service.
-func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (touched []string, err error) {
+// registration, and changes nothing, if, for example, the name or ID belongs to another live node, or a check
+// names another node or an unknown service.
+func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (affected []string, err error) {
 	if r.Service != nil && r.Service.ID == "" {
 		s := *r.Service
 		s.ID = s.Service
@@ -35,11 +35,11 @@ func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (touched []str
 	if err := validate(tx, r); err != nil {
 		return nil, err
 	}
-	touched = []string{r.Node}
+	affected = []string{r.Node}
 	if _, renamed, err := conflictingNodes(tx, r); err != nil {
 		return nil, err
 	} else if renamed != nil {
-		touched = append(touched, renamed.Node)
+		affected = append(affected, renamed.Node)
 	}
 	if err := ensureNode(tx, index, r); err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (touched []str
 			return nil, err
 		}
 	}
-	return touched, nil
+	return affected, nil
 }
 
 // checksOf returns the checks of a registration, each with its node.
@@ -70,7 +70,7 @@ func checksOf(r api.RegisterRequest) []api.HealthCheck {
 }
 
 // validate returns the reason to refuse a registration, if there is one. Several commands share a
-// transaction, so this check precedes all changes.
+// transaction and one alone cannot be rolled back, so validate runs before any change.
 func validate(tx *store.Txn, r api.RegisterRequest) error {
 	holder, renamed, err := conflictingNodes(tx, r)
 	if err != nil {
@@ -111,7 +111,7 @@ func validate(tx *store.Txn, r api.RegisterRequest) error {
 	return nil
 }
 
-// sameName reports whether two names are equal ignoring case and have the same key. strings.EqualFold
+// sameName reports whether two names are equal ignoring case and have the same index key. strings.EqualFold
 // alone also matches letters whose lower-case forms differ, such as s and ſ.
 func sameName(a, b string) bool {
 	return strings.EqualFold(a, b) && bytes.Equal(encodeKey([]string{a}), encodeKey([]string{b}))
@@ -124,7 +124,7 @@ func (i *instance) removedWith(n *api.Node) bool {
 }
 
 // conflictingNodes returns holder, the node that has the registration's name, and renamed, the node that has
-// its ID (ignoring case) under another name. Either may be nil; renamed is nil if SkipNodeUpdate applies.
+// its ID (ignoring case) under another name. Either may be nil; with a holder and SkipNodeUpdate, renamed is nil.
 func conflictingNodes(tx *store.Txn, r api.RegisterRequest) (holder, renamed *api.Node, err error) {
 	if holder, err = first[api.Node](tx, nodes, "id", r.Node); err != nil {
 		return nil, nil, err
@@ -154,7 +154,7 @@ func checkNameFree(tx *store.Txn, name string, holder *api.Node) error {
 		holder.Node, holder.Address))
 }
 
-// Alive reports whether a node has a live agent, as far as gossip knows.
+// Alive reports whether a node has a live agent: its serfHealth check exists and is not critical.
 func Alive(tx *store.Txn, node string) (bool, error) {
 	serf, err := first[api.HealthCheck](tx, checks, "id", node, api.SerfCheckID)
 	return serf != nil && serf.Status != api.HealthCritical, err

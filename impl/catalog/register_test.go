@@ -115,7 +115,7 @@ func TestAgentReclaimsItsNodeName(t *testing.T) {
 	}
 	_, checks, err := catalog.ChecksOfNode(s.Read(), nil, "a1")
 	if err != nil || len(checks) != 2 {
-		t.Errorf("ChecksOfNode(a1) = %+v, %v; want the checks web and disk on a1", checks, err)
+		t.Errorf("ChecksOfNode(a1) = %+v, %v; want two checks", checks, err)
 	}
 }
 
@@ -150,7 +150,7 @@ func TestCheckNeedsItsNodeAndService(t *testing.T) {
 				t.Errorf("Register() = %v, want %s", err, c.want)
 			}
 			if index, all, err := catalog.AllInstances(tx, nil, nil); err != nil || index != 5 || len(all) != 1 {
-				t.Errorf("AllInstances() = %d, %+v, %v; want the old instance at index 5", index, all, err)
+				t.Errorf("AllInstances() = %d, %+v, %v; want index 5 and one instance", index, all, err)
 			}
 		})
 	}

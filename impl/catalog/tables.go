@@ -4,8 +4,8 @@
 // Lookups of node names, service names and IDs are case-insensitive; results preserve the case.
 //
 // Blocking queries wait on named raft indexes: one for each of the tables nodes, services and checks, and
-// one for each node and each service. The index of a service advances when one of its instances
-// changes, or the node or a check of an instance, so a change of one service does not wake the watchers of
+// one for each node and each service. The index of a service advances when one of its instances, or
+// an instance's node or checks, change. So a change of one service does not wake the watchers of
 // another existing one. When a service loses its last instance, its index is removed. Reads of a missing service
 // return the index serviceRemovals instead, which advances whenever a service disappears. Likewise, reads of a
 // missing node return the index nodeRemovals.
@@ -83,8 +83,8 @@ func nonUnique(name string, k key) *memdb.IndexSchema {
 	return &memdb.IndexSchema{Name: name, AllowMissing: true, Indexer: k}
 }
 
-// key returns the parts of a row's key. Each part is stored in lower case with a zero byte at its
-// end, so that the first parts form a prefix. No parts mean no key.
+// key returns the parts of a row's key. Each part is stored in lower case and terminated by a zero byte,
+// so that a prefix search matches whole leading parts. A row with no parts is left out of the index.
 type key func(row any) []string
 
 // FromObject implements memdb.SingleIndexer.

@@ -22,7 +22,7 @@ type target struct {
 // ApplyTxnOp applies a transaction's operation on a node, a service or a check at a raft index. It
 // returns the resulting row, if one remains, and the nodes that a set or check-and-set affects. After an
 // error the caller must abort the transaction.
-func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, touched []string, err error) {
+func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, affected []string, err error) {
 	var t target
 	verb, kind := "", ""
 	var casIndex uint64 // the ModifyIndex that a check-and-set expects
@@ -54,7 +54,7 @@ func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnRes
 		return nil, nil, refusal(t.description + " doesn't exist")
 	case verb == api.TxnGet:
 	case verb == api.TxnSet, verb == api.TxnCAS && !stale:
-		touched, err = t.set()
+		affected, err = t.set()
 	case verb == api.TxnDelete, verb == api.TxnDeleteCAS && t.exists && !stale:
 		return nil, nil, t.remove()
 	case verb == api.TxnCAS:
@@ -68,7 +68,7 @@ func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnRes
 		return nil, nil, err
 	}
 	r, err := t.result()
-	return []api.TxnResult{r}, touched, err
+	return []api.TxnResult{r}, affected, err
 }
 
 func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, error) {
@@ -79,7 +79,7 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 		}
 		return findByName()
 	}
-	lookup := findByName // as in Consul, writes find the node by name; only a get looks it up by ID
+	lookup := findByName // as in Consul, a check-and-set compares the ModifyIndex of the node with this name
 	if verb == api.TxnGet {
 		lookup = findByIDOrName
 	}

@@ -102,14 +102,14 @@ func removeCAS(tx *store.Txn, index uint64, e api.DirEntry) (bool, error) {
 func removeTree(tx *store.Txn, index uint64, prefix string) error {
 	deleted, err := tx.DeletePrefix(entries, prefix)
 	if err != nil {
-		return fmt.Errorf("kv: delete all of %q: %w", prefix, err)
+		return fmt.Errorf("kv: delete prefix %q: %w", prefix, err)
 	}
 	if !deleted {
 		return nil
 	}
 	// The new tombstone covers all tombstones under the prefix.
 	if _, err := tx.DeletePrefix(tombstones, prefix); err != nil {
-		return fmt.Errorf("kv: delete all of %q: %w", prefix, err)
+		return fmt.Errorf("kv: delete prefix %q: %w", prefix, err)
 	}
 	return putTombstone(tx, index, prefix)
 }
@@ -156,9 +156,9 @@ func List(tx *store.Txn, ws store.WatchSet, prefix string) (uint64, []*api.DirEn
 		found = append(found, e)
 		highest = max(highest, e.ModifyIndex)
 	}
-	table, err := tx.Index(entries, tombstones)
+	tableIndex, err := tx.Index(entries, tombstones)
 	if err != nil || prefix == "" {
-		return table, found, err
+		return tableIndex, found, err
 	}
 	deleted, err := deletedUnder(tx, prefix)
 	if err != nil {
@@ -167,7 +167,7 @@ func List(tx *store.Txn, ws store.WatchSet, prefix string) (uint64, []*api.DirEn
 	if highest = max(highest, deleted); highest != 0 {
 		return highest, found, nil
 	}
-	return table, found, nil
+	return tableIndex, found, nil
 }
 
 // deletedUnder returns the highest index of the tombstones under a prefix, or 0 if there are none.

@@ -1,6 +1,6 @@
 package detrt
 
-// GoVersions is the oldest supported Go release.
+// GoVersions is the oldest supported major release of Go.
 //
 // Deprecated: [Patches] reports whether a release is supported.
 const GoVersions = "go1.26"

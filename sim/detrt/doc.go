@@ -1,9 +1,9 @@
-// Package detrt makes the Go runtime deterministic, and gives access to its additional functions.
+// Package detrt makes the Go runtime deterministic, and gives access to the functions that it adds to the runtime.
 //
 // A simulation is one testing/synctest bubble: goroutines on virtual time, which jumps ahead when
-// all of them wait. Stock Go leaves much of such a run to chance: the next runnable goroutine, the
+// all are blocked. In stock Go much of such a run is nondeterministic: the next runnable goroutine, the
 // ready case that a select takes, the start of a map iteration, the results of crypto/rand, the
-// moments of garbage collections, the addresses of objects. The patches of this package make each
+// timing of garbage collections, the addresses of objects. The patches of this package make each
 // of these deterministic, given a seed. They are source replacements that sim/launch applies through `go build
 // -overlay`, together with the build tag tribune_sim. [Patches] lists them, each with its
 // reason. Most are short calls to functions in the files runtime_*.go.txt, which are added to package

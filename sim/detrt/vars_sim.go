@@ -28,7 +28,7 @@ func SetVariables(v Variables) {
 	for i := range unchanged {
 		unchanged[i] = true
 	}
-	// Split the pieces at page boundaries. offsets has the offset of each part in a process's private copy.
+	// Split the pieces at page boundaries. offsets has the offset of each new piece in a process's private copy.
 	var addrs, sizes, offsets []uintptr
 	var end uintptr
 	for _, p := range v.Pieces {
@@ -71,9 +71,9 @@ func SetVariables(v Variables) {
 func InitProcess(program int) { simInitProcess(program) }
 
 // Init initializes those packages of a program that InitProcess and earlier calls have not initialized in
-// the running process.
+// the running node's process.
 func Init(program int) { simInit(program) }
 
-// NoVariables declares that the running goroutine uses none of the variables of SetVariables. Then its
-// turns do not cost an exchange of variables.
+// NoVariables declares that the running goroutine uses none of the variables of SetVariables. The runtime
+// then does not swap the variables when it switches to that goroutine.
 func NoVariables() { simNoVariables() }

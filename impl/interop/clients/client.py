@@ -1,6 +1,6 @@
-"""Uses an agent through python-consul, as its documentation does. Argument: the port of the HTTP API.
+"""Tests an agent through python-consul, with the calls that it documents. Argument: the port of the HTTP API.
 
-This release sends some writes as GET, which Consul has rejected since 1.0; those calls are omitted.
+Debian's release of the library sends some writes as GET, which Consul has rejected since 1.0; those calls are omitted.
 """
 import os
 import sys
@@ -9,7 +9,7 @@ import time
 import consul
 
 env, tls = os.environ, {}
-# This release leaves its token out of some requests, and puts it into an unknown field of others.
+# The library leaves its token out of some requests, and puts it into an unknown field of others.
 token = env.pop("CONSUL_HTTP_TOKEN", None)
 if "CONSUL_CACERT" in env:
     tls = dict(scheme="https", verify=env["CONSUL_CACERT"],

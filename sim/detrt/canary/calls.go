@@ -27,7 +27,7 @@ func callCanaries() []canary {
 }
 
 // systemCalls has a node make system calls through patched functions of package syscall. The node's kernel
-// gives most calls the same response, which no real machine would. The last call ends the process.
+// returns 7 and EPROTO for most calls, which a real kernel would not. The last call ends the process.
 func systemCalls(out io.Writer) {
 	n := detrt.NewNode("n", 1)
 	n.SetKernel(func(c detrt.Call) (uintptr, syscall.Errno) {
@@ -111,13 +111,13 @@ func polls(out io.Writer) {
 	time.Sleep(time.Second)
 }
 
-// Each node has its own counter and gate.
+// Each node has its own copy of these variables.
 var (
-	counter int
-	gate    sync.Mutex
+	counter   int
+	counterMu sync.Mutex
 )
 
-// perNodeVariables has each node increment its own copy of counter while it holds its own copy of gate.
+// perNodeVariables has each node increment its own copy of counter while it holds its own copy of counterMu.
 func perNodeVariables(out io.Writer) {
 	for i := range 3 {
 		n := detrt.NewNode(fmt.Sprint(i), uint64(i))
@@ -125,8 +125,8 @@ func perNodeVariables(out io.Writer) {
 			detrt.InitProcess(0)
 			for range 2 {
 				go func() {
-					gate.Lock()
-					defer gate.Unlock()
+					counterMu.Lock()
+					defer counterMu.Unlock()
 					counter++
 					time.Sleep(time.Duration(i+1) * time.Second)
 					fmt.Fprintln(out, i, counter, detrt.Now().Unix())
@@ -135,7 +135,7 @@ func perNodeVariables(out io.Writer) {
 		})
 	}
 	time.Sleep(time.Minute)
-	fmt.Fprintln(out, "the world has counted", counter)
+	fmt.Fprintln(out, "counter outside the nodes:", counter)
 }
 
 // signals has two nodes handle, ignore and reset signals. One signal is simulated, and another is sent to the real
