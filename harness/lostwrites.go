@@ -97,7 +97,8 @@ type conflicts struct {
 }
 
 // explains reports whether conflict resolution can explain why c.read does not show c.write: another node received a
-// deletion, or a write that c.read shows, which may have been replicated to this node only after c.write.
+// deletion or, unless the key is a list, a write that c.read shows, and it may have been replicated to this node only
+// after c.write.
 func (f *conflicts) explains(c comparison) bool {
 	if f.scan(); len(f.replicated) == 0 {
 		return false // there is no sign that the nodes replicate
@@ -183,8 +184,8 @@ func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 	return nil
 }
 
-// lastWrite returns the write that a read must show: the last one to its key on its node that was accepted. certain is
-// false if there is none, if it is a deletion, or if another write could have replaced it.
+// lastWrite returns the write that a read must show: the last one to its key that its node accepted before the read.
+// certain is false if there is none, if it is a deletion, or if another write could have replaced it.
 func lastWrite(r linearizability.Op, history []linearizability.Op) (last linearizability.Op, certain bool) {
 	for _, w := range history {
 		if w.Key == r.Key && !isRead(w) && accepted(w) && w.ServedBy == r.ServedBy &&

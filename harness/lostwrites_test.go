@@ -63,11 +63,11 @@ func TestLostWrites(t *testing.T) {
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), deleteChild, noteOp("GET", "a", "[]", ok)}, ""},
 		"always in another form": {slices.Repeat([]linearizability.Op{
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "1 note", ok)}, minComparisons), "no read shows a value"},
-		"wrong path": {[]linearizability.Op{
+		"every read gets 404": {[]linearizability.Op{
 			noteOp("GET", "a", "404", ok), noteOp("GET", "a", "404", ok)}, "no request is accepted"},
-		"wrong values": {[]linearizability.Op{
+		"every write is rejected": {[]linearizability.Op{
 			noteOp("GET", "a", "[]", ok), rejected}, "no write is accepted"},
-		"nothing": {nil, ""},
+		"empty history": {nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for i := range c.history {

@@ -100,14 +100,14 @@ func callsInTheWorld(in []byte, out io.Writer) {
 	_, _ = io.WriteString(out, text)
 }
 
-// mustDo ends a child process if a setup step fails.
+// mustDo panics if err is not nil, which ends the child process.
 func mustDo(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// runBatch runs each sequence in a directory of its own, and returns the transcript.
+// runBatch runs each sequence in a directory of its own, until the first difference, and returns the transcript.
 func runBatch(in []byte) string {
 	var b batch
 	mustDo(json.Unmarshal(in, &b))
@@ -128,7 +128,7 @@ func runBatch(in []byte) string {
 }
 
 // sequence generates random system calls and records their results. A call may depend on earlier results: the
-// sequence stops at the first difference, so both systems have seen the same ones.
+// sequence stops at the first difference, so both systems have seen the same results.
 type sequence struct {
 	*rand.Rand
 	fds     []int // descriptors by slot, since their numbers differ between the two systems; -1: none
@@ -177,7 +177,7 @@ func (s *sequence) matchesWorld(line string) bool {
 	return s.world == nil || len(s.lines) < len(s.world) && s.world[len(s.lines)] == line
 }
 
-// logf adds a line to the transcript.
+// logf adds a line to the transcript, unless an earlier line differed.
 func (s *sequence) logf(format string, args ...any) {
 	for i, a := range args {
 		if e, ok := a.(syscall.Errno); ok {

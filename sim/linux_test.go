@@ -19,8 +19,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// programs are ordinary programs. Each must print the same text in the simulated world and on
-// Linux.
+// programs returns the test programs by name. Each must print the same text in the simulated world and on Linux.
 func programs() map[string]func() {
 	return map[string]func(){
 		"files": files, "directories": directories, "descriptors": descriptors, "locks": fileLocks,

@@ -8,12 +8,12 @@ import (
 	"tribune/sim/trace"
 )
 
-// handler records the log lines of a node in the trace. It stamps them with the world's time, not with the
-// node's clock.
+// handler records the log lines of a node in the trace; lines below Options.LogLevel go only to observers. It
+// stamps them with the world's time, not with the node's clock.
 type handler struct {
-	node   *Node
-	prefix string // attributes from WithAttrs
-	group  string
+	node  *Node
+	attrs string // formatted attributes from WithAttrs
+	group string
 }
 
 func (h *handler) Enabled(_ context.Context, l slog.Level) bool {
@@ -22,7 +22,7 @@ func (h *handler) Enabled(_ context.Context, l slog.Level) bool {
 
 func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	var b strings.Builder
-	b.WriteString(r.Level.String() + " " + r.Message + h.prefix)
+	b.WriteString(r.Level.String() + " " + r.Message + h.attrs)
 	r.Attrs(func(a slog.Attr) bool {
 		b.WriteString(h.attr(a))
 		return true
@@ -43,7 +43,7 @@ func (h *handler) attr(a slog.Attr) string {
 func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	c := *h
 	for _, a := range attrs {
-		c.prefix += h.attr(a)
+		c.attrs += h.attr(a)
 	}
 	return &c
 }

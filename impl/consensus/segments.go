@@ -82,11 +82,11 @@ func readWritten(f *os.File) ([]byte, error) {
 	buffer := make([]byte, min(info.Size(), step))
 	for end > 0 {
 		begin := (end - 1) / step * step
-		part := buffer[:end-begin]
-		if err := readAt(f, part, begin); err != nil {
+		chunk := buffer[:end-begin]
+		if err := readAt(f, chunk, begin); err != nil {
 			return nil, err
 		}
-		if bytes.Count(part, []byte{0}) < len(part) {
+		if bytes.Count(chunk, []byte{0}) < len(chunk) {
 			break
 		}
 		end = begin
@@ -106,14 +106,14 @@ func readAt(f *os.File, b []byte, offset int64) error {
 // ends a batch; in place of a length it holds the CRC-32C of all data since the previous commit
 // frame.
 const (
-	segmentHeader = 32
-	frameHeader   = 8
+	segmentHeader = 32 // size in bytes
+	frameHeader   = 8  // size in bytes
 	entryFrame    = 1
 	indexFrame    = 2
 	commitFrame   = 3
 )
 
-// batch is a run of frames up to a commit frame, or several such runs.
+// batch is a sequence of frames that ends with a commit frame. scan merges consecutive batches into one.
 type batch struct {
 	end     int    // offset of the first byte after the batch
 	entries uint64 // number of entry frames
@@ -142,9 +142,9 @@ func readBatch(b []byte, start, offset int) (batch, bool) {
 	return batch{}, false
 }
 
-// scan reads a segment and returns its complete batches. An incomplete last batch was interrupted
-// by a crash, since each batch is durable before the next one begins. Any other incomplete batch is
-// damage. Damage to the last batch looks the same as a crash.
+// scan reads a segment and returns its complete batches, merged into one. Each batch is durable before the
+// next one begins, so a crash can interrupt only the last. If valid entries follow an incomplete batch, scan
+// reports corruption. Corruption of the last batch looks the same as a crash.
 func scan(b []byte) (batch, error) {
 	var complete batch
 	b = b[:min(len(b), len(bytes.TrimRight(b, "\x00"))+frameHeader)] // a checksum may end in zeros

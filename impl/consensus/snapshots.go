@@ -161,7 +161,8 @@ func (sink *snapshotSink) write() error {
 	return sink.file.Close()
 }
 
-// rename gives the snapshot its final name.
+// rename gives the snapshot its final name, unless it is a local snapshot that was superseded. For a local
+// snapshot, renameMu stays locked until localSnapshot.Release.
 func (sink *snapshotSink) rename() error {
 	s := sink.store
 	s.renameMu.Lock()
@@ -275,7 +276,7 @@ type snapshotReader struct {
 	index uint64 // index of the snapshot's last entry
 }
 
-// checkSnapshot returns the metadata of a snapshot and the offset of its state.
+// checkSnapshot verifies a snapshot file, and returns its metadata and the offset of its state.
 func checkSnapshot(f *os.File) (*raft.SnapshotMeta, int64, error) {
 	info, err := f.Stat()
 	if err != nil {

@@ -24,9 +24,9 @@ func IsDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// CheckFreeSpace writes a probe file, and returns an error if that fails; IsDiskFull reports whether the disk is
-// full. The error of a failed log write may hide that cause: raft-wal creates its next segment in the background,
-// and its caller then gets a different error.
+// CheckFreeSpace writes a probe file, and returns an error if that fails. Pass the error to IsDiskFull to detect a
+// full disk. The error of a failed log write does not always show that cause: if raft-wal fails to create its next
+// segment in the background, the next write gets a different error.
 func (n *Node) CheckFreeSpace() (err error) {
 	name := path.Join(n.config.Dir, spaceProbeFile)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

@@ -47,20 +47,20 @@ func redirectAll() error {
 // code in that page, and CPUs may have cached its instructions.
 func redirect(from, to uintptr) error {
 	const page, maxJumpSize = 4096, 8
-	first := from &^ (page - 1)
-	size := int(from+maxJumpSize-first+page-1) &^ (page - 1)
+	pageStart := from &^ (page - 1)
+	size := int(from+maxJumpSize-pageStart+page-1) &^ (page - 1)
 	patched, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
 	if err != nil {
 		return err
 	}
-	copy(patched, unsafe.Slice(*(**byte)(unsafe.Pointer(&first)), size))
-	copy(patched[from-first:], jump(from, to))
+	copy(patched, unsafe.Slice(*(**byte)(unsafe.Pointer(&pageStart)), size))
+	copy(patched[from-pageStart:], jump(from, to))
 	if err := syscall.Mprotect(patched, syscall.PROT_READ|syscall.PROT_EXEC); err != nil {
 		return err
 	}
 	const mayMove, fixed = 1, 2 // flags of mremap, which the x/sys of a program under test may lack
 	_, _, errno := syscall.Syscall6(syscall.SYS_MREMAP, uintptr(unsafe.Pointer(&patched[0])), uintptr(size),
-		uintptr(size), mayMove|fixed, first, 0)
+		uintptr(size), mayMove|fixed, pageStart, 0)
 	if errno != 0 {
 		return errno
 	}

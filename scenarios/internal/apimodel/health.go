@@ -200,7 +200,7 @@ func (r catalogRead) makeEffective(s state, checks []check) {
 	}
 }
 
-// nodeServices reads a node by its name or its ID.
+// nodeServices reads the node whose name or ID is r.name, with its services.
 func (r catalogRead) nodeServices(s state) response {
 	n, found := s.nodes[fold(r.name)]
 	if !found {

@@ -37,19 +37,19 @@ func (m message) canonical(text []byte) string {
 }
 
 const (
-	opaqueField   = "Hash"  // an ACL object's hash, which is ignored because the algorithm is not documented
+	hashField     = "Hash"  // an ACL object's hash, which is ignored because the algorithm is not documented
 	shuffledField = "Nodes" // a prepared query's result, which is sorted because the server shuffles it
 )
 
-// prune removes opaqueField and the zero or empty fields from a JSON value, sorts shuffledField, and reports whether
-// the value is then empty itself. It distinguishes struct fields from map keys by their first letter: only fields are
-// capitalized.
+// prune removes hashField and the zero or empty fields from a JSON value, replaces zero or empty map values with null,
+// and sorts shuffledField. It reports whether the value is then zero or empty itself. It takes capitalized keys for
+// struct fields, and other keys for map keys.
 func prune(v any) (empty bool) {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, value := range v {
 			switch empty, isField := prune(value), key != "" && unicode.IsUpper(rune(key[0])); {
-			case empty && isField, key == opaqueField:
+			case empty && isField, key == hashField:
 				delete(v, key)
 			case empty:
 				v[key] = nil
