@@ -33,14 +33,14 @@ const (
 
 func serverAddress(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 2, 0, byte(i + 1)}) }
 
-// stream connects raft to the simulated network.
-type stream struct {
+// streamLayer connects raft to the simulated network.
+type streamLayer struct {
 	net.Listener
 	network host.Network
 }
 
 // Dial implements raft.StreamLayer.
-func (s stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (s streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return s.network.Dial(ctx, "tcp", string(address))
@@ -65,7 +65,7 @@ func (g *group) start(i int, bootstrap bool) {
 		}
 		logger := hclog.NewNullLogger()
 		transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream: stream{listener, h.Network()}, MaxPool: 3, Timeout: g.timeout, Logger: logger,
+			Stream: streamLayer{listener, h.Network()}, MaxPool: 3, Timeout: g.timeout, Logger: logger,
 		})
 		c := raft.DefaultConfig()
 		c.LocalID = raft.ServerID(n.Name())

@@ -35,8 +35,8 @@ func reportElections(r *Results) paper.Section {
 			mean("3"), mean("5"), 1+1./3, 1+1./5)},
 		Method: []string{
 			"The leader of a group of hashicorp/raft is killed, and the time until the next one is elected is measured, in " +
-				"units of the election timeout T (1 s by default; Consul's default is 5 s). Messages take a quarter of a " +
-				"millisecond, and the log is in memory.",
+				"units of the election timeout T (1 s by default; Consul's default is 5 s). Messages take about a quarter " +
+				"of a millisecond, and the log is in memory.",
 			"In the Raft paper each heartbeat restarts a follower's timer, so that the first of s followers becomes a " +
 				"candidate after T (1 + 1/(s+1)) on average. In hashicorp/raft the timer fires every T to 2T regardless of " +
 				"heartbeats, and a follower that still has a leader refuses its vote. So the group waits until a " +
@@ -50,7 +50,7 @@ func reportElections(r *Results) paper.Section {
 	}
 	f := paper.Figure{
 		Name: "election-distribution", Title: "Time without a leader", X: "time since the leader's death (T)",
-		Y:       "share of elections completed",
+		Y:       "fraction of elections completed",
 		Caption: "Measured (solid) and sampled from the model of hashicorp/raft (dashed).",
 	}
 	for i, servers := range []int{3, 5} {

@@ -90,7 +90,7 @@ func (r *Results) Pooled(name, series string) []float64 {
 	return values
 }
 
-// quantile returns a quantile of values in any order.
+// quantile returns the p-quantile of values, which need not be sorted.
 func quantile(p float64, values []float64) float64 {
 	return stat.Quantile(p, stat.LinInterp, slices.Sorted(slices.Values(values)), nil)
 }

@@ -14,9 +14,9 @@ func validateCommand() command {
 	return command{
 		usage:    "[options] FILE-OR-DIRECTORY...",
 		synopsis: "Validates configuration files and directories",
-		about: "Reads configuration files and directories as an agent would and reports their errors,\n" +
-			"including those in definitions of services and checks. The exit status is 0 if\nan agent could " +
-			"run with them.",
+		about: "Reads configuration files and directories as an agent would and reports their\n" +
+			"errors, including those in definitions of services and checks. The exit status\n" +
+			"is 0 if it finds none.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			format := f.String("config-format", "", "`FORMAT` of all files, json or hcl, regardless of their names")

@@ -43,7 +43,7 @@ func TestLogOrderDecidesRevocation(t *testing.T) {
 		}
 		responses := f.ApplyBatch(logs)
 		if err, _ := responses[4].(error); fault.Of(err) != fault.Denied {
-			t.Errorf("%s: Apply() of a write after the revocation = %v, want a denial", name, responses[4])
+			t.Errorf("%s: response to a write after the revocation = %v, want a denial", name, responses[4])
 		}
 		_, entry, err := kv.Get(f.Store().Read(), nil, "a")
 		if want := (api.RaftIndex{CreateIndex: 2, ModifyIndex: 3}); err != nil || entry == nil || entry.RaftIndex != want {

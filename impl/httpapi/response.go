@@ -27,7 +27,7 @@ const (
 // indent is the indentation of pretty JSON for each level.
 const indent = "    "
 
-// writeJSON sends a value as JSON, indented if requested.
+// writeJSON sends a value as JSON, indented if s.Pretty is set or the request has ?pretty.
 func (s *server) writeJSON(w http.ResponseWriter, r *http.Request, v any) {
 	resp, ok := v.(statusResponse)
 	if !ok {

@@ -4,8 +4,8 @@ import "math"
 
 // Wilson returns the 95 % score interval for a probability, given the number of successes in independent trials
 // (E. B. Wilson: Probable inference, the law of succession, and statistical inference, JASA 22, 1927, pages 209
-// to 212). Unlike the normal approximation, it is valid for few trials and for rates near 0
-// and 1. For no trials it is 0 to 1.
+// to 212). Unlike the normal approximation, it is valid for few trials and for rates near 0 and 1.
+// For no trials it is 0 to 1.
 func Wilson(successes, trials int) (low, high float64) {
 	if trials <= 0 {
 		return 0, 1

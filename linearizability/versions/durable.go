@@ -45,7 +45,7 @@ func Durable(history []linearizability.Op) Durability {
 }
 
 // OfTransactions splits transactions into operations on single keys, to be checked with other
-// operations. It keeps only a transaction's last write to each key. It leaves out failed and refused
+// operations. It keeps only a transaction's last write to each key. It leaves out failed and rolled-back
 // transactions, check steps, reads without a response, and reads of a transaction's own writes.
 func OfTransactions(history []linearizability.Txn) []linearizability.Op {
 	var all []linearizability.Op

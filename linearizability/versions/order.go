@@ -68,14 +68,14 @@ func checkMonotonic(name string, reads []linearizability.Op) []string {
 	var violations []string
 	bound := lowerBound{}
 	next := 0
-	absent := map[linearizability.Op]uint64{} // the lower bound at the call of a read that found nothing
+	boundAtCall := map[linearizability.Op]uint64{} // for each read that found no entry
 	for _, o := range started {
 		for ; next < len(ended) && ended[next].Return < o.Call; next++ {
-			bound = bound.advance(ended[next], absent)
+			bound = bound.advance(ended[next], boundAtCall)
 		}
 		switch {
 		case !o.Found:
-			absent[o] = bound.version
+			boundAtCall[o] = bound.version
 		case o.SeenAt < bound.version, o.SeenAt == bound.version && bound.deleted:
 			violations = append(violations, fmt.Sprintf("%s went back: client %d read %s at %v, and client %d had read %s at %v",
 				name, o.Client, describeRead(o), o.Call, bound.read.Client, describeRead(bound.read),
@@ -86,10 +86,10 @@ func checkMonotonic(name string, reads []linearizability.Op) []string {
 }
 
 // advance returns the lower bound after a read has ended.
-func (b lowerBound) advance(o linearizability.Op, absent map[linearizability.Op]uint64) lowerBound {
+func (b lowerBound) advance(o linearizability.Op, boundAtCall map[linearizability.Op]uint64) lowerBound {
 	version := o.SeenAt
 	if !o.Found {
-		version = absent[o]
+		version = boundAtCall[o]
 	}
 	if version > b.version || version == b.version && !o.Found && !b.deleted {
 		return lowerBound{version, !o.Found, o}

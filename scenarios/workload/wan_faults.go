@@ -45,15 +45,16 @@ func (l faultLog) federationTime() time.Duration {
 }
 
 // datacenterHealthy reports whether a datacenter has started, and has had time to recover from the faults inside it.
+// It is always false in a scenario without timing guarantees (see hasWANBounds).
 func (l faultLog) datacenterHealthy(dc int, call time.Duration) bool {
 	started := call >= l.startupTime()
 	if dc > 0 && l.scenario.HasACLs() {
 		started = call >= l.federationTime() && l.replicaReady()
 	}
 	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
-		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
-		everywhere := f.Kind == "loss" // assume that packet loss affects all datacenters, as it does without a target
-		return !f.BetweenSites() && (inside || everywhere) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)
+		targeted := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
+		global := f.Kind == "loss" // assume that packet loss affects all datacenters, as it does without a target
+		return !f.BetweenSites() && (targeted || global) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)
 	})
 }
 
@@ -73,7 +74,7 @@ func (l faultLog) healthy(r route, call time.Duration) bool {
 		})
 }
 
-// dead reports whether a request on a route must fail quickly.
+// dead reports whether a route's link has been cut, or its destination has been down, for at least linkSettleTime.
 func (l faultLog) dead(r route, call time.Duration) bool {
 	return slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		cut := r.crosses(f) && f.Kind == "partition" && f.Protocol != "udp"

@@ -10,8 +10,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// cutLink returns the fault log of a run in which the link between dc1 and dc2 is cut from 20 s to until, or for good
-// if until is 0. From dc1, dc2 is nearer than dc3.
+// cutLink returns the fault log of a run in which the link between dc1 and dc2 is cut from 20 s to until, or
+// permanently if until is 0. From dc1, dc2 is nearer than dc3.
 func cutLink(until time.Duration) faultLog {
 	s := spec.Defaults()
 	s.Datacenters = []spec.Datacenter{{Region: "us-east-1"}, {Region: "eu-west-1"}, {Region: "ap-south-1"}}
@@ -27,7 +27,7 @@ func lateFederation() faultLog {
 func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
 	return func(r *run) {
 		o := linearizability.Op{Call: call, Return: call + took, Outcome: linearizability.Unknown}
-		o.Error = "called at " + call.String() // the world drops a violation with the text of an earlier one
+		o.Error = "called at " + call.String() // the world ignores a violation that repeats an earlier text
 		(&wan{shared: r.shared}).checkResponse(log, route{0, to}, o)
 	}
 }

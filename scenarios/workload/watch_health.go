@@ -24,7 +24,7 @@ type healthWatcher struct {
 	started  time.Duration
 	index    uint64
 	critical bool // whether the job's check was critical in the last response
-	known    bool // there was a response
+	known    bool // a query has succeeded
 }
 
 // healthWait is the time for which the blocking queries of health watchers wait.
@@ -57,7 +57,7 @@ func (w *healthWatchers) clients() (all []*client) {
 	return all
 }
 
-// iterate waits for the checks to change.
+// iterate sends one blocking query for the job's critical checks, and records the result.
 func (h *healthWatcher) iterate(ctx context.Context) error {
 	q := &api.QueryOptions{WaitIndex: h.index, WaitTime: h.wait,
 		Filter: fmt.Sprintf(`Status == "critical" and Node == %q`, h.agent)}
@@ -75,8 +75,8 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 	return nil
 }
 
-// mismatch describes how the watcher's view is wrong, or returns "". It is wrong if there was no response, or if it
-// differs from a state that the job has had for longer than maxLag, on a running agent.
+// mismatch describes how the watcher's view is wrong, or returns "". It is wrong if no query has succeeded, or if the
+// agent is running and the view does not reflect a change of the job that is more than maxLag old.
 func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 	if !h.known {
 		return fmt.Sprintf("%s has watched the service job on %s since %v without a successful response",
@@ -91,8 +91,8 @@ func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 		h.critical, changed, m.JobUp)
 }
 
-// checkTimely reports watchers that did not see a change in time. A watcher without any response gets one extra
-// client timeout, since the first server that it tries may be unresponsive.
+// checkTimely reports watchers that did not see a change in time. For its first successful query a watcher gets an
+// extra client timeout, since the first server that it tries may be unresponsive.
 func (w *healthWatchers) checkTimely(now time.Duration) {
 	for _, h := range w.all {
 		if !h.known && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {

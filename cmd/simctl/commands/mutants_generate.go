@@ -185,7 +185,7 @@ func (c *Console) runGenerated(ctx context.Context, o mutantsOptions, names []st
 		return launch.Build(launch.Options{Package: simctlPackage, Patches: mutate.Schemata(all),
 			Progress: progress.New(c.Err)})
 	})
-	m := &scoring.Measurement{All: all, Journal: journal, Bound: o.bound, Parallel: o.parallel,
+	m := &scoring.Measurement{All: all, Journal: journal, MaxRuns: o.bound, Parallel: o.parallel,
 		Executor: scoring.Processes{Binary: build, Mutants: len(all)}}
 	err = c.score(ctx, o, m, runs, wanted, len(names) == 0)
 	if ctx.Err() != nil {

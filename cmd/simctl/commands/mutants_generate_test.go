@@ -83,7 +83,7 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 	}
 	defer func() { _ = journal.Close() }()
 	var out strings.Builder
-	m := &scoring.Measurement{All: all, Executor: evenCatcher{len(all)}, Journal: journal, Bound: o.bound, Parallel: 2}
+	m := &scoring.Measurement{All: all, Executor: evenCatcher{len(all)}, Journal: journal, MaxRuns: o.bound, Parallel: 2}
 	err = (&Console{Out: &out, Err: io.Discard}).score(t.Context(), o, m, runs, all[:3], true)
 	if !errors.Is(err, errFailed) {
 		t.Errorf("score() = %v, want errFailed for the storms that fail without a mutant", err)

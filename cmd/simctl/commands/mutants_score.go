@@ -40,7 +40,7 @@ type scorePrinter struct {
 // newScorePrinter prints the heading, and sets m.Ran to update the progress line.
 func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []mutate.Mutant) *scorePrinter {
 	p := &scorePrinter{Console: c, line: progress.New(c.Err), equivalent: mutants.Equivalent(), wanted: wanted,
-		bound: m.Bound, unit: "runs without a mutant", total: runs}
+		bound: m.MaxRuns, unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
 		p.width = max(p.width, len(m.Name))
 	}

@@ -8,7 +8,7 @@ import (
 	"tribune/cmd/simctl/internal/mutate"
 )
 
-// choose returns at most m.Bound of the runs in which mutant n could make a difference, the most promising first.
+// choose returns at most m.MaxRuns of the runs in which mutant n could make a difference, the most promising first.
 //
 // Nearly every run executes some code of a feature of the agent, but only a few check that feature. Those few tend to
 // reach nearby code that others do not, so a run's [rank] includes the rare code that it reaches in the mutant's file.
@@ -17,7 +17,7 @@ func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 	candidates = slices.Clone(candidates)
 	rarities := m.rarities(m.All[n].File)
 	var chosen []baseline
-	for len(chosen) < m.Bound && len(candidates) > 0 {
+	for len(chosen) < m.MaxRuns && len(candidates) > 0 {
 		ranks := make([]rank, len(candidates))
 		for i, b := range candidates {
 			ranks[i] = rank{

@@ -8,7 +8,7 @@ import (
 )
 
 func TestChoosePrefersRunsThatReachRareCodeInTheFile(t *testing.T) {
-	m := Measurement{Bound: 4}
+	m := Measurement{MaxRuns: 4}
 	for _, file := range []string{"wan.go", "wan.go", "wan.go", "wan.go", "kv.go"} {
 		m.All = append(m.All, mutate.Mutant{File: file})
 	}

@@ -2,8 +2,8 @@
 //
 // A baseline executes each run once without a mutant, and counts how often each mutant could have changed what
 // the code does. Since runs are deterministic, the mutant cannot change a run with a count of zero. Such runs are
-// skipped, as are those that fail without a mutant. Up to a bound, the others are tried with the mutant, the most
-// promising first, until one catches it.
+// skipped, as are those that fail without a mutant. A limited number of the others are tried with the mutant, the most
+// promising first, until one catches it or hangs.
 package scoring
 
 import (
@@ -64,7 +64,7 @@ type Measurement struct {
 	All      []mutate.Mutant // the mutants in the executor's binary, indexed by number
 	Executor Executor
 	Journal  *Journal // runs found in the journal are not repeated
-	Bound    int      // maximum number of runs for a mutant
+	MaxRuns  int      // maximum number of runs for a mutant
 	Parallel int      // maximum number of concurrent runs
 	// Ran is called after each run that was not found in the journal. Calls may be concurrent.
 	Ran func()

@@ -89,7 +89,7 @@ func measure(t *testing.T, f *fake, dir string, parallel int) ([]string, error) 
 		t.Fatal(err)
 	}
 	defer func() { _ = journal.Close() }()
-	m := Measurement{Executor: f, Journal: journal, Bound: 3, Parallel: parallel, Ran: func() {}}
+	m := Measurement{Executor: f, Journal: journal, MaxRuns: 3, Parallel: parallel, Ran: func() {}}
 	for n := range 6 {
 		m.All = append(m.All, mutate.Mutant{Name: fmt.Sprint(n)})
 	}
