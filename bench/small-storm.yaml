@@ -1,5 +1,5 @@
 about: >
-  Random faults in a cluster of three servers with a few KV clients. Short runs, for comparing search strategies.
+  Short runs of three servers and a few KV clients, for comparing search strategies. The search adds random faults.
 topology: {servers: 3, clients: 3}
 workload: {rate: 20, keys: 2}
 disk: {sync: 5ms}

@@ -21,7 +21,7 @@ func exitOnSignal(ctx context.Context) error {
 	signal.Notify(c, syscall.SIGTERM, os.Interrupt)
 	select {
 	case <-c:
-		time.Sleep(time.Second) // the time of a graceful shutdown
+		time.Sleep(time.Second) // simulate a graceful shutdown
 		return errSignaled
 	case <-ctx.Done():
 		return ctx.Err()

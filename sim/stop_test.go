@@ -26,8 +26,8 @@ func recordRun(in []byte, out io.Writer) {
 	}
 }
 
-// stopRun runs the same world as recordRun, stops it after the event given in the input, and writes the time, the
-// number of events and the fingerprint.
+// stopRun runs the same world as recordRun, stops it, and writes the time, the number of events and the fingerprint.
+// The input holds the seed, Stop.Event and Stop.After.
 func stopRun(in []byte, out io.Writer) {
 	recording := trace.NewRecording(nil, recentEvents)
 	var w *sim.World

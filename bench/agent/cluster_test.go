@@ -147,8 +147,8 @@ func (m *member) get(path string) error {
 	return err
 }
 
-// checkLeader fails a benchmark if the leader has changed, as can happen on an overloaded machine. The
-// results would then include the forwarding of requests.
+// checkLeader fails a benchmark if c.leader is no longer the leader, as can happen on an overloaded machine.
+// The results would then include the forwarding of requests.
 func (c cluster) checkLeader(b *testing.B) {
 	b.Helper()
 	if !c.leader.Server().Raft().IsLeader() {

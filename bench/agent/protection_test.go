@@ -142,7 +142,8 @@ func compare(b *testing.B, baseline, protected operation) {
 func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.CertPool) []operation {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 64}
 	b.Cleanup(transport.CloseIdleConnections)
-	// send fails on a denied or filtered response, which would be cheaper than a complete one.
+	// send returns a function that sends a request. A denied or filtered response is an error, since it is
+	// cheaper than a complete one.
 	send := func(m *member, method, path, body string) func(int) error {
 		url := "http://" + m.HTTPAddr() + path
 		if scheme == "https" {
@@ -189,7 +190,7 @@ func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.Cert
 	return ops
 }
 
-// lookup returns an operation that sends m a DNS query for the A records of name.
+// lookup returns a function that sends m a DNS query for the A records of name.
 func lookup(b *testing.B, m *member, name string) func(int) error {
 	conn, err := dns.Dial("udp", m.dns)
 	if err != nil {

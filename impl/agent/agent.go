@@ -199,7 +199,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if err := a.listenHTTPS(); err != nil {
 		return err
 	}
-	address, err := a.advertise()
+	address, err := a.advertiseAddr()
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,8 @@ import (
 	"sync"
 )
 
-// listenHTTPS opens the addresses of the HTTP API with TLS, if there are any.
+// listenHTTPS does nothing unless HTTPS is enabled. It opens the HTTPS listeners and, if there is no plain HTTP one,
+// a pipeListener.
 func (a *Agent) listenHTTPS() error {
 	c := a.config
 	if !c.ServesHTTPS() {

@@ -52,9 +52,9 @@ func (a *Agent) resolveNodeID() (generated bool, err error) {
 	return generated, system.ReplaceFile(file, []byte(a.config.NodeID+"\n"))
 }
 
-// advertise returns the address to advertise to other agents: advertise_addr, else bind_addr, else the
-// machine's only suitable address. A wildcard counts as unset, but selects the IP version.
-func (a *Agent) advertise() (netip.Addr, error) {
+// advertiseAddr returns the address to advertise to other agents: advertise_addr, else bind_addr, else the
+// only result of advertiseCandidates. A wildcard counts as unset, but selects the address family.
+func (a *Agent) advertiseAddr() (netip.Addr, error) {
 	ipv6 := false
 	for _, text := range []string{a.config.AdvertiseAddr, a.config.BindAddr} {
 		if text == "" {
@@ -92,7 +92,7 @@ func (a *Agent) advertise() (netip.Addr, error) {
 
 // advertiseCandidates returns the addresses to advertise if the agent listens on all addresses of a family:
 // the private IPv4 or public IPv6 addresses, as in Consul (Agents Command-line Reference, -bind).
-// Unlike Consul, it falls back to the family's other addresses if there are none.
+// If there are none, it returns the family's other addresses, unlike Consul.
 func advertiseCandidates(found []netip.Addr, ipv6 bool) []netip.Addr {
 	var preferred, others []netip.Addr
 	for _, a := range found {

@@ -54,12 +54,13 @@ func badRequests() []badRequest {
 		"/v1/agent/services /v1/agent/checks") {
 		all = append(all, badRequest{"GET " + r + "?filter=(", "", 500, "Failed to create boolean expression evaluator"})
 	}
-	return slices.Concat(all, missingNameRequests(), badCatalogRequests(), badStoreRequests(),
+	return slices.Concat(all, missingNameAndOverviewRequests(), badCatalogRequests(), badStoreRequests(),
 		badAgentRequests(), badOperatorRequests())
 }
 
-// missingNameRequests returns requests whose path lacks a name or ID, and invalid ones to the /overview endpoints.
-func missingNameRequests() []badRequest {
+// missingNameAndOverviewRequests returns requests whose path lacks a name or ID, and bad requests to the
+// /overview endpoints.
+func missingNameAndOverviewRequests() []badRequest {
 	return []badRequest{
 		{"GET /v1/catalog/service/", "", 400, "Missing service name"},
 		{"GET /v1/catalog/node/", "", 400, "Missing node name"},
@@ -287,6 +288,7 @@ func (m machine) stateDigest(a *agent.Agent) string {
 }
 
 // TestInvalidRequests sends badRequests to an agent with ACLs disabled. None may change its state.
+// It also tests that every endpoint rejects the method PATCH.
 func TestInvalidRequests(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)

@@ -10,7 +10,7 @@ import (
 )
 
 // The following methods check a token's right to change a registration of this agent. If the change
-// needs a service or check that does not exist, the error is of kind fault.NotFound.
+// needs a service or check that is not in the table, the error is of kind fault.NotFound.
 
 // MayChangeService checks the right to deregister a service or put it into maintenance.
 func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
@@ -51,7 +51,7 @@ func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error 
 		}
 	}
 	for _, c := range embeddedChecks(d) {
-		err = cmp.Or(err, t.mayTakeCheckID(a, c.CheckID))
+		err = cmp.Or(err, t.mayUseCheckID(a, c.CheckID))
 	}
 	return err
 }
@@ -63,24 +63,24 @@ func (t *table) MayAddCheck(a *acl.Authorizer, d api.CheckDefinition) error {
 	if n := t.services[d.ServiceID]; d.ServiceID != "" && n == nil {
 		return errNoServiceForCheck(d.ServiceID)
 	}
-	return cmp.Or(t.mayWrite(a, d.ServiceID), t.mayTakeCheckID(a, cmp.Or(d.CheckID, d.Name)))
+	return cmp.Or(t.mayWrite(a, d.ServiceID), t.mayUseCheckID(a, cmp.Or(d.CheckID, d.Name)))
 }
 
-// mayTakeCheckID checks the right to use a check ID. Reserved IDs need node:write. The caller holds mu.
-func (t *table) mayTakeCheckID(a *acl.Authorizer, id string) (err error) {
+// mayUseCheckID checks the right to use a check ID. Reserved IDs need node:write. The caller holds mu.
+func (t *table) mayUseCheckID(a *acl.Authorizer, id string) (err error) {
 	if strings.EqualFold(id, api.SerfCheckID) || strings.EqualFold(id, api.NodeMaintenanceID) ||
 		strings.HasPrefix(strings.ToLower(id), api.ServiceMaintenance) {
 		err = t.mayWrite(a, "")
 	}
-	for taken, c := range t.checks {
-		if !c.deleted && strings.EqualFold(taken, id) {
+	for existingID, c := range t.checks {
+		if !c.deleted && strings.EqualFold(existingID, id) {
 			err = cmp.Or(err, t.mayWrite(a, c.ServiceID))
 		}
 	}
 	return err
 }
 
-// mayWrite checks the right to write a service or, if it is unknown, the node. The
+// mayWrite checks the right to write a service or, if serviceID is empty or unknown, the node. The
 // caller holds mu.
 func (t *table) mayWrite(a *acl.Authorizer, serviceID string) error {
 	if n := t.services[serviceID]; n != nil {

@@ -98,8 +98,8 @@ func sameNode(a, b api.Node) bool {
 		maps.Equal(a.Meta, b.Meta)
 }
 
-// sameCheck reports whether the catalog's check equals this agent's. If ignoreOutput is set, the check's
-// output may differ.
+// sameCheck reports whether two checks are equal for the purpose of anti-entropy. If ignoreOutput is set,
+// their output may differ.
 func sameCheck(a, b api.HealthCheck, ignoreOutput bool) bool {
 	return a.CheckID == b.CheckID && a.Name == b.Name && a.Status == b.Status && a.Notes == b.Notes &&
 		(ignoreOutput || a.Output == b.Output) &&

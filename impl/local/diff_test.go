@@ -9,7 +9,7 @@ import (
 	"tribune/impl/local"
 )
 
-func TestForeignCatalogChangesAreReverted(t *testing.T) {
+func TestExternalCatalogChangesAreReverted(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.must(a.AddService(api.ServiceDefinition{Name: "db", Tags: []string{"a"}, EnableTagOverride: true}, false))

@@ -24,11 +24,11 @@ type fakeCatalog struct {
 	mu           sync.Mutex
 	store        *store.Store
 	index        uint64
-	last         api.RegisterRequest
-	writes       []string      // registrations and deregistrations
-	err          error         // returned by every request, while set
-	latency      time.Duration // delay before and after each write
-	betweenReads func()        // called between the reads of services and of checks
+	last         api.RegisterRequest // the latest registration request
+	writes       []string            // registrations and deregistrations
+	err          error               // returned by every request, while set
+	latency      time.Duration       // delay before and after each write
+	betweenReads func()              // called between the reads of services and of checks
 }
 
 func newFakeCatalog(t testing.TB) *fakeCatalog {
@@ -121,20 +121,20 @@ func (s *fakeCatalog) take() string {
 	return list
 }
 
-// probes is a fake local.Prober that logs which probes are started and stopped.
-type probes struct {
+// fakeProber is a local.Prober that logs which probes are started and stopped.
+type fakeProber struct {
 	state  *local.State
 	log    []string
 	onStop func() // called when a probe stops; nil: no call
 }
 
 type probe struct {
-	prober *probes
+	prober *fakeProber
 	d      api.CheckDefinition
 }
 
-// Validate accepts only HTTP and TTL checks, and refuses the URL "invalid".
-func (p *probes) Validate(d api.CheckDefinition, _ bool) error {
+// Validate accepts only HTTP and TTL checks, and rejects the URL "invalid".
+func (p *fakeProber) Validate(d api.CheckDefinition, _ bool) error {
 	switch {
 	case d.HTTP == "invalid":
 		return errors.New("invalid URL")
@@ -144,7 +144,7 @@ func (p *probes) Validate(d api.CheckDefinition, _ bool) error {
 	return nil
 }
 
-func (p *probes) Start(d api.CheckDefinition) (local.Probe, error) {
+func (p *fakeProber) Start(d api.CheckDefinition) (local.Probe, error) {
 	p.log = append(p.log, "start "+d.CheckID)
 	return probe{p, d}, nil
 }
@@ -163,7 +163,7 @@ func (p probe) Touch(status, output string) (string, error) {
 	return output, nil
 }
 
-func (p *probes) take() string {
+func (p *fakeProber) take() string {
 	list := strings.Join(p.log, ", ")
 	p.log = nil
 	return list
@@ -174,7 +174,7 @@ type agent struct {
 	*testing.T
 	*local.State
 	catalog     *fakeCatalog
-	probes      *probes
+	probes      *fakeProber
 	lab         *lab.Lab
 	disk        *simdisk.Disk
 	outputDelay time.Duration
@@ -210,7 +210,7 @@ func (a *agent) start(d local.Definitions) {
 		Token: func() string { return "" }, Logger: slog.New(slog.NewTextHandler(&a.log, nil)),
 		OutputDelay: a.outputDelay,
 	})
-	a.probes = &probes{state: a.State}
+	a.probes = &fakeProber{state: a.State}
 	if err := a.Start(a.probes, d); err != nil {
 		a.Fatal(err)
 	}

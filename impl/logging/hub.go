@@ -29,7 +29,7 @@ type listener struct {
 	lines chan string
 }
 
-// NewHub returns a hub in front of a handler.
+// NewHub returns a hub that forwards lines at or above minLevel to next.
 func NewHub(next slog.Handler, minLevel slog.Level) *Hub {
 	h := &Hub{hub: &hub{}, next: next}
 	h.SetLevel(minLevel)
@@ -59,7 +59,7 @@ func (h *Hub) Listen(format func(io.Writer, slog.Level) slog.Handler,
 	}
 }
 
-// Write sends a formatted line to the listener.
+// Write sends a formatted line to the listener, or drops it if the channel is full.
 func (l *listener) Write(line []byte) (int, error) {
 	select {
 	case l.lines <- string(line):

@@ -12,14 +12,14 @@ import (
 // rootModule begins the module (hclog's logger name) of every line. Component appends to it.
 const rootModule = "agent"
 
-// Handler writes human-readable log lines, in the format of Consul's log:
+// Handler returns a handler that writes human-readable log lines, in the format of Consul's log:
 //
 //	2026-12-19T18:34:55.376Z [INFO]  agent.server.raft: entering leader state: term=2
 func Handler(w io.Writer, minLevel slog.Level) slog.Handler {
 	return newLineHandler(w, minLevel, false)
 }
 
-// JSON writes machine-readable log lines, with the keys of Consul's log_json.
+// JSON returns a handler that writes machine-readable log lines, with the keys of Consul's log_json.
 func JSON(w io.Writer, minLevel slog.Level) slog.Handler { return newLineHandler(w, minLevel, true) }
 
 // lineHandler is a slog.Handler over hclog, which has Consul's formats.

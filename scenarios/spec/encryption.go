@@ -11,8 +11,8 @@ const (
 	EncryptionExpiring = "expiring"
 )
 
-// Encryptions lists the values of Agent.Encryption that a scenario may have. With several datacenters, that is only
-// EncryptionRotating: the others cause outages without a fault, which the checks between datacenters do not allow for.
+// Encryptions lists the non-empty values of Agent.Encryption that a scenario may have. If Datacenters is set, that is
+// only EncryptionRotating: the others cause outages without a fault, which the cross-datacenter checks do not expect.
 func (s Scenario) Encryptions() []string {
 	if len(s.Datacenters) > 0 {
 		return []string{EncryptionRotating}

@@ -36,7 +36,7 @@ func with[M ~map[string]V, V any](m M, group string, v V, remove bool) M {
 const (
 	Contenders  = "contenders" // compete for a lock
 	Fuzzers     = "fuzzers"    // send random requests to the whole API
-	BankClients = "tellers"    // use transactions
+	BankClients = "tellers"    // transfer money with transactions
 	Restorers   = "restorers"  // restore snapshots; they exclude all other groups but fuzzers
 	Renamers    = "renamers"   // rename nodes in the catalog
 	Viewers     = "viewers"    // watch the web UI

@@ -64,7 +64,7 @@ func (p Plan) Role(node string) string {
 	return "other"
 }
 
-// ClientName returns the node of the client with this number in the histories.
+// ClientName returns the node name of the client that has this number in histories.
 func (p Plan) ClientName(number int) string {
 	clients, contenders := p.Scenario.Topology.Clients, p.Scenario.Workload.Groups[Contenders]
 	switch offset := number - clients; {

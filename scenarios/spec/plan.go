@@ -25,8 +25,8 @@ type Plan struct {
 // ServerPlan is the randomly generated part of a server.
 type ServerPlan struct {
 	Name string
-	Skew time.Duration
-	Rate float64 // speed of its clock relative to true time
+	Skew time.Duration // initial offset of its wall clock from true time
+	Rate float64       // speed of its clock relative to true time
 }
 
 // Clock returns the server's clock.
@@ -84,7 +84,7 @@ func Kinds() []nemesis.Kind {
 	return all
 }
 
-// Earliest returns the shortest true time in which d can pass on the clock of a server.
+// Earliest returns the shortest true time in which d can pass on the monotonic clock of a server.
 func (s Scenario) Earliest(d time.Duration) time.Duration {
 	fastest := 1.0
 	if rates := s.Clocks.Rates; len(rates) == 2 {
@@ -99,8 +99,8 @@ func (s Scenario) Earliest(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * float64(c.Den) / float64(c.Num))
 }
 
-// Latest returns the true time after which d has passed on the clocks of all servers. It ignores faults that slow
-// clocks down.
+// Latest returns the true time after which d has passed on the monotonic clocks of all servers. It ignores faults
+// that slow clocks down.
 func (s Scenario) Latest(d time.Duration) time.Duration {
 	slowest := 1.0
 	if rates := s.Clocks.Rates; len(rates) == 2 {
