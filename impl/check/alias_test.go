@@ -144,25 +144,25 @@ func TestAliasHasWorstMirroredStatus(t *testing.T) {
 				r := newRegistry("db", "web")
 				w.config.Local, w.config.Catalog = r, r
 				k := w.start(d)
-				w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
+				w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 				r.set(newCheck(node, "a", "db", api.HealthPassing))
-				w.wantResult(<-w.reports, api.HealthPassing, "All checks passing.")
+				w.wantResult(<-w.results, api.HealthPassing, "All checks passing.")
 				r.set(newCheck(node, "b", "db", api.HealthWarning))
-				w.wantResult(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
+				w.wantResult(<-w.results, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
 				r.set(newCheck(node, "e", "db", api.HealthPassing))
 				r.set(newCheck(node, "z", "web", api.HealthCritical)) // another service's check
 				w.wantNoResult()
 				r.set(newCheck(node, "e", "db", api.HealthCritical))
-				w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check e" failing: status: critical`)
+				w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check e" failing: status: critical`)
 				r.set(newCheck(node, "e", "db", api.HealthPassing))
-				w.wantResult(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
+				w.wantResult(<-w.results, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
 				r.set(newCheck(node, "disk", "", api.HealthCritical)) // a node check
-				w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check disk" failing: status: critical`)
+				w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check disk" failing: status: critical`)
 				r.change(func() {
 					r.services = []string{"web"}
 					r.checks = slices.DeleteFunc(r.checks, func(h api.HealthCheck) bool { return h.ServiceID == "db" })
 				})
-				w.wantResult(<-w.reports, api.HealthCritical, "Service db could not be found on node "+node)
+				w.wantResult(<-w.results, api.HealthCritical, "Service db could not be found on node "+node)
 				w.stopPromptly(k)
 			})
 		})
@@ -176,9 +176,9 @@ func TestAliasDoesNotMirrorItself(t *testing.T) {
 		r.set(newCheck("here", "a", "db", api.HealthCritical))
 		r.set(newCheck("here", "me", "", api.HealthCritical))
 		k := w.start(api.CheckDefinition{CheckID: "me", AliasService: "db"})
-		w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check a" failing: status: critical`)
+		w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check a" failing: status: critical`)
 		r.set(newCheck("here", "a", "db", api.HealthPassing))
-		w.wantResult(<-w.reports, api.HealthPassing, "All checks passing.")
+		w.wantResult(<-w.results, api.HealthPassing, "All checks passing.")
 		w.stopPromptly(k)
 	})
 }
@@ -195,7 +195,7 @@ func TestAliasIgnoresNodeLevelAliases(t *testing.T) {
 			other.Type = "alias"
 			r.set(other)
 			k := w.start(d)
-			w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
+			w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 			w.stopPromptly(k)
 		})
 	}
@@ -209,12 +209,12 @@ func TestAliasOutputIsBounded(t *testing.T) {
 		w.config.OutputMaxSize = 5
 		r.set(newCheck("here", "b", "db", api.HealthWarning))
 		k := w.start(api.CheckDefinition{AliasService: "db"})
-		w.wantResult(<-w.reports, api.HealthWarning,
+		w.wantResult(<-w.results, api.HealthWarning,
 			`Aliased check "check b" failing: statu ... (captured 5 of 15 bytes)`)
 		other := newCheck("here", "a", "db", api.HealthCritical)
 		other.Type = "alias"
 		r.set(other)
-		w.wantResult(<-w.reports, api.HealthCritical, `Aliased check "check a" failing`)
+		w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check a" failing`)
 		other.Output = "something else"
 		r.set(other)
 		w.wantNoResult()
@@ -227,14 +227,14 @@ func TestNodeAliasMirrorsOnlyNodeChecks(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "elsewhere"})
-		w.wantResult(<-w.reports, api.HealthCritical, "Node elsewhere could not be found")
+		w.wantResult(<-w.results, api.HealthCritical, "Node elsewhere could not be found")
 		k.Stop()
 		k = w.start(api.CheckDefinition{CheckID: "same", AliasNode: "there"})
-		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		r.set(newCheck("there", "a", "db", api.HealthCritical))
 		w.wantNoResult()
 		r.set(newCheck("there", "same", "", api.HealthWarning)) // another node's check with the same ID
-		w.wantResult(<-w.reports, api.HealthWarning, `Aliased check "check same" failing: status: warning`)
+		w.wantResult(<-w.results, api.HealthWarning, `Aliased check "check same" failing: status: warning`)
 		w.stopPromptly(k)
 	})
 }
@@ -244,7 +244,7 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db", Token: "secret"})
-		<-w.reports
+		<-w.results
 		time.Sleep(10*time.Minute + time.Second)
 		w.lab.Quiesce()
 		received := r.requests()
@@ -268,10 +268,10 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		w.wantNoResult() // a single failure may be an election
-		w.wantResult(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
+		w.wantResult(<-w.results, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		before := len(r.requests())
 		time.Sleep(time.Hour)
 		if calls := len(r.requests()) - before; calls < 50 || calls > 80 {
@@ -279,17 +279,17 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		}
 		w.wantNoResult()
 		r.change(func() { r.err = nil })
-		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		r.change(func() {
 			r.services = nil
 			r.servicesErr = errors.New("No cluster leader")
 		})
 		w.wantNoResult() // the failed read does not show that the service is gone
 		r.change(func() { r.servicesErr = nil })
-		w.wantResult(<-w.reports, api.HealthCritical, "Service db could not be found on node there")
+		w.wantResult(<-w.results, api.HealthCritical, "Service db could not be found on node there")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		time.Sleep(10 * time.Minute)
-		<-w.reports
+		<-w.results
 		w.stopPromptly(k) // while it waits for its next attempt
 	})
 }
@@ -299,12 +299,12 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		r.fail(errors.New("No cluster leader"))
-		w.wantResult(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
+		w.wantResult(<-w.results, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		r.fail(nil)
 		start := time.Now()
-		w.wantResult(<-w.reports, api.HealthPassing, "No checks found.")
+		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		if took := time.Since(start); took > 2*time.Second {
 			t.Errorf("the alias passed %v after the catalog recovered, want at most 2s", took)
 		}
@@ -316,7 +316,7 @@ func TestAliasTimesOutOnUnresponsiveServer(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.config.Catalog = silentCatalog{}
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.wantResult(<-w.reports, api.HealthCritical,
+		w.wantResult(<-w.results, api.HealthCritical,
 			"Failure checking aliased node or service: context deadline exceeded")
 		w.stopPromptly(k)
 	})

@@ -76,7 +76,7 @@ func TestFirstRunIsWithinInterval(t *testing.T) {
 		first := map[string]time.Duration{}
 		thirds := [3]int{}
 		for len(first) < count {
-			r := <-w.reports
+			r := <-w.results
 			if r.elapsed >= interval {
 				w.Fatalf("%d checks ran in the first interval, want %d", len(first), count)
 			}
@@ -103,9 +103,9 @@ func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 			return 0, nil
 		})
 		k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: 2 * time.Second})
-		last := (<-w.reports).elapsed
+		last := (<-w.results).elapsed
 		for range 5 {
-			now := (<-w.reports).elapsed
+			now := (<-w.results).elapsed
 			if now-last != 9*time.Second {
 				w.Errorf("time between results = %v, want 9s", now-last)
 			}
@@ -119,9 +119,9 @@ func TestMinimumInterval(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.handleCommands(exitingCommand(0, ""))
 		k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: time.Millisecond})
-		last := (<-w.reports).elapsed
+		last := (<-w.results).elapsed
 		for range 3 {
-			now := (<-w.reports).elapsed
+			now := (<-w.results).elapsed
 			if now-last != time.Second {
 				w.Errorf("time between results = %v, want 1s", now-last)
 			}
@@ -148,7 +148,7 @@ func TestThresholds(t *testing.T) {
 		for range len(want) {
 			time.Sleep(10 * time.Second)
 			select {
-			case r := <-w.reports:
+			case r := <-w.results:
 				reported = append(reported, r.status)
 			default:
 				reported = append(reported, "")

@@ -62,12 +62,12 @@ func TestGRPCPassesOnFirstRunAfterServerStarts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		k := w.start(api.CheckDefinition{GRPC: "10.0.0.2:1000", Interval: 10 * time.Second})
 		for range 10 { // long enough that a reused connection would be in a long backoff
-			if r := <-w.reports; r.status != api.HealthCritical {
+			if r := <-w.results; r.status != api.HealthCritical {
 				t.Errorf("check result = %+v, want critical", r)
 			}
 		}
 		w.serveGRPC(":1000")
-		w.wantResult(<-w.reports, api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.wantResult(<-w.results, api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 		w.stopPromptly(k)
 	})
 }
@@ -81,11 +81,11 @@ func TestGRPCTimeout(t *testing.T) {
 			inWorld(t, func(w *world) {
 				prepare(w)
 				k := w.start(api.CheckDefinition{GRPC: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
-				last := <-w.reports
+				last := <-w.results
 				if last.status != api.HealthCritical || !strings.HasPrefix(last.output, "rpc error: ") {
 					t.Errorf("check result = %+v, want critical with an RPC error", last)
 				}
-				if next := <-w.reports; next.elapsed-last.elapsed > 6*time.Second {
+				if next := <-w.results; next.elapsed-last.elapsed > 6*time.Second {
 					t.Errorf("time between results = %v, want at most 6s", next.elapsed-last.elapsed)
 				}
 				time.Sleep(2 * time.Second)

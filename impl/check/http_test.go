@@ -108,9 +108,9 @@ func TestHTTPTimeout(t *testing.T) {
 		const wantOutput = `Get "` + url + `": context deadline exceeded`
 		for _, timeout := range []time.Duration{0, 3 * time.Second} {
 			k := w.start(api.CheckDefinition{HTTP: url, Interval: time.Second, Timeout: timeout})
-			w.wantResult(<-w.reports, api.HealthCritical, wantOutput)
+			w.wantResult(<-w.results, api.HealthCritical, wantOutput)
 			before := time.Now()
-			w.wantResult(<-w.reports, api.HealthCritical, wantOutput)
+			w.wantResult(<-w.results, api.HealthCritical, wantOutput)
 			want := time.Second + timeout
 			if timeout == 0 {
 				want = 11 * time.Second

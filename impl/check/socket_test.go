@@ -34,9 +34,9 @@ func TestTCPTimeout(t *testing.T) {
 		w.target.Cut()
 		defer w.target.Heal()
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
-		last := <-w.reports
+		last := <-w.results
 		w.wantResult(last, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.reports; next.elapsed-last.elapsed != 6*time.Second {
+		if next := <-w.results; next.elapsed-last.elapsed != 6*time.Second {
 			t.Errorf("time between results = %v, want 6s", next.elapsed-last.elapsed)
 		}
 		time.Sleep(2 * time.Second)
@@ -63,7 +63,7 @@ func TestTCPOverTLS(t *testing.T) {
 		w.wantResult(w.firstResult(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", TCPUseTLS: true, Interval: time.Second,
 			Timeout: 3 * time.Second})
-		w.wantResult(<-w.reports, api.HealthCritical, "context deadline exceeded") // the server is silent
+		w.wantResult(<-w.results, api.HealthCritical, "context deadline exceeded") // the server is silent
 		time.Sleep(2 * time.Second)
 		w.stopPromptly(k)
 	})
@@ -108,9 +108,9 @@ func TestH2PINGTimeout(t *testing.T) {
 		w.serveSilently(":1000")
 		k := w.start(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &useTLS, Interval: time.Second,
 			Timeout: 5 * time.Second})
-		last := <-w.reports
+		last := <-w.results
 		w.wantResult(last, api.HealthCritical, "HTTP2 ping failed: read tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.reports; next.elapsed-last.elapsed != 6*time.Second {
+		if next := <-w.results; next.elapsed-last.elapsed != 6*time.Second {
 			t.Errorf("time between results = %v, want 6s", next.elapsed-last.elapsed)
 		}
 		time.Sleep(2 * time.Second)

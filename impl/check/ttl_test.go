@@ -13,7 +13,7 @@ func TestTTLExpires(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const ttl = 10 * time.Second
 		k := w.start(api.CheckDefinition{TTL: ttl})
-		r := <-w.reports
+		r := <-w.results
 		w.wantResult(r, api.HealthCritical, "TTL expired")
 		if r.elapsed != ttl {
 			t.Errorf("the check expired after %v, want %v", r.elapsed, ttl)
@@ -24,15 +24,15 @@ func TestTTLExpires(t *testing.T) {
 			if _, err := k.Touch(status, "I am "+status); err != nil {
 				t.Error(err)
 			}
-			w.wantResult(<-w.reports, status, "I am "+status)
+			w.wantResult(<-w.results, status, "I am "+status)
 			time.Sleep(ttl - time.Millisecond)
 			w.wantNoResult()
 		}
 		if _, err := k.Touch(api.HealthPassing, "ok"); err != nil {
 			t.Error(err)
 		}
-		reported := <-w.reports
-		if r = <-w.reports; r.elapsed-reported.elapsed != ttl {
+		reported := <-w.results
+		if r = <-w.results; r.elapsed-reported.elapsed != ttl {
 			t.Errorf("the check expired %v after the update, want %v", r.elapsed-reported.elapsed, ttl)
 		}
 		w.wantResult(r, api.HealthCritical, "TTL expired (last output before timeout follows): ok")
@@ -51,9 +51,9 @@ func TestTouchAtExpiry(t *testing.T) {
 			if _, err := k.Touch(api.HealthPassing, "ok"); err != nil {
 				t.Error(err)
 			}
-			var last report
+			var last result
 			for last.status != api.HealthPassing {
-				last = <-w.reports
+				last = <-w.results
 			}
 			w.wantNoResult()
 		}
@@ -71,14 +71,14 @@ func TestTTLKeepsStartOfLongOutput(t *testing.T) {
 			if _, err := k.Touch(api.HealthPassing, output); err != nil {
 				t.Error(err)
 			}
-			w.wantResult(<-w.reports, api.HealthPassing, want)
+			w.wantResult(<-w.results, api.HealthPassing, want)
 		}
 		w.stopPromptly(k)
 		k = w.start(api.CheckDefinition{TTL: time.Minute})
 		if _, err := k.Touch(api.HealthPassing, strings.Repeat("x", 4097)); err != nil {
 			t.Error(err)
 		}
-		w.wantResult(<-w.reports, api.HealthPassing, strings.Repeat("x", 4096)+" ... (captured 4096 of 4097 bytes)")
+		w.wantResult(<-w.results, api.HealthPassing, strings.Repeat("x", 4096)+" ... (captured 4096 of 4097 bytes)")
 		w.stopPromptly(k)
 	})
 }

@@ -32,10 +32,10 @@ func TestMain(m *testing.M) {
 
 var agentIP, targetIP = netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 
-// report is a result of a check.
-type report struct {
+// result is a result that a check has sent to its sink.
+type result struct {
 	id, status, output string
-	elapsed            time.Duration // since the world began
+	elapsed            time.Duration // since world.started
 }
 
 // world is an agent that runs checks, and a target host.
@@ -45,13 +45,13 @@ type world struct {
 	config  check.Config
 	target  *lab.Machine
 	started time.Time
-	reports chan report
+	results chan result
 }
 
 func inWorld(t *testing.T, f func(w *world)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		w := &world{T: t, lab: l, started: time.Now(), reports: make(chan report, 1000)}
+		w := &world{T: t, lab: l, started: time.Now(), results: make(chan result, 1000)}
 		w.target = l.Machine("there", targetIP.String())
 		agent := l.Machine("here", agentIP.String())
 		agent.Enter()
@@ -68,7 +68,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 
 // UpdateCheck implements check.Sink.
 func (w *world) UpdateCheck(id, status, output string) {
-	w.reports <- report{id, status, output, time.Since(w.started)}
+	w.results <- result{id, status, output, time.Since(w.started)}
 }
 
 func (w *world) start(d api.CheckDefinition) *check.Check {
@@ -84,17 +84,17 @@ func (w *world) start(d api.CheckDefinition) *check.Check {
 }
 
 // firstResult starts a check and returns its first result.
-func (w *world) firstResult(d api.CheckDefinition) report {
+func (w *world) firstResult(d api.CheckDefinition) result {
 	w.Helper()
 	if d.TTL == 0 && d.AliasNode == "" && d.AliasService == "" {
 		d.Interval = 10 * time.Second
 	}
 	k := w.start(d)
 	defer k.Stop()
-	return <-w.reports
+	return <-w.results
 }
 
-func (w *world) wantResult(got report, status, output string) {
+func (w *world) wantResult(got result, status, output string) {
 	w.Helper()
 	got.output = regexp.MustCompile(`10\.0\.0\.1:\d+->`).ReplaceAllString(got.output, "") // ephemeral port
 	if got.status != status || got.output != output {
@@ -107,13 +107,13 @@ func (w *world) wantNoResult() {
 	w.Helper()
 	w.lab.World.WaitIdle() // without advancing the clock: a TTL may be about to expire
 	select {
-	case r := <-w.reports:
+	case r := <-w.results:
 		w.Errorf("UpdateCheck() was called with %+v, want no call", r)
 	default:
 	}
 }
 
-// stopPromptly requires that a check stops without time passing, and sends no result afterwards.
+// stopPromptly stops a check, and requires that this takes no virtual time and leaves no result pending.
 func (w *world) stopPromptly(k *check.Check) {
 	w.Helper()
 	start := time.Now()

@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 )
 
-// testChecks covers a TTL check.
-func testChecks(t *testing.T, c cluster) {
+// testTTLCheck covers a TTL check.
+func testTTLCheck(t *testing.T, c cluster) {
 	local := c.client.Agent()
 	must(t, local.ServiceRegister(&api.AgentServiceRegistration{Name: "ttl"}))
 	must(t, local.CheckRegister(&api.AgentCheckRegistration{ID: "ttl-up", Name: "up", ServiceID: "ttl",
@@ -53,9 +53,9 @@ func listen(t *testing.T) net.Listener {
 	return l
 }
 
-// testProbes covers HTTP, script, gRPC, TCP, H2PING and alias checks. Each passes and then fails,
+// testCheckTypes covers HTTP, script, gRPC, TCP, H2PING and alias checks. Each passes and then fails,
 // and passes again if its target recovers.
-func testProbes(t *testing.T, c cluster) {
+func testCheckTypes(t *testing.T, c cluster) {
 	var failing atomic.Bool
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if failing.Load() {

@@ -30,8 +30,8 @@ func testSessions(t *testing.T, c cluster) {
 	if s, _, err := client.Renew(id, nil); err != nil || s.ID != id {
 		t.Errorf("Renew() = %+v, %v; want the session", s, err)
 	}
-	held := &api.KVPair{Key: "held", Session: id}
-	if got, _, err := kv.Acquire(held, nil); !got || err != nil {
+	pair := &api.KVPair{Key: "held", Session: id}
+	if got, _, err := kv.Acquire(pair, nil); !got || err != nil {
 		t.Errorf("Acquire() = %t, %v; want true", got, err)
 	}
 	other, _, err := c.server.Session().CreateNoChecks(nil, nil)
@@ -39,10 +39,10 @@ func testSessions(t *testing.T, c cluster) {
 	if got, _, err := kv.Acquire(&api.KVPair{Key: "held", Session: other}, nil); got || err != nil {
 		t.Errorf("Acquire() of another session's lock = %t, %v; want false", got, err)
 	}
-	if got, _, err := kv.Release(held, nil); !got || err != nil {
+	if got, _, err := kv.Release(pair, nil); !got || err != nil {
 		t.Errorf("Release() = %t, %v; want true", got, err)
 	}
-	if got, _, err := kv.Acquire(held, nil); !got || err != nil {
+	if got, _, err := kv.Acquire(pair, nil); !got || err != nil {
 		t.Errorf("Acquire() after Release() = %t, %v; want true", got, err)
 	}
 	_, err = client.Destroy(id, nil)
@@ -106,10 +106,10 @@ func testLock(t *testing.T, c cluster) {
 	_, err = c.client.Session().Destroy(p.Session, nil) // as an operator does
 	must(t, err)
 	receive(t, "the first client notices the loss of the lock", lost)
-	acquired := receive(t, "the second client acquires the lock", got)
-	must(t, acquired.err)
+	secondResult := receive(t, "the second client acquires the lock", got)
+	must(t, secondResult.err)
 	select {
-	case <-acquired.lost:
+	case <-secondResult.lost:
 		t.Error("the second Lock() returned a closed channel, want the lock to be held")
 	default:
 	}
@@ -125,20 +125,20 @@ func testLock(t *testing.T, c cluster) {
 
 // testSemaphore covers three clients that compete for two slots.
 func testSemaphore(t *testing.T, c cluster) {
-	var holders []*api.Semaphore
+	var contenders []*api.Semaphore
 	for i, a := range []*agent{c.server, c.client, c.client} {
 		s, err := a.SemaphoreOpts(&api.SemaphoreOptions{Prefix: "slots", Limit: 2, Value: []byte(fmt.Sprint(i)),
 			SessionTTL: "10s"})
 		must(t, err)
-		holders = append(holders, s)
+		contenders = append(contenders, s)
 	}
-	for _, s := range holders[:2] {
+	for _, s := range contenders[:2] {
 		_, err := s.Acquire(nil)
 		must(t, err)
 	}
 	third := make(chan error, 1)
 	go func() {
-		_, err := holders[2].Acquire(nil)
+		_, err := contenders[2].Acquire(nil)
 		third <- err
 	}()
 	eventually(t, "the third client waits for a slot", func() error {
@@ -151,10 +151,10 @@ func testSemaphore(t *testing.T, c cluster) {
 	if len(third) != 0 {
 		t.Error("the third Acquire() returned while both slots were held, want it to block")
 	}
-	must(t, holders[0].Release())
+	must(t, contenders[0].Release())
 	must(t, receive(t, "the third client acquires a slot", third))
-	for _, s := range holders[1:] {
+	for _, s := range contenders[1:] {
 		must(t, s.Release())
 	}
-	must(t, holders[0].Destroy())
+	must(t, contenders[0].Destroy())
 }

@@ -18,7 +18,7 @@ import (
 // lists received a successful request, except those that need several servers.
 func TestOfficialClient(t *testing.T) {
 	c := startCluster(t, "", "enable_script_checks = true")
-	for _, area := range []struct {
+	for _, subtest := range []struct {
 		name string
 		test func(*testing.T, cluster)
 	}{
@@ -30,8 +30,8 @@ func TestOfficialClient(t *testing.T) {
 		{"catalog", testCatalog},
 		{"health", testHealth},
 		{"services", testServices},
-		{"checks", testChecks},
-		{"probes", testProbes},
+		{"ttl-check", testTTLCheck},
+		{"check-types", testCheckTypes},
 		{"maintenance", testMaintenance},
 		{"sessions", testSessions},
 		{"lock", testLock},
@@ -43,7 +43,7 @@ func TestOfficialClient(t *testing.T) {
 		{"agent", testAgentSelf},
 		{"members", testMembers},
 	} {
-		t.Run(area.name, func(t *testing.T) { area.test(t, c) })
+		t.Run(subtest.name, func(t *testing.T) { subtest.test(t, c) })
 	}
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
 		return // -run selects subtests, so some may not have run
@@ -58,13 +58,13 @@ func TestOfficialClient(t *testing.T) {
 	}
 }
 
-// testSnapshots pipes a save into a restore, through the client agent.
+// testSnapshots saves a snapshot and restores it, through the client agent.
 func testSnapshots(t *testing.T, c cluster) {
-	saved, _, err := c.client.Snapshot().Save(nil)
+	snapshot, _, err := c.client.Snapshot().Save(nil)
 	must(t, err)
 	_, err = c.client.KV().Put(&api.KVPair{Key: "after-the-save"}, nil)
 	must(t, err)
-	must(t, c.client.Snapshot().Restore(nil, saved))
+	must(t, c.client.Snapshot().Restore(nil, snapshot))
 	if pair, _, err := c.client.KV().Get("after-the-save", nil); pair != nil || err != nil {
 		t.Errorf("Get after the restore = %v, %v; want no key", pair, err)
 	}
@@ -96,14 +96,14 @@ func testKV(t *testing.T, c cluster) {
 	}
 	stale := *a
 	a.Value = []byte("3")
-	if done, _, err := kv.CAS(a, nil); !done || err != nil {
-		t.Errorf("CAS() with the current index = %t, %v; want true", done, err)
+	if ok, _, err := kv.CAS(a, nil); !ok || err != nil {
+		t.Errorf("CAS() with the current index = %t, %v; want true", ok, err)
 	}
-	if done, _, err := kv.CAS(&stale, nil); done || err != nil {
-		t.Errorf("CAS() with a stale index = %t, %v; want false", done, err)
+	if ok, _, err := kv.CAS(&stale, nil); ok || err != nil {
+		t.Errorf("CAS() with a stale index = %t, %v; want false", ok, err)
 	}
-	if done, _, err := kv.DeleteCAS(&stale, nil); done || err != nil {
-		t.Errorf("DeleteCAS() with a stale index = %t, %v; want false", done, err)
+	if ok, _, err := kv.DeleteCAS(&stale, nil); ok || err != nil {
+		t.Errorf("DeleteCAS() with a stale index = %t, %v; want false", ok, err)
 	}
 	_, err = kv.Put(&api.KVPair{Key: "big", Value: make([]byte, 512<<10+1)}, nil)
 	if err == nil || !strings.Contains(err.Error(), "413") {
@@ -162,7 +162,7 @@ func testTransactions(t *testing.T, c cluster) {
 	set := func(key string) *api.TxnOp {
 		return &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte("v")}}
 	}
-	done, response, _, err := c.client.Txn().Txn(api.TxnOps{
+	ok, response, _, err := c.client.Txn().Txn(api.TxnOps{
 		set("t/1"), set("t/2"),
 		{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{Node: "txn", Address: "192.0.2.1"}}},
 		{Service: &api.ServiceTxnOp{Verb: api.ServiceSet, Node: "txn", Service: api.AgentService{ID: "s",
@@ -170,18 +170,18 @@ func testTransactions(t *testing.T, c cluster) {
 		{Check: &api.CheckTxnOp{Verb: api.CheckSet, Check: api.HealthCheck{Node: "txn", CheckID: "up", Name: "up",
 			Status: api.HealthPassing}}},
 	}, nil)
-	if !done || err != nil || len(response.Results) != 5 {
-		t.Errorf("Txn() = %t, %+v, %v; want success with 5 results", done, response, err)
+	if !ok || err != nil || len(response.Results) != 5 {
+		t.Errorf("Txn() = %t, %+v, %v; want success with 5 results", ok, response, err)
 	}
-	done, response, _, err = c.client.Txn().Txn(api.TxnOps{set("t/3"),
+	ok, response, _, err = c.client.Txn().Txn(api.TxnOps{set("t/3"),
 		{KV: &api.KVTxnOp{Verb: api.KVCheckNotExists, Key: "t/1"}}}, nil)
-	if done || err != nil || len(response.Errors) != 1 || response.Errors[0].OpIndex != 1 {
-		t.Errorf("Txn() with a failing check = %t, %+v, %v; want one error, at operation 1", done, response, err)
+	if ok || err != nil || len(response.Errors) != 1 || response.Errors[0].OpIndex != 1 {
+		t.Errorf("Txn() with a failing operation = %t, %+v, %v; want one error, at operation 1", ok, response, err)
 	}
-	done, kvs, _, err := c.client.KV().Txn(api.KVTxnOps{{Verb: api.KVGetTree, Key: "t/"},
+	ok, kvs, _, err := c.client.KV().Txn(api.KVTxnOps{{Verb: api.KVGetTree, Key: "t/"},
 		{Verb: api.KVDeleteTree, Key: "t/"}}, nil)
-	if !done || err != nil || len(kvs.Results) != 2 {
-		t.Errorf("Txn() after the rollback = %t, %+v, %v; want success with 2 keys", done, kvs, err)
+	if !ok || err != nil || len(kvs.Results) != 2 {
+		t.Errorf("Txn() after the rollback = %t, %+v, %v; want success with 2 keys", ok, kvs, err)
 	}
 	_, err = c.client.Catalog().Deregister(&api.CatalogDeregistration{Node: "txn"}, nil)
 	must(t, err)
@@ -193,45 +193,45 @@ func testQueries(t *testing.T, c cluster) {
 	register(t, c, "q2", "192.0.2.2", "pq", 80, api.HealthPassing, "v2")
 	register(t, c, "q3", "192.0.2.3", "pq", 80, api.HealthCritical, "v2")
 	defer deregister(t, c, "q1", "q2", "q3")
-	prepared := c.client.PreparedQuery()
+	queries := c.client.PreparedQuery()
 	q := &api.PreparedQueryDefinition{Name: "find-pq", Service: api.ServiceQuery{Service: "pq"},
 		DNS: api.QueryDNSOptions{TTL: "7s"}}
 	var err error
-	q.ID, _, err = prepared.Create(q, nil)
+	q.ID, _, err = queries.Create(q, nil)
 	must(t, err)
-	if r, _, err := prepared.Execute("find-pq", nil); err != nil || len(r.Nodes) != 2 || r.DNS.TTL != "7s" ||
+	if r, _, err := queries.Execute("find-pq", nil); err != nil || len(r.Nodes) != 2 || r.DNS.TTL != "7s" ||
 		r.Datacenter != "dc1" {
 		t.Errorf("Execute(find-pq) = %+v, %v; want two nodes in dc1 with a TTL of 7s", r, err)
 	}
 	q.Service.Tags = []string{"v2"}
-	_, err = prepared.Update(q, nil)
+	_, err = queries.Update(q, nil)
 	must(t, err)
-	if r, _, err := prepared.Execute(q.ID, nil); err != nil || len(r.Nodes) != 1 || r.Nodes[0].Node.Node != "q2" {
+	if r, _, err := queries.Execute(q.ID, nil); err != nil || len(r.Nodes) != 1 || r.Nodes[0].Node.Node != "q2" {
 		t.Errorf("Execute() by ID = %+v, %v; want q2", r, err)
 	}
-	if found, _, err := prepared.Get(q.ID, nil); err != nil || len(found) != 1 || found[0].Service.Tags[0] != "v2" {
+	if found, _, err := queries.Get(q.ID, nil); err != nil || len(found) != 1 || found[0].Service.Tags[0] != "v2" {
 		t.Errorf("Get() = %+v, %v; want the query with the tag v2", found, err)
 	}
-	if all, _, err := prepared.List(nil); err != nil || len(all) != 1 || all[0].ID != q.ID {
+	if all, _, err := queries.List(nil); err != nil || len(all) != 1 || all[0].ID != q.ID {
 		t.Errorf("List() = %+v, %v; want the query", all, err)
 	}
-	_, err = prepared.Delete(q.ID, nil)
+	_, err = queries.Delete(q.ID, nil)
 	must(t, err)
 	template := &api.PreparedQueryDefinition{
 		Name: "by-tag-", Template: api.QueryTemplate{Type: "name_prefix_match"},
 		Service: api.ServiceQuery{Service: "pq", Tags: []string{"${name.suffix}"}},
 	}
-	template.ID, _, err = prepared.Create(template, nil)
+	template.ID, _, err = queries.Create(template, nil)
 	must(t, err)
-	if r, _, err := prepared.Execute("by-tag-v1", nil); err != nil || len(r.Nodes) != 1 || r.Nodes[0].Node.Node != "q1" {
+	if r, _, err := queries.Execute("by-tag-v1", nil); err != nil || len(r.Nodes) != 1 || r.Nodes[0].Node.Node != "q1" {
 		t.Errorf("Execute(by-tag-v1) = %+v, %v; want q1", r, err)
 	}
-	var explained struct{ Query api.PreparedQueryDefinition }
-	if _, err := c.client.Raw().Query("/v1/query/by-tag-v1/explain", &explained, nil); err != nil ||
-		explained.Query.Service.Tags[0] != "v1" {
-		t.Errorf("GET /v1/query/by-tag-v1/explain = %+v, %v; want the query with the tag v1", explained, err)
+	var explanation struct{ Query api.PreparedQueryDefinition }
+	if _, err := c.client.Raw().Query("/v1/query/by-tag-v1/explain", &explanation, nil); err != nil ||
+		explanation.Query.Service.Tags[0] != "v1" {
+		t.Errorf("GET /v1/query/by-tag-v1/explain = %+v, %v; want the query with the tag v1", explanation, err)
 	}
-	_, err = prepared.Delete(template.ID, nil)
+	_, err = queries.Delete(template.ID, nil)
 	must(t, err)
 }
 
@@ -268,19 +268,19 @@ func testCoordinates(t *testing.T, c cluster) {
 	}
 }
 
-// testEvents covers an event between two agents.
+// testEvents covers a user event that the server fires for the client agent.
 func testEvents(t *testing.T, c cluster) {
 	id, _, err := c.server.Event().Fire(&api.UserEvent{Name: "deploy", Payload: []byte("v2"), NodeFilter: "^c"}, nil)
 	must(t, err)
 	eventually(t, "the client agent has the event", func() error {
-		received, meta, err := c.client.Event().List("deploy", nil)
-		if err == nil && (len(received) != 1 || received[0].ID != id || string(received[0].Payload) != "v2" ||
+		events, meta, err := c.client.Event().List("deploy", nil)
+		if err == nil && (len(events) != 1 || events[0].ID != id || string(events[0].Payload) != "v2" ||
 			meta.LastIndex != c.client.Event().IDToIndex(id)) {
-			err = fmt.Errorf("List(deploy) = %+v, %+v; want the event %s and its index", received, meta, id)
+			err = fmt.Errorf("List(deploy) = %+v, %+v; want the event %s and its index", events, meta, id)
 		}
 		return err
 	})
-	if received, _, err := c.server.Event().List("deploy", nil); err != nil || len(received) != 0 {
-		t.Errorf("List(deploy) on the server = %+v, %v; want none, because of the node filter", received, err)
+	if events, _, err := c.server.Event().List("deploy", nil); err != nil || len(events) != 0 {
+		t.Errorf("List(deploy) on the server = %+v, %v; want none, because of the node filter", events, err)
 	}
 }

@@ -1,6 +1,6 @@
 // Package rpc implements the communication with servers: one port shared by raft and gRPC, distinguished
-// by the first byte of a connection; gRPC with a msgpack codec for plain Go structs; and a client
-// that keeps a connection per server.
+// by the first byte of a connection (after the TLS handshake, if any); gRPC with a msgpack codec for plain Go
+// structs; and a client that keeps a connection per server.
 //
 // The first byte 8 opens a gRPC connection, as in Consul. Raft connections have a byte that Consul
 // does not use, so that Tribune and Consul do not accept each other's log entries or votes if one
@@ -48,8 +48,8 @@ type Port struct {
 	log        *slog.Logger
 	grpc       *queue
 	mu         sync.Mutex
-	raft       *queue // guarded by mu
-	links      links
+	raft       *queue                   // guarded by mu
+	links      links                    // the connections that the port owns
 	isLegacy   func(netip.Addr) bool    // see Listen
 	limits     Limits                   // guarded by mu
 	lastLogged map[netip.Addr]time.Time // guarded by mu: start of each Consul agent's logInterval, by address
@@ -59,9 +59,9 @@ type Port struct {
 	closeErr   error
 	wg         sync.WaitGroup
 
-	security  Security
-	admitting sync.RWMutex   // keeps Reauthorize from missing a connection that is being admitted
-	refusals  rate.Sometimes // limits the log lines about refused connections
+	security Security
+	admitMu  sync.RWMutex   // keeps Reauthorize from missing a connection that is being admitted
+	refusals rate.Sometimes // limits the log lines about refused connections
 }
 
 // Limits limits the connections to the port. Zero means Consul's default.
@@ -138,7 +138,7 @@ func (p *Port) accept() {
 			continue
 		}
 		limit := p.currentLimits().ConnsPerPeer
-		l, dropped, err := p.links.add(c, remote(c), limit)
+		l, dropped, err := p.links.add(c, remoteIP(c), limit)
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return
@@ -156,7 +156,7 @@ func (p *Port) accept() {
 	}
 }
 
-func remote(c net.Conn) netip.Addr {
+func remoteIP(c net.Conn) netip.Addr {
 	a, err := netip.ParseAddrPort(c.RemoteAddr().String())
 	if err != nil {
 		return netip.Addr{} // not an IP network: all its connections count as one peer's
@@ -164,7 +164,7 @@ func remote(c net.Conn) netip.Addr {
 	return a.Addr()
 }
 
-// route authenticates a connection and passes it to the handler of its protocol.
+// route authenticates a connection and passes it to the handler of its protocol, or else closes it.
 func (p *Port) route(l *link) {
 	_ = l.SetDeadline(time.Now().Add(p.currentLimits().Handshake)) // fails only if l is closed
 	conn, protocol, err := p.handshake(l)
@@ -181,7 +181,7 @@ func (p *Port) route(l *link) {
 	case protocol == enrollByte && p.security.Enroll != nil:
 		err = p.serveEnrollment(conn)
 	case protocol <= lastConsulByte:
-		p.refuseConsul(remote(l))
+		p.logConsulAgent(remoteIP(l))
 	default:
 		err = fmt.Errorf("unknown protocol %d", protocol)
 	}
@@ -192,10 +192,10 @@ func (p *Port) route(l *link) {
 	}
 }
 
-// refuseConsul logs an agent of Consul that connects to this server, at most once per logInterval. The
-// first connections are not logged: during an upgrade they may come from a server of release 0.1.0
-// that gossip does not know yet.
-func (p *Port) refuseConsul(from netip.Addr) {
+// logConsulAgent logs a refused connection of a Consul agent, at most once per logInterval and address. Nothing is
+// logged for logGrace after the first connection: during an upgrade it may come from a server of release 0.1.0 that
+// gossip has not announced yet.
+func (p *Port) logConsulAgent(from netip.Addr) {
 	p.mu.Lock()
 	last, known := p.lastLogged[from]
 	due := known && time.Since(last) >= logInterval

@@ -171,9 +171,9 @@ func TestUnavailableAndUnknown(t *testing.T) {
 		}
 		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, addrPort(3).String(), "Echo",
 			EchoRequest{}); fault.Of(err) != fault.Unavailable {
-			t.Errorf("Call() without a listener = %v: %v; want fault.Unavailable", fault.Of(err), err)
+			t.Errorf("Call() to an unused address = %v: %v; want fault.Unavailable", fault.Of(err), err)
 		}
-		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, addrPort(1).String(), "Sing",
+		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, addrPort(1).String(), "NoSuchMethod",
 			EchoRequest{}); fault.Of(err) != fault.Invalid {
 			t.Errorf("Call() of an unknown method = %v: %v; want fault.Invalid", fault.Of(err), err)
 		}
@@ -241,7 +241,7 @@ func TestCloseCancelsRequests(t *testing.T) {
 		for range 10 {
 			wg.Go(func() {
 				if _, err := p.call(t.Context(), EchoRequest{Wait: time.Hour}); err == nil {
-					t.Error("call() during Close() succeeded, want an error")
+					t.Error("call() that was pending at Close() succeeded, want an error")
 				}
 			})
 		}
@@ -250,7 +250,7 @@ func TestCloseCancelsRequests(t *testing.T) {
 		p.stopServer(t)
 		wg.Wait()
 		if took := time.Since(start); took > time.Second {
-			t.Errorf("Close() took %v, want at most 1s", took)
+			t.Errorf("Close() and the pending calls ended after %v, want at most 1s", took)
 		}
 		if p.requests != 10 {
 			t.Errorf("the server received %d requests, want 10", p.requests)
@@ -386,9 +386,9 @@ func TestMuteRaft(t *testing.T) {
 		if _, err := p.port.Raft().Dial("10.0.0.2:8300", time.Second); err == nil {
 			t.Error("Dial() on a muted port succeeded, want an error")
 		}
-		redialled, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second)
+		newConn, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err == nil {
-			_, err = redialled.Read(make([]byte, 1))
+			_, err = newConn.Read(make([]byte, 1))
 		}
 		if err == nil {
 			t.Error("Dial() to a muted port and Read() succeeded, want an error")
@@ -427,7 +427,7 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 			return c
 		}
 		layer := p.port.Raft()
-		other := dial(4)
+		otherPeerConn := dial(4)
 		var conns []io.ReadWriter
 		for range 100 {
 			conns = append(conns, dial(3))
@@ -443,7 +443,7 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 		l.Quiesce()
 		overLimit := dial(3)
 		if _, err := overLimit.Read(make([]byte, 1)); err != io.EOF {
-			t.Errorf("Read() on a connection over the limit while none is idle = %v, want io.EOF", err)
+			t.Errorf("Read() on a connection over the limit while none has been idle for long = %v, want io.EOF", err)
 		}
 		time.Sleep(30 * time.Second)
 		// The first connection sends data, which makes the second the longest idle one.
@@ -462,7 +462,7 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 		if _, err := conns[1].Read(make([]byte, 1)); err != io.EOF {
 			t.Errorf("Read() on the longest idle connection = %v, want io.EOF", err)
 		}
-		for _, c := range []io.ReadWriter{conns[0], conns[2], other} {
+		for _, c := range []io.ReadWriter{conns[0], conns[2], otherPeerConn} {
 			if _, err := c.Write([]byte{7}); err != nil {
 				t.Errorf("Write() on a connection other than the longest idle one = %v, want success", err)
 			}

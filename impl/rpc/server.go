@@ -23,8 +23,8 @@ const (
 // all clients of an agent share one connection.
 const maxStreams = 1 << 16
 
-// Fixed flow-control windows turn off gRPC's bandwidth-delay estimation, whose pings make up half of all
-// packets when messages are small.
+// Fixed flow-control windows turn off gRPC's bandwidth-delay estimation, which sends many pings
+// when messages are small.
 const (
 	streamWindow = 2 << 20
 	connWindow   = 8 << 20
@@ -36,11 +36,11 @@ const (
 	keepaliveTimeout = 5 * time.Second
 )
 
-// anyPingRate accepts pings at any rate. After a pause of this process, the delayed ones arrive at
-// once, which is no reason to close a connection with all its requests.
+// anyPingRate, as the minimum time between keepalive pings, accepts them at any rate. After a pause of this
+// process, the delayed pings arrive together, which must not close the connection.
 const anyPingRate = -1
 
-// Method is an entry of a server's table of endpoints.
+// Method is a named RPC method with its handler.
 type Method struct {
 	desc   grpc.MethodDesc
 	stream *grpc.StreamDesc // replaces desc if the response is a Stream
@@ -106,7 +106,7 @@ func Serve(p *Port, methods ...Method) *Server {
 	return s
 }
 
-// Close closes all connections, cancels the contexts of pending requests and waits for their handlers to return.
+// Close closes the gRPC connections, cancels the contexts of pending requests and waits for their handlers to return.
 func (s *Server) Close() {
 	s.grpc.Stop()
 	s.wg.Wait()

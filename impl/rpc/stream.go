@@ -14,11 +14,11 @@ import (
 )
 
 // Stream is the response to a request that transfers more data than fits in a message. Opening a
-// stream has no side effects, so the request is routed, retried and timed out like any other. The data is
+// stream is safe to repeat, so the request is routed, retried and timed out like any other. The data is
 // transferred when the receiver of the response calls Run, which it must do exactly once.
 type Stream struct {
 	Meta api.QueryMeta
-	// Run sends all of in to the handler, and then copies the handler's output to out. It has no timeout
+	// Run sends the contents of in to the handler, and then copies its output to out. It has no timeout
 	// of its own: the connection's keepalive detects a dead peer.
 	Run func(ctx context.Context, in io.Reader, out io.Writer) error
 }
@@ -26,7 +26,7 @@ type Stream struct {
 // chunkSize is the maximum size of the data in one message of a stream.
 const chunkSize = 128 << 10
 
-// handleStream returns the table entry for a request whose response is a Stream.
+// handleStream returns the Method for a request whose response is a Stream.
 func handleStream[Request any](name string, open func(context.Context, Request) (Stream, error)) Method {
 	handler := func(_ any, stream grpc.ServerStream) error {
 		var r Request
@@ -40,7 +40,7 @@ func handleStream[Request any](name string, open func(context.Context, Request) 
 			return toWire(err)
 		}
 		if stream.SendMsg(&s.Meta) != nil {
-			cancel() // Run still has to release the stream
+			cancel() // Run must still be called, to release what open acquired
 		}
 		return toWire(s.Run(ctx, &chunkReader{receive: stream.RecvMsg}, chunkWriter(stream.SendMsg)))
 	}

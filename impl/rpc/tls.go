@@ -96,8 +96,8 @@ func (p *Port) handshake(l *link) (conn net.Conn, protocol byte, err error) {
 }
 
 func (p *Port) admit(l *link, chain []*x509.Certificate, protocol byte) error {
-	p.admitting.RLock()
-	defer p.admitting.RUnlock()
+	p.admitMu.RLock()
+	defer p.admitMu.RUnlock()
 	return p.authorize(l, admission{
 		caller: tlsconfig.Caller{Chain: chain, Connected: time.Now()},
 		raft:   protocol == raftByte || protocol == legacyRaftByte,
@@ -122,8 +122,8 @@ func (p *Port) authorize(l *link, a admission) (err error) {
 
 // Reauthorize closes the incoming connections that the current TLS settings would have refused.
 func (p *Port) Reauthorize() {
-	p.admitting.Lock()
-	defer p.admitting.Unlock()
+	p.admitMu.Lock()
+	defer p.admitMu.Unlock()
 	for _, l := range p.links.list() {
 		if a := l.admission.Load(); a != nil {
 			if err := p.authorize(l, *a); err != nil {

@@ -4,9 +4,9 @@ import "slices"
 
 // The audits that change the configuration of the agents.
 const (
-	AuditAgentPermissions = "agent-permissions" // ACLs
-	AuditExternalServices = "external-services" // reap_critical_services
-	AuditTranslation      = "translation"       // translate_wan_addrs
+	AuditAgentPermissions = "agent-permissions" // enables ACLs
+	AuditExternalServices = "external-services" // enables reap_critical_services
+	AuditTranslation      = "translation"       // enables translate_wan_addrs
 )
 
 // HasAudit reports whether the scenario runs the named audit.

@@ -60,8 +60,8 @@ func (s Scenario) sites() (all []nemesis.Site) {
 
 const firstWANClient = 1000
 
-// WANClient returns the node name, and the number in histories, of the client in datacenter from that uses the keys of
-// datacenter to. The datacenters may be the same.
+// WANClient returns the node name and client number of the client that runs in one datacenter (from) and uses the keys
+// of another (to) or of the same one.
 func WANClient(from, to int) (node string, number int) {
 	return fmt.Sprintf("%s-c%d", DatacenterName(from), to+1), firstWANClient + from*MaxDatacenters + to
 }
@@ -91,7 +91,7 @@ func (s Scenario) Cloud() *netmodel.Matrix {
 	return nil
 }
 
-// Model returns the network: Network within a datacenter, and the regions' matrix between them.
+// Model returns the network model: Network within a datacenter, and the latency matrix of Cloud between datacenters.
 func (s Scenario) Model() (netmodel.Model, error) {
 	local, err := s.Network.Build()
 	cloud := s.Cloud()

@@ -52,19 +52,19 @@ func Defaults() Scenario {
 	return s
 }
 
-// DefaultLag is the default of checks.lag: during its lease a leader may report its data as current, and a tenth of a
-// second allows for clock error.
+// DefaultLag is the default of checks.lag: the leader lease (500 ms times the raft multiplier), during which a leader
+// may report its data as current, plus 100 ms for clock error.
 func DefaultLag(multiplier int) time.Duration {
 	return time.Duration(multiplier)*second/2 + second/10
 }
 
 // DefaultMembers is the default of recovery.members: the time for four of memberlist's full state syncs (push/pull).
-// In a large pool, a few agents miss the gossip about a new member and learn of it only then.
+// In a large pool, a few agents miss the gossip about a new member and learn of it only from such a sync.
 func DefaultMembers(t Topology) time.Duration {
 	const pushPullInterval, scaleThreshold = 30 * second, 32
-	doublings := max(0, math.Ceil(math.Log2(float64(t.Servers+t.Agents)/scaleThreshold)))
-	if doublings > 0 {
-		doublings++
+	scale := max(0, math.Ceil(math.Log2(float64(t.Servers+t.Agents)/scaleThreshold)))
+	if scale > 0 {
+		scale++
 	}
-	return 4 * pushPullInterval * time.Duration(max(1, doublings))
+	return 4 * pushPullInterval * time.Duration(max(1, scale))
 }
