@@ -244,8 +244,8 @@ func TestDamagedSnapshotIsNotUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop(t, n)
-	if len(f.applied) != 20 {
-		t.Errorf("%d commands were applied after the restart, want 20: %q", len(f.applied), f.applied)
+	if len(f.applied) != 20 || f.applied[19] != "command 19" {
+		t.Errorf("commands applied after the restart = %q, want commands 0 to 19", f.applied)
 	}
 }
 

@@ -264,7 +264,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	meta, start, err := checkSnapshot(f)
 	if err != nil {
 		_ = f.Close() // opened read-only
-		return nil, nil, fmt.Errorf("%s is corrupt: %w", name, err)
+		return nil, nil, fmt.Errorf("%s is corrupt or unreadable: %w", name, err)
 	}
 	state := io.NewSectionReader(f, start, meta.Size)
 	return meta, &snapshotReader{bufio.NewReaderSize(state, 1<<16), f, meta.Index}, nil

@@ -113,7 +113,7 @@ function writeMore(app) {
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
   if (run.faults.length > 0) addSection(`Faults (${run.faults.length})`, false, faultTable(app));
   if (run.terms.length > 0) addSection(`Leaders and other roles (${run.terms.length})`, false, termTable(app));
-  addSection("Settings, with all generated values", false, make("pre", {}, run.settings));
+  addSection("Settings", false, make("pre", {}, run.settings));
   if (run.plan) addSection("Plan", false, make("pre", {}, run.plan));
 }
 
