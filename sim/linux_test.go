@@ -25,7 +25,7 @@ func programs() map[string]func() {
 		"files": files, "directories": directories, "descriptors": descriptors, "locks": fileLocks,
 		"memory": memoryMappings, "tcp": tcp, "tcp errors": tcpErrors, "udp": udp, "http": httpServer,
 		"interfaces": interfaces, "unix sockets": unixSockets, "unix datagrams": unixDatagrams, "links": links,
-		"ipv6": dualStack, "inotify": inotifyEvents, "identities": identities, "pipes": pipes, "snapshots": snapshots,
+		"ipv6": dualStack, "inotify": inotifyEvents, "identities": directSyscalls, "pipes": pipes, "snapshots": snapshots,
 		"signals": selfSignals, "commands": startedCommands, "environment": environment,
 	}
 }

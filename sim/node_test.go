@@ -239,20 +239,20 @@ func connect(s *fixture, n, peer *sim.Node) <-chan time.Duration {
 // resumes.
 func pause(s *fixture) {
 	n, m := s.node("n"), s.node("m")
-	var count, other int
+	var count, otherCount int
 	var firedAt time.Duration
 	n.Start(func(context.Context, host.Host, *slog.Logger) error {
 		time.AfterFunc(20*time.Second, func() { firedAt = s.Now() })
 		return secondsCounter(&count)(nil, nil, nil)
 	})
-	m.Start(secondsCounter(&other))
+	m.Start(secondsCounter(&otherCount))
 	time.Sleep(10*time.Second + time.Millisecond)
 	resumeFirst, resumeSecond := n.Pause(), n.Pause()
 	time.AfterFunc(20*time.Second, resumeFirst) // the second pause is still active
 	time.Sleep(30 * time.Second)
-	if count != 10 || other != 40 || firedAt != 0 || !n.Running() {
-		s.errorf("during the pause: count = %d, other process = %d, timer fired at %v; want 10, 40 and no timer",
-			count, other, firedAt)
+	if count != 10 || otherCount != 40 || firedAt != 0 || !n.Running() {
+		s.errorf("during the pause: counts = %d, %d, timer fired at %v, Running() = %t; want 10, 40, 0s (not yet), true",
+			count, otherCount, firedAt, n.Running())
 	}
 	resumeFirst() // has no effect
 	if !n.Paused() {
@@ -261,9 +261,9 @@ func pause(s *fixture) {
 	resumeSecond()
 	time.Sleep(10 * time.Second)
 	// Of the ticks during the pause, at most two count: one that was delivered and one that was buffered.
-	if count < 20 || count > 22 || other != 50 || firedAt != 40*time.Second+time.Millisecond {
-		s.errorf("after the pause: count = %d, other process = %d, timer fired at %v; want 20 to 22, 50 and 40.001s",
-			count, other, firedAt)
+	if count < 20 || count > 22 || otherCount != 50 || firedAt != 40*time.Second+time.Millisecond {
+		s.errorf("after the pause: counts = %d, %d, timer fired at %v; want 20 to 22, 50, 40.001s",
+			count, otherCount, firedAt)
 	}
 	resumeOld := n.Pause()
 	if n.Kill(); n.Running() {

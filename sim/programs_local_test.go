@@ -112,6 +112,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+// unixDatagrams uses datagram sockets of the Unix domain, and then a pair of stream sockets.
 func unixDatagrams() {
 	server, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: "server", Net: "unixgram"})
 	check("listen", err)
@@ -219,16 +220,16 @@ func links() {
 
 // dualStack uses IPv6, and sockets that accept both IPv4 and IPv6.
 func dualStack() {
-	both, err := net.Listen("tcp", ":0")
+	listener, err := net.Listen("tcp", ":0")
 	check("listen", err)
-	fmt.Println(both.Addr().(*net.TCPAddr).IP)
-	port := both.Addr().(*net.TCPAddr).Port
+	fmt.Println(listener.Addr().(*net.TCPAddr).IP)
+	port := listener.Addr().(*net.TCPAddr).Port
 	_, err = net.Listen("tcp4", fmt.Sprintf("0.0.0.0:%d", port))
 	fmt.Println(errors.Is(err, syscall.EADDRINUSE))
 	for _, to := range []string{"127.0.0.1", "::1"} {
 		c, err := net.Dial("tcp", net.JoinHostPort(to, fmt.Sprint(port)))
 		check("dial", err)
-		peer, err := both.Accept()
+		peer, err := listener.Accept()
 		check("accept", err)
 		fmt.Println(c.LocalAddr().(*net.TCPAddr).IP, peer.RemoteAddr().(*net.TCPAddr).IP,
 			peer.LocalAddr().(*net.TCPAddr).IP)
@@ -248,27 +249,27 @@ func dualStack() {
 		break
 	}
 
-	packets, err := net.ListenPacket("udp", ":0")
+	udpServer, err := net.ListenPacket("udp", ":0")
 	check("listen", err)
-	port = packets.LocalAddr().(*net.UDPAddr).Port
+	port = udpServer.LocalAddr().(*net.UDPAddr).Port
 	for _, to := range []string{"127.0.0.1", "::1"} {
 		c, err := net.Dial("udp", net.JoinHostPort(to, fmt.Sprint(port)))
 		check("dial", err)
 		_, err = c.Write([]byte("request"))
 		check("write", err)
 		b := make([]byte, 10)
-		n, from, err := packets.ReadFrom(b)
+		n, from, err := udpServer.ReadFrom(b)
 		fmt.Printf("%q %v %v\n", b[:n], from.(*net.UDPAddr).IP, err)
-		_, err = packets.WriteTo([]byte("response"), from)
+		_, err = udpServer.WriteTo([]byte("response"), from)
 		check("write", err)
 		n, err = c.Read(b)
 		fmt.Printf("%q %v\n", b[:n], err)
 	}
 }
 
-// identities reads process and user IDs, the umask and the time through golang.org/x/sys/unix, which makes some of
-// these system calls without package syscall.
-func identities() {
+// directSyscalls reads process, user and group IDs, the umask, the time and random bytes. It mostly uses
+// golang.org/x/sys/unix, which makes some of these system calls without package syscall.
+func directSyscalls() {
 	fmt.Println(unix.Getpid() == os.Getpid(), unix.Getppid() == os.Getppid(), unix.Getuid() == os.Getuid(),
 		unix.Getgid() == os.Getgid())
 	old := unix.Umask(0o77)

@@ -46,7 +46,7 @@ func loadedCoordinator(t *testing.T) *coordinator {
 func TestResultsCountOnce(t *testing.T) {
 	t.Parallel()
 	c := loadedCoordinator(t)
-	workers := c.store.clone()
+	workerStore := c.store.clone()
 	failed := worker.Result{Failure: &worker.Failure{Cause: "bug"}}
 	for _, r := range []result{
 		{Identity: c.identity, Number: 1, Took: 1, Result: failed},
@@ -56,13 +56,13 @@ func TestResultsCountOnce(t *testing.T) {
 		{Identity: c.identity, Number: 2, Took: 10},
 		{Identity: c.identity, Number: 3, Took: 100},
 	} {
-		must(t, func(ctx context.Context) error { return publish(ctx, workers, "results", r) })
+		must(t, func(ctx context.Context) error { return publish(ctx, workerStore, "results", r) })
 	}
 	if err := c.run(t.Context(), func(status) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
 	if s := c.status(); s.Cases != 3 || s.Busy != 111 || len(s.Findings) != 1 || s.Findings[0].Cases != 1 {
-		t.Errorf("status() = %+v, want 3 cases that took 111ns, of which one failed", s)
+		t.Errorf("status() = %+v, want 3 cases that took 111ns in total, of which one failed", s)
 	}
 }
 

@@ -31,8 +31,8 @@ type junitFailure struct {
 	Text    string `xml:",chardata"`
 }
 
-// writeJUnit writes one test for the search, and one that fails for each finding, with the text of its smallest case.
-// dir is the folder with the files of the cases.
+// writeJUnit writes a JUnit report: one test for the search, and for each finding a failed test with the text of its
+// smallest case. dir is the directory with the files of the cases.
 func writeJUnit(file string, s status, dir string) error {
 	suite := junitSuite{Name: s.Name, Time: fmt.Sprintf("%.3f", s.Elapsed.Seconds()), Failures: len(s.Findings),
 		Cases: []junitCase{{Class: s.Name, Name: "search", Out: s.summary()}}}

@@ -17,10 +17,10 @@ type ledger struct {
 	revision uint64             // the state's revision in the bucket; 0 if it was never saved
 	findings map[string]finding // by id, for state.Causes
 	features map[string]bool    // all features in the corpus; users see them as "states"
-	growth   []growthPoint      // one for each entry of the corpus that added a state
+	growth   []growthPoint      // one for each entry of the corpus that added a feature
 }
 
-// growthPoint is the number of states in the corpus after the case with this number was added.
+// growthPoint is the number of features in the corpus after the case with this number was added.
 type growthPoint struct {
 	Number uint64
 	States int
@@ -51,7 +51,7 @@ func (l *ledger) load(ctx context.Context) error {
 	})
 }
 
-// save writes the state, unless another process has modified it since it was read.
+// save writes the state. It fails if the stored state is no longer at l.revision.
 func (l *ledger) save(ctx context.Context) error {
 	revision, err := l.store.bucket.Update(ctx, stateKey, encode(l.state), l.revision)
 	if err != nil {

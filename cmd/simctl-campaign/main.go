@@ -48,7 +48,8 @@ type inputError struct{ error }
 func badInput(format string, args ...any) error { return inputError{fmt.Errorf(format, args...)} }
 
 func main() {
-	// Only SIGINT and SIGHUP can be inherited as ignored. So the list is never empty, which would mean all signals.
+	// An empty list would mean all signals, but SIGTERM always remains: Go keeps only SIGINT and SIGHUP ignored
+	// if the parent process ignored them.
 	signals := slices.DeleteFunc([]os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, signal.Ignored)
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once

@@ -17,8 +17,8 @@ import (
 	"tribune/impl/system"
 )
 
-// logFile writes to a file and to the console. When the file is too large or too old, it is
-// rotated: the time in nanoseconds is added to its name, and a new file is created (Consul
+// logFile writes to a file and to the console. When the file is too large or has been open too long, it is
+// rotated: the Unix time in nanoseconds is added to its name, and a new file is created (Consul
 // documentation: Agent Configuration, log_file).
 type logFile struct {
 	settings config.LogFile
@@ -27,11 +27,11 @@ type logFile struct {
 	ext      string
 	console  io.Writer
 
-	mu      sync.Mutex
-	file    *os.File // nil if reopening failed; the next write retries
-	closed  bool
-	size    int
-	started time.Time
+	mu       sync.Mutex
+	file     *os.File // nil if reopening failed; the next write retries
+	closed   bool
+	size     int
+	openedAt time.Time
 }
 
 // openLogFile opens a log file for appending. If s.Name ends with a slash, defaultName is appended to it.
@@ -60,7 +60,7 @@ func (l *logFile) open() error {
 	}
 	l.file = f
 	l.size = int(info.Size())
-	l.started = time.Now()
+	l.openedAt = time.Now()
 	return nil
 }
 
@@ -86,7 +86,7 @@ func (l *logFile) Write(b []byte) (int, error) {
 
 func (l *logFile) needsRotation() bool {
 	s := l.settings
-	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.started) >= s.Age
+	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.openedAt) >= s.Age
 }
 
 // rotate starts a new file. If the old one cannot be renamed, it is reopened.
@@ -99,8 +99,8 @@ func (l *logFile) rotate() error {
 	return errors.Join(append(errs, l.open(), l.prune())...)
 }
 
-// minRotationTime, in 1973, separates the times in the names of rotated files from the numbers and dates
-// in those of other files, such as another agent's agent-2.log.
+// minRotationTime is a Unix time in nanoseconds, in 1973. A file with a smaller number in its name, such as
+// another agent's agent-2.log, is not a rotated file.
 const minRotationTime int64 = 1e17
 
 // prune removes all but the newest settings.Others rotated files. 0 keeps all; a negative value keeps none.

@@ -13,9 +13,9 @@ func maintCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Controls node or service maintenance mode",
-		about: "Enables or disables maintenance mode for the agent's node or one of its services.\n" +
-			"The mode adds a critical check. Without -enable and -disable, lists what is\n" +
-			"in maintenance mode.",
+		about: "Enables or disables maintenance mode for the agent's node or one of its\n" +
+			"services. The mode adds a critical health check. With neither -enable nor\n" +
+			"-disable, lists what is in maintenance mode.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			enable := f.Bool("enable", false, "enter maintenance")
 			disable := f.Bool("disable", false, "leave maintenance")
@@ -34,14 +34,14 @@ func maintCommand() command {
 				case !*enable && !*disable:
 					return c.printMaintenance()
 				}
-				return c.maint(*service, *enable, *reason)
+				return c.setMaintenance(*service, *enable, *reason)
 			}
 		},
 	}
 }
 
-// maint starts or ends maintenance of the agent's node, or of a service.
-func (c *call) maint(service string, enable bool, reason string) error {
+// setMaintenance starts or ends maintenance of the agent's node, or of a service.
+func (c *call) setMaintenance(service string, enable bool, reason string) error {
 	client, err := c.client()
 	if err != nil {
 		return err

@@ -141,7 +141,7 @@ func migrateLoadCommand() command {
 		about:    "Keys keep their flags, indexes and locks, and sessions and tokens their IDs.\n\n" + aboutSource,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			grace := f.Duration("grace", 10*time.Minute, graceUsage)
-			force := f.Bool("force", false, "load even if data would be lost, such as data from a trial migration")
+			force := f.Bool("force", false, "load even if ACL protection or data (as from a trial migration) would be lost")
 			return c.withSource(f, func(s migrationSource) error { return c.migrateLoad(s, *grace, *force) })
 		},
 	}
@@ -185,7 +185,7 @@ func (c *call) migrateLoad(s migrationSource, grace time.Duration, force bool) e
 func migrateCompareCommand() command {
 	return command{
 		usage:    "[options] SOURCE",
-		synopsis: "Checks that Tribune holds all of Consul's data",
+		synopsis: "Compares Tribune's data with Consul's",
 		about:    aboutCompare + "\n\n" + aboutSource,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			all := f.Bool("all", false, allUsage)

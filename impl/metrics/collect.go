@@ -20,7 +20,7 @@ type process struct {
 	registry  *prometheus.Registry
 	libraries *gometrics.InmemSink // metrics of libraries, for Summary
 	host      string               // see Push.HostName
-	dog       *dogStatsd
+	dogstatsd *dogStatsd
 }
 
 // libraryInterval is the interval over which Summary reports the metrics of libraries, as Consul does for all metrics.
@@ -28,16 +28,16 @@ const libraryInterval = 10 * time.Second
 
 // CollectProcess adds the metrics of the Go runtime (go_*), of the process (process_*), and
 // of raft, serf and memberlist. These belong to the whole process, so only a process with a single
-// agent may call it, and a simulation may not.
+// agent may call it.
 // From then on the metrics of the agent and of the libraries are also sent to the addresses in push.
 func (r *Registry) CollectProcess(push Push) error {
-	dog := &dogStatsd{push: push}
-	sinks, err := push.sinks(dog)
+	dogstatsd := &dogStatsd{push: push}
+	sinks, err := push.sinks(dogstatsd)
 	if err != nil {
 		return err
 	}
 	p := &process{registry: prometheus.NewRegistry(), libraries: gometrics.NewInmemSink(libraryInterval,
-		2*libraryInterval), host: push.HostName, dog: dog}
+		2*libraryInterval), host: push.HostName, dogstatsd: dogstatsd}
 	for _, c := range []prometheus.Collector{collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})} {
 		if err := p.registry.Register(c); err != nil {
@@ -108,7 +108,8 @@ func (r *Registry) defines(name string) bool {
 	return ok
 }
 
-// addLibraries adds the metrics of libraries to a summary.
+// addLibraries adds the metrics of libraries to a summary. If Push.HostName is set, it also adds a copy of each gauge
+// with the host name in its name.
 func (r *Registry) addLibraries(s *Summary) error {
 	p := r.process.Load()
 	if p == nil {

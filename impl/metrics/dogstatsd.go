@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/go-metrics/datadog"
 )
 
-// dogStatsd sends metrics to a DogStatsD server once its address resolves. The name may be one that
-// only this agent can resolve, so a failure must not prevent startup. (The sinks for statsd and
+// dogStatsd sends metrics to a DogStatsD server once its address resolves. The host name may be one that
+// only this agent's DNS server resolves, so a failed lookup must not prevent startup. (The sinks for statsd and
 // statsite retry by themselves.)
 type dogStatsd struct {
 	push   Push

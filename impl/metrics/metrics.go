@@ -9,7 +9,7 @@
 //
 // raft, serf and memberlist report to the global instance of hashicorp/go-metrics, which
 // drops everything by default. CollectProcess adds their metrics and the metrics of the
-// process itself, if the process has a single agent.
+// process itself; it requires a process with a single agent.
 //
 //   - metrics.go registers metrics; process.go registers those of the Go runtime.
 //   - show.go writes them for Prometheus and as JSON.

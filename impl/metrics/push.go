@@ -25,7 +25,7 @@ type Push struct {
 }
 
 // sinks returns a sink for each configured address.
-func (p Push) sinks(dog *dogStatsd) ([]gometrics.MetricSink, error) {
+func (p Push) sinks(dogstatsd *dogStatsd) ([]gometrics.MetricSink, error) {
 	var sinks []gometrics.MetricSink
 	add := func(s gometrics.MetricSink) {
 		if p.HostName != "" {
@@ -48,8 +48,8 @@ func (p Push) sinks(dog *dogStatsd) ([]gometrics.MetricSink, error) {
 		add(s)
 	}
 	if p.DogStatsd != "" {
-		dog.connect()
-		sinks = append(sinks, router(dog.route))
+		dogstatsd.connect()
+		sinks = append(sinks, router(dogstatsd.route))
 	}
 	return sinks, nil
 }
@@ -106,7 +106,7 @@ func (r *Registry) PushGauges() {
 	if r.pusher.Load() == nil {
 		return
 	}
-	r.process.Load().dog.connect()
+	r.process.Load().dogstatsd.connect()
 	summary, _ := r.agentSummary() // after an error it is empty, and nothing is sent this time
 	for _, g := range summary.Gauges {
 		r.sender(strings.TrimPrefix(g.Name, Prefix+"."), g.Labels).setGauge(g.Value)

@@ -1,4 +1,4 @@
-// Package epidemic holds pure models of gossip among n members. Each member can reach every
+// Package epidemic holds mathematical models of gossip among n members. Each member can reach every
 // other one. Except in Gossip, time passes in synchronous rounds: a member starts to forward an update in the
 // round after it received it.
 //
@@ -84,18 +84,18 @@ func Rounds(n int, d Direction) float64 {
 	return math.Log(x)/math.Log(3) + math.Log2(math.Log(x))
 }
 
-// Next returns the expected fraction of uninformed members after a round of Spread with fanout 1 and no loss, if
-// the fraction was p before: p (1-1/n)^(n(1-p)) for push and p² for pull (Demers et al., section 1.3), and
+// Next approximates the expected fraction of uninformed members after a round of Spread with fanout 1 and no loss,
+// if the fraction was p before: p (1-1/n)^(n(1-p)) for push and p² for pull (Demers et al., section 1.3), and
 // p² (1-1/n)^(n(1-p)) for both.
 func Next(p float64, n int, d Direction) float64 {
-	pushed := math.Pow(1-1/float64(n), float64(n)*(1-p))
+	pushMissProb := math.Pow(1-1/float64(n), float64(n)*(1-p))
 	switch d {
 	case Push:
-		return p * pushed
+		return p * pushMissProb
 	case Pull:
 		return p * p
 	}
-	return p * p * pushed
+	return p * p * pushMissProb
 }
 
 // Convergence returns the fraction of n members that have received an event after x rounds of gossip by
@@ -103,8 +103,8 @@ func Next(p float64, n int, d Direction) float64 {
 // round; loss and failed are fractions of packets and of members.
 func Convergence(n, fanout int, loss, failed, x float64) float64 {
 	size := float64(n)
-	contact := float64(fanout) / size * (1 - loss) * (1 - failed) * .5
-	return 1 / (1 + (size+1)*math.Exp(-contact*size*x))
+	contactRate := float64(fanout) / size * (1 - loss) * (1 - failed) * .5
+	return 1 / (1 + (size+1)*math.Exp(-contactRate*size*x))
 }
 
 // ConvergenceRound returns the first whole round at which Convergence reaches fraction.

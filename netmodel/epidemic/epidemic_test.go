@@ -34,7 +34,7 @@ func TestSpreadFollowsItsRecurrence(t *testing.T) {
 		for i := 1; i < len(counts); i++ {
 			previous, got := 1-float64(counts[i-1])/n, 1-float64(counts[i])/n
 			want := epidemic.Next(previous, n, d)
-			if slack := 5 * math.Sqrt(want*(1-want)/n+1e-9); math.Abs(got-want) > slack+1e-4 {
+			if tolerance := 5 * math.Sqrt(want*(1-want)/n+1e-9); math.Abs(got-want) > tolerance+1e-4 {
 				t.Errorf("Spread(%v), round %d: uninformed fraction = %.4f, want %.4f", d, i, got, want)
 			}
 		}

@@ -8,17 +8,17 @@ import (
 )
 
 // Gossip is push gossip as memberlist implements it. Once per interval, at its own phase, each informed member sends
-// the event to Fanout different random members. There are no rounds: a member may forward the event right after
-// receiving it.
+// the event to Fanout different random members, until it has sent Limit messages. There are no rounds: a member may
+// forward the event right after receiving it.
 type Gossip struct {
 	Members int
 	Failed  int     // members that died; live members still send to them
-	Fanout  int     // messages per member and interval
+	Fanout  int     // gossip messages per member and interval
 	Limit   int     // maximum number of messages in which a member sends the event
 	Loss    float64 // probability that a message is lost
 	// Probes is the number of random members that each member probes in an interval, to detect failures. After a probe
 	// without a response, it asks Helpers more members to probe the same one. These messages also carry the event
-	// and count towards Limit, if their sender is informed and has not reached it.
+	// and count towards Limit, if their sender is informed and has not reached Limit.
 	Probes  float64
 	Helpers int
 }

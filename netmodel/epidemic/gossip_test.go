@@ -7,9 +7,9 @@ import (
 	"tribune/netmodel/epidemic"
 )
 
-// TestGossipTakesTheExpectedTime compares Run with a pure birth process. If k of n members are informed, each sends
-// rate messages per interval, and a message reaches a new member with probability (n-k)/(n-1). The expected time until
-// all are informed is then 2 H(n-1) (n-1) / (n rate), with the harmonic number H.
+// TestGossipTakesTheExpectedTime compares Run with a pure birth process. If k of n members are informed, each
+// delivers rate messages per interval, and a message reaches a new member with probability (n-k)/(n-1). The expected
+// time until all are informed is then 2 H(n-1) (n-1) / (n rate), with the harmonic number H.
 func TestGossipTakesTheExpectedTime(t *testing.T) {
 	const runs = 60
 	for _, c := range []struct {
