@@ -275,7 +275,7 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 	}{
 		{"the log continues from the older snapshot", 1000, false, ""},
 		{"the log begins at index 1", 1000, true, ""},
-		{"the log begins after the older snapshot", 1, false, ".snap is corrupt: checksum mismatch"},
+		{"the log begins after the older snapshot", 1, false, ".snap is corrupt or unreadable: checksum mismatch"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			lab.Test(t, func(t *testing.T, l *lab.Lab) {
