@@ -78,8 +78,9 @@ func (t *faultyTransport) block(drop bool) (release func()) {
 	}
 }
 
-// wait blocks until the member is unblocked. If its packets are being dropped instead, wait returns true at once.
-func (t *faultyTransport) wait() (lost bool) {
+// wait blocks until the member is unblocked or the transport is shut down. If the member's packets are being dropped,
+// it returns true at once.
+func (t *faultyTransport) wait() (dropped bool) {
 	t.mu.Lock()
 	blocked, drop := t.blocked, t.drop
 	t.mu.Unlock()
@@ -107,7 +108,7 @@ func (t *faultyTransport) WriteToAddress(b []byte, to memberlist.Address) (time.
 	if len(b) > 0 {
 		t.sent++
 		t.bytes += len(b)
-		if hadCRC && b[0] != hasCRCMsg { // otherwise members that filter would seem to send less
+		if hadCRC && b[0] != hasCRCMsg { // count the removed CRC, so that byte counts stay comparable
 			t.bytes += crcHeader
 		}
 	}
@@ -149,7 +150,7 @@ func (t *faultyTransport) filter(b []byte) []byte {
 	}
 	msgs := split(b)
 	if t.noBuddy && len(msgs) == 2 && msgs[0][0] == pingMsg && msgs[1][0] == suspectMsg &&
-		subject(msgs[0]) == subject(msgs[1]) {
+		targetMember(msgs[0]) == targetMember(msgs[1]) {
 		return msgs[0]
 	}
 	if t.keep == nil {
@@ -195,8 +196,8 @@ func join(msgs [][]byte) []byte {
 	return b
 }
 
-// subject returns the member that a probe or a suspicion is about.
-func subject(message []byte) string {
+// targetMember returns the member that a probe or a suspicion is about.
+func targetMember(message []byte) string {
 	var m struct{ Node string }
 	if codec.NewDecoderBytes(message[1:], &codec.MsgpackHandle{}).Decode(&m) != nil {
 		return ""

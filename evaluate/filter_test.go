@@ -32,25 +32,25 @@ func TestSplitUndoesJoin(t *testing.T) {
 }
 
 func TestFilterRemovesSuspicions(t *testing.T) {
-	ping, same, other := message(pingMsg, "a"), message(suspectMsg, "a"), message(suspectMsg, "b")
-	withCRC := append([]byte{hasCRCMsg, 1, 2, 3, 4}, join([][]byte{ping, same})...)
+	ping, suspectA, suspectB := message(pingMsg, "a"), message(suspectMsg, "a"), message(suspectMsg, "b")
+	withCRC := append([]byte{hasCRCMsg, 1, 2, 3, 4}, join([][]byte{ping, suspectA})...)
 	transport := &faultyTransport{noBuddy: true}
 	for _, c := range []struct {
 		name         string
 		packet, want []byte
 	}{
-		{"a probe and the suspicion of its subject", join([][]byte{ping, same}), ping},
+		{"a probe and the suspicion of its target", join([][]byte{ping, suspectA}), ping},
 		{"the same with a checksum", withCRC, ping},
-		{"a probe and a suspicion of another member", join([][]byte{ping, other}), join([][]byte{ping, other})},
+		{"a probe and a suspicion of another member", join([][]byte{ping, suspectB}), join([][]byte{ping, suspectB})},
 		{"a probe", ping, ping},
-		{"a suspicion", same, same},
+		{"a suspicion", suspectA, suspectA},
 	} {
 		if got := transport.filter(c.packet); !bytes.Equal(got, c.want) {
 			t.Errorf("%s: filter() = %x, want %x", c.name, got, c.want)
 		}
 	}
 	transport = &faultyTransport{keep: func(m []byte) bool { return m[0] != suspectMsg }}
-	if got := transport.filter(same); len(got) != 0 {
+	if got := transport.filter(suspectA); len(got) != 0 {
 		t.Errorf("filter(rejected message) = %x, want an empty packet", got)
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// introduce fills the member lists of a pool without serf, sending no messages. Each list gets a copy of every member's
-// own node state, in random order. In a pool of 5,000 members, joining by gossip would take 25 million messages and
+// fillMemberLists gives each member a copy of every member's own node state, in random order, without sending messages.
+// The members must not run serf. In a pool of 5,000 members, joining by gossip would take 25 million messages and
 // several times as long as the measurement, and the members' broadcast queues would take a fifth of the memory.
-func (p pool) introduce(r *rand.Rand) {
+func (p pool) fillMemberLists(r *rand.Rand) {
 	selfStates := make([]reflect.Value, len(p))
 	names := make([]reflect.Value, len(p))
 	for i, m := range p {

@@ -132,7 +132,7 @@ func (j *Journal) write(line any) error {
 		err = j.file.Sync()
 	}
 	if err != nil {
-		return fmt.Errorf("saving a run: %w", err)
+		return fmt.Errorf("writing the journal: %w", err)
 	}
 	return nil
 }

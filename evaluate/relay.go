@@ -92,7 +92,7 @@ func (d dissemination) relayPool(w *sim.World, received *arrivals) (pool, error)
 		return err
 	})
 	if err == nil {
-		p.introduce(w.Stream("acquaint"))
+		p.fillMemberLists(w.Stream("acquaint"))
 	}
 	return p, err
 }

@@ -53,7 +53,7 @@ type Finding struct {
 	Found    Case   // the case before shrinking
 	Smallest Result // the result of the smallest case that fails
 	Cases    int    // number of cases tried, including this one
-	Tries    int    // number of candidates tried while shrinking
+	Tries    int    // number of candidate runs whose results the shrinking used
 	Stopped  bool   // shrinking ran out of time, or was canceled
 	Name     string // file that holds the smallest case; only a suggested name if Search.Folder is empty
 }
@@ -64,9 +64,9 @@ var ErrDiverged = errors.New("one case gave two different runs")
 
 // Find searches for a case of a system that fails, and shrinks it as long as it fails in
 // the same way. It returns nil if all cases pass. The first case and then one in fifty run
-// twice, to check that runs are reproducible. The search ends with the context, and shortly
-// before the -timeout of go test: that is an error if no case has failed yet, and otherwise
-// ends the shrinking.
+// twice, to check that runs are reproducible. Find stops early when ctx is done, or shortly
+// before the -timeout of go test. If no case has failed by then, it returns an error; otherwise
+// it returns the smallest failing case so far.
 //
 // In a test binary that simctl campaign has started, Find runs the campaign's cases within
 // o.Bounds instead, and does not return.
@@ -137,13 +137,13 @@ func (all Systems) shrinkAndSave(ctx context.Context, s System, failed *explore.
 	f.Smallest = Result{Case: failed.Case, Problem: failed.Outcome.Failure}
 	f.Name = fmt.Sprintf("%s-%d.yaml", failed.Case.System, failed.Number)
 	if o.Folder != "" {
-		f.Name = unusedName(filepath.Join(o.Folder, f.Name), func(name string) bool {
+		f.Name = availableName(filepath.Join(o.Folder, f.Name), func(name string) bool {
 			return all.failsAgain(ctx, name, failed.Outcome.Failure)
 		})
 		if err := f.write(); err != nil {
 			o.Logf("%s: cannot save the case: %v", failed.Case.System, err)
 		} else {
-			o.Logf("%s: the case is saved in %s, and so is each smaller one", failed.Case.System, f.Name)
+			o.Logf("%s: the case is saved in %s, and updated as it shrinks", failed.Case.System, f.Name)
 		}
 	}
 	if err := all.shrink(ctx, s, o, f); err != nil {
@@ -164,9 +164,8 @@ func (all Systems) shrinkAndSave(ctx context.Context, s System, failed *explore.
 	return f.write()
 }
 
-// unusedName returns the name of a file to write: NAME.yaml, or NAME-2.yaml and so on if there are files
-// that must not be replaced.
-func unusedName(name string, replaceable func(name string) bool) string {
+// availableName returns the first of NAME.yaml, NAME-2.yaml and so on that does not exist or is replaceable.
+func availableName(name string, replaceable func(name string) bool) string {
 	base := strings.TrimSuffix(name, ".yaml")
 	for n := 2; ; n++ {
 		if _, err := os.Stat(name); err != nil || replaceable(name) {
@@ -228,7 +227,7 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 
 // smallerCases lists the reductions of c to try next.
 func smallerCases(s System, c Case) []shrink.Candidate[Case] {
-	const minimum = 2 * time.Second // shortest fault phase to try
+	const minDuration = 2 * time.Second // shortest fault phase to try
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
 	if len(c.Branches) > 0 {
 		l.Seeds = 5 // worth several seeds: most other reductions alter the run before the branches begin
@@ -243,7 +242,7 @@ func smallerCases(s System, c Case) []shrink.Candidate[Case] {
 	for _, b := range nemesis.SmallerBranches(c.Branches, c.Duration.Duration) {
 		l.Add(b.What, func(c *Case) { c.Branches = b.Case })
 	}
-	l.Shorter(minimum, func(c *Case) *time.Duration { return &c.Duration.Duration })
+	l.Shorter(minDuration, func(c *Case) *time.Duration { return &c.Duration.Duration })
 	for _, f := range s.topology().Smaller(c.Faults, c.Seed, c.Duration.Duration) {
 		l.Add(f.What, func(c *Case) { c.Faults = f.Case })
 	}
@@ -296,20 +295,21 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	r, err := s.run(ctx, c)
 	s.progress.add(r)
 	if err != nil && ctx.Err() == nil {
-		err = errors.Join(err, s.saveBroken(c))
+		err = errors.Join(err, s.saveCaseWithoutResult(c))
 	}
 	return explore.Outcome{Features: r.Reached, Failure: signature(r.Problem), Fingerprint: r.Fingerprint,
 		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Horizon: r.Case.end()}, err
 }
 
-// saveBroken writes a case without a result to a file, since a varied case cannot be generated again from its
-// seed. It returns an error with the command that runs the case again, or with the case's text if it is not saved.
-func (s subject) saveBroken(c Case) error {
+// saveCaseWithoutResult writes c to a file, since a varied case cannot be generated again from its seed. It
+// returns an error with the command that runs the case again, or with the case's text if it is not saved.
+func (s subject) saveCaseWithoutResult(c Case) error {
 	content := casefile.Write(c, Case{}, "This case ended without a result.")
 	if s.dir == "" {
 		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, content)
 	}
-	name := unusedName(filepath.Join(s.dir, fmt.Sprintf("%s-%d-broken.yaml", c.System, c.Seed)), func(name string) bool {
+	name := filepath.Join(s.dir, fmt.Sprintf("%s-%d-broken.yaml", c.System, c.Seed))
+	name = availableName(name, func(name string) bool {
 		existing, err := os.ReadFile(name)
 		return err == nil && bytes.Equal(existing, content)
 	})

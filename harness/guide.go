@@ -16,7 +16,7 @@ import (
 
 var _ explore.Brancher[Case] = subject{}
 
-// Branch implements explore.Brancher.
+// Branch implements explore.Brancher. If the branched case is invalid, it returns a Fresh case.
 func (s subject) Branch(number uint64, parent Case, at time.Duration) Case {
 	c := parent
 	c.Branches = nemesis.Before(c.Branches, at)

@@ -41,10 +41,10 @@ func plantedSystems() harness.Systems {
 }
 
 // BenchmarkSearch logs the processor time that each kind of search needs to find each planted bug. Each iteration
-// searches a different range of seeds, so set the number of iterations, as in -benchtime 7x.
+// searches a different range of cases, so set the number of iterations, as in -benchtime 7x.
 func BenchmarkSearch(b *testing.B) {
 	cover := []string{plantedPackage}
-	// Build the program with counters before the measurements.
+	// Build the program with coverage counters before the measurements.
 	if _, err := systems().Find(b.Context(), "window", harness.Search{Last: 1, Cover: cover}); err != nil {
 		b.Fatal(err)
 	}

@@ -59,7 +59,7 @@ func doRegister(ctx context.Context, c *harness.Client, o *linearizability.Op) e
 	if err != nil {
 		return fmt.Errorf("%w: %w", harness.ErrNotApplied, err)
 	}
-	defer func() { _ = conn.Close() }() // the response has been read by then
+	defer func() { _ = conn.Close() }() // an error does not affect the operation
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	text := "?"
@@ -87,8 +87,8 @@ func generate(c *harness.Client) linearizability.Op {
 // startTime is when the test program began, in real time.
 var startTime = time.Now()
 
-// doAfterRealDelay waits for a time that depends on startTime, which the simulation does not control.
-func doAfterRealDelay(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
+// doAfterUncontrolledDelay waits for a time that depends on startTime, which the simulation does not control.
+func doAfterUncontrolledDelay(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	time.Sleep(time.Duration(startTime.Nanosecond()/1000%1000) * time.Millisecond)
 	return doRegister(ctx, c, o)
 }
@@ -157,7 +157,7 @@ func systems() harness.Systems {
 		"may-panic": with(func(s *harness.System) {
 			s.Program, s.MayPanic, s.Check = panics, true, func([]linearizability.Op) string { return "" }
 		}),
-		"ends": with(func(s *harness.System) {
+		"returns-error": with(func(s *harness.System) {
 			s.Program = program(func(context.Context, host.Host) error { return errors.New("no settings") })
 		}),
 		"never-responds": with(func(s *harness.System) {
@@ -185,11 +185,11 @@ func systems() harness.Systems {
 		"do-hangs": with(func(s *harness.System) {
 			s.Do = func(context.Context, *harness.Client, *linearizability.Op) error { select {} }
 		}),
-		"check-panics": with(func(s *harness.System) { s.Check = panickingCheck }),
-		"brittle":      with(func(s *harness.System) { s.Check = failingCheck }),
-		"real":         with(func(s *harness.System) { s.Do = doAfterRealDelay }),
-		"random-panic": with(randomPanic),
-		"elected":      with(alternateLeaders),
+		"check-panics":     with(func(s *harness.System) { s.Check = panickingCheck }),
+		"check-fails":      with(func(s *harness.System) { s.Check = failingCheck }),
+		"nondeterministic": with(func(s *harness.System) { s.Do = doAfterUncontrolledDelay }),
+		"random-panic":     with(randomPanic),
+		"elected":          with(alternateLeaders),
 		"on-loopback": with(func(s *harness.System) {
 			s.Program = program(func(ctx context.Context, h host.Host) error {
 				if _, err := h.Network().Listen(ctx, "tcp", "127.0.0.1:1"); err != nil {
@@ -212,7 +212,7 @@ func invalidSystems(with func(func(*harness.System)) harness.System) harness.Sys
 	return harness.Systems{
 		"empty":           {},
 		"duplicate-node":  with(func(s *harness.System) { s.Nodes = []string{"n", "n"} }),
-		"client":          with(func(s *harness.System) { s.Nodes = []string{"client2"} }),
+		"reserved-name":   with(func(s *harness.System) { s.Nodes = []string{"client2"} }),
 		"unknown-network": with(func(s *harness.System) { s.Network = "wlan" }),
 		"unknown-fault":   with(func(s *harness.System) { s.Faults.Kinds = []string{"partitoin"} }),
 		"unknown-shape":   with(func(s *harness.System) { s.Faults.Shapes = []string{"round"} }),
@@ -220,7 +220,7 @@ func invalidSystems(with func(func(*harness.System)) harness.System) harness.Sys
 		"unknown-op-kind": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "take"} }
 		}),
-		"repeats": with(func(s *harness.System) {
+		"duplicate-value": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op {
 				return linearizability.Op{Kind: linearizability.Put, Key: "register", Value: "1"}
 			}
@@ -231,9 +231,10 @@ func invalidSystems(with func(func(*harness.System)) harness.System) harness.Sys
 // A bug in the test must not look like a program without bugs.
 func TestInvalidSystemsAreRefused(t *testing.T) {
 	for system, want := range map[string]string{
-		"rihgt":          `there is no system "rihgt"; there are brittle, check-panics`,
-		"empty":          "it has no Nodes, no Main, no Generate, no Do",
-		"duplicate-node": "two nodes are called n", "client": "a node cannot be called client2",
+		"rihgt":           `there is no system "rihgt"; there are check-fails, check-panics`,
+		"empty":           "it has no Nodes, no Main, no Generate, no Do",
+		"duplicate-node":  "two nodes are called n",
+		"reserved-name":   "a node cannot be called client2",
 		"unknown-network": `no network model is called "wlan"`,
 		"unknown-fault":   `no fault is called "partitoin"`, "unknown-shape": `no partition is called "round"`,
 		"unknown-target":  `there is no server "leader"`,
@@ -242,7 +243,8 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",
 		"do-hangs":        "client1 did not return from Generate or Do", "check-panics": "the system's Check panics: cannot count",
 		"unknown-op-id":   "the system's Anomalies names operation ",
-		"unknown-op-kind": `an operation of kind "take" was generated`, "repeats": "both write register=1",
+		"unknown-op-kind": `an operation of kind "take" was generated`,
+		"duplicate-value": "both write register=1",
 	} {
 		_, err := systems().Find(t.Context(), system, harness.Search{Last: 1})
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -281,14 +283,15 @@ func TestRunAppliesDefaults(t *testing.T) {
 	}
 }
 
-func TestUnexpectedExitIsAProblem(t *testing.T) {
+func TestPanicsAndExitsAreReported(t *testing.T) {
 	for system, want := range map[string]string{
-		"panics": "a node panics: n at ", "may-panic": "", "ends": "nothing works: no operation succeeded",
-		"exits": "nothing works: no operation succeeded",
+		"panics": "a node panics: n at ", "may-panic": "",
+		"returns-error": "nothing works: no operation succeeded",
+		"exits":         "nothing works: no operation succeeded",
 	} {
 		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1})
 		if err != nil || !strings.HasPrefix(r.Problem, want) || want == "" && r.Problem != "" {
-			t.Errorf("Run(%s): problem = %q, %v; want prefix %q", system, r.Problem, err, want)
+			t.Errorf("Run(%s): problem = %q, %v; want prefix %q (empty: no problem)", system, r.Problem, err, want)
 		}
 		if len(r.Ends) == 0 || r.Ends[0].Node != "n" {
 			t.Errorf("Run(%s): Ends = %+v, want an exit of n", system, r.Ends)
@@ -362,9 +365,9 @@ func TestSavedCaseOfFixedBugIsNotReplaced(t *testing.T) {
 }
 
 func TestDifferentRunsOfOneCaseAreReported(t *testing.T) {
-	_, err := systems().Find(t.Context(), "real", harness.Search{Last: 1})
+	_, err := systems().Find(t.Context(), "nondeterministic", harness.Search{Last: 1})
 	if !errors.Is(err, harness.ErrDiverged) || !strings.Contains(err.Error(), "the first event that differs is number") {
-		t.Errorf("Find(real) = %v, want ErrDiverged with the first event that differs", err)
+		t.Errorf("Find(nondeterministic) = %v, want ErrDiverged with the first event that differs", err)
 	}
 }
 
@@ -383,7 +386,7 @@ func TestSearchWithoutFailureLogsASummary(t *testing.T) {
 	}
 }
 
-func TestFindingSurvivesTheEndOfTheSearch(t *testing.T) {
+func TestFindingSurvivesCancellation(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	logf := func(format string, args ...any) {
@@ -409,7 +412,7 @@ func TestFindingSurvivesTheEndOfTheSearch(t *testing.T) {
 // Each reduced case is written immediately, so the latest one survives if the test binary is killed.
 func TestEachSmallerCaseIsSavedAtOnce(t *testing.T) {
 	dir := t.TempDir()
-	var saved []int // the number of faults in the file at each log line
+	var saved []int // the number of faults in the file after each logged save
 	logf := func(format string, args ...any) {
 		line := fmt.Sprintf(format, args...)
 		if !strings.Contains(line, "still fails with") && !strings.Contains(line, "is saved in") {
@@ -432,13 +435,13 @@ func TestEachSmallerCaseIsSavedAtOnce(t *testing.T) {
 }
 
 func TestShrinkingSkipsCasesWithoutAVerdict(t *testing.T) {
-	f, err := systems().Find(t.Context(), "brittle", harness.Search{})
+	f, err := systems().Find(t.Context(), "check-fails", harness.Search{})
 	if err != nil || f == nil || !f.Stopped && len(f.Smallest.Case.Faults) > 0 || f.Smallest.Problem != "wrong: as always" {
-		t.Fatalf("Find(brittle) = %+v, %v; want the original problem, shrunk to no faults", f, err)
+		t.Fatalf("Find(check-fails) = %+v, %v; want the original problem, shrunk to no faults", f, err)
 	}
-	if rerun, err := systems().Run(t.Context(), harness.Case{System: "brittle", Seed: f.Smallest.Case.Seed, Clients: 1,
-		Duration: nemesis.Duration{Duration: 2 * time.Second}}); err == nil {
-		t.Errorf("Run() of a smaller case succeeded with %d operations, want the checker's panic", len(rerun.History))
+	if rerun, err := systems().Run(t.Context(), harness.Case{System: "check-fails", Seed: f.Smallest.Case.Seed,
+		Clients: 1, Duration: nemesis.Duration{Duration: 2 * time.Second}}); err == nil {
+		t.Errorf("Run() of a smaller case succeeded with %d operations, want an error from Check", len(rerun.History))
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 	"tribune/sim/shrink"
 )
 
-// defaultScenario returns the scenario of a file that sets nothing.
+// defaultScenario returns the scenario of a file that sets only a name.
 func defaultScenario(t interface{ Fatal(...any) }) spec.Scenario {
 	s, err := format.Parse("plain.yaml", []byte("name: plain"))
 	if err != nil {
@@ -30,7 +30,7 @@ func defaultScenario(t interface{ Fatal(...any) }) spec.Scenario {
 	return *s
 }
 
-// anyScenario generates a valid scenario with one datacenter, the default checks, and random values for most other
+// anyScenario generates a valid scenario with one datacenter, the default checks, and random values for many other
 // keys.
 func anyScenario(t *rapid.T) spec.Scenario {
 	s := defaultScenario(t)
@@ -81,7 +81,7 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	s.Seed = rapid.Uint64().Draw(t, "seed")
 	m := draw.Mix(s, s)
 	m.Targets = append(slices.Clone(m.Targets), s.FaultTopology().Servers...)
-	// Random also generates invalid faults, such as an expel with a target.
+	// nemesis.Random may generate faults that are invalid in s.
 	s.Faults = format.ValidFaults(s, nemesis.Random(sim.Stream(s.Seed, "faults"), s.Duration.Duration, m))
 	if w.Groups[spec.Contenders] > 0 {
 		s.Faults = append(s.Faults, spec.Fault{Kind: "expel"}, spec.Fault{Kind: "pause", Target: "holder"})
@@ -136,20 +136,20 @@ func countChanged(value, defaults reflect.Value) int {
 // size measures a scenario. Sizes are compared lexicographically.
 func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 	w := s.Workload
-	var repeated, triggered, links, length float64
+	var periodic, hitCounts, links, magnitude float64
 	for _, f := range s.Faults {
 		if f.Every.Duration > 0 {
-			repeated++
+			periodic++
 		}
-		triggered += float64(f.Nth + f.Times)
+		hitCounts += float64(f.Nth + f.Times)
 		switch {
 		case f.With != "":
 			links++ // one link, both ways
 		case f.To == "":
 			links += 2
 		}
-		length += (f.At.Duration + f.For.Duration + f.By.Abs() + f.After.Duration).Seconds() + f.Rate + f.Duplicate +
-			f.Reorder
+		magnitude += (f.At.Duration + f.For.Duration + f.By.Abs() + f.After.Duration).Seconds() + f.Rate +
+			f.Duplicate + f.Reorder
 	}
 	nodes := s.Topology.Servers + s.Topology.Agents + s.Topology.Clients
 	for _, g := range workload.Groups() {
@@ -170,8 +170,8 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 	base.Keys = w.Keys
 	base.Mix = w.Mix
 	nonDefault += countChanged(reflect.ValueOf(w), reflect.ValueOf(base))
-	return []float64{repeated, float64(len(s.Faults)), float64(nodes), s.Duration.Seconds(), w.Rate, float64(w.Keys),
-		float64(weights), float64(nonDefault), triggered, links, length}
+	return []float64{periodic, float64(len(s.Faults)), float64(nodes), s.Duration.Seconds(), w.Rate, float64(w.Keys),
+		float64(weights), float64(nonDefault), hitCounts, links, magnitude}
 }
 
 func TestSmaller(t *testing.T) {

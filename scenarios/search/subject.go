@@ -29,8 +29,8 @@ type Subject struct {
 	Judged func(spec.Scenario, verdict.Result)
 	// Counters indicates that Binary has coverage counters, which then also guide the search.
 	Counters bool
-	// Related are further scenarios whose runs are in the exploration, see Seeds. Their descendants stay within the
-	// bounds of their own files.
+	// Related are further scenarios that the exploration starts from; see Seeds. Their variations and branches use
+	// the bounds of their own files, not those of From.
 	Related []spec.Scenario
 }
 
@@ -43,7 +43,8 @@ func (s Subject) Fresh(number uint64) spec.Scenario {
 }
 
 // Vary implements explore.Subject. It varies the faults of parent, and sometimes also replaces one part of the
-// scenario (see replacePart) or the seed. With Related, it returns a Fresh case if parent's file is draw.Sensitive.
+// scenario (see replacePart) or the seed. If it finds no valid variation, it returns parent with a new seed and no
+// branches. If Related is not empty and parent descends from a draw.Sensitive scenario, it returns a Fresh case.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
 	if s = s.withOrigin(parent); len(s.Related) > 0 && draw.Sensitive(s.From) {
 		return s.Fresh(number)
@@ -56,7 +57,7 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 		if r.IntN(3) == 0 {
 			replacePart(r.IntN(numParts), &c, fresh)
 		}
-		c.Faults = s.faults(r, c, other, fresh)
+		c.Faults = s.varyFaults(r, c, other, fresh)
 		if r.IntN(4) == 0 {
 			c.Seed = number
 		}
@@ -102,13 +103,13 @@ func replacePart(part int, c *spec.Scenario, from spec.Scenario) {
 	}
 }
 
-// faults varies the faults of the generated kinds, within the bounds.
-func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Fault {
+// varyFaults returns a variation of c's faults. Only the kinds that draw.Mix lists are varied.
+func (s Subject) varyFaults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Fault {
 	m := draw.Mix(c, s.From)
 	if len(m.Kinds) == 0 {
 		return c.Faults
 	}
-	partition := func(faults []spec.Fault) (generated, others []spec.Fault) {
+	splitByKind := func(faults []spec.Fault) (generated, others []spec.Fault) {
 		for _, f := range format.ValidFaults(c, faults) {
 			if slices.Contains(m.Kinds, f.Kind) {
 				generated = append(generated, f)
@@ -118,11 +119,11 @@ func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Faul
 		}
 		return generated, others
 	}
-	current, kept := partition(c.Faults)
-	donor, _ := partition(other.Faults)
+	current, kept := splitByKind(c.Faults)
+	donor, _ := splitByKind(other.Faults)
 	varied := format.ValidFaults(c, nemesis.Vary(r, current, donor, c.Duration.Duration, m))
 	if bounds := s.From.Explore.Faults; len(bounds) == 2 {
-		spare, _ := partition(fresh.Faults)
+		spare, _ := splitByKind(fresh.Faults)
 		varied = nemesis.Within(r, varied, spare, bounds[0]-len(kept), bounds[1]-len(kept))
 	}
 	return slices.Concat(kept, varied)

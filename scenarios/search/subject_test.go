@@ -58,7 +58,7 @@ func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 	checkExpectations(t, c, from)
 }
 
-// checkExpectations checks that c expects only what the agent guarantees.
+// checkExpectations checks that checks.lag and checks.linearizable of c fit its raft multiplier and consistency mode.
 func checkExpectations(t *rapid.T, c, from spec.Scenario) {
 	defaultLag := func(s spec.Scenario) time.Duration {
 		parsed, err := format.Parse("default.yaml",
@@ -106,7 +106,8 @@ func anyBounds(t *rapid.T) spec.Explore {
 		e.Groups = e.Groups.With(g.Key, pair(g.String(), 0, 9))
 	}
 	if rapid.Bool().Draw(t, "rates") {
-		e.Rate = []float64{rapid.Float64Range(0.5, 20).Draw(t, "slow"), rapid.Float64Range(20, 200).Draw(t, "fast")}
+		e.Rate = []float64{rapid.Float64Range(0.5, 20).Draw(t, "min rate"),
+			rapid.Float64Range(20, 200).Draw(t, "max rate")}
 	}
 	return e
 }
@@ -133,8 +134,8 @@ func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		if len(from.Workload.Audits) == 0 { // audits allow no bounds
 			from.Explore = anyBounds(t)
 		}
-		// Widen the bounds on the number of faults. The file's faults of other kinds are always kept, so the maximum
-		// must allow for them. A fault whose target does not exist is dropped, so no minimum can be guaranteed.
+		// Widen the bounds on the number of faults. The maximum must allow for the file's faults of kinds that are not
+		// varied. A fault whose target does not exist is dropped, so no minimum can be guaranteed.
 		if pair := from.Explore.Faults; len(pair) == 2 {
 			from.Explore.Faults = []int{0, max(pair[1], len(from.Faults))}
 		}

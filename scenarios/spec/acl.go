@@ -1,7 +1,7 @@
 package spec
 
-// Tenants is the group of clients that create, use and revoke ACL tokens. If a scenario has any, the agents
-// enforce ACLs.
+// Tenants is the key of the group of clients that create, use and revoke ACL tokens. If a scenario has such clients,
+// the agents enforce ACLs.
 const Tenants = "tenants"
 
 // HasACLs reports whether the agents enforce ACLs.

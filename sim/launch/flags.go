@@ -12,15 +12,15 @@ import (
 	"tribune/sim/detrt"
 )
 
-// tags are the build tags of a program with the overlay. They make the packages net and os/user
+// tags are the build tags of a program with the overlay. netgo and osusergo make the packages net and os/user
 // work without C code, since the simulator cannot see C code's system calls.
 const tags = detrt.Tag + ",netgo,osusergo"
 
 // flags returns the go command's flags for a build, and sets the tool's environment. A program that
 // builds itself keeps its flags; otherwise `go test -race`, for example, would find no race.
 func (t *tool) flags(o Options) ([]string, error) {
-	info, _ := debug.ReadBuildInfo() // nil in a binary without one
-	// The path of a test ends in .test, unless the package is a command.
+	info, _ := debug.ReadBuildInfo() // nil in a binary without build information
+	// The path of a test binary may have the suffix .test.
 	if info == nil || info.Path != o.Package && (!o.Test || info.Path != o.Package+".test") {
 		info = &debug.BuildInfo{} // another program: no flags to keep
 	}
@@ -73,7 +73,7 @@ func (t *tool) coveredPackages() ([]string, error) {
 // sanitized reports whether this program was built with -race, -asan or -msan. These need terabytes
 // of address space.
 func sanitized() bool {
-	info, _ := debug.ReadBuildInfo() // nil in a binary without one
+	info, _ := debug.ReadBuildInfo() // nil in a binary without build information
 	return info != nil && slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool {
 		return slices.Contains([]string{"-race", "-asan", "-msan"}, s.Key)
 	})

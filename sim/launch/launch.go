@@ -13,7 +13,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// Ensure returns if this binary was built with the overlay. Otherwise it builds pkg (an import
+// Ensure does nothing if this binary was built with the overlay. Otherwise it builds pkg (an import
 // path; with test, its test binary) with the overlay and the same flags, and replaces the process
 // with that binary, with the same arguments, environment and working directory. If that fails it
 // prints the error and exits with status 2, or with 130 after SIGINT, SIGTERM or SIGHUP. The main packages
@@ -23,16 +23,16 @@ func Ensure(pkg string, test bool, programs ...string) {
 	if detrt.Enabled() {
 		return
 	}
-	binary, interrupted, err := buildUntilSignal(Options{Package: pkg, Test: test, Programs: programs,
+	binary, sig, err := buildUntilSignal(Options{Package: pkg, Test: test, Programs: programs,
 		Progress: progress.New(os.Stderr)}, testTimeout(os.Args))
-	if interrupted != nil {
+	if sig != nil {
 		fmt.Fprintln(os.Stderr, "interrupted")
 		os.Exit(130)
 	}
 	if err == nil {
 		args := os.Args
 		if len(programs) > 0 {
-			args = uncached(args)
+			args = withoutTestLog(args)
 		}
 		err = syscall.Exec(binary, args, os.Environ())
 	}
@@ -40,9 +40,9 @@ func Ensure(pkg string, test bool, programs ...string) {
 	os.Exit(2)
 }
 
-// uncached returns the arguments of a test binary without the log that go test needs to cache a result.
+// withoutTestLog returns the arguments of a test binary without the log file that go test needs to cache a result.
 // The go command does not track linked programs, and would report a pass again after one of them has changed.
-func uncached(args []string) []string {
+func withoutTestLog(args []string) []string {
 	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
 		return strings.HasPrefix(arg, "-test.testlogfile=")
 	})
