@@ -27,23 +27,23 @@ const CheckInterval = time.Second / 5
 
 // Monitor checks the invariants of a cluster from outside during the run.
 type Monitor struct {
-	cluster  *Cluster
-	servers  []string   // the servers of the monitored raft group
-	remote   []*Monitor // one for the raft group of each other datacenter
-	raft     *raftsafety.Monitor
-	leaders  []verdict.Leader
-	members  *members
-	replicas []*replicas // one for each raft group
-	levels   *levels.Watch
-	commits  Commits
-	replica  *fsm.FSM // the state after all committed entries; set by replay, dropped by MeasureMemory
-	shrunk   bool     // checkQuorum has reported a violation
+	cluster        *Cluster
+	servers        []string   // the servers of the monitored raft group
+	remote         []*Monitor // one for the raft group of each other datacenter
+	raft           *raftsafety.Monitor
+	leaders        []verdict.Leader
+	members        *members
+	replicas       []*replicas // one for each raft group
+	levels         *levels.Watch
+	commits        Commits
+	replica        *fsm.FSM // the state after all committed entries; set by replay, dropped by MeasureMemory
+	quorumViolated bool     // checkQuorum has reported a violation
 
 	connected   bool          // the servers of all datacenters have seen each other once
 	federatedAt time.Duration // see FederatedAt
 
 	leaderless      []outage.Span
-	leaderlessSince time.Duration // the start of the current period without a leader
+	leaderlessSince time.Duration // the start of the latest period without a leader
 	hasLeader       bool          // there was a leader at the last poll
 }
 
@@ -294,7 +294,7 @@ func (m *Monitor) Report(r *verdict.Result) {
 }
 
 // Equal reports whether, in each datacenter, all servers have applied the same entries and have the same state.
-// Otherwise it names a difference.
+// Otherwise it returns the reason.
 func (m *Monitor) Equal() (bool, string) {
 	for _, group := range append([]*Monitor{m}, m.remote...) {
 		if _, _, err := group.commonState(); err != nil {
@@ -304,8 +304,8 @@ func (m *Monitor) Equal() (bool, string) {
 	return true, ""
 }
 
-// commonState returns the last index that all servers have applied, and the digest of their state. An error
-// names the servers that differ.
+// commonState returns the last index that all servers have applied, and the digest of their state. It returns an
+// error if the servers differ in either, or if the state of one is unavailable.
 func (m *Monitor) commonState() (index uint64, digest string, err error) {
 	first := ""
 	for _, name := range m.servers {
@@ -356,8 +356,8 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 // could exist without a common server.
 func (m *Monitor) checkQuorum(o raftsafety.Observation) {
 	voters, size := len(o.Voters), len(m.servers)
-	if voters > 0 && voters < size/2+1 && !m.shrunk {
-		m.shrunk = true
+	if voters > 0 && voters < size/2+1 && !m.quorumViolated {
+		m.quorumViolated = true
 		m.cluster.World.Violate("size of the raft group", "%s leads a group that began with %d voters and now has %d",
 			o.Server, size, voters)
 	}

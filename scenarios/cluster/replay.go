@@ -31,11 +31,11 @@ func (m *Monitor) Replay(r *verdict.Result) {
 	}
 }
 
-// replay does the work of Replay for one raft group. applied returns the servers' common index and digest. The result
-// is an error if the check was skipped because the monitor has not seen all committed entries.
-func (m *Monitor) replay(applied func() (index uint64, digest string, err error)) (gap error) {
+// replay does the work of Replay for one raft group. commonState returns the servers' applied index and digest.
+// The result is an error if the check was skipped because the monitor has not seen all committed entries.
+func (m *Monitor) replay(commonState func() (index uint64, digest string, err error)) (gap error) {
 	done := m.cluster.Until(replayLimit, func() (bool, string) {
-		index, serverDigest, err := applied()
+		index, serverDigest, err := commonState()
 		if err != nil {
 			return false, fmt.Sprintf("cannot compare the servers' state with the replayed log: %v", err)
 		}

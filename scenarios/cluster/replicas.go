@@ -7,12 +7,12 @@ import (
 // replicas compares the states of the servers of a raft group during the run. Comparing only at the end would miss
 // every difference that a later write overwrites.
 type replicas struct {
-	cluster  *Cluster
-	servers  []string
-	interval time.Duration   // time until a server is due again; a comparison costs as much as a snapshot
-	due      []time.Duration // by server: the time of its next comparison
-	compared []uint64        // by server: its index at its last comparison; 0 if it has lagged or stopped since
-	busy     bool            // a difference is being confirmed or was reported; later ones may be its consequences
+	cluster   *Cluster
+	servers   []string
+	interval  time.Duration   // time until a server is due again; a comparison costs as much as a snapshot
+	due       []time.Duration // by server: the earliest time of its next comparison
+	compared  []uint64        // by server: its index at its last comparison; reset while it lags, is down or is paused
+	suspended bool            // a difference is being confirmed, or was reported and may cause others
 
 	applied func(server string) uint64  // raft's applied index, or 0 if the server is down or paused
 	digest  func(server string) string  // "" if unknown
@@ -66,13 +66,13 @@ func (c *Cluster) capture(server string) (state replica) {
 
 // compare reports servers that have applied the same entries and have different states.
 func (r *replicas) compare() {
-	if r.busy {
+	if r.suspended {
 		return
 	}
 	var first, second string
-	r.cluster.World.OutOfBand(func() { first, second = r.suspects() })
+	r.cluster.World.OutOfBand(func() { first, second = r.findMismatch() })
 	if first != "" {
-		r.busy = true
+		r.suspended = true
 		go r.confirm(first, second)
 	}
 }
@@ -81,15 +81,15 @@ func (r *replicas) compare() {
 // it is ahead while an entry waits for the state machine, and behind after raft has restarted on a full disk.
 func (r *replicas) confirm(first, second string) {
 	a, b := r.capture(first), r.capture(second)
-	if r.busy = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.busy {
+	if r.suspended = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.suspended {
 		r.cluster.World.Violate("equal replicas", "%s and %s have both applied entries up to %d, and their states differ",
 			first, second, a.applied)
 	}
 }
 
-// suspects compares each server that is due with one at the same raft applied index. It returns the first pair with
-// different states, or "".
-func (r *replicas) suspects() (first, second string) {
+// findMismatch compares servers that are due with others at the same raft applied index. It returns the first pair
+// with different states, or "".
+func (r *replicas) findMismatch() (first, second string) {
 	now := r.cluster.World.Now()
 	states := make([]replica, len(r.servers))
 	newest := uint64(0)

@@ -79,7 +79,7 @@ func TestInspectionsAreCached(t *testing.T) {
 		}
 	}
 	if inspections != 4 {
-		t.Errorf("Run.Look was called %d times, want 4, once for each position", inspections)
+		t.Errorf("Run.Look was called %d times, want 4, once for each inspected position", inspections)
 	}
 }
 
@@ -154,6 +154,6 @@ func TestDumpOmitsEndedProcesses(t *testing.T) {
 goroutine 8 [select (durable), synctest bubble 1, node s1, since 2]:
 `
 	if got := parseDump(dump); len(got) != 1 || got[0].node != "s1" || got[0].since != 2 {
-		t.Errorf("parseDump() = %+v, want only the goroutine of s1 that waits since 2ns", got)
+		t.Errorf("parseDump() = %+v, want only the goroutine of s1 that has waited since 2ns", got)
 	}
 }

@@ -20,13 +20,13 @@ type input struct {
 
 // The kinds of frames in a run's output. A frame is its kind (1 byte), its length (4 bytes, big-endian) and its payload.
 const (
-	frameProgress = 'p'
-	frameLine     = 'l'
-	frameTrace    = 't'
-	frameFacts    = 'f'
-	frameResult   = 'r' // the system's result; after it the run is complete
-	frameSnapshot = 's' // a look.Snapshot, instead of a result
-	frameRefused  = 'x' // a program made a system call that is not simulated
+	frameProgress        = 'p'
+	frameLine            = 'l'
+	frameTrace           = 't'
+	frameFacts           = 'f'
+	frameResult          = 'r' // the system's result; after it the run is complete
+	frameSnapshot        = 's' // a look.Snapshot, instead of a result
+	frameUnsupportedCall = 'x' // a program made a system call that is not simulated
 )
 
 // Output is the output of a run's process. It is used by one goroutine at a time.
@@ -146,7 +146,7 @@ func (l Listener[P]) dispatch(frame byte, b []byte) error {
 				return fmt.Errorf("write the trace: %w", err)
 			}
 		}
-	case frameRefused:
+	case frameUnsupportedCall:
 		return &unsupportedCallError{string(b)}
 	default:
 		return fmt.Errorf("unknown frame %q in the output of a run", frame)

@@ -49,7 +49,7 @@ func TestReceiveWithoutResult(t *testing.T) {
 
 func TestReceiveRefusal(t *testing.T) {
 	out := encodeFrames(func(o *Output) error {
-		_, err := o.write(frameRefused, []byte("no such call"))
+		_, err := o.write(frameUnsupportedCall, []byte("no such call"))
 		return err
 	})
 	unsupported := (*unsupportedCallError)(nil)

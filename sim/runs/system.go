@@ -36,7 +36,7 @@ type System interface {
 
 // Plan describes a run before its world exists.
 type Plan struct {
-	World    sim.Options         // the run sets Trace, Stop, Sample and Refused
+	World    sim.Options         // the run sets Trace and Refused, and may set Stop and Sample
 	Cast     nemesis.Topology    // the topology, whose trigger hits the run may record (Options.Passages)
 	Faults   []nemesis.Fault     // the run reports those that were never injected
 	Branches []nemesis.Branch    // the branches, whose faults are reported too
@@ -73,7 +73,7 @@ type run struct {
 	out       *Output
 	recording *trace.Recording
 	world     *sim.World
-	system    System // nil before its nodes exist
+	system    System // nil until Plan.New has returned
 	facts     Facts
 	result    any
 }
@@ -87,7 +87,7 @@ func (r *run) main() error {
 	r.recording = trace.NewRecording(traceOut, 0)
 	options := r.plan.World
 	options.Trace = r.recording
-	options.Refused = r.onRefusal
+	options.Refused = r.onUnsupportedCall
 	if stop := r.options.Look; stop != nil {
 		options.Stop = &sim.Stop{Event: stop.Event, After: stop.After, Do: r.sendSnapshot}
 	}
@@ -105,7 +105,7 @@ func (r *run) main() error {
 			recorder.Attach(w)
 		}
 		r.system = r.plan.New(w)
-		r.phases()
+		r.runPhases()
 		r.facts.Passages = recorder.Hits()
 		if r.options.Look != nil {
 			w.Settle()
@@ -139,8 +139,8 @@ func (r *run) main() error {
 	return r.out.json(frameResult, r.result)
 }
 
-// phases executes a fault phase, and a phase in which the system must recover.
-func (r *run) phases() {
+// runPhases executes a fault phase, and a phase in which the system must recover.
+func (r *run) runPhases() {
 	n := r.system.Nemesis()
 	r.system.Start()
 	n.Schedule(r.plan.Strikes)
@@ -174,9 +174,9 @@ func (r *run) queries(n *sim.Node) []look.Query {
 	return r.system.Questions(n)
 }
 
-// onRefusal handles a system call that is not simulated: it flushes the trace and sends the error. The process ends
-// after it returns.
-func (r *run) onRefusal(err error) {
+// onUnsupportedCall handles a system call that is not simulated: it flushes the trace and sends the error. The process
+// ends after it returns.
+func (r *run) onUnsupportedCall(err error) {
 	_ = r.recording.Flush() // the error below matters more
-	_, _ = r.out.write(frameRefused, []byte(err.Error()))
+	_, _ = r.out.write(frameUnsupportedCall, []byte(err.Error()))
 }

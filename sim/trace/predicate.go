@@ -13,7 +13,7 @@ import (
 
 // PredicateHelp explains the language of ParsePredicate.
 const PredicateHelp = `A predicate selects events. Its terms:
-  kind=fault  node=s2  peer=s3     equal; != is not equal; node=- is the world itself
+  kind=fault  node=s2  peer=s3     equal; also !=; node=- is the world itself
   text~"snapshot|install"          matches a regular expression; also node, peer and kind
   text="exit"                      the whole text
   at>12s  at<=1m30s                the virtual time; also = and !=

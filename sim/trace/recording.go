@@ -131,7 +131,7 @@ type Reader struct {
 	started bool
 }
 
-// ErrFormat is returned for input that is not a trace, or a damaged one.
+// ErrFormat is returned for a damaged trace, and for input that is not a trace.
 var ErrFormat = errors.New("not a trace, or a damaged one")
 
 // NewReader returns a reader of the trace in r.

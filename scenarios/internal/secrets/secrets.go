@@ -1,5 +1,5 @@
 // Package secrets gives the agents of a run their gossip key and certificates, as a configuration
-// management system would: it writes an agent's files whenever the agent starts.
+// management system would: it writes an agent's files when the agent starts.
 package secrets
 
 import (
