@@ -47,7 +47,7 @@ func TestReceiveWithoutResult(t *testing.T) {
 	}
 }
 
-func TestReceiveRefusal(t *testing.T) {
+func TestReceiveUnsupportedCall(t *testing.T) {
 	out := encodeFrames(func(o *Output) error {
 		_, err := o.write(frameUnsupportedCall, []byte("no such call"))
 		return err
