@@ -43,7 +43,7 @@ func catalogDatacentersCommand() command {
 		about:    "Lists the local datacenter and those federated with it.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}
@@ -60,8 +60,8 @@ func catalogDatacentersCommand() command {
 	}
 }
 
-// noArguments returns the API client, or an error if args is not empty.
-func (c *call) noArguments(args []string) (*capi.Client, error) {
+// clientIfNoArgs returns the API client, or an error if args is not empty.
+func (c *call) clientIfNoArgs(args []string) (*capi.Client, error) {
 	if len(args) > 0 {
 		return nil, fmt.Errorf("too many arguments (expected 0, got %d)", len(args))
 	}
@@ -83,7 +83,7 @@ func catalogNodesCommand() command {
 			meta := pairs{}
 			f.Var(meta, "node-meta", "show only nodes with this metadata, `KEY=VALUE`; may be repeated")
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}
@@ -155,7 +155,7 @@ func catalogServicesCommand() command {
 			f.Var(meta, "node-meta",
 				"show only services on nodes with this metadata, `KEY=VALUE`;\nmay be repeated; ignored with -node")
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}

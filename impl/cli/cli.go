@@ -112,7 +112,7 @@ type command struct {
 	// flags defines the command's flags and returns the function that runs it with the remaining
 	// arguments. nil for a command that only groups subcommands.
 	flags    func(f *flag.FlagSet, c *call) func(args []string) error
-	local    bool // does not contact an agent, so it has neither -stale nor the flags of clientFlags
+	local    bool // does not call an agent's HTTP API, so it has neither -stale nor the flags of clientFlags
 	unparsed bool // the command receives its flags unparsed, among its arguments
 }
 
@@ -180,7 +180,7 @@ func (c *call) signalContext() context.Context {
 	return ctx
 }
 
-// shell returns the arguments to run a command line in $SHELL or, if that is unset, in the system's shell.
+// shell returns the arguments to run a command line in $SHELL or, if that is empty, in the system's shell.
 func shell(line string) []string {
 	if sh := os.Getenv("SHELL"); sh != "" {
 		return []string{sh, "-c", line}

@@ -161,7 +161,7 @@ func leaveCommand() command {
 		about:    "Makes the agent leave the cluster gracefully and shut down.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}

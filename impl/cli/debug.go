@@ -32,7 +32,7 @@ func debugCommand() command {
 			output := f.String("output", "", "`PATH` of the archive, without .tar.gz; default: tribune-debug-TIME")
 			pack := f.Bool("archive", true, "create an archive; -archive=false leaves the files in a directory")
 			return func(args []string) error {
-				if _, err := c.noArguments(args); err != nil {
+				if _, err := c.clientIfNoArgs(args); err != nil {
 					return err
 				}
 				if len(o.Targets) == 0 {

@@ -51,7 +51,7 @@ func listPeersCommand() command {
 		about:    "Lists the servers of the raft group with their roles, and the last index of their logs.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}
@@ -102,7 +102,7 @@ func removePeerCommand() command {
 			address := f.String("address", "", "`IP:PORT` of the server")
 			id := f.String("id", "", "`ID` of the server")
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				switch {
 				case err != nil:
 					return err
@@ -134,7 +134,7 @@ func transferLeaderCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			id := f.String("id", "", "`ID` of the new leader; default: the most up-to-date other voter")
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}
@@ -155,7 +155,7 @@ func autopilotGetConfigCommand() command {
 		about:    "Prints the settings of autopilot, which adds and removes the servers of the raft group.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}
@@ -215,7 +215,7 @@ func autopilotSetConfigCommand() command {
 				})
 			}
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}
@@ -255,7 +255,7 @@ func autopilotStateCommand() command {
 				if *format != "pretty" && *format != "json" {
 					return fmt.Errorf("-format: %q is neither pretty nor json", *format)
 				}
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}
@@ -316,7 +316,7 @@ func usageInstancesCommand() command {
 				f.Bool(name, false, doc)
 			}
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}

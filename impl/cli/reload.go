@@ -12,7 +12,7 @@ func reloadCommand() command {
 		about:    "Makes a running agent reload its configuration files.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
-				client, err := c.noArguments(args)
+				client, err := c.clientIfNoArgs(args)
 				if err != nil {
 					return err
 				}

@@ -4,7 +4,7 @@
 // et al., "Vivaldi: A Decentralized Network Coordinate System", 2004); this package only stores and
 // compares them.
 //
-// Package fsm stores coordinates only for nodes that are in the catalog.
+// Package fsm ignores coordinate updates for nodes that are not in the catalog.
 package coordinate
 
 import (
@@ -62,7 +62,7 @@ const Unknown = time.Duration(math.MaxInt64)
 
 // Distance estimates the round trip time between two nodes from the first pair of their valid
 // coordinates that is in the same network segment. It returns Unknown if there is no such pair, or if
-// the distance overflows a time.Duration.
+// the distance is negative or overflows a time.Duration.
 func Distance(a, b []api.NodeCoordinate) time.Duration {
 	for _, x := range a {
 		for _, y := range b {
@@ -70,7 +70,7 @@ func Distance(a, b []api.NodeCoordinate) time.Duration {
 				continue
 			}
 			d := (*coordinate.Coordinate)(x.Coord).DistanceTo((*coordinate.Coordinate)(y.Coord))
-			if d < 0 { // exceeds time.Duration
+			if d < 0 { // an overflow, or negative heights
 				return Unknown
 			}
 			return d
@@ -146,7 +146,7 @@ func Node(tx *store.Txn, ws store.WatchSet, node string) (uint64, []api.NodeCoor
 	return index, found, err
 }
 
-// Find lists the coordinates of a node, without an index.
+// Find lists the coordinates of a node, one for each network segment.
 func Find(tx *store.Txn, node string) ([]api.NodeCoordinate, error) { return list(tx, keyPrefix(node)) }
 
 // Dump is the complete content of the table, sorted by node.

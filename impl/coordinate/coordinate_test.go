@@ -20,7 +20,7 @@ func coordAt(ms float64) *api.Coordinate {
 }
 
 func TestInvalidCoordinates(t *testing.T) {
-	changed := func(f func(c *api.Coordinate)) *api.Coordinate {
+	coordWith := func(f func(c *api.Coordinate)) *api.Coordinate {
 		c := coordAt(1)
 		f(c)
 		return c
@@ -32,14 +32,15 @@ func TestInvalidCoordinates(t *testing.T) {
 	}{
 		{"valid", coordAt(1), ""},
 		{"none", nil, "invalid coordinate"},
-		{"not a number", changed(func(c *api.Coordinate) { c.Vec[3] = math.NaN() }), "invalid coordinate"},
-		{"an infinite height", changed(func(c *api.Coordinate) { c.Height = math.Inf(1) }), "invalid coordinate"},
-		{"an infinite adjustment", changed(func(c *api.Coordinate) { c.Adjustment = math.Inf(-1) }),
+		{"not a number", coordWith(func(c *api.Coordinate) { c.Vec[3] = math.NaN() }), "invalid coordinate"},
+		{"an infinite height", coordWith(func(c *api.Coordinate) { c.Height = math.Inf(1) }), "invalid coordinate"},
+		{"an infinite adjustment", coordWith(func(c *api.Coordinate) { c.Adjustment = math.Inf(-1) }),
 			"invalid coordinate"},
-		{"a NaN error", changed(func(c *api.Coordinate) { c.Error = math.NaN() }), "invalid coordinate"},
-		{"too few dimensions", changed(func(c *api.Coordinate) { c.Vec = c.Vec[:7] }), "incompatible coordinate"},
+		{"a NaN error", coordWith(func(c *api.Coordinate) { c.Error = math.NaN() }), "invalid coordinate"},
+		{"too few dimensions", coordWith(func(c *api.Coordinate) { c.Vec = c.Vec[:7] }), "incompatible coordinate"},
 		{"no dimensions", &api.Coordinate{}, "incompatible coordinate"},
-		{"too many dimensions", changed(func(c *api.Coordinate) { c.Vec = append(c.Vec, 0) }), "incompatible coordinate"},
+		{"too many dimensions", coordWith(func(c *api.Coordinate) { c.Vec = append(c.Vec, 0) }),
+			"incompatible coordinate"},
 	} {
 		if err := coordinate.Check(c.c); c.want == "" && err != nil ||
 			c.want != "" && (err == nil || err.Error() != c.want) {
@@ -49,7 +50,7 @@ func TestInvalidCoordinates(t *testing.T) {
 }
 
 func TestDistance(t *testing.T) {
-	in := func(segment string, c *api.Coordinate) api.NodeCoordinate {
+	inSegment := func(segment string, c *api.Coordinate) api.NodeCoordinate {
 		return api.NodeCoordinate{Node: "n", Segment: segment, Coord: c}
 	}
 	list := func(all ...api.NodeCoordinate) []api.NodeCoordinate { return all }
@@ -61,16 +62,16 @@ func TestDistance(t *testing.T) {
 		a, b []api.NodeCoordinate
 		want time.Duration
 	}{
-		{"along an axis", list(in("", coordAt(1))), list(in("", coordAt(11))), 10 * time.Millisecond},
-		{"with heights", list(in("", coordAt(1))), list(in("", high)), 4 * time.Millisecond},
-		{"no coordinate", list(in("", coordAt(1))), nil, coordinate.Unknown},
-		{"different segments", list(in("a", coordAt(1))), list(in("b", coordAt(2))), coordinate.Unknown},
-		{"the shared segment", list(in("a", coordAt(1)), in("b", coordAt(5))),
-			list(in("b", coordAt(7)), in("c", coordAt(1))), 2 * time.Millisecond},
-		{"nil coordinate", list(in("", nil)), list(in("", coordAt(1))), coordinate.Unknown},
-		{"different dimensions", list(in("", coordAt(1))), list(in("", &api.Coordinate{Vec: []float64{1}})),
-			coordinate.Unknown},
-		{"more than a time.Duration", list(in("", coordAt(1))), list(in("", huge)), coordinate.Unknown},
+		{"along an axis", list(inSegment("", coordAt(1))), list(inSegment("", coordAt(11))), 10 * time.Millisecond},
+		{"with heights", list(inSegment("", coordAt(1))), list(inSegment("", high)), 4 * time.Millisecond},
+		{"no coordinate", list(inSegment("", coordAt(1))), nil, coordinate.Unknown},
+		{"different segments", list(inSegment("a", coordAt(1))), list(inSegment("b", coordAt(2))), coordinate.Unknown},
+		{"the shared segment", list(inSegment("a", coordAt(1)), inSegment("b", coordAt(5))),
+			list(inSegment("b", coordAt(7)), inSegment("c", coordAt(1))), 2 * time.Millisecond},
+		{"nil coordinate", list(inSegment("", nil)), list(inSegment("", coordAt(1))), coordinate.Unknown},
+		{"different dimensions", list(inSegment("", coordAt(1))),
+			list(inSegment("", &api.Coordinate{Vec: []float64{1}})), coordinate.Unknown},
+		{"more than a time.Duration", list(inSegment("", coordAt(1))), list(inSegment("", huge)), coordinate.Unknown},
 	} {
 		if got := coordinate.Distance(c.a, c.b); got.Round(time.Microsecond) != c.want.Round(time.Microsecond) {
 			t.Errorf("%s: Distance() = %v, want %v", c.name, got, c.want)
@@ -96,8 +97,8 @@ func TestTableMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
 		model := map[string]float64{}
-		last, removed := uint64(0), uint64(0)
-		modified := map[string]uint64{}
+		tableIndex, removalIndex := uint64(0), uint64(0)
+		nodeIndexes := map[string]uint64{}
 		for index := range uint64(rapid.IntRange(1, 30).Draw(t, "steps")) {
 			node := rapid.SampledFrom([]string{"a", "A", "ab", "b"}).Draw(t, "node")
 			tx := s.Write()
@@ -106,13 +107,13 @@ func TestTableMatchesModel(t *testing.T) {
 				ms := float64(rapid.IntRange(0, 9).Draw(t, "ms"))
 				must(t, coordinate.Put(tx, index+1, api.NodeCoordinate{Node: node, Coord: coordAt(ms)}))
 				model[strings.ToLower(node)] = ms
-				last = index + 1
-				modified[strings.ToLower(node)] = index + 1
+				tableIndex = index + 1
+				nodeIndexes[strings.ToLower(node)] = index + 1
 			} else {
 				must(t, coordinate.Forget(tx, index+1, node))
 				delete(model, strings.ToLower(node))
 				if known {
-					last, removed = index+1, index+1
+					tableIndex, removalIndex = index+1, index+1
 				}
 			}
 			others := map[string]store.WatchSet{}
@@ -138,13 +139,13 @@ func TestTableMatchesModel(t *testing.T) {
 		tx.Commit()
 		for _, s := range []*store.Store{s, restored} {
 			index, all, err := coordinate.Nodes(s.Read(), nil)
-			if must(t, err); index != last || len(all) != len(model) {
-				t.Fatalf("Nodes() = index %d, %v; want index %d, %v", index, all, last, model)
+			if must(t, err); index != tableIndex || len(all) != len(model) {
+				t.Fatalf("Nodes() = index %d, %v; want index %d, %v", index, all, tableIndex, model)
 			}
 			for _, node := range []string{"a", "ab", "b"} {
-				want := removed
+				want := removalIndex
 				if _, known := model[node]; known {
-					want = modified[node]
+					want = nodeIndexes[node]
 				}
 				if got, _, err := coordinate.Node(s.Read(), nil, node); err != nil || got != want {
 					t.Fatalf("Node(%s) = index %d, %v; want index %d", node, got, err, want)

@@ -54,7 +54,7 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 				rest[name] = apiValue(name, value)
 			}
 		case "ai":
-			if from == File { // an unknown key, but ignored in a body, since API clients send it
+			if from == File { // unknown in a file; ignored in a body, since Consul's API client may send it
 				rest[name] = value
 			}
 		case "weights":
@@ -190,9 +190,9 @@ func objects(value any) ([]map[string]any, error) {
 // EnableTagOverride become equal.
 func normalize(key string) string { return strings.ToLower(strings.ReplaceAll(key, "_", "")) }
 
-// unwrap is a decode hook that merges a file's list of objects into one if the target is a struct or map. HCL,
+// mergeBlocks is a decode hook that merges a file's list of objects into one if the target is a struct or map. HCL,
 // and JSON converted from it, represents each block as a list of objects.
-func (from Source) unwrap(_, to reflect.Type, value any) (any, error) {
+func (from Source) mergeBlocks(_, to reflect.Type, value any) (any, error) {
 	if to.Kind() == reflect.Pointer {
 		to = to.Elem()
 	}

@@ -41,7 +41,7 @@ func TestServiceInHCLAndBothSpellingsOfJSON(t *testing.T) {
 			tls_skip_verify = true }
 			check { name = "script", args = ["sh", "-c", "true"], interval = "1m", deregister_critical_service_after = "1h" }
 			connect { sidecar_service {} }`,
-		"files": `{"id": "web-1", "name": "web", "tags": ["a", "b"], "address": "10.0.0.1", "port": 80,
+		"file": `{"id": "web-1", "name": "web", "tags": ["a", "b"], "address": "10.0.0.1", "port": 80,
 		"enable_tag_override": true,
 			"meta": {"version": "2", "My_Key": "kept"}, "weights": {"passing": 5, "warning": 1},
 			"tagged_addresses": {"lan": {"address": "10.0.0.2", "port": 81}},

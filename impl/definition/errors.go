@@ -126,7 +126,7 @@ func decode(tree map[string]any, target any, from Source, describe func(name str
 		Result:     target,
 		Metadata:   &meta,
 		MatchName:  func(key, field string) bool { return strings.EqualFold(strings.ReplaceAll(key, "_", ""), field) },
-		DecodeHook: mapstructure.ComposeDecodeHookFunc(verbatim, from.unwrap, from.duration),
+		DecodeHook: mapstructure.ComposeDecodeHookFunc(verbatim, from.mergeBlocks, from.duration),
 	})
 	if err != nil {
 		return []error{err}

@@ -45,7 +45,7 @@ type Config struct {
 	Tags      map[string]string
 	Transport memberlist.NodeAwareTransport // if nil, the pool listens on Bind
 	PeersFile string                        // file that saves members' addresses across restarts; may be empty
-	WAN       bool                          // slower timing, for a pool across datacenters
+	WAN       bool                          // the pool spans datacenters
 	// Admit, if set, refuses an agent by returning an error with the reason. It is called under
 	// memberlist's locks, so it must not call the Pool.
 	Admit func(api.Member) error
@@ -129,9 +129,9 @@ type Pool struct {
 	servers     chan struct{}                      // returned by ServersChanged
 	wake        chan struct{}                      // wakes maintain when members change
 	stop        context.CancelFunc
-	maintainer  sync.WaitGroup
-	wg          sync.WaitGroup
-	shutdownMu  sync.Mutex // serializes Leave and Close
+	maintainer  sync.WaitGroup // goroutines that end when stop is called
+	wg          sync.WaitGroup // goroutines that end when serf shuts down
+	shutdownMu  sync.Mutex     // serializes Leave and Close
 }
 
 // Start opens the gossip port and starts to serve it. The pool has one member until Join, or until
@@ -166,8 +166,8 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	if p.position, err = position.NewClient(); err != nil {
 		return nil, errors.Join(err, t.Shutdown())
 	}
-	settings := p.settings(c, t)
-	if p.serf, err = serf.Create(settings); err != nil {
+	sc := p.serfConfig(c, t)
+	if p.serf, err = serf.Create(sc); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), t.Shutdown())
 	}
 	p.wg.Go(p.watch)
@@ -175,11 +175,11 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	ctx, p.stop = context.WithCancel(context.Background())
 	p.maintainer.Go(func() { p.maintain(ctx, lost) })
 	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
-	p.maintainer.Go(func() { p.watchAckRatio(ctx, settings.MemberlistConfig.ProbeInterval) })
+	p.maintainer.Go(func() { p.watchAckRatio(ctx, sc.MemberlistConfig.ProbeInterval) })
 	return p, nil
 }
 
-func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
+func (p *Pool) serfConfig(c Config, t memberlist.Transport) *serf.Config {
 	sc := serf.DefaultConfig()
 	sc.NodeName = c.Name
 	sc.Tags = maps.Clone(c.Tags)
@@ -239,7 +239,7 @@ func counters(c Config) map[serf.EventType]metrics.Counter {
 	}
 }
 
-// watch reports changes of members, and forwards fired events, until serf has shut down. It must not
+// watch reports changes of members, and forwards fired events and queries, until serf has shut down. It must not
 // take serf's locks, which serf holds while it waits to deliver an event.
 func (p *Pool) watch() {
 	alive := 0                    // approximate number of live members
@@ -324,7 +324,7 @@ func (p *Pool) forwardEvent(e serf.UserEvent) {
 	}
 }
 
-// Fire sends an event to all agents of the pool, including this one. The error is fault.TooLarge if
+// Fire broadcasts an event to all agents of the pool, including this one. The error is fault.TooLarge if
 // the event exceeds serf's limit (512 bytes, including its name and encoding overhead).
 func (p *Pool) Fire(name string, payload []byte) error {
 	// serf refuses events only for their size.
@@ -348,7 +348,7 @@ func (p *Pool) Members() []api.Member {
 	return members
 }
 
-// members is Members in serf's form, which costs much less in a large pool.
+// members is Members without the conversion to api.Member.
 func (p *Pool) members() []serf.Member {
 	members := p.serf.Members()
 	slices.SortFunc(members, func(a, b serf.Member) int { return cmp.Compare(a.Name, b.Name) })
@@ -456,8 +456,8 @@ func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
 	return ips, nil
 }
 
-// Leave announces that this agent leaves permanently, waits briefly for the message to spread, and forgets
-// the members: an agent that left rejoins automatically only with Settings.Rejoin. Close must follow.
+// Leave announces that this agent leaves permanently, waits briefly for the message to spread, and empties
+// the peers file: an agent that left rejoins automatically only with Settings.Rejoin. Close must follow.
 func (p *Pool) Leave() error {
 	p.shutdownMu.Lock()
 	defer p.shutdownMu.Unlock()

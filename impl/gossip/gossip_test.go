@@ -200,7 +200,7 @@ func TestFailedJoin(t *testing.T) {
 		}
 		w.start(2)
 		if n, err := w.pool(1).Join(w.Context(), []string{"10.0.0.9", "10.0.0.2:8301"}); n != 1 || err != nil {
-			w.Errorf("Join() with one of two members up = %d, %v; want 1", n, err)
+			w.Errorf("Join() with one of two addresses reachable = %d, %v; want 1", n, err)
 		}
 		w.wantView(1, alive(1, 2))
 	})
