@@ -15,10 +15,10 @@ import (
 func initCommand() command {
 	return command{
 		usage:    "[options] DIR",
-		synopsis: "Writes the files for a new cluster with all security features enabled",
-		about: "Writes a configuration, certificates, the gossip key and tokens for each agent into DIR,\n" +
-			"which must be new or empty, and prints how to start the cluster. Without -server or\n" +
-			"-kubernetes, the cluster is one server on 127.0.0.1.",
+		synopsis: "Writes the files for a new cluster with ACLs, TLS and encrypted gossip",
+		about: "Writes a configuration, certificates, the gossip key and tokens for each agent\n" +
+			"into DIR, which must be new or empty, and prints how to start the cluster.\n" +
+			"Without -server, -client or -kubernetes, it is one server on 127.0.0.1.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			o := scaffold.Options{Program: c.name()}

@@ -84,7 +84,8 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 }
 
 // TestInitClusterLeaksNoSecret passes secrets to an agent through its configuration and in requests that
-// succeed and fail, and looks for them in the outputs that operators share: logs, debug archives and errors.
+// succeed and fail, and looks for them in the output of init, the log, the files of tribune debug, the errors of
+// reloads, and some responses of /v1/agent.
 func TestInitClusterLeaksNoSecret(t *testing.T) {
 	const secretPrefix = "5ec2e700-0000-4000-8000-00000000000" // one more digit makes it a UUID
 	onMachine(t, func(t *testing.T, _ *lab.Machine) {

@@ -26,9 +26,9 @@ func servicesRegisterCommand() command {
 	return command{
 		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Registers services with the agent",
-		about: "Registers the services defined in JSON or HCL files, as in the agent's configuration\n" +
-			"(\"service\" or \"services\"; other settings are ignored). Without files,\n" +
-			"registers the service that the options describe.",
+		about: "Registers the services defined in JSON or HCL files, as in the agent's\n" +
+			"configuration (\"service\" or \"services\"; other settings are ignored). Without\n" +
+			"files, registers the service that the options describe.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var s api.ServiceDefinition
 			f.StringVar(&s.ID, "id", "", "`ID` of the service; default: its name")

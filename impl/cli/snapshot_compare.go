@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	aboutCompare = "Compares keys, sessions, prepared queries, the catalog and ACLs. The exit status\n" +
-		"is 2 if an item is missing or different. Items that agents keep up to date, or\n" +
-		"that can expire, change by themselves and are listed as volatile."
-	allUsage = "list all items that differ, not only the first ten of each kind"
+	aboutCompare = "Compares keys, sessions, prepared queries, the catalog and ACLs. The exit\n" +
+		"status is 2 if an item is missing or different. An item is volatile instead if\n" +
+		"it may have expired, or if it exists and an agent keeps it up to date."
+	allUsage = "list all items that differ, not only the first ten of each list"
 )
 
 func snapshotCompareCommand() command {

@@ -225,7 +225,7 @@ func TestRestartOfAllServers(t *testing.T) {
 	})
 }
 
-func TestOldTombstonesAreRemovedOnEveryServer(t *testing.T) {
+func TestTombstoneReapingWritesOneLogEntry(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
 		w.mustPut(1, "key", "v")

@@ -175,13 +175,13 @@ func (t *Txn) DeletePrefix(table, prefix string) (bool, error) {
 }
 
 // Index returns the highest raft index that SetIndex recorded for one of the names, 0 if there is none.
-func (t *Txn) Index(tables ...string) (uint64, error) { return t.Watch(nil, tables...) }
+func (t *Txn) Index(names ...string) (uint64, error) { return t.Watch(nil, names...) }
 
 // Watch is like Index, and also adds a channel for each name to ws that closes when the name's index changes.
 // For a name that has no index yet, the channel may close spuriously.
-func (t *Txn) Watch(ws WatchSet, tables ...string) (uint64, error) {
+func (t *Txn) Watch(ws WatchSet, names ...string) (uint64, error) {
 	var highest uint64
-	for _, name := range tables {
+	for _, name := range names {
 		watch, row, err := t.First(indexTable, "id", name)
 		if err != nil {
 			return 0, fmt.Errorf("store: index of %s: %w", name, err)
@@ -195,26 +195,26 @@ func (t *Txn) Watch(ws WatchSet, tables ...string) (uint64, error) {
 }
 
 // DropIndex removes the raft index that SetIndex recorded under a name.
-func (t *Txn) DropIndex(table string) error {
-	if _, err := t.tx.DeleteAll(indexTable, "id", table); err != nil {
-		return fmt.Errorf("store: index of %s: %w", table, err)
+func (t *Txn) DropIndex(name string) error {
+	if _, err := t.tx.DeleteAll(indexTable, "id", name); err != nil {
+		return fmt.Errorf("store: index of %s: %w", name, err)
 	}
 	return nil
 }
 
 // SetIndex records a raft index under a name, such as that of a table, unless a higher index is recorded there.
-func (t *Txn) SetIndex(table string, index uint64) error {
-	current, err := t.Index(table)
+func (t *Txn) SetIndex(name string, index uint64) error {
+	current, err := t.Index(name)
 	if err != nil || current >= index {
 		return err
 	}
-	if err := t.tx.Insert(indexTable, &tableIndex{Table: table, Index: index}); err != nil {
-		return fmt.Errorf("store: index of %s: %w", table, err)
+	if err := t.tx.Insert(indexTable, &tableIndex{Table: name, Index: index}); err != nil {
+		return fmt.Errorf("store: index of %s: %w", name, err)
 	}
 	return nil
 }
 
-// Derive returns the result of compute, which may read only data whose changes advance the named index.
+// Derive returns the result of compute, which must read only data whose changes advance the named index.
 // Until the index advances, read transactions may share one result, so they must not change it unsynchronized.
 func Derive[Result any](t *Txn, name string, compute func() (Result, error)) (Result, error) {
 	_, found, err := t.First(indexTable, "id", name)

@@ -16,7 +16,7 @@ import (
 )
 
 // An Inventory holds a hash of every item that users store in a state. It omits autopilot's settings and
-// internal data: the built-in CA, network coordinates, tombstones, lock-delays and the indexes of tables.
+// internal data, such as the built-in CA, network coordinates, tombstones, lock-delays and the indexes of tables.
 type Inventory struct{ sections []section }
 
 // section holds the items of one kind, by name.
@@ -36,7 +36,7 @@ type volatility uint8
 const (
 	stable   volatility = iota
 	synced              // an agent keeps it up to date
-	expiring            // it depends on a session with a TTL, or has expired
+	expiring            // a session with a TTL, a key or query tied to one, or an expired token
 )
 
 // NewInventory returns the inventory of a state.
@@ -152,7 +152,7 @@ type Difference struct {
 	Total     int      // items in the source
 	Missing   []string // only in the source
 	Different []string
-	Volatile  []string // instead of Missing or Different, if an agent's sync or an expiry can be the cause
+	Volatile  []string // instead of Missing or Different, if it may have expired or an agent syncs it in the target
 	Added     []string // only in the target
 }
 

@@ -32,7 +32,7 @@ func Read(source archive.Source) (*Snapshot, error) {
 	if r.Meta.Index > maxIndex {
 		return nil, fmt.Errorf("the snapshot's index %d is above the limit of %d", r.Meta.Index, uint64(maxIndex))
 	}
-	// Blocking queries see a restore as a change of the whole catalog, so it needs no finer indexes.
+	// Blocking queries see a restore as a change of the whole catalog, so all its indexes can be the same.
 	d := &r.State.Catalog
 	for _, name := range d.IndexNames() {
 		d.Indexes = append(d.Indexes, catalog.Index{Name: name, Index: r.Meta.Index})
@@ -77,14 +77,14 @@ func (r *reader) add(record Record) error {
 	case typeChunking:
 		return r.omitChunks(record)
 	case typeFederation, typeSystem:
-		return nil // Consul's own bookkeeping
+		return nil // Consul's internal metadata
 	}
 	r.Omitted[fmt.Sprintf("%v records", record.Type)]++
 	return nil
 }
 
 // decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts the non-empty fields that
-// T lacks as omitted, and omits the whole record if it belongs to a non-default namespace or partition, or to a
+// T lacks as omitted, and omits the whole record if one of them names a non-default namespace or partition, or a
 // peered cluster.
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 	var value T

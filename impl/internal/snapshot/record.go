@@ -15,7 +15,7 @@ import (
 	"tribune/impl/pack"
 )
 
-// Type is the type of a record. The numbers are Consul's.
+// Type is the type of a record. The non-negative numbers are Consul's.
 type Type int
 
 // The record types that this package interprets.
@@ -70,7 +70,7 @@ var typeNames = [...]string{
 	69:             "Partition",
 }
 
-// String returns the name that Consul's tools show.
+// String returns the name of the type. Except for the header, it is the one that Consul's tools show.
 func (t Type) String() string {
 	switch {
 	case t == typeHeader:

@@ -35,8 +35,8 @@ type Snapshot struct {
 
 	// FromConsul reports whether Consul wrote the snapshot.
 	FromConsul bool
-	// Omitted counts, by description, what was in the archive but cannot be represented in State, apart from
-	// Consul's own bookkeeping.
+	// Omitted counts, by description, the unsupported or invalid data that Read skipped. Consul's internal
+	// metadata is not counted.
 	Omitted map[string]int
 }
 
