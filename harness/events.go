@@ -53,12 +53,13 @@ func (r Result) writeEvents(recording []byte, brief bool, w io.Writer) error {
 
 // Limits of the events that a brief replay prints.
 const (
-	maxRepeats = 12 // process events and disk errors of one node
+	maxPerNode = 12 // process events and disk errors of one node
 	maxContext = 10 // log lines before the problem, and operations if the problem names none
 )
 
 // relevant selects the events that explain a run: faults, violations, the first process events and disk errors of
 // each node, the last log lines before the problem, and the operations that it names, or else the last ones before it.
+// Process events and disk errors of clients, or at the end of the run, are left out, except for panics.
 func (r Result) relevant(events []trace.Event) []trace.Event {
 	type opEvent struct {
 		client string
@@ -73,15 +74,15 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 		}
 	}
 	keep := make([]bool, len(events))
-	repeats := map[string]int{} // by node
+	counts := map[string]int{} // by node
 	for i, e := range events {
 		switch e.Kind {
 		case trace.Fault, trace.Check:
 			keep[i] = true
 		case trace.Life, trace.DiskFail:
-			repeats[e.Node]++
+			counts[e.Node]++
 			routine := isClient(e.Node) || e.At == r.Virtual // the end of the run kills all processes
-			keep[i] = repeats[e.Node] <= maxRepeats && (!routine || strings.HasPrefix(e.Text, panicPrefix))
+			keep[i] = counts[e.Node] <= maxPerNode && (!routine || strings.HasPrefix(e.Text, panicPrefix))
 		case trace.Op:
 			keep[i] = named[opEvent{e.Node, e.At}]
 		}

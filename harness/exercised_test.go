@@ -19,20 +19,20 @@ import (
 
 // exerciseSystems returns two-node systems whose Check accepts every history. In some of them a node does not
 // recover, a kind of operation never succeeds, or no fault is injected.
-func exerciseSystems(with func(func(*harness.System)) harness.System) harness.Systems {
+func exerciseSystems(newSystem func(func(*harness.System)) harness.System) harness.Systems {
 	pair := func(change func(*harness.System)) harness.System {
-		return with(func(s *harness.System) {
+		return newSystem(func(s *harness.System) {
 			s.Nodes, s.Duration, s.Settle = []string{"a", "b"}, 3*time.Second, 5*time.Second
 			s.Check = func([]linearizability.Op) string { return "" }
 			change(s)
 		})
 	}
-	// locking makes each node create a lock file that it never removes, and call locked if the file exists at startup.
-	locking := func(locked func(context.Context, host.Host) error) func(*harness.System) {
+	// withLockFile makes each node create a lock file that it never removes, and call onLocked if it exists at startup.
+	withLockFile := func(onLocked func(context.Context, host.Host) error) func(*harness.System) {
 		return func(s *harness.System) {
 			s.Program = program(func(ctx context.Context, h host.Host) error {
 				if _, err := h.FS().OpenFile("/lock", os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600); err != nil {
-					if err := locked(ctx, h); err != nil {
+					if err := onLocked(ctx, h); err != nil {
 						return err
 					}
 				}
@@ -43,18 +43,18 @@ func exerciseSystems(with func(func(*harness.System)) harness.System) harness.Sy
 	errLocked := errors.New("locked")
 	return harness.Systems{
 		"pair":       pair(func(*harness.System) {}),
-		"pair-stale": pair(locking(func(context.Context, host.Host) error { return errLocked })),
-		"pair-stale-late": pair(locking(func(context.Context, host.Host) error {
+		"pair-stale": pair(withLockFile(func(context.Context, host.Host) error { return errLocked })),
+		"pair-stale-late": pair(withLockFile(func(context.Context, host.Host) error {
 			time.Sleep(1200 * time.Millisecond)
 			return errLocked
 		})),
-		"pair-stale-briefly": pair(locking(func(context.Context, host.Host) error {
+		"pair-stale-briefly": pair(withLockFile(func(context.Context, host.Host) error {
 			if time.Now().Second() < 5 {
 				return errLocked
 			}
 			return nil
 		})),
-		"pair-waits": pair(locking(func(ctx context.Context, _ host.Host) error { <-ctx.Done(); return ctx.Err() })),
+		"pair-waits": pair(withLockFile(func(ctx context.Context, _ host.Host) error { <-ctx.Done(); return ctx.Err() })),
 		"pair-no-puts": pair(func(s *harness.System) {
 			s.Do = func(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 				if o.Kind == linearizability.Put {

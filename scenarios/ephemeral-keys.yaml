@@ -1,7 +1,7 @@
 about: >
   Clients hold keys that are deleted with their sessions, as services do to announce themselves.
-  Sessions are destroyed, or expire because a client abandons its session after a failed request. A key
-  exists exactly as long as its session.
+  Sessions are destroyed, or expire because a client abandons its session after a failed request. Once written,
+  a key exists exactly as long as its session.
 topology: {servers: 5, clients: 2}
 workload: {rate: 5, keepers: 6}
 duration: 120s

@@ -35,8 +35,8 @@ const (
 type plan struct {
 	Identity identity
 	Phase    phase
-	Lease    time.Duration
-	Shrink   time.Duration
+	Lease    time.Duration // time after which the task of an unresponsive worker is redelivered
+	Shrink   time.Duration // time limit for shrinking one finding
 }
 
 // state is what the coordinator saves atomically.
@@ -49,7 +49,7 @@ type state struct {
 
 	Cases   uint64
 	Busy    time.Duration // the sum of the cases' wall-clock times
-	Elapsed time.Duration // the total time for which coordinators have run
+	Elapsed time.Duration // the total time for which coordinators have run since Identity last changed
 	Causes  []cause       // in the order of discovery
 }
 

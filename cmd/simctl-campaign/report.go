@@ -19,7 +19,8 @@ type report struct {
 	status     atomic.Pointer[status]
 }
 
-// newReport returns a report. It checks that the output files are writable, to report a bad path before a long search.
+// newReport creates the report's directory and returns a report. It checks that the page and the JUnit file are
+// writable, to detect a bad path before a long search.
 func newReport(o campaignflags.Options, out *console) (*report, error) {
 	if err := os.MkdirAll(o.Report, 0o755); err != nil {
 		return nil, badInput("-report: %w", err)
@@ -35,7 +36,7 @@ func newReport(o campaignflags.Options, out *console) (*report, error) {
 	return &report{dir: o.Report, junit: o.JUnit, out: out, written: map[string]bool{}}, nil
 }
 
-// checkWritable checks that a file can be opened for writing. It neither modifies the file nor leaves a new one behind.
+// checkWritable checks that a file can be opened for writing. If name did not exist, it removes the file again.
 func checkWritable(name string) error {
 	_, statErr := os.Lstat(name)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o644)
@@ -50,7 +51,7 @@ func checkWritable(name string) error {
 
 func (r *report) latest() status { return *r.status.Load() }
 
-// update writes and prints the findings that are new or newly shrunk, and shows the progress.
+// update writes and prints the findings that are new to this process or newly shrunk, and shows the progress.
 func (r *report) update(s status) error {
 	r.status.Store(&s)
 	for _, g := range s.Findings {

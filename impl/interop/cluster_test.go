@@ -86,7 +86,7 @@ func buildTool(t *testing.T, name, pkg string, flags ...string) string {
 	return binary
 }
 
-// process is a program that runs until the test ends.
+// process is a started program, with its output.
 type process struct {
 	cmd  *exec.Cmd
 	done chan struct{}

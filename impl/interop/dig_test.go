@@ -216,7 +216,8 @@ func digNegative(t *testing.T, c cluster) {
 	d := dig(t, c.client.dns, "consul", "SOA")
 	if len(d.answer) != 1 || !strings.HasSuffix(d.answer[0], " 3600 600 86400 30") ||
 		!slices.Equal(d.authority, []string{"consul. 5 IN NS s1.node.dc1.consul."}) {
-		t.Errorf("dig consul SOA: want one SOA record and the name server s1; got:\n%s", d.raw)
+		t.Errorf("dig consul SOA: want one SOA record with the timers 3600 600 86400 30, and the name server s1; "+
+			"got:\n%s", d.raw)
 	}
 }
 

@@ -102,14 +102,14 @@ func (w *audits) Start() []*sim.Node {
 		for _, w.running = range w.Plan.Scenario.Workload.Audits {
 			a := &auditor{shared: w.shared, node: w.node, rng: w.World.Stream("audit " + w.running)}
 			findAudit(w.running).run(a)
-			w.finished(a.err)
+			w.recordResult(a.err)
 		}
 		w.running = ""
 	})
 	return nil
 }
 
-func (w *audits) finished(err error) {
+func (w *audits) recordResult(err error) {
 	if err != nil {
 		w.World.Violate("audit", "%s: %v", w.running, err)
 		return
@@ -120,6 +120,6 @@ func (w *audits) finished(err error) {
 // Settle implements Workload.
 func (w *audits) Settle(*verdict.Recovered) {
 	if w.running != "" {
-		w.finished(fmt.Errorf("still running at %v", w.World.Now()))
+		w.recordResult(fmt.Errorf("still running at %v", w.World.Now()))
 	}
 }

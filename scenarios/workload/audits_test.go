@@ -7,7 +7,7 @@ func auditCanaries() map[string]func(*run) {
 		return func(r *run) {
 			a := &auditor{shared: r.shared}
 			steps(a)
-			(&audits{shared: r.shared}).finished(a.err)
+			(&audits{shared: r.shared}).recordResult(a.err)
 		}
 	}
 	return map[string]func(*run){

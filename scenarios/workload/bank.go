@@ -89,7 +89,8 @@ func bankAccounts(bank int, rng *rand.Rand) []string {
 	return keys
 }
 
-// iterate reads a bank and transfers money. One time in four it relies on an earlier read, which may be outdated.
+// iterate reads a bank and, unless that fails, transfers money. If it has read the bank before, one time in four it
+// reuses that read, which may be stale.
 func (bc *bankClient) iterate(ctx context.Context) {
 	keys := bankAccounts(bc.rng.IntN(banks), bc.rng)
 	_, seen := bc.known[keys[0]]
@@ -180,9 +181,9 @@ func (bc *bankClient) put(key string, balance int) []linearizability.Step {
 
 // transact executes a transaction and adds it to the history.
 func (bc *bankClient) transact(ctx context.Context, steps []linearizability.Step) linearizability.Txn {
-	server := bc.agents[bc.current]
+	agent := bc.agents[bc.current]
 	o := linearizability.Txn{ID: bc.newID(), Client: bc.number, Steps: steps, Call: bc.World.Now()}
-	bc.World.Recordf(trace.Op, bc.name, server, "txn %v", steps)
+	bc.World.Recordf(trace.Op, bc.name, agent, "txn %v", steps)
 	ctx, cancel := context.WithTimeout(ctx, bc.Timeout())
 	err := bc.send(ctx, &o)
 	cancel()
@@ -192,7 +193,7 @@ func (bc *bankClient) transact(ctx context.Context, steps []linearizability.Step
 		o.Error = err.Error()
 		bc.current = bc.rng.IntN(len(bc.apis))
 	}
-	bc.World.Recordf(trace.Op, bc.name, server, "txn returns %s done=%t %v %s", o.Outcome, o.Done, o.Steps, o.Error)
+	bc.World.Recordf(trace.Op, bc.name, agent, "txn returns %s done=%t %v %s", o.Outcome, o.Done, o.Steps, o.Error)
 	bc.transactions = append(bc.transactions, o)
 	return o
 }
@@ -212,7 +213,7 @@ func (bc *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 	o.Done = done
 	if !done {
 		if len(resp.Errors) == 0 {
-			return bc.invalidResponse("the transaction was refused, but the response lists no error")
+			return bc.invalidResponse("the transaction was rolled back, but the response lists no error")
 		}
 		return nil
 	}

@@ -13,7 +13,7 @@ type Deadline struct {
 	mu         detrt.Mutex
 	timer      *time.Timer
 	generation int           // incremented by In and Stop, so that a stale timer does nothing
-	expired    chan struct{} // nil until a goroutine waits
+	expired    chan struct{} // created by Wait; reset to nil when a passed deadline is set again
 	passed     bool
 }
 

@@ -55,7 +55,7 @@ the hits of some are not recorded.
 func machineCommands() []Command {
 	return []Command{
 		{"nodes", "", "list the nodes with their state", "", nodesCommand},
-		{"goroutines", "[NODE] [REGEXP]", "list goroutines, with what they wait for and since when",
+		{"goroutines", "[NODE [REGEXP]]", "list goroutines, with what they wait for and since when",
 			`Without NODE, the command counts the goroutines of each node. With NODE, it
 prints one line for each group of goroutines with the same state and stack. With
 REGEXP, it prints the full stacks of goroutines whose state or stack matches

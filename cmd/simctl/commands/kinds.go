@@ -9,8 +9,8 @@ import (
 )
 
 func (c *Console) kinds(_ context.Context, args []string) error {
-	f := flags("kinds", "", "Lists the kinds of faults that a scenario file can have, with the keys that each takes\n"+
-		"besides those common to all kinds. Keys in brackets are optional.")
+	f := flags("kinds", "", "Lists the kinds of faults that a scenario file can have, with the keys that each\n"+
+		"takes besides those common to all kinds. Keys in brackets are optional.")
 	rest, err := parse(f, args)
 	if err != nil {
 		return err

@@ -54,7 +54,7 @@ func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.C
 	return curve
 }
 
-// suggestLikelihood prints a hint about -likelihood, which finds the moment at which a failed run went wrong.
+// suggestLikelihood prints a hint about -likelihood, which estimates when a failed run went wrong.
 func (o runOptions) suggestLikelihood() {
 	const futures = likelihood.DefaultFutures
 	o.printf("  likelihood   -likelihood %d shows when the run went wrong, using up to %d more runs\n", futures,

@@ -40,13 +40,14 @@ type mutantsOptions struct {
 func (c *Console) mutants(ctx context.Context, args []string) error {
 	var o mutantsOptions
 	f := flags("mutants", "[options] [NAME...]",
-		`Builds an agent with each deliberate bug and runs the scenario that is expected to
-catch it, seed after seed, until a check fails. The agent without the bug runs the
-same seeds and must pass. Without a NAME, mutants that are known to escape
-detection are only listed.
+		`Builds an agent with each deliberate bug and runs the scenario that is expected
+to catch it, seed after seed, until a check fails or the mutant's seed limit is
+reached. The agent without the bug runs the same seeds and must pass. Without a
+NAME, mutants that are known to escape detection are only listed.
 
-With -generate, the bugs are a random sample of mechanical changes to the agent, and
-each is tried with the runs of scenarios and storms that it affects, up to -bound.`)
+With -generate, the bugs are a random sample of mechanical changes to the agent,
+and each is tried with the runs of scenarios and storms that it affects, up to
+-bound.`)
 	f.StringVar(&o.dir, "scenarios", scenarioDir, "`DIR` of the scenario files")
 	f.BoolVar(&o.list, "list", false, "print all mutants, or each NAME, as Markdown, with the measurements of "+
 		"this release or of -rates, and run nothing")
