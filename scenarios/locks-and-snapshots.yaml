@@ -1,5 +1,5 @@
 about: >
-  Clients share a lock while an operator destroys its holders' sessions, and all servers restart from
+  Clients contend for a lock while an operator destroys its holders' sessions, and all servers restart from
   snapshots. No client gets the lock during a lock-delay, and no two clients get the same fencing token.
 agent: {raft_snapshot_threshold: 20, raft_trailing_logs: 5}
 topology: {servers: 3, clients: 2}

@@ -1,5 +1,5 @@
 about: >
-  A follower installs a delayed snapshot after the leader has timed out, so its response is lost. When the
+  A follower installs a delayed snapshot after the leader's request has timed out, so its response is lost. When the
   leader sends the snapshot again, the follower must acknowledge that it already has it.
 topology: {servers: 3, clients: 4}
 agent: {raft_snapshot_threshold: 50, raft_trailing_logs: 5}

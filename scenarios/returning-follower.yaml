@@ -1,5 +1,5 @@
 about: >
-  One server is cut off for longer than its election timeout, and another one is down for a long time.
+  One server is isolated for longer than its election timeout, and another one is down for a long time.
   When they return they must not disturb the leader.
 topology: {servers: 5, clients: 3}
 workload: {rate: 30}

@@ -19,7 +19,7 @@ var internalWords = []string{
 	"requestvote", "shutdown", "snapshot", "sync",
 }
 
-// segments returns the parts of a request's path in lower case, without separators between words.
+// segments returns the segments of a request's path in lower case, without hyphens and underscores.
 func (r Request) segments() []string {
 	return strings.Split(strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(r.Path)), "/")
 }

@@ -62,7 +62,7 @@ type Config struct {
 	AltDomain  string // a second domain, if not empty; answers repeat the domain of the question
 	Catalog    Catalog
 	Execute    Execute     // nil: no prepared queries
-	Isolated   func() bool // reports whether no server is alive; may be nil
+	Isolated   func() bool // reports whether the LAN pool has no live server; may be nil
 	Settings   Settings
 	Metrics    *metrics.Registry // receives the server's metrics; may be nil
 

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/rpc"
 )
 
-// newDuties returns the background work that this server does while it leads. The raft node must be open.
+// newDuties returns the background work that this server does as the leader. The raft node must be open.
 func newDuties(s *Server) *leader.Duties {
 	return leader.New(leader.Config{
 		Server:       dutyServer{s},

@@ -28,7 +28,7 @@ func peerMethod[Req, Resp any](name string) request.Method[Req, Resp] {
 	return request.Method[Req, Resp]{Name: name, Kind: request.Read, AnyServer: true, ServersOnly: true}
 }
 
-// table pairs each request with its ACL check and its handler.
+// table lists the requests with their handlers and ACL checks.
 func (s *Server) table() []endpoint {
 	return append(s.aclTable(),
 		handle(request.Register(), authz.Register, s.register, s.prepareRegister),
@@ -159,6 +159,7 @@ func public[Req, Resp any](
 	return e
 }
 
+// actingAs returns e with another source of the token secret that authorizes the request.
 func (e endpoint) actingAs(secret func(*store.Txn, *call) string) endpoint {
 	e.secret = secret
 	return e

@@ -24,8 +24,9 @@ func (c *call) retryable(err error) bool {
 	return kind == fault.NoLeader || kind == fault.NotLeader || c.Retryable(err)
 }
 
-// forwardToLeader sends c to the leader, which may be this server. While there is no leader it
-// retries for up to holdTimeout.
+// forwardToLeader sends c to the leader, which may be this server. It retries after a retryable error for up
+// to holdTimeout, which restarts after a query has blocked for longer than that. A request that a follower has
+// forwarded is left to that follower to retry.
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	deadline := time.Now().Add(holdTimeout)
 	for {

@@ -54,7 +54,7 @@ func fakeRun() Recorded {
 	}
 }
 
-const dump = `goroutine 1 [running]:
+const goroutineDump = `goroutine 1 [running]:
 main.main()
 	/src/cmd/main.go:10 +0x1d
 
@@ -85,8 +85,8 @@ sync.(*Mutex).Lock(...)
 	/go/src/sync/mutex.go:46
 `
 
-// parts encodes the parts of an agent's state as JSON.
-func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
+// encodeParts encodes the parts of an agent's state as JSON.
+func encodeParts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 	t.Helper()
 	encoded := map[string]json.RawMessage{}
 	for part, v := range all {
@@ -99,8 +99,8 @@ func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 	return encoded
 }
 
-// fakeState returns the snapshot of the run after 7 s.
-func fakeState(t *testing.T) look.Snapshot {
+// fakeSnapshot returns the snapshot that the test uses for the events from 7 s on.
+func fakeSnapshot(t *testing.T) look.Snapshot {
 	t.Helper()
 	leaderState := state.Raft{
 		Status:   consensus.Status{ID: "id-2", Leader: true, Term: 3, First: 1, Last: 7, Committed: 6, Applied: 6},
@@ -114,10 +114,10 @@ func fakeState(t *testing.T) look.Snapshot {
 	check := api.HealthCheck{Node: "s2", CheckID: "serfHealth", Status: "passing",
 		Output: strings.Repeat("alive ", 9), RaftIndex: api.RaftIndex{ModifyIndex: 4}}
 	web := api.NodeService{ID: "web1", Service: "web", Port: 80}
-	return look.Snapshot{Goroutines: dump, Nodes: []look.Node{
+	return look.Snapshot{Goroutines: goroutineDump, Nodes: []look.Node{
 		{Name: "c1", Running: true, Starts: 1},
 		{Name: "s1", Running: true, Paused: true, Starts: 1, Silent: []string{"raft", "local"},
-			State: parts(t, map[string]any{state.PartMembers: members})},
+			State: encodeParts(t, map[string]any{state.PartMembers: members})},
 		{Name: "s10", Starts: 1, Err: "the disk is full"},
 		{
 			Name: "s2", Running: true, Starts: 2, Clock: sim.Clock{Skew: time.Minute, Num: 3, Den: 4},
@@ -125,7 +125,7 @@ func fakeState(t *testing.T) look.Snapshot {
 				{Path: "data/b", Size: 5, Durable: 5}},
 			Sockets: []simnet.Socket{{Protocol: "tcp", State: "established", Local: "10.0.0.2:8300",
 				Remote: "10.0.0.1:40000", Peer: "s1", Unsent: 7}},
-			State: parts(t, map[string]any{
+			State: encodeParts(t, map[string]any{
 				state.PartRaft:    leaderState,
 				state.PartMembers: members,
 				state.PartLog: state.Log{Entries: []state.Entry{{Index: 7, Term: 3, Text: "kv set k2"},
@@ -146,9 +146,9 @@ func fakeState(t *testing.T) look.Snapshot {
 
 var rewrite = flag.Bool("rewrite", false, "update the golden file")
 
-// play runs the commands of a golden file, the lines that begin with "$ ", and returns them with their
+// runCommands runs the commands of a golden file, the lines that begin with "$ ", and returns them with their
 // current output.
-func play(t *testing.T, s *debugger.Session, out *bytes.Buffer, golden string) string {
+func runCommands(t *testing.T, s *debugger.Session, out *bytes.Buffer, golden string) string {
 	t.Helper()
 	for line := range strings.Lines(golden) {
 		command, ok := strings.CutPrefix(line, "$ ")
@@ -184,13 +184,13 @@ func TestSessionMatchesItsGoldenFile(t *testing.T) {
 		if stop.Event < 9 {
 			return look.Snapshot{}, errors.New("no snapshot at this event")
 		}
-		snapshot := fakeState(t)
+		snapshot := fakeSnapshot(t)
 		snapshot.Events = stop.Event + 1
 		snapshot.Fingerprint = fingerprint(run.Events[:snapshot.Events])
 		return snapshot, nil
 	}
 	s := debugger.New(run, agents(), &out)
-	got := play(t, s, &out, string(golden))
+	got := runCommands(t, s, &out, string(golden))
 	if *rewrite {
 		if err := os.WriteFile(name, []byte(got), 0o644); err != nil {
 			t.Fatal(err)

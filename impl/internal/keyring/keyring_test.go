@@ -12,6 +12,7 @@ import (
 // key returns the test key that a letter stands for.
 func key(letter byte) []byte { return bytes.Repeat([]byte{letter}, 16) }
 
+// letters returns the letters that stand for the keys of k, the primary key first.
 func letters(k *Keyring) string {
 	var all []byte
 	for _, key := range k.Keys() {
@@ -65,7 +66,7 @@ func TestFailedWriteChangesNothing(t *testing.T) {
 	}
 }
 
-func TestFileWinsOnceConfirmed(t *testing.T) {
+func TestConfirmedFileOverridesInitialKeys(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "local.keyring")
 	open(t, file, key('a'))
 	if got := letters(open(t, file)); got != "a" {

@@ -55,7 +55,7 @@ type Response struct {
 	WAN         bool
 	Datacenter  string
 	Segment     string
-	Messages    map[string]string `json:",omitempty"` // by member name: its error, or a note that it did not respond
+	Messages    map[string]string `json:",omitempty"` // by member name: its error, or a note if it did not respond
 	Keys        map[string]int    // number of members that have each key
 	PrimaryKeys map[string]int    // number of members that encrypt with each key
 	NumNodes    int
