@@ -61,7 +61,7 @@ func (r Result) summary() []string {
 }
 
 // withOptional returns a copy of c in which the missed faults, which its run did not inject, are marked optional.
-// The copy no longer counts as generated, which would make all its faults optional.
+// It clears generated, since all faults of a generated case are optional.
 func (c Case) withOptional(missed []nemesis.Miss) Case {
 	number := 0
 	mark := func(faults []nemesis.Fault) []nemesis.Fault {
