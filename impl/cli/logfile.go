@@ -109,14 +109,14 @@ func (l *logFile) prune() error {
 	if l.settings.Others == 0 {
 		return nil
 	}
-	dir := path.Dir(l.stem)
+	dir, prefix := path.Dir(l.name), path.Base(l.stem+"-")
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
 	var times []int64
 	for _, e := range entries {
-		text, hasStem := strings.CutPrefix(strings.TrimSuffix(e.Name(), l.ext), path.Base(l.stem)+"-")
+		text, hasStem := strings.CutPrefix(strings.TrimSuffix(e.Name(), l.ext), prefix)
 		n, err := strconv.ParseInt(text, 10, 64)
 		if hasStem && err == nil && n >= minRotationTime && strings.HasSuffix(e.Name(), l.ext) {
 			times = append(times, n)
