@@ -108,9 +108,13 @@ func (s *Session) divergence() error {
 // splitCommands replaces semicolons between commands with newlines. A semicolon in double quotes belongs
 // to its command.
 func splitCommands(commands string) string {
-	quoted := false
+	quoted, escaped := false, false
 	return strings.Map(func(c rune) rune {
 		switch {
+		case escaped:
+			escaped = false
+		case c == '\\' && quoted:
+			escaped = true
 		case c == '"':
 			quoted = !quoted
 		case c == ';' && !quoted:

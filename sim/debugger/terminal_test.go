@@ -35,7 +35,7 @@ func TestInterruptedScript(t *testing.T) {
 }
 
 func TestSemicolonsInCommands(t *testing.T) {
-	const commands, want = `where;until text~"a;b"; quit`, "where\nuntil text~\"a;b\"\n quit"
+	const commands, want = `where;until text~"a;\"b"; quit`, "where\n" + `until text~"a;\"b"` + "\n quit"
 	if got := splitCommands(commands); got != want {
 		t.Errorf("splitCommands(%q) = %q, want %q", commands, got, want)
 	}
