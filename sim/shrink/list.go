@@ -61,7 +61,7 @@ func Shorter(d, minimum time.Duration) []time.Duration {
 			all = append(all, length)
 		}
 	}
-	return all
+	return slices.Compact(all)
 }
 
 // Shorter adds a case for each [Shorter] duration of the fault phase.
