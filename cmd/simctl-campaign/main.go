@@ -114,7 +114,7 @@ func campaign(ctx context.Context, o campaignflags.Options, program []string, ou
 	if o.URL == "" {
 		o.Data = cmp.Or(o.Data, filepath.Join("runs", "campaign", o.Name+".data"))
 		if _, err := os.Stat(o.Data); o.Results && err != nil {
-			return badInput("there is no campaign %s: %w; give its -data or -url", o.Name, err)
+			return badInput("cannot open the campaign %s: %w; give its -data or -url", o.Name, err)
 		}
 		var err error
 		if server, err = startServer(ctx, o.Data, o.Port, out); err != nil {
