@@ -24,8 +24,8 @@ func processStart() time.Time {
 	return now
 }
 
-// withTestDeadline returns a context that expires before go test's -timeout. The margin is a tenth of the timeout,
-// at most 30 seconds.
+// withTestDeadline returns a context that expires before go test's -timeout, if there is one. The margin is a
+// tenth of the timeout, at most 30 seconds.
 func withTestDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	f := flag.Lookup("test.timeout")
 	if f == nil { // not in a test program

@@ -36,24 +36,24 @@ func (t *eventTables) add(e trace.Event) {
 // stateIntervals converts the starts, pauses and exits of processes to intervals.
 func (b *builder) stateIntervals() []StateInterval {
 	intervals := []StateInterval{}
-	open := map[string]int{} // index of each node's last interval
+	last := map[string]int{} // index of each node's last interval
 	end := b.run.Facts.Virtual
 	for _, e := range b.tables.lifecycle {
 		state := StateAfter(e.Text)
-		i, known := open[e.Node]
+		i, known := last[e.Node]
 		if state == "" || known && intervals[i].State == state && state == "down" {
 			continue
 		}
 		if known {
 			intervals[i].Until = int64(e.At)
 		}
-		open[e.Node] = len(intervals)
+		last[e.Node] = len(intervals)
 		intervals = append(intervals, StateInterval{Node: b.node(e.Node), From: int64(e.At), Until: end, State: state, Why: e.Text})
 	}
 	kept := intervals[:0]
-	for _, l := range intervals {
-		if l.Until > l.From {
-			kept = append(kept, l)
+	for _, iv := range intervals {
+		if iv.Until > iv.From {
+			kept = append(kept, iv)
 		}
 	}
 	return kept

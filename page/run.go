@@ -26,11 +26,11 @@ type Run struct {
 
 	Settings string // the text of a scenario or case file that reproduces the run
 	Plan     string // a description of the run; may be empty
-	// Replay has commands for further analysis. The page adapts those that begin with "simctl
-	// trace" or "simctl debug", or have the option -harness.debug, to the selected moment.
+	// Replay has commands for further analysis. The page adapts the first "simctl trace" command and the first
+	// "simctl debug" command (or else the "goto 0s" of a -harness.debug option) to the selected time.
 	Replay  []Command
 	Picture string // porcupine's HTML page; may be empty
-	Died    *Death
+	Died    *Death // set if the run's process ended without a result
 	// Likelihood shows how likely the failure was over time; it may be empty.
 	Likelihood likelihood.Curve
 }
@@ -54,14 +54,14 @@ const (
 	Unknown = "unknown"           // it may or may not have taken effect
 )
 
-// Outcome converts an operation's outcome. A successful one is Unmet if effective is false: its condition failed.
-func Outcome(o linearizability.Outcome, effective bool) string {
+// Outcome converts an operation's outcome. A successful one is Unmet if conditionMet is false.
+func Outcome(o linearizability.Outcome, conditionMet bool) string {
 	switch {
 	case o == linearizability.Failed:
 		return Refused
 	case o == linearizability.Unknown:
 		return Unknown
-	case !effective:
+	case !conditionMet:
 		return Unmet
 	}
 	return Done

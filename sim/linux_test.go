@@ -26,7 +26,7 @@ func programs() map[string]func() {
 		"memory": memoryMappings, "tcp": tcp, "tcp errors": tcpErrors, "udp": udp, "http": httpServer,
 		"interfaces": interfaces, "unix sockets": unixSockets, "unix datagrams": unixDatagrams, "links": links,
 		"ipv6": dualStack, "inotify": inotifyEvents, "identities": directSyscalls, "pipes": pipes, "snapshots": snapshots,
-		"signals": selfSignals, "commands": startedCommands, "environment": environment,
+		"signals": selfSignals, "commands": subprocesses, "environment": environment,
 	}
 }
 
@@ -69,7 +69,7 @@ func inTheWorld(in []byte, out io.Writer) {
 	}
 }
 
-// fakeCommands simulates the commands that startedCommands runs.
+// fakeCommands simulates the commands that the program subprocesses runs.
 func fakeCommands(ctx context.Context, c host.Command) (int, error) {
 	switch c.Args[0] {
 	case "cat":

@@ -88,7 +88,7 @@ func tcp() {
 }
 
 func tcpErrors() {
-	accepted := make(chan net.Conn, 2) // the garbage collector closes connections without references
+	accepted := make(chan net.Conn, 2) // keeps the garbage collector from closing the connections
 	silent := serveTCP(func(c net.Conn) { accepted <- c })
 	c := dial(silent)
 	check("deadline", c.SetReadDeadline(time.Now().Add(shortDelay)))

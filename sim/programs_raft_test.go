@@ -13,9 +13,9 @@ func snapshots() {
 	store, err := raft.NewFileSnapshotStore(".", 2, io.Discard)
 	check("open the store", err)
 	_, transport := raft.NewInmemTransport("")
-	group := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a:7000"}}}
+	configuration := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a:7000"}}}
 	for i := range uint64(3) {
-		sink, err := store.Create(1, 10*i+5, 2, group, 1, transport)
+		sink, err := store.Create(1, 10*i+5, 2, configuration, 1, transport)
 		check("create", err)
 		_, err = io.WriteString(sink, "state")
 		check("write", err)

@@ -309,7 +309,7 @@ func selfSignals() {
 	fmt.Println(syscall.Kill(1<<22+1, 0))
 }
 
-func startedCommands() {
+func subprocesses() {
 	out, err := exec.Command("echo", "hello", "there").Output()
 	fmt.Printf("%q %v\n", out, err)
 	cat := exec.Command("cat")

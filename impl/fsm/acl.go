@@ -46,19 +46,19 @@ func (f *FSM) unguard(tx *store.Txn, body []byte) (command []byte, _ *acl.Author
 func (f *FSM) authorize(tx *store.Txn, a *acl.Authorizer, t Type, body []byte) any {
 	switch t {
 	case RegisterType:
-		return check(f, tx, a, body, authz.Register)
+		return decodeAndAuthorize(f, tx, a, body, authz.Register)
 	case DeregisterType:
-		return check(f, tx, a, body, authz.Deregister)
+		return decodeAndAuthorize(f, tx, a, body, authz.Deregister)
 	case KVSType:
-		return check(f, tx, a, body, authz.KV)
+		return decodeAndAuthorize(f, tx, a, body, authz.KV)
 	case SessionType:
-		return check(f, tx, a, body, authz.Session)
+		return decodeAndAuthorize(f, tx, a, body, authz.Session)
 	case QueryType:
-		return check(f, tx, a, body, authz.Query)
+		return decodeAndAuthorize(f, tx, a, body, authz.Query)
 	case AutopilotType:
-		return check(f, tx, a, body, authz.Autopilot)
+		return decodeAndAuthorize(f, tx, a, body, authz.Autopilot)
 	case ACLType:
-		return check(f, tx, a, body, authz.ACL)
+		return decodeAndAuthorize(f, tx, a, body, authz.ACL)
 	case RestoreType:
 		return a.Check(acl.ACL, acl.Write, "")
 	case TxnType:
@@ -74,14 +74,14 @@ func (f *FSM) authorize(tx *store.Txn, a *acl.Authorizer, t Type, body []byte) a
 	return fmt.Errorf("no token may issue the command %q", t)
 }
 
-// check decodes a request from body and returns the result of allowed for it.
-func check[Request any](f *FSM, tx *store.Txn, a *acl.Authorizer, body []byte,
-	allowed func(*store.Txn, *acl.Authorizer, Request) error) error {
+// decodeAndAuthorize decodes a request from body and returns the result of authorize for it.
+func decodeAndAuthorize[Request any](f *FSM, tx *store.Txn, a *acl.Authorizer, body []byte,
+	authorize func(*store.Txn, *acl.Authorizer, Request) error) error {
 	var r Request
 	if err := f.decode(body, &r); err != nil {
 		return fmt.Errorf("decode a guarded command: %w", err)
 	}
-	return allowed(tx, a, r)
+	return authorize(tx, a, r)
 }
 
 // filterResponse removes what a token may not see from the response to its command.
@@ -94,7 +94,7 @@ func filterResponse(a *acl.Authorizer, response any) any {
 	return txn
 }
 
-// aclRule returns the rule for an ACL command that responds with the stored object.
+// aclRule returns the rule for an ACL command whose response is an api.ACLApplyResponse.
 func aclRule[Command any](apply func(*store.Txn, uint64, Command) (api.ACLApplyResponse, error)) rule {
 	return func(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 		var c Command

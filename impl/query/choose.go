@@ -12,8 +12,8 @@ import (
 func Choose(q api.ServiceQuery, all []api.CheckServiceNode) []api.CheckServiceNode {
 	var found []api.CheckServiceNode
 	for _, i := range all {
-		if !q.Connect && eligible(q, i.Checks) && includes(i.Node.Meta, q.NodeMeta) &&
-			includes(i.Service.Meta, q.ServiceMeta) && matchesTags(i.Service.Tags, q.Tags) {
+		if !q.Connect && eligible(q, i.Checks) && containsAll(i.Node.Meta, q.NodeMeta) &&
+			containsAll(i.Service.Meta, q.ServiceMeta) && matchesTags(i.Service.Tags, q.Tags) {
 			found = append(found, i)
 		}
 	}
@@ -28,8 +28,8 @@ func eligible(q api.ServiceQuery, checks []api.HealthCheck) bool {
 	})
 }
 
-// includes reports whether m contains all of subset.
-func includes(m, subset map[string]string) bool {
+// containsAll reports whether m contains all entries of subset.
+func containsAll(m, subset map[string]string) bool {
 	for k, v := range subset {
 		if got, ok := m[k]; !ok || got != v {
 			return false

@@ -25,7 +25,7 @@ const queries = "prepared-queries"
 // row is a row of the table. Rows never change once inserted.
 type row struct {
 	api.PreparedQuery
-	match *regexp.Regexp // compiled regular expression of a template; nil: none
+	re *regexp.Regexp // compiled Template.Regexp; nil if there is none
 }
 
 // Tables returns the schema of this package's table.
@@ -34,34 +34,34 @@ func Tables() []*memdb.TableSchema {
 		"id": {Name: "id", Unique: true, Indexer: &memdb.StringFieldIndex{Field: "ID", Lowercase: true}},
 		"name": {Name: "name", Unique: true, AllowMissing: true, Indexer: &memdb.StringFieldIndex{Field: "Name",
 			Lowercase: true}},
-		"template": {Name: "template", Unique: true, AllowMissing: true, Indexer: prefixKey{}},
+		"template": {Name: "template", Unique: true, AllowMissing: true, Indexer: prefixIndexer{}},
 		"session": {Name: "session", AllowMissing: true, Indexer: &memdb.StringFieldIndex{Field: "Session",
 			Lowercase: true}},
 	}}}
 }
 
-// prefixKey builds the index keys of templates: "=" and the name in lower case, without a terminator, so
+// prefixIndexer builds the index keys of templates: "=" and the name in lower case, without a terminator, so
 // that a template's key is a prefix of the keys of all matching names.
-type prefixKey struct{}
+type prefixIndexer struct{}
 
 // FromObject implements memdb.SingleIndexer.
-func (prefixKey) FromObject(r any) (bool, []byte, error) {
+func (prefixIndexer) FromObject(r any) (bool, []byte, error) {
 	q := r.(*row)
 	if q.Template.Type == "" {
 		// Return a nil key. When a template becomes a plain query, memdb deletes its old key only if
 		// that differs from the returned one.
-		return false, nil, nil
+		return false, nil, nil // no key
 	}
 	return true, []byte("=" + strings.ToLower(q.Name)), nil
 }
 
 // FromArgs implements memdb.Indexer.
-func (prefixKey) FromArgs(args ...any) ([]byte, error) {
+func (prefixIndexer) FromArgs(args ...any) ([]byte, error) {
 	return []byte("=" + strings.ToLower(args[0].(string))), nil
 }
 
 // PrefixFromArgs implements memdb.PrefixIndexer.
-func (k prefixKey) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(args...) }
+func (k prefixIndexer) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(args...) }
 
 // Apply applies a command at a raft index. An error means that the command is invalid in this
 // state; nothing was changed.
@@ -84,7 +84,7 @@ func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
 	if err := checkNameFree(tx, q, old); err != nil {
 		return err
 	}
-	match, err := compile(q)
+	re, err := compile(q)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
 	if old != nil {
 		q.CreateIndex = old.CreateIndex
 	}
-	if err := tx.Insert(queries, &row{q, match}); err != nil {
+	if err := tx.Insert(queries, &row{q, re}); err != nil {
 		return fmt.Errorf("query: store %q: %w", q.ID, err)
 	}
 	return tx.SetIndex(queries, index)
@@ -196,7 +196,7 @@ func Resolve(tx *store.Txn, idOrName string) (*api.PreparedQuery, error) {
 	case q.Template.Type == "":
 		return &q.PreparedQuery, nil
 	}
-	expanded, err := render(q.PreparedQuery, q.match, idOrName)
+	expanded, err := render(q.PreparedQuery, q.re, idOrName)
 	return &expanded, err
 }
 
@@ -237,9 +237,9 @@ func Export(tx *store.Txn) (Dump, error) {
 // Import fills an empty table with a Dump.
 func Import(tx *store.Txn, d Dump) error {
 	for _, q := range d.Queries {
-		match, err := compile(q)
+		re, err := compile(q)
 		if err == nil {
-			err = tx.Insert(queries, &row{q, match})
+			err = tx.Insert(queries, &row{q, re})
 		}
 		if err != nil {
 			return fmt.Errorf("query: restore %q: %w", q.ID, err)

@@ -132,7 +132,7 @@ func TestNamesAreUnique(t *testing.T) {
 			t.Errorf("Apply(%s %+v) = %v, want %q", c.op, c.q, err, c.want)
 		}
 		if after, _ := query.Export(s.Read()); (fmt.Sprint(before) == fmt.Sprint(after)) != (err != nil) {
-			t.Errorf("Apply(%s %+v) = %v, and %+v became %+v; want a change only after success",
+			t.Errorf("Apply(%s %+v) = %v, and %+v became %+v; want a change iff there is no error",
 				c.op, c.q, err, before, after)
 		}
 	}
@@ -211,7 +211,7 @@ func TestTemplateWithLongestPrefixWins(t *testing.T) {
 			all = slices.Delete(all, i, i+1)
 		}
 		requested := name.Draw(t, "requested")
-		want := expected(all, requested)
+		want := expectedResult(all, requested)
 		got := ""
 		if q := resolve(t, s, requested); q != nil {
 			got = q.ID + " " + q.Service.Service
@@ -222,8 +222,8 @@ func TestTemplateWithLongestPrefixWins(t *testing.T) {
 	})
 }
 
-// expected returns the ID and the service that a name should resolve to.
-func expected(all []api.PreparedQuery, requested string) string {
+// expectedResult returns the ID and the service that a name should resolve to.
+func expectedResult(all []api.PreparedQuery, requested string) string {
 	if requested == "" {
 		return ""
 	}
