@@ -88,7 +88,7 @@ func TestExitStatus(t *testing.T) {
 		{"", "-for 1ms -parallel 0", exitFailed, "no case was completed"},
 		{"broken", "", exitFailed, `case \d+: cannot fork`},
 		{"huge", "-cases 2", exitOK, `(?s)omitting a case.*2 cases in \S+; 0 states`},
-		{"", "-results", exitInput, "there is no campaign fake-test"},
+		{"", "-results", exitInput, "cannot open the campaign fake-test"},
 		{"", "-junit none/junit.xml", exitInput, "-junit: open none/junit.xml"},
 		{"", "-url nats://user:secret@%", exitInput, "^[^@]*-url is malformed[^@]*$"},
 		{"", "true", exitInput, "before it began to search"},
