@@ -210,13 +210,13 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	defer stop()
 	// shrinker avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
 	// linker would use its uninstrumented instances of generic code throughout the program.
-	sh := &shrinker{all: all, search: o, finding: f, failure: f.Smallest.Problem, failing: map[string]Result{}}
+	sh := &shrinker{all: all, search: o, finding: f, wantSignature: f.Smallest.Problem, failing: map[string]Result{}}
 	smallest, err := shrink.Smallest(shrinking, f.Found, shrink.Options[Case]{
 		Candidates: func(c Case) []shrink.Candidate[Case] { return smallerCases(s, c) },
 		Fails:      sh.fails,
 		Key:        oneLine,
 		Parallel:   o.Parallel,
-		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.tried(c.Case, c.What, fails) },
+		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.recordAttempt(c.Case, c.What, fails) },
 	})
 	if err == nil {
 		err = sh.replaceTimesWithTriggers(limited, smallest)

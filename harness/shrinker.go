@@ -10,10 +10,10 @@ import (
 
 // shrinker runs the candidates while a case is shrunk, and records the smallest one that fails.
 type shrinker struct {
-	all     Systems
-	search  Search
-	finding *Finding
-	failure string // the signature of the problem
+	all           Systems
+	search        Search
+	finding       *Finding
+	wantSignature string // the signature of the problem
 
 	mu      sync.Mutex        // guards failing, which parallel runs add to
 	failing map[string]Result // by oneLine(case)
@@ -22,7 +22,7 @@ type shrinker struct {
 // fails reports whether a case fails in the same way. A run that ends with an error does not count.
 func (s *shrinker) fails(ctx context.Context, c Case) (bool, error) {
 	r, _, err := s.all.run(ctx, c, runs.Options{Passages: maxHits})
-	fails := err == nil && signature(r.Problem) == s.failure
+	fails := err == nil && signature(r.Problem) == s.wantSignature
 	if fails {
 		s.mu.Lock()
 		s.failing[oneLine(c)] = r
@@ -31,8 +31,8 @@ func (s *shrinker) fails(ctx context.Context, c Case) (bool, error) {
 	return fails, nil
 }
 
-// tried counts an attempt. A case that fails becomes the smallest one, and is saved if Search.Folder is set.
-func (s *shrinker) tried(c Case, what string, fails bool) {
+// recordAttempt counts an attempt. A failing case becomes the smallest one, and is saved if Search.Folder is set.
+func (s *shrinker) recordAttempt(c Case, what string, fails bool) {
 	s.finding.Tries++
 	if !fails {
 		return
@@ -67,7 +67,7 @@ func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) 
 			last = with(faults)
 			return s.fails(ctx, last)
 		},
-		Tried: func(what string, fails bool) { s.tried(last, what, fails) },
+		Tried: func(what string, fails bool) { s.recordAttempt(last, what, fails) },
 	}.Anchor(ctx, smallest.Faults)
 	return err
 }

@@ -91,8 +91,8 @@ type System struct {
 	//
 	// The first comparison begins when the last fault has ended (or the fault phase, if a fault has a trigger).
 	// It waits for Settle and sends the requests; if the nodes differ or one does not respond, it does both once
-	// more. Meanwhile, operations other than get and GET are held back, so that they cannot overwrite a
-	// difference. A case without faults skips this comparison.
+	// more. Meanwhile, operations whose Kind is not "get" (ignoring case) are delayed, so that they cannot overwrite
+	// a difference. A case without faults skips this comparison.
 	//
 	// The second comparison takes place Settle after the clients are done. Its requests are at the end of the
 	// history that Anomalies and Check get; those of the first are not in it.
@@ -216,7 +216,7 @@ func (all Systems) programs() []string {
 
 // Main runs the tests and ends the process; TestMain calls it. A test binary without the
 // patched runtime rebuilds itself with it, which takes a few minutes the first
-// time. With -harness.case FILE it runs that case instead of the tests and prints the
+// time. With -harness.case FILE it runs that case instead of the tests and prints a selection of its
 // events. Together with that flag, -harness.trace FILE writes all events to a file, -harness.page FILE
 // writes a timeline for a browser, and -harness.debug COMMANDS opens the run in the debugger.
 func (all Systems) Main(m *testing.M) {

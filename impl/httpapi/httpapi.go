@@ -201,7 +201,7 @@ func (s *server) find(path string) (endpoint, bool) {
 
 // ServeHTTP implements http.Handler.
 func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !s.AnyCharacter && refusesCharacters(r) {
+	if !s.AnyCharacter && hasForbiddenCharacters(r) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}

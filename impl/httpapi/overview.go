@@ -10,7 +10,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// overviewEndpoints returns the summaries that the web UI shows; Consul does not have them. Each one shares
+// overviewEndpoints returns the endpoints of the web UI's summaries; Consul does not have them. Each one shares
 // its path prefix with the data that it summarizes, so that http_config.block_endpoints covers both.
 func overviewEndpoints(b request.Backend) []endpoint {
 	get := []string{"GET"}

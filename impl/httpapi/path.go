@@ -10,16 +10,16 @@ import (
 	"tribune/impl/api"
 )
 
-// refusesCharacters reports whether a request is refused for unprintable characters in its path.
-// Names with such characters can still be created through a request body or a configuration file, so DELETE
-// requests, force-leave, and the routes that take the ID of a local service or check are exempt.
-func refusesCharacters(r *http.Request) bool {
+// hasForbiddenCharacters reports whether a request's path has unprintable characters that are not allowed there.
+// Names with such characters can still be created through a request body or a configuration file, so they are allowed
+// in DELETE requests, in force-leave, and in the routes that take the ID of a local service or check.
+func hasForbiddenCharacters(r *http.Request) bool {
 	path := r.URL.Path
 	return strings.ContainsFunc(path, func(c rune) bool { return !unicode.IsPrint(c) }) &&
 		r.Method != http.MethodDelete && !takesLocalID(path) && !strings.HasPrefix(path, "/v1/agent/force-leave/")
 }
 
-// takesLocalID reports whether path is below a prefix whose routes take the ID of a local service or check.
+// takesLocalID reports whether path is below a prefix with routes that take the ID of a local service or check.
 func takesLocalID(path string) bool {
 	return strings.HasPrefix(path, "/v1/agent/service/") || strings.HasPrefix(path, "/v1/agent/check/") ||
 		strings.HasPrefix(path, "/v1/agent/health/service/id/")

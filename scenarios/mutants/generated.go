@@ -11,7 +11,7 @@ import (
 // change the replicated state, and those through which agents coordinate.
 func Population() []string {
 	var paths []string
-	for name := range strings.FieldsSeq(replicated + " " + coordinating) {
+	for name := range strings.FieldsSeq(statePackages + " " + coordinationPackages) {
 		paths = append(paths, "tribune/impl/"+name)
 	}
 	return paths
@@ -19,9 +19,9 @@ func Population() []string {
 
 // The packages of Population, relative to impl.
 const (
-	replicated = "store fsm kv catalog session coordinate query authority autopilot " +
+	statePackages = "store fsm kv catalog session coordinate query authority autopilot " +
 		"internal/aclstate internal/authz internal/restore internal/since"
-	coordinating = "consensus gossip rpc server client leader local event " +
+	coordinationPackages = "consensus gossip rpc server client leader local event " +
 		"internal/wan internal/aclrepl internal/aclcache"
 )
 
@@ -32,11 +32,11 @@ type Score struct {
 	Population int    `json:"population"` // number of mutants from which the sample was drawn
 	Runs       int    `json:"runs"`       // number of runs that pass without a mutant, and so can test one
 	// Mutants holds the result of each sampled mutant.
-	Mutants []Generated `json:"mutants"`
+	Mutants []GeneratedResult `json:"mutants"`
 }
 
-// Generated is the result of a generated mutant.
-type Generated struct {
+// GeneratedResult is the result of a generated mutant.
+type GeneratedResult struct {
 	Name     string  `json:"name"`
 	Operator string  `json:"operator"` // the kind of mutation, such as "drop"
 	Outcome  Outcome `json:"outcome"`
@@ -79,7 +79,7 @@ type tally struct {
 }
 
 // newTally counts the results of one operator, or all results if operator is empty.
-func newTally(results []Generated, operator string, equivalent map[string]string) tally {
+func newTally(results []GeneratedResult, operator string, equivalent map[string]string) tally {
 	t := tally{outcomes: map[Outcome]int{}}
 	for _, r := range results {
 		if operator != "" && r.Operator != operator {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestSummaryLeavesOutOnlyEquivalentSurvivors(t *testing.T) {
-	score := mutants.Score{Mutants: []mutants.Generated{
+	score := mutants.Score{Mutants: []mutants.GeneratedResult{
 		{Name: "a", Operator: "drop", Outcome: mutants.Caught},
 		{Name: "b", Operator: "drop", Outcome: mutants.Hung},
 		{Name: "c", Operator: "drop", Outcome: mutants.Missed},

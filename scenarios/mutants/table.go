@@ -95,8 +95,8 @@ func writeGenerated(b *strings.Builder, score *Score) {
 			score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
 	}
 	folders := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
-	b.WriteString(strings.NewReplacer("REPLICATED", folders(replicated), "COORDINATING", folders(coordinating)).
-		Replace(generatedMethod))
+	b.WriteString(strings.NewReplacer("REPLICATED", folders(statePackages),
+		"COORDINATING", folders(coordinationPackages)).Replace(generatedMethod))
 }
 
 // writeDetectionRates writes the section on detection rates.

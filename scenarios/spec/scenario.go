@@ -78,7 +78,7 @@ type Explore struct {
 
 	Faults []int    `yaml:"faults" example:"[0, 6]"`                    // number of faults
 	Kinds  []string `yaml:"kinds" takes:"word" example:"[kill, pause]"` // kinds of faults to choose from
-	// Targets are the targets of faults. A repeated word is chosen more often; "link" is a
+	// Targets are the targets of faults. One that is listed twice is chosen more often; "link" is a
 	// single link.
 	Targets []string `yaml:"targets" takes:"word" example:"[leader, random]"`
 	On      []string `yaml:"on" takes:"word" example:"[elected]"` // triggers of some of the faults
@@ -160,7 +160,7 @@ type Workload struct {
 	// reads, and leaves the agent's default for DNS.
 	MaxStale Duration       `yaml:"max_stale"`
 	Mix      map[string]int `yaml:"mix" example:"{get: 50, put: 50}"` // weights of get, put, cas, delete and delete-cas
-	// Twice is the probability that a write is immediately followed by another write of the same key.
+	// Twice is the probability that a KV client adds a put of the same key immediately after a write.
 	Twice   float64  `yaml:"twice" takes:"share"`
 	Stick   bool     `yaml:"stick"`            // KV clients and workload.listers keep their agent after an error
 	Via     string   `yaml:"via" takes:"word"` // servers or agents: where most clients send requests

@@ -33,7 +33,7 @@ func Queries(a *agent.Agent) []look.Query {
 		return all
 	}
 	// The queries read the store itself: a server's endpoints apply ACLs, and may forward even a stale read to the
-	// leader. They ignore its errors, which only a table or an index missing from the schema can cause.
+	// leader. They ignore the store's errors, which only a table or an index missing from the schema can cause.
 	return append(all,
 		query(PartRaft, func() Raft { return readRaft(s) }),
 		look.Query{Part: PartLog, Ask: func(respond func(any)) { readLogTail(s, respond) }},

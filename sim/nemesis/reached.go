@@ -8,14 +8,14 @@ import (
 	"tribune/sim/explore"
 )
 
-// successionWindow is the longest time between two hits that count as one after the other.
+// successionWindow is the longest time between two hits that count as being in quick succession.
 const successionWindow = 100 * time.Millisecond
 
 // Reached returns the sorted names of the states that a run reached:
 //
 //   - a fault kind or trigger occurred 1, 2, 4, 8, ... times ("elected ×2");
 //   - a trigger was hit during a fault ("elected during kill");
-//   - two triggers were hit in quick succession ("elected, then restored").
+//   - two different triggers were hit in quick succession ("elected, then restored").
 //
 // Partitions of different shapes count as different kinds.
 func Reached(hits []Hit, injected []FaultRecord) []string {
@@ -49,18 +49,18 @@ func Moments(hits []Hit, injected []FaultRecord) []explore.Moment {
 			reach(at, fmt.Sprintf("%s ×%d", what, n))
 		}
 	}
-	for _, s := range injected {
-		countOccurrence(s.At, "fault "+s.label())
+	for _, f := range injected {
+		countOccurrence(f.At, "fault "+f.label())
 	}
-	for i, p := range hits {
-		countOccurrence(p.At, p.Point)
-		for _, s := range injected {
-			if s.At <= p.At && (p.At <= s.Until || s.Until == 0) {
-				reach(p.At, p.Point+" during "+s.label())
+	for i, h := range hits {
+		countOccurrence(h.At, h.Point)
+		for _, f := range injected {
+			if f.At <= h.At && (h.At <= f.Until || f.Until == 0) {
+				reach(h.At, h.Point+" during "+f.label())
 			}
 		}
-		if i > 0 && hits[i-1].Point != p.Point && p.At-hits[i-1].At <= successionWindow {
-			reach(p.At, hits[i-1].Point+", then "+p.Point)
+		if i > 0 && hits[i-1].Point != h.Point && h.At-hits[i-1].At <= successionWindow {
+			reach(h.At, hits[i-1].Point+", then "+h.Point)
 		}
 	}
 	return all

@@ -103,22 +103,22 @@ func (r *Recorder) record(watch int, at time.Duration, node string) {
 // itself hit the trigger and f has a target, the variant's target is "here".
 func Anchors(f Fault, at time.Duration, target string, hits []Hit, limit time.Duration) []Fault {
 	var near []Hit
-	for _, p := range hits {
-		if after := at - p.At; after >= 0 && after <= limit {
-			near = append(near, p)
+	for _, h := range hits {
+		if after := at - h.At; after >= 0 && after <= limit {
+			near = append(near, h)
 		}
 	}
 	slices.SortStableFunc(near, func(a, b Hit) int {
 		return cmp.Or(cmp.Compare(a.Nth, b.Nth), cmp.Compare(b.At, a.At))
 	})
 	var anchored []Fault
-	for _, p := range near {
+	for _, h := range near {
 		a := f
 		a.At = Duration{}
 		a.Every = Duration{}
 		a.Jitter = Duration{}
-		a.Aim = TriggerCondition{On: p.Point, Of: p.Node, Nth: p.Nth, After: Duration{Duration: at - p.At}}
-		if target == p.Node && a.Target != "" {
+		a.Aim = TriggerCondition{On: h.Point, Of: h.Node, Nth: h.Nth, After: Duration{Duration: at - h.At}}
+		if target == h.Node && a.Target != "" {
 			a.Target = here
 		}
 		anchored = append(anchored, a)

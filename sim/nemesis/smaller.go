@@ -81,7 +81,7 @@ func (s *reductions) change(i int, f Fault, what string) {
 	s.add(f.Kind+" "+what, faults)
 }
 
-// splitRepeated replaces a repeated fault by its injections.
+// splitRepeated adds, for each repeated fault, a variation that has one fault per injection instead.
 func (s *reductions) splitRepeated(injections []Injection) {
 	for i, id := range IDs(s.faults) {
 		if s.faults[i].Every.Duration <= 0 {
@@ -98,9 +98,9 @@ func (s *reductions) splitRepeated(injections []Injection) {
 	}
 }
 
-// Once returns a fault that repeats this timed injection alone: at the same time, on the same node, in the
-// same direction. The members of a majority or of a partition's halves, and the lost packets, are
-// generated again, since it is a different fault.
+// Once returns a fault that repeats this timed injection alone: at the same time, with the same target, in the
+// same direction. Other random choices may differ, such as the follower, the members of a majority or of a
+// partition's halves, and the lost packets.
 func (s Injection) Once() Fault {
 	f := s.Fault
 	f.At.Duration = s.Begin
@@ -138,8 +138,8 @@ func (s *reductions) shorten() {
 	}
 }
 
-// withoutDetails removes details: the number of injections, the number of the hit, delays, and duplicated or
-// reordered packets.
+// withoutDetails adds variations in which a fault lacks one detail: Times, Nth, After, or the duplication and
+// reordering of packets.
 func (s *reductions) withoutDetails() {
 	for i, f := range s.faults {
 		simple := f

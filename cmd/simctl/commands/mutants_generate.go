@@ -216,7 +216,7 @@ func (c *Console) score(ctx context.Context, o mutantsOptions, m *scoring.Measur
 		Runs: len(runs) - out.failed}
 	for _, r := range results {
 		score.Mutants = append(score.Mutants,
-			mutants.Generated{Name: r.Mutant.Name, Operator: string(r.Mutant.Operator), Outcome: r.Outcome})
+			mutants.GeneratedResult{Name: r.Mutant.Name, Operator: string(r.Mutant.Operator), Outcome: r.Outcome})
 	}
 	if sample {
 		out.summary(score, results)
