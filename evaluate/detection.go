@@ -56,18 +56,18 @@ func (d detector) configure(c *memberlist.Config, t *faultyTransport) {
 	t.mu.Unlock()
 }
 
-// failure is one member's report that another has failed.
-type failure struct {
+// failureReport is one member's report that another has failed.
+type failureReport struct {
 	reporter, failed string
 	at               time.Duration
 }
 
-type failures struct {
+type failureReports struct {
 	mu  sync.Mutex
-	all []failure
+	all []failureReport
 }
 
-func (f *failures) add(x failure) {
+func (f *failureReports) add(x failureReport) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.all = append(f.all, x)
@@ -77,17 +77,17 @@ func (f *failures) add(x failure) {
 type listener struct {
 	world   *sim.World
 	name    string
-	reports *failures
+	reports *failureReports
 }
 
 func (l listener) NotifyJoin(*memberlist.Node)   {}
 func (l listener) NotifyUpdate(*memberlist.Node) {}
 func (l listener) NotifyLeave(n *memberlist.Node) {
-	l.reports.add(failure{l.name, n.Name, l.world.Now()})
+	l.reports.add(failureReport{l.name, n.Name, l.world.Now()})
 }
 
-func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
-	reports := &failures{}
+func (d detector) pool(w *sim.World, members int) (pool, *failureReports, error) {
+	reports := &failureReports{}
 	p, err := newPool(w, members, func(m *member, name string) (err error) {
 		c := m.lanConfig(name)
 		d.configure(c, m.transport)
@@ -155,8 +155,8 @@ func bytesSent(p pool) (n int) {
 	return n
 }
 
-// anomalySettings returns the anomalies over which false positives are summed: the paper's numbers of blocked
-// members, unblocked for a quarter of a second in between. A quick study has a single one.
+// anomalySettings returns the settings over which false positives are summed: each of blockedCounts with three
+// block lengths. A quick study has a single setting.
 func anomalySettings(quick bool) (all []anomalies) {
 	if quick {
 		return []anomalies{{64, 16, 16 * time.Second, 250 * time.Millisecond, 2 * time.Minute, false}}

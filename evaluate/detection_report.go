@@ -12,12 +12,12 @@ func detectionStudy() Study {
 	return Study{Name: "detection", Title: "Failure detection", Cases: detectionCases, Report: reportDetection}
 }
 
-// published holds the Lifeguard paper's totals for a detector, relative to SWIM: false positives, those of them that
-// healthy members reported, and the packets and bytes sent.
-type published struct{ positives, healthy, packets, bytes float64 }
+// publishedRatios holds the Lifeguard paper's totals for a detector, relative to SWIM: false positives, those of them
+// that healthy members reported, and the packets and bytes sent.
+type publishedRatios struct{ positives, healthy, packets, bytes float64 }
 
-func lifeguardTable() map[string]published {
-	return map[string]published{
+func lifeguardTable() map[string]publishedRatios {
+	return map[string]publishedRatios{
 		"Buddy System":  {.9408, .4457, 1.0007, .9901},
 		"LHA-Probe":     {.6772, .3288, .9846, .9003},
 		"LHA-Suspicion": {.0300, .0671, 1.1131, 1.0652},
@@ -114,9 +114,8 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 			claim.Shown = shortRatio <= c.high
 		} else if d.probe {
 			lossRatio := ratioIn(withLoss(), d)
-			claim.Explanation = fmt.Sprintf("A blocked member's only probe is stuck while it is sent, so there are no probes to "+
-				"postpone. Where packets are lost instead, the ratio is %.2f, and the published one lies between the two",
-				lossRatio)
+			claim.Explanation = fmt.Sprintf("A blocked member waits in the send call of its current probe, so it "+
+				"has no further probes to postpone. Where packets are lost instead, the ratio is %.2f", lossRatio)
 			claim.Shown = lossRatio < lifeguardTable()[d.name].positives
 		}
 		claims = append(claims, claim)

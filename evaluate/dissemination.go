@@ -18,7 +18,7 @@ import (
 type dissemination struct {
 	members    int
 	loss       float64 // packet loss rate
-	failed     float64 // share of members that are killed just before the events
+	failed     float64 // fraction of members that are killed just before the events
 	relayed    bool    // events are relayed by memberlist, without serf
 	noProbes   bool    // without a failure detector, and so without suspect messages; only if relayed
 	doubleMult bool    // RetransmitMult is doubled; ignored if relayed
@@ -154,8 +154,8 @@ func packets(p pool) (n int) {
 	return n
 }
 
-// shares returns, by series name, the shares of the members for which the time to reach them is measured.
-func shares() map[string]float64 {
+// targetFractions returns, by series name, the fractions of the members at which an event's delay is measured.
+func targetFractions() map[string]float64 {
 	return map[string]float64{"50": .5, "99": .99, "99.99": .9999}
 }
 
@@ -176,8 +176,8 @@ func (a *arrivals) series(firedAt map[string]time.Duration, alive int) Series {
 	return summarize(events, alive)
 }
 
-// summarize returns the series of events, each given by the sorted delays in seconds after which members received it.
-// The time to reach a share of the members is omitted for an event that never reached that share.
+// summarize computes a Series from events. Each event is a sorted list of delivery delays in seconds, one per receiver.
+// The time to reach a fraction of the members is omitted for an event that never reached that fraction.
 func summarize(events [][]float64, alive int) Series {
 	s := Series{"curve": make([]float64, gridSteps+1)}
 	for i := range gridSteps + 1 {
@@ -186,8 +186,8 @@ func summarize(events [][]float64, alive int) Series {
 	reached, total := 0, float64(alive*len(events))
 	for _, delays := range events {
 		reached += len(delays)
-		for name, share := range shares() {
-			if i := int(math.Ceil(share*float64(alive))) - 1; i < len(delays) {
+		for name, fraction := range targetFractions() {
+			if i := int(math.Ceil(fraction*float64(alive))) - 1; i < len(delays) {
 				s[name] = append(s[name], delays[i])
 			}
 		}

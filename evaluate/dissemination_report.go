@@ -29,10 +29,10 @@ func disseminationStudy() Study {
 func reportDissemination(r *Results) paper.Section {
 	s := paper.Section{
 		Method: []string{
-			"A member fires an event of serf; each member that receives it forwards it with memberlist's gossip: every 0.2 " +
-				"s to 3 random members, each message a limited number of times. We measure the time until a share of the " +
-				"live members has received it. An event that does not reach this share is left out of the mean. With loss or " +
-				"dead members, the share of members reached is a separate claim.",
+			"A member fires a serf user event; each member that receives it forwards it with memberlist's gossip: " +
+				"every 0.2 s to 3 random members, each message a limited number of times. We measure the time until " +
+				"a fraction of the live members has received it. An event that does not reach this fraction is left " +
+				"out of the mean. With loss or dead members, the fraction of members reached is a separate claim.",
 			"The measurement is compared with two models. The exact one (netmodel/epidemic) simulates the same messages " +
 				"without a network: gossip, and the probes of the failure detector, which also carry events. serf's " +
 				"documentation has a convergence simulator, which is a logistic curve.",
@@ -83,7 +83,7 @@ func findings(all []comparison) []string {
 				"leave no space in packets for events: %d of %d events do not reach half of the members.",
 				c.name(), events-len(c.measured("50")), events))
 		}
-		if took := time99(c); c.failed > 0 && took > c.formula(.99) {
+		if took := time99(c); c.failed > 0 && took > c.formulaTime(.99) {
 			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, an event takes %.1f s to "+
 				"reach 99 %% of the others: messages about dead members have priority.", c.failed*100, c.members, took))
 		}
@@ -118,9 +118,9 @@ func (d dissemination) predict() Series {
 	return summarize(events, d.members-d.dead())
 }
 
-// formula returns the time to reach a share of the members, according to serf's simulator.
-func (d dissemination) formula(share float64) float64 {
-	return float64(epidemic.ConvergenceRound(d.members, gossipNodes, d.loss, d.failed, share)) * gossipInterval
+// formulaTime returns the time to reach a fraction of the members, according to serf's simulator.
+func (d dissemination) formulaTime(fraction float64) float64 {
+	return float64(epidemic.ConvergenceRound(d.members, gossipNodes, d.loss, d.failed, fraction)) * gossipInterval
 }
 
 // measured returns the values of a series, pooled over all seeds and events.
@@ -142,8 +142,8 @@ func (c comparison) claims() (claims []paper.Claim) {
 			cause, shown = c.explainByLimit()
 		}
 		claims = append(claims, paper.Claim{
-			Text: "share of members that an event reaches", Of: c.name(), Source: "SWIM (A. Das et al., DSN 2002): all, " +
-				"with high probability", Published: "1",
+			Text: "fraction of members that an event reaches", Of: c.name(),
+			Source: "SWIM (A. Das et al., DSN 2002): all, with high probability", Published: "1",
 			Values: c.results.Each(c.name(), last("reached")), Format: "%.4f", Low: fullCoverage, High: 1,
 			Tolerance:   "the model with its limited number of messages reaches " + format4(c.model["reached"][0]),
 			Explanation: cause, Shown: shown,
@@ -153,16 +153,16 @@ func (c comparison) claims() (claims []paper.Claim) {
 		claims = append(claims, paper.Claim{
 			Text: "time for an event to reach 99 %, compared with serf's formula", Of: c.name(),
 			Source:    "serf's convergence simulator",
-			Published: fmt.Sprintf("at most %.1f s", c.formula(.99)),
-			Values:    c.measured("99"), Format: "%.2f s", High: c.formula(.99),
-			Tolerance:   "the formula counts half of the messages and whole rounds",
+			Published: fmt.Sprintf("at most %.1f s", c.formulaTime(.99)),
+			Values:    c.measured("99"), Format: "%.2f s", High: c.formulaTime(.99),
+			Tolerance:   "the formula counts only half of the messages, and rounds up to whole gossip intervals",
 			Explanation: cause, Shown: shown,
 		})
 	}
 	return claims
 }
 
-// reached returns the mean share of the members that an event reached in a case.
+// reached returns the mean fraction of the members that an event reached in a case.
 func (c comparison) reached(d dissemination) float64 {
 	return stat.Mean(c.results.Each(d.name(), last("reached")), nil)
 }
@@ -180,29 +180,29 @@ func (c comparison) explainBySuspects() (text string, shown bool) {
 	if !c.hasControl(control) {
 		return "", false
 	}
-	share := c.reached(control)
+	fraction := c.reached(control)
 	time99 := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
 	return "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
-		"before events. In the same pool without probes, an event reaches a share of " + format4(share) +
-		fmt.Sprintf(", and 99 %% within %.2f s", time99), share >= fullCoverage && time99 < c.formula(.99)
+		"before events. In the same pool without probes, an event reaches a fraction of " + format4(fraction) +
+		fmt.Sprintf(", and 99 %% within %.2f s", time99), fraction >= fullCoverage && time99 < c.formulaTime(.99)
 }
 
 // explainByLimit is like explainBySuspects, but explains missing events by the retransmit limit. The model with this
-// limit must also predict the measured share.
+// limit must also predict the measured fraction.
 func (c comparison) explainByLimit() (text string, shown bool) {
 	control := c.dissemination
 	control.doubleMult = true
 	if !c.hasControl(control) {
 		return "", false
 	}
-	share := c.reached(control)
+	fraction := c.reached(control)
 	matchesModel := math.Abs(c.reached(c.dissemination)-c.model["reached"][0]) < .001
-	return fmt.Sprintf("memberlist sends a message at most %d times. In the same pool with twice this limit, an event "+
-			"reaches a share of %s", epidemic.Limit(retransmitMult, c.members), format4(share)),
-		matchesModel && share >= fullCoverage
+	return fmt.Sprintf("Each member sends an event at most %d times. In the same pool with twice this limit, "+
+			"an event reaches a fraction of %s", epidemic.Limit(retransmitMult, c.members), format4(fraction)),
+		matchesModel && fraction >= fullCoverage
 }
 
-// fullCoverage is the share of members at or above which an event counts as having reached all.
+// fullCoverage is the fraction of members at or above which an event counts as having reached all.
 const fullCoverage = .998
 
 // relayClaim compares a pool that runs only memberlist with one of the same size that runs serf.
@@ -231,24 +231,25 @@ func relayClaim(all []comparison) paper.Claim {
 
 func disseminationTable(all []comparison) paper.Table {
 	t := paper.Table{
-		Name: "dissemination-times", Title: "Seconds to reach a share of the members: measured (exact model, serf's formula)",
-		Head: []string{"case", "50 %", "99 %", "99.99 %", "packets per member per second"},
+		Name:  "dissemination-times",
+		Title: "Seconds to reach a fraction of the members: measured (exact model, serf's formula)",
+		Head:  []string{"case", "50 %", "99 %", "99.99 %", "packets per member per second"},
 	}
 	for _, c := range all {
 		row := []string{c.name()}
 		for _, name := range []string{"50", "99", "99.99"} {
 			row = append(row, fmt.Sprintf("%.2f (%.2f, %.1f)", stat.Mean(c.measured(name), nil), stat.Mean(c.model[name], nil),
-				c.formula(shares()[name])))
+				c.formulaTime(targetFractions()[name])))
 		}
 		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.1f", stat.Mean(c.measured("packets"), nil))))
 	}
 	return t
 }
 
-// curveFigure plots the share of members reached over time, for the largest pool measured with loss and probes.
+// curveFigure plots the fraction of members reached over time, for the largest pool measured with loss and probes.
 func curveFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
-		Name: "dissemination-curve", X: "seconds since the event", Y: "share of the members",
+		Name: "dissemination-curve", X: "seconds since the event", Y: "fraction of the members",
 		Caption: "Measurement (solid) and exact model (dashed) agree, unless suspect messages fill the packets. serf's " +
 			"published formula counts half of the messages.",
 	}
@@ -258,7 +259,7 @@ func curveFigure(all []comparison) paper.Figure {
 			members = max(members, c.members)
 		}
 	}
-	f.Title = fmt.Sprintf("Share of %d members that have received an event", members)
+	f.Title = fmt.Sprintf("Fraction of %d members that have received an event", members)
 	colour := 0
 	for _, c := range all {
 		if c.members != members || c.failed > 0 || c.loss != 0 && c.loss != .25 || c.hasSerfCounterpart() {
@@ -287,7 +288,8 @@ func curveFigure(all []comparison) paper.Figure {
 // sizeFigure shows how the time grows with the pool.
 func sizeFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
-		Name: "dissemination-size", Title: "Time to reach a share of the members", X: "members", Y: "seconds", LogX: true,
+		Name: "dissemination-size", Title: "Time to reach a fraction of the members",
+		X: "members", Y: "seconds", LogX: true,
 		Caption: "Without loss. Bands are 95 % confidence intervals. The time grows with the logarithm of the pool's size.",
 	}
 	for i, name := range []string{"50", "99", "99.99"} {
@@ -347,16 +349,16 @@ func epidemicClaims() (claims []paper.Claim) {
 		r := rand.New(rand.NewPCG(n, uint64(c.k)))
 		var residues []float64
 		for range runs {
-			if o := c.rumour.Run(r, n); o.Residue < .9 { // a rumour that dies at once is not counted
+			if o := c.rumour.Run(r, n); o.Residue < .9 { // a rumour that dies out early is not counted
 				residues = append(residues, o.Residue)
 			}
 		}
 		claims = append(claims, paper.Claim{
-			Text: "share of 1,000 members that a rumour misses", Of: c.text,
+			Text: "fraction of 1,000 members that a rumour misses", Of: c.text,
 			Source:    "A. Demers et al., PODC 1987, tables 2 and 3",
 			Published: fmt.Sprint(c.residue),
 			Values:    residues, Format: "%.4f", Low: c.residue * .85, High: c.residue * 1.15,
-			Tolerance: "the tables have two digits",
+			Tolerance: "the tables have two significant digits",
 		})
 	}
 	return claims
@@ -365,10 +367,11 @@ func epidemicClaims() (claims []paper.Claim) {
 func epidemicFigure() paper.Figure {
 	const n = 100_000
 	f := paper.Figure{
-		Name: "dissemination-models", Title: "Push, pull and both", X: "round", Y: "uninformed share", LogY: true,
-		Caption: "One run of each pure model with 100,000 members that each contact one peer per round. " +
+		Name: "dissemination-models", Title: "Push, pull and both", X: "round",
+		Y: "uninformed fraction", LogY: true,
+		Caption: "One run of each abstract model with 100,000 members that each contact one peer per round. " +
 			"Push ends slowly: the last members are reached only by chance. " +
-			"Pull squares the uninformed share in each round.",
+			"Pull squares the uninformed fraction in each round.",
 	}
 	for i, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
 		l := paper.Line{Name: d.String(), Colour: i, Points: true}

@@ -109,7 +109,7 @@ func (l *errorList) decode(tree, original map[string]any, target any) {
 					return nil // tolerate unknown service mesh settings
 				}
 				if err == nil {
-					err = fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name, keysOf(target)))
+					err = fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name, suggestedKeys(target)))
 				} else {
 					err = fmt.Errorf("%s: %w", name, describeType(err))
 				}
@@ -153,7 +153,7 @@ func decode(tree map[string]any, target any, from Source, describe func(name str
 	return errs
 }
 
-// originalKey returns a dotted key with its first element spelled as in the original.
+// originalKey returns a dotted key with its first element spelled as in original, if it occurs there.
 func originalKey(key string, original map[string]any) string {
 	first, rest, nested := strings.Cut(key, ".")
 	var spellings []string
@@ -188,8 +188,9 @@ func describeType(err error) error {
 	return fmt.Errorf("%#v is not a %s", cause.Value, kind)
 }
 
-// keysOf lists the keys to suggest for an unknown one: id, args, check and the fields of a definition in snake case.
-func keysOf(definition any) []string {
+// suggestedKeys lists the keys to suggest for an unknown one: id, args, check and the fields of a definition in
+// snake case.
+func suggestedKeys(definition any) []string {
 	keys := []string{"id", "args", "check"}
 	words := regexp.MustCompile(`([a-z])([A-Z])|([A-Z])([A-Z][a-z])`)
 	fields := reflect.TypeOf(definition).Elem()

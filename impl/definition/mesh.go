@@ -40,8 +40,8 @@ func apiKeys(v any) any {
 	return v
 }
 
-// apiValue applies apiKeys to the value of a key. A list of one object is a block, and becomes that
-// object unless the API has a list there.
+// apiValue applies apiKeys to the value of a key other than "config". HCL decodes a block as a list of one
+// object, so such a list becomes that object unless the API has a list there.
 func apiValue(key string, v any) any {
 	key = normalize(key)
 	if blocks, err := objects(v); err == nil && len(blocks) == 1 {

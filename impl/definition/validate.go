@@ -20,7 +20,7 @@ const (
 	maxWeight    = 65535
 )
 
-// ValidateService returns an error of kind fault.Invalid for an invalid service.
+// ValidateService checks a service's name, address, port, weights and metadata. Its errors are of kind fault.Invalid.
 func ValidateService(d api.ServiceDefinition) error {
 	switch {
 	case d.Name == "":
@@ -61,9 +61,9 @@ func ValidateMeta(meta map[string]string) error {
 		case utf8.RuneCountInString(key) > maxMetaKey:
 			return fmt.Errorf("couldn't load metadata pair ('%s', '%s'): key is too long (limit: %d characters)", key,
 				value, maxMetaKey)
-		case strings.HasPrefix(key, reservedMeta):
+		case strings.HasPrefix(key, reservedMetaPrefix):
 			return fmt.Errorf("couldn't load metadata pair ('%s', '%s'): key prefix '%s' is reserved for internal use",
-				key, value, reservedMeta)
+				key, value, reservedMetaPrefix)
 		case utf8.RuneCountInString(value) > maxMetaValue:
 			return fmt.Errorf("couldn't load metadata pair ('%s', '%s'): value is too long (limit: %d characters)", key,
 				value, maxMetaValue)
@@ -73,6 +73,6 @@ func ValidateMeta(meta map[string]string) error {
 }
 
 const (
-	metaKeyRunes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
-	reservedMeta = "consul-"
+	metaKeyRunes       = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+	reservedMetaPrefix = "consul-"
 )

@@ -57,7 +57,7 @@ func TestLargeAndUnusualExpressions(t *testing.T) {
 	} {
 		got := fmt.Sprint(matches(tt.expression, config{Name: "a", Items: []item{{Name: "x"}}}))
 		if !strings.Contains(got, tt.want) {
-			t.Errorf("filter %.60s = %s, want %s", tt.expression, got, tt.want)
+			t.Errorf("filter %.60s = %s, want it to contain %s", tt.expression, got, tt.want)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func TestByValidatesExpressionAgainstType(t *testing.T) {
 	}
 	_, err := filter.By[config](`Items.Color == "red"`)
 	if want := `Selector "Items.Color" is not valid`; err == nil || !strings.HasSuffix(err.Error(), want) {
-		t.Errorf("By() with an unknown field = %v, want %s", err, want)
+		t.Errorf("By() with an unknown field = %v, want an error that ends in %s", err, want)
 	}
 	for _, expression := range []string{
 		`Indexed.Index == 1 and Owner is nil`, `Labels.any != "x" and "y" not in Labels`,

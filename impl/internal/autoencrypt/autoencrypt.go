@@ -17,9 +17,9 @@ import (
 const (
 	minRetry = 250 * time.Millisecond
 	maxRetry = 15 * time.Second
-	// minRenewal is the minimum time between renewals. It prevents a flood of requests if a server
+	// minRenewalInterval is the minimum time between renewals. It prevents a flood of requests if a server
 	// rejects every certificate.
-	minRenewal = 10 * time.Second
+	minRenewalInterval = 10 * time.Second
 )
 
 // Signer returns the PEM certificate for a certificate request.
@@ -42,7 +42,7 @@ func Run(ctx context.Context, store *tlsconfig.Store, sign Signer, log *slog.Log
 		retry = minRetry
 		store.SetIssued(cert)
 		log.Info("auto_encrypt: obtained a certificate", "expires", cert.Leaf.NotAfter)
-		sleep(ctx, minRenewal, nil)
+		sleep(ctx, minRenewalInterval, nil)
 		select {
 		case <-store.Rejected(): // discard it: the rejected certificate may be the previous one
 		default:

@@ -24,7 +24,7 @@ type Config struct {
 	Dir      string
 	Name     string // prefix of the file names, so that several servers can share Dir
 	Interval time.Duration
-	Keep     int // at least 1
+	Keep     int // number of snapshots to keep; at least 1
 
 	Save    func(io.Writer) error // writes an archive of the current state
 	Logger  *slog.Logger
@@ -63,8 +63,8 @@ func New(c Config) (*Schedule, error) {
 	s.failures = c.Metrics.Counter("snapshot.failures", "scheduled snapshots that failed (not in Consul)", nil)
 	c.Metrics.Gauge("snapshot.interval_seconds", "the setting snapshots.interval (not in Consul)", nil, c.Interval.Seconds)
 	c.Metrics.Gauge("snapshot.age_seconds",
-		"age of the newest verified scheduled snapshot, or the uptime if there is none (not in Consul)", nil,
-		func() float64 { return s.age().Seconds() })
+		"age of the newest verified scheduled snapshot, or the uptime if there is none in the past (not in Consul)",
+		nil, func() float64 { return s.age().Seconds() })
 	return s, nil
 }
 
@@ -74,7 +74,7 @@ func (s *Schedule) age() time.Duration { return time.Since(*s.last.Load()) }
 func (s *Schedule) Run(ctx context.Context) {
 	c := s.config
 	shortDelay := min(c.Interval, retryDelay)
-	wait := shortDelay // gives a new server the time to find its cluster
+	wait := shortDelay // gives a new server time to find its cluster
 	if saved, _ := s.list(""); len(saved) > 0 {
 		wait = max(c.Interval-s.age(), shortDelay)
 	}

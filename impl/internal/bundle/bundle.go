@@ -1,5 +1,5 @@
 // Package bundle records an agent's diagnostics through its HTTP API, in the layout of Consul's debug
-// archives, and removes secrets from them.
+// archives, and redacts the secrets that it recognizes.
 package bundle
 
 import (
@@ -40,7 +40,7 @@ type Options struct {
 	Progress func(line string) // never called concurrently
 }
 
-// Validate checks the options against Consul's limits.
+// Validate checks the target names, and Consul's minimums for the duration and the interval.
 func (o Options) Validate() error {
 	switch {
 	case o.Duration < 10*time.Second:
@@ -139,10 +139,10 @@ func (r *recorder) record(ctx context.Context) {
 	start("pprof", "profile.prof", r.timedProfile(ctx, "profile", r.Duration))
 	start("pprof", "trace.out", r.timedProfile(ctx, "trace", traceDuration))
 	for started := time.Now(); ; {
-		folder := time.Now().UTC().Format(TimeLayout)
+		sampleDir := time.Now().UTC().Format(TimeLayout)
 		start("metrics", "metrics.json", r.endpoint(ctx, "/v1/agent/metrics"))
-		start("pprof", folder+"/heap.prof", r.profile(r.client.Debug().Heap))
-		start("pprof", folder+"/goroutine.prof", r.profile(r.client.Debug().Goroutine))
+		start("pprof", sampleDir+"/heap.prof", r.profile(r.client.Debug().Heap))
+		start("pprof", sampleDir+"/goroutine.prof", r.profile(r.client.Debug().Goroutine))
 		r.mu.Lock()
 		r.Progress(fmt.Sprintf("Capturing a sample at %v of %v", time.Since(started).Round(time.Second), r.Duration))
 		r.mu.Unlock()
@@ -186,8 +186,8 @@ func (r *recorder) endpoint(ctx context.Context, path string) func(file string) 
 	}
 }
 
-// profile captures one of Go's profiles. They hold call stacks and counts but no memory contents, so
-// they need no redaction.
+// profile returns a function that captures one of Go's profiles. They hold call stacks and counts but no memory
+// contents, so they need no redaction.
 func (r *recorder) profile(fetch func() ([]byte, error)) func(file string) error {
 	return func(file string) error {
 		b, err := fetch()
