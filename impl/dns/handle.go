@@ -21,14 +21,14 @@ type transport struct {
 // request is a query in progress.
 type request struct {
 	*Server
-	*rules                 // the settings in effect when the query arrived
-	ctx    context.Context // limits lookups, including those of host names at a recursor
-	msg    *dns.Msg
-	q      dns.Question
-	name   string // q.Name in lower case
-	domain string // domainOf(name), or the first of our domains in a reverse lookup
-	client netip.Addr
-	tcp    bool
+	*compiledSettings                 // the settings in effect when the query arrived
+	ctx               context.Context // limits lookups, including those of host names at a recursor
+	msg               *dns.Msg
+	q                 dns.Question
+	name              string // q.Name in lower case
+	domain            string // domainOf(name), or the first of our domains in a reverse lookup
+	client            netip.Addr
+	tcp               bool
 
 	datacenter string // the datacenter that the answer describes
 
@@ -61,7 +61,7 @@ func (t transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
 	ctx, cancel := context.WithTimeout(t.ctx, lookupTimeout)
 	defer cancel()
 	r := &request{
-		Server: t.Server, rules: t.rules.Load(), ctx: ctx, msg: msg, q: msg.Question[0],
+		Server: t.Server, compiledSettings: t.settings.Load(), ctx: ctx, msg: msg, q: msg.Question[0],
 		name: dns.CanonicalName(msg.Question[0].Name), client: addrPort(w.RemoteAddr()).Addr(), tcp: t.tcp,
 		datacenter: t.config.Datacenter,
 	}

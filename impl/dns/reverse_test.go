@@ -37,7 +37,7 @@ func TestReverseLookupAmongManyServices(t *testing.T) {
 	})
 }
 
-func TestReverseLookupWithoutServers(t *testing.T) {
+func TestReverseLookupUsesRecursorIfCatalogHangs(t *testing.T) {
 	const record = "9.0.0.10.in-addr.arpa. 60 PTR printer.example.com."
 	for isolated, limit := range map[bool]time.Duration{true: 100 * time.Millisecond, false: 1100 * time.Millisecond} {
 		set := func(c *dns.Config) {

@@ -29,10 +29,10 @@ const (
 
 // Server answers DNS queries over UDP and TCP.
 type Server struct {
-	config  Config
-	domains []string // with a dot at the end, in lower case
-	rules   atomic.Pointer[rules]
-	metrics serverMetrics
+	config   Config
+	domains  []string // with a dot at the end, in lower case
+	settings atomic.Pointer[compiledSettings]
+	metrics  serverMetrics
 
 	ctx  context.Context // canceled when the server closes
 	stop context.CancelFunc
@@ -142,21 +142,21 @@ func (s *Server) serve(d *dns.Server) error {
 
 // Apply replaces the settings. An invalid setting returns an error and changes nothing.
 func (s *Server) Apply(settings Settings) error {
-	r, err := s.rulesFor(settings)
+	r, err := s.compileSettings(settings)
 	if err == nil {
-		s.rules.Store(r)
+		s.settings.Store(r)
 	}
 	return err
 }
 
 // Check returns the error that Apply would return.
 func (s *Server) Check(settings Settings) error {
-	_, err := s.rulesFor(settings)
+	_, err := s.compileSettings(settings)
 	return err
 }
 
-// rulesFor compiles settings, and refuses a recursor that would forward queries to s itself.
-func (s *Server) rulesFor(settings Settings) (*rules, error) {
+// compileSettings compiles settings, and rejects a recursor that would forward queries to s itself.
+func (s *Server) compileSettings(settings Settings) (*compiledSettings, error) {
 	r, err := compile(settings)
 	if err != nil {
 		return nil, err
@@ -266,30 +266,30 @@ func (l listener) Accept() (net.Conn, error) {
 		}
 		return nil, err
 	}
-	return &stream{c, context.AfterFunc(l.ctx, func() { _ = c.Close() })}, nil
+	return &tcpConn{c, context.AfterFunc(l.ctx, func() { _ = c.Close() })}, nil
 }
 
-// stream is an accepted TCP connection.
-type stream struct {
+// tcpConn is an accepted TCP connection.
+type tcpConn struct {
 	net.Conn
-	release func() bool // cancels the automatic Close at shutdown
+	stopAutoClose func() bool // cancels the automatic Close at shutdown
 }
 
-// Write closes the stream after an error: miekg/dns would continue with the next query, though part
+// Write closes the connection after an error: miekg/dns would continue with the next query, though part
 // of a response may have been sent.
-func (s *stream) Write(b []byte) (int, error) {
-	err := s.SetWriteDeadline(time.Now().Add(writeTimeout))
+func (c *tcpConn) Write(b []byte) (int, error) {
+	err := c.SetWriteDeadline(time.Now().Add(writeTimeout))
 	n := 0
 	if err == nil {
-		n, err = s.Conn.Write(b)
+		n, err = c.Conn.Write(b)
 	}
 	if err != nil {
-		err = errors.Join(err, ignoreClosed(s.Conn.Close()))
+		err = errors.Join(err, ignoreClosed(c.Conn.Close()))
 	}
 	return n, err
 }
 
-func (s *stream) Close() error {
-	s.release()
-	return s.Conn.Close()
+func (c *tcpConn) Close() error {
+	c.stopAutoClose()
+	return c.Conn.Close()
 }

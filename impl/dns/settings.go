@@ -23,7 +23,7 @@ type Settings struct {
 	// takes precedence, then the longest prefix.
 	ServiceTTL map[string]time.Duration
 
-	OnlyPassing        bool // exclude instances with a warning
+	OnlyPassing        bool // exclude instances with a warning; does not apply to prepared queries
 	EnableTruncate     bool // set the TC bit if UDPAnswerLimit or the size limit shortens our own UDP response
 	UDPAnswerLimit     int  // maximum answers from the catalog for a client limited to 512 bytes; 0: no limit
 	ARecordLimit       int  // maximum instance addresses in the answer for a service or prepared query; 0: no limit
@@ -75,8 +75,8 @@ func (s Settings) Validate() error {
 	return err
 }
 
-// rules are compiled settings: validated, with recursors and TTL patterns parsed.
-type rules struct {
+// compiledSettings are validated Settings, with recursors and TTL patterns parsed.
+type compiledSettings struct {
 	Settings
 	recursors []netip.AddrPort
 	exact     map[string]time.Duration // TTL of a service by its name
@@ -88,8 +88,8 @@ type prefixTTL struct {
 	ttl    time.Duration
 }
 
-func compile(s Settings) (*rules, error) {
-	r := &rules{Settings: s, exact: map[string]time.Duration{}}
+func compile(s Settings) (*compiledSettings, error) {
+	r := &compiledSettings{Settings: s, exact: map[string]time.Duration{}}
 	for _, name := range slices.Sorted(maps.Keys(s.ServiceTTL)) {
 		ttl := s.ServiceTTL[name]
 		if ttl < 0 {
@@ -139,7 +139,7 @@ func parseRecursor(text string) (netip.AddrPort, error) {
 }
 
 // serviceTTL returns the TTL of answers about a service.
-func (r *rules) serviceTTL(name string) time.Duration {
+func (r *compiledSettings) serviceTTL(name string) time.Duration {
 	name = strings.ToLower(name)
 	if ttl, ok := r.exact[name]; ok {
 		return ttl

@@ -36,13 +36,13 @@ const (
 	dnsSilence = 20 * time.Second
 )
 
-// resolution is an answer of an agent's DNS about a service.
+// resolution is the result of a DNS lookup of a service.
 type resolution struct {
 	sent, received time.Duration
 	found          []string // addresses, sorted
 }
 
-// answer is a resolution with its question.
+// answer records an answered DNS query: the agent that was asked, the question and the result.
 type answer struct {
 	agent string
 	question
@@ -65,7 +65,7 @@ func questions(group int) []question {
 	}
 }
 
-// resolver queries the DNS of each client agent for the services of its group.
+// resolver queries the DNS server of each client agent for the services of its group.
 type resolver struct {
 	*shared
 	node    *sim.Node
@@ -73,10 +73,10 @@ type resolver struct {
 	answers []answer              // all answers
 }
 
-// resolve is the program of a node that creates the prepared queries, and then queries the DNS of all client agents
-// for their services.
+// resolve is the program of a node that creates the prepared queries, and then queries the DNS servers of the client
+// agents for their services.
 func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) error {
-	if err := s.prepare(ctx, h); err != nil {
+	if err := s.createPreparedQueries(ctx, h); err != nil {
 		return err
 	}
 	agents := s.Plan.AgentNames()
@@ -101,7 +101,7 @@ func (s *resolver) perRound() int {
 	return min(n, max(maxResolvedAgents, n/resolveDivisor))
 }
 
-// query sends all questions to the DNS of an agent.
+// query sends all questions to the DNS server of an agent.
 func (s *resolver) query(ctx context.Context, n host.Network, agent string, id uint16) {
 	for _, q := range questions(s.machines.ByAgent[agent].Group) {
 		sent := s.World.Now()
@@ -122,9 +122,9 @@ func (s *resolver) maxSilence() time.Duration {
 	return dnsSilence + time.Duration((len(s.Plan.AgentNames())-1)/s.perRound())*2*resolveEvery
 }
 
-// prepare creates a prepared query for each service. If one exists, an earlier request whose response was lost has
-// created it.
-func (s *resolver) prepare(ctx context.Context, h host.Host) error {
+// createPreparedQueries creates a prepared query for each service. It accepts one that already exists, since an
+// earlier request may have succeeded without a response.
+func (s *resolver) createPreparedQueries(ctx context.Context, h host.Host) error {
 	c, err := s.newClient(0, "resolver", h.Network(), s.Timeout())
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) 
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = c.Close() }() // all data were sent
+	defer func() { _ = c.Close() }() // a UDP socket has nothing to flush
 	if end, ok := ctx.Deadline(); ok {
 		if err := c.SetDeadline(end); err != nil {
 			return nil, err
@@ -206,7 +206,8 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 	}
 }
 
-// resolved reports whether the DNS of all client agents returns exactly the instances that are up in their group.
+// resolved reports whether the last DNS answers of all client agents are recent, and list exactly the instances that
+// are up in the agent's group.
 func (s *resolver) resolved() (bool, string) {
 	for group := range s.machines.Groups {
 		if ok, reason := s.resolvedIn(group); !ok {
@@ -233,7 +234,7 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 					r.found, r.sent, want)
 			}
 			if age := s.World.Now() - r.sent; age > s.maxSilence() {
-				return false, fmt.Sprintf("the DNS server of %s has not answered queries for %s for %v",
+				return false, fmt.Sprintf("the DNS server of %s has not resolved %s for %v",
 					m.Agent, q.name, age)
 			}
 		}
@@ -245,7 +246,8 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 const commitDelay = 15 * time.Second
 
 // checkAge reports DNS answers that are older than max_stale, if the scenario sets it. An answer is too old if no
-// committed state between the oldest allowed time and the answer has its addresses.
+// committed state between the oldest allowed time and the answer has its addresses. An empty answer to a prepared
+// query is not checked.
 func (s *resolver) checkAge(entries []raftsafety.Entry, commits cluster.Commits) error {
 	limit := s.Plan.Scenario.Workload.MaxStale.Duration
 	if limit == 0 || len(s.answers) == 0 || entries == nil {

@@ -17,11 +17,11 @@ var encryptionInvariants = []verdict.Invariant{
 	{
 		Names: "availability during a roll-out",
 		Means: "within 45 s of each restart in a roll-out of encryption, all agents see each other and all servers " +
-			"know a leader, unless a fault other than light packet loss interferes",
+			"know a leader, unless that was not so before the restart or a fault other than light packet loss interferes",
 	},
 	{
 		Names: "durable gossip keys",
-		Means: "a key that all agents have listed stays on all of them until it is removed",
+		Means: "the newest key that all agents have listed stays on all of them",
 	},
 	{
 		Names: "atomic reload",
@@ -50,12 +50,12 @@ func describeEncryption(s spec.Scenario) string {
 
 const (
 	rolloutLimit = 45 * time.Second // longer than serf's reconnect interval
-	rolloutPause = 3 * time.Second  // between two restarts while faults interfere
+	rolloutPause = 3 * time.Second  // the wait for recovery after a restart, if recovery is not required
 	stopTimeout  = 10 * time.Second
 	lightLoss    = 0.1 // the highest packet loss rate under which a roll-out must stay available
 )
 
-// encryption is the operator of an encrypted cluster. It works until the faults end, and so may leave
+// encryption is the workload that operates an encrypted cluster. It stops when the faults end, and so may leave
 // a roll-out or a rotation half done: the cluster must recover in that state.
 type encryption struct {
 	*shared
@@ -90,15 +90,15 @@ func (e *encryption) Start() []*sim.Node {
 	return nil
 }
 
-// working reports whether the operator should continue, which it does until the fault phase ends.
-func (e *encryption) working() bool { return !e.machines.Calm && !e.Closed() }
+// inFaultPhase reports whether the fault phase continues.
+func (e *encryption) inFaultPhase() bool { return !e.machines.Calm && !e.Closed() }
 
 // rollOut takes all agents through the stages, and reports whether it finished.
 func (e *encryption) rollOut() bool {
 	order := e.World.Stream("roll-out")
 	for stage := secrets.Installed; stage <= secrets.Enforced; stage++ {
 		for _, i := range order.Perm(len(e.Secrets.Names)) {
-			if !e.working() {
+			if !e.inFaultPhase() {
 				return false
 			}
 			e.restartForStage(e.Secrets.Names[i], stage)

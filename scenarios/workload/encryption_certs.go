@@ -31,12 +31,12 @@ const (
 	failedReloadMarker = "from-a-failed-reload" // a service name and metadata key that must never take effect
 )
 
-// rotateCertificates reloads an agent with new certificates and with bad files. When the faults end,
-// it leaves the agent with a good certificate.
+// rotateCertificates reloads an agent with new certificates and with bad files. If some certificates are
+// short-lived, it installs a long-lived one after the faults end.
 func (e *encryption) rotateCertificates(name string) {
 	rng := e.World.Stream("certificates of " + name)
 	expiring := e.Plan.Scenario.Agent.Encryption == spec.EncryptionExpiring
-	for ; e.working(); time.Sleep(time.Second) {
+	for ; e.inFaultPhase(); time.Sleep(time.Second) {
 		if rng.IntN(reloadOdds) > 0 {
 			continue
 		}
@@ -78,7 +78,8 @@ func (e *encryption) install(name string, a *agent.Agent, pair pki.Pair) bool {
 	return err == nil
 }
 
-// reloadBadFile changes services, metadata and the certificate at once, and damages one file.
+// reloadBadFile reloads an agent with new services, metadata and a new certificate, but with one damaged TLS file.
+// It checks that the reload fails and changes nothing.
 func (e *encryption) reloadBadFile(name string, a *agent.Agent, rng *rand.Rand) {
 	pair := e.Secrets.Issue(name)
 	damages := []struct{ file, content string }{
@@ -113,8 +114,8 @@ func (e *encryption) badReload(name, what string) {
 	e.World.Violate("atomic reload", "%s %s", name, what)
 }
 
-// presentedCertificate returns the PEM certificate on the HTTPS port of the caller's node, or "" if a
-// fault interferes.
+// presentedCertificate returns the PEM certificate on the HTTPS port of the caller's node, or "" if it
+// cannot connect.
 func presentedCertificate() string {
 	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: probeTimeout}, "tcp",
 		fmt.Sprint("127.0.0.1:", secrets.HTTPSPort), &tls.Config{InsecureSkipVerify: true})
@@ -130,7 +131,7 @@ func presentedCertificate() string {
 type validityProbe struct {
 	address             string
 	notBefore, notAfter time.Time
-	start, ended        time.Time
+	start, end          time.Time
 	accepted            bool
 }
 
@@ -139,10 +140,10 @@ type validityProbe struct {
 func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	rng, servers := e.World.Stream("validity probes"), e.Plan.ServerNames()
 	ports := []struct {
-		number   int
-		greeting string // gets a response once the caller is accepted
+		number  int
+		request string // gets a response if the server accepts the certificate
 	}{{8300, "\x08"}, {secrets.HTTPSPort, "GET / HTTP/1.0\r\n\r\n"}}
-	for ; e.working(); sleep(ctx, probeInterval) {
+	for ; e.inFaultPhase(); sleep(ctx, probeInterval) {
 		name, port := servers[rng.IntN(len(servers))], ports[rng.IntN(len(ports))]
 		p := validityProbe{address: net.JoinHostPort(name, strconv.Itoa(port.number))}
 		start := e.World.Now()
@@ -152,12 +153,12 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 		}
 		p.notBefore = p.start.Add(time.Duration(rng.IntN(60)-40) * time.Second).Truncate(time.Second)
 		p.notAfter = p.notBefore.Add(20 * time.Second)
-		err := greet(ctx, h.Network(), p.address, e.Secrets.IssueBetween(name, p.notBefore, p.notAfter), port.greeting)
+		err := sendOverTLS(ctx, h.Network(), p.address, e.Secrets.IssueBetween(name, p.notBefore, p.notAfter), port.request)
 		p.accepted = err == nil
-		e.inAgent(name, func(*agent.Agent) { p.ended = time.Now() })
+		e.inAgent(name, func(*agent.Agent) { p.end = time.Now() })
 		e.World.Recordf(trace.Op, e.prober.Name(), name, "port %d with a certificate valid from %v to %v: %v", port.number,
 			p.notBefore.Sub(p.start).Round(time.Second), p.notAfter.Sub(p.start).Round(time.Second), err)
-		if !p.ended.IsZero() && !e.Injected("clock-jump", start, name) {
+		if !p.end.IsZero() && !e.Injected("clock-jump", start, name) {
 			e.checkValidity(p)
 		}
 	}
@@ -165,14 +166,14 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 }
 
 func (e *encryption) checkValidity(p validityProbe) {
-	if p.accepted && (p.ended.Before(p.notBefore) || p.start.After(p.notAfter)) {
+	if p.accepted && (p.end.Before(p.notBefore) || p.start.After(p.notAfter)) {
 		e.World.Violate("certificate validity", "at %s by its clock, %s accepted a certificate valid from %s to %s",
 			p.start.Format(time.TimeOnly), p.address, p.notBefore.Format(time.TimeOnly), p.notAfter.Format(time.TimeOnly))
 	}
 }
 
-// greet sends a greeting over TLS with a certificate, and waits for the first byte of a response.
-func greet(ctx context.Context, n host.Network, address string, pair pki.Pair, greeting string) error {
+// sendOverTLS sends a request over TLS with a certificate, and waits for the first byte of a response.
+func sendOverTLS(ctx context.Context, n host.Network, address string, pair pki.Pair, request string) error {
 	cert, err := tls.X509KeyPair([]byte(pair.Cert), []byte(pair.Key))
 	if err != nil {
 		return err
@@ -185,7 +186,7 @@ func greet(ctx context.Context, n host.Network, address string, pair pki.Pair, g
 	}
 	context.AfterFunc(ctx, func() { _ = raw.Close() })
 	conn := tls.Client(raw, &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true})
-	if _, err := io.WriteString(conn, greeting); err != nil {
+	if _, err := io.WriteString(conn, request); err != nil {
 		return err
 	}
 	_, err = conn.Read(make([]byte, 1))

@@ -37,7 +37,7 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 	keyrings := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
 	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)
 	distributedKey := "" // the newest key that all agents have listed
-	for generation := 1; e.working(); c.pause(ctx, time.Second/2) {
+	for generation := 1; e.inFaultPhase(); c.pause(ctx, time.Second/2) {
 		agentIndex := c.rng.IntN(len(c.apis))
 		operator := c.apis[agentIndex].Operator()
 		pools, err := operator.KeyringList((&api.QueryOptions{RelayFactor: 1}).WithContext(ctx))

@@ -13,7 +13,7 @@ func encryptionCanaries() map[string]func(*run) {
 		return func(r *run) {
 			now := time.Now()
 			(&encryption{shared: r.shared}).checkValidity(validityProbe{
-				notBefore: now.Add(offset), notAfter: now.Add(offset + second), start: now, ended: now, accepted: true,
+				notBefore: now.Add(offset), notAfter: now.Add(offset + second), start: now, end: now, accepted: true,
 			})
 		}
 	}

@@ -114,12 +114,12 @@ type comparison struct {
 	before, after map[string]*inode
 	damages       map[*inode]damage
 	moved         map[*inode]string // by inode: the name that the power failure has restored to it
-	found         Losses
-	covered       map[string]int // index in found of the loss that covers a name or its directory, or unsized
+	losses        Losses
+	covered       map[string]int // index in losses of the loss that covers a name or its directory, or undoneRemoval
 }
 
-// unsized marks, in comparison.covered, names whose removal was undone. That loss has no size.
-const unsized = -1
+// undoneRemoval is the value in comparison.covered for a name whose removal was undone.
+const undoneRemoval = -1
 
 // compare lists the losses of a power failure, from the names before and after it.
 func compare(before, after map[string]*inode, damages map[*inode]damage) Losses {
@@ -133,8 +133,8 @@ func compare(before, after map[string]*inode, damages map[*inode]damage) Losses 
 		c.compareName(name)
 	}
 	c.addRemovals()
-	slices.SortStableFunc(c.found, func(a, b Loss) int { return cmp.Compare(b.Size, a.Size) })
-	return c.found
+	slices.SortStableFunc(c.losses, func(a, b Loss) int { return cmp.Compare(b.Size, a.Size) })
+	return c.losses
 }
 
 // dirNotSynced is the reason for the loss of a name.
@@ -178,23 +178,23 @@ func (c *comparison) addRemovals() {
 	for _, name := range sortedKeys(c.after) {
 		if c.before[name] == nil && !c.mergeIfCovered(name, c.after[name]) {
 			names = append(names, name)
-			c.covered[name] = unsized
+			c.covered[name] = undoneRemoval
 		}
 	}
 	switch len(names) {
 	case 0:
 	case 1:
-		c.found = append(c.found, Loss{What: "the removal of " + names[0] + dirNotSynced})
+		c.losses = append(c.losses, Loss{What: "the removal of " + names[0] + dirNotSynced})
 	default:
 		what := fmt.Sprintf("%d removals, such as that of %s%s", len(names), names[0], dirNotSynced)
-		c.found = append(c.found, Loss{What: what})
+		c.losses = append(c.losses, Loss{What: what})
 	}
 }
 
 // add records a loss that covers name.
 func (c *comparison) add(name, what string, size int64) {
-	c.covered[name] = len(c.found)
-	c.found = append(c.found, Loss{what, size})
+	c.covered[name] = len(c.losses)
+	c.losses = append(c.losses, Loss{what, size})
 }
 
 // mergeIfCovered reports whether a recorded loss already covers name or its directory. In the latter case it adds
@@ -207,8 +207,8 @@ func (c *comparison) mergeIfCovered(name string, n *inode) bool {
 	if inside {
 		c.covered[name] = i
 	}
-	if inside && i != unsized {
-		c.found[i].Size += n.size
+	if inside && i != undoneRemoval {
+		c.losses[i].Size += n.size
 	}
 	return inside
 }

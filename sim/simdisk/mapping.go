@@ -18,7 +18,7 @@ type Mapping interface {
 	Update(b []byte, off int64)
 	// Scan calls visit for each page in a range that the program may have changed. The range begins at a page boundary.
 	Scan(off, size int64, visit func(page []byte, off int64))
-	// NoSpace reports that the program wrote to a page for which the disk has no space. The write is lost.
+	// NoSpace is called if the program wrote to a page for which the disk has no space. The write is lost.
 	NoSpace()
 }
 
@@ -74,7 +74,8 @@ func (d *Disk) collectAll() {
 	}
 }
 
-// beforeAllocation collects pending mmap writes, so that they get their space before another operation can use it up.
+// beforeAllocation collects pending mmap writes if the disk's capacity is limited, so that they get their space
+// before another operation can use it up.
 func (d *Disk) beforeAllocation() {
 	if len(d.mapped) > 0 && d.effective().Capacity > 0 {
 		d.collectAll()

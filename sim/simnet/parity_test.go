@@ -79,7 +79,7 @@ func errorClass(err error) string {
 	return "no error"
 }
 
-// must returns the value of a step that succeeds on every network.
+// must returns v, or panics if err is not nil.
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

@@ -59,7 +59,7 @@ func Ring(hosts []string) Match {
 	}
 }
 
-// Of restricts a match to a protocol.
+// Of restricts a match to a protocol. If m is nil, all packets of the protocol match.
 func Of(protocol Protocol, m Match) Match {
 	return func(p *Packet) bool { return p.Protocol == protocol && (m == nil || m(p)) }
 }
