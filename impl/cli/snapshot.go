@@ -213,6 +213,6 @@ func (c *call) readSnapshot(
 
 func printOmissions(out io.Writer, s *snapshot.Snapshot) {
 	if lines := s.Omissions(); len(lines) > 0 {
-		fmt.Fprintf(out, "Omitted (not supported by Tribune):\n  %s\n", strings.Join(lines, "\n  "))
+		fmt.Fprintf(out, "Omitted by Tribune:\n  %s\n", strings.Join(lines, "\n  "))
 	}
 }
