@@ -40,9 +40,9 @@ func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
 			control.name():    {{"reached": {c.control}}},
 		}}
 		claims := comparison{experiment, results, model}.claims()
-		if time, share := claims[0].Verdict(), claims[1].Verdict(); time != paper.Differs || share != c.want {
-			t.Errorf("%s: claims() has the verdicts %v for the time and %v for the share, want %v and %v",
-				c.name, time, share, paper.Differs, c.want)
+		if time, fraction := claims[0].Verdict(), claims[1].Verdict(); time != paper.Differs || fraction != c.want {
+			t.Errorf("%s: claims() has the verdicts %v for the time and %v for the fraction, want %v and %v",
+				c.name, time, fraction, paper.Differs, c.want)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func nearest(home int, distance func(dc int) float64) int {
 	return best
 }
 
-// score returns the share of servers for which pick names the truly nearest datacenter.
+// score returns the fraction of servers for which pick names the truly nearest datacenter.
 func (p placement) score(pick func(server int) int) float64 {
 	correct := 0.0
 	for i := range datacenters * serversPerDatacenter {
@@ -68,7 +68,7 @@ func (p placement) score(pick func(server int) int) float64 {
 }
 
 // pickByCoordinates feeds the same probes to serf's and Tribune's network coordinates, and measures over time the
-// share of servers whose coordinates identify the nearest datacenter. As in Consul, the distance of a datacenter is
+// fraction of servers whose coordinates identify the nearest datacenter. As in Consul, the distance of a datacenter is
 // the median over its servers.
 func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 	p := randomPlacement(w, measuredRTTs(cloud))
@@ -88,13 +88,13 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 		serfs, tribune = append(serfs, serfEstimator{a}), append(tribune, b)
 	}
 	seed := w.Stream("probes").Uint64()
-	scores := func(all []estimator) (shares []float64) {
+	scores := func(all []estimator) (fractions []float64) {
 		r, elapsed := sim.Stream(seed, "probes"), time.Duration(0)
 		for _, minute := range wanMinutes() {
 			for ; elapsed.Minutes() < minute; elapsed += wanProbeInterval {
 				t.probe(r, all)
 			}
-			shares = append(shares, p.score(func(i int) int {
+			fractions = append(fractions, p.score(func(i int) int {
 				return nearest(i/serversPerDatacenter, func(dc int) float64 {
 					var rtts []float64
 					for _, other := range all[dc*serversPerDatacenter:][:serversPerDatacenter] {
@@ -105,7 +105,7 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 				})
 			}))
 		}
-		return shares
+		return fractions
 	}
 	return Series{"serf": scores(serfs), "tribune": scores(tribune)}, nil
 }
@@ -158,7 +158,7 @@ func (f *federation) await(servers []*server.Server) (float64, error) {
 }
 
 // convergence joins datacenters, partitions one and heals the partition, and measures how long the WAN pool takes to
-// agree. The series "picked" is the share of servers that list the nearest other datacenter first after the join.
+// agree. The series "picked" is the fraction of servers that list the nearest other datacenter first after the join.
 func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 	p, f := randomPlacement(w, rtt), &federation{world: w}
 	for i := range datacenters * serversPerDatacenter {

@@ -16,7 +16,7 @@ func wanStudy() Study {
 func reportWAN(r *Results) paper.Section {
 	figure := paper.Figure{
 		Name: "wan-nearest", Title: "Servers whose coordinates identify the nearest datacenter",
-		X: "minutes since the join", Y: "share of servers (%)", LogX: true,
+		X: "minutes since the join", Y: "percentage of servers", LogX: true,
 		Caption: "Placements in the regions of AWS and GCP together, with 95 % confidence intervals.",
 	}
 	for colour, e := range []struct{ series, name string }{{"serf", "serf"}, {"tribune", "Tribune"}} {
