@@ -186,7 +186,7 @@ func hasTags(tags, want []string) bool {
 	return true
 }
 
-// Node returns a node, nil if there is none, and its services, sorted by ID.
+// Node returns a node (nil if there is none) and its services, sorted by ID.
 func Node(tx *store.Txn, ws store.WatchSet, name string) (uint64, *api.Node, []api.NodeService, error) {
 	index, err := watchNode(tx, ws, name)
 	if err != nil {
@@ -379,7 +379,7 @@ func allPassing(checks []api.HealthCheck) bool {
 }
 
 // healthOf lists all instances of a service as in Health. All readers share the result until the
-// index of the service advances, so the critical times of its checks may be old.
+// index of the service advances, so the CriticalTime fields of its checks may be stale.
 func healthOf(tx *store.Txn, name string) ([]api.CheckServiceNode, error) {
 	return store.Derive(tx, indexName(services, name), func() ([]api.CheckServiceNode, error) {
 		rows, err := all[instance](tx, services, "name", name)
@@ -415,7 +415,7 @@ func CountNodes(tx *store.Txn) (int, error) { return tx.Count(nodes) }
 // CountInstances returns the number of service instances.
 func CountInstances(tx *store.Txn) (int, error) { return tx.Count(services) }
 
-// CountServices returns the number of service names.
+// CountServices returns the number of distinct service names, ignoring case.
 func CountServices(tx *store.Txn) (int, error) {
 	rows, err := all[instance](tx, services, "name")
 	n := 0
@@ -427,7 +427,7 @@ func CountServices(tx *store.Txn) (int, error) {
 	return n, err
 }
 
-// Usage counts the entries of the catalog. It adds the channels to watch to ws.
+// Usage counts the catalog's nodes, services and instances. It adds the channels to watch to ws.
 func Usage(tx *store.Txn, ws store.WatchSet) (uint64, api.Usage, error) {
 	u := api.Usage{ConnectServiceInstances: map[string]int{
 		"api-gateway": 0, "connect-native": 0, "connect-proxy": 0, "ingress-gateway": 0, "mesh-gateway": 0,

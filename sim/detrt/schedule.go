@@ -24,12 +24,12 @@ type Options struct {
 // goroutine waits or yields. A goroutine keeps running until then, so its work between two waits is
 // atomic. The exception, in every kind, is a busy loop. If the goroutines are never all blocked, every 100,000th
 // scheduling point (see below) preempts its goroutine and advances virtual time by 10 ms. After
-// 10,000 clock reads and yields, each further one does the same, by 1 µs.
+// 10,000 clock reads and yields, each further one preempts its goroutine and advances virtual time by 1 µs.
 //
 // In the other kinds a goroutine can lose its turn at any scheduling point: before it locks a mutex, sends,
 // receives, closes, selects or makes a simulated system call, even if it would not have to wait. Between two
 // points or waits no other goroutine runs, so unsynchronized reads, writes and atomic operations are not
-// interleaved; the race detector checks them. With "walk" each point is a coin toss.
+// interleaved; the race detector checks them. With "walk" each point preempts with a probability of 1/2.
 //
 // "pct" is the scheduler of Burckhardt, Kothari, Musuvathi and Nagarakatti, A Randomized Scheduler
 // with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010. Each goroutine has a random priority,
@@ -50,7 +50,7 @@ type Options struct {
 //     bound of the paper does not cover a bug whose steps lie in different windows.
 type Schedule struct {
 	Kind   string `yaml:"kind"`   // shuffle, walk or pct
-	Depth  int    `yaml:"depth"`  // for pct, 1 to 16; 1 has no change points; 0: 3
+	Depth  int    `yaml:"depth"`  // for pct, 1 to 16; 1 has no change points; 0 means 3
 	Window int    `yaml:"window"` // for pct, in steps; 0: a random size for each node
 }
 
@@ -135,7 +135,7 @@ type Turns struct {
 }
 
 // Features is a set of features, such as the sequences in Turns, as a bitmap of their hashes. Several features may
-// share a bit. Only sets of the same binary can be joined or compared.
+// share a bit. Only sets from the same binary can be joined or compared.
 type Features []byte
 
 // Len returns the number of bits that are set. Features that share a bit count once.

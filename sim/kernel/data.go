@@ -11,7 +11,7 @@ import (
 )
 
 // retryBlocking repeats a call on a descriptor in blocking mode until the call does not need to wait, or until the
-// socket's timeout (SO_RCVTIMEO or SO_SNDTIMEO) expires.
+// socket's timeout (SO_RCVTIMEO or SO_SNDTIMEO) expires. In non-blocking mode, or with dontWait, it calls once.
 func (d *descriptor) retryBlocking(write, dontWait bool, call func() syscall.Errno) syscall.Errno {
 	var expired <-chan time.Time
 	for {
@@ -56,7 +56,7 @@ func (d *descriptor) writeTo(b []byte) (n int, err syscall.Errno) {
 	return d.writeAll(b, false, d.write)
 }
 
-// writeAll writes once, or in blocking mode until all of b is written.
+// writeAll writes once, or in blocking mode until all of b is written, a write fails or the timeout expires.
 func (d *descriptor) writeAll(b []byte, dontWait bool,
 	write func([]byte) (int, syscall.Errno)) (n int, err syscall.Errno) {
 	_, canBlock := d.object.(waiter)
@@ -148,7 +148,7 @@ func scatter(iovecs []unix.Iovec, b []byte) {
 	}
 }
 
-// put writes a value without pointers to the address in an argument.
+// put writes value, which must not contain pointers, to the address in an argument.
 func put[T any](c detrt.Call, arg int, value T) {
 	c.Write(arg, unsafe.Slice((*byte)(unsafe.Pointer(&value)), unsafe.Sizeof(value)))
 }

@@ -59,11 +59,11 @@ type descriptors struct {
 }
 
 // maxDescriptors is the largest number of descriptors that a process allocates before it reuses numbers.
-// It is half of a machine's range of numbers, so that a process can start after the numbers of earlier processes.
+// It is half of a machine's range of numbers, so that a process's numbers can follow those of earlier processes.
 const maxDescriptors = detrt.FirstDescriptor / 2
 
-// setFirst sets the first descriptor number: next if the machine's earlier processes have left enough numbers, and
-// otherwise rangeStart, the start of the machine's range.
+// setFirst sets the first descriptor number: next, which follows the numbers of the machine's previous process, if
+// enough numbers are left, and otherwise rangeStart, the start of the machine's range.
 func (d *descriptors) setFirst(next, rangeStart int) {
 	if d.first = rangeStart; next > rangeStart && next < rangeStart+maxDescriptors-1 {
 		d.first = next

@@ -69,7 +69,7 @@ func bitRot() Kind {
 	return Kind{
 		Name: "bit-rot", Takes: []string{"target!", "size!", "file"},
 		begin: onEach(func(n *Nemesis, s Injection, node *sim.Node) func() {
-			// Flipped bits take effect when the file is read again.
+			// Flipped bits take effect when the file is read again, so the process is restarted.
 			n.cluster.Down(node.Name(), node.Kill)
 			flipped := node.Disk().Rot(s.File, s.Size)
 			n.world.Recordf(trace.Fault, "", "", "%s flipped in the files of %s", text.Count(flipped, "bit"), node.Name())
@@ -77,7 +77,7 @@ func bitRot() Kind {
 			return func() { n.repair(node) }
 		}),
 		describe: func(s Injection, loc location) string {
-			return fmt.Sprintf("%s is killed, and starts again with %s flipped on its disk", loc.target,
+			return fmt.Sprintf("%s is killed, and starts again with up to %s flipped on its disk", loc.target,
 				text.Count(s.Size, "bit"))
 		},
 		check: func(c *checker) {

@@ -23,18 +23,18 @@ func Shapes() []string {
 
 const maxPacketSize = 1 << 16 // bytes
 
-// packets holds the matchers from which a network fault selects the packets it affects.
-type packets struct {
+// matchers holds the ways in which a network fault can select the packets that it affects.
+type matchers struct {
 	links      simnet.Match // packets on the target's links, or on the fault's single link
 	linksOrAll simnet.Match // like links, but all packets if the target is empty or "all"
 	cut        simnet.Match // packets that a partition blocks
 }
 
 // onNetwork returns the begin function of a kind that adds rules to the network.
-func onNetwork(rules func(*Nemesis, Injection, packets) []simnet.Rule) func(*Nemesis, Injection, []string) func() {
+func onNetwork(rules func(*Nemesis, Injection, matchers) []simnet.Rule) func(*Nemesis, Injection, []string) func() {
 	return func(n *Nemesis, s Injection, targets []string) func() {
 		var removes []func()
-		for _, r := range rules(n, s, s.packets(n.topology, targets)) {
+		for _, r := range rules(n, s, s.matchers(n.topology, targets)) {
 			removes = append(removes, n.world.Net().Add(r))
 		}
 		return func() {
@@ -45,31 +45,31 @@ func onNetwork(rules func(*Nemesis, Injection, packets) []simnet.Rule) func(*Nem
 	}
 }
 
-func (s Injection) packets(c Topology, targets []string) packets {
+func (s Injection) matchers(c Topology, targets []string) matchers {
 	names := c.members()
-	p := packets{links: simnet.Between(targets, names), cut: s.cut(targets, names)}
+	m := matchers{links: simnet.Between(targets, names), cut: s.cut(targets, names)}
 	if c.isSite(s.Target) {
-		p.links = simnet.Between(targets, except(names, targets))
+		m.links = simnet.Between(targets, except(names, targets))
 	}
 	if s.Groups != "" {
-		p.cut = simnet.Groups(c.sides(s.Groups)...)
+		m.cut = simnet.Groups(c.sides(s.Groups)...)
 	}
 	if s.otherEnd() != "" {
-		p.links = s.link(c.expand(targets[:1]), c.expand(targets[1:]))
-		p.cut = p.links
+		m.links = s.link(c.expand(targets[:1]), c.expand(targets[1:]))
+		m.cut = m.links
 	}
 	if s.Target != "" && s.Target != "all" {
-		p.linksOrAll = p.links
+		m.linksOrAll = m.links
 	}
-	for _, m := range []*simnet.Match{&p.links, &p.linksOrAll, &p.cut} {
+	for _, match := range []*simnet.Match{&m.links, &m.linksOrAll, &m.cut} {
 		switch s.Protocol {
 		case "tcp":
-			*m = simnet.Of(simnet.TCP, *m)
+			*match = simnet.Of(simnet.TCP, *match)
 		case "udp":
-			*m = simnet.Of(simnet.UDP, *m)
+			*match = simnet.Of(simnet.UDP, *match)
 		}
 	}
-	return p
+	return m
 }
 
 // link matches the packets of an injection's single link.
@@ -105,8 +105,8 @@ func (s Injection) cut(targets, names []string) simnet.Match {
 func partition() Kind {
 	return Kind{
 		Name: "partition", Takes: []string{"shape!", "groups", "target", "with", "to", "cuts", "protocol"},
-		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
-			return []simnet.Rule{simnet.Block(s.name(), p.cut)}
+		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
+			return []simnet.Rule{simnet.Block(s.name(), m.cut)}
 		}),
 		describe: func(s Injection, loc location) string {
 			if loc.single {
@@ -148,8 +148,8 @@ func (s Injection) describePartition(loc location) string {
 func flap() Kind {
 	return Kind{
 		Name: "flap", Takes: []string{"target!", "with", "to", "by!", "period!"},
-		begin: onNetwork(func(n *Nemesis, s Injection, p packets) []simnet.Rule {
-			return []simnet.Rule{simnet.Flap(s.name(), p.links, n.world.Now(), s.By.Duration, s.Period.Duration)}
+		begin: onNetwork(func(n *Nemesis, s Injection, m matchers) []simnet.Rule {
+			return []simnet.Rule{simnet.Flap(s.name(), m.links, n.world.Now(), s.By.Duration, s.Period.Duration)}
 		}),
 		describe: func(s Injection, loc location) string {
 			return fmt.Sprintf("%s %s for %v of every %v", loc.links, loc.verb("fails", "fail"),
@@ -171,12 +171,12 @@ func flap() Kind {
 func loss() Kind {
 	return Kind{
 		Name: "loss", Takes: []string{"rate", "duplicate", "reorder", "by", "protocol", "target", "with", "to"},
-		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
+		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			spread := max(s.By.Duration, 10*time.Millisecond)
 			return []simnet.Rule{
-				simnet.Lose(s.name()+" loss", p.linksOrAll, netmodel.Bernoulli(s.Rate)),
-				simnet.Duplicate(s.name()+" duplicate", p.linksOrAll, s.Duplicate, spread),
-				simnet.Reorder(s.name()+" reorder", p.linksOrAll, s.Reorder, spread),
+				simnet.Lose(s.name()+" loss", m.linksOrAll, netmodel.Bernoulli(s.Rate)),
+				simnet.Duplicate(s.name()+" duplicate", m.linksOrAll, s.Duplicate, spread),
+				simnet.Reorder(s.name()+" reorder", m.linksOrAll, s.Reorder, spread),
 			}
 		}),
 		describe: func(s Injection, loc location) string {
@@ -211,8 +211,8 @@ func loss() Kind {
 func slowLink() Kind {
 	return Kind{
 		Name: "slow-link", Takes: []string{"target!", "with", "to", "by!"},
-		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
-			return []simnet.Rule{simnet.Slow(s.name(), p.links, netmodel.LogNormal(s.By.Duration, 0.3))}
+		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
+			return []simnet.Rule{simnet.Slow(s.name(), m.links, netmodel.LogNormal(s.By.Duration, 0.3))}
 		}),
 		describe: func(s Injection, loc location) string {
 			return fmt.Sprintf("%s %s slower by %v", loc.links, loc.verb("is", "are"), s.By.Round(time.Millisecond))
@@ -222,11 +222,12 @@ func slowLink() Kind {
 	}
 }
 
+// gray simulates a gray failure: large packets are lost, while small ones, such as heartbeats, arrive.
 func gray() Kind {
 	return Kind{
 		Name: "gray", Takes: []string{"target!", "with", "to", "size!"},
-		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
-			return []simnet.Rule{simnet.Gray(s.name(), p.links, s.Size)}
+		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
+			return []simnet.Rule{simnet.Gray(s.name(), m.links, s.Size)}
 		}),
 		describe: func(s Injection, loc location) string {
 			return fmt.Sprintf("packets of more than %d bytes %s are lost", s.Size, loc.packets)
@@ -249,8 +250,8 @@ const minBandwidth = 1000
 func throttle() Kind {
 	return Kind{
 		Name: "throttle", Takes: []string{"target!", "with", "to", "bandwidth!"},
-		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
-			return []simnet.Rule{simnet.Throttle(s.name(), p.links, s.Bandwidth)}
+		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
+			return []simnet.Rule{simnet.Throttle(s.name(), m.links, s.Bandwidth)}
 		}),
 		describe: func(s Injection, loc location) string {
 			return fmt.Sprintf("%s %s at most %g kbit/s", loc.links, loc.verb("carries", "carry"),

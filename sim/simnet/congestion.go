@@ -53,8 +53,8 @@ func (r *installedRule) matchesOrAborts(p *Packet) bool {
 }
 
 // grow increases the congestion window: by the acknowledged bytes in slow start, and later by one packet per
-// round trip (RFC 5681, section 3.1). It does so only if the program writes enough to use the window (RFC
-// 7661).
+// round trip (RFC 5681, section 3.1). The window does not grow during a recovery without a timeout, or if at most
+// half of it is in use (RFC 7661).
 func (o *sender) grow(acked uint64) {
 	switch {
 	case o.una < o.recover && !o.slowStart || 2*(o.nxt-o.una) <= o.cwnd:
@@ -74,8 +74,8 @@ type rateReduction struct {
 	sent      uint64 // bytes sent since then
 }
 
-// enterRecovery sets the slow start threshold to half the window after a loss, once for all data in flight at that
-// time (RFC 5681, section 3.2).
+// enterRecovery starts loss recovery, unless it is in progress, and then sets the slow start threshold to half the
+// window, but at least two packets (RFC 5681, section 3.2).
 func (o *sender) enterRecovery() {
 	o.scoreboard.probe = probe{}
 	if o.una < o.recover {
@@ -122,8 +122,8 @@ func (o *sender) exitRecovery() {
 	o.slowStart = false
 }
 
-// restartAfterIdle halves the congestion window for each RTO that the sender has been idle (RFC 2861, section
-// 3.1; net.ipv4.tcp_slow_start_after_idle).
+// restartAfterIdle halves the congestion window for each RTO that the sender has been idle, down to initialWindow
+// (RFC 2861, section 3.1; net.ipv4.tcp_slow_start_after_idle).
 func (o *sender) restartAfterIdle(now time.Duration) {
 	if o.nxt > o.una || len(o.data) == 0 { // not idle, or nothing to send
 		return

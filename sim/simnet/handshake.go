@@ -153,7 +153,8 @@ func (s *Stack) Dial(ctx context.Context, network, address string) (net.Conn, er
 // arpTimeout is the time after which a kernel gives up resolving an address (ARP).
 const arpTimeout = 3 * time.Second
 
-// unreachable simulates dialling an address that no host has: it returns EHOSTUNREACH after arpTimeout.
+// unreachable simulates dialling an address that no host has: it returns EHOSTUNREACH after arpTimeout, unless ctx
+// ends first.
 func (s *Stack) unreachable(ctx context.Context) error {
 	expired := make(chan struct{})
 	e := s.net.sched.After(arpTimeout, func() { close(expired) })
@@ -166,7 +167,7 @@ func (s *Stack) unreachable(ctx context.Context) error {
 	}
 }
 
-// dialError returns the error of a dial that ended with its context.
+// dialError returns the error of a dial whose context has ended.
 func dialError(ctx context.Context) error {
 	if ctx.Err() == context.DeadlineExceeded {
 		return timeoutError{}
@@ -242,7 +243,7 @@ func (h handshake) syn() {
 	})
 }
 
-// await waits until the stream is established or has failed.
+// await waits until the stream is established, fails or is closed, or until ctx ends.
 func (h handshake) await(ctx context.Context) error {
 	n := h.stack.net
 	for {
@@ -253,7 +254,7 @@ func (h handshake) await(ctx context.Context) error {
 			h.close()
 			n.mu.Unlock()
 			return err
-		case h.closedByApp: // the process was killed, or the host lost its power
+		case h.closedByApp: // the process was killed, or the host lost power
 			n.mu.Unlock()
 			return net.ErrClosed
 		case h.state == established:
