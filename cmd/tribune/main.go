@@ -27,7 +27,7 @@ func main() {
 }
 
 // signals returns a context that is canceled by the first SIGINT or SIGTERM. A second signal
-// has its default action and kills the process.
+// is not caught, so it normally kills the process.
 func signals(parent context.Context) (context.Context, func() cli.Signal) {
 	ctx, cancel := context.WithCancel(parent)
 	caught := make(chan os.Signal, 1)

@@ -34,9 +34,9 @@ func TestSystemdNotificationsAndExitStatus(t *testing.T) {
 	}
 	binary := build(t)
 	for _, c := range []struct {
-		socket string
-		leaves bool
-		status int
+		socket           string
+		leaveOnTerminate bool
+		status           int
 	}{
 		{filepath.Join(t.TempDir(), "notify"), false, 1},
 		{fmt.Sprintf("@tribune-test-%d", time.Now().UnixNano()), true, 0},
@@ -51,7 +51,7 @@ func TestSystemdNotificationsAndExitStatus(t *testing.T) {
 			"-bind", "127.0.0.1",
 			"-http-port", fmt.Sprint(ports[0]), "-server-port", fmt.Sprint(ports[1]), "-serf-lan-port",
 			fmt.Sprint(ports[2]), "-dns-port=-1",
-			"-hcl", fmt.Sprintf("leave_on_terminate = %t", c.leaves))
+			"-hcl", fmt.Sprintf("leave_on_terminate = %t", c.leaveOnTerminate))
 		var log lab.Output
 		agent.Env = append(agent.Environ(), "NOTIFY_SOCKET="+c.socket)
 		agent.Stdout = &log
@@ -80,7 +80,7 @@ func TestSystemdNotificationsAndExitStatus(t *testing.T) {
 		_ = agent.Wait() // the status is checked below
 		if got := agent.ProcessState.ExitCode(); got != c.status {
 			t.Errorf("leave_on_terminate = %t: exit status after SIGTERM = %d, want %d\n%s",
-				c.leaves, got, c.status, log.String())
+				c.leaveOnTerminate, got, c.status, log.String())
 		}
 		if !strings.Contains(log.String(), "[INFO]  agent: Consul agent running!\n") {
 			t.Errorf("log =\n%s\nwant the line \"Consul agent running!\"", log.String())

@@ -14,6 +14,7 @@ type listener struct {
 	addresses string // separated by spaces
 }
 
+// listeners omits ports.serf_wan, which is validated with the other WAN settings.
 func (c *Config) listeners() []listener {
 	var all []listener
 	if c.Server {

@@ -57,10 +57,10 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	if w.Modfile != "" {
 		flags = append(flags, "-modfile", w.Modfile)
 	}
-	verb, logFlag := []string{"build"}, "-v"
+	subcommand, logFlag := []string{"build"}, "-v"
 	list := []string{"list", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}"}
 	if o.Test {
-		verb, logFlag = []string{"test", "-c", "-vet=off"}, "-x" // -v is a flag of the tests
+		subcommand, logFlag = []string{"test", "-c", "-vet=off"}, "-x" // -v is a flag of the tests
 		list = append(list, "-test")
 	}
 	log := &buildLog{line: o.Progress, packages: map[string]bool{}, commands: o.Test}
@@ -70,7 +70,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 		return strings.Replace(string(out), o.Package+".test\n", "main\n", 1)
 	}
 	args := slices.Concat([]string{"-o", output}, flags, []string{o.Package})
-	cmd := t.command(ctx, slices.Concat(verb, []string{logFlag}, args)...)
+	cmd := t.command(ctx, slices.Concat(subcommand, []string{logFlag}, args)...)
 	cmd.Stderr = log
 	// A terminal signals the whole process group. The build has its own group, so that this process
 	// ends it with all its compilers.
@@ -91,7 +91,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	}
 	stderr := log.diagnostics.String()
 	if o.Test {
-		out, _ := t.command(ctx, slices.Concat(verb, args)...).CombinedOutput() // the same errors, without the commands
+		out, _ := t.command(ctx, slices.Concat(subcommand, args)...).CombinedOutput() // the same errors, without -x
 		stderr = string(out)
 	}
 	return fmt.Errorf("build %s with the deterministic runtime: %w\n%s", o.Package, err, stderr)
@@ -108,7 +108,7 @@ type buildLog struct {
 	partialLine []byte // an incomplete line
 	diagnostics strings.Builder
 
-	first    sync.Once // runs at the first compiled package
+	first    sync.Once // runs when the first compilation starts
 	listing  sync.WaitGroup
 	listed   atomic.Bool
 	mu       sync.Mutex      // guards packages
@@ -161,16 +161,16 @@ func (b *buildLog) parseLine(line string) {
 	b.record(path, true)
 	b.line.Show(func() string {
 		const text = "building (later runs start at once): "
-		compiled, all := b.count()
+		started, all := b.count()
 		switch {
 		case !b.listed.Load():
-			return fmt.Sprintf(text+"%d packages so far", compiled)
-		case compiled == all:
+			return fmt.Sprintf(text+"%d packages so far", started)
+		case started == all:
 			return text + "linking"
-		case compiled < all/3: // the first packages wait for package runtime, and predict little about the rest
-			return fmt.Sprintf(text+"%d of %d packages", compiled, all)
+		case started < all/3: // the first packages wait for package runtime, and predict little about the rest
+			return fmt.Sprintf(text+"%d of %d packages", started, all)
 		}
-		return fmt.Sprintf(text+"%d of %d packages, %s", compiled, all, progress.Left(time.Since(b.begin), compiled, all))
+		return fmt.Sprintf(text+"%d of %d packages, %s", started, all, progress.Left(time.Since(b.begin), started, all))
 	})
 }
 
@@ -185,21 +185,21 @@ func compiledPackage(command string) string {
 	return path
 }
 
-func (b *buildLog) record(path string, compiled bool) {
+func (b *buildLog) record(path string, started bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.packages[path] = b.packages[path] || compiled
+	b.packages[path] = b.packages[path] || started
 }
 
-func (b *buildLog) count() (compiled, all int) {
+func (b *buildLog) count() (started, all int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, done := range b.packages {
-		if done {
-			compiled++
+	for _, hasStarted := range b.packages {
+		if hasStarted {
+			started++
 		}
 	}
-	return compiled, len(b.packages)
+	return started, len(b.packages)
 }
 
 // close clears the progress line.

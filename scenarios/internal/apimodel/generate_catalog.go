@@ -223,7 +223,7 @@ func (g *Generator) writeQuery() request {
 }
 
 func (g *Generator) executeQuery() request {
-	return queryExecute{name: rarely(g, 3, g.id("query"), g.queryName()), explain: g.oneIn(4), single: g.oneIn(4)}
+	return queryExecute{name: rarely(g, 3, g.id("query"), g.queryName()), explain: g.oneIn(4), limitOne: g.oneIn(4)}
 }
 
 func (g *Generator) autopilot() request {

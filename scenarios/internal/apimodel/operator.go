@@ -105,7 +105,7 @@ func (r stateless) encode() message {
 	if err != nil {
 		panic(err) // the targets are constants
 	}
-	return message{method: r.method, path: u.Path, query: u.Query(), body: []byte(r.body), opaque: r.text == ""}
+	return message{method: r.method, path: u.Path, query: u.Query(), body: []byte(r.body), statusOnly: r.text == ""}
 }
 
 func (r stateless) apply(*step) response { return response{status: r.status, text: r.text} }

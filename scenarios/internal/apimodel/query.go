@@ -51,10 +51,10 @@ func (w queryWrite) encode() message {
 func (w queryWrite) apply(s *step) response {
 	q := w.query
 	old, exists := s.queries[q.ID]
-	unknown := refuse("Cannot modify non-existent prepared query: '%s'", q.ID)
+	notFound := refuse("Cannot modify non-existent prepared query: '%s'", q.ID)
 	if w.verb == "delete" {
 		if !remove(s, s.queries, q.ID) {
-			return unknown
+			return notFound
 		}
 		return response{status: http.StatusOK}
 	}
@@ -66,7 +66,7 @@ func (w queryWrite) apply(s *step) response {
 	case w.verb == "update" && !exists && q.Session != "" && s.checkSessionExists(q.Session) != nil:
 		return refuse("") // both the query and the session are missing, so accept either error
 	case w.verb == "update" && !exists:
-		return unknown
+		return notFound
 	case q.Session != "" && s.checkSessionExists(q.Session) != nil:
 		return refuse("%v", s.checkSessionExists(q.Session))
 	case taken && existing.ID != q.ID:
@@ -93,7 +93,7 @@ func (s state) queryByName(name string) (query, bool) {
 	return query{}, false
 }
 
-// queryRead reads a query, or all if it has no ID.
+// queryRead reads the query with the given ID, or all queries if id is empty.
 type queryRead struct{ id string }
 
 func (r queryRead) encode() message {
@@ -113,16 +113,16 @@ func (r queryRead) apply(s *step) response {
 
 // queryExecute executes or explains the query with a name or an ID.
 type queryExecute struct {
-	name    string
-	explain bool
-	single  bool // send limit=1
+	name     string
+	explain  bool
+	limitOne bool // send limit=1
 }
 
 func (e queryExecute) encode() message {
 	m := get("/v1/query/"+e.name+"/execute", nil)
 	if e.explain {
 		m.path = "/v1/query/" + e.name + "/explain"
-	} else if e.single {
+	} else if e.limitOne {
 		m.query = params("limit", "1")
 	}
 	m.ignored = metaFields
@@ -150,7 +150,7 @@ func (e queryExecute) apply(s *step) response {
 	}
 	found := slices.DeleteFunc(s.instances(q.Service.Service), func(i instance) bool { return !q.Service.selects(i) })
 	result := queryResult{Service: q.Service.Service, Datacenter: datacenter, Nodes: found, DNS: q.DNS}
-	if !e.single || len(found) == 0 {
+	if !e.limitOne || len(found) == 0 {
 		return ok(result)
 	}
 	r := response{status: http.StatusOK}
@@ -202,9 +202,9 @@ func (q serviceQuery) selects(i instance) bool {
 	return includes(i.Node.Meta, q.NodeMeta) && includes(i.Service.Meta, q.ServiceMeta)
 }
 
-func includes(whole, part map[string]string) bool {
-	for key, value := range part {
-		if whole[key] != value {
+func includes(have, want map[string]string) bool {
+	for key, value := range want {
+		if have[key] != value {
 			return false
 		}
 	}

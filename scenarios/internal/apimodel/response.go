@@ -57,7 +57,7 @@ func (o *observation) matches(r response) bool {
 	switch {
 	case o.Status != r.status:
 		return false
-	case o.message.opaque:
+	case o.message.statusOnly:
 		return true
 	case r.bodies != nil:
 		return slices.ContainsFunc(r.bodies, func(b []byte) bool { return canonical(b) == o.body })

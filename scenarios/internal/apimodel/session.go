@@ -155,7 +155,7 @@ func (r sessionRenew) apply(s *step) response {
 	return fail(http.StatusNotFound, "Session id '%s' not found", r.id)
 }
 
-// sessionRead lists one session, those of a node, or all.
+// sessionRead reads one session, the sessions of a node, or all sessions.
 type sessionRead struct{ id, node string }
 
 func (r sessionRead) encode() message {

@@ -35,9 +35,9 @@ type message struct {
 	body         []byte
 	token        string // overrides the client's token, if set
 
-	shared  bool     // the response lists objects of other clients, too
-	ignored []string // top-level fields of the response that are not compared
-	opaque  bool     // only the status is compared
+	shared     bool     // the response lists objects of other clients, too
+	ignored    []string // top-level fields of the response that are not compared
+	statusOnly bool     // only the status is compared
 }
 
 func get(path string, query url.Values) message {
@@ -90,7 +90,7 @@ func refuse(format string, args ...any) response {
 	return fail(http.StatusInternalServerError, format, args...)
 }
 
-// apiError returns an error with the API's text, which may begin with a capital.
+// apiError returns an error with the API's text, which may begin with a capital letter.
 func apiError(format string, args ...any) error { return fmt.Errorf(format, args...) }
 
 // withIndex marks r as the response to a query that can block, with the expected X-Consul-Index (see response.index).
