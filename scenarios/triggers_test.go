@@ -29,10 +29,10 @@ func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.Fingerprint != want {
-			t.Errorf("%s, seed %d: fingerprint with trigger hits = %s, want %s", kind, seed, r.Fingerprint, want)
+			t.Errorf("%s, seed %d: fingerprint when hits are recorded = %s, want %s", kind, seed, r.Fingerprint, want)
 		}
 		for _, trigger := range []string{"elected", "log-synced"} { // an event trigger and a disk trigger
-			if !slices.ContainsFunc(r.Passages, func(p nemesis.Hit) bool { return p.Point == trigger && p.Nth == 1 }) {
+			if !slices.ContainsFunc(r.Passages, func(h nemesis.Hit) bool { return h.Point == trigger && h.Nth == 1 }) {
 				t.Errorf("%s, seed %d: Run() recorded no first hit of %s; hits = %v", kind, seed, trigger, r.Passages)
 			}
 		}
@@ -73,17 +73,17 @@ func TestLongEachTriggerIsHit(t *testing.T) {
 	hit := map[int]bool{}
 	triggers := spec.Triggers()
 	// A clock jump of i+1 milliseconds identifies triggers[i].
-	for i, p := range triggers {
+	for i, trigger := range triggers {
 		f := spec.Fault{Kind: "clock-jump", Target: "here"}
-		f.On = p.Name
+		f.On = trigger.Name
 		f.By.Duration = time.Duration(i+1) * time.Millisecond
-		switch p.Takes {
+		switch trigger.Takes {
 		case "file!":
 			f.File = "*"
 		case "line!":
 			f.Line = "."
 		}
-		if p.World {
+		if trigger.World {
 			f.Target = "s1"
 		}
 		s.Faults = append(s.Faults, f)
@@ -95,19 +95,19 @@ func TestLongEachTriggerIsHit(t *testing.T) {
 			if _, after, ok := strings.Cut(f.Text, " jumps by "); ok && strings.Contains(after, ", on ") {
 				jump, _, _ = strings.Cut(after, ",")
 			}
-			for i, p := range triggers {
+			for i, trigger := range triggers {
 				if jump == fmt.Sprint(time.Duration(i+1)*time.Millisecond) {
 					hit[i] = true
-					if !strings.HasSuffix(f.Text, ", on "+p.Name) {
-						t.Errorf("description of a fault on %s = %q, want it to end with the trigger", p.Name, f.Text)
+					if !strings.HasSuffix(f.Text, ", on "+trigger.Name) {
+						t.Errorf("description of a fault on %s = %q, want it to end with the trigger", trigger.Name, f.Text)
 					}
 				}
 			}
 		}
 	}
-	for i, p := range triggers {
+	for i, trigger := range triggers {
 		if !hit[i] {
-			t.Errorf("trigger %s (%s) was never hit", p.Name, p.About)
+			t.Errorf("trigger %s (%s) was never hit", trigger.Name, trigger.About)
 		}
 	}
 }

@@ -12,8 +12,8 @@ func monitorCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Streams logs from an agent",
-		about: "Streams the log of a running agent until interrupted. The level is independent of\n" +
-			"the agent's log_level.",
+		about: "Streams the log of a running agent until interrupted. The level is independent\n" +
+			"of the agent's log_level.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			level := f.String("log-level", "INFO", "`LEVEL`: trace, debug, info, warn or err")
 			asJSON := f.Bool("log-json", false, "print log lines as JSON")

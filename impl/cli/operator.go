@@ -30,7 +30,7 @@ func operatorCommands() map[string]command {
 		"operator raft remove-peer":     removePeerCommand(),
 		"operator raft transfer-leader": transferLeaderCommand(),
 		"operator autopilot": group("Provides tools for autopilot",
-			"Shows the health of the servers, and shows and changes the autopilot configuration."),
+			"Shows the health of the servers, and shows and changes autopilot's settings."),
 		"operator autopilot get-config": autopilotGetConfigCommand(),
 		"operator autopilot set-config": autopilotSetConfigCommand(),
 		"operator autopilot state":      autopilotStateCommand(),
@@ -48,7 +48,7 @@ func listPeersCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Displays the servers of the raft group",
-		about:    "Lists the servers of the raft group with their roles, and the last index of their logs.",
+		about:    "Lists the servers of the raft group with their roles and last log indexes.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				client, err := c.clientIfNoArgs(args)
@@ -96,8 +96,8 @@ func removePeerCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Removes a server from the raft group",
-		about: "Removes a permanently failed server from the raft group. A live server is added\n" +
-			"again automatically; use `tribune leave` for it instead.",
+		about: "Removes a permanently failed server from the raft group. A live server is\n" +
+			"added again automatically; use `tribune leave` for it instead.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			address := f.String("address", "", "`IP:PORT` of the server")
 			id := f.String("id", "", "`ID` of the server")
@@ -152,7 +152,7 @@ func autopilotGetConfigCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Displays the autopilot configuration",
-		about:    "Prints the settings of autopilot, which adds and removes the servers of the raft group.",
+		about:    "Prints the settings of autopilot, which adds and removes raft servers.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				client, err := c.clientIfNoArgs(args)
@@ -248,7 +248,7 @@ func autopilotStateCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Displays the health of the servers",
-		about:    "Shows the health of the servers in the raft group, and how many of them may fail.",
+		about:    "Shows the health of the servers in the raft group, and how many may fail.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			format := f.String("format", "pretty", "`pretty|json`")
 			return func(args []string) error {
@@ -307,12 +307,13 @@ func usageInstancesCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Displays the number of services, instances and nodes",
-		about: "Counts the services, instances and nodes of the catalog. Billable instances are those that\n" +
-			"belong to neither a service mesh nor the servers.",
+		about: "Counts the services, instances and nodes of the catalog. All instances are\n" +
+			"billable except those with a Kind (service mesh proxies and gateways) and\n" +
+			"those of the service \"consul\".",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			all := f.Bool("all-datacenters", false, "show all datacenters")
 			for name, doc := range map[string]string{
-				"billable": "show only billable instances", "connect": "show only instances of a service mesh"} {
+				"billable": "show only billable instances and nodes", "connect": "show only instances of a service mesh"} {
 				f.Bool(name, false, doc)
 			}
 			return func(args []string) error {
@@ -326,9 +327,9 @@ func usageInstancesCommand() command {
 				if err != nil {
 					return fmt.Errorf("fetching usage information: %w", err)
 				}
-				shown := func(part string) bool { // with neither flag or both, both parts are shown
+				shown := func(section string) bool { // with neither flag or both, both sections are shown
 					filtered := f.Lookup("billable").Value.String() != f.Lookup("connect").Value.String()
-					return !filtered || f.Lookup(part).Value.String() == "true"
+					return !filtered || f.Lookup(section).Value.String() == "true"
 				}
 				return printUsage(c.Stdout, usage.Usage, shown("billable"), shown("connect"))
 			}

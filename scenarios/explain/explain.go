@@ -107,7 +107,7 @@ func checks(s spec.Scenario) string {
 		b.WriteString("Warnings, such as one about a fault that was never injected, fail the run.\n")
 	}
 	if c.Outage.Duration > 0 {
-		fmt.Fprintf(&b, "During the fault phase, the longest time without a write is at most %v.\n", c.Outage)
+		fmt.Fprintf(&b, "During the fault phase, no write outage lasts longer than %v.\n", c.Outage)
 	}
 	if c.Behind.Duration > 0 {
 		fmt.Fprintf(&b, "No default read is older than %v.\n", c.Behind)

@@ -32,7 +32,7 @@ checks: {outage: 25s, behind: 3s, bounds: holds, reigns: holds, transactions: vi
 		"allow data to be 4s old",
 		"Sessions of contenders have a TTL of 10s and a lock-delay of 15s.",
 		"Sessions of contenders have the health checks of a client agent and its service named job and a lock-delay of 15s.",
-		"time without a write is at most 25s",
+		"no write outage lasts longer than 25s",
 		"default read is older than 3s",
 		"detected in time, also during faults: holds",
 		"unless a fault targets it by name: holds",
@@ -92,7 +92,8 @@ func TestClockRatePrecision(t *testing.T) {
 		}
 		mentioned := strings.Contains(explain.Plan(plan), "The clock of s1 runs at "+c.text)
 		if mentioned != (c.text != "") {
-			t.Errorf("Plan() with a rate of %v =\n%swant the rate as %q", c.rate, explain.Plan(plan), c.text)
+			t.Errorf("Plan() with a rate of %v =\n%swant the rate as %q (empty: no line about it)",
+				c.rate, explain.Plan(plan), c.text)
 		}
 	}
 }

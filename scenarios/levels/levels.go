@@ -77,7 +77,7 @@ type Watch struct {
 	start   map[string]Level
 }
 
-// New returns a watch over nodes, which keep connections with the given number of servers.
+// New returns a Watch for the nodes of kinds, which keep connections to the given number of servers.
 func New(servers int, kinds ...Kind) *Watch {
 	return &Watch{kinds: kinds, servers: servers, start: map[string]Level{}}
 }

@@ -11,7 +11,7 @@ import (
 // The memory of a process is the part that becomes free when the process ends. It is measured for all nodes
 // of a kind together, because each garbage collection takes 1 to 2% of the run's real time.
 type Memory struct {
-	Held  map[string]uint64 `json:"held"`  // mean per process, by kind of node
+	Held  map[string]uint64 `json:"held"`  // mean memory of a process, by kind of node
 	State uint64            `json:"state"` // one copy of the replicated state
 	World uint64            `json:"world"` // what remains without the agents and that copy
 	// Members is the number of agents in all datacenters, including servers.
@@ -19,9 +19,9 @@ type Memory struct {
 }
 
 const (
-	// ServerMemory and AgentMemory are the limits of a process besides the state.
-	// Measured usage is 220 to 490 kB for a server, more with more streams, and 110
-	// to 220 kB for a client agent, which remembers events.
+	// ServerMemory and AgentMemory are the limits of a process, excluding the replicated state.
+	// Measured usage is 220 to 490 KiB for a server, more with more streams, and 110
+	// to 220 KiB for a client agent, which remembers events.
 	ServerMemory, AgentMemory = 1 << 20, 512 << 10
 	// MemberMemory is the additional limit for each member of the cluster.
 	MemberMemory = 1 << 10
@@ -65,15 +65,15 @@ func (m Memory) Above() string {
 	}{{Server, ServerMemory + States*m.State}, {Agent, AgentMemory}} {
 		k.limit += uint64(m.Members) * MemberMemory
 		if held := m.Held[k.name]; held > k.limit {
-			return fmt.Sprintf("%s uses %d kB of memory on average; the limit is %d kB for a state of %d kB",
+			return fmt.Sprintf("%s uses %d KiB of memory on average; the limit is %d KiB (replicated state: %d KiB)",
 				DescribeKind(k.name), held>>10, k.limit>>10, m.State>>10)
 		}
 	}
 	return ""
 }
 
-// String lists the memory.
+// String lists the measured sizes.
 func (m Memory) String() string {
-	return fmt.Sprintf("%d kB per server, %d kB per client agent, %d kB of state, %d kB for the world", m.Held[Server]>>10,
-		m.Held[Agent]>>10, m.State>>10, m.World>>10)
+	return fmt.Sprintf("%d KiB per server, %d KiB per client agent, %d KiB of state, %d KiB for the world",
+		m.Held[Server]>>10, m.Held[Agent]>>10, m.State>>10, m.World>>10)
 }

@@ -52,7 +52,7 @@ func (s *shared) clientTimeout(wait time.Duration) time.Duration {
 // checkWakeUp reports a write that should have woken a query that began at start and found no change: the write was
 // called later, certainly changed a watched key, and was acknowledged long enough before the query could end. (The
 // query may seem to end later if its response was delayed.) classify reports whether a key is watched, and whether
-// the response contains it; a delete counts as a change only if the response contains the key.
+// the response contains it. Queries during which a server was paused are exempt.
 func (c *client) checkWakeUp(start time.Duration, watching string, classify func(key string) (watched, exists bool)) {
 	now := c.World.Now()
 	end := min(start+c.Plan.Scenario.Earliest(c.wait), now) - watchSlack
