@@ -85,7 +85,7 @@ func (a *alias) watchNode(ctx context.Context) {
 			r.MinQueryIndex = max(index, 1) // 0 would not wait
 			delay = minRetryDelay
 			continue
-		case delay > minRetryDelay: // a single failure may be an election
+		case delay > minRetryDelay: // a single failure may be due to an election
 			a.report(result{api.HealthCritical, fmt.Sprintf("Failure checking aliased node or service: %s", err)})
 		}
 		r.MinQueryIndex = 0 // do not block on the retry, so that recovery is reported at once

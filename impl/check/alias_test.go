@@ -270,7 +270,7 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
 		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		r.change(func() { r.err = errors.New("No cluster leader") })
-		w.wantNoResult() // a single failure may be an election
+		w.wantNoResult() // a single failure may be due to an election
 		w.wantResult(<-w.results, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		before := len(r.requests())
 		time.Sleep(time.Hour)
@@ -314,7 +314,7 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 
 func TestAliasTimesOutOnUnresponsiveServer(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.config.Catalog = silentCatalog{}
+		w.config.Catalog = unresponsiveCatalog{}
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
 		w.wantResult(<-w.results, api.HealthCritical,
 			"Failure checking aliased node or service: context deadline exceeded")
@@ -322,14 +322,14 @@ func TestAliasTimesOutOnUnresponsiveServer(t *testing.T) {
 	})
 }
 
-type silentCatalog struct{}
+type unresponsiveCatalog struct{}
 
-func (silentCatalog) NodeChecks(ctx context.Context, _ api.CatalogRequest) (api.List[api.HealthCheck], error) {
+func (unresponsiveCatalog) NodeChecks(ctx context.Context, _ api.CatalogRequest) (api.List[api.HealthCheck], error) {
 	<-ctx.Done()
 	return api.List[api.HealthCheck]{}, ctx.Err()
 }
 
-func (silentCatalog) NodeServices(ctx context.Context, _ api.CatalogRequest) (api.NodeServicesResponse, error) {
+func (unresponsiveCatalog) NodeServices(ctx context.Context, _ api.CatalogRequest) (api.NodeServicesResponse, error) {
 	<-ctx.Done()
 	return api.NodeServicesResponse{}, ctx.Err()
 }

@@ -69,7 +69,7 @@ type Check struct {
 	wait sync.WaitGroup
 }
 
-// result is the outcome of one run.
+// result is the status and output of a check.
 type result struct{ status, output string }
 
 // probe tests a target once. It returns soon after the context is done. If that is because the check was
@@ -140,8 +140,8 @@ func (k *Check) Stop() {
 	k.wait.Wait()
 }
 
-// Touch sets the status of a TTL check for one TTL from now, and returns the part of the output
-// that is kept. It returns an error if the check is of another kind or has been stopped, or if the
+// Touch sets the status of a TTL check for one TTL from now, and returns the output, truncated if it
+// is too long. It returns an error if the check is of another kind or has been stopped, or if the
 // status is unknown.
 func (k *Check) Touch(status, output string) (kept string, err error) {
 	if k.ttl == nil {
@@ -225,7 +225,7 @@ func withTimeout(timeout time.Duration, p probe) probe {
 	}
 }
 
-// outputMaxSize returns the number of bytes that a check keeps of its output: the definition's
+// outputMaxSize returns the maximum number of bytes that a check keeps of its output: the definition's
 // limit, at most the agent's.
 func (c Config) outputMaxSize(d api.CheckDefinition) int {
 	limit := c.OutputMaxSize

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// holdTimeout is the time for which a request is retried until a server responds (Consul:
+// holdTimeout is the time for which a request is retried after its first failure (Consul:
 // performance.rpc_hold_timeout). Without a leader, a server holds a request for the same time.
 const holdTimeout = 7 * time.Second
 

@@ -25,7 +25,7 @@ func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 		description string
 		ctx         context.Context
 		switches    bool
-	}{{"cancelled request", cancelled, false}, {"no response in time", expired, true}, {"no server", t.Context(), true}} {
+	}{{"cancelled request", cancelled, false}, {"deadline passed", expired, true}, {"port closed", t.Context(), true}} {
 		before := k.servers.pick()
 		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}))
 		if after := k.servers.pick(); err == nil || (after != before) != c.switches {

@@ -7,8 +7,8 @@ import (
 	"tribune/impl/rpc"
 )
 
-// Enroll asks a server for this agent's certificate, and returns it in PEM. After an error, the next
-// call asks another server, if there is one.
+// Enroll asks a server for this agent's certificate, and returns it in PEM. After an error, it moves
+// that server to the end of the list.
 func (k *Client) Enroll(ctx context.Context, e rpc.Enrollment) (string, error) {
 	address := k.servers.pick()
 	if address == "" {

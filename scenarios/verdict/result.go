@@ -48,7 +48,7 @@ type Result struct {
 	Unread       string // the error of the final reads of keys and bank accounts, if they failed
 	Lock         *Locking
 	History      []linearizability.Op
-	Transactions []linearizability.Txn // nil: no client uses transactions
+	Transactions []linearizability.Txn // those of the bank clients; nil if there are no such clients
 	Figures      Figures
 	Picture      string // porcupine's HTML visualization; only if a history is not linearizable
 
@@ -176,10 +176,10 @@ type Figures struct {
 	Outages    []outage.Outage               // the total first, then by kind of fault
 	Detection  Detection
 	Turns      sim.Turns     // scheduler statistics: the interleavings that the run covered
-	Levels     levels.Levels // the agents' resource usage, for the check leaks
+	Levels     levels.Levels // the agents' resource usage, for the "leaks" check
 	Memory     levels.Memory
 	Leaderless []outage.Span // the times without a leader in the first datacenter
-	Unreplayed string        // why a replay of the committed log failed, if one did
+	Unreplayed string        // why a check that needs the committed log was skipped, if one was
 }
 
 // Outage describes in one line how long the cluster was unavailable.

@@ -55,7 +55,7 @@ func (r *Result) object(check, expected, text string, result linearizability.Res
 		text += ", not linearizable: " + strings.Join(result.Keys, ", ")
 	}
 	if len(result.Relaxed) > 0 {
-		text += " (refusals not checked: the search took too long)"
+		text += " (refused acquisitions by live sessions not checked: the search took too long)"
 		r.Weakened = append(r.Weakened, check)
 	}
 	r.verdict(check, expected, string(result.Verdict), text, anomalies...)

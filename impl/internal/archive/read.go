@@ -125,7 +125,7 @@ func readTar(r io.Reader, consume func(io.Reader)) (Meta, error) {
 	return meta, nil
 }
 
-// checkSums compares a list in the format of sha256sum with the actual hashes.
+// checkSums compares the actual hashes of MetaFile and StateFile with a list in the format of sha256sum.
 func checkSums(list string, actual map[string]string) error {
 	listed := map[string]string{}
 	for line := range strings.Lines(strings.TrimPrefix(list, "\uFEFF")) {
@@ -146,8 +146,8 @@ func checkSums(list string, actual map[string]string) error {
 	return nil
 }
 
-// checkPadding reads r to its end, which also verifies gzip's checksum. The tar program pads its
-// output with zeros.
+// checkPadding returns an error unless the rest of r is at most maxOtherSize zero bytes, as the tar program
+// appends them. Reading r to its end also verifies gzip's checksum.
 func checkPadding(r io.Reader) error {
 	rest, err := io.ReadAll(io.LimitReader(r, maxOtherSize+1))
 	if err != nil {

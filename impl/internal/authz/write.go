@@ -188,7 +188,7 @@ func Session(tx *store.Txn, a *acl.Authorizer, r api.SessionApplyRequest) error 
 	return ExistingSession(tx, a, r.Session.ID)
 }
 
-// ExistingSession checks the right to renew or destroy a session. No right is needed for a session that has ended.
+// ExistingSession checks the right to renew or destroy a session. No right is needed if it does not exist.
 func ExistingSession(tx *store.Txn, a *acl.Authorizer, id string) error {
 	s, err := session.Find(tx, id)
 	if s == nil {
@@ -214,7 +214,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 		}
 	}
 	// The state machine would also reject the following cases, but only after a caller without any right
-	// had added an entry to the log.
+	// had added an entry to the raft log.
 	if r.Op != api.QueryCreate {
 		return fmt.Errorf("%w: '%s'", query.ErrUnknown, r.Query.ID)
 	}

@@ -111,7 +111,7 @@ func signIn(ctx context.Context, v *visit) (view, error) {
 	return redirectWithCookie(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
 }
 
-// isUIURL reports whether a URL leads to a page of the UI, even after a browser has normalized it.
+// isUIURL reports whether a URL lies below the UI's root, even after a browser has normalized it.
 func (l links) isUIURL(target string) bool {
 	u, err := url.Parse(target)
 	return err == nil && strings.HasPrefix(target, l.Root) && !strings.Contains(target, `\`) &&

@@ -17,11 +17,12 @@ func (v *visit) key() string { return unmarkKey(v.request.PathValue("key")) }
 
 // Breadcrumbs returns the links to the folders above a key or folder.
 func (l links) Breadcrumbs(key string) []link {
-	// A key can have thousands of segments, and each link repeats those before it.
-	const maxLinks = 16
+	// A key can have thousands of segments, and each link repeats those before it. So the last
+	// link covers all remaining segments.
+	const maxFolderLinks = 16
 	breadcrumbs := []link{{Text: "Keys", URL: l.KeyLink("kv", "")}}
 	folder := ""
-	for _, name := range strings.SplitAfterN(parent(key), "/", maxLinks) {
+	for _, name := range strings.SplitAfterN(parent(key), "/", maxFolderLinks) {
 		if folder += name; name != "" {
 			breadcrumbs = append(breadcrumbs, link{Text: strings.TrimSuffix(name, "/"), URL: l.KeyLink("kv", folder)})
 		}
@@ -39,7 +40,7 @@ type keyRow struct {
 	Folder bool
 }
 
-// folder lists the entries of a folder, or all keys below it that match the search.
+// folder returns one page of the entries of a folder or, with a search, of the matching keys below it.
 func (v *visit) folder(ctx context.Context, folder string, size int) (list[keyRow], error) {
 	keys, err := v.keys(ctx, folder, v.Search != "")
 	var folders, leaves []keyRow

@@ -69,8 +69,8 @@ func (v *visit) entryByTxn(ctx context.Context, key string) (*api.DirEntry, erro
 	return resp.Results[0].KV, nil
 }
 
-// checkAndSet executes an api.TxnCAS or api.TxnDeleteCAS, and reports whether the key still had
-// the expected index.
+// checkAndSet executes an api.TxnCAS or api.TxnDeleteCAS, and reports whether it succeeded.
+// A stale index is not an error.
 func (v *visit) checkAndSet(ctx context.Context, op api.TxnKVOp) (ok bool, err error) {
 	c := call{method: http.MethodPut, path: kvPath(op.Key), body: op.Value, query: url.Values{
 		"cas": {strconv.FormatUint(op.Index, 10)}, "flags": {strconv.FormatUint(op.Flags, 10)},
