@@ -2,6 +2,7 @@ package definition_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -173,6 +174,17 @@ func TestCheckInContainer(t *testing.T) {
 		"interval": "10s", "shell": "/bin/sh"}, definition.File)
 	if err != nil || !slices.Equal(d.ScriptArgs, []string{"docker", "exec", "db", "pg_isready"}) {
 		t.Errorf("Check() = %+v, %v; want the command docker exec db pg_isready", d, err)
+	}
+}
+
+func TestToleratedKeysDoNotCountAsErrors(t *testing.T) {
+	connect := map[string]any{}
+	for i := range 200 {
+		connect[fmt.Sprint("unknown", i)] = true
+	}
+	got, err := definition.Service(map[string]any{"connect": connect, "name": "web", "port": 80}, definition.File)
+	if err != nil || got.Name != "web" || got.Port != 80 {
+		t.Errorf("Service() with 200 unknown keys in connect = %+v, %v; want web on port 80", got, err)
 	}
 }
 

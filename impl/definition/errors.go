@@ -119,7 +119,7 @@ func (l *errorList) decode(tree, original map[string]any, target any) {
 }
 
 // decode decodes a tree and returns the result of describe for each problem, up to a limit. It passes
-// describe the error for an invalid value, and nil for an unknown key.
+// describe the error for an invalid value, and nil for an unknown key; describe returns nil to tolerate that key.
 func decode(tree map[string]any, target any, from Source, describe func(name string, err error) error) []error {
 	var meta mapstructure.Metadata
 	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
@@ -148,7 +148,9 @@ func decode(tree map[string]any, target any, from Source, describe func(name str
 	}
 	slices.Sort(meta.Unused)
 	for _, name := range meta.Unused[:min(len(meta.Unused), limit)] {
-		errs = append(errs, describe(name, nil))
+		if err := describe(name, nil); err != nil {
+			errs = append(errs, err)
+		}
 	}
 	return errs
 }
