@@ -38,8 +38,8 @@ type options struct {
 }
 
 func main() {
-	if len(os.Args) == 2 && roles()[os.Args[1]] != nil {
-		if err := runRole(roles()[os.Args[1]]); err != nil {
+	if len(os.Args) == 2 && helpers()[os.Args[1]] != nil {
+		if err := runHelper(helpers()[os.Args[1]]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(exitDiffers)
 		}
@@ -166,7 +166,7 @@ func runReal(ctx context.Context, plan Plan, program, dir string) (real realResu
 	started := time.Now()
 	real, err = realCluster{
 		Program: program, Dir: data, Prefix: namePrefix + strconv.Itoa(os.Getpid()) + "-", Plan: plan,
-	}.spawnRole(ctx, "-measure", "nice", "-n", strconv.Itoa(niceness))
+	}.spawnHelper(ctx, "-measure", "nice", "-n", strconv.Itoa(niceness))
 	if err != nil {
 		return real, err
 	}

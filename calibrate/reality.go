@@ -40,21 +40,21 @@ type realResults struct {
 	Late    []time.Duration // how long after its due time the router delivered each packet; runReal clears it
 }
 
-// roles maps the argument of each helper process to its main function. The -measure process runs the router and starts
-// the -probe process in the prober's namespace, which in turn starts the agents.
-func roles() map[string]func(context.Context, realCluster) (realResults, error) {
+// helpers maps the argument of each helper process to its main function. The -measure process runs the router and
+// starts the -probe process in the prober's namespace. The -probe process starts the agents.
+func helpers() map[string]func(context.Context, realCluster) (realResults, error) {
 	return map[string]func(context.Context, realCluster) (realResults, error){"-measure": measureReal, "-probe": probeMain}
 }
 
-// runRole runs one of the functions in roles. It reads the input from stdin and writes the results to stdout, as JSON.
-func runRole(role func(context.Context, realCluster) (realResults, error)) error {
+// runHelper runs one of the functions in helpers. It reads JSON input from stdin and writes JSON results to stdout.
+func runHelper(helper func(context.Context, realCluster) (realResults, error)) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var r realCluster
 	if err := json.NewDecoder(os.Stdin).Decode(&r); err != nil {
 		return err
 	}
-	results, err := role(ctx, r)
+	results, err := helper(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -65,8 +65,8 @@ func runRole(role func(context.Context, realCluster) (realResults, error)) error
 // other processes on the machine affect the measurements less.
 const niceness = -15
 
-// spawnRole runs a role in another process, which exits with this one. wrapper is a command prefix.
-func (r realCluster) spawnRole(ctx context.Context, role string, wrapper ...string) (results realResults, err error) {
+// spawnHelper runs a helper process, which gets SIGTERM if this one exits. wrapper is a command prefix.
+func (r realCluster) spawnHelper(ctx context.Context, arg string, wrapper ...string) (results realResults, err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return results, err
@@ -75,7 +75,7 @@ func (r realCluster) spawnRole(ctx context.Context, role string, wrapper ...stri
 	if err != nil {
 		return results, err
 	}
-	command := append(wrapper, self, role)
+	command := append(wrapper, self, arg)
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Stdin = bytes.NewReader(in)
 	cmd.Stderr = os.Stderr
@@ -87,7 +87,7 @@ func (r realCluster) spawnRole(ctx context.Context, role string, wrapper ...stri
 	case ctx.Err() != nil:
 		return results, errInterrupted
 	case err != nil:
-		return results, fmt.Errorf("%s, with the agents' logs in %s: %w", role, r.Dir, err)
+		return results, fmt.Errorf("%s, with the agents' logs in %s: %w", arg, r.Dir, err)
 	}
 	return results, json.Unmarshal(out, &results)
 }
@@ -143,7 +143,7 @@ func measureReal(ctx context.Context, r realCluster) (results realResults, err e
 	}
 	stop, routerErr := make(chan struct{}), make(chan error, 1)
 	go func() { routerErr <- rt.run(stop) }()
-	results, err = r.spawnRole(ctx, "-probe", "ip", "netns", "exec", r.Prefix+prober)
+	results, err = r.spawnHelper(ctx, "-probe", "ip", "netns", "exec", r.Prefix+prober)
 	close(stop)
 	err = errors.Join(err, <-routerErr)
 	results.Late = rt.lateness

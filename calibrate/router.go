@@ -22,20 +22,20 @@ import (
 // samples their delay or loss from the model of a link, and writes them to the device of their
 // destination. As in the simulated network, packets of one TCP stream do not overtake each other.
 type router struct {
-	link     netmodel.Link // the model of the link between any two machines
-	devices  []unix.PollFd
-	deviceOf map[netip.Addr]int // index of the device for an address
-	direct   netip.Addr         // the address without delays and losses
-	wires    map[[2]netip.Addr]*wire
-	streams  map[stream]time.Time // due time of the last packet of each stream
-	pending  queue
-	queued   int             // number of packets queued so far
-	lateness []time.Duration // how long after its due time each packet was delivered
-	buffer   []byte
+	link        netmodel.Link // the model of the link between any two machines
+	devices     []unix.PollFd
+	deviceOf    map[netip.Addr]int // index of the device for an address
+	direct      netip.Addr         // the address without delays and losses
+	oneWayLinks map[[2]netip.Addr]*oneWayLink
+	lastDue     map[stream]time.Time // due time of the last packet of each stream
+	pending     queue
+	queued      int             // number of packets queued so far
+	lateness    []time.Duration // how long after its due time each packet was delivered
+	buffer      []byte
 }
 
-// wire is one direction of the link between two machines.
-type wire struct {
+// oneWayLink is one direction of the link between two machines.
+type oneWayLink struct {
 	rng  *rand.Rand
 	loss netmodel.Chain
 }
@@ -74,7 +74,7 @@ func (q *queue) Pop() any {
 func newRouter(link netmodel.Link) *router {
 	return &router{
 		link: link, deviceOf: map[netip.Addr]int{}, direct: netip.MustParseAddr(directAddress),
-		wires: map[[2]netip.Addr]*wire{}, streams: map[stream]time.Time{},
+		oneWayLinks: map[[2]netip.Addr]*oneWayLink{}, lastDue: map[stream]time.Time{},
 		buffer: make([]byte, 1<<16),
 	}
 }
@@ -186,33 +186,33 @@ func (r *router) route(data []byte, now time.Time) {
 	}
 	due := now
 	if from != r.direct && to != r.direct {
-		w := r.wire(from, to)
-		due = now.Add(r.link.Latency.Draw(w.rng))
-		if w.loss.Lost(w.rng) {
+		l := r.oneWayLink(from, to)
+		due = now.Add(r.link.Latency.Draw(l.rng))
+		if l.loss.Lost(l.rng) {
 			return
 		}
 	}
 	if s != (stream{}) {
-		if last := r.streams[s]; last.After(due) {
+		if last := r.lastDue[s]; last.After(due) {
 			due = last
 		}
-		r.streams[s] = due
+		r.lastDue[s] = due
 	}
 	r.queued++
 	heap.Push(&r.pending, packet{due, r.queued, device, slices.Clone(data)})
 }
 
-func (r *router) wire(from, to netip.Addr) *wire {
+func (r *router) oneWayLink(from, to netip.Addr) *oneWayLink {
 	key := [2]netip.Addr{from, to}
-	w := r.wires[key]
-	if w == nil {
-		w = &wire{
+	l := r.oneWayLinks[key]
+	if l == nil {
+		l = &oneWayLink{
 			rng:  rand.New(rand.NewPCG(binary.BigEndian.Uint64(append(from.AsSlice(), to.AsSlice()...)), 1)),
 			loss: r.link.Loss.Start(),
 		}
-		r.wires[key] = w
+		r.oneWayLinks[key] = l
 	}
-	return w
+	return l
 }
 
 // deliver writes the packets that are due.

@@ -137,7 +137,7 @@ func (m *simCluster) Kill(name string) error {
 	return m.do(func() { m.world.Node(name).Kill() })
 }
 
-// MeasureCosts implements nodeController. It does nothing: a simulated machine's costs are inputs.
+// MeasureCosts implements nodeController. It does nothing: the costs come from simInput.Machine.
 func (m *simCluster) MeasureCosts(context.Context, string) error { return nil }
 
 // program returns a node's agent, configured with the same arguments as the real one.

@@ -38,8 +38,8 @@ func remove(client int, call, ret time.Duration) op {
 	return op{Client: client, Key: "x", Kind: linearizability.Delete, Outcome: ok, Call: call * ms, Return: ret * ms}
 }
 
-// lost returns o with an unknown outcome, as if its response had been lost.
-func lost(o op) op {
+// loseResponse returns o with an unknown outcome, as if its response had been lost.
+func loseResponse(o op) op {
 	o.Outcome = unknown
 	return o
 }
@@ -66,8 +66,8 @@ func ids(indexes []int) []int {
 	return all
 }
 
-// numbered sets the IDs of a history.
-func numbered(history []op) []op {
+// assignIDs sets the IDs of a history, and returns it.
+func assignIDs(history []op) []op {
 	for i := range history {
 		history[i].ID = firstID + i
 	}
@@ -100,14 +100,15 @@ func TestExplainWrongReads(t *testing.T) {
 				"client deleted it since",
 		},
 		{
-			"a value that disappears", []op{lost(put(1, "4", 0, 10)), read(2, "4", 5, 20, 30), read(3, "", 0, 40, 50)},
+			"a value that disappears",
+			[]op{loseResponse(put(1, "4", 0, 10)), read(2, "4", 5, 20, 30), read(3, "", 0, 40, 50)},
 			linearizability.StaleRead, []int{2, 1},
 			"client 3 read x at 0.040 s from s2 and found nothing; by 0.030 s client 2 had read 4 from s2, and no client " +
 				"deleted it since",
 		},
 		{
 			"two reads in the wrong order",
-			[]op{put(1, "4", 0, 10), lost(put(1, "7", 20, 90)), read(2, "7", 0, 30, 40), read(3, "4", 0, 50, 60)},
+			[]op{put(1, "4", 0, 10), loseResponse(put(1, "7", 20, 90)), read(2, "7", 0, 30, 40), read(3, "4", 0, 50, 60)},
 			linearizability.StaleRead, []int{3, 2},
 			"client 3 read x=4 at 0.050 s from s2; 4 was gone by then: client 2 had read 7 from s2 by 0.040 s",
 		},
@@ -179,7 +180,7 @@ func TestExplainWrongIndexes(t *testing.T) {
 func checkExplained(t *testing.T, cases []explainCase) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			r := linearizability.Check(numbered(c.history), linearizability.DefaultBudget)
+			r := linearizability.Check(assignIDs(c.history), linearizability.DefaultBudget)
 			if r.Verdict != linearizability.Violated {
 				t.Fatalf("Check() = %s, want violated", r.Verdict)
 			}
@@ -202,7 +203,7 @@ func checkExplained(t *testing.T, cases []explainCase) {
 func TestAnomaliesAreContradictions(t *testing.T) {
 	found := 0
 	rapid.Check(t, func(t *rapid.T) {
-		h := numbered(history(t))
+		h := assignIDs(history(t))
 		for range rapid.IntRange(1, 3).Draw(t, "corruptions") {
 			i := rapid.IntRange(0, len(h)-1).Draw(t, "index")
 			o := &h[i]
@@ -245,7 +246,7 @@ func TestFocusEndsAtContradiction(t *testing.T) {
 		h = append(h, put(1, fmt.Sprint(i), 20*i, 20*i+5), read(2, fmt.Sprint(i), 0, 20*i+6, 20*i+7))
 	}
 	h = append(h, read(3, "1500", 0, 38000, 38001), read(3, "1500", 0, 39000, 39001))
-	r := linearizability.Check(numbered(h), linearizability.DefaultBudget)
+	r := linearizability.Check(assignIDs(h), linearizability.DefaultBudget)
 	all := linearizability.Explain(h, r, time.Minute)
 	f := r.Focus(h, all, time.Minute)
 	// The last two of 38 seconds remain, and the operations of the anomaly.
@@ -253,7 +254,7 @@ func TestFocusEndsAtContradiction(t *testing.T) {
 		t.Errorf("Focus() = %s with %d operations, want violated with 200 to 220", f.Verdict, f.Ops)
 	}
 	if !strings.Contains(f.Visualization(), "1500") {
-		t.Error("Focus().Visualization() does not contain \"1500\", want it to show the stale read of that value")
+		t.Error("Focus().Visualization() does not contain \"1500\", want it to show the read of that value")
 	}
 }
 

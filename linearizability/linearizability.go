@@ -61,7 +61,7 @@ type Op struct {
 	ServedBy string `json:"served_by,omitempty"` // the node to which the client sent the request
 	Life     int    `json:"life,omitempty"`      // for a get, ServedBy's incarnation; 0 if not recorded
 
-	// The age of a get's result, according to the server.
+	// The staleness of a get: the server reports Contact and KnownLeader, and the client chooses MaxStale.
 	Contact     time.Duration `json:"contact,omitempty"`   // time since the server's last contact with the leader
 	MaxStale    time.Duration `json:"max_stale,omitempty"` // the age that a stale read accepts; 0: no limit
 	KnownLeader bool          `json:"known_leader,omitempty"`
@@ -82,7 +82,7 @@ type Result struct {
 	Verdict Verdict
 	Ops     int                     // number of operations checked
 	Keys    []string                // the keys (or groups of keys, or "lock") that are not linearizable
-	Relaxed []string                // keys (or "lock") that exceeded the budget and were rechecked without refusals
+	Relaxed []string                // keys (or "lock") rechecked without their refused operations; see Check
 	checked map[string]searchResult // the search of each key in Keys, for Visualization
 }
 

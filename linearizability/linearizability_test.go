@@ -37,7 +37,7 @@ func TestVerdicts(t *testing.T) {
 			Return: ret,
 		}
 	}
-	lost := func(o op) op {
+	loseResponse := func(o op) op {
 		o.Outcome = unknown
 		return o
 	}
@@ -53,11 +53,11 @@ func TestVerdicts(t *testing.T) {
 		},
 			violated},
 		{"a write with an unknown outcome takes effect late",
-			[]op{lost(put(1, "a", 0, 1)), get(2, "", 0, 2, 3), get(2, "a", 5, 4, 5)}, holds},
+			[]op{loseResponse(put(1, "a", 0, 1)), get(2, "", 0, 2, 3), get(2, "a", 5, 4, 5)}, holds},
 		{"a write with an unknown outcome never takes effect",
-			[]op{lost(put(1, "a", 0, 1)), get(2, "", 0, 2, 3)}, holds},
+			[]op{loseResponse(put(1, "a", 0, 1)), get(2, "", 0, 2, 3)}, holds},
 		{"a write with an unknown outcome takes effect and disappears",
-			[]op{lost(put(1, "a", 0, 1)), get(2, "a", 5, 2, 3), get(2, "", 0, 4, 5)}, violated},
+			[]op{loseResponse(put(1, "a", 0, 1)), get(2, "a", 5, 2, 3), get(2, "", 0, 4, 5)}, violated},
 		{"a CAS with the current index", []op{put(1, "a", 0, 1), get(1, "a", 5, 2, 3), cas(1, "b", 5, true, 4, 5)},
 			holds},
 		{"a CAS takes effect with an old index",
@@ -142,15 +142,15 @@ func TestRegisterIsLinearizable(t *testing.T) {
 	})
 }
 
-func TestForgedValueIsFound(t *testing.T) {
+func TestReadOfUnwrittenValueIsFound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := history(t)
 		h = append(h, op{
-			Client: 999, Key: "x", Kind: linearizability.Get, Found: true, Seen: "forged", Outcome: ok, Call: 1e6,
+			Client: 999, Key: "x", Kind: linearizability.Get, Found: true, Seen: "unwritten", Outcome: ok, Call: 1e6,
 			Return: 1e6 + 1,
 		})
 		if r := linearizability.Check(h, linearizability.DefaultBudget); r.Verdict != linearizability.Violated {
-			t.Fatalf("Check() with a forged read = %s, want violated", r.Verdict)
+			t.Fatalf("Check() with a read of an unwritten value = %s, want violated", r.Verdict)
 		}
 	})
 }
@@ -165,7 +165,8 @@ func hardHistory(writes int) []op {
 		})
 	}
 	return append(all, op{
-		Client: 999, Key: "x", Kind: linearizability.Get, Found: true, Seen: "forged", Outcome: ok, Call: 200, Return: 201,
+		Client: 999, Key: "x", Kind: linearizability.Get, Found: true, Seen: "unwritten", Outcome: ok, Call: 200,
+		Return: 201,
 	})
 }
 

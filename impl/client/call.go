@@ -83,7 +83,7 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 		k.failed.Inc()
 		switch fault.Of(err) {
 		case fault.Unavailable, fault.Unknown, fault.NoLeader: // another server may still know the leader
-			k.servers.failed(address)
+			k.servers.markFailed(address)
 		}
 	}
 	return err

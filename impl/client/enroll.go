@@ -16,7 +16,7 @@ func (k *Client) Enroll(ctx context.Context, e rpc.Enrollment) (string, error) {
 	}
 	cert, err := k.rpc.Enroll(ctx, address, e)
 	if err != nil {
-		k.servers.failed(address)
+		k.servers.markFailed(address)
 	}
 	return cert, err
 }

@@ -20,7 +20,8 @@ func (o Operator) RemovePeer(ctx context.Context, r api.RaftPeerRequest) (api.Wr
 	return request.RemovePeer().Do(ctx, o.Client, r)
 }
 
-// TransferLeadership hands leadership to the named server, or else to the most up-to-date other voter.
+// TransferLeadership hands leadership to the server with the given ID, or without an ID to the most up-to-date
+// other voter.
 func (o Operator) TransferLeadership(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
 	return request.TransferLeadership().Do(ctx, o.Client, r)
 }

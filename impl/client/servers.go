@@ -13,9 +13,9 @@ const rebalanceInterval = 2 * time.Minute
 
 // servers is the list of usable servers; the first is the current one.
 type servers struct {
-	mu    sync.Mutex
-	list  []string  // addresses of server ports; each client has its own order
-	since time.Time // time of the last shuffle, plus jitter
+	mu          sync.Mutex
+	list        []string  // addresses of server ports; each client has its own order
+	lastShuffle time.Time // includes a random offset (jitter)
 }
 
 // set updates the list. The remaining servers keep their order, and new ones get random positions.
@@ -37,15 +37,15 @@ func (s *servers) pick() string {
 	if len(s.list) == 0 {
 		return ""
 	}
-	if now := time.Now(); now.Sub(s.since) > rebalanceInterval {
+	if now := time.Now(); now.Sub(s.lastShuffle) > rebalanceInterval {
 		rand.Shuffle(len(s.list), func(i, j int) { s.list[i], s.list[j] = s.list[j], s.list[i] })
-		s.since = now.Add(rand.N(rebalanceInterval / 2))
+		s.lastShuffle = now.Add(rand.N(rebalanceInterval / 2))
 	}
 	return s.list[0]
 }
 
-// failed moves a server to the end of the list after a failed request.
-func (s *servers) failed(address string) {
+// markFailed moves a server to the end of the list after a failed request.
+func (s *servers) markFailed(address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := slices.Index(s.list, address); i >= 0 {

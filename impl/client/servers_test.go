@@ -9,9 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestServersEqualModel(t *testing.T) {
+func TestServersMatchModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		s := servers{since: time.Now()}
+		s := servers{lastShuffle: time.Now()}
 		names := []string{"a", "b", "c", "d"}
 		var usable []string
 		rt.Repeat(map[string]func(*rapid.T){
@@ -25,18 +25,18 @@ func TestServersEqualModel(t *testing.T) {
 					rt.Fatalf("order of the remaining servers after set() = %v, want %v", order, kept)
 				}
 			},
-			"failed": func(rt *rapid.T) {
+			"markFailed": func(rt *rapid.T) {
 				a := rapid.SampledFrom(names).Draw(rt, "server")
-				s.failed(a)
+				s.markFailed(a)
 				if slices.Contains(usable, a) && s.list[len(s.list)-1] != a {
-					rt.Fatalf("after failed(%s): list = %v, want that server last", a, s.list)
+					rt.Fatalf("after markFailed(%s): list = %v, want that server last", a, s.list)
 				}
 			},
 			"": func(rt *rapid.T) {
 				got := slices.Sorted(slices.Values(s.list))
 				want := slices.Sorted(slices.Values(usable))
 				if !slices.Equal(got, want) || s.count() != len(want) {
-					rt.Fatalf("list = %v, want %v", got, want)
+					rt.Fatalf("list = %v, count() = %d; want %v, %d", got, s.count(), want, len(want))
 				}
 				if first := s.pick(); len(want) == 0 && first != "" || len(want) > 0 && first != s.list[0] {
 					rt.Fatalf("pick() = %q, want the first of %v", first, s.list)

@@ -57,7 +57,7 @@ type aclSetting struct {
 
 func aclTable() []aclSetting {
 	return []aclSetting{
-		{"acl.enabled", "", "check the token of every request; set it on all agents",
+		{"acl.enabled", "", "enforce ACLs; set it on all agents",
 			func(a *ACL) any { return &a.Enabled }},
 		{"acl.default_policy", "acl_default_policy", "policy that applies if no rule matches: allow or deny",
 			func(a *ACL) any { return &a.DefaultPolicy }},
@@ -117,6 +117,7 @@ func aclSettings() []setting {
 }
 
 // completeACL applies the deprecated ACL keys, and adds warnings. The current keys take precedence.
+// The oldKeys of aclTable are neither copied nor warned about unless ACLs are enabled.
 func (c *Config) completeACL() {
 	if dc := c.oldACL.datacenter; dc != "" {
 		c.Primary = cmp.Or(c.Primary, dc)

@@ -23,7 +23,7 @@ func Nodes() Method[api.CatalogRequest, api.List[api.Node]] {
 	}
 }
 
-// Services lists services by name.
+// Services lists the names of services with their tags.
 func Services() Method[api.CatalogRequest, api.ServicesResponse] {
 	return Method[api.CatalogRequest, api.ServicesResponse]{
 		Name: api.MethodServices, Kind: BlockingRead,

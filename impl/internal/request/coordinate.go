@@ -2,7 +2,7 @@ package request
 
 import "tribune/impl/api"
 
-// CoordinateUpdate queues the coordinate of a node for a later commit.
+// CoordinateUpdate queues the coordinate of a node for a later commit, or drops it if the queue is full.
 func CoordinateUpdate() Method[api.CoordinateUpdate, api.WriteResponse] {
 	return Method[api.CoordinateUpdate, api.WriteResponse]{
 		Name: api.MethodCoordinateUpdate, Kind: Write, AnyServer: true,

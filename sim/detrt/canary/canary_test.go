@@ -53,9 +53,9 @@ var perturbations = []struct {
 
 // runPerturbed runs a canary once under each perturbation that applies to it, and returns the names of the
 // perturbations by outcome: a hash of the output, or an error.
-// A run counts as hung if virtual time does not advance for the duration watch.
+// A run counts as hung if virtual time does not advance for hangTimeout of real time.
 func runPerturbed(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule,
-	watch time.Duration) map[string][]string {
+	hangTimeout time.Duration) map[string][]string {
 	t.Helper()
 	outcomes := map[string][]string{}
 	for _, p := range perturbations {
@@ -65,7 +65,7 @@ func runPerturbed(t *testing.T, binary, name string, seed uint64, schedule detrt
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{
 			Binary: binary, Main: name, Input: input(seed, schedule), Perturb: p.Perturb,
-			Stderr: &stderr, Watch: watch,
+			Stderr: &stderr, Watch: hangTimeout,
 		})
 		outcome := fmt.Sprintf("%x", sha256.Sum256(out))[:16]
 		if err != nil {
@@ -170,28 +170,29 @@ func TestWatchdogEndsIdleRun(t *testing.T) {
 
 // TestWatchdogIgnoresTimeWhileStopped tests that Ctrl-Z and fg do not count as a hang.
 func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
-	const watch = 3 * time.Second
+	const hangTimeout = 3 * time.Second
 	binary := build(t)
 	var stderr bytes.Buffer
 	begin := time.Now()
 	child, err := launch.Spawn(t.Context(), launch.Spec{
-		Binary: binary, Main: "stuck", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: watch,
+		Binary: binary, Main: "stuck", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: hangTimeout,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(watch / 3)
+	time.Sleep(hangTimeout / 3)
 	stopErr := child.Signal(syscall.SIGSTOP)
 	ran := time.Since(begin)
-	time.Sleep(watch)
+	time.Sleep(hangTimeout)
 	resumed := time.Now()
 	if err := errors.Join(stopErr, child.Signal(syscall.SIGCONT)); err != nil {
 		t.Error(err)
 	}
 	_ = child.Wait() // the watchdog ends it
 	// A slow machine can only lengthen this time.
-	if ran += time.Since(resumed); ran < watch {
-		t.Errorf("the watchdog ended a run that had run for %v, want at least %v:\n%s", ran, watch, stderr.String())
+	if ran += time.Since(resumed); ran < hangTimeout {
+		t.Errorf("the watchdog ended a run that had run for %v, want at least %v:\n%s", ran, hangTimeout,
+			stderr.String())
 	}
 }
 
@@ -272,8 +273,8 @@ var neededBy = map[string]string{
 	"point-pool":                  "point-pool",
 }
 
-// TestLongPatchesAreNeeded omits one patch at a time. The outcomes of its canary must then differ
-// from the outcomes with all patches. Each patch takes a build of the whole program, so by default the
+// TestLongPatchesAreNeeded omits the patches of one key of neededBy at a time. The outcomes of its canary must then
+// differ from the outcomes with all patches. Each key takes a build of the whole program, so by default the
 // test tries only two. TRIBUNE_CANARIES selects others: "all" for all of neededBy, or a comma-separated list
 // of its keys.
 func TestLongPatchesAreNeeded(t *testing.T) {
@@ -295,9 +296,9 @@ func TestLongPatchesAreNeeded(t *testing.T) {
 			if strings.HasPrefix(name, "point-") {
 				schedule.Kind = "walk"
 			}
-			const watch = 5 * time.Second // some canaries hang without their patch
-			want := runPerturbed(t, patched, neededBy[name], 1, schedule, watch)
-			got := runPerturbed(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule, watch)
+			const hangTimeout = 5 * time.Second // some canaries hang without their patch
+			want := runPerturbed(t, patched, neededBy[name], 1, schedule, hangTimeout)
+			got := runPerturbed(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule, hangTimeout)
 			if maps.EqualFunc(want, got, slices.Equal) {
 				t.Errorf("outcomes of canary %s without patch %s = %v, want them to differ from those with the patch",
 					neededBy[name], name, got)
