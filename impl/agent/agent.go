@@ -168,7 +168,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Agent, error
 
 func (a *Agent) open(ctx context.Context) error {
 	c := a.config
-	if err := refuseForeignData(c.DataDir, c.Server); err != nil {
+	if err := rejectConsulData(c.DataDir, c.Server); err != nil {
 		return err
 	}
 	if err := a.openTLS(); err != nil {

@@ -18,7 +18,7 @@ import (
 type eventHandlers struct {
 	events  *event.Events
 	rexec   *rexec.Runner
-	watches *watch.Engine // nil: both HTTP and HTTPS are disabled
+	watches *watch.Engine // nil if there is no HTTP listener and HTTPS is disabled
 }
 
 // handleEvents starts the handling of events from gossip.

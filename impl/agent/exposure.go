@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// warnIfUnprotected logs a warning that lists the disabled security features, if the agent listens
-// for gossip, RPC or the HTTP API on an address other than loopback.
+// warnIfUnprotected logs a warning if the agent listens for gossip, RPC or the HTTP API on an address
+// other than loopback, and a security feature that would protect that listener is disabled.
 func (a *Agent) warnIfUnprotected() {
 	c, rpc := a.config, a.config.TLS.InternalRPC
 	clusterExposed := slices.ContainsFunc([]string{c.BindAddr, c.SerfLAN, c.WAN.Bind}, func(address string) bool {

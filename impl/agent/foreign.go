@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// refuseForeignData returns an error if a server's data directory holds raft files written by Consul, which
+// rejectConsulData returns an error if a server's data directory holds raft files written by Consul, which
 // Tribune cannot read. It changes nothing. If the directory also has a Tribune log, Consul's is ignored.
-func refuseForeignData(dir string, server bool) error {
+func rejectConsulData(dir string, server bool) error {
 	if !server {
 		return nil
 	}

@@ -77,7 +77,8 @@ type enterpriseFields struct{ Namespace, Partition string }
 // of body, which must be empty or equal to id if the path has an ID.
 func decodeObject(r *http.Request, kind string, body any, bodyID *string, id string) (api.ACLOp, error) {
 	if err := decode(r, body); err != nil {
-		return "", fault.New(fault.Of(err), "%s decoding failed: %s", kind, strings.TrimPrefix(err.Error(), textBadBody))
+		return "", fault.New(fault.Of(err), "%s decoding failed: %s", kind,
+			strings.TrimPrefix(err.Error(), decodeErrorPrefix))
 	}
 	switch {
 	case id == "" && *bodyID != "" && kind != "Token":

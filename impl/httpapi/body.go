@@ -17,8 +17,8 @@ import (
 // maxBody limits the size of a JSON body, in bytes. Transactions have a separate limit, Settings.MaxTxnLen.
 const maxBody = 4 << 20
 
-// textBadBody begins the error for a body that cannot be decoded.
-const textBadBody = "Request decode failed: "
+// decodeErrorPrefix begins decode's error for an invalid body.
+const decodeErrorPrefix = "Request decode failed: "
 
 // decode reads a JSON body. As in Consul, it ignores the case of keys and refuses unknown ones: a
 // request with "Cheks" or "SeviceID" would otherwise be applied without that part.
@@ -40,7 +40,7 @@ func decodeWith(r *http.Request, into any, unmarshal func(json.RawMessage, any) 
 		err = unmarshal(raw, into)
 	}
 	if err != nil {
-		return fault.New(fault.Invalid, textBadBody+"%w", err)
+		return fault.New(fault.Invalid, decodeErrorPrefix+"%w", err)
 	}
 	return nil
 }
@@ -71,7 +71,8 @@ func decodeStrictly(raw json.RawMessage, into any) error {
 }
 
 // unknownKey returns a key in raw that matches no field of t or of its nested types, or "" if there is none.
-// It skips ignoredKeys, types with their own UnmarshalJSON, and api.HealthCheckDefinition.
+// It skips ignoredKeys, types with their own UnmarshalJSON, api.HealthCheckDefinition, and slices and maps
+// whose elements are not structs.
 func unknownKey(raw json.RawMessage, t reflect.Type) string {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()

@@ -62,7 +62,8 @@ func TestKeysThatConsulAcceptsAreAccepted(t *testing.T) {
 	}
 }
 
-// TestAllFieldsOfOfficialClient checks that the official client's request types are decoded after fill.
+// TestAllFieldsOfOfficialClient checks that the official client's request types can be decoded
+// when their fields are set to non-zero values.
 func TestAllFieldsOfOfficialClient(t *testing.T) {
 	for _, c := range []struct {
 		target string

@@ -52,7 +52,7 @@ func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
 	return statusResponse{txnStatus(resp), resp}, nil
 }
 
-// txnReadResponse is the response to a read-only transaction.
+// txnReadResponse is the response to a transaction that is read-only or has an unknown KV verb.
 type txnReadResponse struct {
 	api.TxnResponse
 	metaInBody

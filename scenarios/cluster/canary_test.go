@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 		"canaries": func(_ []byte, out io.Writer) {
 			canary.World(out, func(w *sim.World) map[string][]string { return canary.Plant(w, canaries(w)) })
 		},
-		"deaths": func(_ []byte, out io.Writer) { canary.World(out, deaths) },
+		"deaths": func(_ []byte, out io.Writer) { canary.World(out, detectionStats) },
 	})
 	launch.Ensure("tribune/scenarios/cluster", true)
 	os.Exit(m.Run())
@@ -67,9 +67,9 @@ func TestDetectionTime(t *testing.T) {
 	}
 }
 
-// deaths returns the detection statistics for a member whose death is detected after 4 s, and which then dies again
+// detectionStats returns the statistics for a member whose death is detected after 4 s, and which then dies again
 // before it was seen alive. The second death must not count.
-func deaths(w *sim.World) verdict.Detection {
+func detectionStats(w *sim.World) verdict.Detection {
 	m := newMembers(idleCluster(w))
 	s1 := &member{dead: true, died: w.Now()}
 	m.observe(s1, gossip.StatusAlive)
@@ -98,7 +98,7 @@ func canaries(w *sim.World) map[string]func() {
 		n.Start(program)
 		return n
 	}
-	panics := func(context.Context, host.Host, *slog.Logger) error { panic("canary") }
+	panickingProgram := func(context.Context, host.Host, *slog.Logger) error { panic("canary") }
 	all := map[string]func(){
 		"undisturbed leader": func() {
 			m := newMonitor()
@@ -124,12 +124,12 @@ func canaries(w *sim.World) map[string]func() {
 			time.Sleep(PollInterval)
 		},
 		"no panic": func() {
-			n := run(panics)
+			n := run(panickingProgram)
 			n.Wait()
 			c.StopClients([]*sim.Node{n})
 		},
 		"no panic, at the end of the run": func() {
-			run(panics)
+			run(panickingProgram)
 			for range 100 {
 				runtime.Gosched() // until it has panicked; no event follows
 			}
@@ -163,40 +163,40 @@ func raftCanaries(w *sim.World) map[string]func() {
 		change(&o)
 		return o
 	}
-	voted := func(term uint64, address string) func(o *raftsafety.Observation) {
+	withVote := func(term uint64, address string) func(o *raftsafety.Observation) {
 		return func(o *raftsafety.Observation) {
 			o.VoteTerm = term
 			o.VotedFor = address
 		}
 	}
-	leads := func(change func(o *raftsafety.Observation)) func(o *raftsafety.Observation) {
+	asLeader := func(change func(o *raftsafety.Observation)) func(o *raftsafety.Observation) {
 		return func(o *raftsafety.Observation) {
 			o.Leader = true
 			change(o)
 		}
 	}
-	unchanged := func(o *raftsafety.Observation) {}
+	noChange := func(o *raftsafety.Observation) {}
 	shortLog := func(o *raftsafety.Observation) { o.End = 2 }
 	otherEntry := func(i uint64) (raftsafety.Entry, bool) { return raftsafety.Entry{Term: 3}, true }
 	all := map[string]func(){}
 	for name, states := range map[string][]raftsafety.Observation{
 		"log covers applied state": {state(1, shortLog), state(1, shortLog)},
-		"monotonic term":           {state(1, unchanged), state(1, func(o *raftsafety.Observation) { o.Term = 4 })},
-		"monotonic commit index": {state(1, unchanged),
+		"monotonic term":           {state(1, noChange), state(1, func(o *raftsafety.Observation) { o.Term = 4 })},
+		"monotonic commit index": {state(1, noChange),
 			state(1, func(o *raftsafety.Observation) { o.Committed = 2 })},
-		"monotonic applied index": {state(1, unchanged), state(1, func(o *raftsafety.Observation) { o.Applied = 2 })},
-		"monotonic vote":          {state(1, voted(5, "")), state(1, voted(4, ""))},
-		"one vote per term":       {state(1, voted(5, "10.0.0.2")), state(1, voted(5, "10.0.0.3"))},
-		"votes of a majority":     {state(1, leads(func(o *raftsafety.Observation) { o.Voters = []string{"id1"} }))},
-		"election safety":         {state(1, leads(unchanged)), state(2, leads(unchanged))},
-		"state machine safety": {state(1, unchanged),
+		"monotonic applied index": {state(1, noChange), state(1, func(o *raftsafety.Observation) { o.Applied = 2 })},
+		"monotonic vote":          {state(1, withVote(5, "")), state(1, withVote(4, ""))},
+		"one vote per term":       {state(1, withVote(5, "10.0.0.2")), state(1, withVote(5, "10.0.0.3"))},
+		"votes of a majority":     {state(1, asLeader(func(o *raftsafety.Observation) { o.Voters = []string{"id1"} }))},
+		"election safety":         {state(1, asLeader(noChange)), state(2, asLeader(noChange))},
+		"state machine safety": {state(1, noChange),
 			state(2, func(o *raftsafety.Observation) { o.Entry = otherEntry })},
-		"leader completeness, a shorter log": {state(1, unchanged), state(2, leads(func(o *raftsafety.Observation) {
+		"leader completeness, a shorter log": {state(1, noChange), state(2, asLeader(func(o *raftsafety.Observation) {
 			o.Committed = 0
 			o.Last = 2
 			o.End = 2
 		}))},
-		"leader completeness": {state(1, unchanged), state(2, leads(func(o *raftsafety.Observation) {
+		"leader completeness": {state(1, noChange), state(2, asLeader(func(o *raftsafety.Observation) {
 			o.Committed = 0
 			o.Entry = otherEntry
 		}))},
@@ -225,8 +225,8 @@ func TestSnapshotSettings(t *testing.T) {
 		got := (&Cluster{Plan: spec.NewPlan(s, 1)}).settings("s1").Raft
 		if got.SnapshotThreshold != c.wantThreshold || got.TrailingLogs != c.wantTrailing ||
 			(got.SnapshotInterval < defaults.SnapshotInterval) != (c.threshold > 0) {
-			t.Errorf("%+v: raft settings = %+v, want threshold %d and %d trailing entries",
-				c, got, c.wantThreshold, c.wantTrailing)
+			t.Errorf("%+v: raft settings = %+v, want threshold %d, %d trailing entries, interval below the default: %t",
+				c, got, c.wantThreshold, c.wantTrailing, c.threshold > 0)
 		}
 	}
 }

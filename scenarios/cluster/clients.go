@@ -11,8 +11,8 @@ import (
 // Timeout returns the time after which a client abandons an operation.
 func (c *Cluster) Timeout() time.Duration { return c.Plan.Scenario.Workload.Timeout.Duration }
 
-// CheckRunning reports whether the node exists and its client is running. A client that has exited on its own is a
-// violation, since its remaining operations would not be checked.
+// CheckRunning reports whether the node exists and its client is running. It records a violation if the client has
+// exited, since its remaining operations would not be checked.
 func (c *Cluster) CheckRunning(name string) bool {
 	n := c.World.Node(name)
 	switch {
@@ -24,7 +24,7 @@ func (c *Cluster) CheckRunning(name string) bool {
 	return n.Running()
 }
 
-// StopClients stops clients that run until they are stopped.
+// StopClients stops clients that are expected to be running; see CheckRunning.
 func (c *Cluster) StopClients(nodes []*sim.Node) {
 	for _, n := range nodes {
 		if c.CheckRunning(n.Name()) {

@@ -49,7 +49,7 @@ type Cluster struct {
 type Lock interface {
 	// Holder returns the node of the client that believes that it holds the lock, or "".
 	Holder() string
-	// DestroySession makes an operator destroy the session that holds the lock.
+	// DestroySession asks a simulated operator to destroy the session that holds the lock.
 	DestroySession()
 }
 
@@ -77,7 +77,7 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 // ClientNetworks is the number of the first subnet for clients (see Address). Agents and their machines use lower ones.
 const ClientNetworks = 16
 
-// Address returns the address of host n, counted from 1, in network net.
+// Address returns the address of host n, counted from 1, in subnet net.
 func Address(net, n int) []netip.Addr {
 	const limit = 250 // hosts with the same second byte
 	return []netip.Addr{netip.AddrFrom4([4]byte{10, byte((n - 1) / limit), byte(net), byte((n-1)%limit + 1)})}
@@ -109,10 +109,10 @@ func (c *Cluster) Every(interval time.Duration, f func()) {
 }
 
 // Until polls a condition until it holds or limit has passed. If the condition does not hold, it returns the reason.
-func (c *Cluster) Until(limit time.Duration, reached func() (ok bool, reason string)) verdict.Reached {
+func (c *Cluster) Until(limit time.Duration, condition func() (ok bool, reason string)) verdict.Reached {
 	begin := c.World.Now()
 	for {
-		ok, reason := reached()
+		ok, reason := condition()
 		after := c.World.Now() - begin
 		if ok {
 			return verdict.Reached{Asked: true, After: after, OK: true}

@@ -26,7 +26,7 @@ func agents() debugger.Program {
 			{Name: "raft", Args: "NODE", About: "a server's raft state", Do: raftCommand},
 			{Name: "log", Args: "NODE [N]", About: "the last N entries of a server's raft log",
 				More: "10 if N is not given; at most 1000.", Do: logCommand},
-			{Name: "members", Args: "NODE", About: "the gossip pool, as an agent sees it", Do: membersCommand},
+			{Name: "members", Args: "NODE", About: "the LAN gossip pool, as an agent sees it", Do: membersCommand},
 			{Name: "catalog", Args: "NODE", About: "nodes and services in a server's copy of the catalog",
 				Do: catalogCommand},
 			{Name: "checks", Args: "NODE", About: "checks in a server's copy of the catalog", Do: checksCommand},

@@ -113,7 +113,7 @@ func TestInspection(t *testing.T) {
 			t.Errorf("goroutines printed %q, want one that waits for the disk", text)
 		}
 	})
-	t.Run("at any event, the start and the end", func(t *testing.T) {
+	t.Run("at the start, at six events and at the end", func(t *testing.T) {
 		run("goto start")
 		run("nodes")
 		for i := range 6 {

@@ -32,8 +32,8 @@ func processOptionsOf(ctx context.Context) ProcessOptions {
 	return o
 }
 
-// limit applies CPULimit to the process pid.
-func (o ProcessOptions) limit(pid int) error {
+// applyCPULimit applies CPULimit to the process pid.
+func (o ProcessOptions) applyCPULimit(pid int) error {
 	if o.CPULimit <= 0 {
 		return nil
 	}
