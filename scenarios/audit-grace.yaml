@@ -1,6 +1,6 @@
 about: >
-  A Consul snapshot is imported with a grace period. Its session expires and its node fails after that
-  period, although the clock jumps.
+  A Consul snapshot is imported with a grace period. Its session expires and its node fails only after
+  that period, although the clock jumps forward.
 topology: {servers: 1, clients: 1}
 workload: {rate: 0.5, keys: 1, audits: [grace]}
 duration: 180s

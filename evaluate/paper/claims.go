@@ -24,8 +24,8 @@ func byKind(claims []Claim) (sets []claimSet) {
 	return sets
 }
 
-// totals returns the claims of all sections, by kind.
-func (r Report) totals() []claimSet {
+// claimsByKind returns the claims of all sections, by kind.
+func (r Report) claimsByKind() []claimSet {
 	var all []Claim
 	for _, s := range r.Sections {
 		all = append(all, s.Claims...)
@@ -52,7 +52,7 @@ func (s Section) statements() (groups [][]Claim) {
 type row struct {
 	Head         bool
 	Text, Source string
-	Why          string // the reason for the accepted range, or for a value outside it
+	Reason       string // justifies the accepted range, or explains a value outside it
 	Claim        Claim
 }
 
@@ -61,16 +61,16 @@ func (s claimSet) Rows() (rows []row) {
 	for _, group := range s.statements() {
 		first := group[0]
 		if len(group) == 1 {
-			rows = append(rows, row{Text: first.Name(), Source: first.Source, Why: first.Reason(), Claim: first})
+			rows = append(rows, row{Text: first.Name(), Source: first.Source, Reason: first.Reason(), Claim: first})
 			continue
 		}
-		head := row{Head: true, Text: first.Text, Source: first.Source, Why: first.Tolerance}
+		head := row{Head: true, Text: first.Text, Source: first.Source, Reason: first.Tolerance}
 		for _, c := range group {
 			if c.Source != first.Source {
 				head.Source = ""
 			}
 			if c.Tolerance != first.Tolerance {
-				head.Why = ""
+				head.Reason = ""
 			}
 		}
 		rows = append(rows, head)
@@ -80,10 +80,10 @@ func (s claimSet) Rows() (rows []row) {
 				r.Source = c.Source
 			}
 			switch {
-			case head.Why == "":
-				r.Why = c.Reason()
+			case head.Reason == "":
+				r.Reason = c.Reason()
 			case c.Verdict() == Explained:
-				r.Why = c.Explanation
+				r.Reason = c.Explanation
 			}
 			rows = append(rows, r)
 		}
@@ -117,7 +117,7 @@ func (r Report) PrintClaims(to io.Writer) error {
 		}
 		fmt.Fprintln(w)
 	}
-	for _, set := range r.totals() {
+	for _, set := range r.claimsByKind() {
 		fmt.Fprintf(w, "%s:\t%d of %d hold, %d explained\n", set.Kind, set.Count(Holds), len(set.Claims), set.Count(Explained))
 	}
 	return w.Flush()

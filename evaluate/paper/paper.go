@@ -99,7 +99,7 @@ func (r Report) Write(dir string) error {
 		Report   Report
 		Sections []renderedSection
 		Totals   []claimSet
-	}{r, sections, r.totals()}
+	}{r, sections, r.claimsByKind()}
 	if err := t.Execute(&b, data); err != nil {
 		return err
 	}

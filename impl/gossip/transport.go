@@ -28,7 +28,7 @@ type transport struct {
 	wg        sync.WaitGroup
 
 	mu   sync.Mutex
-	open map[net.Conn]bool // dialed connections; nil after the shutdown
+	open map[net.Conn]bool // dialed connections that are still open; nil after the shutdown
 }
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
@@ -164,7 +164,7 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 }
 
 // dialedConn is a connection that Shutdown closes. Otherwise a call that waits for an unresponsive
-// member, such as serf.Join, would continue until memberlist's TCPTimeout, and delay Close.
+// member, such as serf.Join, would continue until memberlist's TCPTimeout, and delay Pool.Close.
 type dialedConn struct {
 	net.Conn
 	transport *transport

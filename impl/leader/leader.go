@@ -124,7 +124,7 @@ func (d *Duties) table() []duty {
 // Begin prepares a leadership term. The server calls it once the previous Run has returned and all entries of earlier
 // terms have been applied, and before it serves requests as the leader.
 func (d *Duties) Begin() {
-	d.leases.begin()
+	d.leases.reset()
 	d.orphanedUpload = d.restoreStatus().Upload.ID
 }
 

@@ -14,8 +14,8 @@ const (
 	recordsPerLimit  = 8           // how many times the elapsed time is recorded per time limit
 )
 
-// criticalServices removes services without an agent whose checks are critical for too long. The
-// limit is part of a check's definition in the catalog. (Agents remove their own services.)
+// criticalServices removes services with a check that has been critical for longer than the limit in its
+// definition in the catalog. It is meant for services without an agent: agents remove their own.
 //
 // The leader measures the time with its own clock from when it first saw the critical state, and
 // records the elapsed time after every eighth of the limit. The next leader continues from there.
@@ -53,10 +53,10 @@ func (s *criticalServices) remove(ctx context.Context) (done bool) {
 	if len(updates) == 0 {
 		return true
 	}
-	for _, n := range updates {
-		if n.Over {
-			s.Logger.Info("deregistering a service whose check was critical for too long", "node", n.Node, "check",
-				n.CheckID, "critical", n.CriticalTime.Lasted)
+	for _, u := range updates {
+		if u.Over {
+			s.Logger.Info("deregistering a service whose check was critical for too long", "node", u.Node, "check",
+				u.CheckID, "critical", u.CriticalTime.Lasted)
 		}
 	}
 	if err := s.commit(ctx, fsm.CriticalTimeType, api.CriticalTimeRequest{Notes: updates}); err != nil {
@@ -97,7 +97,7 @@ func (c criticalChecks) updates(all []api.HealthCheck, now time.Time) []api.Crit
 
 // markRecorded stores recorded updates, with the time to which they apply.
 func (c criticalChecks) markRecorded(updates []api.CriticalTimeNote, at time.Time) {
-	for _, n := range updates {
-		c[checkKey{n.Node, n.CheckID}] = observation{n.CriticalTime, at}
+	for _, u := range updates {
+		c[checkKey{u.Node, u.CheckID}] = observation{u.CriticalTime, at}
 	}
 }

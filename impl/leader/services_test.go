@@ -18,9 +18,9 @@ func TestCriticalTimeContinuesAfterNewLeader(t *testing.T) {
 	updatesAfter := func(after time.Duration) string {
 		var text []string
 		updates := checks.updates([]api.HealthCheck{c}, start.Add(after))
-		for _, n := range updates {
-			text = append(text, fmt.Sprint(n.CriticalTime.Since, " ", n.CriticalTime.Lasted, " ", n.Over))
-			c.CriticalTime = n.CriticalTime
+		for _, u := range updates {
+			text = append(text, fmt.Sprint(u.CriticalTime.Since, " ", u.CriticalTime.Lasted, " ", u.Over))
+			c.CriticalTime = u.CriticalTime
 		}
 		checks.markRecorded(updates, start.Add(after))
 		return strings.Join(text, ", ")

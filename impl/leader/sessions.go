@@ -23,7 +23,7 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 	graceIndex := d.graceIndex()
 	all = slices.DeleteFunc(all, func(s api.Session) bool { return s.CreateIndex < graceIndex })
 	for _, id := range d.leases.expired(all, time.Now()) {
-		if !d.leases.end(id, time.Now()) {
+		if !d.leases.beginDestroy(id, time.Now()) {
 			continue
 		}
 		d.Logger.Info("session TTL expired", "session", id)
@@ -33,7 +33,7 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 				d.Logger.Warn("could not destroy an expired session", "session", id, "error", err)
 			}
 			if fault.Of(err) != fault.Unknown {
-				d.leases.restore(id, time.Now())
+				d.leases.abortDestroy(id, time.Now())
 			}
 			return false
 		}
@@ -41,8 +41,8 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 	return true
 }
 
-// RenewSession restarts the TTL of a session and returns the session, nil if it has ended. If the session's
-// destruction is being committed, RenewSession returns fault.Unknown.
+// RenewSession restarts the TTL of a session and returns the session, or nil if it has ended. If the session has
+// expired and its destruction is pending, RenewSession returns a fault.Unknown error.
 func (d *Duties) RenewSession(id string) (*api.Session, error) {
 	find := func() (*api.Session, error) { return session.Find(d.State.Read(), id) }
 	return d.leases.renew(strings.ToLower(id), find, time.Now())
@@ -67,7 +67,7 @@ func lease(s api.Session) time.Duration {
 }
 
 // renew restarts the lease of a session that find reads from the state. It calls find under the lock, since due
-// and the state must be read together: while a session's destruction is being committed, its due time is zero;
+// and the state must be read together: while an expired session is being destroyed, its due time is zero;
 // afterwards the state lacks the session.
 func (l *leases) renew(id string, find func() (*api.Session, error), now time.Time) (*api.Session, error) {
 	l.mu.Lock()
@@ -85,9 +85,9 @@ func (l *leases) renew(id string, find func() (*api.Session, error), now time.Ti
 	return s, nil
 }
 
-// end reports whether the lease of a session is still expired; it may have been renewed while other sessions
-// were being destroyed. If end returns true, the session can no longer be renewed.
-func (l *leases) end(id string, now time.Time) bool {
+// beginDestroy blocks renewals of a session if its lease is still expired, and reports whether it is. The lease may
+// have been renewed while other sessions were being destroyed.
+func (l *leases) beginDestroy(id string, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.due[id].After(now) {
@@ -97,8 +97,8 @@ func (l *leases) end(id string, now time.Time) bool {
 	return true
 }
 
-// restore makes a session renewable again after its destruction failed to commit.
-func (l *leases) restore(id string, now time.Time) {
+// abortDestroy makes a session renewable again after its destruction failed to commit.
+func (l *leases) abortDestroy(id string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.due[id] = now
@@ -110,9 +110,9 @@ func (l *leases) count() int {
 	return len(l.due)
 }
 
-// begin discards the leases of an earlier term. By then, the destructions that were pending in that term have
+// reset discards the leases of an earlier term. By then, the destructions that were pending in that term have
 // been applied, or never will be.
-func (l *leases) begin() {
+func (l *leases) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.due = map[string]time.Time{}

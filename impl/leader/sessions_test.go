@@ -15,17 +15,17 @@ func TestSessionCanBeRenewedAfterFailedDestroy(t *testing.T) {
 		return found != nil && err == nil
 	}
 	now := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
-	l.begin()
+	l.reset()
 	renewed(now)
 	now = now.Add(20 * time.Second)
-	if !l.end("x", now) || renewed(now) {
-		t.Error("on an expired lease, end() = false or a later renew() succeeded; want true and a refusal")
+	if !l.beginDestroy("x", now) || renewed(now) {
+		t.Error("on an expired lease, beginDestroy() = false or a later renew() succeeded; want true and an error")
 	}
-	l.restore("x", now)
+	l.abortDestroy("x", now)
 	if due := l.expired([]api.Session{s}, now); len(due) != 1 {
-		t.Errorf("expired() after restore() = %q, want the session, so that its destruction is retried", due)
+		t.Errorf("expired() after abortDestroy() = %q, want the session, so that its destruction is retried", due)
 	}
-	if !renewed(now) || l.end("x", now) {
-		t.Error("after restore(), renew() failed or a later end() = true; want success and false")
+	if !renewed(now) || l.beginDestroy("x", now) {
+		t.Error("after abortDestroy(), renew() failed or a later beginDestroy() = true; want success and false")
 	}
 }

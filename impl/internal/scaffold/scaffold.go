@@ -46,7 +46,7 @@ type Options struct {
 	Datacenter string
 	Agents     []Agent  // if empty, one server on this machine
 	Kubernetes bool     // generate files for Kubernetes; Agents must be empty; ConfigDir and DataDir are ignored
-	ConfigDir  string   // where an agent's directory will be on its machine; empty: its working directory
+	ConfigDir  string   // where an agent's directory will be on its machine; empty: the agent's working directory
 	DataDir    string   // data directory on each agent's machine
 	DNSNames   []string // additional names for the agents' certificates
 }

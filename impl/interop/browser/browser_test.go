@@ -53,7 +53,7 @@ type tab struct {
 	mu        sync.Mutex
 	errors    []string
 	requests  []string
-	tolerated []string // substrings of console errors that the test expects
+	tolerated []string // substrings of console messages that do not fail the test
 }
 
 func chromium(t *testing.T) string {
@@ -91,7 +91,7 @@ func newTab(t *testing.T, prefix string) *tab {
 	if err := chromedp.Listen(ctx, b.record); err != nil {
 		t.Fatal(err)
 	}
-	b.check(chromedp.Call(ctx, network.Enable, network.EnableParams{}))
+	b.must(chromedp.Call(ctx, network.Enable, network.EnableParams{}))
 	t.Cleanup(func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -129,8 +129,8 @@ func (b *tab) record(event any) {
 	}
 }
 
-// check fails the test if a call returned an error, and discards its value.
-func (b *tab) check(_ any, err error) {
+// must fails the test if a call returned an error, and discards its value.
+func (b *tab) must(_ any, err error) {
 	b.t.Helper()
 	if err != nil {
 		b.t.Fatal(err)
@@ -141,7 +141,7 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, timeout)
 	defer cancel()
-	b.check(nil, chromedp.Do(ctx, steps...))
+	b.must(nil, chromedp.Do(ctx, steps...))
 }
 
 // evaluate returns the value of a JavaScript expression after the page has been drawn.
@@ -183,6 +183,6 @@ func (b *tab) await(selector string, texts ...string) {
 // element that an update moves.
 func (b *tab) press(selector, keys string) {
 	b.t.Helper()
-	b.check(chromedp.Run(b.ctx, chromedp.Evaluate[bool](fmt.Sprintf("document.querySelector(%q).focus(), true", selector))))
+	b.must(chromedp.Run(b.ctx, chromedp.Evaluate[bool](fmt.Sprintf("document.querySelector(%q).focus(), true", selector))))
 	b.do(chromedp.KeyEvent(keys))
 }

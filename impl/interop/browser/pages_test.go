@@ -20,15 +20,15 @@ import (
 //go:embed testdata/audit.js
 var auditScript string
 
-// audit checks the accessibility of the page at three widths, one of them with the dark colour scheme.
-func (b *tab) audit(name string) {
+// auditAccessibility checks the page at three widths, one of them with the dark colour scheme.
+func (b *tab) auditAccessibility(name string) {
 	b.t.Helper()
 	for _, screen := range []struct {
 		width  int64
 		scheme string
 	}{{360, "light"}, {768, "dark"}, {1280, "light"}} {
 		b.do(chromedp.EmulateViewport(screen.width, 480))
-		b.check(chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+		b.must(chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: screen.scheme}},
 		}))
 		for _, violation := range evaluate[[]string](b, auditScript) {
@@ -36,12 +36,12 @@ func (b *tab) audit(name string) {
 		}
 		if flag.Lookup("test.artifacts").Value.String() == "true" {
 			png, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
-			b.check(png, err)
-			b.check(nil, os.WriteFile(filepath.Join(b.t.ArtifactDir(), fmt.Sprintf("%s-%d.png", name, screen.width)), png, 0o644))
+			b.must(png, err)
+			b.must(nil, os.WriteFile(filepath.Join(b.t.ArtifactDir(), fmt.Sprintf("%s-%d.png", name, screen.width)), png, 0o644))
 		}
 	}
 	tree, err := chromedp.Call(b.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
-	b.check(tree, err)
+	b.must(tree, err)
 	roles := []string{"link", "button", "textbox", "searchbox", "combobox", "heading", "image",
 		"columnheader", "navigation"}
 	for _, n := range tree.Nodes {
@@ -90,7 +90,7 @@ func (a *agent) checkPages(b *tab, pages []pageCase) {
 	for _, s := range pages {
 		b.do(a.page(s.path))
 		b.await("main", s.texts...)
-		b.audit(s.name)
+		b.auditAccessibility(s.name)
 	}
 }
 

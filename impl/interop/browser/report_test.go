@@ -22,8 +22,8 @@ func open(t *testing.T, file string) *tab {
 	return b
 }
 
-// artifact runs a test of package report, and returns the path of the report.html that it writes.
-func artifact(t *testing.T, test string) (file string) {
+// reportFromTest runs a test of package report, and returns the path of the report.html that it writes.
+func reportFromTest(t *testing.T, test string) (file string) {
 	t.Helper()
 	dir := t.TempDir()
 	if out, err := goCommand("test", "./scenarios/report", "-run", "^"+test+"$", "-artifacts", "-outputdir", dir); err != nil {
@@ -166,7 +166,7 @@ func checkTimeline(b *tab) {
 	s := evaluate[shown](b, "({ found: report.filter.found, all: report.run.ops.length })")
 	if s.Found == 0 || s.Found > 30 || s.All < 5000 || !strings.Contains(b.text("#matches"),
 		fmt.Sprintf("%d of", s.Found)) {
-		t.Errorf("search matched %d of %d operations and shows %q, want 1 to 30 of at least 5000",
+		t.Errorf("search matched %d of %d operations and shows %q, want 1 to 30 of at least 5000, and that count shown",
 			s.Found, s.All, b.text("#matches"))
 	}
 	evaluate[bool](b, "(() => { const s = document.getElementById('search'); s.value = ''; return s.dispatchEvent(new "+
@@ -212,7 +212,7 @@ func TestThemesAndPrinting(t *testing.T) {
 // TestReportOfACrash checks that the report shows the output of the process, and that a click on the
 // finding scrolls to the end of the trace.
 func TestReportOfACrash(t *testing.T) {
-	b := open(t, artifact(t, "TestReportFromTheTraceOfACrash"))
+	b := open(t, reportFromTest(t, "TestReportFromTheTraceOfACrash"))
 	if got := b.text("#outcome"); got != "the run died" {
 		t.Errorf("outcome = %q, want the run died", got)
 	}
@@ -254,7 +254,7 @@ func TestPageOfAHarnessRun(t *testing.T) {
 
 // TestReportOfALongRun opens the report of a ten-minute run with 30,000 operations, and logs its drawing time.
 func TestReportOfALongRun(t *testing.T) {
-	b := open(t, artifact(t, "TestPageOfALongRun"))
+	b := open(t, reportFromTest(t, "TestPageOfALongRun"))
 	b.do(chromedp.Click(chromedp.CSS("[data-finding]")))
 	b.await("#details", "an old value")
 	b.do(chromedp.KeyEvent("0"))

@@ -13,8 +13,8 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// TestProblemsPageUpdatesLive keeps the problems page open while an HTTP check, a TTL check and a node fail
-// and recover.
+// TestProblemsPageUpdatesLive keeps the problems page open while an HTTP check, a TTL check and a node
+// become unhealthy and recover.
 func TestProblemsPageUpdatesLive(t *testing.T) {
 	var broken atomic.Bool
 	billing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -70,7 +70,7 @@ func TestUpdateKeepsScrollFocusAndSelection(t *testing.T) {
 	}
 }
 
-func TestStreamClosesAndResumes(t *testing.T) {
+func TestLiveUpdatesStopAndResume(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig)
 	b := newTab(t, a.url)
 	b.tolerated = []string{"net::ERR_"}
@@ -103,7 +103,7 @@ func TestConflictOnSaving(t *testing.T) {
 	a.call("PUT", "/v1/kv/config/web?flags=42", "workers = 8")
 	b.press(".primary", kb.Enter)
 	b.await("main", "Not saved", "Your version", "Stored version", "workers = 8")
-	b.audit("conflict")
+	b.auditAccessibility("conflict")
 	b.press(".primary", kb.Enter)
 	b.await("main", "flags", "42", "debug = true")
 	if got, want := a.call("GET", "/v1/kv/config/web?raw", ""), "\r\nworkers = 4\r\ndebug = true"; got != want {
@@ -115,7 +115,7 @@ func TestWithoutJavaScript(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig)
 	a.create("/v1/session/create", `{"Name": "scheduler"}`)
 	b := newTab(t, a.url)
-	b.check(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
+	b.must(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
 	b.do(a.page(""))
 	b.await("#freshness", "as of", "UTC")
 	b.press("#search", "sched"+kb.Enter)
@@ -134,7 +134,7 @@ func TestDatacenters(t *testing.T) {
 	b := newTab(t, a.url)
 	b.do(a.page("services"))
 	b.press(".menu summary", kb.Enter)
-	b.audit("datacenters")
+	b.auditAccessibility("datacenters")
 	b.press(".menu a:last-child", kb.Enter)
 	b.await(".menu summary", "dc2")
 	b.await("#freshness", "live")
