@@ -58,6 +58,9 @@ func diskError() Kind {
 			}
 		}),
 		describe: func(s Injection, loc location) string {
+			if s.File != "" {
+				return fmt.Sprintf("syncs of %s on %s fail with probability %.3f", s.File, loc.target, s.Rate)
+			}
 			return fmt.Sprintf("syncs of %s fail with probability %.3f", loc.target, s.Rate)
 		},
 		check:     func(c *checker) { c.probability("rate", c.fault.Rate) },
