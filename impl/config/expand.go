@@ -15,8 +15,8 @@ import (
 
 // Expand replaces address templates by the machine's current addresses, resolves the host names of
 // recursors, and validates the result. A template may expand to several list items. If the name of a
-// recursor does not resolve, the recursor is skipped with a warning: other hosts may need this agent to
-// resolve names, so it must start regardless. Invalid settings in c.WAN also cause only warnings.
+// recursor does not resolve, the recursor is skipped with a warning: the agent must start regardless,
+// since other hosts may depend on its DNS server. For invalid settings in c.WAN, see expandWAN.
 func (c *Config) Expand() error {
 	var errs []error
 	for _, a := range c.addresses() {

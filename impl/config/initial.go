@@ -15,7 +15,7 @@ type InitialTokens struct {
 	DNS    string
 }
 
-// AnyNode names the token that agents share if their nodes are not known in advance.
+// AnyNode is the key in InitialTokens.Agents of a token for all nodes, for when their names are not known in advance.
 const AnyNode = "*"
 
 func initialTokenSettings() []setting {

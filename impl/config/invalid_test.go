@@ -14,7 +14,7 @@ type invalidCase struct {
 	want string
 }
 
-func (tt invalidCase) check(t *testing.T) {
+func (tt invalidCase) run(t *testing.T) {
 	t.Run(tt.name, func(t *testing.T) {
 		args := tt.args
 		if tt.args[0] == "-config-file" {
@@ -80,7 +80,7 @@ func TestInvalidSettings(t *testing.T) {
 		{"short reconnect_timeout", []string{"-data-dir", "/d", "-hcl", `reconnect_timeout = "7h"`},
 			"reconnect_timeout: 7h0m0s is less than 8h0m0s"},
 	} {
-		tt.check(t)
+		tt.run(t)
 	}
 }
 
@@ -110,11 +110,11 @@ func TestInvalidValues(t *testing.T) {
 		{"cloud auto-join in a flag", []string{"-server", "-data-dir", "/d", "-retry-join",
 			"provider=gce"}, `flag -retry-join: "provider=gce": the library`},
 	} {
-		tt.check(t)
+		tt.run(t)
 	}
 }
 
-func TestErrorsNameFileAndLine(t *testing.T) {
+func TestInvalidFiles(t *testing.T) {
 	for _, tt := range []invalidCase{
 		{"a check with an unknown key",
 			[]string{"-config-file", tempFile(t, "x.hcl", "server = true\ncheck {\n  name = \"a\"\n  htp = \"b\"\n}")},
@@ -164,7 +164,7 @@ func TestErrorsNameFileAndLine(t *testing.T) {
 			`x.json: line 1: start_join: "provider=k8s label_selector=x": the library`},
 		{"invalid JSON", []string{"-config-file", tempFile(t, "x.json", "{\n\n,}")}, "x.json: line 3"},
 	} {
-		tt.check(t)
+		tt.run(t)
 	}
 }
 

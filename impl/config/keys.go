@@ -89,7 +89,7 @@ func hasWildcard(object string) bool {
 	return pattern != ""
 }
 
-// applyUnsupportedKey reports whether name is a Consul key that is not a Tribune setting, and applies its
+// applyUnsupportedKey reports whether name matches a row of unsupportedKeys, and applies that row's
 // treatment. A value such as false, 0 or "" causes neither an error nor a warning.
 func (c *Config) applyUnsupportedKey(name string, value any) (known bool, err error) {
 	k, pattern := findUnsupportedKey(name)
@@ -110,9 +110,9 @@ func (c *Config) applyUnsupportedKey(name string, value any) (known bool, err er
 	return pattern != "", nil
 }
 
-// refuseCloud returns an error if a list item requests cloud auto-join, which Consul detects by
+// rejectCloudAutoJoin returns an error if a list item requests cloud auto-join, which Consul detects by
 // "provider=" (Consul documentation: Cloud auto-join).
-func refuseCloud(items ...string) error {
+func rejectCloudAutoJoin(items ...string) error {
 	for _, item := range items {
 		if strings.Contains(item, "provider=") {
 			return fmt.Errorf("%q: the library for cloud auto-join, github.com/hashicorp/go-discover, is not included: "+
@@ -122,13 +122,13 @@ func refuseCloud(items ...string) error {
 	return nil
 }
 
-// isDisabled reports whether a value is empty, zero, false or a disabled port.
+// isDisabled reports whether a value is empty, zero, false or -1 (a disabled port).
 func isDisabled(value any) bool {
 	return value == nil || slices.Contains([]string{"", "false", "0", "-1", "0s", "[]", "map[]"}, fmt.Sprint(value))
 }
 
-// unsupportedFlags maps Consul's flags that Tribune does not have to their keys. Flags that end in "="
-// take a value.
+// unsupportedFlags maps Consul's flags that Tribune does not have to their keys. An appended "=" marks
+// a flag that takes a value.
 func unsupportedFlags() map[string]string {
 	return map[string]string{
 		"grpc-port=": "ports.grpc", "grpc-tls-port=": "ports.grpc_tls",
@@ -149,8 +149,8 @@ func defineUnsupportedFlags(fs *flag.FlagSet, l *commandLine) {
 			})
 			return nil
 		}
-		if value, ok := strings.CutSuffix(name, "="); ok {
-			fs.Func(value, "", set)
+		if flagName, takesValue := strings.CutSuffix(name, "="); takesValue {
+			fs.Func(flagName, "", set)
 		} else {
 			fs.BoolFunc(name, "", set)
 		}

@@ -276,7 +276,7 @@ func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 		if err := assign(s.target(&scratch), text); err != nil {
 			return err
 		}
-		if err := refuseCloud(scratch.Join.Retry...); err != nil {
+		if err := rejectCloudAutoJoin(scratch.Join.Retry...); err != nil {
 			return err
 		}
 		apply := func(c *Config) error {

@@ -151,7 +151,7 @@ func (m *merger) mergeObject(prefix string, path []string, tree map[string]any) 
 				numJoins := len(m.config.Join.Retry)
 				err := assignValue(s.target(m.config), value)
 				if err == nil {
-					err = refuseCloud(m.config.Join.Retry[numJoins:]...)
+					err = rejectCloudAutoJoin(m.config.Join.Retry[numJoins:]...)
 				}
 				if err != nil {
 					m.fail(keyPath, fmt.Errorf("%s: %w", name, redact(name, err)))

@@ -75,7 +75,7 @@ func (c *Config) expandWAN() {
 	var targets []string
 	for _, item := range w.Join.Retry {
 		words, err := expand("retry_join_wan", item)
-		if err = errors.Join(err, refuseCloud(item)); err != nil {
+		if err = errors.Join(err, rejectCloudAutoJoin(item)); err != nil {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("retry_join_wan: skipping an entry: %v", err))
 			continue
 		}

@@ -99,7 +99,7 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 		tx, tokenWatch := s.fsm.Store().Read(), store.WatchSet{}
 		if aclstate.BySecret(tx, tokenWatch, secret) != nil {
 			p, err := storedPrincipal(aclstate.Resolve(tx, ws, s.acl.env, secret))
-			p.awaited = tx
+			p.tokenState = tx
 			return p, err
 		}
 		_ = s.fsm.Store().Wait(ctx, tokenWatch) // fails only when ctx ends, which ends the loop

@@ -62,9 +62,9 @@ type principal struct {
 	stored  *aclstate.Token  // in this server's state
 	fetched *api.ACLIdentity // from the primary datacenter
 	recheck time.Time        // when to resolve the token again even if the state is unchanged; zero means never
-	// awaited is set if the request waited for the token to be replicated: it is the state that has the token. The
+	// tokenState is the state in which the token appeared, if the request waited for its replication. The
 	// request must continue with that state: an earlier one may lack the token's policies and roles.
-	awaited *store.Txn
+	tokenState *store.Txn
 }
 
 // errUnknownHere means that this server does not know the token of a stale read. The read is then forwarded
@@ -91,7 +91,7 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 		}
 	}
 	if err == nil {
-		err = c.endpoint.allowed(cmp.Or(c.awaited, tx), c)
+		err = c.endpoint.allowed(cmp.Or(c.tokenState, tx), c)
 	}
 	// A deposed leader may not know a new token or policy, so it confirms its leadership before it denies a
 	// write or declares a token unknown.
@@ -131,7 +131,8 @@ func storedPrincipal(token *aclstate.Token, rights *acl.Authorizer) (principal, 
 	return p, nil
 }
 
-// Authorize returns the rights of a secret for a request that this server's agent handles itself.
+// Authorize returns the rights of a secret for a request that this server's agent handles itself. During
+// an outage, the down policy decides.
 func (s *Server) Authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
 	rights, err := s.resolveAnywhere(ctx, secret)
 	if aclcache.IsOutage(err) && ctx.Err() == nil {
@@ -141,7 +142,8 @@ func (s *Server) Authorize(ctx context.Context, secret string) (*acl.Authorizer,
 }
 
 // resolveAnywhere resolves a secret whether or not this server leads. It treats the server's state as
-// a cache, and asks the leader if the state lacks the token or is older than the TTL.
+// a cache: when the state lacks the token or is older than the TTL, it asks the leader. During an outage, a
+// down policy that extends the cache keeps the rights from an older state.
 func (s *Server) resolveAnywhere(ctx context.Context, secret string) (*acl.Authorizer, error) {
 	fresh := s.age() <= s.config.ACL.TTL
 	local, err := s.resolve(ctx, s.fsm.Store().Read(), nil, secret)

@@ -140,7 +140,7 @@ func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 				go addNode("awaited")
 				if _, err = read(w, api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}); err != nil ||
 					time.Since(start) > 10*time.Second {
-					w.Errorf("blocking read returned %v after the entry was added, with error %v; want success within 10s",
+					w.Errorf("blocking read of the new entry returned after %v with error %v, want success within 10s",
 						time.Since(start), err)
 				}
 				time.Sleep(10 * time.Second)

@@ -39,7 +39,7 @@ const (
 // Leave removes the server from the raft group if possible, and announces to the other agents that
 // it leaves permanently. Close must follow.
 //
-// A leader first hands over its leadership; if that fails, it removes itself. Any other server is
+// A leader with peers first transfers its leadership; if that fails, it removes itself. A follower is
 // removed by the leader, which sees it leave.
 func (s *Server) Leave(ctx context.Context) error {
 	present, servers, err := s.inGroup()
@@ -74,8 +74,8 @@ func (s *Server) inGroup() (present bool, servers int, err error) {
 	return present, len(group), err
 }
 
-// awaitRemoval waits until the leader has removed this server from the raft group, or removalTimeout
-// has passed. The server takes part in raft meanwhile.
+// awaitRemoval waits until the leader has removed this server from the raft group, for at most
+// removalTimeout. The server takes part in raft meanwhile.
 func (s *Server) awaitRemoval(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()

@@ -54,8 +54,8 @@ func (l *leadership) currentEpoch() int {
 	return l.epoch
 }
 
-// forfeit gives up leadership, unless epoch has already ended. It calls f before the change
-// becomes visible.
+// forfeit gives up leadership, and calls f before the change becomes visible. It does nothing
+// if epoch has ended or its leadership was already given up.
 func (l *leadership) forfeit(epoch int, f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -131,8 +131,8 @@ const (
 	barrierRetryInterval = 100 * time.Millisecond
 )
 
-// establish waits until the leader has applied all entries committed before its term, and returns
-// false if it no longer leads.
+// establish waits until the leader has applied all entries committed before its term, and then begins
+// the leadership term. It returns false if ctx ends first, or the leadership was given up.
 func (s *Server) establish(ctx context.Context) bool {
 	for {
 		term := s.Raft().Status().Term

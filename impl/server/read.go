@@ -154,7 +154,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		if err := s.authorize(ctx, c, tx, ws); err != nil {
 			return err
 		}
-		tx = cmp.Or(c.awaited, tx)
+		tx = cmp.Or(c.tokenState, tx)
 		if previous != nil && previous.Version() != c.rights.Version() {
 			blocks = false // the client may now see more or less at the same index
 		}

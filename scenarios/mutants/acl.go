@@ -57,8 +57,8 @@ func aclMutants() []Mutant {
 		mutant("token-without-new-policy", "acl-slow-replica.yaml", "",
 			"a request that has waited for the replication of its token reads the policies from before the wait", overlay.Patch{
 				File: "tribune/impl/server/read.go",
-				Old:  "cmp.Or(c.awaited, tx)",
-				New:  "cmp.Or(tx, c.awaited)",
+				Old:  "cmp.Or(c.tokenState, tx)",
+				New:  "cmp.Or(tx, c.tokenState)",
 			}),
 		mutant("revocation-missed-while-cut-off", "acl-primary-cut-off.yaml", "",
 			"a secondary datacenter never deletes the tokens that were revoked while the primary was cut off", overlay.Patch{

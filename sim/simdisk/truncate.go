@@ -12,7 +12,7 @@ import (
 // truncation is a reduction of a file's length that a power failure may undo.
 type truncation struct {
 	sector int64  // first sector that the truncation changed
-	tail   *inode // the file before the truncation, with only the sectors from there on
+	tail   *inode // the file before the truncation, without the pages below that sector
 }
 
 // maxTruncations is the number of truncations of a file that a power failure may undo. Earlier ones count as written

@@ -19,7 +19,7 @@ type ack struct {
 
 // pendingAcks holds acknowledgements in flight that the sender is not waiting for. The connection processes them
 // lazily, the next time it is used, with their original arrival times. So most acknowledgements need no event in
-// the world's event queue. Once they become urgent (conn.urgent), wakeUp is scheduled for the next arrival.
+// the world's event queue. Once the sender does wait (conn.awaitsAck), wakeUp is scheduled for the next arrival.
 type pendingAcks struct {
 	inFlight []ack
 	serial   uint64 // serial of the latest acknowledgement handled
@@ -56,7 +56,7 @@ func (c *conn) acknowledge() {
 	a.at = n.sched.Now() + d.delay
 	// A duplicate acknowledgement or one with SACK blocks may signal a loss or a window update, so it cannot be
 	// processed lazily: it needs an event at its arrival.
-	if duplicate || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.urgent() {
+	if duplicate || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.awaitsAck() {
 		p, a := p, a // copies, so that only this branch allocates
 		n.sched.After(d.delay, func() {
 			n.mu.Lock()
@@ -81,9 +81,9 @@ func (c *conn) acknowledge() {
 	}
 }
 
-// urgent reports whether the next acknowledgement may have an immediate effect: more data can be sent or
+// awaitsAck reports whether the next acknowledgement may have an immediate effect: more data can be sent or
 // written, loss recovery can proceed, or the stream can end.
-func (c *conn) urgent() bool {
+func (c *conn) awaitsAck() bool {
 	o := &c.out
 	return o.fin || c.writable.Awaited() || o.una < o.recover || uint64(len(o.data)) > o.nxt-o.una
 }
@@ -112,10 +112,10 @@ func (c *conn) processAcks() {
 	}
 }
 
-// scheduleAckEvent schedules an event for the next pending acknowledgement if it is urgent.
+// scheduleAckEvent schedules an event for the next pending acknowledgement if the sender awaits it.
 func (c *conn) scheduleAckEvent() {
 	acks := &c.out.acks
-	if acks.wakeUp != nil || len(acks.inFlight) == 0 || !c.urgent() || c.state == removed {
+	if acks.wakeUp != nil || len(acks.inFlight) == 0 || !c.awaitsAck() || c.state == removed {
 		return
 	}
 	first := acks.inFlight[0].at
@@ -203,7 +203,8 @@ func (t *rtt) measure(sample time.Duration) {
 	t.srtt += (sample - t.srtt) / 8
 }
 
-// timeout returns the retransmission timeout. As in Linux, minRTO bounds the deviation term, not the sum.
+// timeout returns the retransmission timeout before backoff. As in Linux, minRTO bounds
+// the deviation term, not the sum.
 func (o *sender) timeout() time.Duration {
 	if o.rtt.srtt == 0 {
 		return initialRTO
@@ -211,8 +212,9 @@ func (o *sender) timeout() time.Duration {
 	return o.rtt.srtt + max(minRTO, 4*o.rtt.rttvar)
 }
 
-// offerWindow sends a window update if the last advertised window was small and most of the buffer is free again.
-func (c *conn) offerWindow() {
+// maybeSendWindowUpdate sends a window update if the last advertised window was small and most of the buffer is
+// free again.
+func (c *conn) maybeSendWindowUpdate() {
 	if size := c.receiveBuffer(); c.state == established && c.in.offered < uint64(size/2) && c.in.size < size/4 {
 		c.acknowledge()
 	}

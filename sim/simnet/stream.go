@@ -51,7 +51,7 @@ func (s *stream) tryRead(b []byte, peek bool) (int, <-chan struct{}, error) {
 		return c.in.peek(b), nil, nil
 	case c.in.size > 0:
 		n := c.in.read(b)
-		c.offerWindow()
+		c.maybeSendWindowUpdate()
 		return n, nil, nil
 	case c.in.finReceived:
 		return 0, nil, io.EOF

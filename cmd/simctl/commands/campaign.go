@@ -89,7 +89,7 @@ func scenarioSubject(file, mutant string) ([]string, error) {
 	return []string{binary, "campaign", "-mutant=" + mutant, "--", file}, err
 }
 
-// testSubject returns the command that runs exactly one test or subtest of a test binary.
+// testSubject returns the command that runs the named test or subtest of a test binary.
 func testSubject(binary, test string) ([]string, error) {
 	if filepath.Base(binary) == binary {
 		binary = "./" + binary // not a program in PATH

@@ -15,18 +15,18 @@ import (
 
 // serveCampaign runs cases of a scenario for the campaign that has started this process. The mutant, if any, is
 // already compiled into this binary; its name only labels the campaign and the suggested commands.
-func serveCampaign(ctx context.Context, from spec.Scenario, mutant string) error {
+func serveCampaign(ctx context.Context, scenario spec.Scenario, mutant string) error {
 	build, err := launch.Identity("")
 	if err != nil {
 		return err
 	}
-	name := from.Name
+	name := scenario.Name
 	if mutant != "" {
 		name += "-" + mutant
 	}
 	return worker.Search[spec.Scenario]{
-		Name: name, Build: build, Input: string(format.Write(from, "")),
-		Subject: search.Subject{From: from},
+		Name: name, Build: build, Input: string(format.Write(scenario, "")),
+		Subject: search.Subject{From: scenario},
 		Format:  format.Write,
 		Parse:   parseCampaignCase,
 		Shrink:  shrinkCampaignCase,
