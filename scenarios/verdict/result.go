@@ -209,7 +209,7 @@ func (f Figures) Text() string {
 		fmt.Fprintf(&b, "Memory at the end, without buffers: %v\n", f.Memory)
 	}
 	if f.Unreplayed != "" {
-		fmt.Fprintf(&b, "The committed log was not replayed: %s\n", f.Unreplayed)
+		fmt.Fprintf(&b, "A check that needs the committed log was skipped: %s\n", f.Unreplayed)
 	}
 	return b.String()
 }
