@@ -243,7 +243,8 @@ func TestAnomaliesAreContradictions(t *testing.T) {
 func TestFocusEndsAtContradiction(t *testing.T) {
 	var h []op
 	for i := range time.Duration(2000) {
-		h = append(h, put(1, fmt.Sprint(i), 20*i, 20*i+5), read(2, fmt.Sprint(i), 0, 20*i+6, 20*i+7))
+		value := fmt.Sprint(int64(i))
+		h = append(h, put(1, value, 20*i, 20*i+5), read(2, value, 0, 20*i+6, 20*i+7))
 	}
 	h = append(h, read(3, "1500", 0, 38000, 38001), read(3, "1500", 0, 39000, 39001))
 	r := linearizability.Check(assignIDs(h), linearizability.DefaultBudget)

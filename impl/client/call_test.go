@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net"
 	"testing"
 	"time"
 
@@ -11,12 +12,25 @@ import (
 	"tribune/impl/rpc"
 )
 
+// closedPorts returns n different loopback addresses whose listeners have been closed.
+func closedPorts(t *testing.T, n int) (addresses []string) {
+	for range n {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = l.Close() }()
+		addresses = append(addresses, l.Addr().String())
+	}
+	return addresses
+}
+
 // TestCancelledRequestIsNotServerFailure sends requests to addresses on which no server listens.
 func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 	registry := metrics.New()
 	k := &Client{rpc: rpc.NewClient(), requests: registry.Counter("requests", "", nil),
 		failed: registry.Counter("failed", "", nil)}
-	k.servers.set([]string{"127.0.0.1:1", "127.0.0.1:2"})
+	k.servers.set(closedPorts(t, 2))
 	cancelled, cancelNow := context.WithCancel(t.Context())
 	cancelNow()
 	expired, cancel := context.WithDeadline(t.Context(), time.Now())
