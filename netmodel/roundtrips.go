@@ -35,9 +35,9 @@ type RoundTrips struct {
 func Measured(name string) (*RoundTrips, error) {
 	switch name {
 	case "planetlab":
-		return readSquare(name, planetLab, time.Millisecond)
+		return readSquareMatrix(name, planetLab, time.Millisecond)
 	case "seattle":
-		return readSquare(name, seattle, time.Second)
+		return readSquareMatrix(name, seattle, time.Second)
 	case "aws", "gcp":
 		m, err := Named("geo:" + name)
 		if err != nil {
@@ -48,7 +48,7 @@ func Measured(name string) (*RoundTrips, error) {
 	return nil, fmt.Errorf("unknown measured network %q; choose from planetlab, seattle, aws and gcp", name)
 }
 
-// roundTrips returns the average times between regions.
+// roundTrips returns the average round-trip times between regions.
 func (m *Matrix) roundTrips(name string) *RoundTrips {
 	r := &RoundTrips{Called: name}
 	for _, from := range m.regions {
@@ -62,8 +62,8 @@ func (m *Matrix) roundTrips(name string) *RoundTrips {
 	return r
 }
 
-// readSquare reads a compressed matrix of numbers with one line per host.
-func readSquare(name string, compressed []byte, unit time.Duration) (*RoundTrips, error) {
+// readSquareMatrix reads a compressed matrix of numbers with one line per host.
+func readSquareMatrix(name string, compressed []byte, unit time.Duration) (*RoundTrips, error) {
 	z, err := gzip.NewReader(bytes.NewReader(compressed))
 	if err != nil {
 		return nil, fmt.Errorf("matrix %s: %w", name, err)

@@ -50,10 +50,10 @@ var page string
 type renderedSection struct {
 	Section
 	Images []template.HTML // the SVG of each figure, indexed like Figures
-	Sets   []claimSet
+	Sets   []claimSet      // the claims, grouped by kind
 }
 
-// Write writes the report into a folder: index.html, an SVG file for each figure and a CSV file for
+// Write writes the report into a directory: index.html, an SVG file for each figure and a CSV file for
 // each table and for the claims of each section.
 func (r Report) Write(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -63,7 +63,8 @@ func TestReport(t *testing.T) {
 				},
 			},
 			Tables: []paper.Table{{
-				Name: "times", Title: "Times", Head: []string{"of", "s"}, Rows: [][]string{{"a", "1,5"}}, Note: "Lower is better.",
+				Name: "times", Title: "Times", Head: []string{"name", "s"}, Rows: [][]string{{"a", "1,5"}},
+				Note: "Lower is better.",
 			}},
 		}},
 	}
@@ -75,7 +76,7 @@ func TestReport(t *testing.T) {
 		"index.html": {"Fast &amp; slow", "<b>faster</b>", "a &lt; b", "Lower is better.", `id="speed"`, "compare a b"},
 		"lines.svg":  {"</svg>", "Liberation Sans,Arial,"},
 		"ratios.svg": {">write<", ">0.5<", ">5<"},
-		"times.csv":  {"of,s\na,\"1,5\"\n"},
+		"times.csv":  {"name,s\na,\"1,5\"\n"},
 	} {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
@@ -97,13 +98,13 @@ func TestKindsAreCountedSeparately(t *testing.T) {
 		{Name: "a", Claims: []paper.Claim{claim(paper.Goal, 1), claim(paper.Publication, 2)}},
 		{Name: "b", Claims: []paper.Claim{claim(paper.Goal, 1)}},
 	}}
-	var printed strings.Builder
-	if err := r.PrintClaims(&printed); err != nil {
+	var out strings.Builder
+	if err := r.PrintClaims(&out); err != nil {
 		t.Fatal(err)
 	}
 	want := "Published results:  0 of 1 hold, 0 explained\nGoals of Tribune:   2 of 2 hold, 0 explained\n"
-	if !strings.HasSuffix(printed.String(), want) {
-		t.Errorf("PrintClaims wrote\n%s\nwant it to end with\n%s", &printed, want)
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("PrintClaims wrote\n%s\nwant it to end with\n%s", &out, want)
 	}
 	dir := t.TempDir()
 	if err := r.Write(dir); err != nil {

@@ -70,8 +70,8 @@ func (s *sysLog) Write(line []byte) (int, error) {
 	return n, errors.Join(err, s.send(message))
 }
 
-// send sends a message to syslog. After an error other than a timeout it reconnects and tries again,
-// since a restarted daemon has a new socket.
+// send sends a message to syslog, unless sending is paused. After an error other than a timeout it reconnects and
+// retries once, since a restarted daemon has a new socket.
 func (s *sysLog) send(message string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,7 @@ func securityCommands() map[string]command {
 		"keygen":  keygenCommand(),
 		"keyring": keyringCommand(),
 		"tls": {usage: group, synopsis: "Creates CAs and certificates",
-			about: "Creates a certificate authority, and certificates for agents and commands."},
+			about: "Creates a certificate authority, and certificates for agents and the CLI."},
 		"tls ca":          {usage: group, synopsis: "Helpers for CAs", about: "Creates a certificate authority."},
 		"tls cert":        {usage: group, synopsis: "Helpers for certificates", about: "Creates certificates."},
 		"tls ca create":   caCreateCommand(),
@@ -60,7 +60,7 @@ func caCreateCommand() command {
 			var o pki.CAOptions
 			days := f.Int("days", 1825, "`NUMBER` of days for which the CA is valid")
 			domain := f.String("domain", "consul", "`DOMAIN` of the cluster")
-			constrained := f.Bool("name-constraint", false, "let the CA sign only for the domain and localhost")
+			nameConstraint := f.Bool("name-constraint", false, "limit DNS names to the domain and localhost")
 			f.StringVar(&o.CommonName, "common-name", "", "`NAME` of the CA; default: a unique one")
 			dnsNamesFlag(f, &o.PermittedDomains, "additional-name-constraint", "another `DOMAIN` for -name-constraint")
 			return func(args []string) error {
@@ -74,7 +74,7 @@ func caCreateCommand() command {
 				if err := pki.CheckName(*domain); err != nil {
 					return fmt.Errorf("-domain: %w", err)
 				}
-				if *constrained {
+				if *nameConstraint {
 					o.PermittedDomains = append(o.PermittedDomains, strings.Trim(*domain, "."), "localhost")
 				} else if len(o.PermittedDomains) > 0 {
 					return errors.New("-additional-name-constraint needs -name-constraint")
@@ -116,7 +116,7 @@ func certCreateCommand() command {
 			f.BoolVar(&k.forCLI, "cli", false, "create a certificate for a caller of the HTTPS API")
 			f.StringVar(&k.datacenter, "dc", "dc1", "`NAME` of the datacenter")
 			f.StringVar(&k.domain, "domain", "consul", "`DOMAIN` of the cluster")
-			f.StringVar(&k.node, "node", "", "`NAME` of the server, which adds NAME.server.DC.DOMAIN")
+			f.StringVar(&k.node, "node", "", "`NAME` of the server; adds the DNS name NAME.server.DC.DOMAIN")
 			f.StringVar(&k.caFile, "ca", "", "`FILE` with the CA's certificate; default: DOMAIN-agent-ca.pem")
 			f.StringVar(&k.keyFile, "key", "", "`FILE` with the CA's key; default: DOMAIN-agent-ca-key.pem")
 			f.IntVar(&k.days, "days", 365, "`NUMBER` of days for which the certificate is valid, at most as long as the CA")

@@ -1,4 +1,4 @@
-// Package election holds pure models of how long a raft group is without a leader after
+// Package election holds mathematical models of how long a raft group is without a leader after
 // the leader's crash. Times are in units of the minimum election timeout T. U(a, b) is a time
 // that is uniformly distributed between a and b.
 package election
@@ -46,7 +46,7 @@ func heartbeatAge(r *rand.Rand) float64 {
 // SplitRate returns the probability of a split vote in Ongaro's model (dissertation, chapter 9):
 // available is the number of live servers in a group of n, and a message takes latency.
 func SplitRate(n, available int, latency float64) float64 {
-	needed := available - n/2 // other candidates within the latency that split the vote
+	needed := available - n/2 // the vote splits if this many other servers time out within latency of the first
 	sum := 0.0
 	for k := needed; k <= available; k++ {
 		sum += binomial(available, k) * math.Pow(latency, float64(k)) * math.Pow(1-latency, float64(available-k))

@@ -12,8 +12,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Likelihood estimates how likely the failure of a run was over time. It overwrites o.End and o.Fails. binary is
-// the executable for the runs, or "" for the current one. If the run does not fail, the error is ErrPasses.
+// Likelihood estimates, for several moments of a failing run, the probability that a future from that moment fails
+// in the same way. It overwrites o.End and o.Fails. binary is the executable for the runs, or "" for the current one.
+// If the run does not fail, the error is ErrPasses.
 func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64,
 	o likelihood.Options) (likelihood.Curve, error) {
 	s.Seed = seed

@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// lateWrite has a check that fails: with a short lock-delay, a lock holder still writes to the protected resource
-// after its session was destroyed.
+// lateWrite can violate the check "exclusive": with a short lock-delay, a lock holder still writes to the protected
+// resource after its session was destroyed.
 const lateWrite = `
 topology: {servers: 3, clients: 2}
 workload: {rate: 10, contenders: 2, lock_delay: 1s}
@@ -118,9 +118,9 @@ func TestShrinkingStopsWhenItsContextEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	interrupted, cancel := context.WithCancel(t.Context())
+	cancelledCtx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, _, err := (search.Shrinking{}).Shrink(interrupted, *s); !errors.Is(err, context.Canceled) ||
+	if _, _, err := (search.Shrinking{}).Shrink(cancelledCtx, *s); !errors.Is(err, context.Canceled) ||
 		errors.Is(err, search.ErrPasses) {
 		t.Errorf("Shrink() with a cancelled context = %v, want context.Canceled", err)
 	}

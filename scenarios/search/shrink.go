@@ -20,7 +20,7 @@ import (
 // ErrPasses is returned by Shrink and Likelihood for a run that does not fail.
 var ErrPasses = errors.New("nothing fails in this run")
 
-// ErrStopped means that shrinking stopped before it found the smallest scenario.
+// ErrStopped means that shrinking stopped early, so a smaller failing scenario may exist.
 var ErrStopped = errors.New("the scenario may not be minimal")
 
 // Shrinking configures the search for a smaller scenario.
@@ -34,7 +34,7 @@ type Shrinking struct {
 // Shrink makes a scenario smaller as long as its run with its seed still fails in the same way. It returns the
 // smallest scenario with the result of its run. After the first run, it stops early with ErrStopped and the smallest
 // scenario so far if the context ends, if three quarters of the time until its deadline have passed, or if a run cannot
-// be started. If the context is cancelled, the result has only the signature of the failure.
+// be executed. If the context is cancelled after the first run, the result may have only the signature of the failure.
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
 	s.Storm = false
@@ -161,7 +161,7 @@ func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Resu
 }
 
 // fails reports whether a scenario fails with a signature that overlaps wanted. The run ends early if its progress
-// already shows that. An error means that the run could not start.
+// already shows that. It reports false if ctx ends. An error means that the run could not be executed.
 func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) (bool, error) {
 	runCtx, stop := context.WithCancel(ctx)
 	defer stop()

@@ -49,7 +49,7 @@ func newFuzzers(s *shared) Workload {
 		shared: s, nodes: s.addGroup(fuzzersGroup),
 		generator: apimodel.NewGenerator(s.World.Stream("fuzzers"), apimodel.Features{
 			ACLs:      scenario.HasACLs(),
-			Autopilot: scenario.Workload.Groups[spec.Restorers] == 0, // restoring consul.snap changes its settings
+			Autopilot: scenario.Workload.Groups[spec.Restorers] == 0, // restoring consul.snap reconfigures autopilot
 		}),
 	}
 }
@@ -58,8 +58,8 @@ func newFuzzers(s *shared) Workload {
 func (w *fuzzers) Start() []*sim.Node {
 	for _, n := range w.nodes {
 		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) {
-			defer f.running.Wait()
-			f.running.Go(func() { f.repeat(ctx, watchEvery, f.watch) })
+			defer f.wg.Wait()
+			f.wg.Go(func() { f.repeat(ctx, watchEvery, f.watch) })
 			f.repeat(ctx, fuzzEvery, f.burst)
 		})
 	}
@@ -103,17 +103,17 @@ type fuzzer struct {
 	*client
 	group     *fuzzers
 	transport http.RoundTripper
-	running   sync.WaitGroup
+	wg        sync.WaitGroup
 	inFlight  int // unfinished requests started by burst
 }
 
-// burst sends a request, or several at once so that they race. It does not wait for the responses, so that a
-// paused leader also receives requests that began after its successor's writes.
+// burst sends a request, or several at once so that they race, while fewer than maxInFlight are in flight. It does
+// not wait for the responses, so that a paused leader also receives requests that began after its successor's writes.
 func (f *fuzzer) burst(ctx context.Context) {
 	for n := []int{1, 1, 1, maxInFlight}[f.rng.IntN(4)]; n > 0 && f.inFlight < maxInFlight; n-- {
 		r := f.group.generator.Next()
 		f.inFlight++
-		f.running.Go(func() {
+		f.wg.Go(func() {
 			f.send(ctx, r)
 			f.inFlight--
 		})
@@ -140,7 +140,8 @@ func (f *fuzzer) send(ctx context.Context, r apimodel.Request) apimodel.Op {
 		o.Status, o.Body, o.Index, o.Abandoned = 0, []byte(err.Error()), 0, ctx.Err() != nil
 	}
 	o.Return = f.World.Now()
-	f.World.Recordf(trace.Op, f.name, o.Agent, "request of %v returns %d at index %d: %.200q", o.Call, o.Status, o.Index, o.Body)
+	f.World.Recordf(trace.Op, f.name, o.Agent, "request sent at %v returns %d at index %d: %.200q",
+		o.Call, o.Status, o.Index, o.Body)
 	f.group.generator.Learn(o)
 	f.group.ops = append(f.group.ops, o)
 	return o

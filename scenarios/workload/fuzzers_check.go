@@ -84,7 +84,7 @@ func (w *fuzzers) violate(v apimodel.Violation) {
 func (w *fuzzers) log() ([]apimodel.Entry, error) {
 	entries, commits := w.monitor.Entries(), w.monitor.Commits()
 	if entries == nil {
-		return nil, errors.New("an entry was compacted before it was observed")
+		return nil, errors.New("a committed entry was never observed, perhaps because it was compacted first")
 	}
 	log := make([]apimodel.Entry, len(entries))
 	for i, e := range entries {
