@@ -109,8 +109,8 @@ func findCase(req runRequest) (Case, error) {
 	return Case{}, fmt.Errorf("no case %q of study %q", req.Case, req.Study)
 }
 
-// watchdogTimeout is the longest real time for which virtual time may stand still. On a busy machine, collecting
-// the garbage of a large pool takes more than the default of a minute.
+// watchdogTimeout is the longest real time for which virtual time may stand still. On a busy machine, garbage
+// collection in a run with a large gossip pool takes more than the default of a minute.
 const watchdogTimeout = 10 * time.Minute
 
 // spawn executes one run in a child process.
@@ -151,8 +151,8 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 	for i, s := range studies {
 		results[i] = &Results{Quick: o.Quick, cases: map[string][]Series{}}
 		for _, c := range s.Cases(o.Quick) {
-			all, jobs := plan(s, c, o)
-			results[i].cases[c.Name] = all
+			slots, jobs := plan(s, c, o)
+			results[i].cases[c.Name] = slots
 			if len(jobs) == 0 {
 				continue
 			}
@@ -179,23 +179,25 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 }
 
 // plan returns the slots for the measurements of a case, one per seed, and the runs that are still needed.
-func plan(s Study, c Case, o Options) (all []Series, jobs []*job) {
+func plan(s Study, c Case, o Options) (slots []Series, jobs []*job) {
 	seeds := o.Seeds
 	if len(seeds) == 0 {
 		for k := range c.Seeds {
 			seeds = append(seeds, uint64(k)+1)
 		}
 	}
-	all = make([]Series, len(seeds))
+	slots = make([]Series, len(seeds))
 	for k, seed := range seeds {
 		run := runRequest{s.Name, c.Name, o.Quick, seed}
 		if o.Journal != nil && o.Journal.finished[run] != nil {
-			all[k] = o.Journal.finished[run]
+			slots[k] = o.Journal.finished[run]
 			continue
 		}
-		jobs = append(jobs, &job{runRequest: run, large: c.Memory > 0, expected: cmp.Or(c.Usual, time.Second), result: &all[k]})
+		jobs = append(jobs, &job{
+			runRequest: run, large: c.Memory > 0, expected: cmp.Or(c.Usual, time.Second), result: &slots[k],
+		})
 	}
-	return all, jobs
+	return slots, jobs
 }
 
 // Named returns the studies with the given names, in any letter case; "all", or no name, selects all.

@@ -88,17 +88,17 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 		serfs, tribune = append(serfs, serfEstimator{a}), append(tribune, b)
 	}
 	seed := w.Stream("probes").Uint64()
-	scores := func(all []estimator) (fractions []float64) {
+	scores := func(estimators []estimator) (fractions []float64) {
 		r, elapsed := sim.Stream(seed, "probes"), time.Duration(0)
 		for _, minute := range wanMinutes() {
 			for ; elapsed.Minutes() < minute; elapsed += wanProbeInterval {
-				t.probe(r, all)
+				t.probe(r, estimators)
 			}
 			fractions = append(fractions, p.score(func(i int) int {
 				return nearest(i/serversPerDatacenter, func(dc int) float64 {
 					var rtts []float64
-					for _, other := range all[dc*serversPerDatacenter:][:serversPerDatacenter] {
-						rtts = append(rtts, all[i].Coordinate().DistanceTo(other.Coordinate()).Seconds())
+					for _, other := range estimators[dc*serversPerDatacenter:][:serversPerDatacenter] {
+						rtts = append(rtts, estimators[i].Coordinate().DistanceTo(other.Coordinate()).Seconds())
 					}
 					slices.Sort(rtts)
 					return rtts[serversPerDatacenter/2]
@@ -158,7 +158,8 @@ func (f *federation) await(servers []*server.Server) (float64, error) {
 }
 
 // convergence joins datacenters, partitions one and heals the partition, and measures how long the WAN pool takes to
-// agree. The series "picked" is the fraction of servers that list the nearest other datacenter first after the join.
+// agree. The series "picked" is the fraction of servers that list the nearest other datacenter first, 10 s after
+// the pool has first agreed.
 func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 	p, f := randomPlacement(w, rtt), &federation{world: w}
 	for i := range datacenters * serversPerDatacenter {

@@ -33,7 +33,7 @@ func reportWAN(r *Results) paper.Section {
 		Name: "wan-convergence", Title: "Time until the WAN pool agrees", Head: []string{"event", "median", "longest"},
 	}
 	for _, event := range []struct{ series, text string }{
-		{"join", "one server of each other datacenter joins the first, until all servers see each other"},
+		{"join", "the datacenters join one WAN pool, until all servers see each other"},
 		{"cut", "a datacenter is cut off, until the others see it as failed"},
 		{"heal", "it reconnects, until all servers see each other as alive"},
 	} {
@@ -47,7 +47,8 @@ func reportWAN(r *Results) paper.Section {
 		Findings: []string{
 			fmt.Sprintf("After an hour, Tribune's coordinates identify the nearest datacenter on %.0f %% of the servers, "+
 				"and serf's on %.0f %%. After a minute it is %.0f %% and %.0f %%. Servers therefore order datacenters by "+
-				"the round-trip times of their own probes, which is right on %.0f %% of them after ten seconds.",
+				"the round-trip times of their own probes, which identify the nearest one on %.0f %% of the servers "+
+				"ten seconds after the WAN pool agrees.",
 				tribune[end], serf[end], tribune[0], serf[0], stat.Mean(accuracy, nil)),
 			fmt.Sprintf("The median time for the WAN pool to agree is %s after a join, %s after a datacenter is cut "+
 				"off, and %s after it reconnects. Request forwarding does not wait for the pool to notice the last two.",

@@ -23,7 +23,7 @@ func drawPlot(p *plot.Plot, c draw.Canvas) {
 	c.FillText(style, vg.Point{X: c.Min.X + height - style.FontExtents().Descent, Y: data.Center().Y}, label)
 }
 
-// steps returns the factors of a power of ten that give round values for ticks.
+// steps returns the numbers by which a power of ten is multiplied to give a round tick interval.
 func steps() []float64 { return []float64{1, 2, 5, 10} }
 
 // maxIntervals is the largest number of tick intervals that the data of a linear axis may span. Extending the axis

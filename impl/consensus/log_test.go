@@ -130,8 +130,8 @@ func genChange(t *rapid.T, model modelLog, fill byte) change {
 	return change{func(*guard) error { return nil }, model}
 }
 
-// interrupt makes the disk fail everything but reads from a random operation on. In most cases it does nothing
-// and returns nil.
+// interrupt makes all disk operations except reads fail after a random number of operations. In most cases
+// it does nothing and returns nil.
 func interrupt(t *rapid.T, disk *simdisk.Disk) (heal func()) {
 	if rapid.IntRange(0, 3).Draw(t, "interrupted") > 0 {
 		return nil
@@ -144,9 +144,8 @@ func interrupt(t *rapid.T, disk *simdisk.Disk) (heal func()) {
 	}})
 }
 
-// TestInterruptedLogEqualsModel compares a log with a slice. Any operation may be interrupted by a
-// disk that fails everything but reads from some point on. After that the process or the machine
-// restarts.
+// TestInterruptedLogEqualsModel compares a log with a slice. Any change may be interrupted by a
+// disk failure (see interrupt). After that the process or the machine restarts.
 func TestInterruptedLogEqualsModel(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		rapid.Check(t, func(t *rapid.T) {
@@ -167,7 +166,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 					model = c.next
 				}
 				if heal != nil || rapid.IntRange(0, 4).Draw(t, "restart") == 0 {
-					_ = g.Close() // may fail on a disk that refuses writes
+					_ = g.Close() // may fail on a disk whose writes fail
 					if heal != nil {
 						heal()
 					}

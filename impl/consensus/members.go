@@ -19,7 +19,7 @@ type Server struct {
 // Group is the raft group, as one of its servers sees and changes it.
 type Group struct{ node *Node }
 
-// Bootstrap gives a server without state its first group. Several servers of the group may be given
+// Bootstrap gives a server without state its initial configuration. Several servers of the group may be given
 // the same one. All servers become voters; their Voter field is ignored.
 func (g Group) Bootstrap(servers []Server) error {
 	var c raft.Configuration
@@ -130,4 +130,5 @@ func (g Group) TransferTo(id, address string) error {
 }
 
 // Contact returns the time since this server last had contact with a leader, granted a vote or stepped down.
+// If none of these has happened since it started, the result is the largest Duration.
 func (n *Node) Contact() time.Duration { return time.Since(n.raft.LastContact()) }

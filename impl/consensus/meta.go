@@ -45,7 +45,7 @@ func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.file = path.Join(dir, metaFile)
-	// The file name may not be durable: the process may have ended because its sync failed.
+	// The file's directory entry may not be durable: the previous process may have ended because a sync failed.
 	if err := system.SyncDir(dir); err != nil {
 		return types.PersistentState{}, err
 	}
@@ -95,19 +95,19 @@ func (m *metaStore) recoverTail(dir string) error {
 	if !tail.SealTime.IsZero() {
 		return nil
 	}
-	found, err := repair(path.Join(dir, segment.FileName(*tail)))
+	contents, err := repair(path.Join(dir, segment.FileName(*tail)))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // the process ended while it created the segment
+		return nil // the previous process ended while it created the segment
 	}
 	if err != nil {
 		return err
 	}
-	if found.index == 0 {
+	if contents.index == 0 {
 		return nil
 	}
 	tail.SealTime = time.Now()
-	tail.IndexStart = found.index
-	tail.MaxIndex = tail.BaseIndex + found.entries - 1
+	tail.IndexStart = contents.index
+	tail.MaxIndex = tail.BaseIndex + contents.entries - 1
 	s.Segments = append(s.Segments, types.SegmentInfo{
 		ID: s.NextSegmentID, BaseIndex: tail.MaxIndex + 1, MinIndex: tail.MaxIndex + 1,
 		SizeLimit: tail.SizeLimit, Codec: tail.Codec, CreateTime: time.Now(),
@@ -125,14 +125,14 @@ func decodeMeta(b []byte) (meta, error) {
 	if crc32.Checksum(b[bodyStart:], castagnoli()) != sum {
 		return meta{}, errors.New("checksum mismatch")
 	}
-	var found meta
-	if err := json.Unmarshal(b[bodyStart:], &found); err != nil {
+	var decoded meta
+	if err := json.Unmarshal(b[bodyStart:], &decoded); err != nil {
 		return meta{}, err
 	}
-	if found.Stable == nil {
-		found.Stable = map[string][]byte{}
+	if decoded.Stable == nil {
+		decoded.Stable = map[string][]byte{}
 	}
-	return found, nil
+	return decoded, nil
 }
 
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }

@@ -10,7 +10,7 @@ import (
 
 // receivedSnapshot is a snapshot sent by a leader to this server. A snapshot delayed by the network may
 // arrive after the leader has abandoned it and sent a newer one. raft 1.8 would install the old one anyway
-// and lose every later entry, acknowledged ones included. The paper has the server keep its newer state
+// and lose every later entry, acknowledged ones included. In the Raft paper, the server keeps those entries
 // (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, section 7).
 type receivedSnapshot struct {
 	io.Reader
@@ -18,8 +18,8 @@ type receivedSnapshot struct {
 	index, term uint64
 }
 
-// errAlreadyCovered refuses to install a snapshot that this server already covers. The leader is notified that the
-// installation succeeded: the response to an earlier attempt may have been lost, and the leader would
+// errAlreadyCovered aborts the installation of a snapshot whose entries this server already has. The leader is told
+// that the installation succeeded: the response to an earlier attempt may have been lost, and the leader would
 // otherwise retry forever.
 var errAlreadyCovered = errors.New("this server already has the entries in the snapshot")
 

@@ -9,11 +9,11 @@ import (
 )
 
 // Text decodes a text file: UTF-8 or UTF-16, with or without a byte order mark, and with any line
-// endings. It replaces no-break spaces, as copied from web pages, by plain ones. Invalid text is an
-// error with its line number.
+// endings. It replaces no-break spaces, as copied from web pages, by plain ones, and removes zero-width
+// spaces. Invalid UTF-8 or a NUL character is an error with its line number.
 func Text(file []byte) (string, error) {
-	// A file that cannot be decoded, or UTF-16 with an odd length, is left for the loop below, which
-	// names the offending line.
+	// A file that cannot be decoded, or whose length is odd and so cannot be UTF-16, is treated as UTF-8.
+	// The loop below names the first invalid line.
 	if decoded, err := text.Decode(file); err == nil && len(file)%2 == 0 {
 		file = decoded
 	}

@@ -44,11 +44,11 @@ func eachField(value, defaults reflect.Value, f func(key string, v, defaults ref
 		return
 	}
 	for field, v := range value.Fields() {
-		key, inline, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+		key, option, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		def := defaults.FieldByName(field.Name)
 		switch {
 		case !field.IsExported():
-		case inline == "inline":
+		case option == "inline":
 			eachField(v, def, f)
 		case !reflect.DeepEqual(v.Interface(), def.Interface()):
 			f(key, v, def)
@@ -67,8 +67,8 @@ func sortedKeys(m reflect.Value) []reflect.Value {
 func flowStyle(v, defaults reflect.Value) string {
 	if d, ok := v.Interface().(Duration); ok {
 		text := d.String()
-		for _, zero := range []string{"m0s", "h0m"} {
-			if strings.HasSuffix(text, zero) {
+		for _, suffix := range []string{"m0s", "h0m"} {
+			if strings.HasSuffix(text, suffix) {
 				text = text[:len(text)-2]
 			}
 		}

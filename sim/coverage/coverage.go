@@ -1,9 +1,9 @@
 // Package coverage reads the coverage counters of runs.
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
-// that dies writes no counters. A [Collector] merges any number of runs into a coverage profile; [Discard] drops their
-// data. Without one of these, the binary prints a warning unless GOCOVERDIR is set. For a search, a [Timeline] reads
-// the counters during a run.
+// that crashes or is killed writes no counters. A [Collector] merges any number of runs into a coverage profile;
+// [Discard] drops their data. Without one of these, the binary prints a warning unless GOCOVERDIR is set. For a search,
+// a [Timeline] reads the counters during a run.
 package coverage
 
 import (
@@ -38,7 +38,7 @@ func (c *Collector) Context(ctx context.Context) context.Context {
 	return launch.WithProcessOptions(ctx, launch.ProcessOptions{Env: []string{"GOCOVERDIR=" + c.dir}})
 }
 
-// counterFiles returns the path of the counter file of each process that has exited.
+// counterFiles returns the paths of the counter files written so far.
 func (c *Collector) counterFiles() ([]string, error) {
 	entries, err := os.ReadDir(c.dir)
 	var files []string

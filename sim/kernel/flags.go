@@ -72,7 +72,7 @@ var (
 	}
 	descriptorFlags = []flag{{"O_CLOEXEC", unix.O_CLOEXEC, simulated}, {"O_NONBLOCK", unix.O_NONBLOCK, simulated}}
 	pipeFlags       = append([]flag{{"O_DIRECT", unix.O_DIRECT, refused}}, descriptorFlags...)
-	socketFlags     = append([]flag{{"SOCK_TYPE_MASK", socketType, simulated}}, descriptorFlags...)
+	socketFlags     = append([]flag{{"SOCK_TYPE_MASK", socketTypeMask, simulated}}, descriptorFlags...)
 
 	pathFlags = []flag{
 		{"AT_EMPTY_PATH", unix.AT_EMPTY_PATH, simulated},

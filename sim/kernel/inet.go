@@ -124,9 +124,9 @@ func (s *inet) sendFrom(b []byte, from netip.Addr, to []byte) (int, syscall.Errn
 	return s.SendFrom(b, from, a)
 }
 
-func (s *inet) receive(b []byte, peek bool) (received, syscall.Errno) {
+func (s *inet) receive(b []byte, peek bool) (receiveResult, syscall.Errno) {
 	m, err := s.ReceiveMessage(b, peek)
-	r := received{size: m.Size, to: m.To}
+	r := receiveResult{size: m.Size, to: m.To}
 	if m.From.IsValid() {
 		r.from = s.encode(m.From)
 	}

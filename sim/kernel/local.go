@@ -54,13 +54,13 @@ func isLocalType(kind uintptr) bool {
 }
 
 func socketpair(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if c.Args[0] != unix.AF_UNIX || !isLocalType(c.Args[1]&socketType) {
+	if c.Args[0] != unix.AF_UNIX || !isLocalType(c.Args[1]&socketTypeMask) {
 		return 0, unix.EOPNOTSUPP
 	}
-	one := &local{process: p, sockType: int32(c.Args[1] & socketType)}
+	one := &local{process: p, sockType: int32(c.Args[1] & socketTypeMask)}
 	other := &local{process: p, sockType: one.sockType, remote: one}
 	one.remote = other
-	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketType
+	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketTypeMask
 	put(c, 3, [2]int32{int32(p.add(one, flags)), int32(p.add(other, flags))})
 	return 0, 0
 }
@@ -267,7 +267,7 @@ func (s *local) atEOF() bool {
 		(s.remote == nil || s.remote.closed || s.remote.writeClosed)
 }
 
-func (s *local) receive(b []byte, peek bool) (r received, _ syscall.Errno) {
+func (s *local) receive(b []byte, peek bool) (r receiveResult, _ syscall.Errno) {
 	if s.sockType == unix.SOCK_STREAM && s.remote == nil {
 		return r, unix.EINVAL
 	}

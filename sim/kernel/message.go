@@ -22,7 +22,7 @@ func sendto(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		func(b []byte) (int, syscall.Errno) { return sock.send(b, to) }))
 }
 
-func (d *descriptor) receiveBlocking(sock socketObject, b []byte, flags uintptr) (r received, err syscall.Errno) {
+func (d *descriptor) receiveBlocking(sock socketObject, b []byte, flags uintptr) (r receiveResult, err syscall.Errno) {
 	err = d.retryBlocking(false, flags&unix.MSG_DONTWAIT != 0, func() (e syscall.Errno) {
 		r, e = sock.receive(b, flags&unix.MSG_PEEK != 0)
 		return e

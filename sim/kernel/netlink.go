@@ -34,8 +34,8 @@ func (n *netlink) read(b []byte) (int, syscall.Errno) {
 	return size, 0
 }
 
-func (n *netlink) receive(b []byte, peek bool) (received, syscall.Errno) {
-	r := received{size: copy(b, n.reply), from: make([]byte, unix.SizeofSockaddrNetlink)}
+func (n *netlink) receive(b []byte, peek bool) (receiveResult, syscall.Errno) {
+	r := receiveResult{size: copy(b, n.reply), from: make([]byte, unix.SizeofSockaddrNetlink)}
 	binary.NativeEndian.PutUint16(r.from, unix.AF_NETLINK)
 	if !peek {
 		n.reply = n.reply[r.size:]

@@ -16,9 +16,9 @@ syscall.Syscall6(...)
 `
 	modules := []string{"example.com/mine", "tribune"}
 	for name, c := range map[string]struct {
-		dump    string
-		through string
-		program []Frame
+		dump       string
+		stdlibFunc string
+		callSites  []Frame
 	}{
 		"a third-party library": {prefix + `os.OpenFile({0xc000012345, 0x4}, 0x0)
 	/go/src/os/file.go:410 +0x3e
@@ -58,9 +58,10 @@ created by example.com/mine_test.start in goroutine 3
 `, "net/http.ListenAndServe", []Frame{{"example.com/mine_test.start", "/home/me/mine/run_test.go:5"}}},
 		"no caller": {prefix, "syscall.Syscall6", nil},
 	} {
-		through, program := callers(c.dump, modules)
-		if through != c.through || !reflect.DeepEqual(program, c.program) {
-			t.Errorf("%s: callers() = %s, %+v; want %s, %+v", name, through, program, c.through, c.program)
+		stdlibFunc, callSites := callers(c.dump, modules)
+		if stdlibFunc != c.stdlibFunc || !reflect.DeepEqual(callSites, c.callSites) {
+			t.Errorf("%s: callers() = %s, %+v; want %s, %+v",
+				name, stdlibFunc, callSites, c.stdlibFunc, c.callSites)
 		}
 	}
 }

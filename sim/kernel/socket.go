@@ -25,20 +25,20 @@ type socketObject interface {
 	localAddr() []byte
 	peer() []byte // nil if not connected
 	send(b, to []byte) (int, syscall.Errno)
-	receive(b []byte, peek bool) (received, syscall.Errno) // peek leaves the data in the queue
-	kind() int32                                           // such as SOCK_STREAM
-	takeError() syscall.Errno                              // the pending error (SO_ERROR)
+	receive(b []byte, peek bool) (receiveResult, syscall.Errno) // peek leaves the data in the queue
+	kind() int32                                                // such as SOCK_STREAM
+	takeError() syscall.Errno                                   // the pending error (SO_ERROR)
 }
 
-// received describes the data that a socket has received.
-type received struct {
+// receiveResult describes the data that a socket has received.
+type receiveResult struct {
 	size int        // bytes received; for a UDP or Unix datagram, its full size even if it was truncated
 	from []byte     // nil: unknown
 	to   netip.Addr // destination address, for UDP only
 }
 
-// socketType masks the type in the argument that also holds a socket's flags.
-const socketType = 0xf
+// socketTypeMask selects the socket type in an argument that also holds flags.
+const socketTypeMask = 0xf
 
 // addressFamily returns the family of a struct sockaddr.
 func addressFamily(address []byte) uint16 { return binary.NativeEndian.Uint16(address) }
@@ -46,8 +46,8 @@ func addressFamily(address []byte) uint16 { return binary.NativeEndian.Uint16(ad
 // socket creates an IP socket, a Unix socket, or a netlink socket for the interfaces of the
 // machine.
 func socket(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	domain, kind, protocol := c.Args[0], c.Args[1]&socketType, c.Args[2]
-	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketType
+	domain, kind, protocol := c.Args[0], c.Args[1]&socketTypeMask, c.Args[2]
+	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketTypeMask
 	internet := domain == unix.AF_INET || domain == unix.AF_INET6
 	switch {
 	case protocol == unix.IPPROTO_MPTCP:

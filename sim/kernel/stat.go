@@ -62,7 +62,7 @@ func statOf(file *simdisk.File) fileStat {
 	case info.IsDir():
 		f.mode |= unix.S_IFDIR
 		f.size, f.space = pageSize, pageSize
-		if a.Inode == 0 { // the root has no name
+		if a.Inode == 0 { // the root has no directory entry, but one link
 			f.extraLinks = 0
 		}
 	case a.Kind == fs.ModeSymlink:
@@ -87,7 +87,7 @@ func (f fileStat) linux() unix.Stat_t {
 	return s
 }
 
-// timespec converts a time. The zero time, of objects without times, becomes 1970.
+// timespec converts a time. The zero time, which objects without timestamps have, becomes the Unix epoch.
 func timespec(t time.Time) unix.Timespec {
 	if t.IsZero() {
 		return unix.Timespec{}

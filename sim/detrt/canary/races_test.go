@@ -34,21 +34,21 @@ func runTrials(t *testing.T, binary, name, schedule string) trialResults {
 func TestSchedulesFindRaces(t *testing.T) {
 	binary := build(t)
 	schedules := []string{"shuffle", "walk", "pct:1", "pct:2", "pct:3", "pct:3:64", "pct:3:1000000"}
-	found, orders := map[string]int{}, map[string]int{}
+	found, interleavings := map[string]int{}, map[string]int{}
 	table := "| bug | " + strings.Join(schedules, " | ") + " |\n|---" + strings.Repeat("|---", len(schedules)) + "|\n"
 	for _, r := range races() {
 		table += "| " + r.description
 		for _, s := range schedules {
 			got := runTrials(t, binary, r.name, s)
 			found[r.name+" "+s] = len(got.Bugs)
-			orders[s] += got.Orders
+			interleavings[s] += got.Orders
 			table += fmt.Sprintf(" | %d", len(got.Bugs))
 		}
 		table += " |\n"
 	}
 	table += "| distinct interleavings, summed over the bugs"
 	for _, s := range schedules {
-		table += fmt.Sprintf(" | %d", orders[s])
+		table += fmt.Sprintf(" | %d", interleavings[s])
 	}
 	t.Logf("trials of 200 that found the bug:\n%s |", table)
 	for _, key := range []string{
@@ -62,10 +62,10 @@ func TestSchedulesFindRaces(t *testing.T) {
 	if n := found["lost-update shuffle"]; n != 0 {
 		t.Errorf("shuffle found lost-update %d times, want 0: it must not preempt goroutines", n)
 	}
-	for _, preempting := range []string{"walk", "pct:3"} {
-		if orders[preempting] <= orders["shuffle"] {
+	for _, s := range []string{"walk", "pct:3"} {
+		if interleavings[s] <= interleavings["shuffle"] {
 			t.Errorf("%s has %d interleavings, want more than the %d of shuffle",
-				preempting, orders[preempting], orders["shuffle"])
+				s, interleavings[s], interleavings["shuffle"])
 		}
 	}
 }
@@ -84,14 +84,14 @@ func TestPreemptionAtEveryPoint(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			changes := 0
+			switches := 0
 			line, _, _ := bytes.Cut(out, []byte("\n"))
 			for i := 1; i < len(line); i++ {
 				if line[i] != line[i-1] {
-					changes++
+					switches++
 				}
 			}
-			if len(line) != 3*pointRepeats || (kind == "shuffle") != (changes == 2) {
+			if len(line) != 3*pointRepeats || (kind == "shuffle") != (switches == 2) {
 				t.Errorf("%s, %s: order = %s, want %d steps, interleaved unless the schedule is shuffle",
 					c.name, kind, line, 3*pointRepeats)
 			}
