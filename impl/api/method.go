@@ -1,6 +1,7 @@
 package api
 
 // The RPC methods that agents call on servers, with their request and response types.
+// Those for ACLs are in acl.go.
 const (
 	MethodRegister              = "Catalog.Register"           // RegisterRequest, WriteResponse
 	MethodDeregister            = "Catalog.Deregister"         // DeregisterRequest, WriteResponse

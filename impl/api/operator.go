@@ -70,12 +70,12 @@ type ServerHealth struct {
 	SerfStatus  string // alive, leaving, left, failed or none
 	Version     string
 	Leader      bool
-	LastContact Duration // time since its last contact with the leader
+	LastContact Duration // time since its last contact with a leader; 0 for the leader, or if it did not respond
 	LastTerm    uint64
 	LastIndex   uint64
 	Healthy     bool
 	Voter       bool
-	StableSince time.Time // when a health request to this leader first saw the current value of Healthy
+	StableSince time.Time // when the reporting server last saw Healthy change, or first computed it
 
 	Meta map[string]string `codec:"Meta" json:"-"` // metadata of the server's node
 }

@@ -78,7 +78,7 @@ func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error)
 	return listResponse(w, resp, err)
 }
 
-// filterBySegment keeps the coordinates of one segment, if the request names one.
+// filterBySegment keeps the coordinates of one network segment, if the request has the parameter segment.
 func filterBySegment(resp api.List[api.NodeCoordinate], r *http.Request) api.List[api.NodeCoordinate] {
 	if q := r.URL.Query(); q.Has("segment") {
 		resp.Items = slices.DeleteFunc(resp.Items, func(c api.NodeCoordinate) bool { return c.Segment != q.Get("segment") })

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Events are the user events that the agent fires and receives.
+// Events is the backend that fires and lists user events.
 type Events interface {
 	EventFire(context.Context, api.EventFireRequest) (api.UserEvent, error)
 	EventList(context.Context, api.EventListRequest) (api.List[api.UserEvent], error)

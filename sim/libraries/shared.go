@@ -33,8 +33,8 @@ func (s *Shared[T]) Value(data []byte) (T, error) {
 	}
 	var value T
 	var err error
-	// Decode out of band: whether this call misses the cache depends on other nodes, and must not affect this
-	// node's random numbers.
+	// Decoding may consume random numbers, such as the hash seed of a new map. Whether this call misses the cache
+	// depends on other nodes, so it must not advance this node's random stream.
 	detrt.OutOfBand(func() { value, err = s.decode(data) })
 	if err == nil {
 		slot.Store(&message[T]{bytes.Clone(data), value})

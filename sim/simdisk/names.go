@@ -23,12 +23,12 @@ func splitPath(name string) []string {
 
 // walk returns the inode of a name, or nil, and the directory that does or would contain it.
 func (t *tree) walk(name string) (parent, found *inode, err error) {
-	all := splitPath(name)
-	if len(all) == 0 {
+	elems := splitPath(name)
+	if len(elems) == 0 {
 		return nil, t.root, nil
 	}
 	parent = t.root
-	for _, p := range all[:len(all)-1] {
+	for _, p := range elems[:len(elems)-1] {
 		if len(p) > maxName {
 			return nil, nil, syscall.ENAMETOOLONG
 		}
@@ -41,13 +41,13 @@ func (t *tree) walk(name string) (parent, found *inode, err error) {
 		}
 		parent = next
 	}
-	if len(all[len(all)-1]) > maxName {
+	if len(elems[len(elems)-1]) > maxName {
 		return nil, nil, syscall.ENAMETOOLONG
 	}
-	return parent, parent.live[all[len(all)-1]], nil
+	return parent, parent.live[elems[len(elems)-1]], nil
 }
 
-// find returns the first name of an inode below a directory.
+// find returns a path of wanted below the directory n, whose own path is dir.
 func (n *inode) find(dir string, wanted *inode) (name string, ok bool) {
 	for _, base := range sortedKeys(n.live) {
 		child := n.live[base]
@@ -299,11 +299,11 @@ func (d *Disk) rename(oldName, newName string, replaceDir bool) error {
 	return nil
 }
 
-// within reports whether a path lies in a directory.
+// within reports whether a path lies below a directory, at any depth.
 func within(name, dir string) bool {
 	prefix := splitPath(dir)
-	all := splitPath(name)
-	return len(all) > len(prefix) && slices.Equal(all[:len(prefix)], prefix)
+	elems := splitPath(name)
+	return len(elems) > len(prefix) && slices.Equal(elems[:len(prefix)], prefix)
 }
 
 // Remove implements host.FS.
@@ -394,7 +394,7 @@ func (d *Disk) syncDir(name string, dir *inode) error {
 	return nil
 }
 
-// lock is a held lock.
+// lock is the handle that Lock returns.
 type lock struct {
 	disk     *Disk
 	epoch    int

@@ -24,7 +24,7 @@ func (d *Disk) Observe(o Observer) {
 	d.observers = append(d.observers, o)
 }
 
-// runObserved runs an operation and calls the observers. The caller must not hold the lock.
+// runObserved runs an operation and calls the observers. The caller must not hold d.mu.
 func (d *Disk) runObserved(o Operation, do func() error) error {
 	d.mu.Lock()
 	observers := d.observers

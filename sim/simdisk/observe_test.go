@@ -93,7 +93,7 @@ func TestObserverDelaysOperation(t *testing.T) {
 	}
 }
 
-func TestLatestSlowApplies(t *testing.T) {
+func TestLatestSlowdownApplies(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
 		defaults := simdisk.Options{Sync: netmodel.Constant(time.Millisecond)}
 		d := simdisk.New("d", loop, discardTrace{}, 1, defaults)
@@ -108,13 +108,13 @@ func TestLatestSlowApplies(t *testing.T) {
 			}
 		}
 		expectSyncTime(time.Millisecond)
-		first := d.Slow(netmodel.Constant(time.Second))
+		endFirst := d.Slow(netmodel.Constant(time.Second))
 		expectSyncTime(time.Second)
-		second := d.Slow(netmodel.Constant(time.Minute))
+		endSecond := d.Slow(netmodel.Constant(time.Minute))
 		expectSyncTime(time.Minute)
-		first()
+		endFirst()
 		expectSyncTime(time.Minute)
-		second()
+		endSecond()
 		expectSyncTime(time.Millisecond)
 	})
 }

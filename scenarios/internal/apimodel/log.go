@@ -68,7 +68,7 @@ type version struct {
 	index                uint64
 	notBefore, committed time.Duration // lower and upper bound on the time of the commit
 
-	outcome                  // the outcome of the client's write; empty for a restore or a write of the leader
+	outcome                  // the outcome of the client's write; empty if the entry matches no request
 	expiredSession string    // the ID of a session that was destroyed without a request of the history
 	noOps          []outcome // the outcomes of the following entries that left the state unchanged
 }
@@ -102,11 +102,11 @@ func (c *checker) replay() error {
 		next := version{index: e.Index, notBefore: last.notBefore, committed: e.Committed}
 		if e.Restored != nil {
 			s.restore(c.versions[c.versionAt(*e.Restored)].state)
-		} else if senders := writes[cmd.identify(kind, &s.inputs)]; len(senders) > 0 {
-			next.outcome = outcome{senders[0].signature, senders[0].request.apply(s)}
-			next.notBefore = firstCall(senders, last.notBefore)
+		} else if requests := writes[cmd.identify(kind, &s.inputs)]; len(requests) > 0 {
+			next.outcome = outcome{requests[0].signature, requests[0].request.apply(s)}
+			next.notBefore = earliestCommit(requests, last.notBefore)
 		} else {
-			next.expiredSession = c.applyLeaderCommand(s, kind, cmd, e, writes)
+			next.expiredSession = c.applyUnmatched(s, kind, cmd, e, writes)
 		}
 		if next.state = s.state; s.changed {
 			c.versions = append(c.versions, next)
@@ -141,7 +141,8 @@ func decode(data []byte, handle *codec.MsgpackHandle) (kind byte, _ *command, _ 
 	return kind, &cmd, nil
 }
 
-// identify returns the signature of the request that a command comes from, and copies the leader's choices to in.
+// identify returns the signature under which to look up the request that a command comes from. It copies the values
+// that the leader chose, such as a new ID, to in.
 func (cmd *command) identify(kind byte, in *inputs) string {
 	in.asOf = cmd.AsOf
 	switch kind {
@@ -195,9 +196,9 @@ func (cmd *command) identifyACL(in *inputs) string {
 	return aclSignature("set", kind, description)
 }
 
-// applyLeaderCommand applies a command that matches no request of the history: one from the leader itself or from a
+// applyUnmatched applies a command that matches no request of the history: one from the leader itself or from a
 // client outside the model, or a batch of coordinates. If the command destroys a session, it returns its ID.
-func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
+func (c *checker) applyUnmatched(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
 	switch kind {
 	case sessionCommand:
 		if cmd.Op == "destroy" {
@@ -227,9 +228,9 @@ func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, 
 	return ""
 }
 
-// firstCall returns the earliest time at which one of the requests can have been committed, and at least notBefore.
-func firstCall(senders []*observation, notBefore time.Duration) time.Duration {
-	possible := slices.DeleteFunc(slices.Clone(senders), func(o *observation) bool {
+// earliestCommit returns the earliest time, not before notBefore, at which one of the requests can have been committed.
+func earliestCommit(requests []*observation, notBefore time.Duration) time.Duration {
+	possible := slices.DeleteFunc(slices.Clone(requests), func(o *observation) bool {
 		return o.definite && o.Return < notBefore
 	})
 	if len(possible) == 0 {

@@ -12,7 +12,7 @@ import (
 
 // An event is the input of a porcupine operation. The state of the porcupine model is an index into checker.versions.
 type event struct {
-	op      *observation // nil: a write of the leader, a restore, or the end of the history
+	op      *observation // nil for the end of the history, and for a log entry that matches no request
 	version int          // if op is nil: the resulting version, or endState
 }
 
