@@ -124,7 +124,7 @@ type unreadableError struct{ error }
 
 func (u unreadableError) Unwrap() error { return u.error }
 
-// finish completes and checks a configuration that has been read.
+// finish completes and validates a configuration that has been read.
 func (c *Config) finish() error {
 	c.complete()
 	if err := c.Validate(); err != nil {
@@ -189,6 +189,7 @@ func (c *Config) Reload() (*Config, error) {
 }
 
 // Files returns a digest of the files at the time of loading, and a digest of the current files.
+// Both are empty if c did not come from Load.
 func (c *Config) Files() (loaded, current string, err error) {
 	if c.currentDigest == nil {
 		return "", "", nil
@@ -343,7 +344,7 @@ func (l *commandLine) listFiles(name string) ([]string, error) {
 // formatOf returns a file's extension in lower case, without the dot.
 func formatOf(name string) string { return strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) }
 
-// read calls fn for every configuration file, and joins all errors.
+// read calls fn for every readable configuration file, and joins all errors.
 func (l *commandLine) read(fn func(name string, text []byte) error) error {
 	var errs []error
 	for _, name := range l.files {

@@ -28,7 +28,7 @@ func (c *Config) merge(name string, data []byte, isJSON bool) error {
 }
 
 // Merge applies the settings in the text of a file, JSON or HCL, to c. The error joins all errors
-// found; valid settings are applied regardless. Merge stops after 100 errors.
+// found. Unless the text cannot be parsed, valid settings are applied regardless. Merge stops after 100 errors.
 func (c *Config) Merge(data []byte, isJSON bool) error {
 	tree, keyLines, err := parse(data, isJSON)
 	if err != nil {
@@ -89,8 +89,8 @@ func parse(data []byte, isJSON bool) (map[string]any, lines, error) {
 	return tree, jsonLines(plain), nil
 }
 
-// convertNumbers replaces each json.Number by an int or float64, in place. Whole numbers become ints even if written
-// as 80.0 or 1e3.
+// convertNumbers replaces each json.Number by an int or float64, in place. Whole numbers that fit become ints,
+// even if written as 80.0 or 1e3.
 func convertNumbers(v any) any {
 	switch v := v.(type) {
 	case json.Number:

@@ -16,7 +16,7 @@ import (
 	"tribune/impl/store"
 )
 
-// syncCatalog syncs the catalog's nodes with the members in gossip. The catalog has a node for every
+// syncCatalog syncs the catalog's nodes with this datacenter's members in gossip. The catalog has a node for every
 // member (but see resolveConflicts), with the check serfHealth for its state, and for every server the service
 // consul. A member that left, that was renamed, or that gossip has removed (but see handleAbsence), is removed
 // from the catalog with its services and checks, unless a current member or a node without an agent has its
@@ -89,7 +89,7 @@ func (d *Duties) warnExcluded(others []api.Member) {
 }
 
 // handleAbsence handles the check serfHealth of a node that gossip does not list. It returns true if the
-// grace period of a restore protects the node, if the node has been removed, or if it is presumed dead and
+// grace period of a restore protects the node, if the node is now deregistered, or if it is presumed dead and
 // its check was already critical.
 func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done bool) {
 	if c.CreateIndex < d.graceIndex() {
@@ -137,8 +137,7 @@ func (d *Duties) readCatalog() (map[string]api.Node, []api.HealthCheck, error) {
 // resolveConflicts decides which members represent their node ID and their name in the catalog. Several
 // members may have one ID: a copied machine, or an agent before and after it was renamed. Names may
 // differ only in case. A live member wins over a dead one. Ties go to the catalog's current holder of the
-// ID, and then to the first in members. So a copy never takes a node from its live holder, and a former name
-// does not return.
+// ID, and then to the first in members. So a copy never takes a node from its live holder.
 func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners, others []api.Member) {
 	rank := func(m api.Member) int {
 		rank := 0
@@ -191,7 +190,8 @@ func (d *Duties) commitRegistration(ctx context.Context, r api.RegisterRequest) 
 	case node == nil:
 	case node.ID != "" && node.ID != r.ID:
 		// This member won the name (see resolveConflicts), so the catalog's node is obsolete. If that node is
-		// dead, leave its removal to Replace, which is safe even if the member's agent registers itself meanwhile.
+		// dead and r.Replace is set, the registration removes it, which is safe even if the member's agent
+		// registers itself meanwhile.
 		if alive || !r.Replace {
 			if err := d.remove(ctx, r.Node); err != nil {
 				return fmt.Errorf("deregister the former node of that name: %w", err)

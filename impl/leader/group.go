@@ -23,7 +23,7 @@ func newGroup(d *Duties) *group { return &group{Duties: d, history: newHistory()
 func (g *group) sync(ctx context.Context) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {
-		return false // leadership is lost
+		return false
 	}
 	settings, err := autopilot.Settings(g.State.Read(), g.Autopilot)
 	if err != nil {
@@ -44,8 +44,8 @@ func (g *group) sync(ctx context.Context) (done bool) {
 			return false
 		}
 	}
-	promoted := g.promote(ctx, time.Duration(settings.ServerStabilizationTime))
-	return promoted && len(plan) == 0 && len(g.failed) < 2
+	allVoters := g.promote(ctx, time.Duration(settings.ServerStabilizationTime))
+	return allVoters && len(plan) == 0 && len(g.failed) < 2
 }
 
 func (g *group) apply(c change) error {
@@ -59,9 +59,9 @@ func (g *group) apply(c change) error {
 	return g.Server.SetServer(c.server)
 }
 
-// admissible reports whether a server may be added, or its address changed. It asks the server for its raft
-// group, and returns false if the request fails or the groups are disjoint. In the latter case the server
-// belongs to another cluster, and would lose its data here.
+// admissible reports whether a server may be added, or its address changed. Unless the server is the leader
+// itself, admissible asks it for its raft group, and returns false if the request fails or the groups are disjoint.
+// In the latter case the server belongs to another cluster, and would lose its data here.
 func (g *group) admissible(ctx context.Context, members []consensus.Server, c change) bool {
 	if c.server.ID == g.RaftID {
 		return true

@@ -49,8 +49,8 @@ type Server interface {
 
 	// GroupOf asks the server at an address for its raft group.
 	GroupOf(ctx context.Context, address string) ([]consensus.Server, error)
-	// CaughtUp reports whether a server has all writes acknowledged before its start. It returns false if
-	// the server does not respond.
+	// CaughtUp reports whether a server has applied all writes that were acknowledged before it started.
+	// It returns false if the server does not respond.
 	CaughtUp(context.Context, consensus.Server) bool
 }
 

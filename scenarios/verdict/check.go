@@ -37,7 +37,7 @@ func (r *Result) Check(c spec.Checks) {
 	if limit := c.Outage.Duration; limit > 0 {
 		longest := outage.Longest(r.attempts(), r.writes(), r.Healed)
 		r.within("outage", longest.To-longest.From, limit,
-			fmt.Sprintf("at most %v in which writes were attempted and none succeeded, from %v on",
+			fmt.Sprintf("longest outage: %v without a successful write, from %v on",
 				longest.To-longest.From, longest.From))
 	}
 	if limit := c.Behind.Duration; limit > 0 {
@@ -71,17 +71,17 @@ func (r *Result) invariants(expected string) {
 func (r *Result) recovery(expected string) {
 	got := spec.Holds
 	var texts []string
-	for _, part := range r.Recovery.Parts() {
-		if !part.Asked {
+	for _, condition := range r.Recovery.Parts() {
+		if !condition.Asked {
 			continue
 		}
-		if part.OK {
-			texts = append(texts, fmt.Sprintf("%s after %v", part.Name, part.After.Round(time.Millisecond)))
+		if condition.OK {
+			texts = append(texts, fmt.Sprintf("%s after %v", condition.Name, condition.After.Round(time.Millisecond)))
 			continue
 		}
 		got = spec.Violated
-		reason := cmp.Or(part.Text, fmt.Sprintf("it took %v", part.After.Round(time.Millisecond)))
-		texts = append(texts, fmt.Sprintf("no %s in time (%s)", part.Name, reason))
+		reason := cmp.Or(condition.Text, fmt.Sprintf("it took %v", condition.After.Round(time.Millisecond)))
+		texts = append(texts, fmt.Sprintf("no %s in time (%s)", condition.Name, reason))
 	}
 	if r.Unread != "" {
 		got = spec.Violated
@@ -90,7 +90,7 @@ func (r *Result) recovery(expected string) {
 	r.verdict("recovery", expected, got, strings.Join(texts, ", "))
 }
 
-// leaks checks that the processes' resources at the end are within the limits of package levels.
+// leaks checks that the processes' resource usage at the end is within the limits that package levels defines.
 func (r *Result) leaks(expected string) {
 	l := r.Figures.Levels
 	var problems, texts []string

@@ -59,9 +59,9 @@ func (p *Process) sourceAddress(c detrt.Call) (from netip.Addr, _ syscall.Errno)
 		case id == ipv6(unix.IPV6_PKTINFO) && len(m.Data) >= unix.SizeofInet6Pktinfo:
 			from = netip.AddrFrom16([16]byte(m.Data)).Unmap()
 		case id == solSocket(unix.SCM_RIGHTS):
-			return from, p.refuseFeature(c, "descriptors in messages (SCM_RIGHTS)")
+			return from, p.unsupportedFeature(c, "descriptors in messages (SCM_RIGHTS)")
 		default:
-			return from, p.refuseFeature(c, fmt.Sprintf("the control message %d of level %d", id.number, id.level))
+			return from, p.unsupportedFeature(c, fmt.Sprintf("the control message %d of level %d", id.number, id.level))
 		}
 	}
 	if from.IsUnspecified() {

@@ -78,7 +78,7 @@ func fchmod(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case err != 0:
 		return 0, err
 	case f == nil:
-		return 0, p.refuseFeature(c, "fchmod for objects that are not on the disk, such as sockets and pipes")
+		return 0, p.unsupportedFeature(c, "fchmod for objects that are not on the disk, such as sockets and pipes")
 	}
 	mode := fileMode(c.Args[1])
 	return 0, p.setAttributes(f, func() { f.SetMode(mode) })
@@ -135,7 +135,7 @@ func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // statfs handles statfs and fstatfs. There is one file system.
 func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	const block, unlimited = 4096, 1 << 40
+	const blockSize, unlimited = 4096, 1 << 40
 	var err syscall.Errno
 	if c.Number == unix.SYS_FSTATFS {
 		_, err = p.find(c, 0)
@@ -147,10 +147,10 @@ func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	capacity, used := p.view.Space()
 	capacity = cmp.Or(capacity, unlimited)
-	free := uint64(max(capacity-used, 0) / block)
+	free := uint64(max(capacity-used, 0) / blockSize)
 	put(c, 1, unix.Statfs_t{
-		Type: unix.EXT4_SUPER_MAGIC, Bsize: block, Frsize: block, Namelen: unix.NAME_MAX,
-		Blocks: uint64(capacity / block), Bfree: free, Bavail: free, Files: 1 << 20, Ffree: 1 << 20,
+		Type: unix.EXT4_SUPER_MAGIC, Bsize: blockSize, Frsize: blockSize, Namelen: unix.NAME_MAX,
+		Blocks: uint64(capacity / blockSize), Bfree: free, Bavail: free, Files: 1 << 20, Ffree: 1 << 20,
 	})
 	return 0, 0
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// readClock returns the time of a clock in nanoseconds.
+// readClock returns the time, in nanoseconds, of the clock whose ID is the call's first argument.
 func (p *Process) readClock(c detrt.Call) (int64, syscall.Errno) {
 	now := time.Now() // called for every clock ID, because the runtime counts clock reads to advance time in busy loops
 	switch id := int32(c.Args[0]); id {
@@ -21,7 +21,7 @@ func (p *Process) readClock(c detrt.Call) (int64, syscall.Errno) {
 	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
 		return 0, 0 // computation takes no time
 	default:
-		return 0, p.refuseFeature(c, fmt.Sprintf("the clock %d", id))
+		return 0, p.unsupportedFeature(c, fmt.Sprintf("the clock %d", id))
 	}
 }
 
@@ -59,7 +59,7 @@ func nanosleep(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 func clockNanosleep(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Args[1]&unix.TIMER_ABSTIME != 0 {
-		return 0, p.refuseFeature(c, "the flag TIMER_ABSTIME")
+		return 0, p.unsupportedFeature(c, "the flag TIMER_ABSTIME")
 	}
 	return 0, sleep(*(*unix.Timespec)(c.Pointer(2)))
 }

@@ -35,7 +35,7 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	var stdio [3]stream
+	var stdio [3]stdioFile
 	for i := range stdio {
 		if i >= len(attr.Files) {
 			continue
@@ -68,11 +68,11 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return uintptr(childPID), 0
 }
 
-// stream is the standard input, output or error of a command: a copy of a descriptor.
-type stream struct{ d *descriptor }
+// stdioFile is the standard input, output or error of a command: a copy of a descriptor.
+type stdioFile struct{ d *descriptor }
 
 // Read implements io.Reader.
-func (s stream) Read(b []byte) (int, error) {
+func (s stdioFile) Read(b []byte) (int, error) {
 	if s.d == nil {
 		return 0, io.EOF
 	}
@@ -87,7 +87,7 @@ func (s stream) Read(b []byte) (int, error) {
 }
 
 // Write implements io.Writer.
-func (s stream) Write(b []byte) (int, error) {
+func (s stdioFile) Write(b []byte) (int, error) {
 	if s.d == nil {
 		return len(b), nil
 	}
@@ -99,7 +99,7 @@ func (s stream) Write(b []byte) (int, error) {
 
 // blocking returns a copy of the descriptor in blocking mode, because the process may have changed
 // the mode.
-func (s stream) blocking() *descriptor {
+func (s stdioFile) blocking() *descriptor {
 	d := *s.d.description
 	d.flags &^= unix.O_NONBLOCK
 	return &descriptor{description: &d}
@@ -118,7 +118,7 @@ func (p *Process) hasChildren() bool {
 func wait4(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	childPID := int(int32(c.Args[0]))
 	if childPID <= 0 && p.hasChildren() {
-		return 0, p.refuseFeature(c, "wait4 without the ID of a specific child process")
+		return 0, p.unsupportedFeature(c, "wait4 without the ID of a specific child process")
 	}
 	cmd := p.commands[childPID]
 	if cmd == nil {

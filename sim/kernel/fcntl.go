@@ -41,7 +41,7 @@ func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		}
 		return uintptr(e.size), err
 	}
-	return p.refuse(c)
+	return p.unsupportedCall(c)
 }
 
 // setFlags changes the flags that can change after open. Linux ignores the others.
@@ -50,9 +50,9 @@ func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errn
 	r, isFile := d.object.(*regular)
 	switch {
 	case flags&unix.O_ASYNC != 0:
-		return p.refuseFeature(c, "the flag O_ASYNC")
+		return p.unsupportedFeature(c, "the flag O_ASYNC")
 	case flags&^d.flags&unix.O_DIRECT != 0 && !isFile:
-		return p.refuseFeature(c, "the flag O_DIRECT for anything but regular files on the disk")
+		return p.unsupportedFeature(c, "the flag O_DIRECT for anything but regular files on the disk")
 	}
 	if d.flags = d.flags&^settable | flags&settable; isFile {
 		r.flags = d.flags
@@ -99,12 +99,12 @@ func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case request == unix.SIOCOUTQ && isSocket:
 		s, ok := d.object.(*inet)
 		if !ok {
-			return 0, p.refuseFeature(c, "the request SIOCOUTQ for sockets other than TCP and UDP")
+			return 0, p.unsupportedFeature(c, "the request SIOCOUTQ for sockets other than TCP and UDP")
 		}
 		put(c, 2, int32(s.Status().Unsent))
 		return 0, 0
 	case request == fioasync, request>>8 == socketRequests && isSocket:
-		return 0, p.refuseFeature(c, fmt.Sprintf("the request %#x of ioctl", request))
+		return 0, p.unsupportedFeature(c, fmt.Sprintf("the request %#x of ioctl", request))
 	}
 	return 0, unix.ENOTTY
 }

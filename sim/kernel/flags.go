@@ -213,7 +213,7 @@ func (p *Process) checkFlags(c detrt.Call) syscall.Errno {
 	for i := 0; rest != 0 && i < len(a.flags); i++ {
 		f := &a.flags[i]
 		if rest&f.bits != 0 && f.support == refused {
-			return p.refuseFeature(c, "the flag "+f.name)
+			return p.unsupportedFeature(c, "the flag "+f.name)
 		}
 		rest &^= f.bits
 	}
@@ -221,7 +221,7 @@ func (p *Process) checkFlags(c detrt.Call) syscall.Errno {
 	case rest == 0:
 		return 0
 	case a.lenient:
-		return p.refuseFeature(c, fmt.Sprintf("the flag %#x", rest))
+		return p.unsupportedFeature(c, fmt.Sprintf("the flag %#x", rest))
 	}
 	return unix.EINVAL
 }

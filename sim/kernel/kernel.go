@@ -138,7 +138,7 @@ func (p *Process) Syscall(c detrt.Call) (uintptr, syscall.Errno) {
 	if handle == nil { // convert a legacy call, such as open, to its successor, such as openat
 		c = modernize(c)
 		if handle = handlerOf(c); handle == nil {
-			return p.refuse(c)
+			return p.unsupportedCall(c)
 		}
 	}
 	if err := cmp.Or(p.checkFlags(c), p.checkOpenFiles(c)); err != 0 {

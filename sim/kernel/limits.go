@@ -42,7 +42,7 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EINVAL
 	}
 	if target := int32(c.Args[0]); target != 0 && target != pid {
-		return 0, p.refuseFeature(c, "limits of other processes")
+		return 0, p.unsupportedFeature(c, "limits of other processes")
 	}
 	old := p.limits[resource]
 	if c.Args[2] != 0 {
@@ -52,7 +52,7 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		case l.Max > old.Max:
 			return 0, unix.EPERM
 		case l.Cur != unix.RLIM_INFINITY && unenforcedLimit(resource) != "":
-			return 0, p.refuseFeature(c, "the limit "+unenforcedLimit(resource))
+			return 0, p.unsupportedFeature(c, "the limit "+unenforcedLimit(resource))
 		default:
 			p.limits[resource] = l
 		}

@@ -131,7 +131,7 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case flags&unix.MAP_FIXED == 0:
 		addr, err = p.findFree(size)
 	case !p.owns(addr, size):
-		return 0, p.refuseFeature(c, "MAP_FIXED mappings outside its address range")
+		return 0, p.unsupportedFeature(c, "MAP_FIXED mappings outside its address range")
 	}
 	if err != 0 {
 		return 0, err
@@ -196,7 +196,7 @@ func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EINVAL
 	}
 	if oldSize == 0 {
-		return 0, p.refuseFeature(c, "mremap with an old size of 0")
+		return 0, p.unsupportedFeature(c, "mremap with an old size of 0")
 	}
 	parts, covered := p.regionsIn(addr, oldSize)
 	switch {
@@ -274,9 +274,9 @@ func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		// Ignore the advice, but let the real kernel validate the range.
 		return passThrough(p, c.Set(2, unix.MADV_NORMAL))
 	case unix.MADV_REMOVE:
-		return 0, p.refuseFeature(c, "the advice MADV_REMOVE")
+		return 0, p.unsupportedFeature(c, "the advice MADV_REMOVE")
 	}
-	return 0, p.refuseFeature(c, fmt.Sprintf("the advice %d", c.Args[2]))
+	return 0, p.unsupportedFeature(c, fmt.Sprintf("the advice %d", c.Args[2]))
 }
 
 // unmapAll frees all mapped memory at the end of the process. Pending mmap writes reach the page cache.

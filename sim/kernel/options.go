@@ -156,12 +156,12 @@ func (p *Process) option(c detrt.Call, id optionID) (*option, syscall.Errno) {
 		switch o := &options[i]; {
 		case o.optionID != id:
 		case o.support == refused:
-			return nil, p.refuseFeature(c, "the socket option "+o.name)
+			return nil, p.unsupportedFeature(c, "the socket option "+o.name)
 		default:
 			return o, 0
 		}
 	}
-	return nil, p.refuseFeature(c, fmt.Sprintf("the socket option %d of level %d", id.number, id.level))
+	return nil, p.unsupportedFeature(c, fmt.Sprintf("the socket option %d of level %d", id.number, id.level))
 }
 
 // optionValue returns the value that setsockopt was given.
@@ -189,7 +189,7 @@ func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			return 0, err
 		}
 		if l.Onoff, _ = boolean(l.Onoff); l.Onoff != 0 && l.Linger != 0 {
-			return 0, p.refuseFeature(c, "the socket option SO_LINGER with a nonzero timeout")
+			return 0, p.unsupportedFeature(c, "the socket option SO_LINGER with a nonzero timeout")
 		}
 		if d.settings.linger = (unix.Linger{Onoff: l.Onoff}); isInet {
 			s.SetResetOnClose(l.Onoff != 0)

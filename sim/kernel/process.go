@@ -10,8 +10,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// Process IDs, and the user and group ID. A node has one process. ppid stands for the process that started it;
-// commands have higher numbers.
+// Process IDs, and the user and group ID. A node's main process has the ID pid, and its parent ppid.
+// Child processes (commands) have higher IDs.
 const (
 	pid    = 2
 	ppid   = 1
@@ -28,7 +28,7 @@ func uname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
-// sysinfo returns the size of the memory, which some programs use to size their caches.
+// sysinfo returns the uptime and the size of the memory, which some programs use to size their caches.
 func sysinfo(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const memory = 4 << 30
 	uptime := int64(p.uptime() / time.Second)
@@ -62,8 +62,8 @@ func tgkill(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, p.kill(c, syscall.Signal(c.Args[2]))
 }
 
-// kill sends a signal to the process itself or to a command. A negative ID means a process
-// group; each process is alone in its group.
+// kill sends a signal to the process itself, or cancels a command in place of a signal. A negative ID means
+// a process group; each process is alone in its group.
 func (p *Process) kill(c detrt.Call, s syscall.Signal) syscall.Errno {
 	to := int(int32(c.Args[0]))
 	to = max(to, -to)
@@ -73,7 +73,7 @@ func (p *Process) kill(c detrt.Call, s syscall.Signal) syscall.Errno {
 		return unix.ESRCH
 	case s == 0:
 	case s == unix.SIGSTOP:
-		return p.refuseFeature(c, "SIGSTOP from a process")
+		return p.unsupportedFeature(c, "SIGSTOP from a process")
 	case command != nil:
 		command.cancel()
 		if s == unix.SIGKILL {

@@ -16,12 +16,12 @@ import (
 	"tribune/sim/detrt"
 )
 
-// Refusal is the error for a system call that is not simulated.
+// Refusal is the error for an unsupported system call: the call, or a feature that it uses, is not simulated.
 type Refusal struct {
 	Node    string
 	Call    string  // such as openat /etc/passwd
 	Through string  // the function of the standard library that the program called, such as os.ReadFile
-	Callers []Frame // innermost first, without the standard library and the simulator
+	Callers []Frame // the innermost callers outside the standard library and the simulator, innermost first
 	Instead string  // the reason: a sentence that names the feature that the simulated machine lacks
 }
 
@@ -45,13 +45,13 @@ func (r *Refusal) Error() string {
 	return b.String()
 }
 
-// refuse ends the run with an error that names the call and its caller.
-func (p *Process) refuse(c detrt.Call) (uintptr, syscall.Errno) {
-	return 0, p.refuseFeature(c, cmp.Or(calls[c.Number].feature, "such a call"))
+// unsupportedCall ends the run with an error that names the call and its caller.
+func (p *Process) unsupportedCall(c detrt.Call) (uintptr, syscall.Errno) {
+	return 0, p.unsupportedFeature(c, cmp.Or(calls[c.Number].feature, "such a call"))
 }
 
-// refuseFeature is refuse for a call that uses a feature, such as a flag, which is not simulated.
-func (p *Process) refuseFeature(c detrt.Call, feature string) syscall.Errno {
+// unsupportedFeature is like unsupportedCall, for a call that uses a feature, such as a flag, which is not simulated.
+func (p *Process) unsupportedFeature(c detrt.Call, feature string) syscall.Errno {
 	r := &Refusal{Node: p.Name, Call: describe(c), Instead: "the simulated machine does not have " + feature}
 	r.Through, r.Callers = callers(stacks(false), modules())
 	if len(r.Callers) == 0 { // a goroutine of the standard library: look at its creator
@@ -108,7 +108,7 @@ func callers(dump string, modules []string) (through string, program []Frame) {
 				program = append(program, Frame{strings.ReplaceAll(f.Function, escapedDot, "."), f.Place})
 			}
 		}
-		goroutine = creator(dump, goroutine)
+		goroutine = creatorStack(dump, goroutine)
 	}
 	return through, program
 }
@@ -121,8 +121,8 @@ func isStandard(pkg string, modules []string) bool {
 		!slices.ContainsFunc(modules, func(module string) bool { return inModule(pkg, module) })
 }
 
-// creator returns the part of a dump for the goroutine that started another one.
-func creator(dump, goroutine string) string {
+// creatorStack returns the part of a dump for the goroutine that started another one.
+func creatorStack(dump, goroutine string) string {
 	_, number, ok := strings.Cut(goroutine, " in goroutine ")
 	if !ok {
 		return ""

@@ -63,7 +63,7 @@ func socket(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case internet && kind == unix.SOCK_RAW:
 		return 0, unix.EPERM // raw sockets require root
 	}
-	return p.refuse(c)
+	return p.unsupportedCall(c)
 }
 
 // socketObject returns the socket to which a call refers.

@@ -16,7 +16,7 @@ const (
 )
 
 // stream sends a page as a server-sent event, and, unless it is static, again whenever it may have changed.
-// The script works out which rows differ, so the server keeps no copy and a reconnect needs no state.
+// The script in the browser finds the rows that differ, so the server keeps no copy and a reconnect needs no state.
 func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func() (*visit, view)) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no") // disables response buffering in nginx
@@ -42,7 +42,7 @@ func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func()
 		if err != nil || send("page", html) != nil || page.Static {
 			return
 		}
-		// Slow responses indicate busy servers, so back off to limit the load from open pages.
+		// Slow responses indicate busy servers, so back off, up to pollInterval, to limit the load from open pages.
 		pause := min(max(updateInterval, 10*time.Since(start)), pollInterval)
 		select {
 		case <-ctx.Done():
