@@ -17,7 +17,7 @@ import (
 
 // TestEveryRouteChecksItsToken walks the table of routes. Unless it is listed here as public, a route
 // must reject an unknown token. It must also deny a token without rights, except that a read may return
-// a filtered result. The test's objects contain the word "planted", which reveals a leak.
+// a filtered result. The test's objects contain the word "planted", so that a leak shows in the response.
 func TestEveryRouteChecksItsToken(t *testing.T) {
 	public := strings.Fields(`/v1/status/leader /v1/status/peers /v1/catalog/datacenters /v1/coordinate/datacenters
 		/v1/agent/version /v1/connect/ca/roots /v1/agent/connect/ca/roots /v1/acl/bootstrap /v1/acl/replication
@@ -50,7 +50,7 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 			"/v1/internal/acl/authorize":     " []",
 		}
 		noRights := s.admin("PUT /v1/acl/token {}").SecretID
-		time.Sleep(time.Minute) // for coordinates
+		time.Sleep(time.Minute) // until the agents have sent their coordinates
 		for _, a := range []aclAgent{s, c} {
 			a.admin(`PUT /v1/agent/service/register {"Name":"planted","Check":{"CheckID":"planted","TTL":"1h"}}`)
 			for _, route := range append(httpapi.Config{ACL: &httpapi.ACL{}}.Paths(), "GET /debug/pprof/cmdline") {
@@ -64,8 +64,8 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 				}
 				a.expect(unknownSecret, line, http.StatusForbidden, "ACL not found")
 				r := a.send(noRights, line)
-				reads := method == "GET" || path == "/v1/internal/acl/authorize"
-				filtered := reads && r.status == http.StatusOK && !strings.Contains(r.body, "planted")
+				isRead := method == "GET" || path == "/v1/internal/acl/authorize"
+				filtered := isRead && r.status == http.StatusOK && !strings.Contains(r.body, "planted")
 				if !filtered && !strings.Contains(r.body, "lacks permission") {
 					w.Errorf("%s without rights = %d %.200q, want a denial or a filtered read", line, r.status, r.body)
 				}
@@ -81,17 +81,18 @@ func TestServiceTokenCannotModifyOtherRegistrations(t *testing.T) {
 		web := s.admin(`PUT /v1/acl/token {"ServiceIdentities":[{"ServiceName":"web"}]}`).SecretID
 		s.expect(web, `PUT /v1/agent/service/register {"Name":"web"}`, 200, "")
 		const db, node = `'service:write' on "db"`, `'node:write' on "m1"`
-		const local, remote = "PUT /v1/agent/service/register ", `PUT /v1/catalog/register {"Node":"m1","SkipNodeUpdate":true,`
+		const viaAgent = "PUT /v1/agent/service/register "
+		const viaCatalog = `PUT /v1/catalog/register {"Node":"m1","SkipNodeUpdate":true,`
 		for _, c := range [][2]string{
-			{local + `{"Name":"web","ID":"DB"}`, db},
-			{local + `{"Name":"web","ID":"consul"}`, `'service:write' on "consul"`},
-			{local + `{"Name":"web","Check":{"CheckID":"service:db","TTL":"1h"}}`, db},
-			{local + `{"Name":"web","Check":{"CheckID":"serfHealth","TTL":"1h"}}`, node},
-			{local + `{"Name":"web","Kind":"connect-proxy","Proxy":{"DestinationServiceName":"db"}}`, db},
+			{viaAgent + `{"Name":"web","ID":"DB"}`, db},
+			{viaAgent + `{"Name":"web","ID":"consul"}`, `'service:write' on "consul"`},
+			{viaAgent + `{"Name":"web","Check":{"CheckID":"service:db","TTL":"1h"}}`, db},
+			{viaAgent + `{"Name":"web","Check":{"CheckID":"serfHealth","TTL":"1h"}}`, node},
+			{viaAgent + `{"Name":"web","Kind":"connect-proxy","Proxy":{"DestinationServiceName":"db"}}`, db},
 			{`PUT /v1/agent/check/register {"Name":"_node_maintenance","ServiceID":"web","TTL":"1h"}`, node},
-			{remote + `"Service":{"ID":"DB","Service":"web"}}`, db},
-			{remote + `"Check":{"CheckID":"x","ServiceID":"db","ServiceName":"web"}}`, db},
-			{remote + `"Check":{"CheckID":"serfHealth","ServiceID":"web"}}`, node},
+			{viaCatalog + `"Service":{"ID":"DB","Service":"web"}}`, db},
+			{viaCatalog + `"Check":{"CheckID":"x","ServiceID":"db","ServiceName":"web"}}`, db},
+			{viaCatalog + `"Check":{"CheckID":"serfHealth","ServiceID":"web"}}`, node},
 			{`PUT /v1/catalog/register {"Node":"m1","Address":"10.6.6.6","Service":{"Service":"web"}}`, node},
 			{`PUT /v1/catalog/deregister {"Node":"m1","CheckID":"service:db"}`, db},
 		} {
@@ -177,18 +178,18 @@ func TestRevocationEndsBlockingRequests(t *testing.T) {
 				}
 			})
 		}
-		deleted, narrowed := s.grant("deleted", rules), s.grant("narrowed", rules)
+		tokenToDelete, policyToDelete := s.grant("deleted", rules), s.grant("narrowed", rules)
 		expiring := s.admin(`PUT /v1/acl/token {"Policies":[{"Name":"deleted"}],"ExpirationTTL":"1m"}`)
 		for _, path := range []string{"kv/a?", "kv/a?stale&", "session/list?", "catalog/services?", "health/service/a?cached&"} {
-			expectReturn(c, deleted.SecretID, "GET /v1/"+path+"index=9999", 403, 5, 6)
+			expectReturn(c, tokenToDelete.SecretID, "GET /v1/"+path+"index=9999", 403, 5, 6)
 		}
-		expectReturn(c, narrowed.SecretID, "GET /v1/kv/a?index=9999", 403, 5, 6)
+		expectReturn(c, policyToDelete.SecretID, "GET /v1/kv/a?index=9999", 403, 5, 6)
 		expectReturn(c, expiring.SecretID, "GET /v1/kv/a?index=9999", 403, 59, 61)
-		expectReturn(s, deleted.SecretID, "GET /v1/event/list?index=1", 403, 5, 7)
-		expectReturn(c, deleted.SecretID, "GET /v1/agent/monitor", 200, 5, 33)
+		expectReturn(s, tokenToDelete.SecretID, "GET /v1/event/list?index=1", 403, 5, 7)
+		expectReturn(c, tokenToDelete.SecretID, "GET /v1/agent/monitor", 200, 5, 33)
 		time.Sleep(5 * time.Second)
-		s.admin("DELETE /v1/acl/token/%s", deleted.AccessorID)
-		s.admin("DELETE /v1/acl/policy/%s", narrowed.ID)
+		s.admin("DELETE /v1/acl/token/%s", tokenToDelete.AccessorID)
+		s.admin("DELETE /v1/acl/policy/%s", policyToDelete.ID)
 		wg.Wait()
 		time.Sleep(2 * time.Second)
 		s.expect(root, "DELETE /v1/acl/token/"+expiring.AccessorID, 404, "Cannot find token")

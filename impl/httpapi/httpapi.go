@@ -81,7 +81,7 @@ type Settings struct {
 	AnyCharacter bool           // accept unprintable characters in paths
 	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
 	Translated   bool           // Catalog and Query return WAN addresses for other datacenters
-	// NoCoordinates refuses all requests for coordinates with status 401 (Consul configuration:
+	// NoCoordinates makes the endpoints below /v1/coordinate/ respond with status 401 (Consul configuration:
 	// disable_coordinates).
 	NoCoordinates bool
 }
@@ -382,8 +382,8 @@ func (s *server) statusPeers(_ http.ResponseWriter, r *http.Request) (any, error
 	return nonNil(peers), err
 }
 
-// writeIndex sets the index of a response. It is never zero: a client that used zero would not
-// block, and repeat its request at once.
+// writeIndex sets the header X-Consul-Index, to at least 1: with index 0 the client's next query
+// would not block, so the client would poll in a busy loop.
 func writeIndex(w http.ResponseWriter, index uint64) {
 	w.Header().Set("X-Consul-Index", strconv.FormatUint(max(index, 1), 10))
 }
@@ -423,7 +423,7 @@ func bodyMeta(m api.QueryMeta) metaInBody {
 		ConsistencyLevel: m.ConsistencyLevel, ResultsFilteredByACLs: m.ResultsFilteredByACLs}
 }
 
-// writeFreshness sets the headers about the age of the result.
+// writeFreshness sets the headers that say whether a leader is known, and the time since the last contact with it.
 func writeFreshness(w http.ResponseWriter, m api.QueryMeta) {
 	h := w.Header()
 	h.Set("X-Consul-Knownleader", strconv.FormatBool(m.KnownLeader))

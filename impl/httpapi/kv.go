@@ -19,7 +19,7 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err // also for writes, as in Consul
 	}
 	if s.CheckKeys {
-		if err := checkKey(key); err != nil && (r.Method == http.MethodPut || !s.isStored(r, key, o)) {
+		if err := checkKey(key); err != nil && (r.Method == http.MethodPut || !s.canListKey(r, key, o)) {
 			return nil, err
 		}
 	}
@@ -34,9 +34,9 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 	return s.kvGet(w, r, key, q, o)
 }
 
-// isStored reports whether the request's token can list a key that begins with prefix. Transactions can store
+// canListKey reports whether the request's token can list a key that begins with prefix. Transactions can store
 // keys that checkKey refuses, and these must remain readable and removable.
-func (s *server) isStored(r *http.Request, prefix string, o api.QueryOptions) bool {
+func (s *server) canListKey(r *http.Request, prefix string, o api.QueryOptions) bool {
 	o.MinQueryIndex = 0
 	resp, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: "/", QueryOptions: o})
 	return err == nil && len(resp.Keys) > 0

@@ -15,8 +15,8 @@ import (
 // enqueueTimeout bounds a command's wait for a slot in raft's queue.
 const enqueueTimeout = 30 * time.Second
 
-// commit replicates and applies a command. An error of the state machine means that
-// all servers have refused the command.
+// commit replicates and applies a command. An error from the state machine means that
+// the command was committed, but rejected when it was applied.
 func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, any, error) {
 	command, err := s.fsm.Encode(t, request)
 	if err != nil {
@@ -29,8 +29,8 @@ func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, a
 	index, response, err := s.Raft().Apply(ctx, command)
 	done()
 	if err == nil {
-		s.metrics.applied.Inc()
-		s.metrics.commit.Took(time.Since(started))
+		s.metrics.commands.Inc()
+		s.metrics.commitTime.Took(time.Since(started))
 	}
 	switch {
 	case errors.Is(err, consensus.ErrNotLeader):
@@ -40,8 +40,8 @@ func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, a
 	case err != nil:
 		return 0, nil, fault.Wrap(fault.Unknown, err)
 	}
-	if refusal, ok := response.(error); ok {
-		return 0, nil, refusal
+	if applyErr, ok := response.(error); ok {
+		return 0, nil, applyErr
 	}
 	return s.fsm.StateIndex(index), response, nil
 }

@@ -22,9 +22,9 @@ type serverMetrics struct {
 	queries        metrics.Counter
 	crossDC        metrics.Counter
 	blocking       atomic.Int64
-	consistent     metrics.Times
-	applied        metrics.Counter
-	commit         metrics.Times
+	confirmTime    metrics.Times
+	commands       metrics.Counter
+	commitTime     metrics.Times
 	becameLeader   metrics.Counter
 }
 
@@ -32,14 +32,15 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 	sm := &serverMetrics{
 		latency: map[string]metrics.Times{},
 		handledCounter: func(method string) metrics.Counter {
-			return r.Counter("rpc.handled", "requests that this server handled itself (not in Consul)", metrics.Labels{"method": method})
+			return r.Counter("rpc.handled", "requests that this server handled itself (not in Consul)",
+				metrics.Labels{"method": method})
 		},
-		queries: r.Counter("rpc.query", "reads that this server served", nil),
+		queries: r.Counter("rpc.query", "queries that this server ran itself, blocking or not", nil),
 		crossDC: r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
-		consistent: r.Times("rpc.consistentRead",
+		confirmTime: r.Times("rpc.consistentRead",
 			"time to confirm leadership before a read"),
-		applied:      r.Counter("raft.apply", "commands that this server committed as the leader", nil),
-		commit:       r.Times("raft.commitTime", "time until a command was committed and applied on the leader"),
+		commands:     r.Counter("raft.apply", "commands that this server committed as the leader", nil),
+		commitTime:   r.Times("raft.commitTime", "time until a command was committed and applied on the leader"),
 		becameLeader: r.Counter("raft.state.leader", "how often this server became the leader", nil),
 	}
 	for _, m := range []struct{ method, name, what string }{
@@ -69,7 +70,7 @@ func (sm *serverMetrics) observeLatency(method string, started time.Time) {
 // timedConfirm calls confirm and records its duration.
 func (s *Server) timedConfirm(ctx context.Context, ended <-chan struct{}) error {
 	started := time.Now()
-	defer func() { s.metrics.consistent.Took(time.Since(started)) }()
+	defer func() { s.metrics.confirmTime.Took(time.Since(started)) }()
 	return s.confirm(ctx, ended)
 }
 
@@ -94,9 +95,8 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 		}
 		return float64(s.duties.Sessions())
 	})
-	r.Gauge("raft.applied_index", "index of the last raft entry that this server applied", nil, func() float64 {
-		return float64(s.Raft().Status().Applied)
-	})
+	r.Gauge("raft.applied_index", "index of the last entry that raft has processed; the state machine may lag behind it",
+		nil, func() float64 { return float64(s.Raft().Status().Applied) })
 	r.Gauge("raft.last_index", "index of the last raft entry in this server's log", nil, func() float64 {
 		return float64(s.Raft().Status().Last)
 	})
@@ -111,9 +111,9 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 		return float64(len(slices.DeleteFunc(s.otherDatacenters(), func(dc wan.Datacenter) bool { return dc.Reachable })))
 	})
 	labels := metrics.Labels{"datacenter": s.config.Datacenter}
-	r.Gauge("members.servers", "live servers in the gossip pool", labels,
+	r.Gauge("members.servers", "live servers in the LAN gossip pool", labels,
 		func() float64 { return float64(countAlive(s, true)) })
-	r.Gauge("members.clients", "live client agents in the gossip pool", labels,
+	r.Gauge("members.clients", "live client agents in the LAN gossip pool", labels,
 		func() float64 { return float64(countAlive(s, false)) })
 	for _, g := range []struct {
 		name, help string
@@ -127,14 +127,14 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 		r.Gauge(g.name, g.help, labels, func() float64 {
 			n, err := g.count(s.fsm.Store().Read())
 			if err != nil {
-				s.log.Warn("could not count a part of the state", "metric", g.name, "error", err)
+				s.log.Warn("could not compute a gauge", "metric", g.name, "error", err)
 			}
 			return float64(n)
 		})
 	}
 }
 
-// countAlive returns the number of live members of the pool, servers or clients.
+// countAlive returns the number of live servers in the LAN pool or, if servers is false, of live client agents.
 func countAlive(s *Server, servers bool) int {
 	n := 0
 	for _, m := range s.pool.Members() {

@@ -17,7 +17,7 @@ import (
 	"tribune/impl/store"
 )
 
-// progress is the position of a server's log.
+// progress is a server's replication progress, with the time when the server last ran.
 type progress struct {
 	ID       string
 	Term     uint64
@@ -27,7 +27,7 @@ type progress struct {
 	Ran      time.Time     // see Server.lastRunTime
 }
 
-// progress returns the position of this server's log to another server.
+// progress returns this server's progress.
 func (s *Server) progress(context.Context, *call, empty) (progress, error) {
 	raft := s.Raft()
 	status := raft.Status()
@@ -41,12 +41,12 @@ func (s *Server) progress(context.Context, *call, empty) (progress, error) {
 	return p, nil
 }
 
-// peer is a server of the raft group, with its gossip membership and the log position that it reported.
+// peer is a server of the raft group, with its gossip membership and the progress that it reported.
 type peer struct {
 	consensus.Server
 	member   api.Member // Name is empty if gossip does not know the server
 	progress progress   // ID is empty if the server did not respond
-	leads    bool
+	isLeader bool
 }
 
 // nodeID returns the server's node ID, by which operators know it, or its raft ID if gossip does not know it.
@@ -57,7 +57,7 @@ func (p peer) nodeID() string {
 	return p.member.Tags["id"]
 }
 
-// peers requests the log positions of all servers of the raft group, concurrently.
+// peers returns the servers of the raft group. It requests their progress concurrently.
 func (s *Server) peers(ctx context.Context) ([]peer, error) {
 	group, err := s.Raft().Servers()
 	if err != nil {
@@ -70,11 +70,11 @@ func (s *Server) peers(ctx context.Context) ([]peer, error) {
 	defer cancel()
 	var wg sync.WaitGroup
 	for i, m := range group {
-		all[i] = peer{Server: m, leads: m.ID == leader}
-		for _, known := range members {
-			if listed, ok := gossip.ServerOf(known, s.config.Datacenter); ok && listed.ID == m.ID &&
-				(all[i].member.Name == "" || known.Status == gossip.StatusAlive) {
-				all[i].member = known
+		all[i] = peer{Server: m, isLeader: m.ID == leader}
+		for _, member := range members {
+			if server, ok := gossip.ServerOf(member, s.config.Datacenter); ok && server.ID == m.ID &&
+				(all[i].member.Name == "" || member.Status == gossip.StatusAlive) {
+				all[i].member = member
 			}
 		}
 		wg.Go(func() {
@@ -98,7 +98,7 @@ func (s *Server) raftConfiguration(ctx context.Context, c *call, _ api.QueryOpti
 	var resp api.RaftConfiguration
 	for _, p := range all {
 		server := api.RaftServer{
-			ID: p.nodeID(), Node: p.member.Name, Address: p.Address, Leader: p.leads, ProtocolVersion: "3",
+			ID: p.nodeID(), Node: p.member.Name, Address: p.Address, Leader: p.isLeader, ProtocolVersion: "3",
 			Voter: p.Voter, LastIndex: p.progress.Last,
 		}
 		if server.Node == "" {
@@ -132,23 +132,23 @@ func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest)
 		return api.WriteResponse{}, err
 	}
 	s.log.Info("removing a server from the raft group at an operator's request", "id", p.ID, "address", p.Address)
-	return api.WriteResponse{}, groupFault(s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) }))
+	return api.WriteResponse{}, classifyRaftError(s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) }))
 }
 
 func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
 	if r.ID == "" {
-		return api.WriteResponse{}, groupFault(s.Raft().TransferLeadership())
+		return api.WriteResponse{}, classifyRaftError(s.Raft().TransferLeadership())
 	}
 	p, err := s.findPeer(ctx, r)
 	if err != nil {
 		return api.WriteResponse{}, fault.New(fault.Internal, "Could not find address for server id %s", r.ID)
 	}
-	return api.WriteResponse{}, groupFault(s.Raft().TransferTo(p.ID, p.Address))
+	return api.WriteResponse{}, classifyRaftError(s.Raft().TransferTo(p.ID, p.Address))
 }
 
-// groupFault assigns a fault.Kind to an error from changing the raft group or its leader. Raft's refusals,
-// such as the refusal to remove the last voter, stay fault.Internal.
-func groupFault(err error) error {
+// classifyRaftError assigns a fault.Kind to an error from changing the raft group or its leader. Raft's
+// refusals, such as the refusal to remove the last voter, stay fault.Internal.
+func classifyRaftError(err error) error {
 	switch {
 	case errors.Is(err, consensus.ErrNotLeader):
 		return fault.Wrap(fault.NotLeader, err)
@@ -176,7 +176,7 @@ func (s *Server) setAutopilot(ctx context.Context, c *call,
 	return api.AutopilotApplyResponse{OK: ok}, err
 }
 
-// usage counts the entries of the catalog.
+// usage counts the catalog's nodes, services and service instances.
 func (s *Server) usage(ctx context.Context, c *call, _ api.QueryOptions) (api.UsageResponse, error) {
 	var resp api.UsageResponse
 	err := s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
@@ -213,7 +213,8 @@ func (h *healthHistory) record(id string, healthy bool) time.Time {
 }
 
 // groupHealth returns the health of the servers in the raft group, by the rules of Consul's autopilot: a
-// healthy server is alive, has recent contact with the leader, is in its term and does not lag behind.
+// healthy server is alive, has recent contact with the leader, is in its term, and its log lags by
+// at most MaxTrailingLogs entries.
 func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (api.GroupHealth, error) {
 	all, err := s.peers(ctx)
 	if err != nil {
@@ -251,9 +252,9 @@ func (p peer) health(settings api.AutopilotConfig, term, last uint64) api.Server
 	h := api.ServerHealth{
 		ID: p.nodeID(), Name: p.member.Name, Address: p.Address, SerfStatus: statusName(p.member.Status),
 		Version: p.member.Tags["build"],
-		Leader:  p.leads, LastTerm: p.progress.LastTerm, LastIndex: p.progress.Last, Voter: p.Voter,
+		Leader:  p.isLeader, LastTerm: p.progress.LastTerm, LastIndex: p.progress.Last, Voter: p.Voter,
 	}
-	if !p.leads {
+	if !p.isLeader {
 		h.LastContact = api.Duration(p.progress.Contact)
 	}
 	h.Healthy = p.member.Status == gossip.StatusAlive && p.progress.ID != "" && p.progress.Term == term &&

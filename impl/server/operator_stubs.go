@@ -7,10 +7,10 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// Operator offers the requests about the raft group, autopilot and catalog usage (Consul API: Operator).
+// Operator has the methods for the raft group, autopilot and catalog usage (Consul API: Operator).
 type Operator struct{ server *Server }
 
-// Operator returns the operator's requests as methods.
+// Operator returns the server's Operator API.
 func (s *Server) Operator() Operator { return Operator{s} }
 
 // RaftConfiguration lists the servers of the raft group.
@@ -23,7 +23,8 @@ func (o Operator) RemovePeer(ctx context.Context, r api.RaftPeerRequest) (api.Wr
 	return request.RemovePeer().Do(ctx, o.server, r)
 }
 
-// TransferLeadership hands leadership to the named server, or to the most up-to-date other voter.
+// TransferLeadership hands leadership to the server with r.ID or, if that is empty, to the most up-to-date
+// other voter.
 func (o Operator) TransferLeadership(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
 	return request.TransferLeadership().Do(ctx, o.server, r)
 }
@@ -43,7 +44,7 @@ func (o Operator) Health(ctx context.Context, r api.QueryOptions) (api.GroupHeal
 	return request.GroupHealth().Do(ctx, o.server, r)
 }
 
-// Usage counts the entries of the catalog.
+// Usage counts the catalog's nodes, services and service instances.
 func (o Operator) Usage(ctx context.Context, r api.QueryOptions) (api.UsageResponse, error) {
 	return request.Usage().Do(ctx, o.server, r)
 }

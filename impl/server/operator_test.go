@@ -10,7 +10,7 @@ import (
 	"tribune/impl/quota"
 )
 
-// TestOperator sends the operator's requests to a follower, which forwards them to the leader.
+// TestOperator sends Operator requests to a follower, which forwards them to the leader.
 func TestOperator(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
@@ -27,7 +27,7 @@ func TestOperator(t *testing.T) {
 					s, id(leader))
 			}
 		}
-		next := 6 - leader - follower
+		next := 6 - leader - follower // the third server
 		if _, err := o.TransferLeadership(w.Context(), api.RaftPeerRequest{ID: id(next)}); err != nil {
 			w.Error(err)
 		}
@@ -123,7 +123,7 @@ func TestQuota(t *testing.T) {
 				refused++
 			}
 		}
-		if refused != 5 {
+		if refused != 5 { // the token bucket allows a burst of 10
 			w.Errorf("%d of 15 reads were refused, want 5", refused)
 		}
 		s.Quota().Set(quota.Limits{Mode: quota.Permissive, Read: 0, Write: 0})

@@ -10,10 +10,10 @@ import (
 	"tribune/impl/api"
 )
 
-// ReservedPrefix is the prefix of the IDs of all built-in objects.
+// ReservedPrefix is the prefix of the IDs of all built-in ACL objects.
 const ReservedPrefix = "00000000-0000-0000-0000-0000000000"
 
-// A clause is a built-in rule.
+// A clause is a built-in rule together with the resource and name to which it applies.
 type clause struct {
 	resource Resource
 	scope    scope
@@ -44,15 +44,15 @@ func (c clause) nameFor(argument string) string {
 func format(clauses []clause, argument string) string {
 	var b strings.Builder
 	for _, c := range clauses {
-		word := c.resource.String()
+		keyword := c.resource.String()
 		if !c.resource.named() {
-			fmt.Fprintf(&b, "\n%s = %q", word, c.level)
+			fmt.Fprintf(&b, "\n%s = %q", keyword, c.level)
 			continue
 		}
 		if c.scope == prefix {
-			word += "_prefix"
+			keyword += "_prefix"
 		}
-		fmt.Fprintf(&b, "\n%s %q {\n\tpolicy = %q\n", word, c.nameFor(argument), c.level)
+		fmt.Fprintf(&b, "\n%s %q {\n\tpolicy = %q\n", keyword, c.nameFor(argument), c.level)
 		if c.intentions != unset {
 			fmt.Fprintf(&b, "\tintentions = %q\n", c.intentions)
 		}
@@ -193,7 +193,7 @@ func instances(g api.ACLGrants) []instance {
 	return all
 }
 
-// Argument returns the variable Name of a templated policy.
+// Argument returns the value of a templated policy's variable Name, or "" if it has none.
 func Argument(p api.ACLTemplatedPolicy) string {
 	if p.TemplateVariables == nil {
 		return ""
