@@ -21,13 +21,13 @@ func (f Figure) nameRows(p *plot.Plot) {
 	p.Y.Min, p.Y.Max = -.6, float64(len(f.Rows))-.4
 }
 
-// intervals are points with the ends of their horizontal error bars.
+// intervals are points with horizontal error bars.
 type intervals struct {
 	plotter.XYs
 	plotter.XErrors
 }
 
-// addPoints adds a line of a figure with named rows: points with horizontal error bars.
+// addPoints adds l to p as points with horizontal error bars, for a figure with named rows.
 func addPoints(p *plot.Plot, leg *legend, l Line) error {
 	var points intervals
 	for i, x := range l.X {

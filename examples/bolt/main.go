@@ -37,8 +37,8 @@ func main() {
 	log.Fatal(values.Serve(store{db}))
 }
 
-// open opens the database and checks it. It also syncs the directory, because bbolt does not: a
-// power failure could otherwise lose a newly created database file.
+// open opens the database, checks its consistency and creates the bucket if needed. It also syncs the directory,
+// because bbolt does not: a power failure could otherwise lose a newly created database file.
 func open() (*bbolt.DB, error) {
 	db, err := bbolt.Open("values.db", 0o600, nil)
 	if err != nil {

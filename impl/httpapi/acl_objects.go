@@ -217,7 +217,7 @@ func (h aclAPI) policy(w http.ResponseWriter, r *http.Request) (any, error) {
 }
 
 func (h aclAPI) policyByName(w http.ResponseWriter, r *http.Request) (any, error) {
-	name, err := pathName(r, "/v1/acl/policy/name/", "policy Name")
+	name, err := pathSuffix(r, "/v1/acl/policy/name/", "policy Name")
 	if err != nil {
 		return nil, err
 	}
@@ -252,7 +252,7 @@ func (h aclAPI) role(w http.ResponseWriter, r *http.Request) (any, error) {
 }
 
 func (h aclAPI) roleByName(w http.ResponseWriter, r *http.Request) (any, error) {
-	name, err := pathName(r, "/v1/acl/role/name/", "role Name")
+	name, err := pathSuffix(r, "/v1/acl/role/name/", "role Name")
 	if err != nil {
 		return nil, err
 	}

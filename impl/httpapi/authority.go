@@ -51,7 +51,7 @@ func (s authorityAPI) roots(w http.ResponseWriter, r *http.Request) (any, error)
 }
 
 func (s authorityAPI) leaf(w http.ResponseWriter, r *http.Request) (any, error) {
-	service, err := pathName(r, "/v1/agent/connect/ca/leaf/", "service name")
+	service, err := pathSuffix(r, "/v1/agent/connect/ca/leaf/", "service name")
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ type Local interface {
 	// Changed returns a channel that is closed at the next change of a service or a check.
 	Changed() <-chan struct{}
 	// Flush waits until the catalog has received all changes except delayed check outputs, or an attempt has
-	// failed. It gives up after ten seconds.
+	// failed. It gives up after ten seconds, or when the context is done.
 	Flush(context.Context)
 }
 
@@ -82,8 +82,8 @@ func (s localAPI) flushAndRespond(w http.ResponseWriter, r *http.Request, err er
 	return respondEmpty(w, err)
 }
 
-// pathName returns the part of the path after prefix, or an error if that part is empty.
-func pathName(r *http.Request, prefix, what string) (string, error) {
+// pathSuffix returns the part of the path after prefix, or an error if that part is empty.
+func pathSuffix(r *http.Request, prefix, what string) (string, error) {
 	id := strings.TrimPrefix(r.URL.Path, prefix)
 	if id == "" {
 		return "", fault.New(fault.Invalid, "Missing %s", what)
@@ -132,7 +132,7 @@ func boolParameter(q url.Values, name string) (bool, error) {
 }
 
 func (s localAPI) deregisterService(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/agent/service/deregister/", "service ID")
+	id, err := pathSuffix(r, "/v1/agent/service/deregister/", "service ID")
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +155,7 @@ func maintenanceParameters(r *http.Request) (on bool, reason, secret string, err
 }
 
 func (s localAPI) serviceMaintenance(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/agent/service/maintenance/", "service ID")
+	id, err := pathSuffix(r, "/v1/agent/service/maintenance/", "service ID")
 	if err != nil {
 		return nil, err
 	}
@@ -196,7 +196,7 @@ func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/agent/check/deregister/", "check ID")
+	id, err := pathSuffix(r, "/v1/agent/check/deregister/", "check ID")
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +208,7 @@ func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, 
 
 func (s localAPI) setStatus(prefix, status string) handler {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
-		id, err := pathName(r, prefix, "check ID")
+		id, err := pathSuffix(r, prefix, "check ID")
 		if err != nil {
 			return nil, err
 		}
@@ -220,7 +220,7 @@ func (s localAPI) setStatus(prefix, status string) handler {
 }
 
 func (s localAPI) updateCheck(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/agent/check/update/", "check ID")
+	id, err := pathSuffix(r, "/v1/agent/check/update/", "check ID")
 	if err != nil {
 		return nil, err
 	}
@@ -270,7 +270,7 @@ func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
 // service returns one service. With ?hash, it blocks until the hash of the service differs or the wait time
 // ends (Consul API: Hash-based Blocking Queries).
 func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/agent/service/", "service ID")
+	id, err := pathSuffix(r, "/v1/agent/service/", "service ID")
 	if err != nil {
 		return nil, err
 	}
@@ -309,7 +309,7 @@ func (s localAPI) find(id string) (api.AgentService, bool) {
 }
 
 func (s localAPI) healthByID(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/agent/health/service/id/", "serviceID")
+	id, err := pathSuffix(r, "/v1/agent/health/service/id/", "serviceID")
 	if err != nil {
 		return nil, err
 	}
@@ -331,7 +331,7 @@ type unknownService struct {
 }
 
 func (s localAPI) healthByName(w http.ResponseWriter, r *http.Request) (any, error) {
-	name, err := pathName(r, "/v1/agent/health/service/name/", "service Name")
+	name, err := pathSuffix(r, "/v1/agent/health/service/name/", "service Name")
 	if err != nil {
 		return nil, err
 	}
@@ -342,7 +342,7 @@ func (s localAPI) healthByName(w http.ResponseWriter, r *http.Request) (any, err
 	return s.health(w, r, found, "ServiceName "+name+" Not Found", nonNil(found))
 }
 
-// serviceHealth is the health of a service of this agent. Its checks have neither a type nor a
+// serviceHealth is the health of a service of this agent. Its checks have an empty type and an empty
 // definition, as in Consul.
 type serviceHealth struct {
 	AggregatedStatus string
@@ -350,14 +350,15 @@ type serviceHealth struct {
 	Checks           []plainCheck
 }
 
+// plainCheck is a HealthCheck whose Type and Definition the response replaces with empty ones.
 type plainCheck struct {
 	api.HealthCheck
 	Type       string
 	Definition json.RawMessage
 }
 
-// noDefinition is the JSON of an empty check definition, with all fields present.
-const noDefinition = `{"Interval":"0s","Timeout":"0s","DeregisterCriticalServiceAfter":"0s","HTTP":"",` +
+// emptyDefinition is the JSON of an empty check definition, with all fields present.
+const emptyDefinition = `{"Interval":"0s","Timeout":"0s","DeregisterCriticalServiceAfter":"0s","HTTP":"",` +
 	`"Header":null,"Method":"","Body":"",` +
 	`"TLSServerName":"","TLSSkipVerify":false,"TCP":"","TCPUseTLS":false,"UDP":"","GRPC":"","OSService":"",` +
 	`"GRPCUseTLS":false}`
@@ -367,7 +368,7 @@ func (s localAPI) healthOf(r *http.Request, match func(api.AgentService) bool) [
 	for _, h := range s.Health(match) {
 		body := serviceHealth{h.AggregatedStatus, h.Service, []plainCheck{}}
 		for _, c := range authz.Filter(rightsOf(r), new(api.QueryMeta), h.Checks, authz.CheckOwnerVisible) {
-			body.Checks = append(body.Checks, plainCheck{HealthCheck: c, Definition: json.RawMessage(noDefinition)})
+			body.Checks = append(body.Checks, plainCheck{HealthCheck: c, Definition: json.RawMessage(emptyDefinition)})
 		}
 		list = append(list, body)
 	}

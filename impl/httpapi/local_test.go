@@ -10,14 +10,14 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// localWithHealth reports one service instance for each health status in states.
+// localWithHealth reports one service instance for each health status in statuses.
 type localWithHealth struct {
 	fakeLocal
-	states []string
+	statuses []string
 }
 
 func (l localWithHealth) Health(func(api.AgentService) bool) (all []api.AgentServiceHealth) {
-	for _, s := range l.states {
+	for _, s := range l.statuses {
 		all = append(all, api.AgentServiceHealth{AggregatedStatus: s})
 	}
 	return all
@@ -25,7 +25,7 @@ func (l localWithHealth) Health(func(api.AgentService) bool) (all []api.AgentSer
 
 func TestServiceHealth(t *testing.T) {
 	for _, c := range []struct {
-		states, path, accept string
+		health, path, accept string
 		status               int
 		reason, body         string
 	}{
@@ -39,15 +39,15 @@ func TestServiceHealth(t *testing.T) {
 		{"", "id/web", "text/plain", 404, "ServiceId web not found", "ServiceId web not found"},
 		{"", "name/web", "", 404, "ServiceName web Not Found", "[]"},
 	} {
-		l := localWithHealth{fakeLocal{backend{&fake{}}}, strings.Fields(c.states)}
+		l := localWithHealth{fakeLocal{backend{&fake{}}}, strings.Fields(c.health)}
 		r := httptest.NewRequest("GET", "/v1/agent/health/service/"+c.path, nil)
 		r.Header.Set("Accept", c.accept)
 		w := httptest.NewRecorder()
 		httpapi.New(httpapi.Config{Local: l, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w, r)
 		if w.Code != c.status || w.Header().Get("X-Consul-Reason") != c.reason ||
 			!strings.HasPrefix(w.Body.String(), c.body) {
-			t.Errorf("states %q, GET %s, Accept %q: got %d, reason %q, body %s; want %d, %q, body prefix %s",
-				c.states, c.path, c.accept, w.Code,
+			t.Errorf("health %q, GET %s, Accept %q: got %d, reason %q, body %s; want %d, %q, body prefix %s",
+				c.health, c.path, c.accept, w.Code,
 				w.Header().Get("X-Consul-Reason"), w.Body, c.status, c.reason, c.body)
 		}
 	}

@@ -20,7 +20,7 @@ type meshBody struct {
 	Locality   *api.Locality
 }
 
-// extractMesh removes the service mesh part from a registration and returns it.
+// extractMesh removes the fields of meshBody from a registration, and decodes and validates them.
 func extractMesh(tree map[string]any) (meshBody, error) {
 	fields := map[string]any{}
 	maps.DeleteFunc(tree, func(key string, value any) bool {
@@ -39,11 +39,11 @@ func extractMesh(tree map[string]any) (meshBody, error) {
 	if err != nil {
 		return body, fault.New(fault.Invalid, "Request decode failed: %w", err)
 	}
-	return body, body.check()
+	return body, body.validate()
 }
 
-// check refuses a proxy without a destination.
-func (b meshBody) check() error {
+// validate rejects a Connect proxy without a destination service name.
+func (b meshBody) validate() error {
 	if b.Kind == api.KindConnectProxy && (b.Proxy == nil || b.Proxy.DestinationServiceName == "") {
 		return fault.New(fault.Invalid, "Proxy.DestinationServiceName must be non-empty for Connect proxy services")
 	}

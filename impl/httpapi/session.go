@@ -123,7 +123,7 @@ func (s sessionAPI) sessionCreate(_ http.ResponseWriter, r *http.Request) (any, 
 }
 
 func (s sessionAPI) sessionDestroy(_ http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/session/destroy/", "session")
+	id, err := pathSuffix(r, "/v1/session/destroy/", "session")
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +136,7 @@ func (s sessionAPI) sessionDestroy(_ http.ResponseWriter, r *http.Request) (any,
 }
 
 func (s sessionAPI) sessionRenew(_ http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/session/renew/", "session")
+	id, err := pathSuffix(r, "/v1/session/renew/", "session")
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func (s sessionAPI) sessionList(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func (s sessionAPI) sessionInfo(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathName(r, "/v1/session/info/", "session")
+	id, err := pathSuffix(r, "/v1/session/info/", "session")
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ func (s sessionAPI) sessionInfo(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func (s sessionAPI) sessionNode(w http.ResponseWriter, r *http.Request) (any, error) {
-	node, err := pathName(r, "/v1/session/node/", "node name")
+	node, err := pathSuffix(r, "/v1/session/node/", "node name")
 	if err != nil {
 		return nil, err
 	}

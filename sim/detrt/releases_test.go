@@ -10,7 +10,7 @@ import (
 	"tribune/sim/overlay"
 )
 
-// TestPatchesFit reports each patch that does not fit a Go release. It checks the release that runs
+// TestPatchesFit reports each patch that does not apply to a Go release. It checks the release that runs
 // the test, or the releases in the directories of TRIBUNE_GOROOTS, separated as in PATH.
 func TestPatchesFit(t *testing.T) {
 	roots := filepath.SplitList(os.Getenv("TRIBUNE_GOROOTS"))
@@ -29,7 +29,7 @@ func TestPatchesFit(t *testing.T) {
 		version, _, _ := strings.Cut(string(text), "\n")
 		t.Run(version, func(t *testing.T) {
 			patches, err := Patches(version)
-			if err != nil { // unsupported release: continue with the newest patches, to list those that do not fit
+			if err != nil { // unsupported release: continue with the newest patches, to list those that do not apply
 				t.Error(err)
 				if patches, err = Patches(releases[len(releases)-1].newest); err != nil {
 					t.Fatal(err)
@@ -59,7 +59,8 @@ func TestSupportedVersions(t *testing.T) {
 	for _, version := range []string{"go1.25.3", "go1.28", "devel go1.28-3f2a", ""} {
 		if r, err := supported(version); err == nil || !strings.Contains(err.Error(), "Go 1.26 and Go 1.27") ||
 			!strings.Contains(err.Error(), "GOTOOLCHAIN=go1.27") {
-			t.Errorf("supported(%q) = %q, %v; want an error that names the supported releases", version, r.language, err)
+			t.Errorf("supported(%q) = %q, %v; want an error that names the supported releases and GOTOOLCHAIN",
+				version, r.language, err)
 		}
 	}
 }

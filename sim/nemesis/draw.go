@@ -168,7 +168,7 @@ func (c Topology) chooseTargets(f Fault, r *rand.Rand) []string {
 	_, isRole := c.role(f.Target)
 	switch {
 	case f.Groups != "":
-		return slices.Concat(f.Groups.named()...)
+		return slices.Concat(f.Groups.sideNames()...)
 	case f.dividesAll():
 		members := slices.Concat(shuffled, c.Others)
 		if len(c.Others) > 0 {

@@ -58,7 +58,7 @@ func TestDrawWithLongestDurations(t *testing.T) {
 	}
 }
 
-func TestShortPhaseHasFaults(t *testing.T) {
+func TestShortFaultPhaseHasAllKinds(t *testing.T) {
 	mix := nemesis.DefaultMix()
 	mix.Percent = 100
 	for _, end := range []time.Duration{time.Second, 5 * time.Second, 8 * time.Second, time.Minute} {
@@ -115,7 +115,7 @@ func TestVariedFaultsAreValid(t *testing.T) {
 	})
 }
 
-func TestOnceRepeatsInjection(t *testing.T) {
+func TestOnceReproducesInjection(t *testing.T) {
 	f := nemesis.Fault{Kind: "partition", Shape: "one-way", Target: "random"}
 	f.At.Duration = time.Second
 	f.Every.Duration = 10 * time.Second
@@ -169,7 +169,8 @@ func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
 				want = [2]int{4, 6}
 			}
 			if got := [2]int{len(links[0]), len(links[1])}; got != want {
-				t.Errorf("seed %d: the bridge %s cuts the links %v, want %v links", seed, bridge, links, want)
+				t.Errorf("seed %d: the bridge %s cuts the links %v, want %d among Servers and %d among Others",
+					seed, bridge, links, want[0], want[1])
 			}
 			cutSets[fmt.Sprint(links)] = true
 		}

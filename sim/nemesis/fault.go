@@ -24,7 +24,7 @@ type Fault struct {
 	// Target is a node, "random", "minority", "majority" or "all", or a role or other name that the Topology defines.
 	// With a trigger it may also be "here", the node that hit the trigger, or "peer", the other node of that event.
 	Target string `yaml:"target" example:"random" hint:"node,nodes,targets,server,servers"`
-	// With and To name the other end of a single link, for faults of links: With affects both
+	// With and To name the other end of a single link, for link faults: With affects both
 	// directions, To only packets from the target.
 	With  string `yaml:"with"`
 	To    string `yaml:"to"`

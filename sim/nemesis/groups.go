@@ -11,7 +11,8 @@ import (
 )
 
 // Groups names the sides of a partition, such as "s1, s2 | s3, s4". A file may also have them as lists:
-// [[s1, s2], [s3, s4]]. The nodes that are not named form one more side. It is a string so that a Fault is comparable.
+// [[s1, s2], [s3, s4]]. The other nodes of the topology form one more side. Groups is a string so that a Fault is
+// comparable.
 type Groups string
 
 // UnmarshalYAML reads a list of lists of names, or a string.
@@ -20,21 +21,21 @@ func (g *Groups) UnmarshalYAML(node ast.Node) error {
 		*g = Groups(text.Value)
 		return nil
 	}
-	errLists := errors.New("not a list of lists of nodes")
+	errNotLists := errors.New("not a list of lists of nodes")
 	sides, ok := node.(*ast.SequenceNode)
 	if !ok || len(sides.Values) == 0 {
-		return errLists
+		return errNotLists
 	}
 	var texts []string
 	for _, side := range sides.Values {
 		list, ok := side.(*ast.SequenceNode)
 		if !ok || len(list.Values) == 0 {
-			return errLists
+			return errNotLists
 		}
 		var names []string
 		for _, name := range list.Values {
 			if _, ok := name.(ast.ScalarNode); !ok {
-				return errLists
+				return errNotLists
 			}
 			names = append(names, name.GetToken().Value)
 		}
@@ -44,8 +45,8 @@ func (g *Groups) UnmarshalYAML(node ast.Node) error {
 	return nil
 }
 
-// named returns the names on each side.
-func (g Groups) named() (sides [][]string) {
+// sideNames returns the names on each side.
+func (g Groups) sideNames() (sides [][]string) {
 	for side := range strings.SplitSeq(string(g), "|") {
 		sides = append(sides, strings.FieldsFunc(side, func(r rune) bool { return r == ',' || r == ' ' }))
 	}
@@ -54,7 +55,7 @@ func (g Groups) named() (sides [][]string) {
 
 // sides returns the nodes on each side of a partition, including the side of those that are not named.
 func (c Topology) sides(g Groups) [][]string {
-	sides := g.named()
+	sides := g.sideNames()
 	for i := range sides {
 		sides[i] = c.expand(sides[i])
 	}
@@ -67,7 +68,7 @@ func (c Topology) sides(g Groups) [][]string {
 // describeSides describes a partition with named sides.
 func (c Topology) describeSides(g Groups) string {
 	var parts []string
-	for _, side := range g.named() {
+	for _, side := range g.sideNames() {
 		parts = append(parts, "{"+strings.Join(side, ", ")+"}")
 	}
 	if len(c.sides(g)) > len(parts) {
@@ -90,7 +91,7 @@ func (c *checker) groups() {
 		known = append(known, s.Name)
 	}
 	var seen []string
-	for _, side := range f.Groups.named() {
+	for _, side := range f.Groups.sideNames() {
 		if len(side) == 0 {
 			c.fail("groups", "groups: a side has no nodes")
 		}

@@ -51,8 +51,8 @@ func pointCanaries() []canary {
 				defer mu.RUnlock()
 			}
 		})},
-		// Time.String runs a sync.Once on first use. The ticker perturbation, outside the bubble, also formats
-		// times, so that Once may or may not have run already.
+		// Time.String runs a sync.Once on first use. The ticker of launch.Perturb, outside the synctest bubble,
+		// also formats times, so that Once may or may not have run already.
 		{"point-once", points(func() func() {
 			var mu sync.Mutex
 			return func() {

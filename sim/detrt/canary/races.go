@@ -13,7 +13,7 @@ import (
 
 // A race is a small program with a bug that only some schedules show. The bug is never a data race: mutexes
 // and channels protect the data that decides the outcome. (lockOrder increments noise.n without noise.mu, but nothing
-// uses that value.) run returns true if the bug had an effect, and does not return if the bug causes a deadlock.
+// uses that value.) run reports whether the bug had an effect, and does not return if the bug causes a deadlock.
 type race struct {
 	name        string
 	description string // ends with the bug's depth: the number of ordering constraints that it needs
@@ -37,9 +37,9 @@ func races() []race {
 
 // noise is the irrelevant work of a program: steps that add scheduling points and compute nothing of use.
 type noise struct {
-	mu   sync.Mutex
-	n    int
-	disk chan chan bool // requests for the method serve, which stands in for I/O
+	mu       sync.Mutex
+	n        int
+	requests chan chan bool // received by serve, which stands in for I/O
 }
 
 // steps locks and unlocks a mutex a number of times.
@@ -54,12 +54,12 @@ func (n *noise) steps(count int) {
 // wait sends a request to another goroutine and waits for the response.
 func (n *noise) wait() {
 	done := make(chan bool)
-	n.disk <- done
+	n.requests <- done
 	<-done
 }
 
 func (n *noise) serve() {
-	for done := range n.disk {
+	for done := range n.requests {
 		done <- true
 	}
 }
@@ -70,16 +70,16 @@ type guarded[T any] struct {
 	v  T
 }
 
-func (c *guarded[T]) get() T {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.v
+func (g *guarded[T]) get() T {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.v
 }
 
-func (c *guarded[T]) set(v T) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.v = v
+func (g *guarded[T]) set(v T) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.v = v
 }
 
 func starvedStart(n *noise) bool {
@@ -292,7 +292,7 @@ type trialResults struct {
 	Turns  detrt.Turns
 }
 
-// raceMain runs 200 trials of a race, each in a node of its own with its own random numbers. Each
+// raceMain runs 200 trials of a race, each in a node of its own with a different seed. Each
 // trial repeats the race ten times, as a server repeats its work.
 func raceMain(r race) func(io.Writer) {
 	return func(out io.Writer) {
@@ -301,7 +301,7 @@ func raceMain(r race) func(io.Writer) {
 		orders := map[uint64]bool{}
 		for i := range trials {
 			bug, ended := false, false
-			n := &noise{disk: make(chan chan bool)}
+			n := &noise{requests: make(chan chan bool)}
 			node := detrt.NewNode(fmt.Sprint("trial ", i), uint64(i)*1_000_003)
 			node.Go(func() {
 				go n.serve()
