@@ -18,7 +18,7 @@ const (
 	LockAcquire LockKind = "acquire"
 	LockRelease LockKind = "release"
 	LockRead    LockKind = "read"    // returns the holder and the fencing token
-	LockRenew   LockKind = "renew"   // Done: the session is alive
+	LockRenew   LockKind = "renew"   // succeeds if the session is alive
 	LockDestroy LockKind = "destroy" // ends the session
 )
 
@@ -131,7 +131,7 @@ type lock struct {
 	delayed  bool   // the lock-delay may still last
 	reads    int    // number of reads so far
 	sessions string // per session, statusSize bytes: the number of remaining proofs that it is alive, or sessionEnded
-	closed   bool   // endOfHistory was applied: the remaining operations with an unknown outcome have no effect
+	pastEnd  bool   // endOfHistory was applied: the remaining operations with an unknown outcome have no effect
 }
 
 const (
@@ -153,9 +153,9 @@ func (l lock) withStatus(session int, status string) lock {
 	return l
 }
 
-// prove decrements the number of remaining responses that prove a session alive. It returns false if the session
-// has already ended.
-func (l lock) prove(session int) (lock, bool) {
+// consumeProof decrements the number of remaining responses that prove a session alive. It returns false if the
+// session has already ended.
+func (l lock) consumeProof(session int) (lock, bool) {
 	status := l.statusOf(session)
 	if status == sessionEnded {
 		return l, false
@@ -163,7 +163,7 @@ func (l lock) prove(session int) (lock, bool) {
 	return l.withStatus(session, encodeProofs(int(binary.BigEndian.Uint32([]byte(status)))-1)), true
 }
 
-// end ends a session, and reports whether it can: no later response proves it alive.
+// end ends a session. It returns false if a later response proves the session alive.
 func (l lock) end(session int) (lock, bool) {
 	if status := l.statusOf(session); status != sessionEnded && status != encodeProofs(0) {
 		return l, false
@@ -189,7 +189,7 @@ func lockModel(facts sessionFacts) porcupine.Model {
 			l := state.(lock)
 			o, ok := input.(LockOp)
 			if !ok {
-				l.closed = true
+				l.pastEnd = true
 				return []any{l}
 			}
 			return l.step(o, facts)
@@ -208,7 +208,7 @@ func lockModel(facts sessionFacts) porcupine.Model {
 // session, or the operation's own, ends only if the result is impossible otherwise. Any
 // valid order with an earlier end remains valid with the later one.
 func (l lock) step(o LockOp, facts sessionFacts) []any {
-	if o.Outcome == Unknown && l.closed {
+	if o.Outcome == Unknown && l.pastEnd {
 		return []any{l}
 	}
 	next, ok := l.apply(o, facts)
@@ -228,7 +228,7 @@ func (l lock) step(o LockOp, facts sessionFacts) []any {
 func (l lock) apply(o LockOp, facts sessionFacts) (lock, bool) {
 	if s := o.Alive(); s != "" {
 		var ok bool
-		if l, ok = l.prove(facts.number[s]); !ok {
+		if l, ok = l.consumeProof(facts.number[s]); !ok {
 			return l, false
 		}
 	}

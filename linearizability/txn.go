@@ -71,7 +71,7 @@ func CheckTxns(history []Txn, budget Budget) Result {
 }
 
 // groupTxns groups transactions by connected keys, and returns their indexes by the name of the group. It skips
-// empty and Failed transactions, and reads without a response, since they constrain nothing.
+// empty and Failed transactions, and read-only ones with an unknown outcome, since they constrain nothing.
 func groupTxns(history []Txn) map[string][]int {
 	root := map[string]string{} // union-find over keys
 	var find func(string) string
@@ -106,9 +106,9 @@ func groupTxns(history []Txn) map[string][]int {
 }
 
 // keysOf returns the sorted keys of a group. Splitting its name would not do, since a key may contain "+".
-func keysOf(history []Txn, ops []int) []string {
+func keysOf(history []Txn, group []int) []string {
 	keys := map[string]bool{}
-	for _, i := range ops {
+	for _, i := range group {
 		for _, s := range history[i].Steps {
 			keys[s.Key] = true
 		}
@@ -179,7 +179,7 @@ type txnState struct {
 	keys    []string   // sorted
 	entries []keyState // indexed like keys
 	latest  uint64     // the highest index known in the group so far
-	closed  bool       // endOfHistory was applied
+	pastEnd bool       // endOfHistory was applied
 }
 
 // keyState is the state of a key in a txnState. An unknown index is greater than entry.latest and,
@@ -197,7 +197,7 @@ func txnModel(keys []string) porcupine.Model {
 			ts := state.(txnState)
 			t, ok := input.(Txn)
 			if !ok {
-				ts.closed = true
+				ts.pastEnd = true
 				return []any{ts}
 			}
 			var next []any
@@ -214,7 +214,7 @@ func txnModel(keys []string) porcupine.Model {
 }
 
 func (ts txnState) equal(o txnState) bool {
-	return ts.closed == o.closed && ts.latest == o.latest && slices.Equal(ts.entries, o.entries)
+	return ts.pastEnd == o.pastEnd && ts.latest == o.latest && slices.Equal(ts.entries, o.entries)
 }
 
 func (ts txnState) String() string {
@@ -229,14 +229,14 @@ func (ts txnState) String() string {
 
 // step returns the possible states after a transaction; none if its result is impossible.
 func (ts txnState) step(t Txn) []txnState {
-	if t.Outcome == Unknown && ts.closed {
+	if t.Outcome == Unknown && ts.pastEnd {
 		return []txnState{ts}
 	}
-	committed, refused := ts.attempt(t)
+	committed, canAbort := ts.attempt(t)
 	switch {
 	case t.Outcome == Unknown || t.Done:
 		return committed
-	case refused:
+	case canAbort:
 		return []txnState{ts}
 	}
 	return nil
@@ -244,7 +244,7 @@ func (ts txnState) step(t Txn) []txnState {
 
 // attempt runs all steps. It returns the possible states if no step fails, and true if a step
 // can fail. While an entry's index is unknown, a condition on it can both hold and fail.
-func (ts txnState) attempt(t Txn) (committed []txnState, refused bool) {
+func (ts txnState) attempt(t Txn) (committed []txnState, canAbort bool) {
 	next := ts
 	next.entries = slices.Clone(ts.entries)
 	written := map[int]uint64{} // for each key that was set, the index in the response; 0 if unknown
@@ -252,9 +252,9 @@ func (ts txnState) attempt(t Txn) (committed []txnState, refused bool) {
 		i, _ := slices.BinarySearch(ts.keys, s.Key)
 		_, ownWrite := written[i]
 		canSucceed, canFail := next.apply(i, s, t, ownWrite)
-		refused = refused || canFail
+		canAbort = canAbort || canFail
 		if !canSucceed {
-			return nil, refused
+			return nil, canAbort
 		}
 		if s.Verb == StepSet || s.Verb == StepCAS {
 			written[i] = s.SeenAt
@@ -264,12 +264,12 @@ func (ts txnState) attempt(t Txn) (committed []txnState, refused bool) {
 	var index uint64
 	for _, seenAt := range written {
 		if seenAt != 0 && (seenAt <= next.latest || index != 0 && seenAt != index) {
-			return nil, refused
+			return nil, canAbort
 		}
 		index = cmp.Or(index, seenAt)
 	}
 	next.stampWrites(written, index)
-	return []txnState{next}, refused
+	return []txnState{next}, canAbort
 }
 
 // stampWrites marks the entries that a transaction wrote with its index if that is known, and

@@ -137,7 +137,7 @@ type serialStore map[string]struct {
 	index uint64
 }
 
-// apply runs a transaction with all of its steps or none, and fills in the result.
+// apply runs a transaction atomically, and fills in the result.
 func (store serialStore) apply(t *txn, index uint64) {
 	staged := serialStore{}
 	for k, v := range store {
@@ -227,7 +227,7 @@ func TestTxnStoreIsLinearizable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := txnHistory(t)
 		if r := linearizability.CheckTxns(h, linearizability.DefaultBudget); r.Verdict != linearizability.Holds {
-			t.Fatalf("CheckTxns() of a correct history: groups %v are %s, want holds\n%+v", r.Keys, r.Verdict, h)
+			t.Fatalf("CheckTxns() of a correct history = %s (violated groups: %v), want holds\n%+v", r.Verdict, r.Keys, h)
 		}
 	})
 }

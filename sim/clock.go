@@ -14,7 +14,7 @@ import (
 // years and jumps by as many must stay before 2262, the end of the runtime's range.
 const firstYear, lastYear = 2000, 2060
 
-// CheckStart returns an error unless a world can start at t: in the years 2000 to 2060, or at the zero time.
+// CheckStart returns an error unless a world can start at t: in the years 2000 to 2060 (UTC), or at the zero time.
 func CheckStart(t time.Time) error {
 	if year := t.UTC().Year(); !t.IsZero() && (year < firstYear || year > lastYear) {
 		return fmt.Errorf("%s is not in the years %d to %d", t.Format(time.RFC3339), firstYear, lastYear)
@@ -37,7 +37,7 @@ func ParseStart(text string) (time.Time, error) {
 }
 
 // Clock is the offset and the rate of a node's clock. The clock belongs to the machine, so it keeps
-// running between processes.
+// running between processes. True time is the world's virtual time.
 type Clock struct {
 	Skew     time.Duration // offset of the wall clock
 	Num, Den int64         // rate relative to true time; 0/0 means 1/1
@@ -99,7 +99,7 @@ func (n *Node) uptime() time.Duration {
 	return bootDuration + now + n.clock.skew(now) - n.bootedAt
 }
 
-// resetUptime restarts the monotonic clock at a boot.
+// resetUptime restarts the monotonic clock, for a new node or after a power failure.
 func (n *Node) resetUptime() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -101,6 +101,7 @@ func (s *sequence) fstat() {
 	s.logf("fstat(#%d): %s, %v", slot, describeStat(st), err)
 }
 
+// nameCalls makes system calls on paths and directories.
 func nameCalls(s *sequence) {
 	root, err := os.Getwd()
 	mustDo(err)
@@ -304,7 +305,8 @@ func dataCalls(s *sequence) {
 	})
 }
 
-// seekExtent checks what every file system guarantees: a hole contains only zeros, and the end of the file is a hole.
+// seekExtent seeks with SEEK_DATA or SEEK_HOLE, and logs whether the result is valid. Every file system guarantees
+// that a hole contains only zeros, and that the end of the file is a hole.
 func (s *sequence) seekExtent() {
 	slot, fd := s.slot()
 	from, whence := s.offset(), pick(s, unix.SEEK_DATA, unix.SEEK_HOLE)
@@ -376,8 +378,8 @@ type mapping struct {
 	fd            int
 }
 
-// touch writes store at an offset, unless store is zero, and returns the byte there, or -1 if the access faults.
-func (m mapping) touch(offset uintptr, store byte) (loaded int) {
+// touch stores value at an offset, unless value is zero, and returns the byte there, or -1 if the access faults.
+func (m mapping) touch(offset uintptr, value byte) (loaded int) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if recover() != nil {
@@ -386,8 +388,8 @@ func (m mapping) touch(offset uintptr, store byte) (loaded int) {
 	}()
 	offset += m.address
 	b := *(**byte)(unsafe.Pointer(&offset))
-	if store != 0 {
-		*b = store
+	if value != 0 {
+		*b = value
 	}
 	return int(*b)
 }
@@ -400,11 +402,11 @@ func mmapCalls(s *sequence) {
 	var mappings []mapping
 	call := func(number uintptr, args ...uintptr) (uintptr, error) {
 		args = append(args, 0, 0, 0, 0)
-		r, second, errno := unix.Syscall6(number, args[0], args[1], args[2], args[3], args[4], args[5])
+		r, r2, errno := unix.Syscall6(number, args[0], args[1], args[2], args[3], args[4], args[5])
 		if errno != 0 {
 			return 0, errno
 		}
-		s.logf("the second result repeats an argument: %t", second == args[1] || second == args[2])
+		s.logf("Syscall6: r2 equals a2 or a3: %t", r2 == args[1] || r2 == args[2])
 		return r, nil
 	}
 	protection := func() uintptr { return pick[uintptr](s, unix.PROT_READ, 3, 3, 3, 3, unix.PROT_NONE) }

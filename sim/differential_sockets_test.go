@@ -58,7 +58,7 @@ func (s *sequence) socketError() {
 	s.logf("SO_ERROR of #%d: %v, %v; getpeername: %v", slot, unix.Errno(pending), err, peerErr)
 }
 
-// unread describes the number of unread bytes in each slot.
+// unread describes the number of unread bytes (SIOCINQ) of the descriptors in the slots.
 func (s *sequence) unread() string {
 	var b strings.Builder
 	for slot, fd := range s.fds {
@@ -69,7 +69,7 @@ func (s *sequence) unread() string {
 	return b.String()
 }
 
-// tcpStates describes the state of the TCP sockets in the slots, as far as arriving packets can change it.
+// tcpStates describes the states and queues of the TCP sockets in the slots.
 func (s *sequence) tcpStates() string {
 	var b strings.Builder
 	for slot, fd := range s.fds {
@@ -183,8 +183,8 @@ func udpCalls(s *sequence) {
 		}
 		s.await(s.unread)
 	}
-	// An unconnected socket gets no error for a rejected datagram, so the test cannot wait for its arrival.
-	// All calls of connect therefore precede the first send.
+	// All calls of connect precede the first send, so that none races with a datagram in flight: await cannot detect
+	// the arrival of a rejected datagram from an unconnected socket.
 	s.repeat(3, func() {
 		from, fd := s.slot()
 		to, target := s.slot()
@@ -232,7 +232,7 @@ func pairCalls(s *sequence) {
 	}
 }
 
-// bindCalls binds two sockets to the same port, with random reuse options.
+// bindCalls tries to bind two sockets to the same port, with random reuse options.
 func bindCalls(s *sequence) {
 	kind := pick(s, unix.SOCK_STREAM, unix.SOCK_DGRAM)
 	address := unix.Sockaddr(anyPort())

@@ -24,7 +24,7 @@ type ServiceAddress struct {
 	Port    int
 }
 
-// Weights are an instance's share of the load, by its health.
+// Weights are an instance's load balancing weights, by health status.
 type Weights struct {
 	Passing int
 	Warning int
@@ -47,7 +47,7 @@ type NodeService struct {
 	Proxy             *ServiceProxy   `codec:",omitempty"`
 	Connect           *ServiceConnect `codec:",omitempty"`
 	Locality          *Locality       `codec:",omitempty" json:",omitempty"`
-	PeerName          string          `codec:"-"` // always empty: cluster peering is not supported
+	PeerName          string          `codec:"-"` // not stored: cluster peering is not supported
 	RaftIndex
 }
 
@@ -63,8 +63,8 @@ func (s NodeService) Same(other NodeService) bool {
 		reflect.DeepEqual(s.Locality, other.Locality)
 }
 
-// AnyAddress reports whether address is a wildcard address. A server can listen on it, but
-// clients cannot connect to it.
+// AnyAddress reports whether address is 0.0.0.0, :: or [::]. A server can listen on such a
+// wildcard address, but cannot advertise it to clients.
 func AnyAddress(address string) bool {
 	return address == "0.0.0.0" || address == "::" || address == "[::]"
 }
@@ -106,7 +106,7 @@ type HealthCheck struct {
 	Type         string
 	Interval     string
 	Timeout      string
-	ExposedPort  int                   `codec:"-"` // always 0: only service mesh proxies expose checks
+	ExposedPort  int                   `codec:"-"` // not stored: only service mesh proxies expose checks
 	Definition   HealthCheckDefinition `bexpr:"-"`
 	CriticalTime CriticalTime          `bexpr:"-" codec:"Spell" json:"-"`
 	RaftIndex
@@ -128,8 +128,8 @@ type RegisterRequest struct {
 	// it registers a member, since gossip does not carry them.
 	KeepMeta bool `codec:"KeepMeta" json:"-"`
 	// Replace removes a node of this name with another ID first, with its services and checks; with
-	// SkipNodeUpdate, such a request fails instead. Agents and the leader set Replace. With or without it, a
-	// name cannot be taken over while its node's agent appears alive.
+	// SkipNodeUpdate, such a request fails instead. Agents and the leader set Replace; it is ignored unless all
+	// servers support it. With or without it, a name cannot be taken over while its node's agent appears alive.
 	Replace bool `codec:"Replace" json:"-"`
 	WriteOptions
 }
@@ -171,7 +171,7 @@ type CatalogService struct {
 	RaftIndex
 }
 
-// CatalogMesh holds the service mesh fields of a CatalogService.
+// CatalogMesh holds the named ports, the locality and the service mesh fields of a CatalogService.
 type CatalogMesh struct {
 	ServicePorts    []ServicePort   `codec:",omitempty" json:",omitempty"`
 	ServiceProxy    *ServiceProxy   `codec:",omitempty"`

@@ -70,16 +70,16 @@ func (d *Duration) UnmarshalJSON(b []byte) error {
 // CriticalTime is the time that a check has been critical without interruption. It is recorded for
 // checks whose Definition sets DeregisterCriticalServiceAfter.
 type CriticalTime struct {
-	Since  uint64        // raft index at which the check turned critical; 0 if it is not critical
-	Lasted time.Duration // time spent critical so far, summed over successive leaders
+	Since  uint64        // raft index at which recording of the critical period began; 0 if none is recorded
+	Lasted time.Duration // time spent critical as of the last update, summed over successive leaders
 }
 
 // CriticalTimeNote is the leader's update of one check's CriticalTime.
 type CriticalTimeNote struct {
 	Node         string
 	CheckID      string
-	CriticalTime CriticalTime `codec:"Spell"` // earlier releases wrote this name to the raft log
-	Over         bool         // the limit is reached: deregister the service
+	CriticalTime CriticalTime `codec:"Spell"` // encoded under its former name, for compatibility
+	Over         bool         // DeregisterCriticalServiceAfter has elapsed: deregister the service
 }
 
 // CriticalTimeRequest commits CriticalTimeNotes. A note has no effect if the critical period that it

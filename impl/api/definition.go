@@ -63,7 +63,7 @@ type CheckDefinition struct {
 	FailuresBeforeWarning  int // default: FailuresBeforeCritical
 	FailuresBeforeCritical int
 
-	// DeregisterCriticalServiceAfter, when not zero, is the time in critical state after which the
+	// DeregisterCriticalServiceAfter, if positive, is the time in critical state after which the
 	// service is deregistered. Values below a minute count as a minute.
 	DeregisterCriticalServiceAfter time.Duration
 }
