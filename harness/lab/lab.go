@@ -75,7 +75,8 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	return m
 }
 
-// Boot starts a new process on the machine, for example after Kill or Crash. If it panics, the test binary exits.
+// Boot starts a new process on the machine, for example after Kill or Crash. If the process panics, the test binary
+// exits.
 func (m *Machine) Boot() {
 	m.Node.Boot()
 	m.lab.After(0, func() { go m.watch() }) // start watch outside the machine, so that it outlives the process
@@ -102,7 +103,7 @@ func (l *Lab) Quiesce() {
 }
 
 // Do runs f on the machine: f uses the machine's sockets and files, and so do all goroutines that f starts. The calling
-// goroutine runs f, so f may end the test.
+// goroutine runs f, so f may call t.Fatal.
 func (m *Machine) Do(f func()) {
 	leave := m.Enter()
 	defer leave()

@@ -112,7 +112,7 @@ func TestAddressTemplate(t *testing.T) {
 	})
 }
 
-func TestScriptsNeedRestart(t *testing.T) {
+func TestEnablingScriptChecksNeedsRestart(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		m.writeEtcFile("/etc/a.hcl", "")
@@ -179,7 +179,7 @@ func TestAutoReload(t *testing.T) {
 	})
 }
 
-func TestQueryTimes(t *testing.T) {
+func TestBlockingQueryWaitTimes(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start(func(c *config.Config) {

@@ -35,12 +35,12 @@ func TestOpenDataOfEarlierVersions(t *testing.T) {
 			if err := errors.Join(err, json.Unmarshal(text, &recorded)); err != nil {
 				t.Fatal(err)
 			}
-			inWorld(t, func(w world) { openStored(w.machine(1), archive, recorded) })
+			inWorld(t, func(w world) { checkStoredData(w.machine(1), archive, recorded) })
 		})
 	}
 }
 
-func openStored(m machine, archive []byte, recorded map[string]any) {
+func checkStoredData(m machine, archive []byte, recorded map[string]any) {
 	m.labMachine.Enter()
 	if err := extractTarGz("/data", archive); err != nil {
 		m.Fatal(err)

@@ -12,6 +12,7 @@ import (
 )
 
 // placement returns "A of B", where A are the nodes with instances of a service and B are all nodes.
+// If a request fails, it returns the text of the errors.
 func placement(c *capi.Client, service string) string {
 	instances, _, err := c.Catalog().Service(service, "", nil)
 	nodes, _, nerr := c.Catalog().Nodes(nil)
@@ -28,7 +29,7 @@ func placement(c *capi.Client, service string) string {
 	return strings.Join(hosting, " ") + " of " + strings.Join(all, " ")
 }
 
-func named(name, id string) func(*config.Config) {
+func withIdentity(name, id string) func(*config.Config) {
 	return func(c *config.Config) { c.NodeName, c.NodeID = name, id }
 }
 
@@ -68,12 +69,12 @@ func TestRenamedAgentKeepsServices(t *testing.T) {
 		defer w.close(servers[0])
 		c := machines[0].client(servers[0])
 		m := w.machine(9)
-		a := m.start(joinServers(1, false), named("old", ""))
+		a := m.start(joinServers(1, false), withIdentity("old", ""))
 		m.waitReady(a)
 		m.wantBody(a, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(time.Minute, c, "old of m1 old")
 		w.close(a)
-		a = m.start(joinServers(1, false), named("new", ""))
+		a = m.start(joinServers(1, false), withIdentity("new", ""))
 		defer w.close(a)
 		w.wantStable(20*time.Minute, c, "new of m1 new")
 	})
@@ -87,11 +88,11 @@ func TestCopiedAgentDoesNotReplaceOriginal(t *testing.T) {
 		defer w.close(servers[0])
 		c := machines[0].client(servers[0])
 		first, second := w.machine(8), w.machine(9)
-		a := first.start(joinServers(1, false), named("original", id))
+		a := first.start(joinServers(1, false), withIdentity("original", id))
 		first.waitReady(a)
 		first.wantBody(a, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(time.Minute, c, "original of m1 original")
-		b := second.start(joinServers(1, false), named("copy", id))
+		b := second.start(joinServers(1, false), withIdentity("copy", id))
 		defer w.close(b)
 		second.waitReady(b)
 		second.wantBody(b, "PUT", "/v1/agent/service/register", webService, "")

@@ -45,8 +45,8 @@ func validateTLS(c *config.Config) error {
 	return err
 }
 
-// openTLS loads the certificates. A certificate that peers will refuse does not stop the agent, since
-// the machine's clock may not be set yet.
+// openTLS loads the certificates and starts to monitor their expiry. A certificate that fails verification does not
+// stop the agent, since the machine's clock may not be set yet.
 func (a *Agent) openTLS() error {
 	bundle, err := loadTLS(a.config, a.config.TLS)
 	if err != nil {
@@ -54,7 +54,7 @@ func (a *Agent) openTLS() error {
 	}
 	a.tls = tlsconfig.NewStore(bundle)
 	a.metrics.Gauge("agent.tls.cert.expiry",
-		"seconds until the first of the agent's certificates or CA certificates expires; 0 without any", nil,
+		"seconds until the first of the agent's certificate files or CA files expires; 0 without any", nil,
 		func() float64 {
 			if expiries := a.tls.Bundle().Expiries(); len(expiries) > 0 {
 				return time.Until(expiries[0].At).Seconds()
@@ -77,7 +77,7 @@ func (a *Agent) openTLS() error {
 func (a *Agent) logCertificateProblems() {
 	bundle := a.tls.Bundle()
 	if err := bundle.Check(time.Now()); err != nil {
-		a.log.Error("peers will refuse this agent's certificate", "error", err)
+		a.log.Error("peers may refuse this agent's certificate", "error", err)
 	}
 	for _, e := range bundle.Expiries() {
 		switch remaining := time.Until(e.At); {
@@ -90,7 +90,7 @@ func (a *Agent) logCertificateProblems() {
 }
 
 // prepareTLS reads the certificates for a reload. It refuses to replace valid certificates with
-// ones that peers would reject.
+// ones that fail verification.
 func (a *Agent) prepareTLS(next *config.Config) (*tlsconfig.Bundle, error) {
 	bundle, err := loadTLS(a.config, next.TLS)
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package pki creates and parses the X.509 certificates of agents and of the built-in certificate
 // authority. It has no state: its callers keep keys and certificates, as PEM.
 //
-// The built-in authority uses SPIFFE IDs (SPIFFE: X.509-SVID) in Consul's form: a root has
+// The built-in authority uses SPIFFE IDs (see the X.509-SVID specification) in Consul's form: a root has
 // spiffe://CLUSTER.consul, and a service has spiffe://CLUSTER.consul/ns/default/dc/DATACENTER/svc/NAME.
 package pki
 
@@ -56,10 +56,10 @@ func NewRoot(cluster string, now time.Time, ttl time.Duration) (Pair, error) {
 	if err != nil {
 		return Pair{}, err
 	}
-	name, _, _ := strings.Cut(cluster, "-")
+	clusterPrefix, _, _ := strings.Cut(cluster, "-")
 	root := &x509.Certificate{
 		SerialNumber: serial, Subject: pkix.Name{CommonName: "pri-" + hex.EncodeToString(id[:4]) + ".consul.ca." +
-			name + ".consul"},
+			clusterPrefix + ".consul"},
 		URIs:      []*url.URL{{Scheme: "spiffe", Host: TrustDomain(cluster)}},
 		NotBefore: now.Add(-Backdate), NotAfter: now.Add(ttl),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign | x509.KeyUsageDigitalSignature,

@@ -7,7 +7,7 @@ import (
 	"tribune/impl/api"
 )
 
-// A validationError rejects a query or a request for one. The texts follow Consul's; clients match on them.
+// A validationError reports an invalid prepared query or request. The texts follow Consul's; clients match on them.
 type validationError string
 
 // ErrUnknown is returned for a change to a query that does not exist.
@@ -17,8 +17,8 @@ func (e validationError) Error() string { return string(e) }
 
 func invalidf(format string, args ...any) error { return validationError(fmt.Sprintf(format, args...)) }
 
-// redactedToken replaces a token that the reader may not see. Writing such a query back would lose the
-// token, so it is refused.
+// redactedToken replaces a token that the reader may not see. A query that has it is refused, since
+// writing the query back would lose the real token.
 const redactedToken = "<hidden>"
 
 // Check validates a query without reading the state. Its template is checked later, by Apply.

@@ -310,7 +310,7 @@ func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 	})
 }
 
-func TestFailedStartReleasesEverything(t *testing.T) {
+func TestStartSucceedsAfterFailedStart(t *testing.T) {
 	for _, port := range []string{"8300", "8301"} {
 		inWorld(t, 1, func(w *world) {
 			l, err := w.machine(1).Stack().Listen(w.Context(), "tcp", "10.0.0.1:"+port)

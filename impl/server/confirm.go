@@ -35,8 +35,8 @@ type round struct {
 	term uint64 // term confirmed by a majority; 0: none
 }
 
-// quorum batches concurrent calls of confirm into rounds.
-type quorum struct {
+// roundBatcher batches concurrent calls of confirm into rounds.
+type roundBatcher struct {
 	mu         sync.Mutex
 	next       *round
 	kick       chan struct{}
@@ -46,28 +46,28 @@ type quorum struct {
 // hedgeDelay is how long a round waits for the first servers before it also queries the rest.
 const hedgeDelay = 50 * time.Millisecond
 
-func (q *quorum) join() *round {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.next == nil {
-		q.next = &round{done: make(chan struct{})}
+func (b *roundBatcher) join() *round {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.next == nil {
+		b.next = &round{done: make(chan struct{})}
 	}
 	select {
-	case q.kick <- struct{}{}:
+	case b.kick <- struct{}{}:
 	default:
 	}
-	return q.next
+	return b.next
 }
 
-func (q *quorum) take() *round {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	r := q.next
-	q.next = nil
+func (b *roundBatcher) take() *round {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	r := b.next
+	b.next = nil
 	return r
 }
 
-// confirm returns nil if a majority confirms, after the call began, that this server is still the leader.
+// confirm returns nil only if a majority confirms, after the call began, that this server is still the leader.
 // The channel ended identifies the leadership term to confirm, and closes when that term ends.
 func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 	r := s.quorum.join()
@@ -132,14 +132,14 @@ func (s *Server) confirmTerm() uint64 {
 	hedge := time.NewTimer(hedgeDelay)
 	defer hedge.Stop()
 	var confirmed []string
-	for refusals := 0; len(confirmed) < needed; {
+	for failures := 0; len(confirmed) < needed; {
 		select {
 		case resp := <-responses:
 			if resp.ID != "" {
 				confirmed = append(confirmed, resp.ID)
 				continue
 			}
-			if refusals++; refusals > len(others)-needed {
+			if failures++; failures > len(others)-needed {
 				return 0
 			}
 			sendUpTo(sent + 1)

@@ -133,7 +133,7 @@ type Server struct {
 	listSlots chan struct{} // semaphore for concurrent reads of large lists
 
 	leadership leadership
-	quorum     quorum
+	quorum     roundBatcher
 	// lastLeaderRead is the time of the last stale read that the leader served while this server was
 	// catching up or lacked the token; nil: this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
@@ -176,7 +176,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	c.Limits.MaxValueSize = cmp.Or(c.Limits.MaxValueSize, DefaultMaxValueSize)
 	c.Times.SessionTTLMin = cmp.Or(c.Times.SessionTTLMin, api.MinSessionTTL)
 	s := &Server{
-		config: c, log: c.Logger, quorum: quorum{kick: make(chan struct{}, 1)},
+		config: c, log: c.Logger, quorum: roundBatcher{kick: make(chan struct{}, 1)},
 		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
 	s.Stubs = request.NewStubs(s)

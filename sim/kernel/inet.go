@@ -41,8 +41,8 @@ func (s *inet) kind() int32 {
 	return unix.SOCK_STREAM
 }
 
-// anyAddress returns the wildcard address for the socket.
-func (s *inet) anyAddress() netip.Addr {
+// wildcardAddress returns the wildcard address for the socket.
+func (s *inet) wildcardAddress() netip.Addr {
 	switch {
 	case s.v6only:
 		return simnet.IPv6Only()
@@ -58,7 +58,7 @@ func (s *inet) bind(address []byte) syscall.Errno {
 		return err
 	}
 	if a.Addr() == netip.IPv6Unspecified() {
-		a = netip.AddrPortFrom(s.anyAddress(), a.Port())
+		a = netip.AddrPortFrom(s.wildcardAddress(), a.Port())
 	}
 	return s.Bind(a)
 }
@@ -68,7 +68,7 @@ func (s *inet) autobind() syscall.Errno {
 	if s.Local().IsValid() {
 		return 0
 	}
-	return s.Bind(netip.AddrPortFrom(s.anyAddress(), 0))
+	return s.Bind(netip.AddrPortFrom(s.wildcardAddress(), 0))
 }
 
 func (s *inet) listen(backlog int) syscall.Errno {

@@ -19,7 +19,7 @@ import (
 type inotify struct {
 	process    *Process
 	watches    []*watch
-	lastWatch  int32    // watch descriptor of the newest watch
+	lastWD     int32    // watch descriptor of the newest watch
 	lastCookie uint32   // last cookie, which pairs the two events of a rename
 	events     [][]byte // encoded
 	change     deadline.Signal
@@ -28,12 +28,12 @@ type inotify struct {
 
 // watch is a watched file or directory.
 type watch struct {
-	number int32
-	name   string
-	mask   uint32
+	wd   int32 // watch descriptor
+	name string
+	mask uint32
 }
 
-// reportedEvents lists the events that a watch can select: all but IN_ACCESS, IN_OPEN and IN_CLOSE_NOWRITE.
+// reportedEvents lists the selectable events that are simulated: all but IN_ACCESS, IN_OPEN and IN_CLOSE_NOWRITE.
 const reportedEvents = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CLOSE_WRITE | unix.IN_DELETE |
 	unix.IN_DELETE_SELF | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_MOVE_SELF
 
@@ -88,16 +88,16 @@ func inotifyAdd(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	i := slices.IndexFunc(n.watches, func(w *watch) bool { return w.name == name })
 	switch {
 	case i < 0:
-		n.lastWatch++
-		n.watches = append(n.watches, &watch{n.lastWatch, name, mask})
-		return uintptr(n.lastWatch), 0
+		n.lastWD++
+		n.watches = append(n.watches, &watch{n.lastWD, name, mask})
+		return uintptr(n.lastWD), 0
 	case mask&unix.IN_MASK_CREATE != 0:
 		return 0, unix.EEXIST
 	case mask&unix.IN_MASK_ADD != 0:
 		mask |= n.watches[i].mask
 	}
 	n.watches[i].mask = mask
-	return uintptr(n.watches[i].number), 0
+	return uintptr(n.watches[i].wd), 0
 }
 
 func inotifyRemove(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -105,7 +105,7 @@ func inotifyRemove(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	i := slices.IndexFunc(n.watches, func(w *watch) bool { return w.number == int32(c.Args[1]) })
+	i := slices.IndexFunc(n.watches, func(w *watch) bool { return w.wd == int32(c.Args[1]) })
 	if i < 0 {
 		return 0, unix.EINVAL
 	}
@@ -160,7 +160,7 @@ func (n *inotify) reportOperation(op, name, from string, dir bool) {
 	}
 }
 
-// reportRemoval reports the removal of a name to the watches of its file, and removes those watches.
+// reportRemoval reports the removal of name to the watches of name itself, and removes those watches.
 func (n *inotify) reportRemoval(name string, dir bool) {
 	for _, w := range slices.Clone(n.watches) {
 		if w.name == name {
@@ -208,7 +208,7 @@ func (n *inotify) enqueue(w *watch, mask, cookie uint32, name string) {
 	if name != "" {
 		size = (len(name) + align) / align * align // including a zero byte
 	}
-	b := binary.NativeEndian.AppendUint32(nil, uint32(w.number))
+	b := binary.NativeEndian.AppendUint32(nil, uint32(w.wd))
 	b = binary.NativeEndian.AppendUint32(b, mask)
 	b = binary.NativeEndian.AppendUint32(b, cookie)
 	b = binary.NativeEndian.AppendUint32(b, uint32(size))

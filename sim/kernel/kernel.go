@@ -1,7 +1,7 @@
 // Package kernel simulates the operating system of a machine for its one process: files on the
 // machine's disk, sockets on its network, pipes, commands, signals.
 //
-// The patched runtime (package detrt) passes it every system call of a node's goroutines, so
+// The patched runtime (package detrt) passes it the system calls of a node's goroutines, so
 // packages net and os, and everything built on them, work unchanged. The errors are those of Linux:
 // the tests of package sim run the same programs and random calls on this kernel and on Linux. Most calls and flags
 // that are not simulated end the run with a [Refusal], which names the call and the caller. Passing them to the real
