@@ -17,7 +17,7 @@ const firstYear, lastYear = 2000, 2060
 // CheckStart returns an error unless a world can start at t: in the years 2000 to 2060 (UTC), or at the zero time.
 func CheckStart(t time.Time) error {
 	if year := t.UTC().Year(); !t.IsZero() && (year < firstYear || year > lastYear) {
-		return fmt.Errorf("%s is not in the years %d to %d", t.Format(time.RFC3339), firstYear, lastYear)
+		return fmt.Errorf("%s is not in the years %d to %d", t.UTC().Format(time.RFC3339), firstYear, lastYear)
 	}
 	return nil
 }
