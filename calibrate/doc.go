@@ -9,7 +9,7 @@
 //     uses a host.Network for requests to agents, and an interface to start and kill them.
 //   - reality.go: namespaces and processes. router.go: the links between them.
 //   - simulated.go: the same nodes in package sim.
-//   - machine.go: this machine's costs of an fsync and a message, as inputs for the simulator.
+//   - machine.go: measuring fsync latency and per-message overhead, as inputs for the simulator.
 //   - table.go: quantiles, the Kolmogorov-Smirnov distance, verdicts.
 //
 // Real and simulated links sample delay and loss from the same netmodel.Link. For the real agents, a

@@ -35,7 +35,7 @@ func (m Machine) model(l Link) netmodel.Model {
 	return netmodel.Uniform{Called: "calibration", Each: link}
 }
 
-// sync returns the distribution of fsync durations, or nil if fsyncs take no time.
+// sync returns the distribution of fsync durations, or nil (no delay) if there are no samples.
 func (m Machine) sync() netmodel.Dist {
 	if len(m.Sync) == 0 {
 		return nil

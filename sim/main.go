@@ -140,7 +140,7 @@ func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 				n.exitSelf(p, &SignalError{s})
 			}
 		},
-		Refuse: n.world.refuse,
+		Refuse: n.world.exitOnUnsupportedSyscall,
 		Print:  print,
 	}
 }

@@ -2,7 +2,7 @@
 // them, and a trace of all events.
 //
 // A world runs once, in an OS process of its own, on the deterministic runtime of package detrt. The
-// same seed and the same function give the same run, event by event. Programs run unchanged: they
+// same arguments to Run give the same run, event by event. Programs run unchanged: they
 // use the network and the disk through a host.Host, or through packages net and os, and read the
 // time from their node's clock. Goroutines of the world itself belong to no node and see the true
 // time.
@@ -85,9 +85,9 @@ type Stop struct {
 	Do func()
 }
 
-// stop schedules the call of Stop.Do just after the requested time, when all events of that time
+// scheduleStop schedules the call of Stop.Do just after the requested time, when all events of that time
 // have happened. It does not wait: the goroutine that records the event may hold locks.
-func (w *World) stop() {
+func (w *World) scheduleStop() {
 	s := w.options.Stop
 	detrt.OutOfBand(func() {
 		time.AfterFunc(s.After+time.Nanosecond, func() {
@@ -101,14 +101,14 @@ func (w *World) stop() {
 // forever. It is for a goroutine of the world that inspects the world and then ends the OS process. After Settle,
 // garbage is no longer collected.
 func (w *World) Settle() {
-	w.stopped.Store(true)
+	w.inspecting.Store(true)
 	time.Sleep(time.Nanosecond) // let a garbage collection in progress finish
 	synctest.Wait()
 }
 
-// gcInterval is the number of events between two garbage collections. Real time and heap size
+// gcInterval is the number of events of the event queue between two garbage collections. Real time and heap size
 // cannot be the trigger, because they differ between runs. With a larger interval the heap grows, and the
-// host's page faults cost more time than the skipped collections would.
+// resulting page faults cost more time than the skipped collections would.
 const gcInterval = 10_000
 
 // In a world of more than largeWorld nodes, a collection takes longer, but each event produces no more
@@ -157,7 +157,7 @@ func (w *World) Live() (bytes uint64) {
 // other event happens.
 const tickInterval = 100 * time.Millisecond
 
-// Schedule is a schedule of goroutines; package detrt describes the kinds.
+// Schedule is a policy for scheduling goroutines; package detrt describes the kinds.
 type Schedule = detrt.Schedule
 
 // ParseSchedule parses a Schedule in the format of its String method, such as pct:3.
@@ -187,7 +187,7 @@ type World struct {
 	bytesAtLastGC  uint64        // deliveredBytes at the last garbage collection
 	nodeCount      atomic.Uint64 // number of nodes
 	panics         int           // detrt.Panics() at the last call of Reap
-	stopped        atomic.Bool   // an inspection has begun: no more garbage collections
+	inspecting     atomic.Bool   // an inspection has begun: no more garbage collections
 	observers      []observer
 	diskObservers  []func(*Node, simdisk.Operation) <-chan struct{}
 }
@@ -245,8 +245,8 @@ func Run(o Options, f func(*World)) error {
 	})
 }
 
-// refuse ends the run after a system call that is not simulated.
-func (w *World) refuse(r *kernel.Refusal) {
+// exitOnUnsupportedSyscall reports a system call that is not simulated, and exits the OS process.
+func (w *World) exitOnUnsupportedSyscall(r *kernel.Refusal) {
 	if w.options.Refused != nil {
 		w.options.Refused(r)
 	} else {
@@ -270,7 +270,7 @@ func (w *World) tick() {
 // afterEvent runs after every event. It ends panicked processes, and regularly collects garbage.
 func (w *World) afterEvent() {
 	w.Reap()
-	if w.sinceGC.Add(1); w.gcDue() && !w.stopped.Load() {
+	if w.sinceGC.Add(1); w.gcDue() && !w.inspecting.Load() {
 		w.sinceGC.Store(0)
 		w.bytesAtLastGC = w.deliveredBytes.Load()
 		synctest.Wait()
@@ -307,7 +307,7 @@ func (w *World) Record(e trace.Event) {
 	w.mu.Lock()
 	w.trace.Record(e)
 	if s := w.options.Stop; s != nil && w.trace.Count() == s.Event+1 {
-		w.stop()
+		w.scheduleStop()
 	}
 	w.mu.Unlock()
 	for _, o := range w.observers {
@@ -399,7 +399,7 @@ func (w *World) Stream(name string) *rand.Rand {
 }
 
 // Stream returns the random stream for a seed and a name, for use before there is a World. Streams with different
-// names are independent, so that removing a fault from a scenario does not change the other random choices.
+// names are independent: drawing from one does not change the others.
 func Stream(seed uint64, name string) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, hash(name)))
 }

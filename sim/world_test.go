@@ -43,11 +43,11 @@ func clocks(s *fixture) {
 	expect("after 8 hours", time.Hour)
 	undo := n.Drift(1, 2)
 	time.Sleep(2 * time.Hour)
-	expect("after 2 slow hours", 0)
+	expect("after 2 hours at half speed", 0)
 	n.Jump(time.Minute)
 	expect("after a jump", time.Minute)
 
-	// A changed rate affects the durations that a process measures; a jump affects only the date.
+	// A changed rate affects the durations that a process measures; a jump affects only the wall clock.
 	var monotonic, wall, slept time.Duration
 	n.Start(func(context.Context, host.Host, *slog.Logger) error {
 		start, trueStart := time.Now(), s.Now()
@@ -61,12 +61,12 @@ func clocks(s *fixture) {
 	time.Sleep(time.Minute)
 	n.Jump(-30 * time.Minute)
 	time.Sleep(29 * time.Minute)
-	undoReset := n.Drift(1, 1) // 15 minutes have passed on the node's clock
+	undoNormalRate := n.Drift(1, 1) // 15 minutes have passed on the node's clock
 	n.Wait()
 	undo()
-	expectRates(s, n, 1, 1)
-	undoReset()
-	expectRates(s, n, 5, 4)
+	checkOverlappingDrifts(s, n, 1, 1)
+	undoNormalRate()
+	checkOverlappingDrifts(s, n, 5, 4)
 	if (monotonic-time.Hour).Abs() > time.Microsecond || (wall-30*time.Minute).Abs() > time.Microsecond ||
 		(slept-75*time.Minute).Abs() > time.Microsecond {
 		s.errorf("Sleep(1h) took %v of monotonic, %v of wall and %v of true time; want 1h, 30m and 1h15m",
@@ -74,8 +74,9 @@ func clocks(s *fixture) {
 	}
 }
 
-// expectRates tests that the older of two drifts can end first, and that the previous rate applies after both.
-func expectRates(s *fixture, n *sim.Node, baseNum, baseDen int64) {
+// checkOverlappingDrifts tests that the older of two drifts can end first, and that the previous rate applies after
+// both have ended.
+func checkOverlappingDrifts(s *fixture, n *sim.Node, baseNum, baseDen int64) {
 	expect := func(num, den int64) {
 		if c := n.Clock(); c.Num != num || c.Den != den {
 			s.errorf("rate of Clock() = %d/%d, want %d/%d", c.Num, c.Den, num, den)
@@ -141,7 +142,7 @@ func streams(s *fixture) {
 	}
 }
 
-// eventOrder tests that events of the world run in the order of their times.
+// eventOrder tests that events of the world run in the order of their times, and that Nodes sorts by name.
 func eventOrder(s *fixture) {
 	var order []string
 	record := func(what string) { order = append(order, fmt.Sprint(s.Now(), " ", what)) }

@@ -68,7 +68,7 @@ func compare(ctx context.Context, o options) (err error) {
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
 	}
-	fsyncLatency, err := syncTime(dir)
+	fsyncLatency, err := measureFsyncLatency(dir)
 	if err != nil {
 		return err
 	}

@@ -106,8 +106,8 @@ func (s *study) measure(ctx context.Context, sys system, servers int) (err error
 	return err
 }
 
-// syncTime measures the median time of a small write to a preallocated file and its fsync.
-func syncTime(dir string) (time.Duration, error) {
+// measureFsyncLatency measures the median time of a small write to a preallocated file and its fsync.
+func measureFsyncLatency(dir string) (time.Duration, error) {
 	const size, entry, count = 1 << 20, 512, 200
 	f, err := os.Create(filepath.Join(dir, "fsync"))
 	if err != nil {
@@ -143,7 +143,7 @@ func describeCPU() string {
 	return fmt.Sprintf("%d cores, %s", len(cores), cores[0].ModelName)
 }
 
-// busySeconds returns the processor time that the whole machine has spent, including steal time.
+// busySeconds returns the non-idle processor time of the whole machine since boot, including steal time.
 func busySeconds() (float64, error) {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {

@@ -18,10 +18,10 @@ import (
 )
 
 func TestHTTPHandler(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFakeAgent(t, func(a *fakeAgent) {
 		var got []string
 		status := 500
-		stop := w.serve(w.lab.Machine("m2", "10.0.0.2").Stack(), "10.0.0.2:80",
+		stop := a.serve(a.lab.Machine("m2", "10.0.0.2").Stack(), "10.0.0.2:80",
 			http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 				b, _ := io.ReadAll(r.Body)
 				got = append(got, fmt.Sprint(r.Method, " ", r.URL.Path, " ", r.Header.Get("X-Consul-Index"), " after ",
@@ -29,8 +29,8 @@ func TestHTTPHandler(t *testing.T) {
 				rw.WriteHeader(status)
 			}))
 		defer stop()
-		w.put("MQ==", 5)
-		e := w.engine(w.parse(`
+		a.put("MQ==", 5)
+		e := a.engine(a.parse(`
 			type = "key"
 			key = "a"
 			handler_type = "http"
@@ -41,33 +41,33 @@ func TestHTTPHandler(t *testing.T) {
 				header { x-mine = ["a", "b"] }
 			}`))
 		defer e.Close()
-		w.lab.Quiesce()
-		w.put("Mg==", 6)
-		w.lab.Quiesce()
+		a.lab.Quiesce()
+		a.put("Mg==", 6)
+		a.lab.Quiesce()
 		want := []string{"PUT /hook 5 after 0 [a b] true", "PUT /hook 6 after 5 [a b] true"}
 		if !slices.Equal(got, want) {
-			w.Errorf("handler requests = %q, want %q", got, want)
+			a.Errorf("handler requests = %q, want %q", got, want)
 		}
 	})
 }
 
 func TestHTTPHandlerUsesProxy(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFakeAgent(t, func(a *fakeAgent) {
 		var got []string
-		stop := w.serve(w.lab.Machine("m3", "10.0.0.3").Stack(), "10.0.0.3:3128",
+		stop := a.serve(a.lab.Machine("m3", "10.0.0.3").Stack(), "10.0.0.3:3128",
 			http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				got = append(got, r.URL.String())
 			}))
 		defer stop()
-		w.Setenv("HTTP_PROXY", "http://10.0.0.3:3128")
-		e := w.engine(w.parse(
+		a.Setenv("HTTP_PROXY", "http://10.0.0.3:3128")
+		e := a.engine(a.parse(
 			`type = "key", key = "a", handler_type = "http", http_handler_config { path = "http://hooks.example/hook" }`))
-		w.lab.Quiesce()
-		w.put("MQ==", 5)
+		a.lab.Quiesce()
+		a.put("MQ==", 5)
 		e.Close()
 		// requests to the agent itself bypass the proxy
 		if want := []string{"http://hooks.example/hook", "http://hooks.example/hook"}; !slices.Equal(got, want) {
-			w.Errorf("the proxy got %q, want %q", got, want)
+			a.Errorf("the proxy got %q, want %q", got, want)
 		}
 	})
 }
@@ -86,12 +86,12 @@ func TestWatchTypes(t *testing.T) {
 		`type = "checks", service = "web"`:    "/v1/health/checks/web? ",
 		`type = "event", name = "deploy"`:     "/v1/event/list?name=deploy ",
 	} {
-		inWorld(t, func(w *world) {
-			e := w.engine(w.parse(settings + "\n" + `args = ["h"]`))
-			w.lab.Quiesce()
+		withFakeAgent(t, func(a *fakeAgent) {
+			e := a.engine(a.parse(settings + "\n" + `args = ["h"]`))
+			a.lab.Quiesce()
 			e.Close()
-			if !slices.Equal(w.requests, []string{want}) {
-				w.Errorf("%s: requests = %q, want %q", settings, w.requests, want)
+			if !slices.Equal(a.requests, []string{want}) {
+				a.Errorf("%s: requests = %q, want %q", settings, a.requests, want)
 			}
 		})
 	}
@@ -129,29 +129,29 @@ func TestInvalidWatches(t *testing.T) {
 	}
 }
 
-// TestHandlerOutputIsTruncated checks that the log keeps only the beginning of a long output.
+// TestHandlerOutputIsTruncated checks that a handler's long output is truncated in the log.
 func TestHandlerOutputIsTruncated(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFakeAgent(t, func(a *fakeAgent) {
 		var log bytes.Buffer
-		w.lab.Commands = func(_ context.Context, c system.Command) (int, error) {
+		a.lab.Commands = func(_ context.Context, c system.Command) (int, error) {
 			_, err := io.Copy(c.Stdout, io.LimitReader(strings.NewReader(strings.Repeat("word ", 100000)), 1e6))
 			return 1, err
 		}
 		e := watch.New(watch.Config{Address: agentAddress, Logger: slog.New(slog.NewTextHandler(&log, nil))})
-		e.Set([]*watch.Watch{w.key()})
-		w.lab.Quiesce()
+		e.Set([]*watch.Watch{a.key()})
+		a.lab.Quiesce()
 		e.Close()
 		if text := log.String(); !strings.Contains(text, "exit status 1") || !strings.Contains(text, "word word") ||
 			len(text) > 5000 {
-			w.Errorf("log = %d bytes (%.200s), want at most 5000 with the exit status and the output", len(text), text)
+			a.Errorf("log = %d bytes (%.200s), want at most 5000 with the exit status and the output", len(text), text)
 		}
 	})
 }
 
 func TestShellHandler(t *testing.T) {
-	inWorld(t, func(w *world) {
-		e := w.engine(w.parse(`type = "key", key = "a", handler = "cat | wc"`))
-		w.checkRuns("/bin/sh -c cat | wc 1 after 0: null")
+	withFakeAgent(t, func(a *fakeAgent) {
+		e := a.engine(a.parse(`type = "key", key = "a", handler = "cat | wc"`))
+		a.checkRuns("/bin/sh -c cat | wc 1 after 0: null")
 		e.Close()
 	})
 }
@@ -161,10 +161,10 @@ func TestHandlerGrace(t *testing.T) {
 		"reload":   func(e *watch.Engine) { e.Set(nil) },
 		"shutdown": func(e *watch.Engine) { e.Close() },
 	} {
-		inWorld(t, func(w *world) {
+		withFakeAgent(t, func(a *fakeAgent) {
 			var grace time.Duration
 			ended := false
-			w.lab.Commands = func(ctx context.Context, c system.Command) (int, error) {
+			a.lab.Commands = func(ctx context.Context, c system.Command) (int, error) {
 				<-ctx.Done()
 				canceled := time.Now()
 				<-c.Hurry
@@ -174,10 +174,10 @@ func TestHandlerGrace(t *testing.T) {
 			}
 			e := watch.New(watch.Config{Address: agentAddress, Logger: slog.New(slog.DiscardHandler)})
 			defer e.Close()
-			e.Set([]*watch.Watch{w.key()})
-			w.lab.Quiesce()
+			e.Set([]*watch.Watch{a.key()})
+			a.lab.Quiesce()
 			if stop(e); !ended || grace != 5*time.Second {
-				w.Errorf("%s: handler ended = %t with a grace period of %v, want true and 5s", name, ended, grace)
+				a.Errorf("%s: handler ended = %t with a grace period of %v, want true and 5s", name, ended, grace)
 			}
 		})
 	}

@@ -3,7 +3,7 @@
 // handler is a command, which gets the current state as JSON on its standard input, or an HTTP
 // request with the same body. For events, it gets only those that it has not handled yet.
 //
-// The plans of Consul's official client (package consul/api/watch) read the state with blocking
+// The watch plans of Consul's official client (package consul/api/watch) read the state with blocking
 // queries through an agent's HTTP API. Configured watches use the agent's own API; the watch command can
 // connect to any agent. Both go through Query.Follow.
 //
@@ -64,13 +64,13 @@ type Seen struct {
 // Change is the input of a handler.
 type Change struct {
 	Seen
-	Previous uint64 // index of the last handled result; 0: none
+	Previous uint64 // Index of the last handled result; 0 if there is no such result
 	Data     []byte // JSON, with a newline at the end
 }
 
 // Follow calls handle with the current result, unless it equals last, and then at each change. It runs
 // until ctx is canceled or handle fails, and returns handle's error. Failed requests to the agent in c are
-// logged and retried, after 5 s and then at growing intervals.
+// logged and retried, with a backoff that grows from 5 s to 3 minutes.
 func (q *Query) Follow(ctx context.Context, c capi.Config, last Seen, log *slog.Logger,
 	handle func(Change) error) error {
 	plan, err := plans.Parse(maps.Clone(q.params))
@@ -128,8 +128,9 @@ func (q *Query) change(client *capi.Client, last Seen, param plans.BlockingParam
 	return change, change.Hash != last.Hash, nil
 }
 
-// unhandledEvents returns the events that follow the last handled event, whose ID hashes to last.Index.
-// A running plan filters events this way itself, but a new plan returns the whole list.
+// unhandledEvents returns the events that follow the last handled event, whose ID hashes to last.Index,
+// or all events if it is not among them. A running plan filters events this way itself, but a new plan returns the
+// whole list.
 func unhandledEvents(client *capi.Client, last Seen, events []*capi.UserEvent) []*capi.UserEvent {
 	for i, e := range events {
 		if client.Event().IDToIndex(e.ID) == last.Index {

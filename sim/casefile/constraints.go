@@ -11,7 +11,7 @@ import (
 // Values of the tag "takes".
 const (
 	word     = "word"
-	share    = "share"
+	fraction = "share"
 	factor   = "factor"
 	positive = "positive"
 )
@@ -41,7 +41,7 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 		what = "a duration with a unit"
 	case t.Kind() == reflect.Bool:
 		return "true or false"
-	case t.Kind() == reflect.Float64 && takes == share:
+	case t.Kind() == reflect.Float64 && takes == fraction:
 		what = "a number from 0 to 1 or a percentage"
 	case t.Kind() == reflect.Float64 && takes == factor:
 		return "a factor or a percentage, such as 1.1, 110% or +10%"
@@ -77,7 +77,7 @@ func example(t reflect.Type, takes string) string {
 	case reflect.Bool:
 		return "true"
 	case reflect.Float64:
-		if takes == share {
+		if takes == fraction {
 			return "0.05 or 5%"
 		}
 		return "0.5"

@@ -355,7 +355,7 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 		}
 		return true
 	case reflect.Float64:
-		v, ok := parseFloat(n, value, takes == share || takes == factor)
+		v, ok := parseFloat(n, value, takes == fraction || takes == factor)
 		into.SetFloat(v)
 		return ok
 	case reflect.Int, reflect.Int64:

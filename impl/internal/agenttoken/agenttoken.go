@@ -125,7 +125,8 @@ func (s *Store) Configure(configured Secrets) (overridden []Kind) {
 	return overridden
 }
 
-// Set sets a token, or removes it if secret is "". After an error the tokens in effect are unchanged.
+// Set overrides a token. An empty secret removes the override, and hides the configured token until the next
+// Configure. After an error the tokens in effect are unchanged.
 func (s *Store) Set(k Kind, secret string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
