@@ -13,9 +13,9 @@ import (
 	"tribune/impl/config"
 )
 
-// TestForeignDataIsNotChanged checks that a server refuses the data directory of a Consul server and leaves it
+// TestConsulServerDataDir checks that a server refuses the data directory of a Consul server and leaves it
 // unchanged, and that a client agent starts on it.
-func TestForeignDataIsNotChanged(t *testing.T) {
+func TestConsulServerDataDir(t *testing.T) {
 	for name, c := range map[string]struct {
 		files  []string
 		server bool
@@ -65,7 +65,7 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 	}
 }
 
-// readTree returns the content of all files below a directory by name; directories map to "".
+// readTree returns the content of all files below a directory by path; directories map to "".
 func readTree(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := map[string]string{}

@@ -87,9 +87,9 @@ func parseCPUInfo(text string) []api.HostCPU {
 	return list
 }
 
-// machineID derives a UUID from the ID of the machine, as Consul does. Hashing distributes the
-// UUIDs evenly. The result is empty if the agent cannot read the machine's ID.
-func machineID() string {
+// nodeIDFromMachineID derives a node ID by hashing the ID of the machine, as Consul does. The result is
+// empty if the agent cannot read the machine's ID.
+func nodeIDFromMachineID() string {
 	for _, name := range []string{"/sys/class/dmi/id/product_uuid", "/etc/machine-id"} {
 		b, err := os.ReadFile(name)
 		id := strings.ReplaceAll(strings.ToLower(strings.TrimSpace(string(b))), "-", "")

@@ -23,7 +23,7 @@ import (
 	"tribune/impl/logging"
 )
 
-// listen opens the addresses of the HTTP API, unless its port is disabled.
+// listen opens the listeners of the HTTP API without TLS, unless its port is disabled.
 func (a *Agent) listen() error {
 	c := a.config
 	if c.Ports.HTTP < 0 {

@@ -21,14 +21,14 @@ import (
 )
 
 func TestUnixSockets(t *testing.T) {
-	for name, others := range map[string]string{"with a TCP address": "127.0.0.155 ", "alone": ""} {
-		t.Run(name, func(t *testing.T) { testUnixSocket(t, others) })
+	for name, tcpAddr := range map[string]string{"with a TCP address": "127.0.0.155 ", "alone": ""} {
+		t.Run(name, func(t *testing.T) { testUnixSocket(t, tcpAddr) })
 	}
 }
 
-// testUnixSocket starts an agent whose HTTP API listens on the addresses in others and on a Unix socket. The
-// configured watch uses the first address, which is the socket if others is empty.
-func testUnixSocket(t *testing.T, others string) {
+// testUnixSocket starts an agent whose HTTP API listens on tcpAddr, which is empty or ends in a space, and on a
+// Unix socket. The configured watch uses the first address, which is the socket if tcpAddr is empty.
+func testUnixSocket(t *testing.T, tcpAddr string) {
 	c := config.Default()
 	socket := filepath.Join(t.TempDir(), "http.sock")
 	marker := filepath.Join(t.TempDir(), "seen")
@@ -46,7 +46,7 @@ func testUnixSocket(t *testing.T, others string) {
 	c.Raft.Multiplier = 1
 	c.BindAddr = "127.0.0.155"
 	c.ClientAddr = "127.0.0.155"
-	c.Addresses.HTTP = others + config.UnixPrefix + socket
+	c.Addresses.HTTP = tcpAddr + config.UnixPrefix + socket
 	c.UnixSocket = host.Owner{Mode: "0600"}
 	c.Watches = []map[string]any{{"type": "nodes", "args": []any{"touch", marker}}}
 	a, err := agent.New(t.Context(), c, slog.New(slog.DiscardHandler))

@@ -34,7 +34,7 @@ func (a *Agent) resolveNodeID() (generated bool, err error) {
 	}
 	id := cmp.Or(a.config.NodeID, stored)
 	if id == "" && !a.config.RandomNodeID {
-		id = machineID()
+		id = nodeIDFromMachineID()
 	}
 	if id == "" {
 		generated = true

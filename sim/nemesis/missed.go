@@ -47,7 +47,7 @@ func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 	}
 	var all []Miss
 	for i, f := range AllFaults(faults, branches) {
-		if !slices.Contains(n.injected, ids[i]) {
+		if !slices.Contains(n.faultIDs, ids[i]) {
 			m := Miss{Number: i + 1, Kind: f.Kind, Optional: f.Optional || i < cancelled}
 			m.Cause, m.Reason = n.diagnose(ids[i], f)
 			all = append(all, m)

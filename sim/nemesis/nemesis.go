@@ -45,7 +45,7 @@ type Nemesis struct {
 	next     int             // the next key of active
 	repairs  []chan struct{} // closed when done
 	log      []FaultRecord
-	injected []string // for each entry of the log, the ID of its fault
+	faultIDs []string // for each entry of the log, the ID of its fault
 	skipped  []skip
 	ended    bool // Heal was called
 }
@@ -60,8 +60,8 @@ func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
 	return &Nemesis{world: w, topology: c, cluster: cluster, active: map[int]func(){}}
 }
 
-// Schedule starts the injections without a trigger at their times. Call it at virtual time 0, once all
-// nodes of the topology exist.
+// Schedule arranges for the injections that have no trigger to begin at their times, unless a branch cancels
+// them. Call it at virtual time 0, once all nodes of the topology exist.
 func (n *Nemesis) Schedule(injections []Injection) {
 	for _, s := range injections {
 		switch {
@@ -80,17 +80,17 @@ func (n *Nemesis) Schedule(injections []Injection) {
 }
 
 // Inject starts a fault now and ends it after its duration. It does nothing after Heal. It skips the injection
-// if no node has the role of its target, or if both ends of its link are the same node and it has no Spare.
+// if it finds no node for a role that it targets, or if both ends of its link are the same node and it has no Spare.
 func (n *Nemesis) Inject(s Injection) {
 	if n.ended {
 		return
 	}
-	targets, vacant := n.targets(s)
+	targets, vacantRole := n.targets(s)
 	if len(targets) == 0 {
-		n.skipped = append(n.skipped, skip{s.ID, n.world.Now(), vacant})
+		n.skipped = append(n.skipped, skip{s.ID, n.world.Now(), vacantRole})
 		return
 	}
-	n.injected = append(n.injected, s.ID)
+	n.faultIDs = append(n.faultIDs, s.ID)
 	text := n.topology.Describe(s, targets)
 	if s.On != "" {
 		text += ", on " + s.On
@@ -105,7 +105,7 @@ func (n *Nemesis) Inject(s Injection) {
 	n.next++
 	end := n.begin(s, targets)
 	n.active[id] = func() {
-		defer s.abort()
+		defer s.abortOnPanic()
 		delete(n.active, id)
 		end()
 		n.log[entry].Until = n.world.Now()
@@ -133,8 +133,8 @@ func (n *Nemesis) announce(s Injection, text string) {
 }
 
 // targets returns the nodes of an injection. It returns none if both ends of a link are the same node and
-// there is no Injection.Spare, or if no node has the target's role; vacant is then that role.
-func (n *Nemesis) targets(s Injection) (targets []string, vacant string) {
+// there is no Injection.Spare, or if it finds no node for a targeted role; vacantRole is then that role.
+func (n *Nemesis) targets(s Injection) (targets []string, vacantRole string) {
 	targets = slices.Clone(s.Hits)
 	for i, name := range targets {
 		role, ok := n.topology.role(name)
@@ -225,7 +225,7 @@ func (n *Nemesis) recordLosses(node string, l simdisk.Losses) {
 func (n *Nemesis) Log() []FaultRecord { return slices.Clone(n.log) }
 
 func (n *Nemesis) begin(s Injection, targets []string) (end func()) {
-	defer s.abort()
+	defer s.abortOnPanic()
 	if s.otherEnd() == "" { // the two ends of a link are expanded separately
 		targets = n.topology.expand(targets)
 	}
@@ -235,8 +235,8 @@ func (n *Nemesis) begin(s Injection, targets []string) (end func()) {
 	return n.cluster.Begin(s, targets)
 }
 
-// abort ends the run if the code of the injection's kind panics. It must be deferred.
-func (s Injection) abort() {
+// abortOnPanic ends the run if the code of the injection's kind panics. It must be deferred.
+func (s Injection) abortOnPanic() {
 	if r := recover(); r != nil {
 		detrt.Abort("the fault "+s.Kind, r)
 	}

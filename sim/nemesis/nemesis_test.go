@@ -14,7 +14,7 @@ import (
 
 const ms = time.Millisecond
 
-// fault returns a fault with a trigger.
+// fault returns a fault with the trigger named by on, if any.
 func fault(kind, target, on string, duration time.Duration, change ...func(*nemesis.Fault)) nemesis.Fault {
 	f := nemesis.Fault{Kind: kind, Target: target}
 	f.On, f.For.Duration = on, duration
@@ -48,7 +48,7 @@ func testCases() map[string]testCase {
 	maps.Copy(all, targetCases())
 	maps.Copy(all, injectionCases())
 	maps.Copy(all, correlatedCases())
-	maps.Copy(all, severityCases())
+	maps.Copy(all, effectCases())
 	return all
 }
 
@@ -231,25 +231,27 @@ func linkCases() map[string]testCase {
 			s.errorf("Log() = %+v, want one injection, on a link between n1 and another node", log)
 		}
 	}
-	endless := testCase{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}
-	endless.faults[0].At.Duration = time.Second
-	endless.check = func(s *fixture) {
+	noDuration := testCase{
+		faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}},
+	}
+	noDuration.faults[0].At.Duration = time.Second
+	noDuration.check = func(s *fixture) {
 		s.checkLog("0s kill -9 of n3", "1s the link from n1 to n2 is cut")
 		if log := s.nemesis.Log(); log[0].Until != time.Millisecond || log[1].Until != 8*time.Second {
 			s.errorf("the kill lasts until %v and the partition until %v, want 1ms and 8s", log[0].Until, log[1].Until)
 		}
 		s.checkDropped(map[string]int{"n1>n2": 70})
 	}
-	for _, s := range []*testCase{&both, &oneWay, &role, &endless} {
+	for _, s := range []*testCase{&both, &oneWay, &role, &noDuration} {
 		s.program = sendDatagrams
 	}
 	return map[string]testCase{
-		"both directions": both, "one direction": oneWay, "link of a role": role, "no duration": endless,
+		"both directions": both, "one direction": oneWay, "link of a role": role, "no duration": noDuration,
 	}
 }
 
-// severityCases are test cases of the strength and the end of faults.
-func severityCases() map[string]testCase {
+// effectCases are test cases of the effects of individual kinds of faults, and of Heal.
+func effectCases() map[string]testCase {
 	return map[string]testCase{
 		"all faults end at the same time, and Heal waits for repairs": {
 			faults: []nemesis.Fault{

@@ -18,14 +18,14 @@ func panics() map[string]testCase {
 		"the fault broken panics: no such file": {
 			faults: []nemesis.Fault{{Kind: "broken", At: nemesis.Duration{Duration: time.Second}}},
 		},
-		"the network rule narrow for a packet from ": {program: sendDatagrams, check: func(s *fixture) {
-			s.Net().Add(simnet.Rule{Name: "narrow", Start: func() simnet.Decide { panic("no width") }})
+		"the network rule broken for a packet from ": {program: sendDatagrams, check: func(s *fixture) {
+			s.Net().Add(simnet.Rule{Name: "broken", Start: func() simnet.Decide { panic("a bug") }})
 			time.Sleep(time.Second)
 		}},
 	}
 }
 
-func TestPanicEndsRunAndNamesCode(t *testing.T) {
+func TestPanicEndsRunAndNamesFaultOrRule(t *testing.T) {
 	for name := range panics() {
 		var stderr bytes.Buffer
 		input := append(binary.BigEndian.AppendUint64(nil, 1), "shuffle"...)

@@ -82,7 +82,7 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	return faults
 }
 
-// RandomN generates n faults of the mix.
+// RandomN generates n faults of the mix, or none if it has no kinds. It ignores Mix.Percent.
 func RandomN(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
 	m.Percent = 100
 	var all []Fault
@@ -131,7 +131,7 @@ func (m Mix) notable() []Trigger {
 	return slices.DeleteFunc(slices.Clone(triggers), func(p Trigger) bool { return !p.notable() })
 }
 
-// maybeCorrelate makes some of the faults fire when another one begins.
+// maybeCorrelate makes f fire when another fault begins, with the probability Mix.Together.
 func (f *Fault) maybeCorrelate(m Mix, r *rand.Rand) {
 	if m.Together == 0 {
 		return
@@ -152,8 +152,8 @@ func (f *Fault) maybeCorrelate(m Mix, r *rand.Rand) {
 	}
 }
 
-// maybeAddTrigger gives some of the faults a trigger. They fire only a few times, since their injections
-// may follow each other closely.
+// maybeAddTrigger gives f a trigger, with the probability Mix.Triggered. It then fires at most three times,
+// since its injections may follow each other closely.
 func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 	candidates := m.notable()
 	if len(candidates) == 0 {
@@ -161,7 +161,7 @@ func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 	}
 	p := candidates[r.IntN(len(candidates))]
 	triggered := r.IntN(100) < cmp.Or(m.Triggered, m.Aimed)
-	side := r.IntN(4)
+	targetChoice := r.IntN(4)
 	nth := 1 + r.IntN(3)
 	times := 1 + r.IntN(3)
 	after := LogUniform(r, time.Millisecond, time.Second)
@@ -178,8 +178,8 @@ func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 	f.Every.Duration = 0
 	f.Jitter.Duration = 0
 	switch {
-	case f.Target == "" || side == 0:
-	case side == 1 && p.HasPeer():
+	case f.Target == "" || targetChoice == 0:
+	case targetChoice == 1 && p.HasPeer():
 		f.Target = peer
 	default:
 		f.Target = here

@@ -158,7 +158,7 @@ func TestErrorsMatchPackageNet(t *testing.T) {
 			t.Errorf("Listen() on an address in use = %v, want EADDRINUSE", err)
 		}
 		if _, err := hosts["a"].Listen(ctx, "tcp", "10.0.0.9:80"); !errors.Is(err, syscall.EADDRNOTAVAIL) {
-			t.Errorf("Listen() on a foreign address = %v, want EADDRNOTAVAIL", err)
+			t.Errorf("Listen() on a non-local address = %v, want EADDRNOTAVAIL", err)
 		}
 		c := dial(t, hosts["b"], "10.0.0.1:80")
 		_ = c.SetReadDeadline(time.Now().Add(time.Second))
@@ -374,8 +374,8 @@ func TestDatagramsArriveWholeOrNotAtAll(t *testing.T) {
 	})
 }
 
-// arrivals makes a and c send a datagram to b every millisecond. It returns, by sender, the number and the time
-// of each datagram that arrives.
+// arrivals makes a and c each send 50 datagrams to b, one every millisecond. It returns, by sender, the sequence
+// number and the arrival time of each datagram that arrives.
 func arrivals(t *testing.T, seed uint64, rules []simnet.Rule) map[string][]string {
 	got := map[string][]string{}
 	world(t, seed, netmodel.WAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {

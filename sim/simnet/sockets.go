@@ -27,7 +27,7 @@ func (s *Stack) Sockets() []Socket {
 	}
 	for _, c := range s.sortedConns() {
 		all = append(all, Socket{
-			Protocol: "tcp", State: c.describe(), Local: c.local.String(), Remote: c.remote.String(), Peer: c.peer.name,
+			Protocol: "tcp", State: c.stateName(), Local: c.local.String(), Remote: c.remote.String(), Peer: c.peer.name,
 			Unread: c.in.size, Unsent: len(c.out.data),
 		})
 	}
@@ -36,7 +36,7 @@ func (s *Stack) Sockets() []Socket {
 			p := Socket{Protocol: "udp", State: "open", Local: c.local.String(), Unread: c.bytes}
 			if c.peer.IsValid() {
 				p.Remote = c.peer.String()
-				p.Peer = s.net.owner(c.peer.Addr())
+				p.Peer = s.net.hostName(c.peer.Addr())
 			}
 			all = append(all, p)
 		}
@@ -44,16 +44,16 @@ func (s *Stack) Sockets() []Socket {
 	return all
 }
 
-// owner returns the name of the host with an address; "" for none.
-func (n *Network) owner(a netip.Addr) string {
+// hostName returns the name of the host with an address; "" for none.
+func (n *Network) hostName(a netip.Addr) string {
 	if h := n.byAddr[a]; h != nil {
 		return h.name
 	}
 	return ""
 }
 
-// describe returns the stream's state for Socket.State.
-func (c *conn) describe() string {
+// stateName returns the stream's state for Socket.State.
+func (c *conn) stateName() string {
 	switch {
 	case c.broken:
 		return "broken"

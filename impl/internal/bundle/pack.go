@@ -14,7 +14,7 @@ import (
 // Suffix is the file name extension of a packed recording.
 const Suffix = ".tar.gz"
 
-// Pack replaces a directory by an archive that unpacks to it.
+// Pack writes the files below dir to the new archive dir+Suffix, and then removes dir.
 func Pack(dir string) error {
 	f, err := os.OpenFile(dir+Suffix, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

@@ -14,13 +14,13 @@ const hidden = "hidden"
 // secretWords matches a part of the name of a field or parameter that holds a secret.
 const secretWords = `(?:token|secret|passw|credential|authorization|(?:api|access|private|encrypt)[_-]?key)`
 
-// redactor removes secrets from diagnostics. The agent keeps its own secrets out of the recorded responses
-// and its log, but both can contain users' text: node metadata, the URLs of checks, the paths of requests.
+// redactor removes the secrets that it recognizes from diagnostics. The agent keeps its own secrets out of the
+// recorded responses and its log, but both can contain users' text: node metadata, check URLs, request paths.
 type redactor struct {
 	nodeIDs map[string]bool // the members' node IDs and raft IDs, which are not redacted
 
 	secretName *regexp.Regexp
-	secrets    []*regexp.Regexp // what lies between the two groups is secret
+	secrets    []*regexp.Regexp // the text between the two capture groups is secret
 	base64Run  *regexp.Regexp
 	uuid       *regexp.Regexp
 }
@@ -36,7 +36,7 @@ func newRedactor(members []api.Member) *redactor {
 			regexp.MustCompile(`(?i)(\b(?:bearer|basic|x-consul-token:|password:) )[^\s"\\]+()`),
 			regexp.MustCompile(`()(?:[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{22}==)()`), // a gossip key of 32 or 16 bytes
 		},
-		base64Run: regexp.MustCompile(`\\[nrt]|[A-Za-z0-9+/]+`), // an escape is not part of the run after it
+		base64Run: regexp.MustCompile(`\\[nrt]|[A-Za-z0-9+/]+`), // matches \n, \r and \t separately
 		uuid:      regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`),
 	}
 	for _, m := range members {
