@@ -1,6 +1,7 @@
 about: >
   Some certificates expire within seconds, and skewed clocks make them expired or not yet valid for peers.
-  Servers accept no certificate outside its validity period, and the cluster recovers by reloads alone.
+  Servers must reject a certificate outside its validity period, and the cluster must recover once the
+  agents reload valid ones.
 topology: {servers: 3, agents: 2, clients: 3}
 agent: {encryption: expiring}
 clocks: {skew: 20s}

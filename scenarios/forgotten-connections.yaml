@@ -1,5 +1,5 @@
 about: >
-  A firewall silently drops its state for the servers' connections: packets of existing connections are
+  A firewall silently drops its state for a server's connections: packets of existing connections are
   lost, while new connections work.
 duration: 80s
 workload: {watchers: 2}

@@ -1,5 +1,5 @@
 about: >
-  Servers crash or lose power while they take, send, receive, rename or restore a snapshot. Each
+  Servers crash or lose power at several steps of taking, sending and installing a snapshot. Each
   must return with the old or the new snapshot, and with a log that continues from it.
 agent: {raft_snapshot_threshold: 60, raft_trailing_logs: 10}
 disk: {sync: 4ms}

@@ -9,7 +9,7 @@ import (
 )
 
 // ParseFlags is like f.Parse, but its errors suggest the closest match for an unknown flag and describe the valid
-// values for an invalid value. Like f.Parse, it returns flag.ErrHelp for -h and -help.
+// values if a number, boolean or duration is malformed. Like f.Parse, it returns flag.ErrHelp for -h and -help.
 func ParseFlags(f *flag.FlagSet, args []string) error {
 	err := f.Parse(args)
 	if err == nil || errors.Is(err, flag.ErrHelp) {

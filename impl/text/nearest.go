@@ -29,8 +29,8 @@ func nearest(word string, known []string) string {
 	return best
 }
 
-// Distance returns the minimum number of bytes to insert, delete, replace or swap with their neighbour to
-// turn a into b (optimal string alignment distance).
+// Distance returns the optimal string alignment distance: the fewest insertions, deletions and substitutions of a
+// byte, and swaps of adjacent bytes, that turn a into b without editing any substring twice.
 func Distance(a, b string) int {
 	rows := make([][]int, len(a)+1)
 	for i := range rows {

@@ -44,8 +44,9 @@ func wanMutants() []Mutant {
 		mutant("healed-link-unnoticed", "wan-partition.yaml",
 			"an unreachable datacenter is probed only twice a minute", overlay.Patch{
 				File: "tribune/impl/internal/wan/link.go",
-				Old:  "		l.check()\n",
-				New:  "		l.check()\n		if l.current().err != nil {\n			next, l.wake = time.After(30*time.Second), nil\n		}\n",
+				Old:  "		l.selectServer()\n",
+				New: "		l.selectServer()\n" +
+					"		if l.current().err != nil {\n			next, l.wake = time.After(30*time.Second), nil\n		}\n",
 			}),
 		mutant("failover-by-name", "wan-failover.yaml",
 			"datacenters are ordered by name instead of distance", overlay.Patch{

@@ -23,7 +23,7 @@ type Run struct {
 	Result verdict.Result
 	Took   time.Duration // wall-clock time
 	File   string        // path of the scenario file, for the suggested commands
-	Flags  []string      // other flags that simctl run needs to repeat the run
+	Flags  []string      // flags besides -seed and -mutant that simctl run needs to repeat the run
 	// Died is the error of a run that ended without a result. The report then derives Result from the trace.
 	Died *runner.ExitError
 	// Likelihood shows how likely the failure was over time; it may be empty.

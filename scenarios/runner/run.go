@@ -110,7 +110,7 @@ func (r *run) Start() {
 	r.monitor.StartLevels()
 }
 
-// Calm implements runs.System.
+// Calm implements runs.System. It tells the workload that the fault phase is ending.
 func (r *run) Calm() { r.clients.Calm() }
 
 // Recover implements runs.System.
@@ -132,7 +132,8 @@ func (r *run) Result() any {
 	return r.result
 }
 
-// recover waits until the healed cluster works again, within the limits of the scenario.
+// recover waits for each recovery condition, up to its limit in the scenario, and records the results. It also
+// stops the writers and makes the final reads.
 func (r *run) recover(healed time.Duration) {
 	c, limits, result := r.cluster, r.plan.Scenario.Recovery, &r.result.Recovery
 	waitForWrite := r.clients.Probe(healed)

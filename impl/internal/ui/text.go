@@ -53,7 +53,7 @@ func visibleName(s string) string {
 	return escape(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// escape writes the selected characters, and invalid UTF-8, as in a Go string literal.
+// escape replaces the selected characters, and invalid UTF-8, with their escapes in a Go string literal.
 func escape(s string, selected func(rune) bool) string {
 	var b strings.Builder
 	copied := 0
@@ -118,7 +118,7 @@ func rowID(parts ...string) string {
 	return "r" + strconv.FormatUint(h.Sum64(), 36)
 }
 
-// isWebURL reports whether a text may become a link.
+// isWebURL reports whether s is an http or https URL with a host and without spaces.
 func isWebURL(s string) bool {
 	u, err := url.Parse(s)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && !strings.Contains(s, " ")

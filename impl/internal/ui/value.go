@@ -15,8 +15,8 @@ type value struct {
 	Size      int
 	Binary    bool
 	Truncated bool
-	CRLF      bool // at least one line ends in CRLF
-	Editable  bool // the value survives a round trip through a textarea unchanged
+	CRLF      bool // the value is text, and at least one line ends in CRLF
+	Editable  bool // submitting Text from a textarea gives the same value
 }
 
 func newValue(b []byte) value {

@@ -22,7 +22,7 @@ const (
 	minProbeDelay = 100 * time.Millisecond // limits the rate of the probes that failed requests trigger
 
 	rttSamples   = 8  // the round-trip time is the minimum of this many, which excludes queueing delay
-	oneWayProbes = 10 // link.oneWay must reach this for a warning, since one direction may recover later
+	oneWayProbes = 10 // warn only when link.oneWay reaches this, since one direction may recover before the other
 )
 
 // state is the result of a link's latest probes.
@@ -97,7 +97,7 @@ func (l *link) await(ctx context.Context) (state, error) {
 func (l *link) run() {
 	for l.ctx.Err() == nil {
 		next := time.After(probeInterval)
-		l.check()
+		l.selectServer()
 		select {
 		case <-l.ctx.Done():
 		case <-next:
@@ -110,8 +110,8 @@ func (l *link) run() {
 	}
 }
 
-// check keeps the server in use while it responds and has a leader, and otherwise looks for another.
-func (l *link) check() {
+// selectServer keeps the server in use while it responds and has a leader, and otherwise looks for another.
+func (l *link) selectServer() {
 	l.mu.Lock()
 	servers, inUse := l.servers, l.state.server
 	l.mu.Unlock()
@@ -129,12 +129,12 @@ func (l *link) check() {
 
 // search probes all servers. It uses the first that responds, and switches to the first that has a leader.
 func (l *link) search(servers []string) {
-	results := make(chan probe)
+	results := make(chan probeResult)
 	for _, address := range servers {
 		go func() { results <- l.probe(address) }()
 	}
-	var best *probe
-	var failed []probe
+	var best *probeResult
+	var failed []probeResult
 	for range servers {
 		switch p := <-results; {
 		case p.err != nil:
@@ -152,19 +152,19 @@ func (l *link) search(servers []string) {
 	}
 }
 
-// probe is the outcome of a probe.
-type probe struct {
+// probeResult is the outcome of a probe.
+type probeResult struct {
 	request.ProbeResponse
 	address string
 	rtt     time.Duration
 	err     error
 }
 
-func (l *link) probe(address string) probe {
+func (l *link) probe(address string) probeResult {
 	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()
 	start := time.Now()
-	p := probe{address: address}
+	p := probeResult{address: address}
 	p.err = l.probes.Invoke(ctx, address, request.WANProbe().Name, request.ProbeRequest{From: l.localDC}, &p.ProbeResponse)
 	p.rtt = time.Since(start)
 	if p.err == nil && p.Datacenter != l.datacenter {
@@ -177,7 +177,7 @@ func (l *link) probe(address string) probe {
 }
 
 // use sends further requests to the server that responded to p.
-func (l *link) use(p probe) {
+func (l *link) use(p probeResult) {
 	l.rtts = append(l.rtts, p.rtt)
 	l.rtts = l.rtts[max(0, len(l.rtts)-rttSamples):]
 	l.set(state{server: p.address, rtt: slices.Min(l.rtts)})

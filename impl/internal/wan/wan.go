@@ -128,7 +128,8 @@ const (
 )
 
 // Forward calls send with a server of a datacenter, and retries for up to retryTimeout while retryable
-// reports true for the error. After that timeout it returns an error of kind fault.Internal.
+// reports true for the error. It returns an error of kind fault.Internal after that timeout, and without
+// retrying if the datacenter is unknown or unreachable.
 func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
 	send func(client *rpc.Client, address string) error) error {
 	l := r.link(datacenter)
