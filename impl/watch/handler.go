@@ -120,8 +120,8 @@ func (w *Watch) parseHandler(plan *plans.Plan) error {
 const handlerGrace = 5 * time.Second
 
 // Handle runs the watch's handler for a change. For a command, Handle overrides Args, Stdin, Env and Grace
-// of cmd and keeps its other settings. The start of an HTTP handler's response is written to cmd.Stdout.
-// Handle returns an error if the handler did not run, or failed.
+// of cmd and keeps its other settings. The start of an HTTP handler's response is written to cmd.Stdout, which
+// must then not be nil. Handle returns an error if the handler did not run, or failed.
 func (w *Watch) Handle(ctx context.Context, c Change, cmd system.Command) error {
 	if w.http != nil {
 		return w.request(ctx, c, cmd.Stdout)

@@ -1,6 +1,6 @@
 "use strict";
 
-// make creates an element. It adds string children as text, never as HTML, since a key may have any name.
+// make creates an element. It adds string children as text, never as HTML, since they may contain any characters.
 function make(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
@@ -233,7 +233,7 @@ class Details {
     ];
     return [
       heading("Nothing is selected", ""),
-      make("p", {}, "Click an operation, a fault, a server's name, a message: its details appear here."),
+      make("p", {}, "Click an operation, a fault, a node's name or a message to see its details here."),
       make("h3", {}, "Legend"),
       make("div", { class: "legend" }, ...rows.flatMap(([shapes, text]) => [swatch(shapes), make("span", {}, text)])),
     ];

@@ -233,8 +233,8 @@ function drawOffsetLabel(scene, lane) {
   ctx.fillText((offset > 0 ? "+" : offset < 0 ? "−" : "") + formatDuration(Math.abs(Math.round(offset))), 8, lane.y + 31);
 }
 
-// drawEvents draws log lines, disk errors and notes as small marks. Of the events in each column of three pixels,
-// it draws only the most severe one.
+// drawEvents draws log lines, disk errors and other events as small marks. Of the events in each column of three
+// pixels, it draws only the most severe one.
 function drawEvents(scene, lane, events) {
   const { ctx, view, colors } = scene;
   const first = lowerBound(events, (e) => e.at, view.from);

@@ -1,12 +1,11 @@
 "use strict";
 
-// Outcomes of operations, and other groups that can be hidden. "notes" are the events other than log lines and
-// disk errors.
+// Outcomes of operations, and other groups of items that can be hidden.
 const OUTCOMES = ["done", "condition not met", "refused", "unknown"];
-const KINDS = ["faults", "leaders", "clocks", "disk errors", "logs", "notes"];
+const KINDS = ["faults", "leaders", "clocks", "disk errors", "logs", "other events"];
 
-// A Filter selects the visible items. It stores the result in each item's shown field, so that texts are
-// searched once per change of the filter and not once per frame.
+// A Filter selects the visible operations, faults and events. It stores the result in their shown field, so that
+// texts are searched once per change of the filter and not once per frame.
 class Filter {
   constructor(run) {
     this.run = run;
@@ -39,7 +38,7 @@ class Filter {
         this.matches(o.what, o.answer, o.error, o.outcome, name(o.node), name(o.server));
       this.found += o.shown;
     });
-    // If no fault matches the search, all faults stay visible as context.
+    // If no fault matches the search, the search hides none of them, since they give context.
     const anyMatch = this.run.faults.some((f) => this.matches(f.text, f.kind));
     this.run.faults.forEach((f) => {
       f.shown = this.kinds.has("faults") && (!anyMatch || this.matches(f.text, f.kind)) && (!this.node || f.nodes.some((n) => name(n) === this.node));
@@ -65,5 +64,5 @@ class Filter {
 function eventGroup(e) {
   if (e.kind === "log") return "logs";
   if (e.kind === "diskfail") return "disk errors";
-  return "notes";
+  return "other events";
 }

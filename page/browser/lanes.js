@@ -17,8 +17,8 @@ function computeLayout(run, filter) {
     lanes.push({ ...lane, y, height });
     y += height;
   };
-  const notes = run.worldEvents.some((e) => e.shown);
-  if (rows > 0 || notes) add({ kind: "faults", label: "faults" }, rows * FAULT_ROW + 8 + (notes ? 12 : 0));
+  const hasEvents = run.worldEvents.some((e) => e.shown);
+  if (rows > 0 || hasEvents) add({ kind: "faults", label: "faults" }, rows * FAULT_ROW + 8 + (hasEvents ? 12 : 0));
   let group;
   for (const node of run.nodes) {
     if (!filter.hasLane(node) || (node.role === "other" && node.shownEvents.length === 0)) continue;

@@ -19,7 +19,7 @@ const (
 	logInterval      = 10 * time.Second
 )
 
-// Line is a line of progress. It is safe for concurrent use.
+// Line is a progress line. It is safe for concurrent use.
 type Line struct {
 	w        io.Writer
 	terminal bool
@@ -30,7 +30,7 @@ type Line struct {
 	shown bool       // the line is on the terminal
 }
 
-// New returns a line of progress for a terminal or any other writer.
+// New returns a progress line for a terminal or any other writer.
 func New(w io.Writer) *Line {
 	l := &Line{w: w, interval: logInterval, last: time.Now()}
 	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
@@ -48,7 +48,7 @@ func (l *Line) Show(text func() string) {
 		return
 	}
 	l.last = time.Now()
-	// Errors are ignored: missing progress must not end the work.
+	// Errors are ignored: a failure to show progress must not stop the work.
 	if !l.terminal {
 		_, _ = fmt.Fprintln(l.w, text())
 		return

@@ -18,7 +18,8 @@ type input struct {
 	Input json.RawMessage // the system's input
 }
 
-// The kinds of frames in a run's output. A frame is its kind (1 byte), its length (4 bytes, big-endian) and its payload.
+// The kinds of frames in a run's output. A frame consists of its kind (1 byte), the length of its payload
+// (4 bytes, big-endian) and the payload.
 const (
 	frameProgress        = 'p'
 	frameLine            = 'l'
@@ -60,12 +61,12 @@ func (o *Output) Progress(state any) {
 	}
 }
 
-func (o *Output) json(frame byte, v any) error {
+func (o *Output) json(kind byte, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	_, err = o.write(frame, b)
+	_, err = o.write(kind, b)
 	return err
 }
 
@@ -75,7 +76,7 @@ var errNoResult = errors.New("the run ended without a result")
 // unsupportedCallError is the error of a run in which a program made a system call that is not simulated.
 type unsupportedCallError struct{ text string }
 
-func (r *unsupportedCallError) Error() string { return r.text }
+func (e *unsupportedCallError) Error() string { return e.text }
 
 // Listener receives the output of a run while the run continues. P is the type that the system
 // passes to Output.Progress. Each field may be nil.
@@ -87,7 +88,7 @@ type Listener[P any] struct {
 	onSnapshot func(look.Snapshot)
 }
 
-// receive reads a run's output to its end.
+// receive reads a run's output to its end, or until the first error.
 func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error) {
 	complete := false
 	header := make([]byte, 5)
@@ -126,8 +127,8 @@ func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error)
 }
 
 // dispatch passes a frame that arrives during the run to its callback.
-func (l Listener[P]) dispatch(frame byte, b []byte) error {
-	switch frame {
+func (l Listener[P]) dispatch(kind byte, b []byte) error {
+	switch kind {
 	case frameProgress:
 		if l.Progress != nil {
 			var state P
@@ -149,7 +150,7 @@ func (l Listener[P]) dispatch(frame byte, b []byte) error {
 	case frameUnsupportedCall:
 		return &unsupportedCallError{string(b)}
 	default:
-		return fmt.Errorf("unknown frame %q in the output of a run", frame)
+		return fmt.Errorf("unknown frame %q in the output of a run", kind)
 	}
 	return nil
 }

@@ -58,17 +58,17 @@ func TestReceiveUnsupportedCall(t *testing.T) {
 	}
 }
 
-// fullDisk is a writer that always fails.
-type fullDisk struct{}
+// failingWriter fails every write.
+type failingWriter struct{}
 
-func (fullDisk) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
+func (failingWriter) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 func TestReceiveEndsWhenTraceWriteFails(t *testing.T) {
 	out := encodeFrames(func(o *Output) error {
 		_, err := o.writer(frameTrace).Write([]byte("events"))
 		return err
 	})
-	if _, err := receive(out, Listener[any]{Trace: fullDisk{}}, nil); !errors.Is(err, io.ErrShortWrite) ||
+	if _, err := receive(out, Listener[any]{Trace: failingWriter{}}, nil); !errors.Is(err, io.ErrShortWrite) ||
 		errors.Is(err, errNoResult) {
 		t.Errorf("receive() = %v, want only io.ErrShortWrite", err)
 	}

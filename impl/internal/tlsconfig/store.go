@@ -35,7 +35,7 @@ func (s *Store) Bundle() *Bundle {
 }
 
 // SetIssued installs a certificate from auto_encrypt. It takes precedence over cert_file in connections to
-// servers; the HTTPS port uses it only without cert_file.
+// servers; the HTTPS port and health checks use it only without cert_file.
 func (s *Store) SetIssued(c *tls.Certificate) { s.issued.Store(c) }
 
 // ReportRejected records that a server has refused this agent's certificate.
@@ -55,7 +55,7 @@ func (e *endpoint) config() *tls.Config {
 }
 
 // Outgoing returns the configuration for one connection to a server of a datacenter, "" for this
-// agent's. It is nil if the agent has no CA. Unless TLS is required, the caller may fall back to
+// agent's. It is nil if Settings.RPC names no CA. Unless TLS is required, the caller may fall back to
 // plaintext.
 func (s *Store) Outgoing(datacenter string) (c *tls.Config, required bool) {
 	b := s.Bundle()
@@ -75,7 +75,7 @@ func (s *Store) Outgoing(datacenter string) (c *tls.Config, required bool) {
 	return c, b.rpc.VerifyOutgoing
 }
 
-// Incoming returns the configuration for one connection to the server port, or nil if the server has
+// Incoming returns the configuration for one connection to the server port, or nil if that port has
 // no certificate. It requests the caller's certificate, which [Bundle.Trust] must then check.
 func (s *Store) Incoming() *tls.Config {
 	e := &s.Bundle().rpc
