@@ -56,7 +56,7 @@ func controls() map[string]func(*run) {
 			p.observe(7, "a=1@7")
 			p.observe(6, "")
 		},
-		"long-free lock that was requested only recently": func(r *run) {
+		"lock that has long been free but was requested only recently": func(r *run) {
 			r.programs.lock = slots{name: "lock", limit: 1, lastRelease: r.World.Now() - longAgo, recovered: true}
 			r.programs.recordAcquire(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
 		},
@@ -68,11 +68,11 @@ func controls() map[string]func(*run) {
 			r.records["a1"].claimants = map[string]bool{"another node": true}
 			r.renameFrom("a1")
 		},
-		"name of an agent whose death the monitor sees a little later": func(r *run) {
+		"claiming the name of an agent whose death the monitor sees a little later": func(r *run) {
 			time.AfterFunc(cluster.CheckInterval, func() { r.monitor.Suspect("a1") })
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
-		"name of an agent that was not in the catalog yet": func(r *run) {
+		"claiming the name of an agent that was not in the catalog yet": func(r *run) {
 			r.services.extendSuspicions()
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
@@ -167,13 +167,13 @@ func (r *run) renameFrom(name string) {
 }
 
 func bankCanaries() map[string]func(*run) {
-	// transact makes a bank client read two accounts from a stub server that responds with status and text.
-	transact := func(status int, text string) func(*run) {
+	// transact makes a bank client read two accounts from a stub server that responds with status and body.
+	transact := func(status int, body string) func(*run) {
 		return func(r *run) {
 			bc := &bankClient{r.client(), map[string]account{}}
 			bc.rng = r.World.Stream("bank")
 			bc.agents = []string{"s1"}
-			bc.apis = []*capi.Client{stubClient(status, text)}
+			bc.apis = []*capi.Client{stubClient(status, body)}
 			bc.readAccounts(context.Background(), []string{"a", "b"})
 		}
 	}
@@ -193,8 +193,8 @@ func bankCanaries() map[string]func(*run) {
 }
 
 // stubClient returns a client of a server that gives the same response to every request.
-func stubClient(status int, text string) *capi.Client {
-	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: stubTransport{status, text}}})
+func stubClient(status int, body string) *capi.Client {
+	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: stubTransport{status, body}}})
 	if err != nil {
 		panic(err)
 	}
@@ -203,12 +203,12 @@ func stubClient(status int, text string) *capi.Client {
 
 type stubTransport struct {
 	status int
-	text   string
+	body   string
 }
 
 func (s stubTransport) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: s.status, Header: http.Header{},
-		Body: io.NopCloser(strings.NewReader(s.text))}, nil
+		Body: io.NopCloser(strings.NewReader(s.body))}, nil
 }
 
 func lockCanaries() map[string]func(*run) {
@@ -266,8 +266,8 @@ func (r *run) contender(ago time.Duration) *contender {
 	return &contender{client: r.client(), lock: r.lock, session: "s", renewed: time.Now().Add(-ago)}
 }
 
-// handOver records two acquisitions by different sessions, gap apart and with the given operations between them. The
-// lock-delay is 15 s.
+// handOver records two acquisitions by different sessions, gap apart and with the given operations between them,
+// and checks that a lock-delay of 15 s was observed.
 func (r *run) handOver(gap time.Duration, between ...linearizability.LockOp) {
 	r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
 	first := linearizability.LockOp{Kind: linearizability.LockAcquire, Session: "s", Done: true,
@@ -310,14 +310,14 @@ func lockControls() map[string]func(*run) {
 		"release in flight": func(r *run) {
 			r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
 			c := r.client()
-			take := func(session string) {
+			acquire := func(session string) {
 				_ = r.lock.record(c, linearizability.LockAcquire, session,
 					func(o *linearizability.LockOp) error { o.Done = true; return nil })
 			}
-			take("s")
+			acquire("s")
 			_ = r.lock.record(c, linearizability.LockRelease, "s", func(o *linearizability.LockOp) error {
 				time.Sleep(time.Second)
-				take("t")
+				acquire("t")
 				r.lock.checkLockDelay("h2")
 				o.Done = true
 				return nil

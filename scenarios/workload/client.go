@@ -37,7 +37,7 @@ type client struct {
 	writes  int
 	indexes map[string]uint64 // the last X-Consul-Index by scope; see checkMonotonic
 
-	// Only the watchers (watcher.go) set these.
+	// Only the watchers set these.
 	wait         time.Duration // wait time of its blocking queries
 	lastResponse time.Duration // when a blocking query last returned without an error
 }
@@ -123,7 +123,7 @@ func (t maxStaleTransport) RoundTrip(request *http.Request) (*http.Response, err
 	return t.RoundTripper.RoundTrip(request)
 }
 
-// newValue returns a value that no client has written before.
+// newValue returns a value for a write, made of the client's name and a counter.
 func (c *client) newValue() string {
 	c.writes++
 	return fmt.Sprintf("%s-%d", c.name, c.writes)
@@ -134,7 +134,7 @@ func (c *client) pause(ctx context.Context, mean time.Duration) {
 	sleep(ctx, mean/2+time.Duration(c.rng.Int64N(int64(mean))))
 }
 
-// repeat calls iterate, each time after a pause with the mean interval, until the client is stopped.
+// repeat calls iterate, each time after a pause of about interval, until the client is stopped.
 func (c *client) repeat(ctx context.Context, interval time.Duration, iterate func(context.Context)) {
 	for {
 		c.pause(ctx, interval)
@@ -260,6 +260,6 @@ func notApplied(err error) bool {
 	if errors.As(err, &op) && op.Op == "dial" {
 		return true
 	}
-	refusals := []string{"No cluster leader", "No path to datacenter", "Remote DC has no server currently reachable"}
-	return slices.ContainsFunc(refusals, func(text string) bool { return strings.Contains(err.Error(), text) })
+	messages := []string{"No cluster leader", "No path to datacenter", "Remote DC has no server currently reachable"}
+	return slices.ContainsFunc(messages, func(text string) bool { return strings.Contains(err.Error(), text) })
 }

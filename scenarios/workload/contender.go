@@ -39,7 +39,7 @@ type contender struct {
 	machine  *machine.Machine // whose health checks its sessions depend on, or nil if they have a TTL
 }
 
-// compete is the program of a node that competes for the lock repeatedly.
+// compete returns the program of a node that competes for the lock repeatedly.
 func (l *lock) compete(i, number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		c, err := l.newContender(i, number, name, h.Network())
@@ -57,7 +57,7 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 	}
 }
 
-// operate is the program of the operator. It destroys the sessions that DestroySession passes to it.
+// operate returns the program of the operator, which destroys the sessions that DestroySession passes to it.
 func (l *lock) operate(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		c, err := l.newClient(number, name, h.Network(), l.Timeout())
@@ -165,7 +165,8 @@ func (c *contender) destroySession(ctx context.Context, session string) error {
 	})
 }
 
-// acquire retries until it holds the lock, and returns the fencing token, or 0 if the session may have ended.
+// acquire acquires the lock, retrying while it is unavailable. It returns the fencing token, or 0 on an error or if
+// the session may have ended.
 func (c *contender) acquire(ctx context.Context) (uint64, error) {
 	kv := c.apis[c.current].KV()
 	for c.renew(ctx) {
@@ -197,7 +198,7 @@ func (c *contender) acquire(ctx context.Context) (uint64, error) {
 	return 0, nil
 }
 
-// read returns the session that holds the lock, and its token.
+// read returns the session that holds the lock, and its fencing token.
 func (c *contender) read(ctx context.Context) (holder string, token uint64, err error) {
 	err = c.lock.record(c.client, linearizability.LockRead, "", func(o *linearizability.LockOp) error {
 		pair, _, err := c.apis[c.current].KV().Get(lockKey, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))

@@ -52,7 +52,7 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		c.pages[index] = &content
 	}
 	for _, f := range n.syncing {
-		pending := &flush{number: f.number, old: maps.Clone(f.old), size: f.size, lengths: slices.Clone(f.lengths)}
+		pending := &pendingSync{number: f.number, old: maps.Clone(f.old), size: f.size, lengths: slices.Clone(f.lengths)}
 		c.syncing = append(c.syncing, pending)
 	}
 	for _, x := range n.truncations {

@@ -26,14 +26,14 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 		}
 		return
 	}
-	size, before := n.size, n.unsyncedSectors()
+	size, unsynced := n.size, n.unsyncedSectors()
 	n.loseSectors(d)
 	n.loseTruncations(d)
 	n.resize(n.pickLength(d.crashes)) // restored sectors may lie beyond the end
 	if n.size < size {
 		n.reserved = spansBelow(n.reserved, pagesIn(n.size))
 	}
-	damages[n] = n.measureDamage(size, before)
+	damages[n] = n.measureDamage(size, unsynced)
 	n.durableSize = n.size
 	n.unlinked = false
 	n.undo = map[int64]sector{}
@@ -95,7 +95,7 @@ func (n *inode) grow(off, size int64) {
 	}
 }
 
-// tear restores the content in stable storage for an arbitrary subset of sectors.
+// tear simulates a torn write: it reverts a random subset of the sectors in undo to their durable content.
 func (n *inode) tear(d *Disk, undo map[int64]sector) {
 	for _, index := range sortedKeys(undo) {
 		if d.crashes.Uint64()&1 == 0 {

@@ -51,8 +51,8 @@ type Disk struct {
 	observers []Observer
 	mapped    []*inode // files with a Mapping
 
-	losses                       Losses // what the latest power failure lost
-	crashes, delays, corruptions *rand.Rand
+	losses                       Losses     // what the latest power failure lost
+	crashes, delays, corruptions *rand.Rand // random streams for power failures, latencies and bit rot
 }
 
 // tree is the directory tree of a disk.
@@ -85,14 +85,14 @@ type inode struct {
 	durableSize int64            // size in stable storage, assuming that all truncations have reached it
 	lengths     []span           // sizes that the file has had since the last sync
 	undo        map[int64]sector // durable content of sectors written since the last sync
-	syncing     []*flush         // pending syncs, oldest first
+	syncing     []*pendingSync   // oldest first
 	lost        map[int64]sector // durable content of sectors with a failed sync
 	truncations []truncation     // truncations that are not durable, oldest first
 	syncs       int              // number of syncs that have begun
 }
 
-// flush is a pending sync.
-type flush struct {
+// pendingSync is a sync that has begun but not completed.
+type pendingSync struct {
 	number  int              // sequence number among the syncs of its file, from 1
 	old     map[int64]sector // durable content of the sectors that it writes
 	size    int64            // the file's size when the sync began

@@ -88,7 +88,7 @@ func (n *inode) recordTruncation(size int64) {
 		}
 	}
 	for _, s := range n.syncing {
-		pending := &flush{number: s.number, old: splitSectors(s.old, size), size: s.size, lengths: s.lengths}
+		pending := &pendingSync{number: s.number, old: splitSectors(s.old, size), size: s.size, lengths: s.lengths}
 		tail.syncing = append(tail.syncing, pending)
 		s.size, s.lengths = size, nil
 	}

@@ -89,9 +89,9 @@ func (s Search[C]) serve(ctx context.Context, requests io.ReadCloser, responses 
 			}
 			continue
 		}
-		known := corpus // a snapshot: later appends do not change it
+		snapshot := corpus // later appends do not change it
 		running.Go(func() {
-			response := s.handle(ctx, r, known)
+			response := s.handle(ctx, r, snapshot)
 			mu.Lock()
 			defer mu.Unlock()
 			if ctx.Err() == nil && out.Encode(response) != nil {

@@ -79,7 +79,7 @@ func (o runOptions) writeCover(ctx context.Context, collector *coverage.Collecto
 // Unless all is set, the table is truncated.
 func coverSummary(packages []coverage.Package, all bool) string {
 	const maxRows = 8
-	missed := func(p coverage.Package) int { return p.Statements - p.Covered }
+	uncovered := func(p coverage.Package) int { return p.Statements - p.Covered }
 	percent := func(p coverage.Package) float64 { return 100 * float64(p.Covered) / float64(max(p.Statements, 1)) }
 	var total coverage.Package
 	for _, p := range packages {
@@ -87,7 +87,7 @@ func coverSummary(packages []coverage.Package, all bool) string {
 		total.Covered += p.Covered
 	}
 	packages = slices.Clone(packages)
-	slices.SortStableFunc(packages, func(a, b coverage.Package) int { return cmp.Compare(missed(b), missed(a)) })
+	slices.SortStableFunc(packages, func(a, b coverage.Package) int { return cmp.Compare(uncovered(b), uncovered(a)) })
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nCoverage: %d of the agent's %d statements ran (%.1f %%).\n", total.Covered, total.Statements,
 		percent(total))
@@ -97,7 +97,7 @@ func coverSummary(packages []coverage.Package, all bool) string {
 			fmt.Fprintf(&b, "  and %d more, which -details lists\n", len(packages)-maxRows)
 			break
 		}
-		fmt.Fprintf(&b, "  %-28s %9d %6.1f %%\n", strings.TrimPrefix(p.Path, "tribune/"), missed(p), percent(p))
+		fmt.Fprintf(&b, "  %-28s %9d %6.1f %%\n", strings.TrimPrefix(p.Path, "tribune/"), uncovered(p), percent(p))
 	}
 	return b.String()
 }

@@ -27,11 +27,11 @@ type debugOptions struct {
 func (c *Console) debug(ctx context.Context, args []string) error {
 	var o debugOptions
 	f := flags("debug", "[options] FILE|REPORT",
-		`Steps through a run event by event, forwards and backwards, and inspects its state
-at any moment: a server's raft log, replicated state, goroutines and files.
-FILE is a scenario, which is run first; REPORT is the folder of a report. For each
-inspection the run is replayed to that point. Commands come from the terminal, from -do, or
-from the standard input; help lists them.
+		`Steps through a run event by event, forwards and backwards, and inspects its
+state at any moment: a server's raft log, replicated state, goroutines and
+files. FILE is a scenario, which is run first; REPORT is the folder of a report.
+An inspection replays the run up to that moment. Commands come from -do, or else
+from the standard input; the command help lists them.
 
 `+trace.PredicateHelp)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
@@ -52,7 +52,7 @@ from the standard input; help lists them.
 			return fmt.Errorf("%w: -until: %w", errInput, err)
 		}
 	}
-	recorded, err := c.record(ctx, o, rest[0])
+	recorded, err := c.openOrRecord(ctx, o, rest[0])
 	if err != nil {
 		return err
 	}
@@ -69,8 +69,8 @@ from the standard input; help lists them.
 	return err
 }
 
-// record returns the run to debug: it reads the report if name refers to one, and otherwise runs the scenario.
-func (c *Console) record(ctx context.Context, o debugOptions, name string) (debug.Recorded, error) {
+// openOrRecord returns the run to debug: it reads the report if name refers to one, and otherwise runs the scenario.
+func (c *Console) openOrRecord(ctx context.Context, o debugOptions, name string) (debug.Recorded, error) {
 	var none debug.Recorded
 	name = report.Folder(name)
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
