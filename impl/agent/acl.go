@@ -103,8 +103,8 @@ func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, 
 	return resolved.Rights, err
 }
 
-// readCached reads through the agent's cache. It resolves the token first, so that a cached result
-// is not reused after the token's rights have changed.
+// readCached calls read. If ACLs are enabled and r asks for the agent's cache, it resolves the token
+// first, so that a cached result is not reused after the token's rights have changed.
 func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogRequest,
 	read func(context.Context, api.CatalogRequest) (Resp, error)) (zero Resp, _ error) {
 	if acls != nil && r.Cache.Use {
@@ -118,7 +118,7 @@ func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogR
 	return read(ctx, r)
 }
 
-// operatorsOnly admits only requests with the right operator:read, if ACLs are enabled.
+// operatorsOnly admits only requests whose token grants operator:read, if ACLs are enabled.
 func operatorsOnly(acls *httpapi.ACL, next http.Handler) http.Handler {
 	if acls == nil {
 		return next

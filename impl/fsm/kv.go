@@ -16,7 +16,7 @@ func applyKVS(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 		return fmt.Errorf("decode a KV command: %w", err)
 	}
 	if r.Op == api.KVLock {
-		if err := sessionExists(tx, r.Entry.Session); err != nil {
+		if err := checkSession(tx, r.Entry.Session); err != nil {
 			return applyFailed(err)
 		}
 	}

@@ -16,7 +16,7 @@ func applyQuery(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	}
 	var err error
 	if r.Op != api.QueryDelete {
-		err = sessionExists(tx, r.Query.Session)
+		err = checkSession(tx, r.Query.Session)
 	}
 	if err == nil {
 		err = query.Apply(tx, index, r)

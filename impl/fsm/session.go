@@ -42,8 +42,8 @@ func requiredChecks(s api.Session) []string {
 	return ids
 }
 
-// endSessionsOf ends the sessions on changed nodes that lost a requirement: a check turned critical
-// or was removed, or the node itself was removed. A removed node also loses its coordinate.
+// endSessionsOf ends each session of the given nodes if its node was removed, or if a check that it
+// requires is critical or missing. It also deletes the coordinates of removed nodes.
 func (f *FSM) endSessionsOf(tx *store.Txn, index uint64, nodes ...string) error {
 	for _, node := range nodes {
 		if err := dropCoordinate(tx, index, node); err != nil {
@@ -81,9 +81,8 @@ func (f *FSM) endSession(tx *store.Txn, index uint64, id string) error {
 	return err
 }
 
-// sessionExists returns an error if the session for a lock or a prepared query does not exist. It is used
-// by KVSType, QueryType and TxnType commands.
-func sessionExists(tx *store.Txn, id string) error {
+// checkSession returns an error if a lock or a prepared query names a session that does not exist.
+func checkSession(tx *store.Txn, id string) error {
 	if id == "" {
 		return nil // optional for queries; package kv refuses locks without a session
 	}

@@ -96,8 +96,8 @@ func (f *FSM) load(tx *store.Txn, from io.Reader) error {
 	return nil
 }
 
-// Digest returns the SHA-256 of the state, in hexadecimal: it is equal on servers that have applied
-// the same entries.
+// Digest returns the SHA-256 of the state without State.Since, in hexadecimal. It is equal on servers
+// that have applied the same entries.
 func (f *FSM) Digest() (string, error) {
 	s, err := Export(f.store.Read())
 	if err != nil {

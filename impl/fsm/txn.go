@@ -60,7 +60,7 @@ func (f *FSM) applyOp(tx *store.Txn, index uint64, op api.TxnOp, asOf uint64) ([
 	switch {
 	case op.KV != nil:
 		if op.KV.Verb == api.TxnLock { // applyKVS has the same check
-			if err := sessionExists(tx, op.KV.Session); err != nil {
+			if err := checkSession(tx, op.KV.Session); err != nil {
 				return nil, err
 			}
 		}

@@ -45,8 +45,8 @@ func FuzzCodec(f *testing.F) {
 	f.Add(encode(f, message{}))
 	f.Add(encode(f, message{Text: "ä", Bytes: []byte{0, 255}, Count: 1 << 63, Delta: -1, Yes: true,
 		List: []string{"", "b"}, Table: map[string]uint64{"k": 1}}))
-	f.Add([]byte{0x81, 0xa5, 'B', 'y', 't', 'e', 's', 0xc6, 0xff, 0xff, 0xff, 0xff}) // announces 4 GiB
-	f.Add([]byte{0x81, 0xa4, 'L', 'i', 's', 't', 0xdd, 0x7f, 0xff, 0xff, 0xff})      // announces 2^31 strings
+	f.Add([]byte{0x81, 0xa5, 'B', 'y', 't', 'e', 's', 0xc6, 0xff, 0xff, 0xff, 0xff}) // a length of 2^32-1 bytes
+	f.Add([]byte{0x81, 0xa4, 'L', 'i', 's', 't', 0xdd, 0x7f, 0xff, 0xff, 0xff})      // a length of 2^31-1 strings
 	f.Add(bytes.Repeat([]byte{0x91}, 4096))                                          // nested lists
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := decode(b)

@@ -1,7 +1,7 @@
 // Package overlay applies search-and-replace source patches to a Go build.
 //
 // A Patch names a file of the standard library, of this module or of a library, and replaces a text
-// in it. The text must occur exactly once, or a given number of times. Otherwise the build fails
+// in it. The text must occur exactly once, or a given number of times. Otherwise Write fails
 // with an error that names the Go version, the patch and the file. This detects patches that no longer
 // apply after an update.
 //

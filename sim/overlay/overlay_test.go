@@ -70,7 +70,7 @@ func TestPatchStandardLibraryAndModule(t *testing.T) {
 		{"two", "because", "runtime/proc.go", "func b() {}\n", "func b() { c() }\n", 0},
 		{"add", "because", "runtime/new.go", "", "package runtime\n\nfunc c() {}\n", 0},
 		{"all", "because", "runtime/proc.go", "c()", "d()", 2},
-		{"own", "because", "mine/kv/kv.go", "x = 1", "x = 2", 0},
+		{"main", "because", "mine/kv/kv.go", "x = 1", "x = 2", 0},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -159,15 +159,20 @@ func TestWriteRejectsPatchThatDoesNotApply(t *testing.T) {
 	}{
 		{
 			Patch{"p", "because", "runtime/proc.go", "func z() {}", "x", 0},
-			`patch "p" of runtime/proc.go does not fit go1.99: the text to be replaced occurs 0 times, not 1: "func z() {}"`,
+			`patch "p" of runtime/proc.go does not apply with go1.99: ` +
+				`the text to be replaced occurs 0 times, not 1: "func z() {}"`,
 		},
 		{
 			Patch{"p", "because", "runtime/proc.go", "func ", "x", 0},
-			`patch "p" of runtime/proc.go does not fit go1.99: the text to be replaced occurs 2 times, not 1: "func"`,
+			`patch "p" of runtime/proc.go does not apply with go1.99: ` +
+				`the text to be replaced occurs 2 times, not 1: "func"`,
 		},
 		{Patch{"p", "because", "runtime/proc.go", "func ", "x", 3}, "the text to be replaced occurs 2 times, not 3"},
 		{Patch{"p", "because", "runtime/proc.go", "", "x", 0}, "the file to be added exists"},
-		{Patch{"p", "because", "runtime/none.go", "x", "y", 0}, `patch "p" of runtime/none.go does not fit go1.99: open `},
+		{
+			Patch{"p", "because", "runtime/none.go", "x", "y", 0},
+			`patch "p" of runtime/none.go does not apply with go1.99: open `,
+		},
 		{Patch{"p", "because", "example.org/other/x.go", "x", "y", 0}, "no package example.org/other"},
 		{Patch{"p", "", "runtime/proc.go", "func a", "y", 0}, "needs a name, a file and a reason"},
 	} {
@@ -186,7 +191,7 @@ func TestWriteRejectsPatchThatDoesNotApply(t *testing.T) {
 func TestWriteSkipsUnchangedFiles(t *testing.T) {
 	roots, out := sources(t)
 	patches := []Patch{
-		{"own", "because", "mine/kv/kv.go", "x = 1", "x = 2", 0},
+		{"main", "because", "mine/kv/kv.go", "x = 1", "x = 2", 0},
 		{"lib", "because", "example.com/lib/raft.go", "y = 1", "y = 2", 0},
 	}
 	first, err := Write(out, roots, patches)

@@ -104,7 +104,7 @@ func (w *writer) isStandard(pkg string) bool {
 }
 
 func (w *writer) patchError(p Patch, what string) error {
-	return fmt.Errorf("patch %q of %s does not fit %s: %s", p.Name, p.File, w.roots.GoVersion, what)
+	return fmt.Errorf("patch %q of %s does not apply with %s: %s", p.Name, p.File, w.roots.GoVersion, what)
 }
 
 // applyAll applies as many patches as it can. The error lists the others.

@@ -22,8 +22,8 @@ var telemetryPackages = []string{"log", "log/slog", "github.com/hashicorp/go-hcl
 
 // boundaries maps each ordering operator to its mutation, and to its function in package mutantswitch.
 var boundaries = map[token.Token]struct {
-	to   token.Token
-	call string
+	to      token.Token
+	wrapper string
 }{
 	token.LSS: {token.LEQ, "Less"},
 	token.LEQ: {token.LSS, "LessEqual"},
@@ -41,8 +41,8 @@ type finder struct {
 	source   *source
 	function string // qualified name, such as "kv.Set"
 
-	found []Mutant // without the hashes in their names
-	codes []string // for each mutant, the tokens of the statement or expression that it mutates
+	found  []Mutant // without the hashes in their names
+	tokens []string // for each mutant, the tokens of the statement or expression that it mutates
 }
 
 func (f *finder) walk(file *ast.File, name, text string) {
@@ -81,7 +81,7 @@ func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
 			return false
 		}
 		if f.droppable(s, ancestors) {
-			f.add(s, Mutant{Operator: Drop, span: f.span(s), literal: edit{f.span(s), ""}})
+			f.add(s, Mutant{Operator: Drop, span: f.span(s), change: edit{f.span(s), ""}})
 		}
 	}
 	e, ok := n.(ast.Expr)
@@ -96,13 +96,13 @@ func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
 		if branch, ok := parent.(*ast.IfStmt); ok && f.onlyTelemetry(branch) {
 			return false
 		}
-		f.add(e, Mutant{Operator: Negate, wrapper: "Not", span: f.span(e), literal: edit{f.span(e), f.negated(e)}})
+		f.add(e, Mutant{Operator: Negate, wrapper: "Not", span: f.span(e), change: edit{f.span(e), f.negated(e)}})
 	}
 	switch e := e.(type) {
 	case *ast.BinaryExpr:
-		f.compare(e, condition)
+		f.addCompare(e, condition)
 	case *ast.CallExpr:
-		f.clock(e, parent)
+		f.addClock(e, parent)
 	}
 	return true
 }
@@ -166,8 +166,8 @@ func (f *finder) droppable(s ast.Stmt, ancestors []ast.Node) bool {
 	return false
 }
 
-// compare adds the mutant of a comparison. If e is a whole condition, == and != are left to Negate.
-func (f *finder) compare(e *ast.BinaryExpr, condition bool) {
+// addCompare adds the mutant of a comparison. If e is a whole condition, == and != are left to Negate.
+func (f *finder) addCompare(e *ast.BinaryExpr, condition bool) {
 	if _, ok := f.info.TypeOf(e).(*types.Basic); !ok { // mutantswitch's comparisons return bool, not a named type
 		return
 	}
@@ -176,11 +176,11 @@ func (f *finder) compare(e *ast.BinaryExpr, condition bool) {
 	m := Mutant{Operator: Compare, span: f.span(e)}
 	switch boundary, ordering := boundaries[e.Op]; {
 	case ordering && !f.shiftsConstant(e):
-		m.wrapper, m.comma, m.literal = boundary.call, operator, edit{operator, boundary.to.String()}
+		m.wrapper, m.comma, m.change = boundary.wrapper, operator, edit{operator, boundary.to.String()}
 	case e.Op == token.EQL && !condition:
-		m.wrapper, m.literal = "Not", edit{operator, "!="}
+		m.wrapper, m.change = "Not", edit{operator, "!="}
 	case e.Op == token.NEQ && !condition:
-		m.wrapper, m.literal = "Not", edit{operator, "=="}
+		m.wrapper, m.change = "Not", edit{operator, "=="}
 	default:
 		return
 	}
@@ -200,8 +200,8 @@ func (f *finder) shiftsConstant(e ast.Expr) bool {
 	return false
 }
 
-// clock adds the mutant of a call that reads the clock.
-func (f *finder) clock(call *ast.CallExpr, parent ast.Node) {
+// addClock adds the mutant of a call that reads the clock.
+func (f *finder) addClock(call *ast.CallExpr, parent ast.Node) {
 	fn, ok := f.callee(call).(*types.Func)
 	if !ok {
 		return
@@ -226,7 +226,7 @@ func (f *finder) clock(call *ast.CallExpr, parent ast.Node) {
 		text = "(" + text + ")"
 	}
 	f.add(call, Mutant{Operator: Clock, wrapper: "Wall", span: f.span(reading),
-		literal: edit{f.span(reading), text + ".Round(0)"}})
+		change: edit{f.span(reading), text + ".Round(0)"}})
 }
 
 // onlyTelemetry reports whether a statement only logs or updates metrics. For an if, only its branches count.
@@ -293,9 +293,9 @@ func (f *finder) text(n ast.Node) string {
 func (f *finder) add(n ast.Node, m Mutant) {
 	m.Name = f.function + "-" + string(m.Operator)
 	m.File, m.source = f.file, f.source
-	m.Line = 1 + strings.Count(f.source.text[:m.literal.from], "\n")
+	m.Line = 1 + strings.Count(f.source.text[:m.change.from], "\n")
 	f.found = append(f.found, m)
-	f.codes = append(f.codes, tokens(f.text(n)))
+	f.tokens = append(f.tokens, tokens(f.text(n)))
 }
 
 // namedMutants returns the mutants with complete names. Identical code in one function, such as "err != nil", is
@@ -305,10 +305,10 @@ func (f *finder) namedMutants() []Mutant {
 	type duplicate struct{ name, code string }
 	total, seen := map[duplicate]int{}, map[duplicate]int{}
 	for i, m := range f.found {
-		total[duplicate{m.Name, f.codes[i]}]++
+		total[duplicate{m.Name, f.tokens[i]}]++
 	}
 	for i, m := range f.found {
-		key := duplicate{m.Name, f.codes[i]}
+		key := duplicate{m.Name, f.tokens[i]}
 		seen[key]++
 		sum := sha256.Sum256(fmt.Appendf(nil, "%d of %d: %s", seen[key], total[key], key.code))
 		f.found[i].Name = fmt.Sprintf("%s-%x", m.Name, sum[:3])

@@ -47,7 +47,7 @@ type Mutant struct {
 	Line int
 
 	source  *source
-	literal edit   // the change as a person would write it
+	change  edit   // the mutation as a plain edit, without a switch
 	wrapper string // the mutantswitch function that wraps the code, such as "Less"; "" for a statement
 	span    span   // the code that is wrapped
 	comma   span   // the <, <=, > or >= that becomes the comma between the wrapper's arguments, if any
@@ -82,7 +82,7 @@ func PackageOf(name string) (pkg string, ok bool) {
 // Diff returns the change as a hunk of a unified diff.
 func (m Mutant) Diff() string {
 	const context = 2 // lines
-	text, e := m.source.text, m.literal
+	text, e := m.source.text, m.change
 	from := strings.LastIndexByte(text[:e.from], '\n') + 1
 	rest, _, _ := strings.Cut(text[e.to:], "\n")
 	to := min(e.to+len(rest)+1, len(text))

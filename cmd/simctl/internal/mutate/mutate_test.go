@@ -33,8 +33,8 @@ func load(t *testing.T, dir string, packages ...string) []Mutant {
 
 // describe returns a mutant's name without the hash, and its change.
 func describe(m Mutant) string {
-	return fmt.Sprintf("%s: %s => %s", m.Name[:len(m.Name)-len("-123456")], m.source.text[m.literal.from:m.literal.to],
-		m.literal.text)
+	return fmt.Sprintf("%s: %s => %s", m.Name[:len(m.Name)-len("-123456")], m.source.text[m.change.from:m.change.to],
+		m.change.text)
 }
 
 func TestOperators(t *testing.T) {
