@@ -44,8 +44,8 @@ type call struct {
 // Do executes a request of this process.
 func (s *Server) Do(ctx context.Context, c *request.Call) error { return s.dispatch(ctx, c, fromSelf) }
 
-// dispatch routes a request to its datacenter, validates it, applies the rate limits, and passes it to the
-// server that may handle it.
+// dispatch routes a request to its datacenter, validates it, and passes it to the server that may handle it.
+// The rate limits apply unless it is an AnyServer request.
 func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) error {
 	c := &call{Call: rc, endpoint: s.endpoints[rc.Name], origin: from}
 	if c.endpoint == nil {
@@ -76,7 +76,8 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	return s.forwardToLeader(ctx, c)
 }
 
-// execute authorizes c and runs its handler on this server; see call.ended.
+// execute authorizes c and runs its handler on this server, unless it relays c to the primary datacenter.
+// For ended, see call.ended.
 func (s *Server) execute(ctx context.Context, c *call, ended <-chan struct{}) error {
 	c.ended = ended
 	if c.endpoint.relay != nil && s.secondary() {

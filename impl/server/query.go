@@ -18,7 +18,7 @@ import (
 	"tribune/impl/store"
 )
 
-// prepareQuery validates a prepared query, and chooses the ID of a new one. Its errors are of kind
+// prepareQuery validates a prepared query, and chooses the ID of a new one. Validation errors are of kind
 // fault.Internal, since Consul responds to them with status 500.
 func prepareQuery(c *call, r *api.QueryApplyRequest) (err error) {
 	if r.Op == api.QueryCreate && c.origin != fromFollower { // a forwarding follower has already chosen the ID

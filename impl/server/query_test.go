@@ -9,7 +9,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// queryNodes executes a query and lists the nodes in its result.
+// queryNodes executes a query and returns the concatenated names of the nodes in its result.
 func (w *world) queryNodes(i int, r api.QueryExecuteRequest) string {
 	w.Helper()
 	resp, err := w.server(i).QueryExecute(w.Context(), r)

@@ -34,10 +34,10 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if r.AsOf, err = session.Index(s.fsm.Store().Read()); err != nil {
 		return api.TxnResponse{}, err
 	}
-	if refused, delayed := s.validateTxn(r.Ops); delayed {
-		return api.TxnResponse{Errors: refused}, s.confirm(ctx, c.ended) // the delay may have ended on a newer leader
-	} else if len(refused) > 0 {
-		return api.TxnResponse{Errors: refused}, nil
+	if opErrs, hasLockDelay := s.validateTxn(r.Ops); hasLockDelay {
+		return api.TxnResponse{Errors: opErrs}, s.confirm(ctx, c.ended) // the delay may have ended on a newer leader
+	} else if len(opErrs) > 0 {
+		return api.TxnResponse{Errors: opErrs}, nil
 	}
 	_, response, err := s.commitAs(ctx, c, fsm.TxnType, &r)
 	if err != nil {
@@ -55,7 +55,7 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 
 // validateTxn returns the errors of operations that the leader can detect before it replicates them, and
 // reports whether a lock-delay is among their causes.
-func (s *Server) validateTxn(ops []api.TxnOp) (refused []api.TxnError, delayed bool) {
+func (s *Server) validateTxn(ops []api.TxnOp) (opErrs []api.TxnError, hasLockDelay bool) {
 	isSet := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	for i, op := range ops {
 		reason := ""
@@ -63,7 +63,7 @@ func (s *Server) validateTxn(ops []api.TxnOp) (refused []api.TxnError, delayed b
 		case op.KV != nil && op.KV.Key == "" && op.KV.Verb != api.TxnDeleteTree && op.KV.Verb != api.TxnGetTree:
 			reason = "Must provide key"
 		case op.KV != nil && op.KV.Verb == api.TxnLock && s.lockDelays.active(op.KV.Key):
-			reason, delayed = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key), true
+			reason, hasLockDelay = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key), true
 		case op.Node != nil && op.Node.Node.Node == "" && !op.Reads():
 			reason = "Must provide node"
 		case op.Node != nil && isSet(op.Node.Verb) && checkNodeName(op.Node.Node.Node) != nil:
@@ -78,10 +78,10 @@ func (s *Server) validateTxn(ops []api.TxnOp) (refused []api.TxnError, delayed b
 			reason = textNoCheckID
 		}
 		if reason != "" {
-			refused = append(refused, api.TxnError{OpIndex: i, What: reason})
+			opErrs = append(opErrs, api.TxnError{OpIndex: i, What: reason})
 		}
 	}
-	return refused, delayed
+	return opErrs, hasLockDelay
 }
 
 // txnRead serves a read-only transaction from a single state.

@@ -100,7 +100,7 @@ func (s *Server) MembersWAN() []api.Member {
 }
 
 // JoinWAN contacts servers of other datacenters. It returns a warning for each datacenter that has
-// live servers but with which requests do not work both ways.
+// live servers, if requests to it or from it are known to fail.
 func (s *Server) JoinWAN(ctx context.Context, addresses []string) (warnings []string, err error) {
 	if s.wan.err != nil {
 		return nil, s.wan.err

@@ -65,8 +65,8 @@ func checkDockerfile(text []byte) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// checkPlist parses a launchd property list. It accepts only the keys below, with the types that launchd.plist(5)
-// gives them.
+// checkPlist parses a launchd property list. It accepts only the keys in known, each with the type of its
+// value there.
 func checkPlist(text []byte) error {
 	known := map[string]any{
 		"Label": "", "UserName": "", "StandardOutPath": "", "StandardErrorPath": "",

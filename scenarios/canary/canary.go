@@ -140,8 +140,9 @@ func Checks(calls []Call) []string {
 	return slices.Compact(names)
 }
 
-// Missing returns a message for each call that no canary reaches, that is, whose format matches no violation in
-// found. The name of a canary is that of its check, optionally followed by a comma and a description.
+// Missing returns a message for each call that no canary reaches, that is, whose format matches no violation that
+// the canaries of its check caused. The keys of found are the canaries' names: that of the check, optionally followed
+// by a comma and a description.
 func Missing(calls []Call, found map[string][]string) []string {
 	var missing []string
 	for _, c := range calls {
@@ -164,7 +165,7 @@ func Missing(calls []Call, found map[string][]string) []string {
 	return missing
 }
 
-// matches reports whether formatting some arguments with format can produce text.
+// matches reports whether text matches format, in which each verb stands for any text.
 func matches(format, text string) bool {
 	parts := regexp.MustCompile(`%[-+#0-9.]*[a-z]`).Split(format, -1)
 	for i, p := range parts {

@@ -108,7 +108,7 @@ func (c *Cluster) joinAddresses(name string) []string {
 	return c.Plan.Scenario.ServersOf(spec.DatacenterOf(name))
 }
 
-// program is the process of an agent, as cmd/tribune runs it.
+// program returns the main function of an agent's process.
 func (c *Cluster) program(name string) sim.Program {
 	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
 		settings := c.settings(name)
@@ -133,7 +133,8 @@ func (c *Cluster) program(name string) sim.Program {
 	}
 }
 
-// StartAgent starts an agent unless a fault keeps it down. Like a supervisor it restarts the process when it exits.
+// StartAgent starts an agent unless it is running, a fault keeps it down, or the cluster is closed. Like a
+// supervisor it restarts the process when it exits.
 func (c *Cluster) StartAgent(name string) {
 	node := c.World.Node(name)
 	if c.closed || c.down[name] > 0 || node.Running() {

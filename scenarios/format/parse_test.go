@@ -38,7 +38,7 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 			"between 0s and 100 years; clocks are off by up to this, either way",
 		"workload: {rate: 50%}\n":  `x.yaml:1: workload.rate takes a number, such as 0.5, not "50%"`,
 		"workload: {rate: .nan}\n": `x.yaml:1: workload.rate takes a number, such as 0.5, not ".nan"`,
-		"faults: [{kind: partition, target: holder, with: s1}]\n": "x.yaml:1: target: \"holder\" is not a single node; " +
+		"faults: [{kind: partition, target: holder, with: s1}]\n": "x.yaml:1: target: \"holder\" is not allowed; " +
 			"an end of a link must be one of random, here, peer, s1, s2, s3, s4, s5, leader, follower",
 	} {
 		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || err.Error() != want {

@@ -44,7 +44,7 @@ func TestCheckLinks(t *testing.T) {
 	double.To = "n3"
 	checkInvalid(t, []invalidFault{
 		{`target: both ends of the link are n1`, link("partition", "n1", "n1")},
-		{`with: "majority" is not a single node; an end of a link must be one of random, here, peer, n1, n2, n3, first, rest`,
+		{`with: "majority" is not allowed; an end of a link must be one of random, here, peer, n1, n2, n3, first, rest`,
 			link("partition", "n1", "majority")},
 		{`with: "peer" needs a trigger (on)`, link("partition", "n1", "peer")},
 		{`with: a fault of kind "kill" takes no with`, link("kill", "n1", "n2")},

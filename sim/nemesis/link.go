@@ -41,7 +41,7 @@ func (c *checker) link() {
 	}
 	for field, name := range f.nodeFields() {
 		if ends := c.topology.validEnds(); name != "" && !slices.Contains(ends, name) {
-			c.fail(field, "%s: %q is not a single node; an end of a link must be one of %s%s", field, name,
+			c.fail(field, "%s: %q is not allowed; an end of a link must be one of %s%s", field, name,
 				strings.Join(ends, ", "), casefile.DidYouMean(name, ends))
 		}
 	}
@@ -58,12 +58,12 @@ func (c *checker) link() {
 // validEnds lists the valid ends of a link.
 func (c Topology) validEnds() []string {
 	return slices.DeleteFunc(c.targetNames(), func(name string) bool {
-		r, role := c.role(name)
-		return c.isMinority(name) || name == "majority" || name == "all" || name == servers || role && r.Outside
+		r, isRole := c.role(name)
+		return c.isMinority(name) || name == "majority" || name == "all" || name == servers || isRole && r.Outside
 	})
 }
 
-// ends chooses the nodes at the ends of a link, and the value of Injection.Spare.
+// ends returns the ends of a link, with nodes chosen for the random ones, and the value of Injection.Spare.
 func (c Topology) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
 	candidates := map[string][]string{"random": shuffle(c.Servers, r), c.Other: shuffle(c.Others, r)}
 	end := func(name string, excluded ...string) string {

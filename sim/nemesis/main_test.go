@@ -173,7 +173,7 @@ func busyProgram(ctx context.Context, h host.Host, log *slog.Logger) error {
 	return <-errs
 }
 
-// count appends to a file every 100 ms, syncs it and logs it. Then it syncs the directory, and logs
+// count appends to a file every 100 ms, syncs it and logs the count. Then it syncs the directory, and logs
 // a warning if that fails.
 func count(ctx context.Context, h host.Host, log *slog.Logger) error {
 	return countIn(ctx, "/count", h, log)

@@ -34,12 +34,12 @@ type skip struct {
 }
 
 // Missed lists the faults of a case that were never injected. Call it after Heal. Faults count as optional if a later
-// branch replaces them or shortens the fault phase.
+// branch replaces them or sets the length of the fault phase.
 func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
-	ids, cancelled := IDs(faults), 0
+	ids, numOptional := IDs(faults), 0
 	for _, b := range branches {
 		if b.Replace || b.For.Duration > 0 {
-			cancelled = len(ids)
+			numOptional = len(ids)
 		}
 		for _, id := range IDs(b.absoluteFaults()) {
 			ids = append(ids, b.faultID(id))
@@ -48,7 +48,7 @@ func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 	var all []Miss
 	for i, f := range AllFaults(faults, branches) {
 		if !slices.Contains(n.faultIDs, ids[i]) {
-			m := Miss{Number: i + 1, Kind: f.Kind, Optional: f.Optional || i < cancelled}
+			m := Miss{Number: i + 1, Kind: f.Kind, Optional: f.Optional || i < numOptional}
 			m.Cause, m.Reason = n.diagnose(ids[i], f)
 			all = append(all, m)
 		}

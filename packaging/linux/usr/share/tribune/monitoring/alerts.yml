@@ -32,7 +32,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "One more failed server stops all writes in {{ $labels.job }}."
-          description: Repair or replace the failed servers, and do not restart any others.
+          description: Repair or replace any failed servers, or add a server. Do not restart the others.
 
       - alert: TribuneFrequentElections
         expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 4
