@@ -73,7 +73,7 @@ func (svc randomService) healthy() []api.CheckServiceNode {
 	return found
 }
 
-// expected returns the answer records and the additional records of a complete response.
+// expected returns the answer records and the additional records of a response, before any limit is applied.
 func (svc randomService) expected() (records, additional map[string]bool) {
 	records = map[string]bool{}
 	additional = map[string]bool{}
@@ -228,7 +228,7 @@ func manyServiceInstances(n int) *fake {
 	return f
 }
 
-func TestLargeAnswerIsCutToTCPMessageLimit(t *testing.T) {
+func TestLargeResponseIsCutToTCPMessageLimit(t *testing.T) {
 	inWorld(t, manyServiceInstances(3000), func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, size := w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 		if size > 65535 || size < 65535-200 || m.Truncated || len(m.Answer) != len(m.Extra) {
@@ -274,7 +274,7 @@ func TestNXDOMAINOfLongDomainOmitsSOAToFit(t *testing.T) {
 	})
 }
 
-func TestAnswerMayReachExactLimit(t *testing.T) {
+func TestResponseMayReachExactLimit(t *testing.T) {
 	for _, uncompressed := range []bool{false, true} {
 		inWorld(t, manyServiceInstances(40), func(c *dns.Config) {
 			c.Settings.EnableTruncate = true

@@ -11,12 +11,12 @@ import (
 // FuzzDatagram sends arbitrary datagrams. The server must not crash, must respond to every message that has
 // a complete header and is not itself a response, and must send valid messages within the client's size limit.
 func FuzzDatagram(f *testing.F) {
-	const header, response = 12, 0x80
+	const headerSize, responseBit = 12, 0x80
 	f.Fuzz(func(t *testing.T, b []byte) {
 		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Execute = execute }, func(w *world) {
 			got := w.send(b, false)
-			if expected := len(b) >= header && b[2]&response == 0; expected != (got != nil) {
-				t.Fatalf("response = %x, want a response: %t", got, expected)
+			if want := len(b) >= headerSize && b[2]&responseBit == 0; want != (got != nil) {
+				t.Fatalf("response = %x, want a response: %t", got, want)
 			}
 			if got == nil {
 				return

@@ -39,11 +39,11 @@ type request struct {
 // accept accepts, rejects or ignores a message by its header. Responses are ignored, so that two servers cannot
 // send messages to each other forever.
 func accept(h dns.Header) dns.MsgAcceptAction {
-	const response, opcode = 1 << 15, 0xf << 11
+	const responseBit, opcodeMask = 1 << 15, 0xf << 11
 	switch {
-	case h.Bits&response != 0:
+	case h.Bits&responseBit != 0:
 		return dns.MsgIgnore
-	case h.Bits&opcode != dns.OpcodeQuery:
+	case h.Bits&opcodeMask != dns.OpcodeQuery:
 		return dns.MsgRejectNotImplemented
 	case h.Qdcount != 1:
 		return dns.MsgReject
@@ -112,7 +112,7 @@ func (s *Server) domainOf(name string) string {
 	return found
 }
 
-// invalidRcode returns the rcode for an invalid query, success for a valid one.
+// invalidRcode returns the rcode for an invalid or unsupported query, and success for any other.
 func (r *request) invalidRcode() int {
 	opts := 0
 	for _, rr := range r.msg.Extra {
@@ -156,24 +156,24 @@ func (r *request) find() reply {
 	case address:
 		found = r.address(q.name)
 	case prepared:
-		found, err = r.prepared(q.name)
+		found, err = r.preparedQuery(q.name)
 	default:
 		found = reply{rcode: dns.RcodeNameError}
 	}
 	if err != nil {
-		found = r.failed(err)
+		found = r.errorReply(err)
 	}
 	found.perSubnet = q.kind == prepared
 	found.authoritative = found.rcode == dns.RcodeSuccess || found.rcode == dns.RcodeNameError
 	if found.authoritative && len(found.entries) == 0 {
-		found.authority = append(found.authority, r.soa()) // how long the answer may be cached (RFC 2308)
+		found.authority = append(found.authority, r.soa()) // for negative caching (RFC 2308)
 	}
 	return found
 }
 
-// failed returns the reply for a failed lookup, by the kind of its error.
-func (r *request) failed(err error) reply {
-	// An unknown datacenter is recognized by its message: its kind is fault.Internal, since HTTP must return 500.
+// errorReply returns the reply for a failed lookup, by the kind of its error.
+func (r *request) errorReply(err error) reply {
+	// The error for an unknown datacenter is matched by text: its kind is fault.Internal, since HTTP must return 500.
 	if strings.HasSuffix(err.Error(), fault.TextNoPath) {
 		return reply{rcode: dns.RcodeNameError}
 	}

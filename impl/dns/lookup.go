@@ -97,8 +97,8 @@ func (r *request) node(name string) (reply, error) {
 }
 
 // address answers with the address encoded in a HEX.addr name.
-func (r *request) address(addressName string) reply {
-	b, err := hex.DecodeString(addressName)
+func (r *request) address(hexAddress string) reply {
+	b, err := hex.DecodeString(hexAddress)
 	ip, ok := netip.AddrFromSlice(b)
 	if err != nil || !ok {
 		return reply{rcode: dns.RcodeNameError}
@@ -109,8 +109,8 @@ func (r *request) address(addressName string) reply {
 	return reply{}
 }
 
-// prepared answers with the result of a prepared query, in its order.
-func (r *request) prepared(name string) (reply, error) {
+// preparedQuery answers with the result of a prepared query, in its order.
+func (r *request) preparedQuery(name string) (reply, error) {
 	if r.config.Execute == nil {
 		return reply{rcode: dns.RcodeNameError}, nil
 	}

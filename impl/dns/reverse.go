@@ -64,7 +64,7 @@ func (r *request) reverse(a netip.Addr) reply {
 		name, err = r.serviceAt(a)
 	}
 	if err != nil {
-		return r.failed(err)
+		return r.errorReply(err)
 	}
 	if name == "" {
 		return reply{rcode: dns.RcodeNameError, authoritative: true, authority: []dns.RR{r.soa()}}

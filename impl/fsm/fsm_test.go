@@ -277,7 +277,7 @@ func TestReapTombstones(t *testing.T) {
 func TestQueryEndsWithSession(t *testing.T) {
 	f := newFSM(t)
 	index := uint64(0)
-	do := func(kind fsm.Type, request any) any {
+	apply := func(kind fsm.Type, request any) any {
 		b, err := f.Encode(kind, request)
 		if err != nil {
 			t.Fatal(err)
@@ -285,19 +285,20 @@ func TestQueryEndsWithSession(t *testing.T) {
 		index++
 		return f.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: b})
 	}
-	check := func(status string) api.RegisterRequest {
+	registration := func(status string) api.RegisterRequest {
 		return api.RegisterRequest{Node: "n", Address: "a", Check: &api.HealthCheck{CheckID: "c", Status: status}}
 	}
 	create := api.QueryApplyRequest{Op: api.QueryCreate, Query: api.PreparedQuery{ID: "q", Session: "s",
 		Service: api.ServiceQuery{Service: "web"}}}
-	if err, _ := do(fsm.QueryType, create).(error); err == nil || err.Error() != `raft apply failed: invalid session "s"` {
-		t.Errorf("Apply() of a query with an unknown session = %v, want \"invalid session\"", err)
+	const wantErr = `raft apply failed: invalid session "s"`
+	if err, _ := apply(fsm.QueryType, create).(error); err == nil || err.Error() != wantErr {
+		t.Errorf("Apply() of a query with an unknown session = %v, want %s", err, wantErr)
 	}
 	for _, response := range []any{
-		do(fsm.RegisterType, check(api.HealthPassing)),
-		do(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionCreate, Session: api.Session{ID: "s", Node: "n",
+		apply(fsm.RegisterType, registration(api.HealthPassing)),
+		apply(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionCreate, Session: api.Session{ID: "s", Node: "n",
 			NodeChecks: []string{"c"}}}),
-		do(fsm.QueryType, create),
+		apply(fsm.QueryType, create),
 	} {
 		if response != nil {
 			t.Fatalf("Apply() = %v, want nil", response)
@@ -306,7 +307,7 @@ func TestQueryEndsWithSession(t *testing.T) {
 	if q, err := query.Resolve(f.Store().Read(), "q"); q == nil || err != nil {
 		t.Fatalf("Resolve(q) = %v, %v; want the query", q, err)
 	}
-	do(fsm.RegisterType, check(api.HealthCritical))
+	apply(fsm.RegisterType, registration(api.HealthCritical))
 	if q, err := query.Resolve(f.Store().Read(), "q"); q != nil || err != nil {
 		t.Errorf("Resolve(q) after the session ended = %+v, %v; want nil", q, err)
 	}

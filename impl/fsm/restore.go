@@ -14,10 +14,10 @@ import (
 )
 
 // StateIndex returns the index that clients see for the entry at a raft index. The two are equal
-// until a snapshot from a cluster with a longer log is restored.
+// unless a restore has added an offset, which keeps new indexes above those of its snapshot.
 func (f *FSM) StateIndex(raftIndex uint64) uint64 { return raftIndex + f.offset.Load() }
 
-// WriteUpload writes a state in the form that the chunks of a restore carry.
+// WriteUpload writes a state as the gzip stream that a restore uploads in chunks.
 func WriteUpload(w io.Writer, s *State) error {
 	zw, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // Triggers lists the events of an agent that can trigger a fault. They are found
 // in the log lines of raft, serf, memberlist and the agent, and in disk operations.
 func Triggers() []nemesis.Trigger {
-	return slices.Concat(electionTriggers(), logTriggers(), snapshotTriggers(), memberTriggers())
+	return slices.Concat(electionTriggers(), raftLogTriggers(), snapshotTriggers(), gossipAndAgentTriggers())
 }
 
 func logLine(name, about, text string) nemesis.Trigger {
@@ -79,7 +79,7 @@ func electionTriggers() []nemesis.Trigger {
 	}
 }
 
-func logTriggers() []nemesis.Trigger {
+func raftLogTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
 		before("log-write", "is about to write entries to the raft log", "write", "*.wal"),
 		after("log-written", "has written entries to the raft log, without syncing them", "write", "*.wal"),
@@ -113,7 +113,7 @@ func snapshotTriggers() []nemesis.Trigger {
 	}
 }
 
-func memberTriggers() []nemesis.Trigger {
+func gossipAndAgentTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
 		logLine("member-joined", "learns that a member has joined", `^INFO serf: EventMemberJoin: `+byName),
 		logLine("member-suspected", "gets no response from a member and suspects it",

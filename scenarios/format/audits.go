@@ -9,7 +9,8 @@ import (
 	"tribune/scenarios/workload"
 )
 
-// audits checks that nothing in the scenario could make an audit of a correct agent fail.
+// audits validates the names and requirements of the scenario's audits. The scenario must be long enough for
+// them, and must not conflict with them (see auditConflict).
 func (c *checker) audits() {
 	const key = "workload.audits"
 	s := c.scenario
@@ -35,7 +36,7 @@ func (c *checker) audits() {
 		}
 	}
 	if s.End() < needed {
-		c.fail("duration", "duration: %v is too short for the audits, which may take %v", s.End(), needed)
+		c.fail("duration", "duration: %v is too short for the audits, which may run until %v", s.End(), needed)
 	}
 	if conflict := auditConflict(*s); conflict != "" {
 		c.fail(key, "%s: audits check exact times and results, so a scenario cannot also have %s", key, conflict)
@@ -51,7 +52,7 @@ func auditConflict(s spec.Scenario) string {
 	}
 	defaults := spec.Defaults()
 	// The clients of further datacenters expect a cluster that no audit disturbs.
-	translationAlone := slices.Equal(s.Workload.Audits, []string{spec.AuditTranslation})
+	onlyTranslation := slices.Equal(s.Workload.Audits, []string{spec.AuditTranslation})
 	for _, part := range []struct {
 		text string
 		used bool
@@ -59,7 +60,7 @@ func auditConflict(s spec.Scenario) string {
 		{"storm: true", s.Storm},
 		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
 		{"groups of clients", len(s.Workload.Groups) > 0},
-		{"datacenters, unless translation is the only audit", len(s.Datacenters) > 0 && !translationAlone},
+		{"datacenters, unless translation is the only audit", len(s.Datacenters) > 0 && !onlyTranslation},
 		{"workload.via: agents", s.Workload.Via != defaults.Workload.Via},
 		{"checks.bounds", s.Checks.Bounds != ""},
 		{"checks.stable_leader", s.Checks.Reigns != ""},

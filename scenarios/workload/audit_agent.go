@@ -20,20 +20,22 @@ var antiEntropyAudit = Audit{
 }
 
 func auditAntiEntropy(a *auditor) {
-	const ttl, limit, reapInterval = 5 * time.Second, time.Minute, 30 * time.Second
+	const ttl, timeout, reapInterval = 5 * time.Second, time.Minute, 30 * time.Second
 	register := func(name string, check *api.AgentServiceCheck) {
 		a.put(auditedAgent, "/v1/agent/service/register", api.AgentServiceRegistration{
 			Name: name, Port: 1, Tags: []string{"own"}, EnableTagOverride: name == "overridden", Check: check,
 		})
 	}
-	expiring := func(limit string) *api.AgentServiceCheck {
-		return &api.AgentServiceCheck{TTL: ttl.String(), Status: api.HealthPassing, DeregisterCriticalServiceAfter: limit}
+	ttlCheck := func(deregisterAfter string) *api.AgentServiceCheck {
+		return &api.AgentServiceCheck{
+			TTL: ttl.String(), Status: api.HealthPassing, DeregisterCriticalServiceAfter: deregisterAfter,
+		}
 	}
 	start := a.World.Now()
-	register("doomed", expiring("1s")) // the agent raises a shorter limit to one minute
-	register("revived", expiring("1m"))
-	register("patient", expiring("1h"))
-	register("unlimited", expiring(""))
+	register("doomed", ttlCheck("1s")) // the agent raises this to the minimum timeout, one minute
+	register("revived", ttlCheck("1m"))
+	register("patient", ttlCheck("1h"))
+	register("unlimited", ttlCheck(""))
 	register("alias", &api.AgentServiceCheck{AliasService: "unlimited"})
 	for _, name := range []string{"changed", "removed", "overridden", "failed"} {
 		register(name, &api.AgentServiceCheck{TTL: endlessTTL, Status: api.HealthPassing})
@@ -48,15 +50,15 @@ func auditAntiEntropy(a *auditor) {
 
 	// A service that passes for a moment restarts its deregistration timer.
 	a.World.Go(func() {
-		time.Sleep(limit * 3 / 4)
+		time.Sleep(timeout * 3 / 4)
 		a.put(auditedAgent, "/v1/agent/check/pass/service:revived", nil)
 	})
 	a.await(start, append(a.tamper(a.World.Now()-start+resyncLimit), deadline{
-		"a critical service was deregistered", ttl + limit, ttl + limit + reapInterval + time.Second,
+		"a critical service was deregistered", ttl + timeout, ttl + timeout + reapInterval + time.Second,
 		func() bool { return a.catalogServices(auditedAgent)["doomed"].ID == "" },
 	})...)
 
-	a.sleep(start + ttl + limit + reapInterval + time.Second - a.World.Now())
+	a.sleep(start + ttl + timeout + reapInterval + time.Second - a.World.Now())
 	services := a.catalogServices(auditedAgent)
 	for _, id := range []string{"revived", "patient", "unlimited"} {
 		if services[id].ID == "" {
@@ -120,8 +122,8 @@ func (a *auditor) catalogCheck(node, id string) api.HealthCheck {
 
 var agentPermissionsAudit = Audit{
 	Name: spec.AuditAgentPermissions, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentRights,
-	Checks: "a change of an agent's registrations needs the permissions for everything that it replaces, and a request without a " +
-		"token has those of the anonymous token",
+	Checks: "a change of an agent's registrations needs the permissions for everything that it replaces, " +
+		"and a request without a token has those of the anonymous token",
 }
 
 func auditAgentRights(a *auditor) {

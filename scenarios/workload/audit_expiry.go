@@ -70,7 +70,7 @@ func auditTombstones(a *auditor) {
 	}
 	start := a.World.Now()
 	remove("old")
-	deleted := index()
+	deletionIndex := index()
 	a.sleep(3 * interval)
 	remove("recent")
 
@@ -78,8 +78,8 @@ func auditTombstones(a *auditor) {
 	a.expectTombstones(prefix, "old", "recent")
 	a.sleep(2*interval + 3*time.Second)
 	a.expectTombstones(prefix, "recent")
-	if current := index(); current < deleted {
-		a.failf("the index of a prefix went from %d to %d when its tombstone was removed", deleted, current)
+	if current := index(); current < deletionIndex {
+		a.failf("the index of a prefix went from %d to %d when its tombstone was removed", deletionIndex, current)
 	}
 }
 

@@ -151,15 +151,15 @@ var externalServicesAudit = Audit{
 
 func auditExternalServices(a *auditor) {
 	const node = externalNode + "audited"
-	set := func(id, status string, limit time.Duration) {
+	set := func(id, status string, timeout time.Duration) {
 		a.put("s1", "/v1/catalog/register", api.CatalogRegistration{
 			Node: node, Address: "192.0.2.1", Service: &api.AgentService{ID: id, Service: id},
 			Check: &api.AgentCheck{CheckID: id, Name: id, ServiceID: id, Status: status, Output: a.World.Now().String(),
-				Definition: api.HealthCheckDefinition{DeregisterCriticalServiceAfterDuration: limit}},
+				Definition: api.HealthCheckDefinition{DeregisterCriticalServiceAfterDuration: timeout}},
 		})
 	}
 	start := a.World.Now()
-	set("brief", api.HealthCritical, time.Second) // the leader raises a shorter limit to one minute
+	set("brief", api.HealthCritical, time.Second) // the leader raises this to the minimum timeout, one minute
 	set("doomed", api.HealthCritical, 80*time.Second)
 	set("revived", api.HealthCritical, time.Minute)
 	set("unlimited", api.HealthCritical, 0)
@@ -171,9 +171,10 @@ func auditExternalServices(a *auditor) {
 	set("revived", api.HealthCritical, time.Minute)
 	a.transferLeadership()
 
-	removal := func(id string, limit time.Duration) deadline {
+	removal := func(id string, timeout time.Duration) deadline {
 		const slack = 20 * time.Second // each step of the removal waits for a leader task that runs every 5 s
-		return deadline{"the critical service " + id + " was removed", limit, limit + limit/8 + slack, func() bool {
+		latest := timeout + timeout/8 + slack
+		return deadline{"the critical service " + id + " was removed", timeout, latest, func() bool {
 			return a.catalogServices(node)[id].ID == ""
 		}}
 	}

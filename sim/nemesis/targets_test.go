@@ -36,15 +36,15 @@ func targetCases() map[string]testCase {
 		}},
 		"targets followers": {
 			faults: []nemesis.Fault{timed("reset", "rest", time.Second, 0, every)},
-			check:  func(s *fixture) { s.checkTargets("n2", "n3") },
+			check:  func(s *fixture) { s.checkResetNodes("n2", "n3") },
 		},
 		"targets followers that run": {
 			faults: []nemesis.Fault{timed("kill", "n2", ms, time.Minute), timed("reset", "rest", time.Second, 0, every)},
-			check:  func(s *fixture) { s.checkTargets("n3") },
+			check:  func(s *fixture) { s.checkResetNodes("n3") },
 		},
 		"waits for followers": {
 			faults: []nemesis.Fault{fault("reset", "here", "file-sync-after", 0, file("count"), of("rest"), times(20))},
-			check:  func(s *fixture) { s.checkTargets("n2", "n3") },
+			check:  func(s *fixture) { s.checkResetNodes("n2", "n3") },
 		},
 		"misses faults": {faults: missed, check: func(s *fixture) {
 			var got []string
@@ -70,8 +70,8 @@ func targetCases() map[string]testCase {
 	}
 }
 
-// checkTargets checks the set of nodes whose connections were reset.
-func (s *fixture) checkTargets(want ...string) {
+// checkResetNodes checks the set of nodes whose connections were reset.
+func (s *fixture) checkResetNodes(want ...string) {
 	var got []string
 	for _, f := range s.nemesis.Log() {
 		if f.Kind == "reset" {

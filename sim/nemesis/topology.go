@@ -23,8 +23,8 @@ type Role struct {
 	Name    string
 	Words   string // a description, such as "the current leader"
 	Outside bool   // the node with the role is in neither Servers nor Others
-	// ComplementOf names another role, such as "leader", and makes this a shared role, such as "follower". While some node
-	// holds that role, every other running server holds this role. A fault targets one of them at random.
+	// ComplementOf names another role, such as "leader", and makes this a shared role, such as "follower": while
+	// some node is the leader, every other running server is a follower. A fault targets one of them at random.
 	ComplementOf string
 }
 

@@ -35,7 +35,7 @@ type TriggerCondition struct {
 // Targets of triggered faults.
 const (
 	here = "here" // the node that hit the trigger
-	peer = "peer" // the node on the other side
+	peer = "peer" // the other node of the trigger's event
 	// servers, in TriggerCondition.Of, stands for all servers.
 	servers = "servers"
 )
@@ -122,7 +122,7 @@ func (c Topology) nodesOf(of string) (nodes []string, role string) {
 	return []string{of}, ""
 }
 
-// event handles an event of the trace. It does not block the node, which may hold locks.
+// event handles a trace event, if it belongs to a node. It does not block the node, which may hold locks.
 func (t *triggers) event(e trace.Event) {
 	if e.Node != "" {
 		t.observe(e, "")
@@ -174,7 +174,7 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 }
 
 // inject starts injections on a goroutine of the world, since the node that hit the trigger may be
-// their target.
+// their target. It then closes done, unless done is nil.
 func (t *triggers) inject(delay time.Duration, injections []Injection, done chan<- struct{}) {
 	w := t.nemesis.world
 	w.After(min(delay, untilHealed), func() { // a longer delay may overflow the time of the event
@@ -189,7 +189,9 @@ func (t *triggers) inject(delay time.Duration, injections []Injection, done chan
 	})
 }
 
-// hit counts a hit by a node, and returns the injection that is due, if any. peerName comes from Watch.Event.
+// hit handles a hit by a node, and returns the injection that is due, if any. peerName comes from Watch.Event.
+// The hit does not count if no injection is armed, if armedFault.counts rejects the node, or if the fault targets
+// a peer outside the topology.
 func (t *triggers) hit(m *armedFault, node, peerName string) (s Injection, due bool) {
 	n := t.nemesis
 	now := n.world.Now()
@@ -281,20 +283,20 @@ func (c *checker) trigger() {
 		c.fail("of", "of: there is no server %q; there are %s%s", f.Of, strings.Join(c.topology.Servers, ", "),
 			casefile.DidYouMean(f.Of, c.topology.targetNames()))
 	}
-	c.takes("line", f.Line, p)
+	c.triggerFilter("line", f.Line, p)
 	if _, err := regexp.Compile(f.Line); err != nil {
 		c.fail("line", "line: %q is not a valid regular expression", f.Line)
 	}
 	if kind, _ := c.topology.kind(f.Kind); !slices.Contains(kind.Takes, "file") {
-		c.takes("file", f.File, p)
+		c.triggerFilter("file", f.File, p)
 	}
 	if _, err := path.Match(f.File, ""); err != nil {
 		c.fail("file", "file: %q is not a valid pattern of file names", f.File)
 	}
 }
 
-// takes checks the file or line of a trigger.
-func (c *checker) takes(field, value string, p Trigger) {
+// triggerFilter checks that the field, "file" or "line", is set if p requires it, and empty if p does not take it.
+func (c *checker) triggerFilter(field, value string, p Trigger) {
 	switch {
 	case value == "" && p.Takes == field+"!":
 		c.fail("", "a fault on %s needs %s", p.Name, field)

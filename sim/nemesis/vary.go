@@ -24,10 +24,10 @@ func Vary(r *rand.Rand, faults, others []Fault, end time.Duration, m Mix) []Faul
 		}
 		switch change {
 		case 0, 1:
-			one := m
-			one.Kinds = []string{m.Kinds[r.IntN(len(m.Kinds))]}
-			one.Percent = 100
-			varied = append(varied, Random(r, end, one)...)
+			oneKind := m
+			oneKind.Kinds = []string{m.Kinds[r.IntN(len(m.Kinds))]}
+			oneKind.Percent = 100
+			varied = append(varied, Random(r, end, oneKind)...)
 		case 2:
 			varied = slices.Delete(varied, i, i+1)
 		case 3:
@@ -68,7 +68,7 @@ func (f Fault) altered(r *rand.Rand, end time.Duration, m Mix) Fault {
 	return f
 }
 
-// alterTrigger returns a triggered fault with another trigger, hit, delay or duration.
+// alterTrigger returns a triggered fault with its trigger, Nth, delay or duration chosen again at random.
 func (f Fault) alterTrigger(r *rand.Rand, m Mix) Fault {
 	switch r.IntN(4) {
 	case 0:
@@ -85,8 +85,8 @@ func (f Fault) alterTrigger(r *rand.Rand, m Mix) Fault {
 	return f
 }
 
-// setTrigger sets another trigger, and clears fields that only the old one needed. Random triggers
-// take neither line nor file.
+// setTrigger sets the trigger to p, which must take neither line nor file, and clears the fields that only the
+// old trigger needed. If the fault refers to "peer" and p has none, its target becomes "here".
 func (f *Fault) setTrigger(p Trigger) {
 	f.On = p.Name
 	f.Line = ""
