@@ -29,7 +29,7 @@ func system(bug string) harness.System {
 	s := client.Independent([]string{"a", "b"}, func(string) sim.Main {
 		return sim.Main{Func: main, Args: []string{"-bug=" + bug}}
 	})
-	s.Check = func([]linearizability.Op) string { return "" } // a restart loses the values
+	s.Check = func([]linearizability.Op) string { return "" } // no linearizability check: a restart loses the values
 	s.State = func(string) harness.State {
 		if contentType.Load() == nil {
 			return harness.State{}

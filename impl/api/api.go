@@ -13,7 +13,7 @@ import (
 // version, such as schedulers, get this one.
 const ConsulVersion = "1.21.4"
 
-// QueryOptions are the parameters of every read (Consul API: Consistency Modes, Blocking Queries).
+// QueryOptions are the common parameters of reads (Consul API: Consistency Modes, Blocking Queries).
 type QueryOptions struct {
 	Datacenter string // empty means the agent's datacenter
 	Token      string
@@ -24,16 +24,16 @@ type QueryOptions struct {
 	// If neither this nor AllowStale is set, the leader responds under its lease.
 	RequireConsistent bool
 	// MaxStaleDuration, when positive, forwards a stale read to the leader if the responding server's
-	// last contact with the leader is older than this.
+	// state may be more out of date than this.
 	MaxStaleDuration time.Duration
 
 	// MinQueryIndex, when not zero, blocks the read until the result's index
-	// is greater, or MaxQueryTime has passed.
+	// is greater, or MaxQueryTime has passed. The read may return earlier, as after a snapshot restore.
 	MinQueryIndex uint64
 	MaxQueryTime  time.Duration
 
 	// Filter, when not empty, is a boolean expression that each item of the
-	// result must satisfy (Consul API: Filtering).
+	// result must satisfy (Consul API: Filtering). Not all reads support it.
 	Filter string
 
 	Cache CacheOptions `codec:"-"` // used by the agent that receives the request; not forwarded
@@ -49,9 +49,8 @@ type CacheOptions struct {
 	Rights         uint64        // version of the token's rights; part of the cache key
 }
 
-// A blocking query waits for DefaultWait unless it requests another time, which is capped at MaxWait.
-// A jitter of up to a sixteenth is added, so that clients that started together do not return
-// together (Consul API: Blocking Queries).
+// DefaultWait and MaxWait are the defaults of QueryTimes. A jitter of up to a sixteenth is added to the
+// wait time, so that clients that started together do not return together (Consul API: Blocking Queries).
 const (
 	DefaultWait = 5 * time.Minute
 	MaxWait     = 10 * time.Minute
@@ -101,7 +100,7 @@ type CacheMeta struct {
 	Age time.Duration
 }
 
-// WriteOptions are the parameters of every write.
+// WriteOptions are the common parameters of writes.
 type WriteOptions struct {
 	Datacenter string
 	Token      string

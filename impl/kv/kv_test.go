@@ -242,7 +242,8 @@ func TestDeletingAllKeysRaisesIndexOfEveryPrefix(t *testing.T) {
 	apply(t, s, 8, api.KVSet, api.DirEntry{Key: "a"})
 	if index, found, err := kv.List(s.Read(), nil, "a"); err != nil || index != 8 || len(found) != 1 ||
 		found[0].CreateIndex != 8 {
-		t.Errorf("List(a) after recreating the key = index %d, %+v, %v; want one entry, created at 8", index, found, err)
+		t.Errorf("List(a) after recreating the key = index %d, %+v, %v; want 8 and one entry, created at 8",
+			index, found, err)
 	}
 }
 

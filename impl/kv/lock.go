@@ -32,7 +32,7 @@ type lockDelayRecord struct {
 
 // acquire locks a key for a session. It returns false if another session holds the lock, or a lock-delay
 // began after asOf. LockIndex grows each time the key is newly locked: by one, or past its LockMark. A repeated
-// lock with the same value and flags changes nothing.
+// lock with the same value and flags leaves the entry unchanged.
 func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, error) {
 	if e.Session == "" {
 		return false, errNoSession
@@ -99,7 +99,8 @@ func replace(tx *store.Txn, index uint64, e api.DirEntry) error {
 }
 
 // EndLocks releases the locks of an ended session, or deletes the entries if the session's
-// Behavior is api.SessionDelete, and returns the keys, sorted.
+// Behavior is api.SessionDelete, and returns the keys, sorted. If the session has a lock-delay,
+// EndLocks stores a lockDelayRecord for each key.
 func EndLocks(tx *store.Txn, index uint64, s api.Session) ([]string, error) {
 	rows, err := tx.Get(entries, "session", s.ID)
 	if err != nil {

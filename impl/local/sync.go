@@ -81,8 +81,8 @@ func scaledInterval(members int) time.Duration {
 	return syncInterval * time.Duration(math.Ceil(math.Log2(float64(members))-math.Log2(scaleThreshold))+1)
 }
 
-// stagger adds a random jitter of up to d/16, so that agents that started together spread out.
-func stagger(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
+// withJitter adds a random jitter of up to d/16, so that agents that started together spread out.
+func withJitter(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
 
 // run compares with the catalog at once, at intervals, and some time after a failure. It pushes
 // changes as they happen.
@@ -118,14 +118,14 @@ func (s *syncer) run(ctx context.Context) {
 		switch {
 		case err != nil:
 			s.log.Warn("anti-entropy sync failed, retrying", "error", err)
-			compareTimer.Reset(stagger(retryDelay))
+			compareTimer.Reset(withJitter(retryDelay))
 			retryDelay = min(2*retryDelay, maxRetryDelay)
 			compared = false
 		case !compared:
-			compareTimer.Reset(stagger(scaledInterval(s.config.Members())))
+			compareTimer.Reset(withJitter(scaledInterval(s.config.Members())))
 			compared, retryDelay = true, minRetryDelay
 		}
-		outputTimer.Reset(s.nextOutput())
+		outputTimer.Reset(s.queueDueOutputs())
 	}
 }
 
@@ -144,9 +144,9 @@ func (s *syncer) sync(ctx context.Context, compare bool) error {
 	return s.pushAll(ctx)
 }
 
-// nextOutput marks the checks whose delayed output (Config.OutputDelay) is due for a push, and returns the
-// time until the next one is due.
-func (s *syncer) nextOutput() time.Duration {
+// queueDueOutputs schedules a push of the delayed outputs (Config.OutputDelay) that are due. It returns the
+// time until nextDue, or an hour if that is zero.
+func (s *syncer) queueDueOutputs() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()

@@ -290,7 +290,7 @@ func TestDeregisterCriticalServiceAfter(t *testing.T) {
 	})
 }
 
-// step is an event at an agent, a change of the catalog by another client, the start or end of a catalog
+// step is an operation on the agent, a change of the catalog by another client, the start or end of a catalog
 // outage, or a delay.
 type step struct {
 	kind   string
@@ -373,7 +373,7 @@ func (m model) apply(a *agent, s step) error {
 // maxSyncTime is the longest time until the next full comparison, with a margin for its writes.
 const maxSyncTime = time.Minute + time.Minute/16 + 2*time.Second
 
-// TestAntiEntropyConverges compares anti-entropy with a model: after any events at the agent and
+// TestAntiEntropyConverges compares anti-entropy with a model: after any operations on the agent and
 // any changes by other clients, the catalog soon holds exactly the agent's registrations.
 func TestAntiEntropyConverges(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {

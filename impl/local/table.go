@@ -16,7 +16,7 @@ type table struct {
 	discard    bool     // keep no output of checks
 	services   map[string]*service
 	checks     map[string]*check
-	nodeSynced bool          // the catalog has the current node, or denied it
+	nodeSynced bool          // the catalog has the current node, or denied its registration
 	changed    chan struct{} // closed at the next change
 
 	// These indexes make the cost of a push independent of the size of the table.
@@ -53,7 +53,7 @@ type service struct {
 	api.NodeService
 	token       string
 	definedTags []string // the definition's tags; with EnableTagOverride, Tags follows the catalog instead
-	// fromConfig is set if the configuration defines the service, not a client of the API.
+	// fromConfig is set if the service comes from the configuration rather than the API.
 	fromConfig bool
 	syncState
 }
@@ -71,8 +71,8 @@ type check struct {
 
 // syncState tracks whether a service or check has been written to the catalog.
 type syncState struct {
-	synced  bool // the catalog has the current version (except for a delayed output), or denied it
-	deleted bool // to be removed from the catalog, and then here
+	synced  bool // the catalog has the current version (except for a delayed output), or denied the write
+	deleted bool // to be removed from the catalog, and then from the table
 }
 
 // allChecks lists the checks, sorted by ID.
@@ -142,11 +142,11 @@ func (t *table) Changed() <-chan struct{} {
 	return t.changed
 }
 
-// sorted lists the entries of a table in the order of their IDs.
-func sorted[Entry any](table map[string]*Entry) []*Entry {
+// sorted lists the values of a map in the order of their IDs.
+func sorted[Entry any](byID map[string]*Entry) []*Entry {
 	var list []*Entry
-	for _, id := range slices.Sorted(maps.Keys(table)) {
-		list = append(list, table[id])
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
+		list = append(list, byID[id])
 	}
 	return list
 }

@@ -91,7 +91,7 @@ func (s *State) reap(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		for _, c := range s.overdue() {
+		for _, c := range s.criticalTooLong() {
 			s.log.Info("deregistering a service whose check was critical for too long", "service", c.ServiceID,
 				"check", c.CheckID)
 			if err := s.RemoveService(c.ServiceID); err != nil && fault.Of(err) != fault.NotFound {
@@ -101,8 +101,8 @@ func (s *State) reap(ctx context.Context) {
 	}
 }
 
-// overdue lists the checks that have been critical for too long.
-func (s *State) overdue() []*check {
+// criticalTooLong lists the service checks that have exceeded their DeregisterCriticalServiceAfter.
+func (s *State) criticalTooLong() []*check {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var list []*check

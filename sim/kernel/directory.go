@@ -74,8 +74,8 @@ func (p *Process) list(d *directory) syscall.Errno {
 	return 0
 }
 
-// getdents lists a directory. Each entry has the inode, the position of the next entry, the size of the entry in two
-// bytes, the type in one byte, and the name with a zero byte.
+// getdents lists a directory. Each entry is a linux_dirent64: the inode number, the position of the next entry,
+// the size of the entry in two bytes, the type in one byte, and the NUL-terminated name.
 func getdents(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const nameOffset, typeOffset = 19, 18
 	d, err := p.find(c, 0)

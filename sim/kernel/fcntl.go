@@ -15,7 +15,8 @@ func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	switch c.Args[1] {
-	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC: // ignores the requested minimum: new numbers exceed any usual one
+	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
+		// The requested minimum is ignored: new descriptor numbers are higher than programs usually ask for.
 		return p.duplicate(d, c.Args[1] == unix.F_DUPFD_CLOEXEC), 0
 	case unix.F_GETFD:
 		if d.closeOnExec {
@@ -70,8 +71,8 @@ const (
 	fioasync = 0x5452
 )
 
-// ioctl handles the generic requests for descriptors, and SIOCOUTQ. No file is a terminal, and the file system has no
-// requests of its own.
+// ioctl handles the generic requests for descriptors, and SIOCOUTQ. Requests for terminals and file systems fail with
+// ENOTTY.
 func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const socketRequests = 0x89
 	d, err := p.find(c, 0)

@@ -10,14 +10,14 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// regular is a file on the disk.
+// regular is a regular file on the disk.
 type regular struct {
 	file  *simdisk.File
 	inode uint64
 	flags int // from open or F_SETFL; only O_APPEND, O_DIRECT and O_DSYNC are used
 }
 
-// position returns the offset of the next read or write.
+// position returns the file offset.
 func (r *regular) position() int64 {
 	pos, _ := r.file.Seek(0, io.SeekCurrent) // cannot fail on an open file
 	return pos
@@ -56,7 +56,7 @@ func (r *regular) write(b []byte) (int, syscall.Errno) {
 	}
 	n, err := r.file.Write(b)
 	if e := r.syncWrite(r.position()-int64(n), n); e != 0 {
-		_, _ = r.file.Seek(oldPos, io.SeekStart) // a failed write leaves the position alone
+		_, _ = r.file.Seek(oldPos, io.SeekStart) // a failed write does not move the file offset
 		return 0, e
 	}
 	return n, errno(err)
@@ -67,7 +67,7 @@ func (r *regular) writeAt(b []byte, offset int64) (n int, _ syscall.Errno) {
 		return 0, unix.EINVAL
 	}
 	var err error
-	if r.flags&unix.O_APPEND != 0 { // as on Linux, contrary to POSIX
+	if r.flags&unix.O_APPEND != 0 { // ignore the offset, as on Linux and contrary to POSIX
 		n, err = r.file.Append(b)
 		offset = r.stat().size - int64(n)
 	} else {
@@ -115,7 +115,7 @@ type seeker interface {
 	seek(offset int64, whence int) (int64, syscall.Errno)
 }
 
-// regularFile returns the file on the disk to which a call refers.
+// regularFile returns the regular file to which a call refers.
 func (p *Process) regularFile(c detrt.Call) (*regular, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {

@@ -9,8 +9,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// Constants of Linux that older releases of x/sys lack. This package is compiled with the release that the
-// program under test requires.
+// Constants of Linux, some of which older releases of x/sys lack. This package is compiled with the release that
+// the program under test requires.
 const (
 	accessExecute   = 1
 	accessWrite     = 2
@@ -26,9 +26,9 @@ type support uint8
 
 const (
 	simulated   support = iota
-	inert               // accepted without an effect; getsockopt still returns an option's value
-	unavailable         // the call fails as on a Linux that lacks the feature
-	refused             // the run ends
+	noEffect            // accepted without an effect; getsockopt still returns an option's value
+	unavailable         // the call fails as on a Linux kernel that lacks the feature
+	refused             // not simulated: the run ends with an error
 )
 
 // flag is a flag of a system call.
@@ -42,9 +42,9 @@ type flag struct {
 type flagArgument struct {
 	arg   int
 	flags []flag
-	// lenient is set if Linux ignores unknown flags of this call. The simulated kernel then refuses them, because a
-	// newer Linux may implement them. Other calls fail with EINVAL for an unknown flag.
-	lenient bool
+	// linuxIgnoresUnknown is set if Linux ignores unknown flags of this call. Such a flag then ends the run,
+	// because a newer Linux may implement it. Other calls fail with EINVAL for an unknown flag.
+	linuxIgnoresUnknown bool
 }
 
 // largeFile is Linux's O_LARGEFILE: 0x8000 on amd64 and 0x20000 on arm64. O_NOFOLLOW has the other value.
@@ -63,9 +63,9 @@ var (
 		{"O_NONBLOCK", unix.O_NONBLOCK, simulated},
 		{"O_SYNC", unix.O_SYNC, simulated}, // includes O_DSYNC
 		{"O_TRUNC", unix.O_TRUNC, simulated},
-		{"O_LARGEFILE", largeFile, inert},
-		{"O_NOATIME", unix.O_NOATIME, inert},
-		{"O_NOCTTY", unix.O_NOCTTY, inert},
+		{"O_LARGEFILE", largeFile, noEffect},
+		{"O_NOATIME", unix.O_NOATIME, noEffect},
+		{"O_NOCTTY", unix.O_NOCTTY, noEffect},
 		{"O_TMPFILE", unix.O_TMPFILE &^ unix.O_DIRECTORY, unavailable},
 		{"O_ASYNC", unix.O_ASYNC, refused},
 		{"O_PATH", unix.O_PATH, refused},
@@ -78,8 +78,8 @@ var (
 		{"AT_EMPTY_PATH", unix.AT_EMPTY_PATH, simulated},
 		{"AT_SYMLINK_NOFOLLOW", unix.AT_SYMLINK_NOFOLLOW, simulated},
 	}
-	statFlags   = append([]flag{{"AT_NO_AUTOMOUNT", unix.AT_NO_AUTOMOUNT, inert}}, pathFlags...)
-	accessFlags = append([]flag{{"AT_EACCESS", unix.AT_EACCESS, inert}}, pathFlags...)
+	statFlags   = append([]flag{{"AT_NO_AUTOMOUNT", unix.AT_NO_AUTOMOUNT, noEffect}}, pathFlags...)
+	accessFlags = append([]flag{{"AT_EACCESS", unix.AT_EACCESS, noEffect}}, pathFlags...)
 	linkFlags   = []flag{
 		{"AT_SYMLINK_FOLLOW", unix.AT_SYMLINK_FOLLOW, simulated},
 		{"AT_EMPTY_PATH", unix.AT_EMPTY_PATH, refused},
@@ -104,10 +104,10 @@ var (
 		{"IN_MASK_CREATE", unix.IN_MASK_CREATE, simulated},
 		{"IN_ONESHOT", unix.IN_ONESHOT, simulated},
 		{"IN_ONLYDIR", unix.IN_ONLYDIR, simulated},
-		{"IN_IGNORED", unix.IN_IGNORED, inert},
-		{"IN_ISDIR", unix.IN_ISDIR, inert},
-		{"IN_Q_OVERFLOW", unix.IN_Q_OVERFLOW, inert},
-		{"IN_UNMOUNT", unix.IN_UNMOUNT, inert},
+		{"IN_IGNORED", unix.IN_IGNORED, noEffect},
+		{"IN_ISDIR", unix.IN_ISDIR, noEffect},
+		{"IN_Q_OVERFLOW", unix.IN_Q_OVERFLOW, noEffect},
+		{"IN_UNMOUNT", unix.IN_UNMOUNT, noEffect},
 		{"IN_ACCESS", unix.IN_ACCESS, refused},
 		{"IN_CLOSE_NOWRITE", unix.IN_CLOSE_NOWRITE, refused},
 		{"IN_EXCL_UNLINK", unix.IN_EXCL_UNLINK, refused},
@@ -119,13 +119,13 @@ var (
 		{"MAP_FIXED", unix.MAP_FIXED, simulated},
 		{"MAP_PRIVATE", unix.MAP_PRIVATE, simulated},
 		{"MAP_SHARED", unix.MAP_SHARED, simulated},
-		{"MAP_DENYWRITE", unix.MAP_DENYWRITE, inert},
-		{"MAP_EXECUTABLE", unix.MAP_EXECUTABLE, inert},
-		{"MAP_LOCKED", unix.MAP_LOCKED, inert},
-		{"MAP_NONBLOCK", unix.MAP_NONBLOCK, inert},
-		{"MAP_NORESERVE", unix.MAP_NORESERVE, inert},
-		{"MAP_POPULATE", unix.MAP_POPULATE, inert},
-		{"MAP_STACK", unix.MAP_STACK, inert},
+		{"MAP_DENYWRITE", unix.MAP_DENYWRITE, noEffect},
+		{"MAP_EXECUTABLE", unix.MAP_EXECUTABLE, noEffect},
+		{"MAP_LOCKED", unix.MAP_LOCKED, noEffect},
+		{"MAP_NONBLOCK", unix.MAP_NONBLOCK, noEffect},
+		{"MAP_NORESERVE", unix.MAP_NORESERVE, noEffect},
+		{"MAP_POPULATE", unix.MAP_POPULATE, noEffect},
+		{"MAP_STACK", unix.MAP_STACK, noEffect},
 		{"MAP_HUGETLB", unix.MAP_HUGETLB | unix.MAP_HUGE_MASK<<unix.MAP_HUGE_SHIFT, unavailable},
 		{"MAP_SYNC", unix.MAP_SYNC, unavailable},
 		{"MAP_FIXED_NOREPLACE", unix.MAP_FIXED_NOREPLACE, refused},
@@ -138,16 +138,16 @@ var (
 	}
 	msyncFlags = []flag{
 		{"MS_SYNC", unix.MS_SYNC, simulated},
-		{"MS_ASYNC", unix.MS_ASYNC, inert},
-		{"MS_INVALIDATE", unix.MS_INVALIDATE, inert},
+		{"MS_ASYNC", unix.MS_ASYNC, noEffect},
+		{"MS_INVALIDATE", unix.MS_INVALIDATE, noEffect},
 	}
 
 	messageFlags = []flag{
 		{"MSG_DONTWAIT", unix.MSG_DONTWAIT, simulated},
 		{"MSG_PEEK", unix.MSG_PEEK, simulated},
-		{"MSG_CMSG_CLOEXEC", unix.MSG_CMSG_CLOEXEC, inert},
-		{"MSG_CONFIRM", unix.MSG_CONFIRM, inert},
-		{"MSG_NOSIGNAL", unix.MSG_NOSIGNAL, inert},
+		{"MSG_CMSG_CLOEXEC", unix.MSG_CMSG_CLOEXEC, noEffect},
+		{"MSG_CONFIRM", unix.MSG_CONFIRM, noEffect},
+		{"MSG_NOSIGNAL", unix.MSG_NOSIGNAL, noEffect},
 		{"MSG_DONTROUTE", unix.MSG_DONTROUTE, refused},
 		{"MSG_EOR", unix.MSG_EOR, refused},
 		{"MSG_ERRQUEUE", unix.MSG_ERRQUEUE, refused},
@@ -161,14 +161,14 @@ var (
 
 	waitFlags = []flag{
 		{"WNOHANG", unix.WNOHANG, simulated},
-		{"WALL", unix.WALL, inert},
-		{"WCONTINUED", unix.WCONTINUED, inert},
-		{"WUNTRACED", unix.WUNTRACED, inert},
+		{"WALL", unix.WALL, noEffect},
+		{"WCONTINUED", unix.WCONTINUED, noEffect},
+		{"WUNTRACED", unix.WUNTRACED, noEffect},
 	}
 	randomFlags = []flag{
-		{"GRND_INSECURE", unix.GRND_INSECURE, inert},
-		{"GRND_NONBLOCK", unix.GRND_NONBLOCK, inert},
-		{"GRND_RANDOM", unix.GRND_RANDOM, inert},
+		{"GRND_INSECURE", unix.GRND_INSECURE, noEffect},
+		{"GRND_NONBLOCK", unix.GRND_NONBLOCK, noEffect},
+		{"GRND_RANDOM", unix.GRND_RANDOM, noEffect},
 	}
 )
 
@@ -202,8 +202,8 @@ var flagArguments = [len(handlers)]*flagArgument{
 	unix.SYS_GETRANDOM:         {2, randomFlags, false},
 }
 
-// checkFlags refuses a call with a flag that is marked as refused. For an unknown flag it returns EINVAL, or refuses
-// the call if Linux would ignore the flag.
+// checkFlags ends the run if a call has a flag that is marked as refused. For an unknown flag it returns EINVAL, or
+// ends the run if Linux would ignore the flag.
 func (p *Process) checkFlags(c detrt.Call) syscall.Errno {
 	if c.Number >= uintptr(len(flagArguments)) || flagArguments[c.Number] == nil {
 		return 0
@@ -220,7 +220,7 @@ func (p *Process) checkFlags(c detrt.Call) syscall.Errno {
 	switch {
 	case rest == 0:
 		return 0
-	case a.lenient:
+	case a.linuxIgnoresUnknown:
 		return p.unsupportedFeature(c, fmt.Sprintf("the flag %#x", rest))
 	}
 	return unix.EINVAL

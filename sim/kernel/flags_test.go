@@ -15,7 +15,7 @@ func TestDocsListWhatIsNotSimulated(t *testing.T) {
 		t.Fatal(err)
 	}
 	headings := map[support]string{
-		simulated: "Sockets", inert: "Accepted without an effect",
+		simulated: "Sockets", noEffect: "Accepted without an effect",
 		unavailable: "Reported as unsupported", refused: "Refused",
 	}
 	check := func(name string, s support) {
