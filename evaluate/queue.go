@@ -25,7 +25,7 @@ type job struct {
 	took    time.Duration // 0: not finished
 }
 
-// queue executes runs in parallel, the longest first.
+// queue executes runs in parallel, the longest first, except that one worker first executes all large jobs.
 type queue struct {
 	parallel int
 	journal  *Journal // may be nil

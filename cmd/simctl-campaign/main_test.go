@@ -21,7 +21,7 @@ import (
 	"tribune/sim/worker"
 )
 
-// TestMain lets the test binary also act as the subject and as the command.
+// TestMain lets the test binary also act as the subject (the program under test) and as the command.
 func TestMain(m *testing.M) {
 	switch {
 	case worker.Requested():
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 // asCommandEnv is the environment variable that makes the test binary act as the command.
 const asCommandEnv = "TEST_AS_COMMAND"
 
-// fake is a subject in which a case is just its number, so that a test knows what a campaign must count; see
+// fake is an explore.Subject in which a case is just its number, so that a test knows what a campaign must count; see
 // wantComplete. Its behaviour is controlled by files in a folder:
 //
 //	limit      cases with a higher number wait until the file changes; without the file no case waits

@@ -135,7 +135,7 @@ func TestReloadRecursorTemplate(t *testing.T) {
 	})
 }
 
-// Every reload warns about a setting for as long as it differs from its value at startup.
+// Every reload warns about a setting that needs a restart, for as long as it differs from its value at startup.
 func TestReloadWarnsOfSettingsThatNeedRestart(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)

@@ -18,7 +18,7 @@ import (
 	"tribune/impl/system"
 )
 
-// listenHTTP opens an address of the HTTP API: an IP address or a Unix socket.
+// listenHTTP listens on an address of the HTTP API: an IP address or a Unix socket.
 func (a *Agent) listenHTTP(address string) (l net.Listener, err error) {
 	if path, ok := strings.CutPrefix(address, config.UnixPrefix); ok {
 		l, err = system.ListenUnix(path, a.config.UnixSocket)

@@ -52,7 +52,7 @@ func targets(address string) ([]target, error) {
 }
 
 func TestPrometheusFindsRegisteredServices(t *testing.T) {
-	// Debian's package leaves Consul's discovery out. This build has it, and no other optional one.
+	// Debian's package omits Consul service discovery. This build adds it, and no other optional discovery mechanism.
 	program := buildTool(t, "prometheus", "github.com/prometheus/prometheus/cmd/prometheus", "-tags",
 		"remove_all_sd,enable_consul_sd")
 	c := startCluster(t, "", `node_meta { rack = "r1" }`)
@@ -93,8 +93,8 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 		Check: &api.AgentServiceCheck{CheckID: "app-1", TTL: "1h", Status: api.HealthPassing},
 	}
 	must(t, local.ServiceRegister(app1))
-	must(t, local.ServiceRegister(&api.AgentServiceRegistration{ID: "quiet-1", Name: "quiet", Address: "127.0.0.1",
-		Port: ports[0]}))
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{ID: "untagged-1", Name: "untagged",
+		Address: "127.0.0.1", Port: ports[0]}))
 	awaitTargets("the tagged service is registered", "app-1 up")
 	app2 := *app1
 	app2.ID = "app-2"

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestOnlyListedRequestsArePublic walks the table of requests: only those listed here may have no ACL check.
+// TestOnlyListedRequestsArePublic checks that the listed requests have no ACL check, and that all others have one.
 func TestOnlyListedRequestsArePublic(t *testing.T) {
 	noToken := strings.Fields(`ACL.Bootstrap ACL.Replication Catalog.Datacenters ConnectCA.Roots
 		Coordinate.ListDatacenters Status.Leader Status.Peers`)

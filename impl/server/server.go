@@ -60,7 +60,7 @@ type Config struct {
 	WAN WANConfig
 
 	Bootstrap       bool // create a group of one, without waiting for other servers
-	BootstrapExpect int  // create the first group once there are this many servers; 0: join an existing one
+	BootstrapExpect int  // create the first group once there are this many servers; 0 without Bootstrap: join one
 
 	Limits Limits
 	ACL    ACLConfig

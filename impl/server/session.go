@@ -41,7 +41,7 @@ func (s *Server) sessionApply(ctx context.Context, c *call,
 	return api.SessionApplyResponse{ID: r.Session.ID}, err
 }
 
-// checkSession validates a new session and sets its defaults. Its errors are of kind
+// checkSession validates a new session and sets its defaults. Its validation errors are of kind
 // fault.Internal, since Consul responds to them with status 500.
 func checkSession(sess *api.Session, minTTL time.Duration) error {
 	if sess.Node == "" {

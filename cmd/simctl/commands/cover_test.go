@@ -29,9 +29,9 @@ func TestCoverSummary(t *testing.T) {
 
 func TestCoverRejectsBadInput(t *testing.T) {
 	for want, args := range map[string][]string{
-		"no such folder": {"-cover", "none/cover.out"},
-		"is a scenario":  {"-cover", "locks.yaml"},
-		"not both":       {"-cover", filepath.Join(t.TempDir(), "cover.out"), "-mutant", "blind-cas"},
+		"no such folder":        {"-cover", "none/cover.out"},
+		"looks like a scenario": {"-cover", "locks.yaml"},
+		"not both":              {"-cover", filepath.Join(t.TempDir(), "cover.out"), "-mutant", "blind-cas"},
 	} {
 		_, stderr, status := simctl(append(append([]string{"run"}, args...), "storm")...)
 		if status != exitInput || !strings.Contains(stderr, want) {

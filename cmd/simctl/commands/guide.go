@@ -29,9 +29,9 @@ func (o *guideOptions) define(f *flag.FlagSet) {
 // anySet reports whether any of the options is set.
 func (o guideOptions) anySet() bool { return o != guideOptions{} }
 
-// subject returns the search subject for a scenario, and builds the program that executes its runs. The progress of a
-// build for -coverage goes to w. mutant may be "". seed shuffles the scenarios that -shipped adds, and is their default
-// seed.
+// subject returns the search subject for a scenario. With a mutant or -coverage it builds the program that executes the
+// runs. The progress of a build for -coverage goes to w. seed shuffles the scenarios that -shipped adds, and is their
+// default seed.
 func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, w io.Writer) (search.Subject, error) {
 	s := search.Subject{From: from, Counters: o.coverage}
 	var err error

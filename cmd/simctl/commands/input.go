@@ -147,7 +147,8 @@ func seedRange(text string) ([]uint64, error) {
 // files, which are probably scenarios that the option consumed by mistake.
 func checkOutputFile(option, name string) error {
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
-		return fmt.Errorf("%w: %s needs the name of a file to write, and %s is a scenario", errInput, option, name)
+		return fmt.Errorf("%w: %s needs the name of a file to write, and %s looks like a scenario",
+			errInput, option, name)
 	}
 	return checkCreatable(option, name)
 }
@@ -170,7 +171,7 @@ func checkCreatable(option, name string) error {
 	}
 	dir := filepath.Dir(name)
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return fmt.Errorf("%w: %s %s: there is no such folder", errInput, option, name)
+		return fmt.Errorf("%w: %s %s: there is no such folder, or it is not accessible", errInput, option, name)
 	}
 	return checkWritableDir(option, dir)
 }
