@@ -214,7 +214,7 @@ func detectionCases(quick bool) (cases []Case) {
 			})
 		}
 	}
-	for _, l := range losses(quick) {
+	for _, l := range lossyPools(quick) {
 		cases = append(cases, Case{
 			Name: l.name(), Seeds: seeds, Usual: 2 * timePerMember * time.Duration(l.members), Run: l.run,
 		})

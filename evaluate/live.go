@@ -17,7 +17,8 @@ import (
 )
 
 // live returns a case that runs the agent's gossip package on a measured network, one member per host, and measures
-// the error of the coordinates. Unlike [trial], it covers memberlist's probes and the wire format.
+// the relative error of the round-trip times that the coordinates predict. Unlike [trial], it covers memberlist's
+// probes and the wire format.
 func live(network string, duration time.Duration) Case {
 	truth, err := netmodel.Measured(network)
 	if err != nil {

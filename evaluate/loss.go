@@ -10,22 +10,22 @@ import (
 	"tribune/sim"
 )
 
-// lossy is a pool without failures on a network that loses packets.
-type lossy struct {
+// lossyPool is a pool without failures on a network that loses packets.
+type lossyPool struct {
 	members int
 	loss    float64
-	alpha   int // memberlist's SuspicionMult
+	alpha   int // α of the Lifeguard paper: memberlist's SuspicionMult
 }
 
 // defaultAlpha is memberlist's default SuspicionMult for a LAN. Consul and Tribune use it.
 const defaultAlpha = 4
 
-func (l lossy) name() string {
+func (l lossyPool) name() string {
 	return fmt.Sprintf("%d members, %.0f %% loss, suspicion mult %d", l.members, l.loss*100, l.alpha)
 }
 
 // run measures how often live members are declared dead, in incidents per member per hour.
-func (l lossy) run(w *sim.World) (Series, error) {
+func (l lossyPool) run(w *sim.World) (Series, error) {
 	const duration = 3 * time.Minute
 	p, reports, err := lifeguard(l.alpha).pool(w, l.members)
 	if err != nil {
@@ -35,7 +35,7 @@ func (l lossy) run(w *sim.World) (Series, error) {
 	time.Sleep(duration)
 	reports.mu.Lock()
 	defer reports.mu.Unlock()
-	// Many members may report the same false death, so count a victim at most once per minute.
+	// Many members may report the same false positive, so count a member declared dead at most once per minute.
 	incidents := map[string]bool{}
 	for _, f := range reports.all {
 		incidents[fmt.Sprint(f.failed, f.at/time.Minute)] = true
@@ -43,18 +43,19 @@ func (l lossy) run(w *sim.World) (Series, error) {
 	return Series{"incidents": {float64(len(incidents)) / float64(len(p)) / duration.Hours()}}, nil
 }
 
-func losses(quick bool) (all []lossy) {
+func lossyPools(quick bool) (all []lossyPool) {
 	if quick {
-		return []lossy{{32, .10, defaultAlpha}, {32, .50, defaultAlpha}}
+		return []lossyPool{{32, .10, defaultAlpha}, {32, .50, defaultAlpha}}
 	}
 	for _, loss := range []float64{.10, .20, .30, .40, .50, .60} {
-		all = append(all, lossy{32, loss, defaultAlpha}, lossy{100, loss, defaultAlpha}, lossy{32, loss, 2 * defaultAlpha})
+		all = append(all, lossyPool{32, loss, defaultAlpha}, lossyPool{100, loss, defaultAlpha},
+			lossyPool{32, loss, 2 * defaultAlpha})
 	}
 	return all
 }
 
 func lossClaims(r *Results) (claims []paper.Claim) {
-	for _, l := range losses(r.Quick) {
+	for _, l := range lossyPools(r.Quick) {
 		if l.loss > .10 {
 			continue
 		}
@@ -73,10 +74,10 @@ func lossFigure(r *Results) paper.Figure {
 		Y:       "incidents per member per hour",
 		Caption: "memberlist with all of Lifeguard. Below 30 % loss there are almost none.",
 	}
-	for i, kind := range []lossy{{members: 32, alpha: defaultAlpha}, {members: 100, alpha: defaultAlpha},
+	for i, kind := range []lossyPool{{members: 32, alpha: defaultAlpha}, {members: 100, alpha: defaultAlpha},
 		{members: 32, alpha: 2 * defaultAlpha}} {
 		l := paper.Line{Name: fmt.Sprintf("%d members, suspicion mult %d", kind.members, kind.alpha), Colour: i, Points: true}
-		for _, c := range losses(r.Quick) {
+		for _, c := range lossyPools(r.Quick) {
 			if c.members == kind.members && c.alpha == kind.alpha {
 				l.X = append(l.X, c.loss*100)
 				l.Y = append(l.Y, stat.Mean(r.Each(c.name(), last("incidents")), nil))

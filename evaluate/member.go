@@ -32,7 +32,7 @@ const gossipPort = 7946
 // startupPeriod is the mean time over which the members of a pool start.
 const startupPeriod = 2 * time.Second
 
-// pool is a group of members that know each other.
+// pool holds the members of a gossip pool.
 type pool []*member
 
 // newPool starts members that know each other.
@@ -114,7 +114,7 @@ func (p pool) introduceAll(w *sim.World) error {
 				return err
 			}
 			if records += len(p); records > 20_000 {
-				w.Live()
+				w.Live() // collects garbage
 				records = 0
 			}
 		}

@@ -34,7 +34,7 @@ const (
 	sendEvery  = 2 * time.Second
 	listEvery  = 3 * time.Second
 	eventsKept = 256 // how many events an agent keeps
-	lastEvents = 3   // how many events, sent after the faults end, must reach every agent
+	lastEvents = 3   // how many events, sent during Settle, must reach every agent
 )
 
 // events is the workload of clients that send user events through agents, and of a listener that polls the agents'
@@ -44,7 +44,7 @@ type events struct {
 	senders  []*sim.Node
 	listener *sim.Node
 
-	settling     bool                       // the faults have ended, so new events must reach every agent
+	settling     bool                       // Settle has begun
 	last         []string                   // payloads of the first lastEvents events sent while settling
 	received     map[string]map[string]bool // by agent: the payloads that it last listed
 	incarnations map[string]int             // by agent: the incarnation that listed them
@@ -159,15 +159,15 @@ func (e *events) recordEvents(member string, incarnation int, events []*api.User
 	e.World.Recordf(trace.Op, "listener", member, "%d events", len(listed))
 }
 
-// settled reports whether every agent has the last events.
+// settled reports whether the final events (e.last) have been sent, and every agent has listed them.
 func (e *events) settled() (bool, string) {
 	if len(e.last) < lastEvents {
-		return false, fmt.Sprintf("only %d of %d events could be sent after the faults ended", len(e.last), lastEvents)
+		return false, fmt.Sprintf("only %d of the %d final events could be sent", len(e.last), lastEvents)
 	}
 	for _, member := range e.Plan.MemberNames() {
 		for _, payload := range e.last {
 			if !e.received[member][payload] {
-				return false, fmt.Sprintf("%s did not get the event %s", member, payload)
+				return false, fmt.Sprintf("the last event list received from %s lacks the event %s", member, payload)
 			}
 		}
 	}

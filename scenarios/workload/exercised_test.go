@@ -37,7 +37,7 @@ func TestEachRequestAndTableIsExercised(t *testing.T) {
 	if !used["request KV.Apply"] || !used["table kvs"] {
 		t.Fatalf("usage = %v, want at least the requests and the table of the KV store", used)
 	}
-	delete(used, "request Raft.Claim") // sent only by a server that starts at another address than raft has for it
+	delete(used, "request Raft.Claim") // sent only by a starting server whose address differs from the one in raft
 	for _, name := range slices.Sorted(maps.Keys(used)) {
 		if !used[name] {
 			t.Errorf("no workload exercises the %s; add it to the generator and the model in package apimodel", name)

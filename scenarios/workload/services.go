@@ -186,7 +186,8 @@ func (s *services) checkHasChecks(found []api.CheckServiceNode) {
 }
 
 // checkNodesStay reports agents that have disappeared from the catalog without leaving: even a dead one stays
-// there for three days. The nodes are sorted by name.
+// there for three days. It skips plans with a leave fault, and agents that a renamer or an audit may have removed.
+// The nodes are sorted by name.
 func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	if slices.ContainsFunc(s.Plan.Strikes, func(s spec.Injection) bool { return s.Kind == faults.Leave }) {
 		return
@@ -226,7 +227,8 @@ func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.D
 	}
 }
 
-// Settle implements Workload. Once the catalog agrees with all agents, it must stay so.
+// Settle implements Workload. It waits until the catalog agrees with all agents and late false positives of the
+// failure detector are repaired. From then on the catalog must stay in agreement.
 func (s *services) Settle(r *verdict.Recovered) {
 	if len(s.machines.ByAgent) == 0 {
 		return

@@ -17,8 +17,8 @@ type Workload interface {
 	// Start starts the clients. It returns those that Set.StopWriters must stop before the run
 	// compares the servers.
 	Start() (writers []*sim.Node)
-	// Settle waits, in the healed cluster, until the clients see the right state, and records
-	// the time. It may stop clients that Start did not return.
+	// Settle waits, in the healed cluster, until the clients see the right state. It may record
+	// in r how long that took, and may stop clients that Start did not return.
 	Settle(r *verdict.Recovered)
 	// Report makes the workload's final checks, and adds the recorded operations to the result.
 	Report(r *verdict.Result)
@@ -111,5 +111,5 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// retryEvery is the pause before a client tries again.
+// retryEvery is the pause before a retry. Some clients also use it between iterations.
 const retryEvery = 500 * time.Millisecond

@@ -34,7 +34,7 @@ var viewersInvariants = []verdict.Invariant{{
 const (
 	viewEvery   = 4 * time.Second
 	viewTimeout = 10 * time.Second // timeout of one iteration
-	liveLimit   = 2 * time.Minute  // time within which an iteration must succeed after the faults end
+	liveLimit   = 2 * time.Minute  // how long Settle waits for an iteration of each viewer to succeed
 )
 
 // viewers is the workload of clients that watch the web UI.

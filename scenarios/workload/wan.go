@@ -25,7 +25,7 @@ var wanInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "local operations undisturbed",
-		Means: "in a datacenter without recent faults of its own, an operation succeeds within 1 s",
+		Means: "in a datacenter without recent faults of its own, an operation on its keys succeeds within 1 s",
 	},
 	{
 		Names: "dead link fails fast",
@@ -214,14 +214,16 @@ func (w *wan) Settle(r *verdict.Recovered) {
 	}
 }
 
-// settled reports whether every route has worked, and all write-once keys were checked, since the faults ended.
+// settled reports whether every route has worked, and all write-once keys were checked, since the faults and
+// restores ended.
 func (w *wan) settled() (bool, string) {
 	for _, r := range w.routes {
 		switch {
 		case w.lastOK[r] <= w.healed:
-			return false, fmt.Sprintf("no operation on k0 from %v has begun and succeeded since the faults ended", r)
+			return false, fmt.Sprintf(
+				"no operation on k0 from %v has begun and succeeded since the faults and restores ended", r)
 		case w.lastVerified[r.to] <= w.healed:
-			return false, fmt.Sprintf("the write-once keys of %s have not been read since the faults ended",
+			return false, fmt.Sprintf("the write-once keys of %s have not been read since the faults and restores ended",
 				spec.DatacenterName(r.to))
 		}
 	}
