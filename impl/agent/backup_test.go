@@ -23,8 +23,8 @@ import (
 	"tribune/impl/config"
 )
 
-// wantCommand runs a command line on the machine, and checks its exit status and parts of its output.
-func (m machine) wantCommand(line string, status int, parts ...string) {
+// wantCommand runs a command line on the machine, and checks its exit status and substrings of its output.
+func (m machine) wantCommand(line string, status int, wants ...string) {
 	m.Helper()
 	var out strings.Builder
 	env := cli.Env{Stdout: &out, Stderr: &out, Signals: func(ctx context.Context) (context.Context, func() cli.Signal) {
@@ -32,8 +32,8 @@ func (m machine) wantCommand(line string, status int, parts ...string) {
 	}}
 	m.labMachine.Enter()
 	got := cli.Run(env, strings.Fields(line))
-	if got != status || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(out.String(), part) }) {
-		m.Fatalf("tribune %s: status %d, output:\n%s\nwant status %d and %q", line, got, &out, status, parts)
+	if got != status || slices.ContainsFunc(wants, func(s string) bool { return !strings.Contains(out.String(), s) }) {
+		m.Fatalf("tribune %s: status %d, output:\n%s\nwant status %d and %q", line, got, &out, status, wants)
 	}
 }
 
@@ -69,10 +69,10 @@ func TestSnapshotThroughEveryAgent(t *testing.T) {
 			defer w.close(a)
 			m.wantCommand("snapshot save -stale -append-filename dc /a.snap", 0, "Saved and verified snapshot to index")
 			m.wantCommand("snapshot inspect -verify /a-dc1.snap", 0, "keys: 2")
-			_, good, _ := m.request(a, "GET", "/v1/snapshot", "")
+			_, snap, _ := m.request(a, "GET", "/v1/snapshot", "")
 			m.wantBody(a, "DELETE", "/v1/kv/large", "", "true")
 			for body, want := range map[string]string{
-				good[:len(good)/2]:  "failed to read snapshot file: failed to read or write snapshot data: unexpected EOF",
+				snap[:len(snap)/2]:  "failed to read snapshot file: failed to read or write snapshot data: unexpected EOF",
 				"x" + string(large): "failed to decompress snapshot: gzip: invalid header",
 			} {
 				if status, got, err := m.request(a, "PUT", "/v1/snapshot", body); status != 500 || got != want {
@@ -125,7 +125,7 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 		m.wantCommand("snapshot save /a.snap", 0)
 		m.wantBody(a, "PUT", "/v1/kv/k", "newer", "true")
 		m.wantCommand("services register -name web", 0)
-		get := func(index uint64) (pair *capi.KVPair, next uint64, blocked bool) {
+		get := func(index uint64) (pair *capi.KVPair, next uint64, timedOut bool) {
 			start := time.Now()
 			pair, meta, err := m.client(a).KV().Get("k", &capi.QueryOptions{WaitIndex: index, WaitTime: 5 * time.Second})
 			if err != nil {
@@ -136,9 +136,9 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 		}
 		_, lastIndex, _ := get(0)
 		watch := func() {
-			if pair, index, blocked := get(lastIndex); string(pair.Value) != "saved" || index <= lastIndex || blocked {
-				w.Errorf("Get(k, WaitIndex %d) = %q at index %d, blocked %t; want \"saved\" at a higher index, at once",
-					lastIndex, pair.Value, index, blocked)
+			if pair, index, timedOut := get(lastIndex); string(pair.Value) != "saved" || index <= lastIndex || timedOut {
+				w.Errorf("Get(k, WaitIndex %d) = %q at index %d, timed out %t; want \"saved\", higher index, false",
+					lastIndex, pair.Value, index, timedOut)
 			}
 		}
 		var wg sync.WaitGroup
@@ -155,9 +155,9 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 		}
 		_, raisedIndex, _ := get(lastIndex)
 		for _, index := range []uint64{index, raisedIndex} {
-			if _, next, blocked := get(index); !blocked || next != index {
-				w.Errorf("Get(k, WaitIndex %d): index %d, blocked %t; want it to block and keep the index",
-					index, next, blocked)
+			if _, next, timedOut := get(index); !timedOut || next != index {
+				w.Errorf("Get(k, WaitIndex %d): index %d, timed out %t; want a timeout and the same index",
+					index, next, timedOut)
 			}
 		}
 	})
@@ -256,7 +256,7 @@ func TestScheduledSnapshots(t *testing.T) {
 		m.waitReady(a)
 		m.putFile("/backups/manual.snap", nil)
 		m.putFile("/backups/dc1-m1-19990101T000000Z.snap.unverified", nil)
-		check := func(minAge, maxAge float64) {
+		wantSnapshots := func(minAge, maxAge float64) {
 			w.Helper()
 			files, _ := filepath.Glob("/backups/*")
 			if len(files) != 3 || files[2] != "/backups/manual.snap" {
@@ -268,21 +268,21 @@ func TestScheduledSnapshots(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
-		check(0, 11)
+		wantSnapshots(0, 11)
 		heal := m.failDisk("rename", syscall.ENOSPC)
 		time.Sleep(time.Minute)
-		check(60, 71)
+		wantSnapshots(60, 71)
 		heal()
 		w.close(a)
 		a = m.start(withScheduledSnapshots)
 		defer w.close(a)
-		check(60, 75)
+		wantSnapshots(60, 75)
 		time.Sleep(15 * time.Second)
-		check(0, 11)
+		wantSnapshots(0, 11)
 	})
 }
 
-func TestDebugArchiveHasNoSecrets(t *testing.T) {
+func TestDebugArchiveOmitsTokenAndPassword(t *testing.T) {
 	const token, password = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee", "hunter2"
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -302,13 +302,13 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 			w.Fatal(err)
 		}
 		content, _ := io.ReadAll(reader)
-		for part, want := range map[string]bool{
+		for text, want := range map[string]bool{
 			"d/index.json": true, "d/host.json": true, "d/members.json": true, "d/listpeers.json": true,
 			"consul.raft.apply": true, `"r7"`: true, "/v1/kv/logged": true, a.Config().NodeID: true,
 			token: false, password: false,
 		} {
-			if got := bytes.Contains(content, []byte(part)); got != want {
-				w.Errorf("the archive contains %q: %t, want %t", part, got, want)
+			if got := bytes.Contains(content, []byte(text)); got != want {
+				w.Errorf("the archive contains %q: %t, want %t", text, got, want)
 			}
 		}
 	})

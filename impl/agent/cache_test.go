@@ -82,7 +82,7 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		m.waitReady(a)
-		for i := range 20 { // without tags, which are shown as an empty list
+		for i := range 20 { // services without tags: a response must not show their tags as null
 			m.wantBody(a, "PUT", "/v1/catalog/register",
 				fmt.Sprintf(`{"Node": "n%d", "Address": "10.9.9.9", "Service": {"Service": "web"},
 				"Checks": [{"Name": "node", "Status": "passing"}, {"Name": "web", "ServiceID": "web"}]}`, i), "true")

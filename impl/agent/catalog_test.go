@@ -68,7 +68,7 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 		if node, _, err := catalog.Node("unknown", nil); node != nil || err != nil {
 			w.Errorf("Node(unknown) = %+v, %v; want nil", node, err)
 		}
-		countChecks(w, health)
+		wantHealthCounts(w, health)
 		filtered, _, err := health.Service("pg", "", false,
 			&capi.QueryOptions{Filter: `Service.Meta.v == "15" and primary in Service.Tags`})
 		if err != nil || len(filtered) != 1 {
@@ -98,9 +98,9 @@ func registerDatabase(w world, catalog *capi.Catalog) {
 	}
 }
 
-// countChecks reads the checks of registerDatabase through the health endpoints. Where the expected
-// count is not 2, the function adds an offset that makes it 2.
-func countChecks(w world, health *capi.Health) {
+// wantHealthCounts counts the results of the health endpoints after registerDatabase. Each case adds an offset to
+// its count, if needed, so that all cases expect 2.
+func wantHealthCounts(w world, health *capi.Health) {
 	for name, read := range map[string]func() (int, error){
 		"checks of a node":    func() (int, error) { l, _, err := health.Node("db1", nil); return len(l), err },
 		"checks of a service": func() (int, error) { l, _, err := health.Checks("pg", nil); return len(l) + 1, err },

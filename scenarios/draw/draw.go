@@ -78,7 +78,7 @@ func survivable() []string {
 	return kinds
 }
 
-// kinds returns the survivable kinds of the scenario's faults; if it has none, all survivable kinds.
+// kinds returns the survivable kinds of the scenario's faults; if there are none, all survivable kinds.
 func kinds(s spec.Scenario) []string {
 	allowed := survivable()
 	var kinds []string
@@ -249,15 +249,14 @@ func (d *generator) generate() spec.Scenario {
 	}
 	d.acls()
 	d.faults()
-	d.checks()
+	d.adjustChecks()
 	d.s.Allow.MissedFaults = true // generated faults, times and nodes need not fit each other
 	return d.s
 }
 
-// checks removes expectations about clients that were not generated, and the expectation that default reads are
-// linearizable: they may be stale if a leader is paused or its clock is slow. It also adjusts a default
-// recovery.members to the generated topology.
-func (d *generator) checks() {
+// adjustChecks adapts the expected results to the generated clients, read mode and topology. Default reads are not
+// required to be linearizable: they may be stale if a leader is paused or its clock is slow.
+func (d *generator) adjustChecks() {
 	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.base.Topology) {
 		*limit = spec.DefaultMembers(d.s.Topology)
 	}
@@ -316,7 +315,7 @@ func (d *generator) duration(name string, limits []spec.Duration, dst *spec.Dura
 // stormSettings generates settings that have no bounds and vary only in storms.
 func (d *generator) stormSettings() {
 	if r := d.stream("snapshots"); r.IntN(2) == 0 {
-		// Snapshots during the run, and followers that need one.
+		// Low limits, so that servers take snapshots during the run and lagging followers must install one.
 		d.s.Agent.SnapshotThreshold = 100
 		d.s.Agent.TrailingLogs = 20 + r.IntN(100)
 	}
@@ -366,7 +365,7 @@ func (d *generator) faults() {
 	kept := slices.DeleteFunc(format.ValidFaults(d.s, d.s.Faults), func(f spec.Fault) bool {
 		return !d.s.Storm && slices.Contains(d.bounds.Kinds, f.Kind)
 	})
-	all := d.pool()
+	all := d.candidates()
 	if len(d.bounds.Faults) == 2 {
 		n := nemesis.Uniform(d.stream("faults"), d.bounds.Faults[0], d.bounds.Faults[1])
 		slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.rank, b.rank) })
@@ -384,14 +383,14 @@ func (d *generator) faults() {
 // candidate is a fault that may be selected.
 type candidate struct {
 	spec.Fault
-	position int     // index in the pool, which orders the selected faults
+	position int     // index among all candidates, which orders the selected faults
 	rank     float64 // if the number of faults is bounded, the lowest ranks are selected
 	selected bool    // decides the selection if the number of faults is not bounded
 }
 
-// pool generates candidates for servers, datacenters and client agents: one of each kind, or as many of each as the
-// upper bound on the number of faults needs.
-func (d *generator) pool() []candidate {
+// candidates generates at most one fault of each kind for the servers, one for the datacenters and one for the client
+// agents. If the number of faults is bounded, it repeats that ceil(upper bound / number of kinds) times.
+func (d *generator) candidates() []candidate {
 	var all []candidate
 	m := Mix(d.s, d.base)
 	rounds := 1
@@ -426,7 +425,7 @@ func kindsForAgents() []string {
 	return []string{"partition", "reset", "kill", "power", "restart", "pause"}
 }
 
-// candidate generates a fault of a kind; none if the kind is not valid in the scenario.
+// candidate generates a fault of a kind; it returns none if that fault is not valid in the scenario.
 func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []candidate {
 	r := d.stream(fmt.Sprintf("fault %s of %s %d", kind, targets, round))
 	c := candidate{rank: r.Float64(), selected: r.IntN(100) < m.Percent}

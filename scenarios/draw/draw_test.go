@@ -88,7 +88,7 @@ explore:
 	for _, g := range workload.Groups() {
 		s.Explore.Groups = s.Explore.Groups.With(g.Key, []int{0, 9})
 	}
-	delete(s.Explore.Groups, spec.Restorers) // see TestRestorersRunAlone
+	delete(s.Explore.Groups, spec.Restorers) // see TestRestorersRunOnlyWithFuzzers
 	return *s
 }
 
@@ -139,7 +139,7 @@ func clearFuncs() map[string]func(*spec.Scenario) {
 	return all
 }
 
-// removals returns, for each bound, a function that removes it.
+// removals returns, for each bound except the one for restorers, a function that removes it.
 func removals() map[string]func(*spec.Explore) {
 	all := map[string]func(*spec.Explore){}
 	for f := range reflect.TypeFor[spec.Explore]().Fields() {
@@ -154,7 +154,7 @@ func removals() map[string]func(*spec.Explore) {
 	return all
 }
 
-func TestRestorersRunAlone(t *testing.T) {
+func TestRestorersRunOnlyWithFuzzers(t *testing.T) {
 	s := boundedScenario(t)
 	s.Explore.Groups[spec.Restorers] = []int{1, 1}
 	for seed := range uint64(20) {
@@ -235,7 +235,7 @@ func TestRemovingABoundKeepsOtherValues(t *testing.T) {
 			}
 		}
 		if !differs {
-			t.Errorf("explore: %s has no effect on the generated scenarios; see draw.Scenario", bound)
+			t.Errorf("removing the bound %s changed no generated scenario; see draw.Scenario", bound)
 		}
 	}
 }

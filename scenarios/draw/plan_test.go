@@ -23,8 +23,8 @@ func load(t *testing.T, name string) spec.Scenario {
 	return *s
 }
 
-// TestScheduleChangesNothingElse checks that a storm generates the schedule from a separate random stream, and
-// that a schedule in the file takes precedence.
+// TestScheduleChangesNothingElse checks that a storm generates the goroutine schedule from a separate random stream,
+// and that a schedule in the file takes precedence.
 func TestScheduleChangesNothingElse(t *testing.T) {
 	generated := map[string]bool{}
 	for seed := range uint64(40) {

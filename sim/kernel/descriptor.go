@@ -138,7 +138,7 @@ func (p *Process) drop(fd int, d *descriptor) syscall.Errno {
 	*p.descriptors.slot(fd) = nil
 	p.descriptors.numOpen--
 	if len(p.locks) > 0 { // closing any descriptor of a file releases the process's POSIX locks on it
-		p.unlock(wholeLock(d.description, nil, false))
+		p.unlock(wholeFileLock(d.description, nil, false))
 	}
 	d.deadlines[0].Stop()
 	d.deadlines[1].Stop()
@@ -155,8 +155,8 @@ func (p *Process) release(d *description) syscall.Errno {
 		p.notifyWatches(name, unix.IN_CLOSE_WRITE)
 	}
 	if len(p.locks) > 0 {
-		p.unlock(wholeLock(d, d, false))
-		p.unlock(wholeLock(d, d, true))
+		p.unlock(wholeFileLock(d, d, false))
+		p.unlock(wholeFileLock(d, d, true))
 	}
 	return d.object.close()
 }

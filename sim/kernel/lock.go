@@ -28,8 +28,8 @@ type lockedFile struct {
 	flock bool
 }
 
-// wholeLock returns a lock on all of a file.
-func wholeLock(d *description, owner *description, flock bool) lock {
+// wholeFileLock returns a lock on all of a file.
+func wholeFileLock(d *description, owner *description, flock bool) lock {
 	l := lock{file: lockedFile{flock: flock}, owner: owner, to: math.MaxInt64}
 	switch o := d.object.(type) {
 	case *regular:
@@ -59,7 +59,7 @@ func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	l := wholeLock(d.description, d.description, true)
+	l := wholeFileLock(d.description, d.description, true)
 	l.exclusive = op == unix.LOCK_EX
 	p.unlock(l) // as on Linux, converting a lock releases the old one first
 	if op == unix.LOCK_UN {
@@ -71,7 +71,7 @@ func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 // rangeLock handles fcntl for the locks of the process and of open file descriptions.
 func rangeLock(p *Process, c detrt.Call, d *descriptor) syscall.Errno {
 	command, request := c.Args[1], *(*unix.Flock_t)(c.Pointer(2))
-	l := wholeLock(d.description, nil, false)
+	l := wholeFileLock(d.description, nil, false)
 	l.exclusive = request.Type == unix.F_WRLCK
 	if command == unix.F_OFD_GETLK || command == unix.F_OFD_SETLK || command == unix.F_OFD_SETLKW {
 		l.owner = d.description

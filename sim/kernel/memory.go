@@ -44,8 +44,8 @@ func roundUp(size uintptr) uintptr { return (size + pageSize - 1) &^ (pageSize -
 
 func (p *Process) baseAddress() uintptr { return firstAddress + uintptr(p.Number)*addressSpace }
 
-// owns reports whether a range lies in the machine's address range.
-func (p *Process) owns(addr, size uintptr) bool {
+// inAddressSpace reports whether a range lies in the machine's address space.
+func (p *Process) inAddressSpace(addr, size uintptr) bool {
 	return addr >= p.baseAddress() && size <= addressSpace && addr-p.baseAddress() <= addressSpace-size
 }
 
@@ -58,7 +58,7 @@ func (p *Process) findFree(size uintptr) (uintptr, syscall.Errno) {
 		}
 		addr = r.to
 	}
-	if size == 0 || !p.owns(addr, size) { // size is 0 after an overflow
+	if size == 0 || !p.inAddressSpace(addr, size) { // size is 0 after an overflow
 		return 0, unix.ENOMEM
 	}
 	return addr, 0
@@ -130,7 +130,7 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EOPNOTSUPP
 	case flags&unix.MAP_FIXED == 0:
 		addr, err = p.findFree(size)
-	case !p.owns(addr, size):
+	case !p.inAddressSpace(addr, size):
 		return 0, p.unsupportedFeature(c, "MAP_FIXED mappings outside its address range")
 	}
 	if err != 0 {
@@ -139,7 +139,7 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	r.from, r.to = addr, addr+size
 	fd, realFlags := -1, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS
 	if d != nil {
-		if err := p.attach(&r, d.description, protection); err != 0 {
+		if err := p.mapFile(&r, d.description, protection); err != 0 {
 			return 0, err
 		}
 		fd, realFlags = r.cache.fd, unix.MAP_PRIVATE
@@ -159,8 +159,8 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return addr, 0
 }
 
-// attach makes a new region a mapping of a file.
-func (p *Process) attach(r *region, d *description, protection uintptr) syscall.Errno {
+// mapFile makes a new region a mapping of a file.
+func (p *Process) mapFile(r *region, d *description, protection uintptr) syscall.Errno {
 	f, ok := d.object.(*regular)
 	writable := r.shared && protection&unix.PROT_WRITE != 0
 	switch {
@@ -176,7 +176,7 @@ func (p *Process) attach(r *region, d *description, protection uintptr) syscall.
 
 func munmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	addr, size := c.Args[0], roundUp(c.Args[1])
-	if addr%pageSize != 0 || size == 0 || !p.owns(addr, size) {
+	if addr%pageSize != 0 || size == 0 || !p.inAddressSpace(addr, size) {
 		return 0, unix.EINVAL
 	}
 	p.unmap(addr, size)
@@ -200,7 +200,7 @@ func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	parts, covered := p.regionsIn(addr, oldSize)
 	switch {
-	case len(parts) == 0 || parts[0].from != addr || !p.owns(addr, oldSize):
+	case len(parts) == 0 || parts[0].from != addr || !p.inAddressSpace(addr, oldSize):
 		return 0, unix.EFAULT
 	case size == oldSize:
 		return addr, 0
@@ -211,7 +211,7 @@ func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EFAULT
 	}
 	to, realFlags := addr, 0
-	if next, _ := p.regionsIn(addr+oldSize, size-oldSize); len(next) > 0 || !p.owns(addr, size) {
+	if next, _ := p.regionsIn(addr+oldSize, size-oldSize); len(next) > 0 || !p.inAddressSpace(addr, size) {
 		var err syscall.Errno
 		if to, err = p.findFree(size); err != 0 || c.Args[3]&mremapMayMove == 0 {
 			return 0, unix.ENOMEM
@@ -241,8 +241,8 @@ func mprotect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return passThrough(p, c)
 }
 
-// msync makes the range durable with MS_SYNC. Otherwise it has nothing to do, since mappings are coherent with the
-// page cache.
+// msync with MS_SYNC makes writes to the shared file mappings in the range durable. Without that flag it has nothing
+// to do, since those mappings are coherent with the page cache.
 func msync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	addr, size, flags := c.Args[0], roundUp(c.Args[1]), c.Args[2]
 	if addr%pageSize != 0 || flags&unix.MS_SYNC != 0 && flags&unix.MS_ASYNC != 0 {

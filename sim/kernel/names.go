@@ -132,7 +132,7 @@ func symlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, errno(p.Disk.Make(name, simdisk.Symlink(target)))
 }
 
-// readlinkat also handles /proc/self/exe, the file of the program.
+// readlinkat also handles /proc/self/exe, the link to the program's executable.
 func readlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if int32(c.Args[3]) <= 0 {
 		return 0, unix.EINVAL

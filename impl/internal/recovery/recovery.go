@@ -1,7 +1,7 @@
 // Package recovery chooses the data from which a cluster continues after it has lost its majority.
 //
-// The cluster restarts from a single server, and all others join it empty. Recovering several servers
-// at once would be unsafe: each would commit its own log, and their logs may differ at the end.
+// The cluster restarts from a single server, and the others join it with no data. Recovering several servers
+// at once would be unsafe: each would commit its own log, and their last entries may differ.
 package recovery
 
 import (
@@ -108,8 +108,8 @@ type Plan struct {
 	Missing []consensus.Server // voters that are not among the survivors, or whose data is incomplete
 }
 
-// Lossless reports whether From is certain to have every acknowledged write. It is if it could win an
-// election, that is, if its log is at least as up to date as the logs of a majority of the voters
+// Lossless reports whether From is certain to have every acknowledged write. That is so if its log is known
+// to be at least as up to date as the logs of a majority of the voters, as raft requires of a new leader
 // (Ongaro and Ousterhout, section 5.4.1).
 func (p Plan) Lossless() bool { return p.Voters-len(p.Missing) > p.Voters/2 }
 

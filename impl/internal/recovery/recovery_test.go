@@ -27,12 +27,12 @@ func TestChoose(t *testing.T) {
 		survivors []recovery.Survivor
 		want      string
 	}{
-		{"alone", []recovery.Survivor{a}, "from a, lossless false"},
+		{"one survivor", []recovery.Survivor{a}, "from a, lossless false"},
 		{"longer log", []recovery.Survivor{a, survivor("b", "abc", 2, 91)}, "from b, lossless true"},
 		{"later term", []recovery.Survivor{a, survivor("b", "abc", 3, 50)}, "from b, lossless true"},
-		{"two copies", []recovery.Survivor{a, a}, "from a, lossless false"},
+		{"same server twice", []recovery.Survivor{a, a}, "from a, lossless false"},
 		{"damaged log", []recovery.Survivor{a, damaged}, "from a, lossless false"},
-		{"half", []recovery.Survivor{a, survivor("b", "abcd", 2, 91)}, "from b, lossless false"},
+		{"half of the voters", []recovery.Survivor{a, survivor("b", "abcd", 2, 91)}, "from b, lossless false"},
 		{"two clusters", []recovery.Survivor{a, survivor("x", "xyz", 2, 1)}, "a and x belong to different clusters"},
 		{"empty", []recovery.Survivor{survivor("a", "", 0, 0)}, "there is no data to recover"},
 	} {

@@ -6,7 +6,7 @@ import (
 	"tribune/impl/api"
 )
 
-// ACLBootstrap creates the first management token.
+// ACLBootstrap bootstraps the ACL system by creating a management token.
 func ACLBootstrap() Method[api.ACLBootstrapRequest, api.ACLApplyResponse] {
 	return Method[api.ACLBootstrapRequest, api.ACLApplyResponse]{
 		Name: api.MethodACLBootstrap, Kind: Write,
@@ -69,7 +69,7 @@ func ACLReplication() Method[api.QueryOptions, api.ACLReplicationStatus] {
 	}
 }
 
-// WithToken returns [Stubs] that call token to fill in the token of any request that has none.
+// WithToken returns [Stubs] that call token to fill in a request's token field if it is empty.
 func WithToken(b Backend, token func() string) Stubs { return NewStubs(tokenBackend{b, token}) }
 
 type tokenBackend struct {

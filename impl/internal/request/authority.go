@@ -2,7 +2,7 @@ package request
 
 import "tribune/impl/api"
 
-// CARoots lists the root certificates for services.
+// CARoots lists the root certificates of the CA that signs service certificates.
 func CARoots() Method[api.QueryOptions, api.CARootsResponse] {
 	return Method[api.QueryOptions, api.CARootsResponse]{
 		Name: api.MethodCARoots, Kind: BlockingRead,
