@@ -137,7 +137,7 @@ func (r *request) invalidRcode() int {
 
 // find answers questions for our own names.
 func (r *request) find() reply {
-	q := grammar{r.SeveralTags}.parse(r.name, r.domain)
+	q := parser{r.SeveralTags}.parse(r.name, r.domain)
 	r.datacenter = cmp.Or(q.datacenter, r.config.Datacenter)
 	if r.remote() && r.config.Datacenters == nil {
 		q = question{}
@@ -155,7 +155,7 @@ func (r *request) find() reply {
 		found, err = r.node(q.name)
 	case address:
 		found = r.address(q.name)
-	case prepared:
+	case preparedQuery:
 		found, err = r.preparedQuery(q.name)
 	default:
 		found = reply{rcode: dns.RcodeNameError}
@@ -163,7 +163,7 @@ func (r *request) find() reply {
 	if err != nil {
 		found = r.errorReply(err)
 	}
-	found.perSubnet = q.kind == prepared
+	found.perSubnet = q.kind == preparedQuery
 	found.authoritative = found.rcode == dns.RcodeSuccess || found.rcode == dns.RcodeNameError
 	if found.authoritative && len(found.entries) == 0 {
 		found.authority = append(found.authority, r.soa()) // for negative caching (RFC 2308)

@@ -38,8 +38,8 @@ func (r *request) recurse() *dns.Msg {
 	return m
 }
 
-// resolve returns the records for a host name, with their TTL set to ttl: from the catalog for our own names,
-// else from a recursor. If there are none, the client has to resolve the name itself.
+// resolve returns the address and CNAME records of a host name, with their TTL set to ttl: from the catalog for
+// our own names, else from a recursor. It returns nil unless the query's type is A, AAAA, SRV or ANY.
 func (r *request) resolve(name string, ttl time.Duration) []dns.RR {
 	var types []uint16
 	switch r.q.Qtype {

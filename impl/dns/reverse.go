@@ -45,7 +45,7 @@ const (
 )
 
 // reverse answers a PTR query with the node at address a, or else with a service that has an instance at a, or
-// else with NXDOMAIN.
+// else with NXDOMAIN. If reading the catalog fails, it returns the result of errorReply.
 func (r *request) reverse(a netip.Addr) reply {
 	r.domain = r.domains[0]
 	if len(r.recursors) > 0 {

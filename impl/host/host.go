@@ -41,24 +41,25 @@ type Host interface {
 // Exec runs commands.
 type Exec interface {
 	// Run runs a command and returns its exit status. Background processes of the command continue;
-	// their output is discarded soon after it exits. If the context ends first, Run stops the command as
-	// described at Command.Grace, and returns an error that wraps the context's cause. If the
-	// command ends on its own within its grace period, Run returns its status. Run also returns an error if
-	// the command could not be started or died of a signal.
+	// their output is discarded soon after it exits, unless it goes to an *os.File. If the context ends first,
+	// Run stops the command as described at Command.Grace, and returns an error that wraps the context's cause.
+	// If the command ends on its own within its grace period, Run returns its status. Run also returns an error
+	// if the command could not be started or died of a signal.
 	Run(ctx context.Context, c Command) (status int, err error)
 }
 
 // Command is a command to run.
 type Command = system.Command
 
-// Network opens sockets. Socket errors are those of package net: *net.OpError wrapping a syscall error
-// (ECONNREFUSED, ECONNRESET, EADDRINUSE, ...) or a deadline error for which net.Error.Timeout
+// Network opens sockets. Socket errors are those of package net, such as a *net.OpError that wraps a syscall
+// error (ECONNREFUSED, ECONNRESET, EADDRINUSE, ...), or a deadline error for which net.Error.Timeout
 // returns true.
 type Network interface {
 	// Listen accepts connections on address, "HOST:PORT" with an IP or empty host;
 	// port 0 picks a free one. The network is "tcp".
 	Listen(ctx context.Context, network, address string) (net.Listener, error)
 	// ListenUnix accepts connections on a Unix socket, a file at path. It replaces an existing socket.
+	// On a simulated machine it returns an error.
 	ListenUnix(path string, o Owner) (net.Listener, error)
 	// ListenPacket receives datagrams on address. The network is "udp".
 	ListenPacket(ctx context.Context, network, address string) (net.PacketConn, error)
@@ -71,11 +72,11 @@ type Network interface {
 	// link-local ones.
 	Addrs() ([]netip.Addr, error)
 	// Proxy returns the proxy for a URL according to the machine's environment (HTTP_PROXY,
-	// HTTPS_PROXY, NO_PROXY); nil: none.
+	// HTTPS_PROXY, NO_PROXY), or nil for a direct connection.
 	Proxy(to *url.URL) (*url.URL, error)
 	// Expand replaces the templates in text, such as {{ GetInterfaceIP "eth0" }}, by data of
 	// the machine's interfaces, in the language of github.com/hashicorp/go-sockaddr/template.
-	// A template for a missing interface expands to the empty string.
+	// A template for a missing interface expands to the empty string. The simulator rejects templates.
 	Expand(text string) (string, error)
 }
 

@@ -28,7 +28,7 @@ type ACL struct {
 	ListEvents func(context.Context, *acl.Authorizer, api.EventListRequest) (api.List[api.UserEvent], error)
 }
 
-// RegistrationRights checks changes of the agent's own services and checks.
+// RegistrationRights authorizes changes to the agent's own services and checks.
 type RegistrationRights interface {
 	MayAddService(*acl.Authorizer, api.ServiceDefinition) error
 	MayAddCheck(*acl.Authorizer, api.CheckDefinition) error
@@ -172,13 +172,13 @@ func (c *ACL) watchRights(ctx context.Context, secret string, a *acl.Authorizer)
 	}
 }
 
-// authorizeRegistration applies one of the checks of RegistrationRights, if ACLs are enabled.
+// authorizeRegistration calls authorize, a method of RegistrationRights, if ACLs are enabled.
 func authorizeRegistration[Subject any](c *ACL, r *http.Request,
-	check func(RegistrationRights, *acl.Authorizer, Subject) error, subject Subject) error {
+	authorize func(RegistrationRights, *acl.Authorizer, Subject) error, subject Subject) error {
 	if c == nil {
 		return nil
 	}
-	return check(c.Registrations, rightsOf(r), subject)
+	return authorize(c.Registrations, rightsOf(r), subject)
 }
 
 // visibleOnly returns the items that the request's token may see.

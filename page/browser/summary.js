@@ -106,7 +106,7 @@ function writeMore(app) {
     make("p", {}, `${run.died.end}. The timeline above is from the trace, as far as it goes. died.txt, in the same folder, has the complete output.`),
     make("pre", { class: "output" }, run.died.output));
   if (run.picture) addSection("Porcupine's diagram of the history that is not linearizable", false,
-    make("p", {}, "Clients from top to bottom, operations in the order of time, and the longest valid order found. The diagram may end at an anomaly, and may omit earlier operations."),
+    make("p", {}, "Clients from top to bottom, operations in time order from left to right, and the longest valid order found. The diagram may end at an anomaly, and may omit earlier operations."),
     diagramFrame(run.picture));
   if (run.picture_file) addSection("Porcupine's diagram", false, make("p", {}, `It is too large for this page: ${run.picture_file}, in the same folder.`));
   addSection("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),

@@ -19,7 +19,7 @@ class View {
 
   // set shows a window within the run, with a minimum length.
   set(from, until) {
-    const minLength = 2000;
+    const minLength = 2000; // nanoseconds
     const length = Math.min(Math.max(until - from, minLength), this.end);
     const middle = (from + until) / 2;
     this.from = Math.min(Math.max(middle - length / 2, 0), this.end - length);
@@ -27,7 +27,7 @@ class View {
     this.onChange();
   }
 
-  // zoom multiplies the window's length by factor, around the given time, which keeps its screen position.
+  // zoom multiplies the window's length by factor, around the given time, within the limits of set.
   zoom(factor, at = (this.from + this.until) / 2) {
     const length = Math.min(this.length * factor, this.end);
     const fraction = (at - this.from) / this.length;
