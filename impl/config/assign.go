@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// assign parses text and stores it in target, a pointer to a setting's field. It appends to a list or map.
+// assign parses text and stores it in target, a pointer to a setting's field. To a list or a map of strings,
+// it adds an entry.
 func assign(target any, text string) (err error) {
 	switch t := target.(type) {
 	case *string:

@@ -150,7 +150,7 @@ type Autopilot struct {
 	Stabilization time.Duration
 }
 
-// Gossip holds the networks that may join the pool, and the timing of gossip.
+// Gossip holds the networks from which members may join the pool, and the timing of gossip.
 type Gossip struct {
 	Allowed []string // networks from which members may join; empty allows all
 	Timing  Timing
@@ -222,7 +222,7 @@ type HTTP struct {
 	WriteOrigins []string // trusted origins for cross-origin writes
 
 	AnyCharacter bool // accept unprintable characters in paths
-	MergeSlashes bool // redirect repeated slashes within keys and IDs too
+	MergeSlashes bool // also redirect paths with repeated slashes in a key or ID
 
 	MaxConns       int  // maximum connections per client address; 0 or less: no limit
 	MaxTxnLen      int  // largest transaction, in bytes; raised to KVMaxValueSize if smaller

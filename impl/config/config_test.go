@@ -329,7 +329,7 @@ func TestStartJoinIsDeprecated(t *testing.T) {
 	}
 	if !reflect.DeepEqual(c.Join.Retry, []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}) ||
 		len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "start_join (-join) is deprecated") {
-		t.Errorf("load(): Join.Retry = %v, warnings = %v; want three addresses and a deprecation warning",
+		t.Errorf("load(): Join.Retry = %v, warnings = %v; want 10.0.0.1 to 10.0.0.3 and a deprecation warning",
 			c.Join.Retry, c.Warnings)
 	}
 	if got := config.Default().NeedsRestart(c); !slices.Contains(got, "retry_join") || slices.Contains(got, "start_join") {

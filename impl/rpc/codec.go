@@ -26,8 +26,8 @@ func (msgpack) Name() string { return "msgpack" }
 
 // Marshal implements encoding.CodecV2.
 func (m msgpack) Marshal(v any) (mem.BufferSlice, error) {
-	if slot, ok := v.(*sendSlot); ok {
-		return slot.marshal(m)
+	if large, ok := v.(*largeResponse); ok {
+		return large.marshal(m)
 	}
 	b, err := m.Encode(v)
 	if err != nil {

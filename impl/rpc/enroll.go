@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Enrollment is how an agent without a certificate asks for one. Its connection gives no access to
-// gRPC: it carries one small request and one response, both in JSON.
+// A client agent requests a certificate (auto_encrypt) on an enrollment connection. Such a connection gives no
+// access to gRPC: it carries one small request and one response, both in JSON.
 const (
 	enrollByte    = 'E'
 	maxEnrollment = 32 << 10 // maximum size of the request and of the response, in bytes

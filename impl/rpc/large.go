@@ -54,23 +54,25 @@ func (s sendSlots) take(ctx context.Context) (release func(), err error) {
 	}, nil
 }
 
-// sendSlot is a large response with the function that frees its slot.
-type sendSlot struct {
+// largeResponse is a large response with the function that frees its slot.
+type largeResponse struct {
 	response any
 	release  func()
 }
 
-// marshal encodes the response. The slot is freed when gRPC releases the bytes.
-func (s *sendSlot) marshal(m msgpack) (mem.BufferSlice, error) {
-	b, err := m.Encode(s.response)
+// marshal encodes the response. The slot is freed when gRPC releases the bytes, or at once if encoding
+// fails or the result is too small for gRPC's buffer pooling.
+func (r *largeResponse) marshal(m msgpack) (mem.BufferSlice, error) {
+	b, err := m.Encode(r.response)
 	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
-		s.release()
+		r.release()
 		return mem.BufferSlice{mem.SliceBuffer(b)}, err
 	}
-	return mem.BufferSlice{mem.NewBuffer(&b, releaseFunc(s.release))}, nil
+	return mem.BufferSlice{mem.NewBuffer(&b, releaseFunc(r.release))}, nil
 }
 
-// releaseFunc is called once a message has been written to its connection or dropped.
+// releaseFunc is a mem.BufferPool whose Put calls the function. gRPC calls Put once a message has been written to
+// its connection or dropped.
 type releaseFunc func()
 
 var _ mem.BufferPool = releaseFunc(nil)

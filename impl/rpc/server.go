@@ -65,7 +65,7 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 			if err != nil {
 				return nil, toWire(err)
 			}
-			return &sendSlot{&resp, release}, nil
+			return &largeResponse{&resp, release}, nil
 		}
 		return &resp, nil
 	}

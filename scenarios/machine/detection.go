@@ -10,7 +10,7 @@ const (
 	checkInterval = 2 * time.Second
 	// checkTimeout leaves time for two lost packets in a row, which happens on a WAN.
 	checkTimeout = 4 * time.Second
-	// syncTime is the time until the result of a check is in the leader's catalog.
+	// syncTime is the time allowed for the result of a check to reach the leader's catalog.
 	syncTime = time.Second
 	// outputInterval is the interval at which agents push the output of checks: short enough for the output to reach the
 	// catalog soon after the faults end.
@@ -22,8 +22,8 @@ const (
 // SuspicionBound returns the longest time from the death of one of n members until the catalog shows it as dead
 // (memberlist's LAN settings: one probe per second, round-robin).
 func SuspicionBound(n int) time.Duration {
-	probeRound := time.Duration(2*n) * ProbeInterval // until it is probed, in the worst order
-	return probeRound + MaxSuspicion(n)
+	maxProbeDelay := time.Duration(2*n) * ProbeInterval // if it is probed first in one round and last in the next
+	return maxProbeDelay + MaxSuspicion(n)
 }
 
 // ProbeInterval is the interval at which a member probes another one.

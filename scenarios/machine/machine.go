@@ -1,4 +1,4 @@
-// Package machine simulates the machines of the client agents. Each agent has two services, named web and job,
+// Package machine simulates the machines of the client agents. Each agent has two services, with the IDs web and job,
 // which fail and recover at random. The package tracks their true state: the checks of a run compare the responses of
 // agents and servers with it.
 //
@@ -24,14 +24,14 @@ import (
 	"tribune/sim/trace"
 )
 
-// The services of each client agent.
+// The IDs of each client agent's services.
 const (
-	Web = "web" // its check is a request to a web server on another machine
-	Job = "job" // its check is a script
+	Web = "web" // its health check is a request to a web server on another machine
+	Job = "job" // its health check is a script
 )
 
-// groupSize is the number of client agents that share the names of their services. A response about a service
-// has an entry for each instance, so one service on all agents would have quadratic cost.
+// groupSize is the maximum number of client agents that share the names of their services. A response about a
+// service has an entry for each instance, so one service on all agents would have quadratic cost.
 const groupSize = 12
 
 // Machine is the machine of a client agent, with the true state of its services.
@@ -41,7 +41,7 @@ type Machine struct {
 	Address string
 	WebUp   bool
 	JobUp   bool
-	Changed map[string]time.Duration // by service: when it last went up or down; see also restartGrace
+	Changed map[string]time.Duration // by service ID: when it last went up or down; see also restartGrace
 	Stopped time.Duration            // when the agent's process ended; 0 while it runs
 
 	web        *sim.Node // the machine of the web server
@@ -178,7 +178,7 @@ func (s *Set) recordChange(m *Machine, service string) {
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))
 }
 
-// JobsUp starts the service Job on all machines. If sessions depend on health checks, a client can hold the lock only
+// JobsUp starts the service Job on all machines. If sessions depend on health checks, a client can hold a lock only
 // while that service is up on its machine.
 func (s *Set) JobsUp() {
 	for _, name := range s.cluster.Plan.AgentNames() {

@@ -15,12 +15,13 @@ import (
 	"tribune/sim/overlay"
 )
 
-// agent imports all packages that mutants patch.
-const agent = "tribune/impl/cli"
+// agentPackage imports all packages that mutants patch.
+const agentPackage = "tribune/impl/cli"
 
 // TestMutantsFit checks that the lines that each mutant replaces are still in the source.
 func TestMutantsFit(t *testing.T) {
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{.ImportPath}} {{.Dir}}", agent).Output()
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{.ImportPath}} {{.Dir}}",
+		agentPackage).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +39,7 @@ func TestMutantsFit(t *testing.T) {
 		t.Run(m.Name, func(t *testing.T) {
 			origin := regexp.MustCompile(`^([a-z-]+/[a-z-]+#\d+)?$`)
 			if seen[m.Name] || m.Bug == "" || m.Area == "" || m.MaxSeeds < 1 || !origin.MatchString(m.Origin) {
-				t.Errorf("mutant %+v: want a unique name, a bug, an area, seeds and a well-formed origin", m)
+				t.Errorf("mutant %+v: want a unique name, a bug, an area, MaxSeeds > 0 and a well-formed origin", m)
 			}
 			seen[m.Name] = true
 			if _, err := os.Stat(filepath.Join("..", "..", "scenarios", m.Scenario)); err != nil {
@@ -47,7 +48,7 @@ func TestMutantsFit(t *testing.T) {
 			for _, p := range m.Patches {
 				if dirs[path.Dir(p.File)] == "" {
 					t.Errorf("patch %s changes %s, want a file in a package that `go list -deps %s` lists",
-						p.Name, p.File, agent)
+						p.Name, p.File, agentPackage)
 				}
 			}
 			if err := overlay.Fit(roots, m.Patches); err != nil {
@@ -69,19 +70,19 @@ func TestLongMutantsCompile(t *testing.T) {
 	}
 	output := filepath.Join(t.TempDir(), "package")
 	for _, patches := range builds {
-		if _, err := launch.Build(launch.Options{Package: agent, Patches: patches, Output: output}); err != nil {
+		if _, err := launch.Build(launch.Options{Package: agentPackage, Patches: patches, Output: output}); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
-// addToBuild adds a mutant's patches to the first build that does not patch the same files.
+// addToBuild adds a mutant's patches to the first build that patches none of the same files, or to a new one.
 func addToBuild(builds [][]overlay.Patch, patches []overlay.Patch) [][]overlay.Patch {
-	for i, all := range builds {
-		if !slices.ContainsFunc(all, func(a overlay.Patch) bool {
+	for i, build := range builds {
+		if !slices.ContainsFunc(build, func(a overlay.Patch) bool {
 			return slices.ContainsFunc(patches, func(b overlay.Patch) bool { return a.File == b.File })
 		}) {
-			builds[i] = append(all, patches...)
+			builds[i] = append(build, patches...)
 			return builds
 		}
 	}

@@ -143,10 +143,10 @@ func lowerTail(first, second Rate) float64 {
 	a := float64(first.Seeds)
 	b := float64(second.Seeds)
 	caught := float64(first.Caught + second.Caught)
-	all := combin.LogGeneralizedBinomial(a+b, caught)
+	logTotal := combin.LogGeneralizedBinomial(a+b, caught)
 	var p float64
 	for n := max(0, caught-b); n <= float64(first.Caught); n++ {
-		p += math.Exp(combin.LogGeneralizedBinomial(a, n) + combin.LogGeneralizedBinomial(b, caught-n) - all)
+		p += math.Exp(combin.LogGeneralizedBinomial(a, n) + combin.LogGeneralizedBinomial(b, caught-n) - logTotal)
 	}
 	return p
 }
@@ -254,8 +254,8 @@ func (r Rates) FirstOf(mutant string) (First, bool) {
 }
 
 // WithFirst returns the rates with the first catch of a mutant in these trials added or replaced.
-// If the trials have no catch, it removes the stored one, unless that is of the same scenario and they ended
-// before its seed.
+// If the trials have no catch, it removes the stored catch, unless that is in the same scenario and at a seed
+// that the trials did not reach.
 func (r Rates) WithFirst(m Mutant, trials []Trial) Rates {
 	first, caught := NewFirst(m, trials)
 	if old, known := r.FirstOf(m.Name); known && !caught && old.Scenario == m.Scenario && old.Seed > len(trials) {

@@ -38,7 +38,7 @@ func TestWilson(t *testing.T) {
 	}
 }
 
-// rate returns the rate of a mutant that was caught with the given number of seeds.
+// rate returns the rate of a mutant from the number of catches and the number of seeds tried.
 func rate(caught, seeds int) mutants.Rate {
 	trials := make([]mutants.Trial, seeds)
 	for i := range caught {
@@ -67,8 +67,8 @@ func TestHalvedNeedsSignificance(t *testing.T) {
 		{name: "one seed is not significant", baseline: 15, baselineRuns: 15, current: 0, currentRuns: 1},
 		{name: "rare, then none in 15 runs", baseline: 3, baselineRuns: 15, current: 0, currentRuns: 15},
 		{name: "rare, then none in 50 runs", baseline: 3, baselineRuns: 15, current: 0, currentRuns: 50, halved: true},
-		{name: "never caught cannot halve", baseline: 0, baselineRuns: 15, current: 0, currentRuns: 1000},
-		{name: "never run", current: 0, currentRuns: 15},
+		{name: "never caught", baseline: 0, baselineRuns: 15, current: 0, currentRuns: 1000},
+		{name: "no baseline", current: 0, currentRuns: 15},
 		{name: "increased", baseline: 3, baselineRuns: 15, current: 15, currentRuns: 15},
 	} {
 		if got := mutants.Halved(rate(c.baseline, c.baselineRuns), rate(c.current, c.currentRuns)); got != c.halved {
@@ -92,7 +92,7 @@ func TestTimeToCatch(t *testing.T) {
 		{[]mutants.Trial{caught(5)}, 5, true},
 		{[]mutants.Trial{caught(5), caught(7), caught(6)}, 6, true},
 		{[]mutants.Trial{caught(5), caught(7)}, 5, true},
-		// From 1: 10+20; from 2: 20; from 3, continuing with 1: 30+10+20.
+		// From trial 1: 10+20; from trial 2: 20; from trial 3, wrapping around: 30+10+20.
 		{[]mutants.Trial{missed(10), caught(20), missed(30)}, 30, true},
 	} {
 		if got, ok := mutants.TimeToCatch(c.trials); got != c.want || ok != c.ok {
@@ -208,7 +208,8 @@ func TestStoredRatesAreConsistent(t *testing.T) {
 	for _, r := range baseline.Rates {
 		i := slices.IndexFunc(all, func(m mutants.Mutant) bool { return m.Name == r.Mutant })
 		if i < 0 || all[i].Scenario != r.Scenario {
-			t.Errorf("%s in %s: unknown mutant or scenario; measure it again", r.Mutant, r.Scenario)
+			t.Errorf("%s in %s: unknown mutant, or not its current scenario; remove the rate or measure it again",
+				r.Mutant, r.Scenario)
 		}
 		if want := rate(r.Caught, r.Seeds); r.Rate != want.Rate || r.Interval != want.Interval {
 			t.Errorf("%s: stored rate for %d of %d = %v, %v; want %v, %v",
