@@ -10,7 +10,7 @@ import (
 	"tribune/sim/worker"
 )
 
-func startTestServer(t testing.TB) *embedded {
+func startTestServer(t testing.TB) *embeddedServer {
 	t.Helper()
 	s, err := startServer(t.Context(), t.TempDir(), 0, newConsole(io.Discard, io.Discard))
 	if err != nil {

@@ -110,7 +110,7 @@ func campaign(ctx context.Context, o campaignflags.Options, program []string, ou
 		o.Name = cmp.Or(o.Name, defaultName(sub.hello.Name))
 	}
 	o.Report = cmp.Or(o.Report, filepath.Join("runs", "campaign", o.Name))
-	var server *embedded
+	var server *embeddedServer
 	if o.URL == "" {
 		o.Data = cmp.Or(o.Data, filepath.Join("runs", "campaign", o.Name+".data"))
 		if _, err := os.Stat(o.Data); o.Results && err != nil {

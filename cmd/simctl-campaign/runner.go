@@ -22,7 +22,7 @@ const pollInterval = time.Second
 // errFinished ends a worker whose campaign has finished.
 var errFinished = errors.New("the campaign has finished")
 
-// runner is a worker: it takes tasks from the queue and passes them to its subject.
+// runner is a worker: it takes tasks from the queue and passes them to its subject, the process that runs cases.
 type runner struct {
 	store    *store
 	subject  *subject
@@ -51,7 +51,7 @@ func (w *runner) run(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	})
-	err := w.await(ctx)
+	err := w.awaitPlan(ctx)
 	if err == nil {
 		for range w.parallel {
 			running.Go(func() { stop(w.work(ctx)) })
@@ -73,8 +73,8 @@ func (w *runner) run(ctx context.Context) error {
 	return err
 }
 
-// await waits until a coordinator has written a plan, and gives the corpus to the subject.
-func (w *runner) await(ctx context.Context) error {
+// awaitPlan waits until a coordinator has written a plan, and gives the corpus to the subject.
+func (w *runner) awaitPlan(ctx context.Context) error {
 	for first := true; ; first = false {
 		var p plan
 		var revision uint64
@@ -227,7 +227,7 @@ func (w *runner) report(ctx context.Context, r result) error {
 	r.Identity, r.Worker = w.subject.identity(), w.name
 	// Allow less than half of max_payload: a finding is stored in one message with its shrunk case and the headers.
 	if limit := w.store.conn.MaxPayload() * 2 / 5; int64(len(encode(r))) > limit {
-		w.out.warnf("omitting a case whose result exceeds %d bytes; raise max_payload of NATS", limit)
+		w.out.warnf("omitting a case from a result that exceeds %d bytes; raise max_payload of NATS", limit)
 		r = r.truncated()
 	}
 	return retry(ctx, w.out, func() error { return publish(ctx, w.store, "results", r) })

@@ -15,14 +15,14 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// embedded is a NATS server in this process.
-type embedded struct {
+// embeddedServer is a NATS server in this process.
+type embeddedServer struct {
 	*server.Server
 	lock *os.File
 }
 
 // startServer starts a server on loopback with its data in a folder. Port 0 selects a free port.
-func startServer(ctx context.Context, dir string, port int, out *console) (*embedded, error) {
+func startServer(ctx context.Context, dir string, port int, out *console) (*embeddedServer, error) {
 	lock, err := lockFolder(dir)
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func startServer(ctx context.Context, dir string, port int, out *console) (*embe
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start NATS: %w", err), lock.Close())
 	}
-	e := &embedded{s, lock}
+	e := &embeddedServer{s, lock}
 	log := serverLog{out, make(chan error, 1)}
 	s.SetLogger(log, false, false)
 	s.Start()
@@ -54,7 +54,7 @@ func startServer(ctx context.Context, dir string, port int, out *console) (*embe
 
 // awaitWorkers waits up to a minute for the other workers to notice that the campaign has finished and to disconnect.
 // The one client that remains is this process.
-func (e *embedded) awaitWorkers(ctx context.Context) {
+func (e *embeddedServer) awaitWorkers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
@@ -71,7 +71,7 @@ func (e *embedded) awaitWorkers(ctx context.Context) {
 	}
 }
 
-func (e *embedded) close() {
+func (e *embeddedServer) close() {
 	e.Shutdown()
 	e.WaitForShutdown()
 	_ = e.lock.Close() // never written

@@ -13,19 +13,19 @@ import (
 // status describes a campaign at one moment. Its slices are never changed.
 type status struct {
 	Name, Build   string
-	Cases         uint64 // cases run with the current identity (build and input)
-	Total         uint64 // Cases plus those of earlier identities
-	Busy, Elapsed time.Duration
+	Cases         uint64        // cases run with the current identity (build and input)
+	Total         uint64        // Cases plus those of earlier identities
+	Busy, Elapsed time.Duration // see state
 	States        int
 	Growth        []growthPoint
 	Findings      []group
 
 	// The remaining fields are set only by a coordinator.
 	Phase    phase
-	Err      error // why the campaign ended early, unless it was interrupted
-	Unshrunk int
-	Rate     float64       // cases per second
-	Left     time.Duration // estimated time until the search ends; 0: unknown
+	Err      error         // the error with which the coordinator ended, unless it was interrupted
+	Unshrunk int           // findings that remain to be shrunk
+	Rate     float64       // cases per second since the coordinator started
+	Left     time.Duration // estimated time until the limit of -for or -cases; 0: unknown or reached
 	Workers  []workerStatus
 }
 
@@ -75,7 +75,7 @@ func (s status) Active() (n int) {
 	return n
 }
 
-// group is a finding with the number of cases that failed with the same cause.
+// group describes the cases that failed with one cause: the first of them (the finding) and their number.
 type group struct {
 	finding
 	campaign string

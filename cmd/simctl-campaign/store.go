@@ -17,7 +17,7 @@ import (
 
 // store is a campaign in JetStream:
 //
-//	stream simctl_NAME_tasks     simctl.NAME.tasks.case.NUMBER   empty; a work queue
+//	stream simctl_NAME_tasks     simctl.NAME.tasks.case.NUMBER   no payload; a work queue
 //	                             simctl.NAME.tasks.shrink.ID     a finding
 //	stream simctl_NAME_results   simctl.NAME.results             a result; a work queue
 //	stream simctl_NAME_corpus    simctl.NAME.corpus              a worker.Entry
@@ -38,14 +38,14 @@ type store struct {
 const (
 	planKey    = "plan"
 	stateKey   = "state"
-	findingKey = "finding."
+	findingKey = "finding." // followed by the finding's ID
 )
 
 func (s *store) bucketName() string           { return "simctl_" + s.name }
 func (s *store) stream(suffix string) string  { return "simctl_" + s.name + "_" + suffix }
 func (s *store) subject(suffix string) string { return "simctl." + s.name + "." + suffix }
 
-// clone returns a store on the same connection that is not yet open.
+// clone returns an unopened store that uses the same connection.
 func (s *store) clone() *store { return &store{conn: s.conn, js: s.js, name: s.name} }
 
 // consumers returns the campaign's consumers, each with the field for its handle.
@@ -231,7 +231,7 @@ func (s *store) enqueue(ctx context.Context, tasks []task) error {
 	return nil
 }
 
-// queued counts the tasks that no worker has finished, by NATS subject.
+// queued counts the unacknowledged tasks, by NATS subject.
 func (s *store) queued(ctx context.Context) (map[string]uint64, error) {
 	info, err := s.tasks.Info(ctx, jetstream.WithSubjectFilter(s.subject("tasks.>")))
 	if err != nil {
@@ -242,7 +242,7 @@ func (s *store) queued(ctx context.Context) (map[string]uint64, error) {
 
 // fetch returns up to n messages of a consumer. With a wait of 0 it returns only those that are available now.
 //
-// The wait is not interrupted, since a message in flight would be delayed for a whole lease.
+// It takes no context: after a cancellation, a message in flight would be redelivered only when its lease expires.
 func fetch(c jetstream.Consumer, n int, wait time.Duration) (all []jetstream.Msg, err error) {
 	var batch jetstream.MessageBatch
 	if wait == 0 {

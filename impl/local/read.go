@@ -24,7 +24,7 @@ func (t *table) Services() []api.AgentService {
 	return list
 }
 
-// toAPI returns a service in the API's form. It has no content hash.
+// toAPI returns a service in the API's form, without the content hash.
 func (t *table) toAPI(n *service) api.AgentService {
 	a := api.AgentService{
 		Kind: n.Kind, ID: n.ID, Service: n.NodeService.Service, Tags: append([]string{}, n.Tags...), Meta: n.Meta,
@@ -99,14 +99,14 @@ func (t *table) Health(match func(api.AgentService) bool) []api.AgentServiceHeal
 		maps.Copy(relevant, t.byService[n.ID])
 		checks := t.listChecks(relevant)
 		list = append(list, api.AgentServiceHealth{
-			AggregatedStatus: aggregated(checks), Service: withHash(t.toAPI(n)), Checks: checks,
+			AggregatedStatus: aggregateStatus(checks), Service: withHash(t.toAPI(n)), Checks: checks,
 		})
 	}
 	return list
 }
 
-// aggregated returns the worst status of the checks, or api.HealthMaintenance if one is a maintenance check.
-func aggregated(checks []api.HealthCheck) string {
+// aggregateStatus returns the worst status of the checks, or api.HealthMaintenance if one is a maintenance check.
+func aggregateStatus(checks []api.HealthCheck) string {
 	rank := []string{api.HealthPassing, api.HealthWarning, api.HealthCritical, api.HealthMaintenance}
 	worst := 0
 	for _, c := range checks {

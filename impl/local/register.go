@@ -16,8 +16,8 @@ import (
 )
 
 // AddService registers a service with its checks, or updates it. Existing checks keep their status.
-// With replace, checks that the definition does not name are removed, except for maintenance checks. An
-// invalid definition returns an error of kind fault.Invalid and changes nothing.
+// With replace, the service's checks that the definition does not name are removed, except for maintenance checks.
+// An invalid definition returns an error of kind fault.Invalid and changes nothing.
 func (s *State) AddService(d api.ServiceDefinition, replace bool) error {
 	s.changeMu.Lock()
 	defer s.changeMu.Unlock()
@@ -36,7 +36,7 @@ func (s *State) addService(d api.ServiceDefinition, replace, fromConfig bool) er
 	}
 	if !fromConfig {
 		// The checks are written first: a service without its checks would count as passing, while
-		// checks without a service are dropped when they are read.
+		// checks without a service are dropped at the next start.
 		if err := s.files.saveChecks(checks); err != nil {
 			return err
 		}
@@ -68,8 +68,8 @@ func (s *State) addService(d api.ServiceDefinition, replace, fromConfig bool) er
 	return errors.Join(errs...)
 }
 
-// toNodeService returns the catalog's form of a definition. An IP address also becomes the tagged
-// address of its family, unless the definition sets one (as in Consul).
+// toNodeService returns the catalog's form of a definition. An IP address also becomes the LAN and WAN
+// tagged addresses of its family, except those that the definition sets (as in Consul).
 func toNodeService(d api.ServiceDefinition) api.NodeService {
 	n := api.NodeService{
 		Kind: d.Kind, ID: d.ID, Service: d.Name, Tags: slices.Clone(d.Tags), Address: d.Address,
@@ -81,7 +81,7 @@ func toNodeService(d api.ServiceDefinition) api.NodeService {
 	if d.Weights != nil {
 		n.Weights = *d.Weights
 	}
-	if family := familyOf(d.Address); family != "" {
+	if family := familySuffix(d.Address); family != "" {
 		if n.TaggedAddresses == nil {
 			n.TaggedAddresses = map[string]api.ServiceAddress{}
 		}
@@ -94,8 +94,8 @@ func toNodeService(d api.ServiceDefinition) api.NodeService {
 	return n
 }
 
-// familyOf returns the suffix of tagged addresses for an IP address, "" for other addresses.
-func familyOf(address string) string {
+// familySuffix returns the suffix of tagged addresses for an IP address, "" for other addresses.
+func familySuffix(address string) string {
 	switch ip, err := netip.ParseAddr(address); {
 	case err != nil:
 		return ""
@@ -174,7 +174,7 @@ func (s *State) addCheck(c api.CheckDefinition, fromConfig bool) error {
 	return err
 }
 
-// putCheck registers a check and starts it.
+// putCheck registers a check and starts its probe, unless an identical check exists.
 func (s *State) putCheck(d api.CheckDefinition, fromConfig bool) error {
 	c := s.newCheck(d, fromConfig)
 	if c == nil {

@@ -79,7 +79,7 @@ func (s *storedCheck) UnmarshalJSON(b []byte) error {
 	s.Notes = cmp.Or(s.Notes, consul.Check.Notes)
 	s.ServiceID, s.Token = consul.Check.ServiceID, consul.Token
 	if s.H2PING == "" {
-		s.H2PingUseTLS = nil // Consul writes false for all other kinds
+		s.H2PingUseTLS = nil // Consul writes false for the other check types
 	}
 	if consul.ChkType.DockerContainerID != "" {
 		s.ScriptArgs = definition.InContainer(consul.ChkType.DockerContainerID, s.ScriptArgs)
@@ -87,8 +87,8 @@ func (s *storedCheck) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// ttlResult is the result of a TTL check with its expiry. A restart before the expiry keeps the
-// check's status.
+// ttlResult is the result of a TTL check with its expiry. It is saved so that a restart before
+// the expiry can restore the check's status.
 type ttlResult struct {
 	ID     string
 	Status string

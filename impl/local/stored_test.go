@@ -61,7 +61,7 @@ func TestLoadConsulRegistrations(t *testing.T) {
 				if s.ID == "web-1" && (s.Service != "web" || s.Port != 80 ||
 					s.Weights != api.Weights{Passing: 5, Warning: 1} || !s.EnableTagOverride || s.Meta["a"] != "b" ||
 					s.TaggedAddresses["wan"] != api.ServiceAddress{Address: "1.2.3.4", Port: 90} || len(s.Tags) != 1) {
-					t.Errorf("loaded service = %+v, want every field of Consul's file", s)
+					t.Errorf("loaded service = %+v, want the values in Consul's file", s)
 				}
 			}
 			a.stop()

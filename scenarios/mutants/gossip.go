@@ -95,7 +95,7 @@ func nowhere() Mutant {
 			New:  "",
 		}, {
 			Name: "nowhere-limit",
-			Why:  "the error has no limit",
+			Why:  "a coordinate's error estimate has no upper bound",
 			File: file,
 			Old:  "	if c.coord.Error > c.config.VivaldiErrorMax {\n		c.coord.Error = c.config.VivaldiErrorMax\n	}\n",
 			New:  "",

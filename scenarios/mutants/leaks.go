@@ -11,17 +11,17 @@ func leakedWatch() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "leaked-watch",
-			Why:  "the watched data may never change again",
+			Why:  "the watch leaks if the watched data never changes again",
 			File: "tribune/impl/server/read.go",
 			Old:  "		if s.awaitChange(waitCtx, c, ws) != nil {\n",
-			New: `		woken, over := make(chan error, 1), error(nil)
-		go func() { woken <- s.fsm.Store().Wait(context.Background(), ws) }()
+			New: `		waitResult, waitErr := make(chan error, 1), error(nil)
+		go func() { waitResult <- s.fsm.Store().Wait(context.Background(), ws) }()
 		select {
-		case over = <-woken:
+		case waitErr = <-waitResult:
 		case <-waitCtx.Done():
-			over = waitCtx.Err()
+			waitErr = waitCtx.Err()
 		}
-		if over != nil {
+		if waitErr != nil {
 `,
 		}},
 	}

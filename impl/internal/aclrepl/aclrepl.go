@@ -110,7 +110,7 @@ func (r *Replicator) Run(ctx context.Context) {
 	}
 }
 
-// awaitSecret reports whether a replication token was set before ctx ended.
+// awaitSecret waits until a replication token is set. It returns false if ctx has ended.
 func (r *Replicator) awaitSecret(ctx context.Context) bool {
 	if r.config.Secret() == "" {
 		r.config.Logger.Warn("ACL replication is waiting for a token: set acl.tokens.replication, " +
@@ -129,12 +129,12 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// round copies the primary's current state, with a blocking query on the index since, and returns its index.
+// round copies the primary's state and returns that state's index. since is the minimum index of the blocking query.
 func (r *Replicator) round(ctx context.Context, since uint64) (uint64, error) {
 	c := r.config
-	query, cancel := context.WithTimeout(ctx, 2*queryTime)
+	queryCtx, cancel := context.WithTimeout(ctx, 2*queryTime)
 	defer cancel()
-	remote, err := c.Fetch(query, api.ACLChangesRequest{Tokens: c.Tokens, QueryOptions: api.QueryOptions{
+	remote, err := c.Fetch(queryCtx, api.ACLChangesRequest{Tokens: c.Tokens, QueryOptions: api.QueryOptions{
 		Datacenter: c.Primary, Token: c.Secret(), MinQueryIndex: since, MaxQueryTime: queryTime,
 		RequireConsistent: true, // a deposed leader would bring revoked tokens back
 	}})

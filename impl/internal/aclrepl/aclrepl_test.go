@@ -16,7 +16,7 @@ import (
 )
 
 // genState returns a store with objects whose IDs, names and secrets come from a small set, so that
-// two generated stores collide.
+// they often collide with those of another generated store.
 func genState(t *rapid.T) *store.Store {
 	var b aclstate.Batch
 	for i, name := range rapid.SliceOfDistinct(rapid.SampledFrom([]string{"a", "b", "c"}), rapid.ID).Draw(t, "names") {
@@ -51,7 +51,7 @@ func TestReplicationCopiesAnyState(t *testing.T) {
 				return aclstate.Changes(primary.Read(), r.MinQueryIndex, r.Tokens), nil
 			},
 		})
-		_, err := r.round(t.Context(), 1) // as after a restore, no index shows the differences
+		_, err := r.round(t.Context(), 1) // as after a restore, objects may differ although none has a higher index
 		if errors.Is(err, errIncomplete) {
 			_, err = r.round(t.Context(), 0)
 		}

@@ -13,7 +13,8 @@ import (
 
 var errIncomplete = errors.New("the primary datacenter's response omits a changed object")
 
-// diff returns the changes that turn the local objects into the remote ones.
+// diff returns the changes that turn the local objects into the remote ones. It returns errIncomplete
+// if remote lacks the content of an object that differs.
 func diff(local, remote api.ACLChangesResponse) (aclstate.Batch, error) {
 	var b aclstate.Batch
 	var errs [3]error
@@ -80,7 +81,7 @@ func (s *splitter) flush() {
 	s.current, s.size = aclstate.Batch{}, 0
 }
 
-// distribute appends items to a field of s.current.
+// distribute appends items to a field of s.current, and starts a new batch whenever batchSize is reached.
 func distribute[Item any](s *splitter, items []Item, field *[]Item) {
 	for _, item := range items {
 		*field = append(*field, item)
