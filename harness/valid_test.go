@@ -114,10 +114,11 @@ func TestInvalidSearchesAreRefused(t *testing.T) {
 func TestSearchEndsBeforeTestDeadline(t *testing.T) {
 	ctx, cancel := withTestDeadline(context.Background())
 	defer cancel()
-	searchEnd, limited := ctx.Deadline()
-	testEnd, timed := t.Deadline()
-	if limited != timed || timed && !searchEnd.Before(testEnd) {
-		t.Errorf("withTestDeadline(): deadline = %v, want one before the test's deadline %v", searchEnd, testEnd)
+	searchEnd, hasSearchEnd := ctx.Deadline()
+	testEnd, hasTestEnd := t.Deadline()
+	if hasSearchEnd != hasTestEnd || hasTestEnd && !searchEnd.Before(testEnd) {
+		t.Errorf("withTestDeadline(): deadline = %v, want one before the test's deadline %v (none if that is zero)",
+			searchEnd, testEnd)
 	}
 }
 
@@ -133,11 +134,11 @@ func TestGeneratedFaultsFollowTheMix(t *testing.T) {
 		mix   nemesis.Mix
 		holds condition
 	}{
-		"under half have a trigger":        {nemesis.Mix{}, someTriggered},
-		"all have a trigger":               {nemesis.Mix{Triggered: 100}, allTriggered},
-		"none has a trigger":               {nemesis.Mix{Triggers: []nemesis.Trigger{}}, noneTriggered},
-		"under half have a listed trigger": {nemesis.Mix{Triggers: nemesis.Triggers()}, someTriggered},
-		"no faults":                        {nemesis.Mix{Kinds: []string{}}, noFaults},
+		"some, but under half, have a trigger":        {nemesis.Mix{}, someTriggered},
+		"all have a trigger":                          {nemesis.Mix{Triggered: 100}, allTriggered},
+		"none has a trigger":                          {nemesis.Mix{Triggers: []nemesis.Trigger{}}, noneTriggered},
+		"some, but under half, have a listed trigger": {nemesis.Mix{Triggers: nemesis.Triggers()}, someTriggered},
+		"no faults": {nemesis.Mix{Kinds: []string{}}, noFaults},
 	} {
 		s, err := systemWith(func(s *System) { s.Faults = c.mix }).get("s")
 		if err != nil {

@@ -14,13 +14,13 @@ import (
 	"tribune/sim/worker"
 )
 
-// serving is locked by the first call of Find in a campaign worker, and never unlocked. Calls from parallel
+// serveMu is locked by the first call of Find in a campaign worker, and never unlocked. Calls from parallel
 // subtests block until the process exits.
-var serving sync.Mutex
+var serveMu sync.Mutex
 
 // serveCampaign runs cases for the campaign that has started this test binary, and ends the process.
 func (all Systems) serveCampaign(name string, s System, o Search) {
-	serving.Lock()
+	serveMu.Lock()
 	if o.Unguided || o.Branch || len(o.Cover) > 0 {
 		fmt.Fprintln(os.Stderr, "harness: a campaign ignores Unguided, Branch and Cover of the search")
 	}
@@ -65,7 +65,8 @@ func (t tolerantSubject) Run(ctx context.Context, c Case) (explore.Outcome, erro
 	return outcome, err
 }
 
-// shrinkForCampaign executes one run at a time, since it has only one of a worker's processors.
+// shrinkForCampaign shrinks a failing case. It executes one run at a time, since it has only one of a worker's
+// processors.
 func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string,
 	limit time.Duration) (Case, string, error) {
 	r, err := all.Run(ctx, c)
@@ -83,7 +84,7 @@ func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string,
 	if err := all.shrink(ctx, s, Search{Shrink: limit, Parallel: 1, Logf: func(string, ...any) {}}, f); err != nil {
 		return c, "", err
 	}
-	if f.Smallest.Fingerprint != "" { // a smaller case fails
+	if f.Smallest.Fingerprint != "" { // shrinking found another failing case
 		r = f.Smallest
 		r.explain()
 	}

@@ -17,8 +17,8 @@ func TestLibraryPatchesPreserveFingerprints(t *testing.T) {
 	}
 	build := func(omit []string) string {
 		binary, err := launch.Build(launch.Options{Package: "tribune/cmd/simctl", Omit: omit, Patches: []overlay.Patch{{
-			Name: "maps-draw-nothing",
-			Why:  "the released libraries make more maps, and the seed of each would shift its node's random numbers",
+			Name: "constant-map-seeds",
+			Why:  "the released libraries create more maps, whose hash seeds would advance the node's random stream",
 			File: "runtime/rand.go",
 			Old:  "func maps_rand() uint64 {\n	return rand()\n",
 			New:  "func maps_rand() uint64 {\n	return 0\n",

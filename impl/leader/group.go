@@ -12,10 +12,10 @@ import (
 // removes former and dead ones.
 type group struct {
 	*Duties
-	history
+	serverHistory
 }
 
-func newGroup(d *Duties) *group { return &group{Duties: d, history: newHistory()} }
+func newGroup(d *Duties) *group { return &group{Duties: d, serverHistory: newServerHistory()} }
 
 // sync makes the changes that are possible now. It returns false, so that it soon runs again, if more may
 // follow: after an error or a planned change, while the group has a non-voter, and while two or more voters

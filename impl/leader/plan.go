@@ -9,16 +9,16 @@ import (
 	"tribune/impl/gossip"
 )
 
-// history is what the leader records about the servers between syncs. It includes former servers,
+// serverHistory is what the leader records about the servers between syncs. It includes former servers,
 // since gossip keeps no trace of removed members.
-type history struct {
+type serverHistory struct {
 	known    map[string]gossip.Server // by ID
 	failed   map[string]time.Time     // when each failed voter was first seen as failed, by ID
 	caughtUp map[string]time.Time     // since when each non-voter has been caught up, by ID
 }
 
-func newHistory() history {
-	return history{
+func newServerHistory() serverHistory {
+	return serverHistory{
 		known:    map[string]gossip.Server{},
 		failed:   map[string]time.Time{},
 		caughtUp: map[string]time.Time{},
@@ -34,9 +34,8 @@ type size struct {
 // floor returns the number of voters that must remain when dead servers are removed without a replacement.
 func (s size) floor() int { return max(s.expect/2+1, s.minVoters) }
 
-// wantedSize returns the size for a bootstrap_expect. A group that began with fewer than three
-// servers, or with bootstrap, keeps three: the fewest that tolerate a failure. Without
-// CleanupDeadServers the size is zero.
+// wantedSize returns the size for a bootstrap_expect. The intended number of voters is at least
+// three, the fewest that tolerate a failure. Without CleanupDeadServers the size is zero.
 func wantedSize(expect int, settings api.AutopilotConfig) size {
 	if !settings.CleanupDeadServers {
 		return size{}
@@ -65,7 +64,7 @@ type change struct {
 //
 // Except to free an address (see additions), no voter is removed if the rest would have no live majority: raft
 // could not commit that change, and the leader would lose its leadership.
-func (h *history) plan(group []consensus.Server, seen []gossip.Server, self string, want size,
+func (h *serverHistory) plan(group []consensus.Server, seen []gossip.Server, self string, want size,
 	now time.Time) []change {
 	byID := map[string]gossip.Server{}
 	isAlive := map[string]bool{}
@@ -125,8 +124,8 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 // removableDead returns two voters that failed at least deadAfter ago, if the intended size is at least five
 // and the remaining voters are at least a majority of that size, and at least minVoters. In a group of five, a
 // third server may then fail without stopping writes. A single failed server stays: four servers tolerate no
-// more failures than five of which one has failed.
-func (h *history) removableDead(group []consensus.Server, byID map[string]gossip.Server, want size,
+// more failures than five of which one has failed. It also updates h.failed.
+func (h *serverHistory) removableDead(group []consensus.Server, byID map[string]gossip.Server, want size,
 	now time.Time) []string {
 	var dead []string
 	voters := 0
@@ -156,9 +155,9 @@ func (h *history) removableDead(group []consensus.Server, byID map[string]gossip
 }
 
 // additions returns the changes that add live servers under their addresses. No two servers of a
-// group may have one address. So a server that is in the group under another, live server's address,
-// but is not alive there itself, is first given its new address or, unless it is self, removed. For example,
-// its disk was lost, and the live one is its successor with a new ID.
+// group may have one address. So if the group lists a live server's address for another server that is not
+// alive there, that other server is first given its new address or, unless it is self, removed. This happens, for
+// example, when a server loses its disk and returns with a new ID.
 func additions(group []consensus.Server, seen []gossip.Server, byID map[string]gossip.Server, self string) []change {
 	var plan []change
 	group = slices.Clone(group)

@@ -91,7 +91,7 @@ func TestPlan(t *testing.T) {
 		{"a non-voter that left", "a b? c", "a b:left c", "", 3, "-b"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := newHistory()
+			h := newServerHistory()
 			want := wantedSize(c.expect, api.AutopilotConfig{CleanupDeadServers: true})
 			h.plan(nil, parseGossip(c.known), "a", want, time.Now())
 			got := formatPlan(h.plan(parseGroup(c.group), parseGossip(c.seen), "a", want, time.Now()))
@@ -116,7 +116,7 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 		{"the others have no majority", "a b c d e", "a b:failed c:failed d:failed e", 5, ""},
 		{"cleanup is off", "a b c d e", "a b:failed c:failed d e", 0, ""},
 	} {
-		h := newHistory()
+		h := newServerHistory()
 		want := size{expect: c.expect}
 		now := time.Now()
 		if got := formatPlan(h.plan(parseGroup(c.group), parseGossip(c.seen), "a", want, now)); got != "" {
@@ -130,7 +130,7 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 }
 
 func TestRemovalsTogetherKeepMinQuorum(t *testing.T) {
-	h := newHistory()
+	h := newServerHistory()
 	group := parseGroup("a b c d e f g")
 	want := size{expect: 5, minVoters: 5}
 	now := time.Now()
@@ -146,7 +146,7 @@ func TestRemovalsTogetherKeepMinQuorum(t *testing.T) {
 func TestPlanKeepsLiveServersAndConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		states := []string{"alive", "failed", "left", "leaving"}
-		h := newHistory()
+		h := newServerHistory()
 		group := parseGroup("a b c")
 		want := size{expect: rapid.SampledFrom([]int{0, 1, 3, 5}).Draw(t, "expected")}
 		for range rapid.IntRange(1, 6).Draw(t, "rounds") {

@@ -8,8 +8,8 @@ import (
 	"tribune/impl/internal/restore"
 )
 
-// restoreCleanup finishes what a restore leaves behind: its grace period, or its chunks if the leader
-// that sent them lost its leadership. Like a session's TTL, the grace period restarts with each leader.
+// restoreCleanup ends the grace period of a restore, and discards the chunks of a restore that an earlier
+// leader did not finish. Like a session's TTL, the grace period restarts with each leader.
 type restoreCleanup struct {
 	*Duties
 	graceID    string // the restore whose grace period is being measured

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/net/http/httpproxy"
 )
 
-// ListenPacket opens a UDP socket with a receive buffer large enough for bursts of gossip or DNS queries.
+// ListenPacket opens a UDP socket, and requests a large receive buffer for bursts of gossip or DNS queries.
 func ListenPacket(ctx context.Context, address string) (net.PacketConn, error) {
 	var c net.ListenConfig
 	packets, err := c.ListenPacket(ctx, "udp", address)
@@ -22,7 +22,7 @@ func ListenPacket(ctx context.Context, address string) (net.PacketConn, error) {
 	return packets, err
 }
 
-// packetBuffer is the size of a socket's receive buffer. With the kernel's default, bursts are lost.
+// packetBuffer is the requested size of a socket's receive buffer. With the kernel's default, bursts can be lost.
 const packetBuffer = 2 << 20
 
 // Dial opens a connection to an address; the context bounds the time to connect.
@@ -74,7 +74,7 @@ func Addrs() ([]netip.Addr, error) {
 // package net/http reads only once. It returns nil for a direct connection.
 func Proxy(r *http.Request) (*url.URL, error) { return httpproxy.FromEnvironment().ProxyFunc()(r.URL) }
 
-// Expand replaces the templates in text, such as {{ GetInterfaceIP "eth0" }}, by data of
-// the machine's interfaces, in the language of github.com/hashicorp/go-sockaddr/template.
+// Expand evaluates the address templates in text, such as {{ GetInterfaceIP "eth0" }}. Their
+// syntax is that of github.com/hashicorp/go-sockaddr/template.
 // A template for a missing interface expands to the empty string.
 func Expand(text string) (string, error) { return template.Parse(text) }

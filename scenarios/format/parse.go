@@ -27,7 +27,7 @@ func Load(file string) (*spec.Scenario, error) {
 	return Parse(file, b)
 }
 
-// Parse reads the text of a scenario file.
+// Parse parses and validates the text of a scenario file.
 func Parse(file string, text []byte) (*spec.Scenario, error) {
 	s := spec.Defaults()
 	s.Checks.Lag.Duration = 0

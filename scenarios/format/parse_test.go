@@ -47,7 +47,8 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 	}
 }
 
-// TestEquivalentSpellings checks that letter case, spaces and quotation marks do not change the meaning.
+// TestEquivalentSpellings checks that some variants of letter case, spacing, quotation marks and value notation
+// give the same scenario.
 func TestEquivalentSpellings(t *testing.T) {
 	const clean = "storm: true\nnetwork: {loss: 0.05}\nfaults: [{kind: kill, target: s1, for: 5s}]\nexplore: " +
 		"{targets: [leader]}\n"

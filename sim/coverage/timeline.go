@@ -86,7 +86,7 @@ func (t *Timeline) Sample(now time.Duration) {
 // Moments returns the samples that had new blocks.
 func (t *Timeline) Moments() []explore.Moment { return t.moments }
 
-// Discard calls run, which starts runs with the given context, and removes the data that they write at their exit.
+// Discard calls run, which starts runs with the given context, and removes the coverage data that they write.
 func Discard(ctx context.Context, run func(context.Context)) error {
 	c, err := NewCollector()
 	if err != nil {

@@ -102,8 +102,8 @@ type proof struct {
 	runs, done int
 }
 
-// progress shows how many runs are done.
-func (p *proof) progress() {
+// showProgress shows how many runs are done.
+func (p *proof) showProgress() {
 	p.line.Show(func() string {
 		return fmt.Sprintf("  %d of %d runs, %s", p.done, p.runs, progress.Left(time.Since(p.started), p.done, p.runs))
 	})
@@ -165,6 +165,6 @@ func (p *proof) runPerturbed(ctx context.Context, s spec.Scenario, seed uint64, 
 	defer hogs.Wait()
 	defer close(stop)
 	r, err := runner.Run(ctx, p.binary, runner.Order{Scenario: s, Seed: seed, Trace: true, Unchecked: true},
-		pert.perturb, runner.Listener{Trace: file, Progress: func(runner.Progress) { p.progress() }})
+		pert.perturb, runner.Listener{Trace: file, Progress: func(runner.Progress) { p.showProgress() }})
 	return r.Fingerprint, cmp.Or(ctx.Err(), err)
 }

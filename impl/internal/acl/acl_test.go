@@ -30,7 +30,7 @@ func mustCompile(t rapid.TB, defaultAllow bool, policies ...string) *Authorizer 
 }
 
 // TestRecordedDecisions compares with the decisions of Consul 1.21.4 on random rule sets. The first
-// line of a file lists the permission checks; each other line has a rule set and one digit per check.
+// line of a file lists the authorization requests; each other line has a rule set and one digit per request.
 func TestRecordedDecisions(t *testing.T) {
 	sets := 0
 	for _, policy := range []string{"allow", "deny"} {
@@ -39,8 +39,9 @@ func TestRecordedDecisions(t *testing.T) {
 			t.Fatal(err)
 		}
 		var record struct {
-			Questions, Policies []string
-			Allowed             string
+			Requests []string `json:"questions"`
+			Policies []string
+			Allowed  string
 		}
 		for line := range bytes.Lines(data) {
 			if err := json.Unmarshal(line, &record); err != nil {
@@ -51,7 +52,7 @@ func TestRecordedDecisions(t *testing.T) {
 			}
 			sets++
 			a := mustCompile(t, policy == "allow", record.Policies...)
-			for i, q := range record.Questions {
+			for i, q := range record.Requests {
 				words := strings.Fields(q)
 				got, err := a.Authorize(words[0], words[2], strings.Trim(words[1], `"`))
 				if want := record.Allowed[i] == '1'; got != want || err != nil {
