@@ -145,10 +145,10 @@ func (l *lock) DestroySession() {
 	}
 }
 
-// reacquired reports whether a contender got the lock since the faults ended.
+// reacquired reports whether a contender got the lock since the faults and restores ended.
 func (l *lock) reacquired() (bool, string) {
 	n := len(l.acquired)
-	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender has acquired the lock since the faults ended"
+	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender has acquired the lock during the recovery"
 }
 
 // record executes an operation on the lock or a session and adds it to the history.

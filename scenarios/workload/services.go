@@ -359,7 +359,7 @@ func (s *services) committed() uint64 {
 func (s *services) checkNoWrites(since uint64) {
 	name := s.Leader()
 	leader := s.Agents()[name]
-	if leader == nil {
+	if leader == nil || since == math.MaxUint64 {
 		return
 	}
 	raft := leader.Server().Raft()
