@@ -41,7 +41,7 @@ func Normal(mean, deviation time.Duration) Dist {
 }
 
 // LogNormal draws from the log-normal distribution with the given median and standard deviation of
-// the logarithm. It is the usual fit for round-trip times on shared networks.
+// the logarithm. It is a common fit for round-trip times. The median must not be negative.
 func LogNormal(median time.Duration, sigma float64) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
 		return time.Duration(float64(median) * math.Exp(sigma*r.NormFloat64()))
@@ -49,7 +49,7 @@ func LogNormal(median time.Duration, sigma float64) Dist {
 }
 
 // Pareto draws from a Pareto distribution whose minimum is scale. A smaller alpha gives a longer
-// tail, and values are capped at a thousand times scale.
+// tail, and values are capped at a thousand times scale. The scale must not be negative.
 func Pareto(scale time.Duration, alpha float64) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
 		// Invert the CDF, so that each draw consumes exactly one random number.
@@ -59,7 +59,7 @@ func Pareto(scale time.Duration, alpha float64) Dist {
 }
 
 // Empirical draws from the distribution of measured durations, interpolating linearly between
-// neighbouring ones. Without measurements it returns 0.
+// adjacent ones. Without measurements it always draws 0.
 func Empirical(measured []time.Duration) Dist {
 	sorted := slices.Sorted(slices.Values(measured))
 	return DistFunc(func(r *rand.Rand) time.Duration {
@@ -91,7 +91,7 @@ type Loss interface {
 	Start() Chain
 }
 
-// Chain is the state of a Loss on one link direction.
+// Chain is the state of a Loss on one link direction, as a Markov chain.
 type Chain interface {
 	// Lost reports whether the next packet is lost.
 	Lost(r *rand.Rand) bool

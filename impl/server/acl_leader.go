@@ -89,8 +89,8 @@ func (s *Server) activateACLs(ctx context.Context) error {
 	return nil
 }
 
-// commitACLBatch commits changes that the leader itself originates, unless ctx has ended. The first ACL
-// command in the log is always such a batch, so this is where all servers are checked to enforce ACLs.
+// commitACLBatch commits a batch, unless it is empty or ctx has ended. The first ACL command in the log
+// is such a batch, so until ACLs are active it first checks that all servers enforce them.
 func (s *Server) commitACLBatch(ctx context.Context, b aclstate.Batch) error {
 	if b.Len() == 0 || ctx.Err() != nil {
 		return ctx.Err()

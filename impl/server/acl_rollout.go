@@ -41,26 +41,26 @@ func (s *Server) serversWith(tag string) map[string]bool {
 	return addresses
 }
 
-// trackUnprotected records which live servers ignore the ACLs that this one enforces.
-func (s *Server) trackUnprotected() {
+// trackNonEnforcing records which live servers ignore the ACLs that this one enforces.
+func (s *Server) trackNonEnforcing() {
 	if !s.config.ACL.Enabled {
 		return
 	}
-	known, unprotected := *s.acl.unprotected.Load(), map[string]string{}
+	known, nonEnforcing := *s.acl.nonEnforcing.Load(), map[string]string{}
 	for _, m := range s.pool.Members() {
 		server, ok := gossip.ServerOf(m, s.config.Datacenter)
 		if !ok || m.Status != gossip.StatusAlive || m.Tags[tagEnforcesACLs] == "1" {
 			continue
 		}
-		unprotected[server.Address] = m.Name
+		nonEnforcing[server.Address] = m.Name
 		if known[server.Address] == "" {
 			s.log.Error("a server ignores ACLs: upgrade it if needed, and set acl.enabled on it", "server", m.Name)
 		}
 	}
-	s.acl.unprotected.Store(&unprotected)
+	s.acl.nonEnforcing.Store(&nonEnforcing)
 }
 
-func errUnprotected(servers ...string) error {
+func errNonEnforcing(servers ...string) error {
 	return fmt.Errorf("ACLs cannot be used while a server would ignore them: upgrade %s and set acl.enabled there, "+
 		"or remove it from the cluster", strings.Join(servers, ", "))
 }
@@ -70,8 +70,8 @@ func (s *Server) checkACLsAvailable() error {
 	if !s.config.ACL.Enabled {
 		return fmt.Errorf("%s on the server %s", acl.TextDisabled, s.config.NodeName)
 	}
-	if unprotected := *s.acl.unprotected.Load(); len(unprotected) > 0 && !aclstate.Active(s.fsm.Store().Read()) {
-		return errUnprotected(slices.Sorted(maps.Values(unprotected))...)
+	if names := *s.acl.nonEnforcing.Load(); len(names) > 0 && !aclstate.Active(s.fsm.Store().Read()) {
+		return errNonEnforcing(slices.Sorted(maps.Values(names))...)
 	}
 	return nil
 }
@@ -79,8 +79,9 @@ func (s *Server) checkACLsAvailable() error {
 // checkLeaderEnforces keeps a server that denies by default from forwarding c to a leader that would
 // allow everything.
 func (s *Server) checkLeaderEnforces(c *call, address string) error {
-	if name := (*s.acl.unprotected.Load())[address]; name != "" && !s.config.ACL.DefaultAllow && c.endpoint.allowed != nil {
-		return errUnprotected(name)
+	name := (*s.acl.nonEnforcing.Load())[address]
+	if name != "" && !s.config.ACL.DefaultAllow && c.endpoint.allowed != nil {
+		return errNonEnforcing(name)
 	}
 	return nil
 }
@@ -95,7 +96,7 @@ func (s *Server) checkGroupEnforces() error {
 	enforcing := s.serversWith(tagEnforcesACLs)
 	for _, m := range group {
 		if m.ID != s.Raft().ID() && !enforcing[m.Address] {
-			return errUnprotected(m.Address)
+			return errNonEnforcing(m.Address)
 		}
 	}
 	return nil

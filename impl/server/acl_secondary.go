@@ -104,7 +104,7 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 		}
 		_ = s.fsm.Store().Wait(ctx, tokenWatch) // fails only when ctx ends, which ends the loop
 	}
-	// Replication is stuck, and this may be the token that is needed to repair it.
+	// Replication may be stuck, and this may be the token that is needed to repair it.
 	rights, err := acl.Compile(s.acl.env, id)
 	return principal{rights: rights, fetched: &id, recheck: time.Now().Add(time.Second)}, err
 }

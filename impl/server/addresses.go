@@ -86,7 +86,7 @@ func (b *addressBook) lookup(id string) string {
 }
 
 // hasLegacy reports whether the server at ip runs release 0.1.0. For the zero ip it reports whether any
-// server does, since a connection may come from an address other than the advertised one.
+// server does.
 func (b *addressBook) hasLegacy(ip netip.Addr) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

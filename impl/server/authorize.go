@@ -37,9 +37,9 @@ type ACLConfig struct {
 type accessControl struct {
 	env          acl.Environment
 	unrestricted *acl.Authorizer
-	// unprotected holds the names of the live servers that ignore ACLs, by address.
-	unprotected atomic.Pointer[map[string]string]
-	activating  sync.Mutex
+	// nonEnforcing holds the names of the live servers that ignore ACLs, by address.
+	nonEnforcing atomic.Pointer[map[string]string]
+	activating   sync.Mutex
 
 	// In a secondary datacenter:
 	cache      *aclcache.Cache
@@ -49,7 +49,7 @@ type accessControl struct {
 func (s *Server) openACLs() {
 	s.acl.env = acl.Environment{Datacenter: s.config.Datacenter, DefaultAllow: s.config.ACL.DefaultAllow}
 	s.acl.unrestricted = acl.Unrestricted()
-	s.acl.unprotected.Store(new(map[string]string))
+	s.acl.nonEnforcing.Store(new(map[string]string))
 	if s.secondary() {
 		s.openReplication()
 	}

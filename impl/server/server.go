@@ -266,7 +266,7 @@ func (c Config) tags(raftID string) map[string]string {
 // servers, and notifies the leader's duties.
 func (s *Server) watchMembers() {
 	s.servers() // updates the address book
-	s.trackUnprotected()
+	s.trackNonEnforcing()
 	s.duties.MembersChanged(s.pool.Members())
 	done := s.tryBootstrap()
 	for {
@@ -280,7 +280,7 @@ func (s *Server) watchMembers() {
 		case <-retry:
 		case <-s.pool.Changed():
 			s.servers()
-			s.trackUnprotected()
+			s.trackNonEnforcing()
 			s.duties.MembersChanged(s.pool.Members())
 			if err := s.client.Keep(s.addresses()); err != nil {
 				s.log.Warn("could not close the connection to a former server", "error", err)

@@ -52,7 +52,7 @@ func Measure(history []linearizability.Op) map[string]Staleness {
 	return byMode
 }
 
-// age returns the age of a read, and the write that replaced the returned value.
+// age returns the age of a read and, unless that is zero, the write that replaced the returned value.
 func (k *keyHistory) age(read linearizability.Op) (time.Duration, linearizability.Op) {
 	c := k.firstOverwrite(read)
 	if c.ackedAt >= read.Call {

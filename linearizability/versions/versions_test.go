@@ -28,8 +28,8 @@ func remove(call, ret time.Duration) op {
 	return op{Client: 1, Key: "x", Kind: linearizability.Delete, Outcome: ok, Call: call, Return: ret}
 }
 
-// lost returns o with an unknown outcome, as if its response had been lost.
-func lost(o op) op {
+// unacked returns o with an unknown outcome, as if its response had been lost.
+func unacked(o op) op {
 	o.Outcome = unknown
 	return o
 }
@@ -41,7 +41,7 @@ func get(mode, value string, version uint64, call, ret time.Duration) op {
 	}
 }
 
-// servedBy marks a read as served by one process of a server, with the time since its last contact
+// servedBy marks a read as served by one incarnation of a server, with the time since its last contact
 // with the leader.
 func servedBy(server string, incarnation int, contact time.Duration, o op) op {
 	o.ServedBy = server
@@ -75,7 +75,11 @@ func TestAgeIsTimeSinceValueWasOverwritten(t *testing.T) {
 			[]op{put("a", 0, 1), put("b", 2, 30), get("stale", "a", 5, 20, 21)},
 			0,
 		},
-		{"overwriting write never acknowledged", []op{put("a", 0, 1), lost(put("b", 2, 3)), get("stale", "a", 5, 20, 21)}, 0},
+		{
+			"overwriting write never acknowledged",
+			[]op{put("a", 0, 1), unacked(put("b", 2, 3)), get("stale", "a", 5, 20, 21)},
+			0,
+		},
 		{
 			"concurrent writes of unknown order",
 			[]op{put("a", 0, 9), put("b", 0, 10), get("stale", "a", 5, 20, 21)},
@@ -101,7 +105,7 @@ func TestAgeIsTimeSinceValueWasOverwritten(t *testing.T) {
 		},
 		{
 			"no entry, and a delete of unknown outcome",
-			[]op{put("a", 0, 4), lost(remove(5, 6)), put("b", 7, 8), get("stale", "", 0, 20, 21)},
+			[]op{put("a", 0, 4), unacked(remove(5, 6)), put("b", 7, 8), get("stale", "", 0, 20, 21)},
 			0,
 		},
 	} {
@@ -164,7 +168,7 @@ func TestTooOld(t *testing.T) {
 	}
 }
 
-func TestOrderReportsReadsThatWentBack(t *testing.T) {
+func TestOrder(t *testing.T) {
 	s1 := func(value string, version uint64, call, ret time.Duration) op {
 		return servedBy("s1", 1, 0, get("stale", value, version, call, ret))
 	}
@@ -222,14 +226,14 @@ func TestDurableReportsLostWrites(t *testing.T) {
 		{"overwritten", []op{put("a", 0, 1), put("b", 2, 3), last("b", 6)}, false},
 		{
 			"overwritten by an earlier write of unknown outcome",
-			[]op{lost(put("a", 0, 1)), put("b", 2, 3), last("a", 6)},
+			[]op{unacked(put("a", 0, 1)), put("b", 2, 3), last("a", 6)},
 			false,
 		},
 		{"overwritten value is read", []op{put("a", 0, 1), put("b", 2, 3), last("a", 5)}, true},
 		{"no entry", []op{put("a", 0, 1), last("", 0)}, true},
 		{"deleted", []op{put("a", 0, 1), remove(2, 3), last("", 0)}, false},
 		{"deleted value is read", []op{put("a", 0, 1), remove(2, 3), last("a", 5)}, true},
-		{"unacknowledged write is missing", []op{put("a", 0, 1), lost(put("b", 2, 3)), last("a", 5)}, false},
+		{"unacknowledged write is missing", []op{put("a", 0, 1), unacked(put("b", 2, 3)), last("a", 5)}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := versions.Durable(c.history)
@@ -260,7 +264,7 @@ func TestOfTransactions(t *testing.T) {
 	done.Done = false
 	failed := linearizability.Txn{Client: 1, Steps: steps, Outcome: linearizability.Failed, Call: 2, Return: 3}
 	if got := versions.OfTransactions([]linearizability.Txn{done, failed}); got != nil {
-		t.Errorf("OfTransactions(refused, failed) = %v, want none", got)
+		t.Errorf("OfTransactions(rolled back, failed) = %v, want none", got)
 	}
 }
 

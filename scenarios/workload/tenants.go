@@ -49,10 +49,10 @@ type tenant struct {
 
 	basePolicy *api.ACLLink // all its tokens link to it
 	baseRules  aclmodel.Rules
-	permanent  *token   // never changed; deleted last, after the faults
-	issued     []*token // all but the last have been deleted
-	unchecked  []tokenUse
-	waitingFor string // why the tenant has not settled; empty once it has
+	permanent  *token     // never changed; deleted last, after the faults
+	issued     []*token   // all but the last have been deleted
+	unchecked  []tokenUse // requests that checkUses has yet to check
+	waitingFor string     // why the tenant has not settled; empty once it has
 }
 
 type token struct {
@@ -70,7 +70,7 @@ func newTenants(s *shared) Workload {
 func (w *tenants) Start() []*sim.Node {
 	agents := slices.Concat(w.Plan.MemberNames(), w.Plan.RemoteServers())
 	for i, n := range w.nodes {
-		t := &tenant{group: w, home: i % max(len(w.Plan.Scenario.Datacenters), 1), waitingFor: "a management token"}
+		t := &tenant{group: w, home: i % max(len(w.Plan.Scenario.Datacenters), 1), waitingFor: "the end of its setup"}
 		w.all = append(w.all, t)
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) (err error) {
 			if t.client, err = w.newClientOf(agents, 0, n.Name(), h.Network(), max(w.Timeout(), tokenWait+time.Second)); err == nil {
@@ -102,41 +102,41 @@ func (t *tenant) run(ctx context.Context) {
 		}
 		t.pause(ctx, changePause)
 	}
-	t.visitAllAgents(ctx)
+	t.awaitAllAgents(ctx)
 	// While a token is valid, agents keep refreshing the results that they have cached for it, so delete it.
 	t.waitingFor = "the deletion of its last token"
 	t.revoke(ctx, &users, t.permanent)
 	t.waitingFor = ""
 }
 
-// visitAllAgents waits until every agent accepts the permanent token and refuses the latest deleted ones.
-func (t *tenant) visitAllAgents(ctx context.Context) {
-	visited := make([]bool, len(t.agents))
-	var visits sync.WaitGroup
+// awaitAllAgents waits until every agent accepts the permanent token and refuses the latest deleted ones.
+func (t *tenant) awaitAllAgents(ctx context.Context) {
+	done := make([]bool, len(t.agents))
+	var wg sync.WaitGroup
 	t.waitingFor = "any agent to accept a valid token and refuse the deleted ones"
 	for agentIndex := range t.agents {
-		visits.Go(func() {
+		wg.Go(func() {
 			for ctx.Err() == nil && !t.upToDate(ctx, agentIndex) {
 				sleep(ctx, retryEvery)
 			}
-			visited[agentIndex] = true
-			if next := slices.Index(visited, false); next >= 0 {
+			done[agentIndex] = true
+			if next := slices.Index(done, false); next >= 0 {
 				t.waitingFor = t.agents[next] + " to accept a valid token and refuse the deleted ones"
 			}
 		})
 	}
-	visits.Wait()
+	wg.Wait()
 }
 
 func (t *tenant) upToDate(ctx context.Context, agentIndex int) bool {
 	const limit = 20 // try only this many of the latest deleted tokens, to bound the time after a long run
 	for _, tok := range t.issued[max(len(t.issued)-limit, 0):] {
 		wasValid := tok.home == 0 || tok.home == spec.DatacenterOf(t.agents[agentIndex])
-		if wasValid && !t.use(ctx, tok, agentIndex, agentHealthRequest, t.watched()).NotFound {
+		if wasValid && !t.use(ctx, tok, agentIndex, agentHealthRequest, t.watchedName()).NotFound {
 			return false
 		}
 	}
-	decisions := t.use(ctx, t.permanent, agentIndex, agentHealthRequest, t.watched()).Decisions
+	decisions := t.use(ctx, t.permanent, agentIndex, agentHealthRequest, t.watchedName()).Decisions
 	return len(decisions) == 1 && decisions[0].Allowed
 }
 

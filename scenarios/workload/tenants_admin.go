@@ -26,8 +26,8 @@ func (t *tenant) prefix() string { return t.name + "-" }
 
 func (t *tenant) anyName() string { return t.names()[t.rng.IntN(len(t.names()))] }
 
-// watched returns the name of a key and a service that all the tenant's tokens may read.
-func (t *tenant) watched() string { return "watched-" + t.name }
+// watchedName returns the name of a key and a service that all the tenant's tokens may read.
+func (t *tenant) watchedName() string { return "watched-" + t.name }
 
 func (t *tenant) randomRules(n int) (rules aclmodel.Rules) {
 	for _, resource := range []string{"key", "service"} {
@@ -64,8 +64,8 @@ func (t *tenant) adminOptions(ctx context.Context) *api.WriteOptions {
 func (t *tenant) setUp(ctx context.Context) bool {
 	t.baseRules = append(t.randomRules(1),
 		aclmodel.Rule{Resource: "node", Prefix: true, Level: aclmodel.Read},
-		aclmodel.Rule{Resource: "key", Name: t.watched(), Level: aclmodel.Read},
-		aclmodel.Rule{Resource: "service", Name: t.watched(), Level: aclmodel.Read})
+		aclmodel.Rule{Resource: "key", Name: t.watchedName(), Level: aclmodel.Read},
+		aclmodel.Rule{Resource: "service", Name: t.watchedName(), Level: aclmodel.Read})
 	// The data are created before the tokens, so any state of the primary datacenter that has a token, however
 	// stale, has all the data.
 	return retryUntilSuccess(ctx, t.bootstrap) && retryUntilSuccess(ctx, t.findManagement) &&
@@ -200,7 +200,7 @@ func (t *tenant) issue(ctx context.Context, users *sync.WaitGroup, tok *token) {
 	t.issued = append(t.issued, tok)
 	users.Go(func() { t.useToken(ctx, tok) })
 	agentIndex := t.agentFor(tok.home)
-	for _, name := range t.names() { // the agent caches the token's first resolution, which must be complete
+	for _, name := range t.names() { // the agent caches the token's first resolution, which must have all its rules
 		users.Go(func() { t.use(ctx, tok, agentIndex, agentHealthRequest, name) })
 	}
 }
@@ -213,7 +213,7 @@ func (t *tenant) changeRules(ctx context.Context, users *sync.WaitGroup, tok *to
 		agentIndex, rules := t.agentFor(0), t.randomRules(2)
 		for _, name := range t.names() {
 			users.Go(func() {
-				// Time the transaction so that it is likely to land in the log right after the change.
+				// Time the transaction so that it is likely to follow the change directly in the log.
 				t.pause(ctx, t.Plan.Scenario.Disk.Sync.Duration+100*time.Microsecond)
 				t.use(ctx, tok, agentIndex, txnRequest, name)
 			})
@@ -238,9 +238,9 @@ func (t *tenant) addVersion(tok *token, v aclmodel.Version) *aclmodel.Version {
 	return &tok.Versions[len(tok.Versions)-1]
 }
 
-// revoke deletes a token while a blocking query waits with it.
+// revoke starts a blocking query with a token, pauses, and deletes the token.
 func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, tok *token) {
-	users.Go(func() { t.use(ctx, tok, t.agentFor(tok.home), blockingRequest, t.watched()) })
+	users.Go(func() { t.use(ctx, tok, t.agentFor(tok.home), blockingRequest, t.watchedName()) })
 	t.pause(ctx, changePause)
 	v := t.addVersion(tok, aclmodel.Version{})
 	if !retryUntilSuccess(ctx, func(ctx context.Context) error { return t.deleteToken(ctx, tok) }) {
@@ -251,7 +251,7 @@ func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, tok *token) 
 	if t.rng.IntN(2) == 0 {
 		// Write data that the blocking query must not receive. After an error the index is 0, which means unknown.
 		q := (&api.QueryOptions{Token: t.management}).WithContext(ctx)
-		v.Index, _ = t.setKey(t.apis[t.agentIn(tok.home)], t.watched(), q)
+		v.Index, _ = t.setKey(t.apis[t.agentIn(tok.home)], t.watchedName(), q)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// The parts of error messages by which clients distinguish refusals.
+// The substrings of error messages by which clients distinguish refusals.
 const (
 	textNotFound   = "ACL not found"
 	textDenied     = "Permission denied"
@@ -108,7 +108,7 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 func (t *tenant) pollAgent(ctx context.Context) {
 	if agents := t.Plan.AgentNames(); len(agents) > 0 {
 		agentIndex := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])
-		t.use(ctx, t.permanent, agentIndex, agentHealthRequest, t.watched())
+		t.use(ctx, t.permanent, agentIndex, agentHealthRequest, t.watchedName())
 	}
 }
 

@@ -22,7 +22,7 @@ func Tokens(tx *store.Txn, r api.ACLRequest, now time.Time) []api.ACLToken {
 			continue
 		}
 		if linksTo(t.Policies, r.PolicyID) && linksTo(t.Roles, r.RoleID) &&
-			actsAs(t.ACLGrants, r.ServiceName) && (r.AuthMethod == "" || r.AuthMethod == t.AuthMethod) {
+			matchesService(t.ACLGrants, r.ServiceName) && (r.AuthMethod == "" || r.AuthMethod == t.AuthMethod) {
 			found = append(found, t.view(tx))
 		}
 	}
@@ -90,8 +90,8 @@ func linksTo(links []api.ACLLink, id string) bool {
 	return id == "" || slices.ContainsFunc(links, func(l api.ACLLink) bool { return strings.EqualFold(l.ID, id) })
 }
 
-// actsAs reports whether service is empty or g has a service identity or service template for it.
-func actsAs(g api.ACLGrants, service string) bool {
+// matchesService reports whether service is empty or g has a service identity or service template for it.
+func matchesService(g api.ACLGrants, service string) bool {
 	return service == "" ||
 		slices.ContainsFunc(g.ServiceIdentities, func(s api.ACLServiceIdentity) bool { return s.ServiceName == service }) ||
 		slices.ContainsFunc(g.TemplatedPolicies, func(p api.ACLTemplatedPolicy) bool {
@@ -116,7 +116,7 @@ func currentLinks[Row linkable](tx *store.Txn, t table[Row], links []api.ACLLink
 	return current
 }
 
-// view returns the token as clients see it.
+// view returns a copy of the token with its current links.
 func (t *Token) view(tx *store.Txn) api.ACLToken {
 	v := t.ACLToken
 	v.Policies = currentLinks(tx, policies, v.Policies)
@@ -124,7 +124,7 @@ func (t *Token) view(tx *store.Txn) api.ACLToken {
 	return v
 }
 
-// view returns the role as clients see it.
+// view returns a copy of the role with its current links.
 func (r roleRow) view(tx *store.Txn) api.ACLRole {
 	v := r.ACLRole
 	v.Policies = currentLinks(tx, policies, v.Policies)

@@ -39,7 +39,7 @@ const (
 // Token is a stored token. It must not be modified.
 type Token struct {
 	api.ACLToken
-	implicit []acl.Grant
+	implicit []acl.Grant // from its identities and templated policies
 }
 
 type policyRow struct {
@@ -49,7 +49,7 @@ type policyRow struct {
 
 type roleRow struct {
 	api.ACLRole
-	implicit []acl.Grant
+	implicit []acl.Grant // from its identities and templated policies
 }
 
 // An initialTokenRow records that a configured initial token was created, so that the next leader
