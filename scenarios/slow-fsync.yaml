@@ -1,5 +1,5 @@
 about: >
-  Syncs are slow on some servers, and then on the leader. One disk stalls for a while.
+  Disk syncs are slow on a majority of the servers and on the leader in turn. At times a server's disk stalls.
 disk: {sync: 2ms}
 duration: 70s
 faults:

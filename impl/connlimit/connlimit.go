@@ -80,7 +80,7 @@ func (l *Limit) Open() int {
 	return n
 }
 
-// Listener wraps ln so that its connections are counted.
+// Listener wraps ln so that its IP connections are counted and limited.
 func (l *Limit) Listener(ln net.Listener) net.Listener { return listener{ln, l} }
 
 type listener struct {

@@ -25,8 +25,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// world is a server with a limit, in a simulated network.
-type world struct {
+// fixture is an HTTP server with a connection limit, in a simulated network.
+type fixture struct {
 	*testing.T
 	lab     *lab.Lab
 	hosts   map[string]*lab.Machine
@@ -35,66 +35,66 @@ type world struct {
 	log     strings.Builder
 }
 
-func inWorld(t *testing.T, s connlimit.Settings, f func(w *world)) {
+func withFixture(t *testing.T, s connlimit.Settings, test func(f *fixture)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		w := &world{T: t, lab: l, hosts: map[string]*lab.Machine{}, metrics: metrics.New()}
-		w.limit = connlimit.New(s, slog.New(slog.NewTextHandler(&w.log, nil)), w.metrics)
-		ln, err := w.host(server).Network().Listen(t.Context(), "tcp", "0.0.0.0:80")
+		f := &fixture{T: t, lab: l, hosts: map[string]*lab.Machine{}, metrics: metrics.New()}
+		f.limit = connlimit.New(s, slog.New(slog.NewTextHandler(&f.log, nil)), f.metrics)
+		ln, err := f.host(server).Network().Listen(t.Context(), "tcp", "0.0.0.0:80")
 		if err != nil {
 			t.Fatal(err)
 		}
-		web := &http.Server{
+		httpServer := &http.Server{
 			ConnContext: connlimit.ConnContext,
 			Handler: connlimit.Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				_, _ = io.WriteString(w, "fine")
+				_, _ = io.WriteString(w, "ok")
 			})),
 		}
 		done := make(chan error)
-		go func() { done <- web.Serve(w.limit.Listener(ln)) }()
-		f(w)
-		if err := web.Close(); err != nil {
+		go func() { done <- httpServer.Serve(f.limit.Listener(ln)) }()
+		test(f)
+		if err := httpServer.Close(); err != nil {
 			t.Error(err)
 		}
 		<-done
-		w.lab.Quiesce()
-		if n := w.limit.Open(); n != 0 {
+		f.lab.Quiesce()
+		if n := f.limit.Open(); n != 0 {
 			t.Errorf("Open() = %d after all connections closed, want 0", n)
 		}
 	})
 }
 
 // host returns the host with an address, creating it on first use. The loopback address stands for the server.
-func (w *world) host(addr string) host.Host {
+func (f *fixture) host(addr string) host.Host {
 	if addr == loopback {
 		addr = server
 	}
-	if w.hosts[addr] == nil {
-		w.hosts[addr] = w.lab.Machine("h"+addr, addr)
+	if f.hosts[addr] == nil {
+		f.hosts[addr] = f.lab.Machine("h"+addr, addr)
 	}
-	return w.hosts[addr].Host()
+	return f.hosts[addr].Host()
 }
 
 const server, clientA, clientB, loopback = "10.0.0.1", "10.0.0.2", "10.0.0.3", "127.0.0.1"
 
 // dial connects to the server from an address.
-func (w *world) dial(from string) net.Conn {
-	w.Helper()
+func (f *fixture) dial(from string) net.Conn {
+	f.Helper()
 	to := server
 	if from == loopback {
 		to = loopback
 	}
-	c, err := w.host(from).Network().Dial(w.Context(), "tcp", to+":80")
+	c, err := f.host(from).Network().Dial(f.Context(), "tcp", to+":80")
 	if err != nil {
-		w.Fatal(err)
+		f.Fatal(err)
 	}
-	w.lab.Quiesce()
+	f.lab.Quiesce()
 	return c
 }
 
 // request sends a request and returns the response and its body; the response is empty if none arrives.
-func (w *world) request(c net.Conn) (*http.Response, string) {
-	w.Helper()
+func (f *fixture) request(c net.Conn) (*http.Response, string) {
+	f.Helper()
 	_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: x\r\n\r\n") // there may be a response even after an error
 	r, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil {
@@ -102,82 +102,82 @@ func (w *world) request(c net.Conn) (*http.Response, string) {
 	}
 	b, err := io.ReadAll(r.Body)
 	if err != nil {
-		w.Fatal(err)
+		f.Fatal(err)
 	}
 	return r, string(b)
 }
 
-func (w *world) close(c net.Conn) {
-	w.Helper()
+func (f *fixture) close(c net.Conn) {
+	f.Helper()
 	if err := c.Close(); err != nil {
-		w.Error(err)
+		f.Error(err)
 	}
-	w.lab.Quiesce()
+	f.lab.Quiesce()
 }
 
 func TestConnectionOverLimit(t *testing.T) {
-	inWorld(t, connlimit.Settings{Max: 2}, func(w *world) {
-		first := w.dial(clientA)
-		second := w.dial(clientA)
-		third := w.dial(clientA)
-		otherClient := w.dial(clientB)
-		r, text := w.request(third)
+	withFixture(t, connlimit.Settings{Max: 2}, func(f *fixture) {
+		first := f.dial(clientA)
+		second := f.dial(clientA)
+		third := f.dial(clientA)
+		otherClient := f.dial(clientB)
+		r, text := f.request(third)
 		if r.StatusCode != 429 || r.Header.Get("Retry-After") != "1" || !r.Close ||
 			!strings.Contains(text, "the agent allows 2 (limits.http_max_conns_per_client)") {
-			w.Errorf("response over the limit = %+v %s, want 429 with Retry-After, Connection: close and the limit",
+			f.Errorf("response over the limit = %+v %s, want 429 with Retry-After, Connection: close and the limit",
 				r, text)
 		}
 		for _, c := range []net.Conn{first, second, otherClient, first} {
-			if r, text := w.request(c); r.StatusCode != 200 || text != "fine" {
-				w.Errorf("response within the limit = %d %s, want 200 fine", r.StatusCode, text)
+			if r, text := f.request(c); r.StatusCode != 200 || text != "ok" {
+				f.Errorf("response within the limit = %d %s, want 200 ok", r.StatusCode, text)
 			}
 		}
-		w.close(second)
-		replacement := w.dial(clientA)
-		if r, _ := w.request(replacement); r.StatusCode != 200 {
-			w.Errorf("status after another connection closed = %d, want 200", r.StatusCode)
+		f.close(second)
+		replacement := f.dial(clientA)
+		if r, _ := f.request(replacement); r.StatusCode != 200 {
+			f.Errorf("status after another connection closed = %d, want 200", r.StatusCode)
 		}
-		overLimit := w.dial(clientA)
-		if r, _ := w.request(overLimit); r.StatusCode != 429 {
-			w.Errorf("status over the limit again = %d, want 429", r.StatusCode)
+		overLimit := f.dial(clientA)
+		if r, _ := f.request(overLimit); r.StatusCode != 429 {
+			f.Errorf("status over the limit again = %d, want 429", r.StatusCode)
 		}
 		var out strings.Builder
-		if err := w.metrics.WriteText(&out); err != nil ||
+		if err := f.metrics.WriteText(&out); err != nil ||
 			!strings.Contains(out.String(), "consul_http_connections 3\n") || !strings.Contains(out.String(),
 			"consul_http_connections_refused 2\n") {
-			w.Errorf("WriteText() = %s, %v; want 3 open and 2 refused connections", out.String(), err)
+			f.Errorf("WriteText() = %s, %v; want 3 open and 2 refused connections", out.String(), err)
 		}
-		if got := w.log.String(); strings.Count(got, "client=10.0.0.2 limit=2") != 1 || strings.Count(got, "\n") != 1 {
-			w.Errorf("log = %q, want one warning about 10.0.0.2", got)
+		if got := f.log.String(); strings.Count(got, "client=10.0.0.2 limit=2") != 1 || strings.Count(got, "\n") != 1 {
+			f.Errorf("log = %q, want one warning about 10.0.0.2", got)
 		}
 		for _, c := range []net.Conn{first, third, replacement, overLimit, otherClient} {
-			w.close(c)
+			f.close(c)
 		}
 	})
 }
 
 func TestWarningHysteresis(t *testing.T) {
-	inWorld(t, connlimit.Settings{Max: 4}, func(w *world) {
+	withFixture(t, connlimit.Settings{Max: 4}, func(f *fixture) {
 		var open []net.Conn
 		wantLogLines := func(step string, want int) {
-			w.Helper()
-			if got := w.log.String(); strings.Count(got, "\n") != want {
-				w.Errorf("%s: log = %q, want %d lines", step, got, want)
+			f.Helper()
+			if got := f.log.String(); strings.Count(got, "\n") != want {
+				f.Errorf("%s: log = %q, want %d lines", step, got, want)
 			}
 		}
 		exceed := func() {
 			for len(open) < 4 {
-				open = append(open, w.dial(clientA))
+				open = append(open, f.dial(clientA))
 			}
-			c := w.dial(clientA)
-			if r, _ := w.request(c); r.StatusCode != 429 {
-				w.Errorf("status over the limit = %d, want 429", r.StatusCode)
+			c := f.dial(clientA)
+			if r, _ := f.request(c); r.StatusCode != 429 {
+				f.Errorf("status over the limit = %d, want 429", r.StatusCode)
 			}
-			w.close(c)
+			f.close(c)
 		}
 		closeDownTo := func(n int) {
 			for ; len(open) > n; open = open[1:] {
-				w.close(open[0])
+				f.close(open[0])
 			}
 		}
 		for range 20 {
@@ -196,56 +196,56 @@ func TestWarningHysteresis(t *testing.T) {
 }
 
 func TestManyConnectionsOverLimit(t *testing.T) {
-	inWorld(t, connlimit.Settings{Max: 200}, func(w *world) {
+	withFixture(t, connlimit.Settings{Max: 200}, func(f *fixture) {
 		var all []net.Conn
 		for range 2000 {
-			all = append(all, w.dial(clientA))
+			all = append(all, f.dial(clientA))
 		}
 		responses := map[int]int{}
 		for _, c := range all {
-			r, text := w.request(c)
+			r, text := f.request(c)
 			responses[r.StatusCode]++
 			if r.StatusCode == 429 && (r.Header.Get("Retry-After") != "1" || !r.Close ||
 				!strings.HasSuffix(text, "or try again later.\n")) {
-				w.Fatalf("refusal = %+v %s, want Retry-After, Connection: close and advice to retry", r, text)
+				f.Fatalf("refusal = %+v %s, want Retry-After, Connection: close and advice to retry", r, text)
 			}
 			_ = c.Close() // an error means that the server has closed it
 		}
 		if responses[200] != 200 || responses[429] != 1800 {
-			w.Errorf("responses by status = %v, want 200 served and 1800 refused", responses)
+			f.Errorf("responses by status = %v, want 200 served and 1800 refused", responses)
 		}
 	})
 }
 
 func TestExemptLoopback(t *testing.T) {
 	for _, exempt := range []bool{false, true} {
-		inWorld(t, connlimit.Settings{Max: 1, ExemptLoopback: exempt}, func(w *world) {
-			remote1, remote2 := w.dial(clientA), w.dial(clientA)
-			if r, _ := w.request(remote2); r.StatusCode != 429 {
-				w.Errorf("status over the limit from a remote address = %d, want 429", r.StatusCode)
+		withFixture(t, connlimit.Settings{Max: 1, ExemptLoopback: exempt}, func(f *fixture) {
+			remote1, remote2 := f.dial(clientA), f.dial(clientA)
+			if r, _ := f.request(remote2); r.StatusCode != 429 {
+				f.Errorf("status over the limit from a remote address = %d, want 429", r.StatusCode)
 			}
-			first, second := w.dial(loopback), w.dial(loopback)
-			if r, _ := w.request(second); (r.StatusCode == 200) != exempt {
-				w.Errorf("ExemptLoopback %t: status over the limit from loopback = %d, want 200 if and only if exempt",
+			first, second := f.dial(loopback), f.dial(loopback)
+			if r, _ := f.request(second); (r.StatusCode == 200) != exempt {
+				f.Errorf("ExemptLoopback %t: status over the limit from loopback = %d, want 200 if and only if exempt",
 					exempt, r.StatusCode)
 			}
 			for _, c := range []net.Conn{remote1, remote2, first, second} {
-				w.close(c)
+				f.close(c)
 			}
 		})
 	}
 }
 
 func TestSetLimit(t *testing.T) {
-	inWorld(t, connlimit.Settings{Max: 0}, func(w *world) {
-		first, second := w.dial(clientA), w.dial(clientA)
-		w.limit.Set(connlimit.Settings{Max: 1})
-		third := w.dial(clientA)
+	withFixture(t, connlimit.Settings{Max: 0}, func(f *fixture) {
+		first, second := f.dial(clientA), f.dial(clientA)
+		f.limit.Set(connlimit.Settings{Max: 1})
+		third := f.dial(clientA)
 		for c, want := range map[net.Conn]int{first: 200, second: 200, third: 429} {
-			if r, _ := w.request(c); r.StatusCode != want {
-				w.Errorf("status after Set = %d, want %d", r.StatusCode, want)
+			if r, _ := f.request(c); r.StatusCode != want {
+				f.Errorf("status after Set = %d, want %d", r.StatusCode, want)
 			}
-			w.close(c)
+			f.close(c)
 		}
 	})
 }

@@ -96,12 +96,13 @@ type Node struct {
 	contact   contact
 	lease     time.Duration
 
-	callsMu sync.Mutex     // guards config.Compaction, and calls: no new call once log.closing is closed
+	callsMu sync.Mutex     // guards config.Compaction, and prevents calls.Add after log.closing is closed
 	calls   sync.WaitGroup // callers that wait for an entry
 }
 
 // Open starts a Node from the state on its disk. If damage has left that state incomplete, Open returns an error
-// that names the file or its directory. It leaves the file as it is, but erases a damaged last batch of the log.
+// that names the file or its directory. It does not change that file, except to erase a damaged last batch
+// of log entries.
 func Open(c Config) (*Node, error) {
 	return open(c, &Node{leader: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }
@@ -224,7 +225,7 @@ func (n *Node) settings(c Config) *raft.Config {
 }
 
 // HadState reports whether the disk held a term, a log entry or a snapshot at the start. Such a server
-// must not bootstrap.
+// must not bootstrap. The term of an interrupted bootstrap does not count.
 func (n *Node) HadState() bool { return n.hadState }
 
 // Close stops the Node and waits until it has stopped. Callers that wait for an
@@ -258,7 +259,7 @@ func (n *Node) Closed() bool {
 	}
 }
 
-// Failed returns a channel that receives the error of a failed write of an entry, vote or term, at most once. The
+// Failed returns a channel that receives the error of the first failed write to the log or the stable store. The
 // Node then no longer takes part in the group and should be closed.
 func (n *Node) Failed() <-chan error { return n.log.failed }
 
@@ -296,7 +297,7 @@ func (n *Node) beginCall() bool {
 	return true
 }
 
-// Barrier returns once every earlier committed entry has been applied here.
+// Barrier waits until every earlier committed entry has been applied here. It fails if this server is not the leader.
 func (n *Node) Barrier(ctx context.Context) error {
 	if !n.beginCall() {
 		return errClosed

@@ -31,8 +31,8 @@ type State struct {
 	Restore     restore.Status
 	ACL         aclstate.Dump
 
-	// Since holds the timestamps of package since. It is set only in raft's snapshots: Export leaves it empty,
-	// because it may differ between servers.
+	// Since holds the times at which checks got their status, sessions were created and locks were acquired. It
+	// is set only in raft's snapshots: Export leaves it empty, because it may differ between servers.
 	Since []since.Stamp `codec:",omitempty"`
 }
 

@@ -26,8 +26,8 @@ func (f *FSM) applyTxn(index uint64, body []byte) any {
 	return resp
 }
 
-// ReadTxn serves a read-only transaction. It refuses writes itself: tx refuses only those that change a row, and
-// a repeated lock, which changes none, would write to delayChanges while commands are applied.
+// ReadTxn serves a read-only transaction. It rejects write operations up front, because tx rejects only those that
+// change a row. Locking a key again may change none, but writes to delayChanges, which would race with Apply.
 func (f *FSM) ReadTxn(tx *store.Txn, ops []api.TxnOp) api.TxnResponse {
 	var refused []api.TxnError
 	for i, op := range ops {
@@ -78,14 +78,14 @@ func (f *FSM) applyOp(tx *store.Txn, index uint64, op api.TxnOp, asOf uint64) ([
 	case op.Session != nil:
 		return nil, fmt.Errorf("unknown Session verb %q", op.Session.Verb)
 	}
-	results, touched, err := catalog.ApplyTxnOp(tx, index, op)
+	results, affected, err := catalog.ApplyTxnOp(tx, index, op)
 	if err != nil || op.Reads() {
 		return results, err
 	}
-	return results, f.endSessionsOf(tx, index, append(touched, nodeOf(op))...)
+	return results, f.endSessionsOf(tx, index, append(affected, nodeOf(op))...)
 }
 
-// nodeOf returns the node affected by an operation on the catalog.
+// nodeOf returns the node that a catalog operation names.
 func nodeOf(op api.TxnOp) string {
 	switch {
 	case op.Node != nil:

@@ -19,7 +19,7 @@ const (
 )
 
 // watchAckRatio warns if so few probes are acknowledged that healthy members may be declared failed.
-// interval is the time between two probes.
+// interval is the configured time between probes. The ack ratio is the number of acks per interval.
 func (p *Pool) watchAckRatio(ctx context.Context, interval time.Duration) {
 	ticker := time.NewTicker(ackPeriod)
 	defer ticker.Stop()
@@ -42,7 +42,7 @@ func (p *Pool) watchAckRatio(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// alone reports whether there is no other live member to probe.
+// alone reports whether fewer than two members, counting this one, are alive.
 func (p *Pool) alone() bool {
 	alive := 0
 	for _, m := range p.serf.Members() {

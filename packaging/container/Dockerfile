@@ -24,7 +24,7 @@ VOLUME /consul/data
 # Server, gossip, HTTP, DNS
 EXPOSE 8300/tcp 8301/tcp 8301/udp 8302 8302/udp 8500/tcp 8600/tcp 8600/udp
 HEALTHCHECK --start-period=30s CMD ["tribune", "info"]
-# The entrypoint starts as root, and the agent as the user tribune. With --user, or a
-# security context that forbids root, both run as the given user.
+# The entrypoint starts as root, and runs the agent as the user tribune. With --user, or
+# runAsUser in a security context, both run as the given user.
 ENTRYPOINT ["tini", "--", "entrypoint"]
 CMD ["agent", "-dev", "-client", "0.0.0.0"]

@@ -201,7 +201,7 @@ func tombstonesNotKept() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "tombstones-not-kept",
-			Why:  "the index of a prefix decreases, and its queries are not woken",
+			Why:  "the index of a prefix can decrease, and its blocking queries miss the deletion",
 			File: "tribune/impl/kv/kv.go",
 			Old: "	if err := tx.Insert(tombstones, &tombstone{key, index}); err != nil {\n" +
 				"		return fmt.Errorf(\"kv: tombstone of %q: %w\", key, err)\n	}\n	if err := tx.SetIndex",

@@ -94,9 +94,9 @@ func writeGenerated(b *strings.Builder, score *Score) {
 		fmt.Fprintf(b, "    %s\n\nOn %s, this sampled %d of %d mutants and had %d runs to choose from.\n\n%s\n", score.Command,
 			score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
 	}
-	folders := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
-	b.WriteString(strings.NewReplacer("REPLICATED", folders(statePackages),
-		"COORDINATING", folders(coordinationPackages)).Replace(generatedMethod))
+	codeSpans := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
+	b.WriteString(strings.NewReplacer("REPLICATED", codeSpans(statePackages),
+		"COORDINATING", codeSpans(coordinationPackages)).Replace(generatedMethod))
 }
 
 // writeDetectionRates writes the section on detection rates.

@@ -16,7 +16,7 @@ func SnapshotSave() Method[api.QueryOptions, rpc.Stream] {
 
 // Restore holds the parameters of SnapshotRestore.
 type Restore struct {
-	// Grace is how long restored nodes have to join, and restored sessions to be renewed.
+	// Grace is how long the leader waits for restored nodes to join and for restored sessions to be renewed.
 	Grace time.Duration
 	api.WriteOptions
 }

@@ -28,7 +28,7 @@ func (s Stubs) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.No
 	return Nodes().Do(ctx, s.backend, r)
 }
 
-// Services lists services by name.
+// Services lists the names of services with their tags.
 func (s Stubs) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
 	return Services().Do(ctx, s.backend, r)
 }
@@ -123,7 +123,7 @@ func (s Stubs) QueryExplain(ctx context.Context, r api.QueryExecuteRequest) (api
 	return QueryExplain().Do(ctx, s.backend, r)
 }
 
-// CoordinateUpdate queues the coordinate of a node for a later commit.
+// CoordinateUpdate queues the coordinate of a node for a later commit, or drops it if the queue is full.
 func (s Stubs) CoordinateUpdate(ctx context.Context, r api.CoordinateUpdate) (api.WriteResponse, error) {
 	return CoordinateUpdate().Do(ctx, s.backend, r)
 }
@@ -143,7 +143,7 @@ func (s Stubs) CoordinateDatacenters(ctx context.Context, r api.QueryOptions) ([
 	return CoordinateDatacenters().Do(ctx, s.backend, r)
 }
 
-// CARoots lists the root certificates for services.
+// CARoots lists the root certificates of the CA that signs service certificates.
 func (s Stubs) CARoots(ctx context.Context, r api.QueryOptions) (api.CARootsResponse, error) {
 	return CARoots().Do(ctx, s.backend, r)
 }
