@@ -20,14 +20,14 @@ func TestDeprecatedFieldsApplyUnlessCurrentOnesAreSet(t *testing.T) {
 	generator := func(name string) func(*Client) linearizability.Op {
 		return func(*Client) linearizability.Op { return linearizability.Op{Key: name} }
 	}
-	older := func(s *System) {
-		s.Generate, s.Draw = nil, generator("older")
-		s.Look = func(*sim.World) { called = "older" }
+	deprecated := func(s *System) {
+		s.Generate, s.Draw = nil, generator("deprecated")
+		s.Look = func(*sim.World) { called = "deprecated" }
 		s.Patience = time.Second
 		s.Faults.Points, s.Faults.Aimed = nemesis.Triggers(), 10
 	}
 	both := func(s *System) {
-		older(s)
+		deprecated(s)
 		s.Generate = generator("current")
 		s.Invariants = func(*sim.World) { called = "current" }
 		s.Timeout = time.Minute
@@ -39,7 +39,7 @@ func TestDeprecatedFieldsApplyUnlessCurrentOnesAreSet(t *testing.T) {
 		change func(*System)
 		want   settings
 	}{
-		{"older fields", older, settings{"older", "older", time.Second, n, 10}},
+		{"deprecated fields", deprecated, settings{"deprecated", "deprecated", time.Second, n, 10}},
 		{"both fields", both, settings{"current", "current", time.Minute, n + 1, 20}},
 	} {
 		s, err := systemWith(c.change).get("s")

@@ -14,7 +14,7 @@ type origin struct {
 	lines casefile.Lines
 }
 
-// caseError is an error in a case, with the path of its cause, such as faults[0].kind.
+// caseError is an error in a case, with the path of the invalid value, such as faults[0].kind.
 type caseError struct {
 	error
 	path string
@@ -31,7 +31,7 @@ func withPath(path string, err error) error {
 	return &caseError{err, path}
 }
 
-// Load reads a case from a file. A later error about a value in the case names the file and the line.
+// Load reads a case from a file. A later error about a value in the case names the file and, if known, the line.
 func Load(file string) (Case, error) {
 	var c Case
 	b, err := os.ReadFile(file)
@@ -42,7 +42,8 @@ func Load(file string) (Case, error) {
 	return c, err
 }
 
-// wrap prefixes err with the file and, if known, the line of the invalid value, or else with the system and seed.
+// wrap prefixes a caseError of a loaded case with the file and, if known, the line. It prefixes any other error
+// with the system and seed.
 func (c Case) wrap(err error) error {
 	var e *caseError
 	if c.origin.file == "" || !errors.As(err, &e) {

@@ -18,7 +18,7 @@ type setting struct {
 	target func(*Config) any
 }
 
-// settings returns the table of all settings.
+// settings returns the table of settings. Services, checks and watches are not in it.
 func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
 		syslogSettings(), securitySettings(), wanSettings(),
@@ -161,7 +161,7 @@ func httpSettings() []setting {
 			func(c *Config) any { return &c.Query.Default }},
 		{"max_query_time", "max-query-time", "maximum wait time of a blocking query",
 			func(c *Config) any { return &c.Query.Max }},
-		{"disable_kv_key_validation", "", "accept keys that begin or end with a space or have .. between slashes",
+		{"disable_kv_key_validation", "", "accept keys that begin or end with a space or have a .. segment",
 			func(c *Config) any { return &c.DisableKeyValidation }},
 	}
 }
@@ -187,9 +187,10 @@ func dnsSettings() []setting {
 		{"dns_config.service_ttl", "",
 			"TTL of answers about services, by name or PREFIX*",
 			func(c *Config) any { return &c.DNS.ServiceTTL }},
-		{"dns_config.only_passing", "", "also omit instances with the status warning",
+		{"dns_config.only_passing", "", "also omit instances with the status warning, except from prepared queries",
 			func(c *Config) any { return &c.DNS.OnlyPassing }},
-		{"dns_config.enable_truncate", "", "set the TC flag on UDP answers that omit records",
+		{"dns_config.enable_truncate", "",
+			"set the TC flag on UDP answers shortened by udp_answer_limit or the size limit",
 			func(c *Config) any { return &c.DNS.EnableTruncate }},
 		{"dns_config.udp_answer_limit", "",
 			"maximum number of records in an answer to a client that accepts only 512 bytes; 0: no limit",
@@ -218,7 +219,8 @@ func dnsSettings() []setting {
 func logSettings() []setting {
 	return []setting{
 		{"log_level", "log-level", "trace, debug, info, warn or error", func(c *Config) any { return &c.LogLevel }},
-		{"log_json", "log-json", "write log lines as JSON, and nothing else", func(c *Config) any { return &c.LogJSON }},
+		{"log_json", "log-json", "log in JSON, and suppress other output on stdout",
+			func(c *Config) any { return &c.LogJSON }},
 		{"log_file", "log-file",
 			"also write the log to this file, or into this directory if it ends in a slash; rotated files get " +
 				"a timestamp", func(c *Config) any { return &c.LogFile.Name }},
@@ -240,7 +242,7 @@ func checkSettings() []setting {
 			"allow script checks from configuration files only",
 			func(c *Config) any { return &c.Probing.LocalScripts }},
 		{"check_update_interval", "",
-			"delay before a check's new output reaches the catalog if its status is unchanged",
+			"mean delay before a check's new output reaches the catalog if its status is unchanged",
 			func(c *Config) any { return &c.Probing.OutputInterval }},
 		{"check_output_max_size", "check_output_max_size", "maximum size of a check's output, in bytes",
 			func(c *Config) any { return &c.Probing.OutputMaxSize }},
@@ -262,7 +264,8 @@ func limitSettings() []setting {
 			func(c *Config) any { return &c.HTTP.ExemptLoopback }},
 		{"limits.kv_max_value_size", "", "maximum size of a KV value, in bytes",
 			func(c *Config) any { return &c.KVMaxValueSize }},
-		{"limits.txn_max_req_len", "", "maximum size of a transaction, in bytes; at least limits.kv_max_value_size",
+		{"limits.txn_max_req_len", "",
+			"maximum size of a transaction, in bytes; raised to limits.kv_max_value_size if smaller",
 			func(c *Config) any { return &c.HTTP.MaxTxnLen }},
 		{"limits.rpc_rate", "",
 			"for client agents: maximum RPCs per second; further requests get status 429; -1: no limit",

@@ -87,6 +87,7 @@ func (o *sender) deadline() time.Duration {
 // onTimeout handles the timer that has expired: the user timeout, the reordering timer, the tail loss probe or the
 // retransmission timeout. A retransmission timeout marks segments as lost (see markAllLost) and returns the stream
 // to slow start, with a first flight of one packet. With nothing in flight, it probes the closed window instead.
+// After maxRetries retries the stream fails, unless it has a user timeout.
 func (c *conn) onTimeout() {
 	o := &c.out
 	now := c.stack.net.sched.Now()

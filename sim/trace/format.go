@@ -13,16 +13,18 @@ const Legend = `Each line is one event:
   TIME  NODE  KIND  DETAILS
 TIME is the virtual time in seconds since the run began, without clock skew.
 NODE is the event's node, "-" for the world itself. KIND and DETAILS:
-  deliver drop        a packet: sender, protocol (or the drop reason), bytes, checksum,
-                      time in transit
-  open close reset    a stream: the other node; whether a reset ended it, or was sent
+  deliver drop        a packet: sender, protocol (or the drop reason), bytes,
+                      checksum, time in transit
+  open close reset    a TCP connection: the other node; for a reset, "sent", or
+                      "lost" if it ended the connection
   write sync          a disk: file, bytes, checksum
   meta diskfail       a disk: a name or a length changed; an operation failed
   fault               a fault began or ended, or the run branched
-  life                node lifecycle: start, stop, signal, exit, kill, pause, resume,
-                      panic, power failure, loss of unsynced data
+  life                node lifecycle: start, stop, signal, exit, kill, pause,
+                      resume, panic, power failure, loss of unsynced data
   log                 a log line of the node
-  op                  a client's operation, invoked or returned; other steps of the workload
+  op                  a client's operation, invoked or returned; other steps of
+                      the workload
   check               an invariant was violated
 `
 
