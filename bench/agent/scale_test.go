@@ -74,11 +74,11 @@ func BenchmarkBlockingQueries(b *testing.B) {
 	b.ReportMetric(float64(responses.Load())/float64(changes), "wakes/change")
 }
 
-// services is the number of services in BenchmarkFullCatalog.
-const services = 5000
+// fullCatalogSize is the number of services in BenchmarkFullCatalog.
+const fullCatalogSize = 5000
 
-// service returns the registration of one of many services, a hundred on each node.
-func service(i, port int) *api.CatalogRegistration {
+// registration returns the registration of one of many services, a hundred on each node.
+func registration(i, port int) *api.CatalogRegistration {
 	r := instance(fmt.Sprintf("service-%d", i), i/100)
 	r.Service.Port = port
 	return r
@@ -91,7 +91,7 @@ func BenchmarkFillCatalog(b *testing.B) {
 	c := startCluster(b, 1)
 	before := liveHeap()
 	c.measureConcurrent(b, 16, func(i int) error {
-		_, err := c.leader.Catalog().Register(service(i, 8080), nil)
+		_, err := c.leader.Catalog().Register(registration(i, 8080), nil)
 		return err
 	})
 	b.ReportMetric(float64(liveHeap()-before)/float64(b.N), "heap-B/service")
@@ -109,22 +109,22 @@ func liveHeap() uint64 {
 // BenchmarkFullCatalog uses a catalog of 5,000 services.
 func BenchmarkFullCatalog(b *testing.B) {
 	c := startCluster(b, 1)
-	for i := range services {
-		if _, err := c.leader.Catalog().Register(service(i, 8080), nil); err != nil {
+	for i := range fullCatalogSize {
+		if _, err := c.leader.Catalog().Register(registration(i, 8080), nil); err != nil {
 			b.Fatal(err)
 		}
 	}
 	b.Run("register", func(b *testing.B) {
 		c.measure(b, func(i int) error {
-			_, err := c.leader.Catalog().Register(service(i%services, 10000+i), nil)
+			_, err := c.leader.Catalog().Register(registration(i%fullCatalogSize, 10000+i), nil)
 			return err
 		})
 	})
 	b.Run("services/client", func(b *testing.B) {
 		c.measure(b, func(int) error {
 			found, _, err := c.leader.Catalog().Services(nil)
-			if err == nil && len(found) != services+1 { // plus the servers' own service, "consul"
-				err = fmt.Errorf("Catalog().Services() returned %d services, want %d", len(found), services+1)
+			if err == nil && len(found) != fullCatalogSize+1 { // plus the servers' own service, "consul"
+				err = fmt.Errorf("Catalog().Services() returned %d services, want %d", len(found), fullCatalogSize+1)
 			}
 			return err
 		})
@@ -134,7 +134,7 @@ func BenchmarkFullCatalog(b *testing.B) {
 	})
 	b.Run("health", func(b *testing.B) {
 		c.measure(b, func(i int) error {
-			_, _, err := c.leader.Health().Service(fmt.Sprintf("service-%d", i%services), "", false, nil)
+			_, _, err := c.leader.Health().Service(fmt.Sprintf("service-%d", i%fullCatalogSize), "", false, nil)
 			return err
 		})
 	})

@@ -25,7 +25,7 @@ func BenchmarkKVPut(b *testing.B) {
 	}
 }
 
-// measureConcurrent is measure for concurrent clients.
+// measureConcurrent is like measure, but calls do from the given number of concurrent clients.
 func (c cluster) measureConcurrent(b *testing.B, clients int, do func(i int) error) {
 	b.Helper()
 	b.ReportAllocs()

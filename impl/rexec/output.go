@@ -10,21 +10,21 @@ import (
 const (
 	chunkSize        = 4 << 10
 	flushDelay       = 500 * time.Millisecond
-	maxPendingChunks = 16              // writes of the command that may be queued
+	maxPendingWrites = 16              // writes of the command that may be queued
 	defaultHeartbeat = 2 * time.Second // heartbeat interval of a job without Wait
 )
 
-// output receives the output of a command, and blocks the command while too many chunks are
-// pending.
+// output receives the output of a command, and blocks the command while too many of its writes
+// are pending.
 type output struct {
-	ctx    context.Context // done when the command is killed
-	chunks chan []byte
+	ctx     context.Context // done when the command is killed
+	pending chan []byte
 }
 
 // Write implements io.Writer.
 func (o *output) Write(b []byte) (int, error) {
 	select {
-	case o.chunks <- append([]byte(nil), b...):
+	case o.pending <- append([]byte(nil), b...):
 		return len(b), nil
 	case <-o.ctx.Done():
 		return 0, context.Cause(o.ctx)
@@ -32,19 +32,19 @@ func (o *output) Write(b []byte) (int, error) {
 }
 
 // forward passes the output to write until the command has ended. Whenever the command is silent for
-// the duration wait, it writes an empty chunk as a heartbeat. It stops at the first error of write.
-func (o *output) forward(wait time.Duration, write func(n int, chunk []byte) error) error {
-	if wait <= 0 {
-		wait = defaultHeartbeat
+// the heartbeat interval, it writes an empty chunk. It stops at the first error of write.
+func (o *output) forward(heartbeat time.Duration, write func(n int, chunk []byte) error) error {
+	if heartbeat <= 0 {
+		heartbeat = defaultHeartbeat
 	}
 	var chunk []byte
-	timer := time.NewTimer(wait)
+	timer := time.NewTimer(heartbeat)
 	defer timer.Stop()
 	for n, open := 0, true; open; {
 		var data []byte
 		timedOut := false
 		select {
-		case data, open = <-o.chunks:
+		case data, open = <-o.pending:
 			if chunk == nil {
 				timer.Reset(flushDelay)
 			}
@@ -60,7 +60,7 @@ func (o *output) forward(wait time.Duration, write func(n int, chunk []byte) err
 		}
 		n++
 		chunk = nil
-		timer.Reset(wait)
+		timer.Reset(heartbeat)
 	}
 	return nil
 }

@@ -5,7 +5,7 @@
 // Job under PREFIX/SESSION/job, locked by the session, and fires the event EventName with a Call.
 // Each receiving agent writes under PREFIX/SESSION/NODE:
 //
-//	ack        at once, empty
+//	ack        empty, written before the command starts
 //	out/00000  the command's output, in chunks numbered in hex; an empty chunk is a
 //	           heartbeat: the command is still running, without output
 //	exit       the exit status, in decimal; 255 if the command could not run or died of a signal
@@ -104,7 +104,7 @@ func (r *Runner) Close() {
 	r.jobs.Wait()
 }
 
-// Handle starts the job of an event without waiting for it.
+// Handle starts the job of an event without waiting for it. After Close it does nothing.
 func (r *Runner) Handle(ev api.UserEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -159,8 +159,8 @@ func (r *Runner) fetch(ctx context.Context, call Call) (job Job, err error) {
 	return job, json.Unmarshal(resp.Entries[0].Value, &job)
 }
 
-// errRefused means that a key could not be locked.
-var errRefused = errors.New("the key is locked by another session or is in its lock-delay")
+// errLockFailed means that a key could not be locked.
+var errLockFailed = errors.New("the key is locked by another session or is in its lock-delay")
 
 // write writes a key of this node, locked by the session.
 func (r *Runner) write(ctx context.Context, call Call, name string, value []byte) error {
@@ -168,7 +168,7 @@ func (r *Runner) write(ctx context.Context, call Call, name string, value []byte
 	resp, err := r.config.KV.KVApply(ctx, api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: key,
 		Value: value, Session: call.Session}})
 	if err == nil && !resp.OK {
-		err = errRefused
+		err = errLockFailed
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", key, err)
@@ -188,10 +188,10 @@ func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, e
 	defer cleanup()
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
-	out := &output{ctx: ctx, chunks: make(chan []byte, maxPendingChunks)}
+	out := &output{ctx: ctx, pending: make(chan []byte, maxPendingWrites)}
 	command.Stdout, command.Stderr = out, out
 	r.jobs.Go(func() {
-		defer close(out.chunks)
+		defer close(out.pending)
 		var runErr error
 		if status, runErr = system.Run(ctx, command); runErr != nil {
 			status = failureStatus
@@ -201,7 +201,7 @@ func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, e
 	err = out.forward(job.Wait, func(n int, chunk []byte) error { return r.write(ctx, call, outputKey(n), chunk) })
 	if err != nil {
 		kill()
-		for range out.chunks { // until the command has ended
+		for range out.pending { // until the command has ended
 		}
 	}
 	return status, err
@@ -214,7 +214,7 @@ func (r *Runner) command(call Call, job Job) (c system.Command, cleanup func(), 
 	cleanup = func() {}
 	switch {
 	case len(job.Script) > 0:
-		c.Args, cleanup, err = r.script(call, job.Script)
+		c.Args, cleanup, err = r.scriptCommand(call, job.Script)
 	case job.Command != "":
 		c.Args = system.Shell(job.Command)
 	case len(job.Args) > 0:

@@ -34,20 +34,20 @@ const session = "adf4238a-882b-9ddc-4a9d-5b6758e4159e"
 // store is a fake key/value store with one session. It also holds the runner under test.
 type store struct {
 	*testing.T
-	mu      sync.Mutex
-	entries map[string]api.DirEntry
-	written []string // "KEY VALUE", under the runner's node
-	stale   bool     // servers other than the leader have no data yet
-	ended   bool     // the session has ended
-	command func(context.Context, system.Command) (int, error)
-	disk    *simdisk.Disk
-	runner  *rexec.Runner
+	mu           sync.Mutex
+	entries      map[string]api.DirEntry
+	written      []string // "KEY VALUE", under the runner's node
+	followersLag bool     // servers other than the leader have no data yet
+	sessionEnded bool
+	command      func(context.Context, system.Command) (int, error)
+	disk         *simdisk.Disk
+	runner       *rexec.Runner
 }
 
 func (s *store) KVGet(_ context.Context, r api.KVRequest) (resp api.KVResponse, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e, ok := s.entries[r.Key]; ok && !(s.stale && r.AllowStale) {
+	if e, ok := s.entries[r.Key]; ok && !(s.followersLag && r.AllowStale) {
 		resp.Entries = append(resp.Entries, &e)
 	}
 	return resp, nil
@@ -62,16 +62,16 @@ func (s *store) KVApply(ctx context.Context, r api.KVApplyRequest) (api.KVApplyR
 	if r.Op != api.KVLock || r.Entry.Session != session {
 		s.Errorf("KVApply(%+v), want a lock by session %s", r, session)
 	}
-	if !s.ended {
+	if !s.sessionEnded {
 		s.written = append(s.written, strings.TrimPrefix(r.Entry.Key, "p/"+session+"/n1/")+" "+string(r.Entry.Value))
 	}
-	return api.KVApplyResponse{OK: !s.ended}, nil
+	return api.KVApplyResponse{OK: !s.sessionEnded}, nil
 }
 
 func (s *store) endSession() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ended = true
+	s.sessionEnded = true
 }
 
 // withStore runs f on a simulated machine, with a job that the session has locked.
@@ -85,12 +85,12 @@ func withStore(t *testing.T, job any, f func(s *store)) {
 				t.Fatal(err)
 			}
 		}
-		spec, err := json.Marshal(job)
+		jobJSON, err := json.Marshal(job)
 		if err != nil {
 			t.Fatal(err)
 		}
 		key := path.Join("p", session, "job")
-		s := &store{T: t, disk: m.Disk(), entries: map[string]api.DirEntry{key: {Key: key, Value: spec,
+		s := &store{T: t, disk: m.Disk(), entries: map[string]api.DirEntry{key: {Key: key, Value: jobJSON,
 			Session: session}}}
 		l.Commands = func(ctx context.Context, c system.Command) (int, error) { return s.command(ctx, c) }
 		s.runner = rexec.New(rexec.Config{Node: "n1", Dir: "/data", KV: s, Logger: slog.New(slog.DiscardHandler)})
@@ -99,8 +99,8 @@ func withStore(t *testing.T, job any, f func(s *store)) {
 	})
 }
 
-// call delivers an event with the payload, waits for an hour of virtual time, and returns all writes so far.
-func (s *store) call(payload string) []string {
+// deliver passes an event to the runner, waits for an hour of virtual time, and returns all writes so far.
+func (s *store) deliver(payload string) []string {
 	s.runner.Handle(api.UserEvent{Name: rexec.EventName, Payload: []byte(payload)})
 	time.Sleep(time.Hour)
 	s.mu.Lock()
@@ -132,7 +132,7 @@ func TestRunJob(t *testing.T) {
 		{rexec.Job{Script: []byte("\x7fELF\x00\n")}, []string{"/data/rexec-" + session}},
 	} {
 		withStore(t, c.job, func(s *store) {
-			s.stale = true
+			s.followersLag = true
 			s.command = func(_ context.Context, command system.Command) (int, error) {
 				if !slices.Equal(command.Args, c.args) {
 					s.Errorf("job %+v ran the command %q, want %q", c.job, command.Args, c.args)
@@ -144,7 +144,7 @@ func TestRunJob(t *testing.T) {
 				_, err := fmt.Fprint(command.Stdout, "out")
 				return 7, errors.Join(err, func() error { _, err := fmt.Fprint(command.Stderr, "err"); return err }())
 			}
-			s.checkWrites(s.call(validCall), "ack ", "out/00000 outerr", "exit 7")
+			s.checkWrites(s.deliver(validCall), "ack ", "out/00000 outerr", "exit 7")
 			if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
 				s.Errorf("ReadDir(/data) after the job = %v, %v; want no script left, only the file x", left, err)
 			}
@@ -152,16 +152,16 @@ func TestRunJob(t *testing.T) {
 	}
 }
 
-// TestRunScript runs a real script, in data directories with unusual names.
+// TestRunScript runs real scripts, in data directories with unusual names.
 func TestRunScript(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run := func(dir string, script string) []string {
-		spec, err := json.Marshal(rexec.Job{Script: []byte(script)})
+		jobJSON, err := json.Marshal(rexec.Job{Script: []byte(script)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		key := path.Join("p", session, "job")
-		s := &store{T: t, entries: map[string]api.DirEntry{key: {Key: key, Value: spec, Session: session}}}
+		s := &store{T: t, entries: map[string]api.DirEntry{key: {Key: key, Value: jobJSON, Session: session}}}
 		s.runner = rexec.New(rexec.Config{Node: "n1", Dir: dir, KV: s, Logger: slog.New(slog.DiscardHandler)})
 		defer s.runner.Close()
 		s.runner.Handle(api.UserEvent{Name: rexec.EventName, Payload: []byte(validCall)})
@@ -180,14 +180,14 @@ func TestRunScript(t *testing.T) {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		for script, want := range map[string]string{"printf %s hello": "hello",
+		for script, output := range map[string]string{"printf %s hello": "hello",
 			"#!/bin/sh -e\nfalse\nprintf %s hello": "", "#!/usr/bin/env cat": "#!/usr/bin/env cat"} {
-			expected := []string{"ack ", "out/00000 " + want, "exit 0"}
-			if want == "" {
-				expected = []string{"ack ", "exit 1"}
+			want := []string{"ack ", "out/00000 " + output, "exit 0"}
+			if output == "" {
+				want = []string{"ack ", "exit 1"}
 			}
-			if got := run(dir, script); !slices.Equal(got, expected) {
-				t.Errorf("Dir %q: Handle(script %q) wrote %q, want %q", dir, script, got, expected)
+			if got := run(dir, script); !slices.Equal(got, want) {
+				t.Errorf("Dir %q: Handle(script %q) wrote %q, want %q", dir, script, got, want)
 			}
 		}
 	}
@@ -221,7 +221,7 @@ func TestOutputChunks(t *testing.T) {
 			}
 			return 0, nil
 		}
-		got := s.call(validCall)
+		got := s.deliver(validCall)
 		s.checkWrites(got[:5], "ack ", "out/00000 ab", "out/00001 c", "out/00002 ", "out/00003 ")
 		var tail strings.Builder // the chunk boundaries depend on the pipe
 		for _, chunk := range got[5 : len(got)-1] {
@@ -237,14 +237,15 @@ func TestOutputChunks(t *testing.T) {
 
 func TestStatusOfFailedStart(t *testing.T) {
 	withStore(t, rexec.Job{Args: []string{"/none/x"}}, func(s *store) {
-		s.checkWrites(s.call(validCall), "ack ", "out/00000 fork/exec /none/x: no such file or directory", "exit 255")
+		s.checkWrites(s.deliver(validCall), "ack ", "out/00000 fork/exec /none/x: no such file or directory", "exit 255")
 	})
 	withStore(t, rexec.Job{}, func(s *store) {
-		s.checkWrites(s.call(validCall), "ack ", "out/00000 the job has no command", "exit 255")
+		s.checkWrites(s.deliver(validCall), "ack ", "out/00000 the job has no command", "exit 255")
 	})
 	withStore(t, rexec.Job{Script: []byte("x")}, func(s *store) {
 		heal := s.disk.Fail(simdisk.FailRule{Op: "write"})
-		s.checkWrites(s.call(validCall), "ack ", "out/00000 write /data/rexec-"+session+": input/output error", "exit 255")
+		s.checkWrites(s.deliver(validCall), "ack ", "out/00000 write /data/rexec-"+session+": input/output error",
+			"exit 255")
 		heal()
 		if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
 			s.Errorf("ReadDir(/data) after the job = %v, %v; want no script left, only the file x", left, err)
@@ -255,16 +256,16 @@ func TestStatusOfFailedStart(t *testing.T) {
 func TestInvalidCallOrJobIsIgnored(t *testing.T) {
 	for _, payload := range []string{"no JSON", `{}`, `{"Prefix":"p","Session":"../../etc"}`,
 		`{"Prefix":"other","Session":"` + session + `"}`} {
-		withStore(t, rexec.Job{Command: "x"}, func(s *store) { s.checkWrites(s.call(payload)) })
+		withStore(t, rexec.Job{Command: "x"}, func(s *store) { s.checkWrites(s.deliver(payload)) })
 	}
 	withStore(t, rexec.Job{Command: "x"}, func(s *store) {
 		for k, e := range s.entries {
 			e.Session = "" // any client may have written it
 			s.entries[k] = e
 		}
-		s.checkWrites(s.call(validCall))
+		s.checkWrites(s.deliver(validCall))
 	})
-	withStore(t, "no job", func(s *store) { s.checkWrites(s.call(validCall)) })
+	withStore(t, "no job", func(s *store) { s.checkWrites(s.deliver(validCall)) })
 }
 
 func TestSessionEndOrCloseKillsCommand(t *testing.T) {
@@ -282,7 +283,7 @@ func TestSessionEndOrCloseKillsCommand(t *testing.T) {
 			}
 			start := time.Now()
 			time.AfterFunc(30*time.Second, func() { stop(s) })
-			got := s.call(validCall)
+			got := s.deliver(validCall)
 			s.runner.Close()
 			if elapsed := killed.Sub(start); elapsed < 30*time.Second || elapsed > 35*time.Second {
 				s.Errorf("%s: command killed after %v, want 30s to 35s", name, elapsed)
@@ -290,7 +291,7 @@ func TestSessionEndOrCloseKillsCommand(t *testing.T) {
 			if last := got[len(got)-1]; strings.HasPrefix(last, "exit") {
 				s.Errorf("%s: last write = %q, want no exit status", name, last)
 			}
-			s.checkWrites(s.call(validCall)[len(got):]) // a closed runner runs nothing
+			s.checkWrites(s.deliver(validCall)[len(got):]) // a closed runner runs nothing
 		})
 	}
 }

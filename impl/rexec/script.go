@@ -11,8 +11,9 @@ import (
 // scriptPrefix is the prefix of the names of script files; a session's ID follows.
 const scriptPrefix = "rexec-"
 
-// script writes a script to a file and returns the command to run it; the caller must call cleanup after it exits.
-func (r *Runner) script(call Call, script []byte) (args []string, cleanup func(), err error) {
+// scriptCommand writes a script to a file and returns the command to run it; the caller must call cleanup after
+// it exits.
+func (r *Runner) scriptCommand(call Call, script []byte) (args []string, cleanup func(), err error) {
 	file := path.Join(r.config.Dir, scriptPrefix+call.Session)
 	if !path.IsAbs(file) {
 		file = "./" + file // otherwise it could be looked up in PATH, or taken for an option

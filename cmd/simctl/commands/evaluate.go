@@ -98,7 +98,7 @@ func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, 
 	sections, err := evaluate.Run(ctx, studies, o)
 	line.Clear()
 	if err != nil && o.Journal != nil {
-		fmt.Fprintln(os.Stderr, "The finished runs are kept: the same command with -continue runs the others.")
+		fmt.Fprintln(os.Stderr, "The finished runs are kept: the build that ran them can resume with -continue.")
 	}
 	return sections, err
 }

@@ -50,7 +50,7 @@ repeats it.`)
 	o.guide.define(f)
 	f.BoolVar(&o.keepGoing, "keep-going", false, "continue after a failure")
 	f.Uint64Var(&o.repeatEvery, "again", 50, "run the first case and one in `N` twice, to check determinism; 0: never")
-	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from this scenario's cases in that corpus, and save "+
+	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from the scenario's cases in this corpus, and save "+
 		"new ones there")
 	f.StringVar(&o.dir, "report", "runs/explore", "`DIR`: write failing scenarios there")
 	mutantVar(f, &o.mutant)
@@ -90,9 +90,9 @@ repeats it.`)
 			return err
 		}
 		x := &exploration{Console: c, options: o, scenario: *s, subject: subject, begin: time.Now(),
-			groups: map[string][]string{}, line: progress.New(c.Err)}
+			filesByCause: map[string][]string{}, line: progress.New(c.Err)}
 		if last > 0 {
-			x.cases = int(last - first + 1)
+			x.maxCases = int(last - first + 1)
 		}
 		if err := x.run(ctx, first, last); err != nil {
 			return err
@@ -132,14 +132,14 @@ type exploration struct {
 	mu      sync.Mutex // guards virtual, which concurrent runs update
 	virtual time.Duration
 
-	cases int // the maximum number to run; 0: no limit
+	maxCases int // 0: no limit
 	exploreStats
-	groups    map[string][]string // files of the failed cases, by cause; omits the divergent case
-	divergent *spec.Scenario      // the case that gave two different runs
-	line      *progress.Line
-	corpus    *corpus // nil without -corpus
-	stop      context.CancelFunc
-	err       error // from writing a file or from locateDivergence; it stops the exploration
+	filesByCause map[string][]string // files of the failed cases; omits the divergent case
+	divergent    *spec.Scenario      // the case that gave two different runs
+	line         *progress.Line
+	corpus       *corpus // nil without -corpus
+	stop         context.CancelFunc
+	err          error // from writing a file or from locateDivergence; it stops the exploration
 }
 
 // exploreStats holds the counters in the status line of an exploration.
@@ -193,8 +193,8 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	}
 	x.summary()
 	if x.runs == 0 && x.err == nil && errors.Is(runCtx.Err(), context.DeadlineExceeded) && ctx.Err() == nil {
-		return fmt.Errorf("%s: no run completed within %v, so nothing was explored: the machine is busy, or the runs "+
-			"are long; give -for more time", x.scenario.Name, o.limit)
+		return fmt.Errorf("%s: the first case did not finish within %v, so nothing was explored: the machine is busy, "+
+			"or the runs are long; give -for more time", x.scenario.Name, o.limit)
 	}
 	return x.err
 }
@@ -225,7 +225,7 @@ func (x *exploration) loadCorpus() error {
 	return nil
 }
 
-// record updates the statistics and the corpus, and reports a failure. It is called for every run, in case order.
+// record updates the statistics and the corpus, and reports a failure. It is called for completed cases, in order.
 func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.runs++
 	x.reached += len(r.New)
@@ -233,7 +233,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.newInterleavings = r.Novel
 	if r.Kept {
 		x.kept++
-		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip a seeded case that reached only new blocks
+		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip an initial case that reached only new blocks
 			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
 		}
 	}
@@ -244,7 +244,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 			fmt.Sprintf("prove -seeds %d..%d", r.Case.Seed, r.Case.Seed))
 	case r.Outcome.Failure != "":
 		file := x.fail(r, r.Outcome.Failure, "run")
-		x.groups[r.Outcome.Failure] = append(x.groups[r.Outcome.Failure], file)
+		x.filesByCause[r.Outcome.Failure] = append(x.filesByCause[r.Outcome.Failure], file)
 	}
 	x.line.Show(func() string { return "  " + x.status() + x.timeLeft() })
 	if x.err != nil {
@@ -324,8 +324,8 @@ func (x *exploration) timeLeft() string {
 	switch limit := x.options.limit; {
 	case limit > 0:
 		return "; at most " + progress.Left(took, int(took/time.Millisecond), int(limit/time.Millisecond))
-	case x.cases > 0:
-		return "; " + progress.Left(took, x.runs, x.cases)
+	case x.maxCases > 0:
+		return "; " + progress.Left(took, x.runs, x.maxCases)
 	}
 	return ""
 }
@@ -340,12 +340,12 @@ func (x *exploration) summary() {
 		}
 	}
 	var causes []string
-	for cause := range x.groups {
+	for cause := range x.filesByCause {
 		causes = append(causes, cause)
 	}
 	slices.Sort(causes)
 	for _, cause := range causes {
-		x.printf("  %s: %s\n", text.Count(len(x.groups[cause]), "time"), cause)
-		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[cause][0])
+		x.printf("  %s: %s\n", text.Count(len(x.filesByCause[cause]), "time"), cause)
+		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.filesByCause[cause][0])
 	}
 }

@@ -25,7 +25,7 @@ func newTestExploration(t *testing.T, text string) *exploration {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &exploration{Console: &Console{Out: &strings.Builder{}}, scenario: *s, groups: map[string][]string{},
+	x := &exploration{Console: &Console{Out: &strings.Builder{}}, scenario: *s, filesByCause: map[string][]string{},
 		begin: time.Now(), line: progress.New(io.Discard)}
 	x.options.dir = t.TempDir()
 	x.subject = search.Subject{From: *s}
@@ -70,7 +70,7 @@ func TestExplorationWithoutARunIsAnError(t *testing.T) {
 	x.options.parallel = 1
 	x.options.limit = 1 // nanosecond
 	err := x.run(t.Context(), 1, 0)
-	if want := "tiny: no run completed within 1ns, so nothing was explored: "; err == nil ||
+	if want := "tiny: the first case did not finish within 1ns, so nothing was explored: "; err == nil ||
 		!strings.HasPrefix(err.Error(), want) {
 		t.Errorf("run() = %v, want an error that begins with %q", err, want)
 	}

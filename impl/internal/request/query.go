@@ -9,7 +9,8 @@ func QueryApply() Method[api.QueryApplyRequest, api.QueryApplyResponse] {
 	}
 }
 
-// QueryRead lists prepared queries. An unknown ID is an error of kind fault.NotFound.
+// QueryRead lists prepared queries, or returns the one with the request's ID. An unknown ID is an error of kind
+// fault.NotFound.
 func QueryRead() Method[api.QueryRequest, api.List[api.PreparedQuery]] {
 	return Method[api.QueryRequest, api.List[api.PreparedQuery]]{
 		Name: api.MethodQueryRead, Kind: BlockingRead,

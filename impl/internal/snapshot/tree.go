@@ -5,7 +5,7 @@ import "reflect"
 // The functions in this file work on values that were decoded without a schema: trees of
 // map[string]any, []any and scalars.
 
-// isEmpty reports whether a tree holds nothing but zero scalars and empty lists.
+// isEmpty reports whether a tree is nil, a zero scalar, an empty list, or a map of only such trees.
 func isEmpty(tree any) bool {
 	switch tree := tree.(type) {
 	case nil:

@@ -1,6 +1,6 @@
 // Package tlsconfig loads an agent's certificates and decides whom it trusts.
 //
-// [Load] reads and validates all files, and returns an immutable [Bundle]. A [Store] holds the bundle in
+// [Load] reads and validates the files, and returns an immutable [Bundle]. A [Store] holds the bundle in
 // use, so a reload is atomic.
 package tlsconfig
 
@@ -59,7 +59,7 @@ type endpoint struct {
 	suites     []uint16
 }
 
-// Load reads the files that the settings name.
+// Load reads the files that the settings name. An endpoint's CAPath is ignored if its CAFile is set.
 func Load(s Settings) (*Bundle, error) {
 	s.Domain = strings.ToLower(strings.Trim(s.Domain, "."))
 	s.RPC.VerifyOutgoing = s.RPC.VerifyOutgoing || s.RPC.VerifyServerHostname || s.AutoEncrypt
