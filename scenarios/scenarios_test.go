@@ -105,7 +105,7 @@ func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
 			}
 		}
 		if r.Figures.Unreplayed != "" && draw.Plan(s, seed).Scenario.Agent.SnapshotThreshold == 0 {
-			t.Errorf("Unreplayed = %q, want empty in a run without compaction", r.Figures.Unreplayed)
+			t.Errorf("Unreplayed = %q, want empty with the default snapshot threshold", r.Figures.Unreplayed)
 		}
 		// Additional seeds are for variety, and need not fire each trigger.
 		if warnings := r.Exercised.Texts(exercise.Warning); len(warnings) > 0 && i == 0 && !s.Storm {

@@ -87,7 +87,7 @@ func randomOn(n *sim.Node) (value uint64) {
 	return value
 }
 
-// latencies samples the latency of a datagram between two nodes.
+// latencies is a probe of the latency of a datagram between two nodes.
 func latencies(s *fixture) func() any {
 	from, err := s.node("a").Stack().ListenPacket(context.Background(), "udp", ":1")
 	s.must(err)
@@ -103,7 +103,7 @@ func latencies(s *fixture) func() any {
 	}
 }
 
-// turnOrder samples the order in which a node's goroutines run after they all become runnable at once.
+// turnOrder is a probe of the order in which a node's goroutines run after they all become runnable at once.
 func turnOrder(s *fixture) func() any {
 	var order []int
 	var done sync.WaitGroup

@@ -71,12 +71,12 @@ func TestDetectionTime(t *testing.T) {
 // before it was seen alive. The second death must not count.
 func detectionStats(w *sim.World) verdict.Detection {
 	m := newMembers(idleCluster(w))
-	s1 := &member{dead: true, died: w.Now()}
+	s1 := &member{undetected: true, diedAt: w.Now()}
 	m.observe(s1, gossip.StatusAlive)
 	time.Sleep(4 * time.Second)
 	m.observe(s1, gossip.StatusFailed)
 	m.observe(s1, gossip.StatusFailed)
-	*s1 = member{dead: true, died: w.Now()}
+	*s1 = member{undetected: true, diedAt: w.Now()}
 	m.observe(s1, gossip.StatusFailed)
 	return m.result()
 }

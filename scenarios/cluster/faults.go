@@ -76,8 +76,8 @@ func (c *Cluster) Return(name string) { c.Up(name) }
 // DestroySession implements faults.Cluster.
 func (c *Cluster) DestroySession() { c.Lock.DestroySession() }
 
-// Repair implements nemesis.Cluster. If a server refuses to start on its corrupted disk, Repair empties the disk, as
-// an operator would, and the server rejoins under a new ID.
+// Repair implements nemesis.Cluster. If a server is not running after its restart on a corrupted disk, Repair deletes
+// its data directory, as an operator would, and the server rejoins under a new ID.
 func (c *Cluster) Repair(node *sim.Node) {
 	name := node.Name()
 	for c.down[name] > 0 { // a server detects corruption only when it starts

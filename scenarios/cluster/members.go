@@ -16,20 +16,20 @@ import (
 // members compares the running agents with those that gossip reports as alive, and measures the
 // time until a dead member is detected.
 type members struct {
-	cluster      *Cluster
-	all          []member
-	times        []time.Duration          // detection times; see observe for the deaths that count
-	missed       int                      // members that restarted before their death was detected
-	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead; see Monitor.Suspected
-	lastMismatch string                   // the last agent that did not see a member as alive; see agree
+	cluster        *Cluster
+	all            []member
+	detectionTimes []time.Duration          // see observe for the deaths that count
+	missed         int                      // number of deaths not detected before the restart
+	suspectedAt    map[string]time.Duration // when each member last seemed dead; see Monitor.Suspected
+	lastMismatch   string                   // the last agent that did not see a member as alive; see agree
 }
 
 // member is the true state of an agent.
 type member struct {
-	node    *sim.Node
-	running bool          // it was running at the last poll
-	dead    bool          // it has died, and no server has detected that yet
-	died    time.Duration // time of death, if dead is set
+	node       *sim.Node
+	running    bool          // it was running at the last poll
+	undetected bool          // it has died, and no server has detected that yet
+	diedAt     time.Duration // time of the poll that noticed the death, if undetected is set
 }
 
 func newMembers(c *Cluster) *members {
@@ -37,32 +37,32 @@ func newMembers(c *Cluster) *members {
 }
 
 func (m *members) result() verdict.Detection {
-	return verdict.Detection{Time: spread.Of(m.times), Missed: m.missed}
+	return verdict.Detection{Time: spread.Of(m.detectionTimes), Missed: m.missed}
 }
 
-// poll records deaths, detections and restarts.
+// poll records deaths, detections, restarts and suspicions.
 func (m *members) poll() {
 	c := m.cluster
 	for _, name := range c.Plan.MemberNames()[len(m.all):] { // the nodes are added after the monitor
 		m.all = append(m.all, member{node: c.World.Node(name)})
 	}
-	undetected := false
+	anyUndetected := false
 	for i := range m.all {
 		x := &m.all[i]
 		running := x.node.Running()
 		switch {
-		case running && x.dead:
+		case running && x.undetected:
 			m.missed++
-			x.dead = false
+			x.undetected = false
 		case !running && x.running:
-			x.dead = true
-			x.died = c.World.Now()
+			x.undetected = true
+			x.diedAt = c.World.Now()
 		}
 		x.running = running
-		undetected = undetected || x.dead
+		anyUndetected = anyUndetected || x.undetected
 	}
 	renamers := c.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 // they may take the names of dead members
-	if !undetected && !renamers {
+	if !anyUndetected && !renamers {
 		return
 	}
 	for _, server := range c.Plan.ServerNames() {
@@ -94,13 +94,13 @@ func (m *members) suspected(name string) bool {
 // detection. A member that is already marked as failed at the moment of its death is not measured, since that mark
 // has an earlier cause.
 func (m *members) observe(x *member, status int) {
-	if !x.dead || status == gossip.StatusAlive {
+	if !x.undetected || status == gossip.StatusAlive {
 		return
 	}
-	if took := m.cluster.World.Now() - x.died; status == gossip.StatusFailed && took > 0 {
-		m.times = append(m.times, took)
+	if took := m.cluster.World.Now() - x.diedAt; status == gossip.StatusFailed && took > 0 {
+		m.detectionTimes = append(m.detectionTimes, took)
 	}
-	x.dead = false
+	x.undetected = false
 }
 
 // statuses returns the gossip status of each member, as an agent sees it.

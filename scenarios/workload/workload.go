@@ -153,14 +153,14 @@ type Set struct {
 // New returns the workloads of a cluster, with clients that do not run yet.
 func New(c *cluster.Cluster, m *cluster.Monitor) *Set {
 	s := &Set{shared: newShared(c, m)}
-	s.countRequests(Groups())
+	s.initRequestCounters(Groups())
 	for _, entry := range table() {
 		s.workloads = append(s.workloads, entry.new(s.shared))
 	}
 	return s
 }
 
-// Start starts all clients.
+// Start starts the clients of all workloads.
 func (s *Set) Start() {
 	for _, w := range s.workloads {
 		s.writers = append(s.writers, w.Start()...)
@@ -170,7 +170,8 @@ func (s *Set) Start() {
 // Operations returns the numbers of operations on keys so far, and of the failed ones.
 func (s *Set) Operations() (all, failed int) { return len(s.history), s.failed }
 
-// Calm marks the end of the fault phase: the simulated services stop going down and up.
+// Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
+// checks, it also brings up the service that they depend on.
 func (s *Set) Calm() {
 	s.machines.Calm = true
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {
@@ -178,14 +179,14 @@ func (s *Set) Calm() {
 	}
 }
 
-// StopWriters waits for the workloads that need running writers, and then stops the writers that
+// StopWriters calls Workload.Settle for the workloads that need running writers, and then stops the writers that
 // Workload.Start returned.
 func (s *Set) StopWriters(r *verdict.Recovered) {
 	s.settle(r, true)
 	s.StopClients(s.writers)
 }
 
-// Settle waits for the other workloads.
+// Settle calls Workload.Settle for the workloads that do not need running writers.
 func (s *Set) Settle(r *verdict.Recovered) { s.settle(r, false) }
 
 func (s *Set) settle(r *verdict.Recovered, needsWriters bool) {
@@ -196,7 +197,7 @@ func (s *Set) settle(r *verdict.Recovered, needsWriters bool) {
 	}
 }
 
-// Report adds the recorded operations to the result.
+// Report makes the workloads' final checks, and adds the recorded operations and the request counts to the result.
 func (s *Set) Report(r *verdict.Result) {
 	for _, w := range s.workloads {
 		w.Report(r)

@@ -38,7 +38,7 @@ func Validate(source string) error {
 	// HCL's JSON parser silently drops everything after a missing comma, which may be a deny rule.
 	if plain, err := text.Decode([]byte(source)); err == nil && bytes.HasPrefix(bytes.TrimSpace(plain), []byte("{")) {
 		if err := json.Unmarshal(plain, new(json.RawMessage)); err != nil {
-			return fmt.Errorf("%s: %w", syntaxHeading, err)
+			return fmt.Errorf("%s: %w", syntaxErrPrefix, err)
 		}
 	}
 	p := parser{rules: &Rules{}, strict: true}
@@ -57,14 +57,14 @@ type field struct {
 	value ast.Node
 }
 
-// syntaxHeading is the prefix of parse errors, as in Consul. For a missing or unknown level see levelHeading.
-const syntaxHeading = "Failed to parse ACL rules"
+// syntaxErrPrefix is the prefix of syntax errors, as in Consul. See also levelErrPrefix.
+const syntaxErrPrefix = "Failed to parse ACL rules"
 
-func (f field) errorf(heading, format string, args ...any) error {
+func (f field) errorf(errPrefix, format string, args ...any) error {
 	if f.line > 0 {
-		heading += fmt.Sprintf(": line %d", f.line)
+		errPrefix += fmt.Sprintf(": line %d", f.line)
 	}
-	return fmt.Errorf("%s: %s", heading, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%s: %s", errPrefix, fmt.Sprintf(format, args...))
 }
 
 // blocks returns the fields of each block in f's value. HCL has several spellings for the same
@@ -81,12 +81,12 @@ func (f field) blocks() ([][]field, error) {
 		}
 		list, ok := v.(*ast.ObjectList)
 		if !ok {
-			return nil, f.errorf(syntaxHeading, `%.64q needs a block, as in key "name" { policy = "read" }`, f.key)
+			return nil, f.errorf(syntaxErrPrefix, `%.64q needs a block, as in key "name" { policy = "read" }`, f.key)
 		}
 		var fields []field
 		for _, item := range list.Items {
 			if len(item.Keys) == 0 {
-				return nil, f.errorf(syntaxHeading, "a value has no key")
+				return nil, f.errorf(syntaxErrPrefix, "a value has no key")
 			}
 			key := item.Keys[0].Token
 			inner := field{key: fmt.Sprint(key.Value()), line: key.Pos.Line, value: item.Val}
@@ -122,7 +122,7 @@ func (p parser) parse(source string) error {
 	}
 	file, err := hclfile.Parse([]byte(source))
 	if err != nil {
-		return fmt.Errorf("%s: %w", syntaxHeading, err)
+		return fmt.Errorf("%s: %w", syntaxErrPrefix, err)
 	}
 	return field{value: file.Node}.each(p.statement)
 }
@@ -145,10 +145,10 @@ func (p parser) statement(f field) error {
 	case word == "identity": // a resource that Consul has withdrawn but still accepts
 		return nil
 	}
-	return p.unknown(f, statementWords())
+	return p.unknown(f, statementKeywords())
 }
 
-func statementWords() []string {
+func statementKeywords() []string {
 	var words []string
 	for r := range numResources {
 		words = append(words, r.String())
@@ -182,28 +182,30 @@ func (p parser) namedRule(r Resource, s scope, f field) error {
 			}
 		}
 		if parsed.level == unset {
-			return f.errorf(levelHeading(r), `the rule for %.64q has no level: add policy = "read", for example`, f.key)
+			return f.errorf(levelErrPrefix(r), `the rule for %.64q has no level: add policy = "read", for example`,
+				f.key)
 		}
 		p.rules.add(r, s, f.key, parsed)
 	}
 	return nil
 }
 
-func levelHeading(r Resource) string { return "Invalid " + r.String() + " policy" }
+// levelErrPrefix returns the prefix of errors about a missing or unknown level.
+func levelErrPrefix(r Resource) string { return "Invalid " + r.String() + " policy" }
 
 // level parses the value of f. If f repeats an argument, previous is the level that was already set.
 func (p parser) level(r Resource, f field, previous Level) (Level, error) {
 	literal, ok := f.value.(*ast.LiteralType)
 	if !ok || literal.Token.Type != token.STRING {
-		return unset, f.errorf(syntaxHeading, `%s needs a level, as in %[1]s = "read"`, f.key)
+		return unset, f.errorf(syntaxErrPrefix, `%s needs a level, as in %[1]s = "read"`, f.key)
 	}
 	word := fmt.Sprint(literal.Token.Value())
 	level := parseLevel(r, word)
 	switch {
 	case level == unset && word != "":
-		return unset, f.errorf(levelHeading(r), "%.64q is not read, write, deny or, for keys, list", word)
+		return unset, f.errorf(levelErrPrefix(r), "%.64q is not read, write, deny or, for keys, list", word)
 	case previous != unset && p.strict:
-		return unset, f.errorf(syntaxHeading, "the argument %q was already set", f.key)
+		return unset, f.errorf(syntaxErrPrefix, "the argument %q was already set", f.key)
 	}
 	return max(level, previous), nil
 }
@@ -213,5 +215,5 @@ func (p parser) unknown(f field, known []string) error {
 		return nil
 	}
 	word := fmt.Sprintf("%.64s", f.key)
-	return f.errorf(syntaxHeading, "unknown keyword %q%s", word, text.DidYouMean(word, known))
+	return f.errorf(syntaxErrPrefix, "unknown keyword %q%s", word, text.DidYouMean(word, known))
 }

@@ -71,7 +71,7 @@ type Config struct {
 type Result struct {
 	Rights   *acl.Authorizer
 	Identity *api.ACLIdentity // nil if the rights come from DownPolicy.Fallback
-	Expires  time.Time        // time at which the TTL ends
+	Expires  time.Time        // time at which the TTL ends; zero if Identity is nil
 }
 
 type entry struct {
@@ -201,7 +201,7 @@ func (c *Cache) fetch(secret string, f *flight) {
 	f.err = err
 	switch old, cached := c.entries.Peek(secret); {
 	case err == nil:
-		// The TTL runs from the request: the token may have been revoked while the response traveled.
+		// The TTL starts with the fetch: the token may have been revoked while the response traveled.
 		f.result = Result{Rights: rights, Identity: &id, Expires: f.started.Add(c.config.TTL)}
 		c.entries.Add(secret, &entry{Result: f.result})
 	case acl.IsNotFound(err):

@@ -31,7 +31,8 @@ func (s *fakeServers) fetch(_ context.Context, secret string) (api.ACLIdentity, 
 	}, s.err
 }
 
-// withCache runs f in virtual time. The function check resolves a secret and compares its access with want.
+// withCache runs f in virtual time. The function check resolves a secret; want is whether that must
+// yield operator:read.
 func withCache(t *testing.T, p DownPolicy, f func(s *fakeServers, check func(secret string, want bool))) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fakeServers{}
