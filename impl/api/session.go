@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// The behaviours of a session: whether its locked keys are released or deleted when it ends.
+// The behaviors of a session: whether its locked keys are released or deleted when it ends.
 const (
 	SessionRelease = "release"
 	SessionDelete  = "delete"

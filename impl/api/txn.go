@@ -72,7 +72,7 @@ func (o TxnKVOp) Known() bool {
 	return false
 }
 
-// Reads reports whether the operation changes nothing. If several fields are set, it picks the same
+// Reads reports whether the operation is read-only. If several fields are set, it picks the same
 // field as the state machine.
 func (o TxnOp) Reads() bool {
 	verb := ""
@@ -95,7 +95,7 @@ func (o TxnOp) Reads() bool {
 	return false
 }
 
-// TxnRequest is a transaction with at least one change.
+// TxnRequest is a transaction that is not read-only.
 type TxnRequest struct {
 	Ops  []TxnOp
 	AsOf uint64 // as in KVApplyRequest

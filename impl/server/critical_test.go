@@ -10,12 +10,12 @@ import (
 	"tribune/impl/server"
 )
 
-// registerCritical registers the service web on an external node. Its check has the given status, and a
-// DeregisterCriticalServiceAfter of four minutes.
-func (w *world) registerCritical(i int, node, status string) {
+// registerExternal registers the service web on an external node. Its check has the given status, and a
+// DeregisterExternalServiceAfter of four minutes.
+func (w *world) registerExternal(i int, node, status string) {
 	w.Helper()
 	c := api.HealthCheck{CheckID: "up", ServiceID: "web", Status: status}
-	c.Definition.DeregisterCriticalServiceAfter = api.Duration(4 * time.Minute)
+	c.Definition.DeregisterExternalServiceAfter = api.Duration(4 * time.Minute)
 	r := api.RegisterRequest{Node: node, Address: "192.0.2.1", Service: &api.NodeService{Service: "web"}, Check: &c}
 	if _, err := w.server(i).Register(w.Context(), r); err != nil {
 		w.Fatal(err)
@@ -47,13 +47,13 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 		w.join(2, 1)
 		w.join(3, 1)
 		leader := w.leader()
-		w.registerCritical(leader, "dead", api.HealthCritical)
-		w.registerCritical(leader, "healthy", api.HealthPassing)
-		w.registerCritical(leader, "flapping", api.HealthCritical)
+		w.registerExternal(leader, "dead", api.HealthCritical)
+		w.registerExternal(leader, "healthy", api.HealthPassing)
+		w.registerExternal(leader, "flapping", api.HealthCritical)
 		start := time.Now()
 		time.Sleep(2 * time.Minute)
-		w.registerCritical(leader, "flapping", api.HealthPassing)
-		w.registerCritical(leader, "flapping", api.HealthCritical)
+		w.registerExternal(leader, "flapping", api.HealthPassing)
+		w.registerExternal(leader, "flapping", api.HealthCritical)
 		w.close(leader)
 		leader = w.leader()
 		for time.Since(start) < 4*time.Minute-time.Second {
@@ -86,7 +86,7 @@ func TestExternalServicesStayByDefault(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
-		w.registerCritical(1, "dead", api.HealthCritical)
+		w.registerExternal(1, "dead", api.HealthCritical)
 		time.Sleep(time.Hour)
 		if got := w.webNodes(1); got != "dead" {
 			w.Errorf("nodes with the service = %q, want \"dead\"", got)

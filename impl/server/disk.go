@@ -99,7 +99,7 @@ func (s *Server) awaitDiskSpace() error {
 	}
 }
 
-// errDiskFull refuses requests that need a leader while the disk is full.
+// errDiskFull returns the error for requests that need a leader while the disk is full.
 func errDiskFull() error {
 	return fault.New(fault.Unavailable,
 		"the disk of this server is full: it serves only stale reads until there is free space")

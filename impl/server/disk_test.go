@@ -81,7 +81,7 @@ func TestDiskStallsDuringElection(t *testing.T) {
 			}
 		}
 		w.start(old)
-		w.join(old, 6-old-leader)
+		w.join(old, 6-old-leader) // the third server
 		w.mustPut(w.leader(leader), "key", "after")
 		resume[leader]()
 		time.Sleep(10 * time.Second)

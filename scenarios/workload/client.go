@@ -101,7 +101,7 @@ func (s *shared) newAPIClient(node, agent string, n host.Network, timeout, wait 
 	config.Transport = transport
 	config.WaitTime = wait
 	config.HttpClient = &http.Client{
-		Transport: s.counted(node, maxStaleTransport{transport, s.Plan.Scenario.Workload.MaxStale.Duration}),
+		Transport: s.withRequestCounter(node, maxStaleTransport{transport, s.Plan.Scenario.Workload.MaxStale.Duration}),
 		Timeout:   timeout,
 	}
 	return api.NewClient(config)

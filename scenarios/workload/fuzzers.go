@@ -76,7 +76,7 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 			sleep(ctx, retryEvery) // until the ACL workload (tenants.go) has bootstrapped the management token
 		}
 		c := &client{shared: w.shared, name: n.Name(), agents: w.Plan.Endpoints(), rng: w.World.Stream("client " + n.Name())}
-		run(ctx, &fuzzer{client: c, group: w, transport: w.counted(n.Name(), transport)})
+		run(ctx, &fuzzer{client: c, group: w, transport: w.withRequestCounter(n.Name(), transport)})
 		return nil
 	})
 }

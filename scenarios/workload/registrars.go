@@ -35,7 +35,7 @@ func (s *shared) registrar(name string) sim.Program {
 			c := api.DefaultNonPooledConfig()
 			c.Address = net.JoinHostPort(a, fmt.Sprint(httpPort))
 			c.Transport = transport
-			c.HttpClient = &http.Client{Transport: s.counted(name, transport), Timeout: s.Timeout()}
+			c.HttpClient = &http.Client{Transport: s.withRequestCounter(name, transport), Timeout: s.Timeout()}
 			client, err := api.NewClient(c)
 			if err != nil {
 				return err

@@ -9,9 +9,9 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// counted returns a transport that adds a node's requests to the counters of its client group, if any. Most groups
-// record no history, so nothing else would show that their requests never succeed.
-func (s *shared) counted(node string, transport http.RoundTripper) http.RoundTripper {
+// withRequestCounter returns a transport that adds a node's requests to the counters of its client group, if any.
+// Most groups record no history, so nothing else would show that their requests never succeed.
+func (s *shared) withRequestCounter(node string, transport http.RoundTripper) http.RoundTripper {
 	i := slices.IndexFunc(s.groups, func(g Group) bool { return g.Nodes == strings.TrimRight(node, "0123456789") })
 	if i < 0 {
 		return transport
@@ -19,8 +19,8 @@ func (s *shared) counted(node string, transport http.RoundTripper) http.RoundTri
 	return countingTransport{transport, &s.requests[i]}
 }
 
-// countRequests prepares a counter for each group.
-func (s *shared) countRequests(groups []Group) {
+// initRequestCounters prepares a counter for each group.
+func (s *shared) initRequestCounters(groups []Group) {
 	s.groups = groups
 	for _, g := range groups {
 		s.requests = append(s.requests, verdict.Requests{Group: spec.FileKey(g.Key)})
@@ -33,7 +33,7 @@ type countingTransport struct {
 	count *verdict.Requests
 }
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip implements http.RoundTripper. Status 404 counts as a success.
 func (c countingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	c.count.Tried++
 	response, err := c.RoundTripper.RoundTrip(request)

@@ -17,12 +17,12 @@ func (s statusTransport) RoundTrip(*http.Request) (*http.Response, error) {
 
 func TestRequestsAreCountedByGroup(t *testing.T) {
 	var s shared
-	s.countRequests([]Group{listersGroup})
+	s.initRequestCounters([]Group{listersGroup})
 	for _, c := range []struct {
 		node   string
 		status statusTransport
 	}{{"l1", 200}, {"l12", 404}, {"l2", 403}, {"listener", 200}, {"c1", 500}} {
-		response, err := s.counted(c.node, c.status).RoundTrip(httptest.NewRequest("GET", "/", nil))
+		response, err := s.withRequestCounter(c.node, c.status).RoundTrip(httptest.NewRequest("GET", "/", nil))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -53,10 +53,10 @@ const (
 	importedPrefix      = "imported/"
 	importedKeys        = 3
 
-	restoreEvery     = 2 * time.Second
+	restoreInterval  = 2 * time.Second
 	restoreLockDelay = 3 * time.Second
 	restoreGrace     = "1000h"   // longer than any run
-	ballastSize      = 140 << 10 // size of a padding value that makes a restore span several log entries
+	paddingSize      = 140 << 10 // size of a padding value that makes a restore span several log entries
 
 	// restoreDrain is the time in which a healed cluster finishes or drops the restores that clients have abandoned.
 	// It is also long enough for a leader to declare an absent node dead.
@@ -82,7 +82,7 @@ func (w *restorers) Start() []*sim.Node {
 		for _, server := range c.apis {
 			server.AddHeader(httpapi.RestoreGraceHeader, restoreGrace)
 		}
-		c.repeatOnAnyAgent(ctx, restoreEvery, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
+		c.repeatOnAnyAgent(ctx, restoreInterval, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
 	})
 	return nil
 }
@@ -150,12 +150,12 @@ func (r *restorer) put(ctx context.Context, key string, value []byte) error {
 }
 
 func (r *restorer) save(ctx context.Context) error {
-	var ballast []byte
+	var padding []byte
 	if r.rng.IntN(4) == 0 {
-		ballast = make([]byte, ballastSize)
-		_, _ = rand.Read(ballast) // never fails
+		padding = make([]byte, paddingSize)
+		_, _ = rand.Read(padding) // never fails
 	}
-	if err := r.put(ctx, "ballast", ballast); err != nil {
+	if err := r.put(ctx, "ballast", padding); err != nil {
 		return err
 	}
 	content, index, err := r.saveSnapshot(ctx)
@@ -185,14 +185,14 @@ func (r *restorer) acquire(ctx context.Context, key string) (bool, error) {
 	return held, err
 }
 
-func (r *restorer) checkLockDelay(key string, sinceFirstHolder time.Duration) {
-	if sinceFirstHolder < r.Plan.Scenario.Earliest(restoreLockDelay) {
-		r.World.Violate("locks after a restore", "%s got a second holder %v after the first, whose lock-delay is %v",
-			key, sinceFirstHolder, restoreLockDelay)
+func (r *restorer) checkLockDelay(key string, sinceFirstRequest time.Duration) {
+	if sinceFirstRequest < r.Plan.Scenario.Earliest(restoreLockDelay) {
+		r.World.Violate("locks after a restore", "%s got a second holder within %v of the first, whose lock-delay is %v",
+			key, sinceFirstRequest, restoreLockDelay)
 	}
 }
 
-// watch continues a blocking query on the client's key.
+// watch sends the next blocking query on the client's key.
 func (r *restorer) watch(ctx context.Context) error {
 	q := api.QueryOptions{RequireConsistent: true, WaitIndex: r.watchedIndex, WaitTime: time.Second}
 	pair, meta, err := r.apis[r.current].KV().Get(r.name, q.WithContext(ctx))

@@ -55,7 +55,7 @@ func (w *restorers) Report(r *verdict.Result) {
 	log.checkAcknowledged(w.acknowledged)
 }
 
-// restoreLog checks a sequence of states.
+// restoreLog checks the sequence of states that the committed log produces.
 type restoreLog struct {
 	world       *sim.World
 	versions    []stateVersion    // sorted by index
@@ -74,12 +74,13 @@ func newRestoreLog(w *sim.World) *restoreLog {
 
 // checkWrite checks the state after a command that does not complete a restore.
 func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
-	for _, e := range unmodeled(state.KV.Entries, func(e *api.DirEntry) string { return e.Key }) {
+	for _, e := range withoutFuzzerRows(state.KV.Entries, func(e *api.DirEntry) string { return e.Key }) {
 		if e.ModifyIndex != index || e.Session == "" { // restorers write a lock only to acquire it
 			continue
 		}
 		if e.LockIndex <= l.lockIndexes[e.Key] {
-			l.world.Violate("locks after a restore", "%s got the LockIndex %d again at index %d", e.Key, e.LockIndex, index)
+			l.world.Violate("locks after a restore", "%s got LockIndex %d at index %d, but had already reached %d",
+				e.Key, e.LockIndex, index, l.lockIndexes[e.Key])
 		}
 		l.lockIndexes[e.Key] = e.LockIndex
 	}
@@ -89,29 +90,30 @@ func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
 	l.versions = append(l.versions, stateVersion{index, state})
 }
 
-// checkRestore checks the state after a restore. saved is the index at which the snapshot was taken.
-func (l *restoreLog) checkRestore(index uint64, state *fsm.State, saved uint64) {
-	if highest := max(saved, l.versions[len(l.versions)-1].index); index <= highest {
+// checkRestore checks the state after a restore.
+func (l *restoreLog) checkRestore(index uint64, state *fsm.State, snapshotIndex uint64) {
+	if highest := max(snapshotIndex, l.versions[len(l.versions)-1].index); index <= highest {
 		l.world.Violate("indexes after a restore",
 			"the indexes continue at %d, but %d was already assigned", index, highest)
 	}
 	same := countImported(state) == importedKeys
-	if saved != consulSnapshotIndex {
-		after := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > saved })
+	if snapshotIndex != consulSnapshotIndex {
+		after := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > snapshotIndex })
 		same = reflect.DeepEqual(userData(state), userData(l.versions[after-1].state))
 	}
 	if !same {
-		l.world.Violate("restored state", "the state after the restore at index %d is not that of index %d", index, saved)
+		l.world.Violate("restored state", "the state after the restore at index %d is not that of index %d",
+			index, snapshotIndex)
 	}
-	l.restores[saved]++
+	l.restores[snapshotIndex]++
 	l.versions = append(l.versions, stateVersion{index, state})
 }
 
 func (l *restoreLog) checkAcknowledged(acknowledged map[uint64]int) {
-	for _, saved := range slices.Sorted(maps.Keys(acknowledged)) {
-		if l.restores[saved] < acknowledged[saved] {
+	for _, snapshotIndex := range slices.Sorted(maps.Keys(acknowledged)) {
+		if l.restores[snapshotIndex] < acknowledged[snapshotIndex] {
 			l.world.Violate("restored state", "restores of index %d: %d acknowledged, but %d applied",
-				saved, acknowledged[saved], l.restores[saved])
+				snapshotIndex, acknowledged[snapshotIndex], l.restores[snapshotIndex])
 		}
 	}
 }
@@ -119,17 +121,17 @@ func (l *restoreLog) checkAcknowledged(acknowledged map[uint64]int) {
 // userData returns the rows that a restore must bring back exactly.
 func userData(s *fsm.State) []any {
 	return []any{
-		unmodeled(s.KV.Entries, func(e *api.DirEntry) string { return e.Key }),
-		unmodeled(s.Sessions.Sessions, func(n api.Session) string { return n.Node }),
-		unmodeled(s.Catalog.Nodes, func(n api.Node) string { return n.Node }),
-		unmodeled(s.Catalog.Services, func(v catalog.ServiceOf) string { return v.Node }),
-		unmodeled(s.Catalog.Checks, func(c api.HealthCheck) string { return c.Node }),
+		withoutFuzzerRows(s.KV.Entries, func(e *api.DirEntry) string { return e.Key }),
+		withoutFuzzerRows(s.Sessions.Sessions, func(n api.Session) string { return n.Node }),
+		withoutFuzzerRows(s.Catalog.Nodes, func(n api.Node) string { return n.Node }),
+		withoutFuzzerRows(s.Catalog.Services, func(v catalog.ServiceOf) string { return v.Node }),
+		withoutFuzzerRows(s.Catalog.Checks, func(c api.HealthCheck) string { return c.Node }),
 	}
 }
 
-// unmodeled drops the rows of fuzzers. The reference model checks those as clients see them, and a restore may change
-// what clients cannot see, such as the letter case of a service's reference to its node.
-func unmodeled[Row any](rows []Row, name func(Row) string) (kept []Row) {
+// withoutFuzzerRows drops the rows of fuzzers. The reference model checks those as clients see them, and a
+// restore may change what clients cannot see, such as the letter case of a service's reference to its node.
+func withoutFuzzerRows[Row any](rows []Row, name func(Row) string) (kept []Row) {
 	for _, r := range rows {
 		if !strings.Contains(name(r), apimodel.Marker) {
 			kept = append(kept, r)

@@ -27,7 +27,7 @@ result is a scenario file that describes the failure.`)
 	parallelVar(f, &parallel)
 	var mutant string
 	mutantVar(f, &mutant)
-	out := f.String("o", "", "`FILE` to write (default: NAME-small.yaml for NAME.yaml; it must not exist)")
+	out := f.String("o", "", "`FILE` to write (default: NAME-small.yaml for NAME.yaml; the default must not exist)")
 	files, err := parse(f, args)
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ result is a scenario file that describes the failure.`)
 	c.printf("%s, seed %d: shrinking for up to %v\n", s.Name, s.Seed, limit)
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	tracker := attemptTracker{Console: c, limit: limit, started: time.Now(), line: progress.New(c.Err)}
+	tracker := candidateTracker{Console: c, limit: limit, started: time.Now(), line: progress.New(c.Err)}
 	o := search.Shrinking{Binary: binary, Parallel: parallel, Tried: tracker.add}
 	smallest, r, err := o.Shrink(limited, s)
 	tracker.line.Clear()
@@ -86,8 +86,8 @@ result is a scenario file that describes the failure.`)
 	return ctx.Err()
 }
 
-// attemptTracker counts the candidates reported to search.Shrinking.Tried, and shows the progress.
-type attemptTracker struct {
+// candidateTracker counts the candidates reported to search.Shrinking.Tried, and shows the progress.
+type candidateTracker struct {
 	*Console
 	limit   time.Duration
 	started time.Time
@@ -96,7 +96,7 @@ type attemptTracker struct {
 }
 
 // add counts a candidate, and prints its description if it still fails.
-func (a *attemptTracker) add(description string, fails bool) {
+func (a *candidateTracker) add(description string, fails bool) {
 	a.done++
 	took := time.Since(a.started)
 	if fails {
