@@ -41,11 +41,11 @@ const (
 	savePerMember     = 50 * coalescePerMember
 )
 
-// maintain updates the peers file, tries to reach the members of the last run (lost), and repeats the agent's
-// announcement.
-func (p *Pool) maintain(ctx context.Context, lost []string) {
+// maintain updates the peers file, tries to reach the missing members, and repeats the agent's announcement.
+// Initially, missing holds the addresses that were saved before the agent's start.
+func (p *Pool) maintain(ctx context.Context, missing []string) {
 	start := time.Now()
-	wasMember := len(lost) > 0 // if so, an operator may have force-removed this agent while it was down
+	wasMember := len(missing) > 0 // if so, an operator may have force-removed this agent while it was down
 	backoff := minRejoinBackoff
 	retry := time.NewTimer(0)
 	defer retry.Stop()
@@ -68,7 +68,7 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 		case <-save:
 			save = nil
 		case <-retry.C:
-			p.joinLost(ctx, lost)
+			p.joinMissing(ctx, missing)
 			retry.Reset(backoff + rand.N(backoff/4))
 			backoff = min(2*backoff, maxRejoinBackoff)
 		case <-reannounce.C:
@@ -82,25 +82,24 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 			}
 		}
 		if time.Since(start) > p.reconnect {
-			lost = nil
+			missing = nil
 		}
 		members := p.members()
-		if len(lost) > 0 {
-			lost = without(lost, append(addresses(members), p.self))
+		if len(missing) > 0 {
+			missing = without(missing, append(addresses(members), p.self))
 		}
-		if len(lost) == 0 {
+		if len(missing) == 0 {
 			retry.Stop()
 		}
-		if err := p.peers.save(append(p.peerAddresses(members), lost...)); err != nil {
+		if err := p.peers.save(append(p.peerAddresses(members), missing...)); err != nil {
 			p.log.Warn("could not save the addresses of the members", "error", err)
 		}
 	}
 }
 
-// joinLost tries to join each of the members of the last run (lost). It skips those that an earlier
-// join has already brought into the pool.
-func (p *Pool) joinLost(ctx context.Context, lost []string) {
-	for _, a := range lost {
+// joinMissing tries to join each of the missing members. It skips those that are in the member list by then.
+func (p *Pool) joinMissing(ctx context.Context, missing []string) {
+	for _, a := range missing {
 		if ctx.Err() != nil {
 			return
 		}

@@ -18,9 +18,9 @@ import (
 	"tribune/impl/gossip"
 )
 
-// distance returns the round-trip time between two members. Members are random points in a square with sides of
+// roundTripTime models the network between two members. Members are random points in a square with sides of
 // 100 ms, each with its own access delay. One pair in five has an indirect route, which takes up to twice as long.
-func distance(a, b int) time.Duration {
+func roundTripTime(a, b int) time.Duration {
 	point := func(i int) (x, y, access float64) {
 		r := rand.New(rand.NewPCG(1, uint64(i)))
 		return r.Float64() * 100, r.Float64() * 100, r.ExpFloat64() * 5
@@ -35,7 +35,7 @@ func distance(a, b int) time.Duration {
 	return time.Duration(ms * float64(time.Millisecond))
 }
 
-// delayedConn is a socket that delays its datagrams by half of the distance. The last byte of an address is
+// delayedConn is a socket that delays its datagrams by half of the round-trip time. The last byte of an address is
 // the member's number.
 type delayedConn struct {
 	net.PacketConn
@@ -43,7 +43,7 @@ type delayedConn struct {
 	wg   *sync.WaitGroup // counts the datagrams that have not been sent yet
 }
 
-// listenDelayed opens the port of a member, and delays its datagrams by half of the distance.
+// listenDelayed opens the port of a member, and delays its datagrams by half of the round-trip time.
 func listenDelayed(t *testing.T, from int, addrPort netip.AddrPort, wg *sync.WaitGroup) memberlist.NodeAwareTransport {
 	t.Helper()
 	streams, err := net.Listen("tcp", addrPort.String())
@@ -61,7 +61,7 @@ func (c delayedConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	ip := to.(*net.UDPAddr).IP
 	b = slices.Clone(b)
 	c.wg.Add(1)
-	time.AfterFunc(distance(c.from, int(ip[len(ip)-1]))/2, func() {
+	time.AfterFunc(roundTripTime(c.from, int(ip[len(ip)-1]))/2, func() {
 		defer c.wg.Done()
 		_, _ = c.PacketConn.WriteTo(b, to) // the socket may have been closed
 	})
@@ -138,24 +138,24 @@ func TestCoordinatesOverSockets(t *testing.T) {
 			all := coordinates()
 			for i := range all {
 				for j := range i {
-					kind := 0
+					n := 0
 					for _, m := range []int{i + 1, j + 1} {
 						if isTribune(m) {
-							kind++
+							n++
 						}
 					}
-					actual := distance(i+1, j+1).Seconds()
-					errs[k][kind] = append(errs[k][kind], math.Abs(all[i].DistanceTo(all[j]).Seconds()-actual)/actual)
+					actual := roundTripTime(i+1, j+1).Seconds()
+					errs[k][n] = append(errs[k][n], math.Abs(all[i].DistanceTo(all[j]).Seconds()-actual)/actual)
 				}
 			}
 		}
 		time.Sleep(interval)
 	}
-	for kind, pairs := range []string{"serf and serf", "serf and Tribune", "Tribune and Tribune"} {
+	for n, pairs := range []string{"serf and serf", "serf and Tribune", "Tribune and Tribune"} {
 		var median [3]float64
 		for k := range median {
-			slices.Sort(errs[k][kind])
-			median[k] = errs[k][kind][len(errs[k][kind])/2]
+			slices.Sort(errs[k][n])
+			median[k] = errs[k][n][len(errs[k][n])/2]
 		}
 		t.Logf("median error, %s: %.4f; the same pairs in clusters of serf alone: %.4f and %.4f",
 			pairs, median[2], median[0], median[1])

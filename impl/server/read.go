@@ -13,12 +13,12 @@ import (
 	"tribune/impl/store"
 )
 
-// lookup reads from a consistent view and adds the channels to watch to ws. It returns the index of the
+// lookup reads from tx and adds the channels to watch to ws. It returns the index of the
 // result and reports whether anything was found.
 type lookup func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error)
 
-// readStale handles a stale read from this server's state, or forwards it to the leader if that
-// state is too old or lacks the request's token.
+// readStale handles a stale read from this server's state, or forwards it to the leader if this
+// server is catching up, or its state is too old or lacks the request's token.
 func (s *Server) readStale(ctx context.Context, c *call) error {
 	if s.catchingUp() {
 		err := s.forwardToLeader(ctx, c)
@@ -43,9 +43,9 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 	return err
 }
 
-// catchingUp reports whether this server has just started and may lack acknowledged writes. Healthy
-// services would seem to be missing, so the leader also serves stale reads meanwhile. If there is
-// no leader, this server responds from the state on its disk, if any.
+// catchingUp reports whether stale reads go to the leader because this server may lack writes that were
+// acknowledged before its start: healthy services would seem to be missing. It is false while no leader is
+// known, if the server started with state on its disk at least holdTimeout ago.
 func (s *Server) catchingUp() bool {
 	if s.Raft().CaughtUp() {
 		return false
@@ -95,12 +95,12 @@ func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 // errTooStale means that this server's state is older than a stale read allows.
 var errTooStale = errors.New("the state of this server is too stale")
 
-// unknownAge is the assumed age of a state that is no newer than at the server's start, or older than
+// unknownAge is the assumed age of a state whose freshness is unknown, or that may be older than
 // the read recorded in lastLeaderRead. It exceeds any useful limit.
 const unknownAge = 365 * 24 * time.Hour
 
 // age returns an upper bound on the staleness of this server's state: every write that was acknowledged longer
-// ago has been applied. It is 0 for a leader that has had contact with a majority within its lease.
+// ago has been applied. On a leader, a bound within the lease is reported as 0.
 func (s *Server) age() time.Duration {
 	leads := s.Raft().IsLeader()
 	fresh := s.Raft().Fresh()
@@ -115,8 +115,8 @@ func (s *Server) age() time.Duration {
 }
 
 // run executes q in the consistency mode of c, and fills in meta. For a blocking query it repeats q
-// until the index passes MinQueryIndex or the wait expires. Each time it resolves the token in the
-// transaction of q, so data and rights come from the same state, and a revocation ends the wait.
+// until the index passes MinQueryIndex or the wait expires. A restore also ends the wait, as does
+// a change of the token's rights, since c is authorized again before each execution.
 func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
 	opts, ended := *c.Query, c.ended
 	waitCtx := ctx
@@ -171,7 +171,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		if !found && absent {
 			minIndex = max(minIndex, meta.Index) // still missing: an unrelated change moved the index
 		}
-		absent = !found && meta.Index >= opts.MinQueryIndex // at a lower index, the client may have seen the entry
+		absent = !found && meta.Index >= opts.MinQueryIndex // a client with a higher index may have seen the entry
 		if !blocks || meta.Index > minIndex {
 			return nil
 		}

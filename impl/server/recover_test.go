@@ -59,8 +59,8 @@ func TestPeersFileRecoversALostMajority(t *testing.T) {
 	})
 }
 
-// TestServerWithoutItsNodeIDKeepsItsVote restarts a server with a new node ID, as after the loss of the file node-id.
-func TestServerWithoutItsNodeIDKeepsItsVote(t *testing.T) {
+// TestServerWithoutItsNodeIDRemainsVoter restarts a server with a new node ID, as after the loss of the file node-id.
+func TestServerWithoutItsNodeIDRemainsVoter(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
 		leader := w.leader()
@@ -72,7 +72,7 @@ func TestServerWithoutItsNodeIDKeepsItsVote(t *testing.T) {
 		})
 		w.join(lost, leader)
 		time.Sleep(time.Minute)
-		w.close(6 - leader - lost)
+		w.close(6 - leader - lost) // the third server
 		w.mustPut(w.leader(), "a", "b")
 	})
 }
@@ -123,7 +123,8 @@ func TestRejoinAge(t *testing.T) {
 			}
 			refused := err != nil && strings.Contains(err.Error(), "the server at 10.0.0.2:8300 ran")
 			if refused != otherRan || !refused && err != nil {
-				w.Errorf("New() = %v; want refused = %t", err, otherRan)
+				w.Errorf("otherRan = %t: New() = %v, want an error that names server 2 if it ran, else nil",
+					otherRan, err)
 			}
 		})
 	}

@@ -92,7 +92,7 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 		if err := d.fields(path, m, into); err != nil {
 			return err
 		}
-		d.factors(path, into)
+		d.applyFactorTags(path, into)
 		return nil
 	case reflect.Map:
 		m, ok := n.(ast.MapNode)
@@ -114,27 +114,28 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 		text := nodeText(n)
 		d.signed[path] = strings.HasSuffix(text, "%") && (text[0] == '+' || text[0] == '-')
 		if takes == factor {
-			d.relative(path, into)
+			d.convertSignedPercent(path, into)
 		}
 	}
 	return nil
 }
 
-// factors calls relative for each field of struct v whose tag factor:"KEY=VALUE" matches the value of KEY in v.
-func (d *decoder) factors(path string, v reflect.Value) {
+// applyFactorTags calls convertSignedPercent for each field of struct v whose tag factor:"KEY=VALUE" matches the
+// value of KEY in v.
+func (d *decoder) applyFactorTags(path string, v reflect.Value) {
 	for f, value := range v.Fields() {
 		key, want, conditional := strings.Cut(f.Tag.Get(factor), "=")
 		if !conditional {
 			continue
 		}
 		if other, ok := fieldOf(v, key); ok && other.value.String() == want {
-			d.relative(strings.TrimPrefix(path+"."+keyOf(f), "."), value)
+			d.convertSignedPercent(strings.TrimPrefix(path+"."+keyOf(f), "."), value)
 		}
 	}
 }
 
-// relative adds 1 to a factor that was written as a signed percentage, so that +10% becomes 1.1.
-func (d *decoder) relative(path string, v reflect.Value) {
+// convertSignedPercent adds 1 to a factor that was written as a signed percentage, so that +10% becomes 1.1.
+func (d *decoder) convertSignedPercent(path string, v reflect.Value) {
 	if d.signed[path] {
 		v.SetFloat(1 + v.Float())
 	}
@@ -274,7 +275,7 @@ func fieldOf(v reflect.Value, key string) (field, bool) {
 			if found, ok := fieldOf(inner, key); ok {
 				return found, true
 			}
-		} else if yamlKey := keyOf(f); yamlKey != "" && (sameKey(key, yamlKey) || isAlias(key, f)) {
+		} else if yamlKey := keyOf(f); yamlKey != "" && (sameKey(key, yamlKey) || matchesAliasTag(key, f)) {
 			return field{key: yamlKey, value: inner, tag: f.Tag}, true
 		}
 	}
@@ -286,7 +287,7 @@ func sameKey(key, known string) bool {
 	return strings.EqualFold(strings.ReplaceAll(key, "-", "_"), strings.ReplaceAll(known, "-", "_"))
 }
 
-func isAlias(key string, f reflect.StructField) bool {
+func matchesAliasTag(key string, f reflect.StructField) bool {
 	alias, ok := f.Tag.Lookup("alias")
 	return ok && sameKey(key, alias)
 }
@@ -296,7 +297,7 @@ func keyOf(f reflect.StructField) string {
 	return key
 }
 
-// entries reads a map with arbitrary keys.
+// entries reads a map with arbitrary keys, which it converts to lower case.
 func (d *decoder) entries(path string, m ast.MapNode, into reflect.Value) error {
 	result := reflect.MakeMap(into.Type())
 	for entries := m.MapRange(); entries.Next(); {
@@ -378,18 +379,18 @@ func decimalDigits(n ast.Node, value string) string {
 	return value
 }
 
-func parseFloat(n ast.Node, value string, percent bool) (float64, bool) {
+func parseFloat(n ast.Node, value string, allowPercent bool) (float64, bool) {
 	value = decimalDigits(n, value)
-	digits, cut := strings.CutSuffix(value, "%")
+	digits, isPercent := strings.CutSuffix(value, "%")
 	v, err := strconv.ParseFloat(strings.TrimSpace(digits), 64)
-	if cut {
+	if isPercent {
 		v /= 100
 	}
-	return v, err == nil && (percent || !cut) && !math.IsNaN(v) && !math.IsInf(v, 0)
+	return v, err == nil && (allowPercent || !isPercent) && !math.IsNaN(v) && !math.IsInf(v, 0)
 }
 
-// nodeText returns a scalar as text. It removes typographic quotation marks around it, since some
-// editors insert them in place of plain ones.
+// nodeText returns a scalar as text. It removes typographic quotation marks around an unquoted scalar, since
+// some editors insert them in place of plain ones.
 func nodeText(n ast.Node) string {
 	switch n := n.(type) {
 	case nil:

@@ -26,7 +26,7 @@ import (
 //   - word: a word in any letter case; it is converted to lower case
 //   - share: a fraction, written as a number or as a percentage such as 5%
 //   - factor: the same, but a signed percentage is relative to 1: +10% is 1.1
-//   - positive: above zero, if the key is present
+//   - positive: above zero, if the file gives a value
 //
 // A share field with the tag factor:"KEY=VALUE" is read as a factor if the struct's key KEY has the value VALUE. The
 // tag "alias" gives an older key that is still accepted. The fields of an inlined struct count as keys of the enclosing
@@ -46,8 +46,8 @@ func Read(file string, text []byte, into any) (Lines, error) {
 	return lines, nil
 }
 
-func read(file []byte, into any) (Lines, error) {
-	text, err := Text(file)
+func read(data []byte, into any) (Lines, error) {
+	text, err := Text(data)
 	if err != nil {
 		return nil, err
 	}

@@ -35,8 +35,8 @@ const (
 	shiftWindow = 8
 )
 
-// fit solves for the coordinate that best explains the last probes: after each probe, it takes one
-// damped Gauss-Newton step on the relative residuals. The loss is Cauchy's, which limits the
+// fit solves for the coordinate that best explains the last probes: after each probe past warmUp, it takes one
+// damped Gauss-Newton step on the relative residuals. It uses the Cauchy loss, which limits the
 // influence of paths that violate the triangle inequality, and of members with false coordinates.
 type fit struct {
 	vec       [dimensions]float64
@@ -135,8 +135,8 @@ func (f *fit) detectShift(residual float64) {
 	}
 }
 
-// improve takes one Gauss-Newton step.
-func (f *fit) improve() {
+// step takes one Gauss-Newton step, and applies gravity.
+func (f *fit) step() {
 	if len(f.peers) == 0 {
 		return
 	}
@@ -146,14 +146,14 @@ func (f *fit) improve() {
 	}
 	var a [unknowns * unknowns]float64
 	var b [unknowns]float64
-	var weights, errSum float64
+	var weightSum, errSum float64
 	for i := range f.peers {
 		p := &f.peers[i]
-		gradient, length := f.gradient(p)
-		residual := p.rtt - f.offset - p.offset - length
+		gradient, euclidean := f.gradient(p)
+		residual := p.rtt - f.offset - p.offset - euclidean
 		scale := max(p.rtt, floor)
 		weight := 1 / (scale*scale*outlierResidual*outlierResidual + residual*residual)
-		weights += weight
+		weightSum += weight
 		errSum += min(math.Abs(residual)/p.rtt, errorMax)
 		for x := range unknowns {
 			b[x] += weight * gradient[x] * residual
@@ -164,37 +164,37 @@ func (f *fit) improve() {
 	}
 	f.meanError = errSum / float64(len(f.peers))
 	for x := range unknowns {
-		a[x*unknowns+x] += damping * weights
+		a[x*unknowns+x] += damping * weightSum
 	}
 	if !solve(&a, &b) {
 		return
 	}
-	square := 0.0
+	squaredNorm := 0.0
 	for x := range f.vec {
 		f.vec[x] += stepSize * b[x]
-		square += f.vec[x] * f.vec[x]
+		squaredNorm += f.vec[x] * f.vec[x]
 	}
-	pull := min(math.Sqrt(square)/(gravity*gravity), .1)
+	pull := min(math.Sqrt(squaredNorm)/(gravity*gravity), .1)
 	for x := range f.vec {
 		f.vec[x] *= 1 - pull
 	}
 	f.offset += stepSize * b[dimensions]
 }
 
-// gradient returns the derivative of the distance to a peer with respect to this member's coordinate; length is
-// the part of the distance without offsets.
-func (f *fit) gradient(p *peer) (gradient [unknowns]float64, length float64) {
+// gradient returns the derivative of the distance to a peer with respect to this member's coordinate, and the
+// Euclidean part of that distance.
+func (f *fit) gradient(p *peer) (gradient [unknowns]float64, euclidean float64) {
 	gradient[dimensions] = 1
 	for x := range f.vec {
 		gradient[x] = f.vec[x] - p.vec[x]
-		length += gradient[x] * gradient[x]
+		euclidean += gradient[x] * gradient[x]
 	}
-	length = math.Sqrt(length)
+	euclidean = math.Sqrt(euclidean)
 	for x := range f.vec {
 		// At the same point there is no direction, so only the offset can change.
-		gradient[x] /= max(length, shortestRTT)
+		gradient[x] /= max(euclidean, shortestRTT)
 	}
-	return gradient, length
+	return gradient, euclidean
 }
 
 // solve replaces b by the solution of a x = b. a is symmetric, and only its upper triangle is read.

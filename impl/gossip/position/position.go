@@ -27,8 +27,8 @@ import (
 const (
 	// maxDistance is the greatest plausible distance from the origin, in seconds.
 	maxDistance = 10
-	// maxProbeError caps the overestimate, in seconds, that Vivaldi corrects after one probe; if the round trip is
-	// longer, that is the cap. This limits the influence of a member with a false coordinate.
+	// The overestimate that Vivaldi sees in one probe is capped at maxProbeError seconds or the round-trip time,
+	// whichever is greater. This limits the influence of a member with a false coordinate.
 	maxProbeError = 1
 	// shortestRTT is the lower bound on a round trip, in seconds, since a coarse clock may measure 0.
 	shortestRTT = 1e-6
@@ -53,8 +53,8 @@ type Advertisement struct {
 	Fitted *coordinate.Coordinate `codec:",omitempty"`
 }
 
-// best returns the coordinate that the member uses.
-func (a *Advertisement) best() *coordinate.Coordinate {
+// active returns the coordinate that the member uses.
+func (a *Advertisement) active() *coordinate.Coordinate {
 	if a.Fitted != nil {
 		return a.Fitted
 	}
@@ -85,18 +85,18 @@ func NewClient() (*Client, error) {
 func (c *Client) Coordinate() *coordinate.Coordinate {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	advertised := c.advertised()
-	return advertised.best()
+	ad := c.advertisementLocked()
+	return ad.active()
 }
 
 // Advertisement returns the coordinates to advertise to the other members.
 func (c *Client) Advertisement() Advertisement {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.advertised()
+	return c.advertisementLocked()
 }
 
-func (c *Client) advertised() Advertisement {
+func (c *Client) advertisementLocked() Advertisement {
 	a := Advertisement{Coordinate: *c.vivaldi.GetCoordinate()}
 	if c.fitted {
 		a.Fitted = c.fit.coordinate(a.Error)
@@ -124,24 +124,24 @@ func (c *Client) Forget(name string) {
 
 // Update takes the result of a probe: what the other member advertised and the round-trip time. It
 // returns an error if it ignored the result.
-func (c *Client) Update(name string, advertised Advertisement, rtt time.Duration) error {
-	other := advertised.best()
-	if !plausible(&advertised.Coordinate) || !plausible(other) {
+func (c *Client) Update(name string, ad Advertisement, rtt time.Duration) error {
+	other := ad.active()
+	if !plausible(&ad.Coordinate) || !plausible(other) {
 		return errors.New("coordinate is too far from the origin, or is NaN")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	seconds := max(rtt.Seconds(), shortestRTT)
 	local := c.vivaldi.GetCoordinate()
-	if !local.IsCompatibleWith(&advertised.Coordinate) || !local.IsCompatibleWith(other) {
+	if !local.IsCompatibleWith(&ad.Coordinate) || !local.IsCompatibleWith(other) {
 		return errors.New("dimensions aren't compatible")
 	}
-	expected := local.DistanceTo(&advertised.Coordinate).Seconds()
+	expected := local.DistanceTo(&ad.Coordinate).Seconds()
 	boundedRTT := rtt
 	if limit := max(seconds, maxProbeError); expected-seconds > limit {
 		boundedRTT = time.Duration((expected - limit) * float64(time.Second))
 	}
-	if _, err := c.vivaldi.Update(name, &advertised.Coordinate, boundedRTT); err != nil {
+	if _, err := c.vivaldi.Update(name, &ad.Coordinate, boundedRTT); err != nil {
 		return err
 	}
 	c.probes++
@@ -154,7 +154,7 @@ func (c *Client) Update(name string, advertised Advertisement, rtt time.Duration
 	case c.probes == warmUp:
 		c.fit.start(c.vivaldi.GetCoordinate())
 	case c.probes > warmUp:
-		c.fit.improve()
+		c.fit.step()
 		c.choose()
 	}
 	return nil

@@ -78,7 +78,7 @@ func internet(n int) network {
 	})
 }
 
-// sites returns members in three sites, 80 to 150 ms apart.
+// sites returns a network whose members are in three locations, 80 to 150 ms apart.
 func sites(n int) network {
 	return table(n, func(i, j int) float64 {
 		if i%3 == j%3 {
@@ -114,7 +114,7 @@ func (n network) probe(all []estimator, cycles int, advertised func(member int) 
 	}
 }
 
-// medianError returns the median relative error over the pairs of members that include accepts.
+// medianError returns the median relative error over the pairs whose members both satisfy include.
 func (n network) medianError(all []estimator, include func(i int) bool) float64 {
 	var errs []float64
 	for i := range all {
@@ -163,7 +163,7 @@ func TestErrorAgainstSerf(t *testing.T) {
 			// Our members must not raise the error among serf's members by more than random noise: 20%, plus slack.
 			isSerf := func(i int) bool { return i%c.stride != 0 }
 			baseline, got := c.truth.medianError(serfOnly, isSerf), c.truth.medianError(all, isSerf)
-			t.Logf("%s, among serf's members: %.4f, then %.4f", c.name, baseline, got)
+			t.Logf("%s, among serf's members: %.4f without our members, %.4f with them", c.name, baseline, got)
 			if got > baseline*1.2+c.slack {
 				t.Errorf("%s: median error among serf's members = %.4f, want at most %.4f (%.4f without our members)",
 					c.name, got, baseline*1.2+c.slack, baseline)

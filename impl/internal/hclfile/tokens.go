@@ -21,7 +21,7 @@ func checkTokens(src []byte) (err error) {
 		}
 	}()
 	scan := newScanner(src, func(pos token.Pos, msg string) { err = errorAt(pos, "%s", msg) })
-	var s structure
+	var s nesting
 	for err == nil && tok.Type != token.EOF {
 		if tok = scan(); err != nil {
 			break
@@ -38,8 +38,8 @@ func errorAt(pos token.Pos, format string, args ...any) error {
 	return &parser.PosError{Pos: pos, Err: fmt.Errorf(format, args...)}
 }
 
-// structure tracks the nesting of a sequence of tokens.
-type structure struct {
+// nesting tracks the open brackets in a sequence of tokens.
+type nesting struct {
 	open  []bracket
 	depth int // sum of the levels of open
 	keys  int // number of keys (the name and its labels) read for the current item
@@ -48,10 +48,10 @@ type structure struct {
 
 type bracket struct {
 	token.Token
-	levels int
+	levels int // what the bracket adds to the depth: the number of keys before it, at least 1
 }
 
-func (s *structure) add(tok token.Token) error {
+func (s *nesting) add(tok token.Token) error {
 	isValue := s.prev.Type == token.ASSIGN
 	if isValue && (tok.Type == token.EOF || tok.Type == token.RBRACE) {
 		return errorAt(s.prev.Pos, "missing value after %q", s.prev.Text)
