@@ -23,33 +23,33 @@ import (
 // Exit statuses.
 const (
 	exitOK      = 0 // no verdict is DIFFERS, or the calibration was skipped
-	exitDiffers = 1 // a verdict is DIFFERS, or an error ended the calibration
-	exitInput   = 2 // bad input
+	exitFailure = 1 // a verdict is DIFFERS, or an error ended the calibration
+	exitInput   = 2 // invalid flags or arguments
 )
 
 // options are the command's flags.
 type options struct {
-	scale float64 // multiplies the number of measurements
-	seeds uint64  // number of simulations of each plan
-	bare  bool    // simulate without the measured costs of fsyncs and messages
-	dir   string  // parent directory of the real agents' data
-	save  string  // file to write the real measurements to
-	load  string  // file to read real measurements from
+	scale   float64 // multiplies the number of measurements
+	seeds   uint64  // number of simulations of each plan
+	noCosts bool    // simulate without the measured costs of fsyncs and messages
+	dir     string  // parent directory of the real agents' data
+	save    string  // file to write the real measurements to
+	load    string  // file to read real measurements from
 }
 
 func main() {
 	if len(os.Args) == 2 && helpers()[os.Args[1]] != nil {
 		if err := runHelper(helpers()[os.Args[1]]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
-			os.Exit(exitDiffers)
+			os.Exit(exitFailure)
 		}
 		return
 	}
 	launch.ChildMain(children())
 	var o options
 	flag.Float64Var(&o.scale, "scale", 1, "multiply the number of measurements by `FACTOR`")
-	flag.Uint64Var(&o.seeds, "seeds", 5, "number of simulations, each with as many measurements as in reality")
-	flag.BoolVar(&o.bare, "bare", false, "simulate a machine on which fsyncs and messages cost no time")
+	flag.Uint64Var(&o.seeds, "seeds", 5, "simulations per link, each with as many measurements as in reality")
+	flag.BoolVar(&o.noCosts, "bare", false, "simulate without the measured costs of fsyncs and messages")
 	flag.StringVar(&o.dir, "dir", "", "`DIR` on the disk to measure; empty: the temporary directory")
 	flag.StringVar(&o.save, "keep", "", "write the real measurements to `FILE`")
 	flag.StringVar(&o.load, "known", "",
@@ -72,7 +72,7 @@ func main() {
 	}
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "calibrate: %v\n", err)
-		os.Exit(exitDiffers)
+		os.Exit(exitFailure)
 	}
 }
 
@@ -85,7 +85,7 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 	for _, real := range all {
 		fmt.Printf("%s: a message costs %s, an fsync %s\n", real.Plan.Link, formatQuantiles(real.Machine.Message),
 			formatQuantiles(real.Machine.Sync))
-		if o.bare {
+		if o.noCosts {
 			real.Machine = Machine{}
 		}
 		simulated := Samples{}

@@ -23,6 +23,7 @@ type nodeController interface {
 	// Kill kills a node's agent (kill -9), and waits until it has exited.
 	Kill(node string) error
 	// MeasureCosts samples the overhead of a message to a node and the duration of an fsync; see Machine.
+	// In the simulator it does nothing.
 	MeasureCosts(ctx context.Context, node string) error
 }
 
@@ -189,7 +190,7 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 	return took, err
 }
 
-// awaitLeadership polls a server until it claims to lead, and reports the time since started.
+// awaitLeadership polls a server until it claims to lead, and then sends the time since started to elected.
 func (p *probe) awaitLeadership(ctx context.Context, n node, started time.Time, elected chan<- time.Duration) {
 	for ctx.Err() == nil {
 		leader, err := p.clients[n.name].Status().LeaderWithQueryOptions((&api.QueryOptions{}).WithContext(ctx))
@@ -251,7 +252,7 @@ func (p *probe) awaitSettled(ctx context.Context) (string, error) {
 	}
 }
 
-// checkSettled checks once whether the cluster has settled.
+// checkSettled returns the leader if the cluster has settled (see awaitSettled), and an error otherwise.
 func (p *probe) checkSettled(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

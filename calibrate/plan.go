@@ -95,7 +95,7 @@ type node struct {
 	server  bool
 }
 
-// prober is the machine that takes the measurements. It runs no agent.
+// prober is the name of the machine that takes the measurements. It runs no agent.
 const prober = "probe"
 
 // The prober's addresses. Packets from and to the second one are neither delayed nor lost, to

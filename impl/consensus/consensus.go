@@ -31,7 +31,7 @@ import (
 
 // Config holds a server's identity, storage and connections.
 type Config struct {
-	// ID is the ID of the server's node. The server's ID in the raft group may differ: see identify.
+	// ID is the ID of the server's node. The server's ID in the raft group may differ: see initID.
 	ID string
 	// NewID is set if the ID was created at this start, so no group can know it.
 	NewID bool

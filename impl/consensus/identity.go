@@ -13,13 +13,13 @@ import (
 // identityKey is the key of the server's ID on disk, beside its votes.
 const identityKey = "ServerID"
 
-// identify sets this server's ID in the raft group. The ID belongs to the log: a server without its
+// initID sets this server's ID in the raft group. The ID belongs to the log: a server without its
 // log has forgotten its votes and the entries that it acknowledged, so it must not count as the
 // same server. Raft's guarantees rest on that (Ongaro's thesis, section 3.8: a server without its
 // state comes back as a new one). So a new log takes the node's ID only if that ID is new too.
 //
 // group is the latest raft configuration found in the log and the snapshot.
-func (s *stored) identify(c Config, group []raft.Server) error {
+func (s *stored) initID(c Config, group []raft.Server) error {
 	storedID, err := s.log.Get([]byte(identityKey))
 	if err != nil {
 		return fmt.Errorf("read the server's ID in %s: %w", c.Dir, err)
@@ -45,7 +45,7 @@ func (s *stored) identify(c Config, group []raft.Server) error {
 
 // formerID returns the ID of a server whose log does not record one. That is the node's ID or, if
 // the group does not know it, the group's ID for this server's address. In the second case the file
-// with the node's ID was lost. If the group knows neither, formerID returns the node's ID.
+// with the node's ID was presumably lost. If the group knows neither, formerID returns the node's ID.
 func formerID(c Config, group []raft.Server) string {
 	if len(group) == 0 || slices.ContainsFunc(group, func(s raft.Server) bool { return string(s.ID) == c.ID }) {
 		return c.ID

@@ -44,7 +44,7 @@ func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, 
 	if len(group) == 0 {
 		group = newest.Configuration.Servers
 	}
-	return newest, group, s.identify(c, group)
+	return newest, group, s.initID(c, group)
 }
 
 // logContents summarizes the log.

@@ -33,11 +33,11 @@ func (l *requestLog) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// endpoint matches a row of a route table in impl/httpapi, and captures its path and its methods.
+// routeRow matches a row of a route table in impl/httpapi, and captures its path and its methods.
 // A path that ends in a slash is a prefix.
 var (
-	endpoint = regexp.MustCompile(`\{"(/v1/[^"]+)", (get|put|\[\]string\{[^}]*\}), `)
-	method   = regexp.MustCompile(`[A-Z]+`)
+	routeRow   = regexp.MustCompile(`\{"(/v1/[^"]+)", (get|put|\[\]string\{[^}]*\}), `)
+	methodName = regexp.MustCompile(`[A-Z]+`)
 )
 
 // endpoints reads the agent's endpoints from the sources, as "METHOD /path", except those of ACLs, the
@@ -54,12 +54,12 @@ func endpoints(t *testing.T) []string {
 		}
 		text, err := os.ReadFile(file)
 		must(t, err)
-		for _, match := range endpoint.FindAllStringSubmatch(string(text), -1) {
+		for _, match := range routeRow.FindAllStringSubmatch(string(text), -1) {
 			methods := match[2]
 			if methods == "get" || methods == "put" {
 				methods = strings.ToUpper(methods)
 			}
-			for _, m := range method.FindAllString(methods, -1) {
+			for _, m := range methodName.FindAllString(methods, -1) {
 				all = append(all, m+" "+match[1])
 			}
 		}

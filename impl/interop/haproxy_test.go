@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// haproxyConfig configures a HAProxy that finds its servers by SRV records.
+// haproxyConfig configures an HAProxy that finds its servers by SRV records.
 const haproxyConfig = `defaults
   mode http
   timeout connect 2s

@@ -39,10 +39,10 @@ const patroniTLSConfig = `, scheme: https, verify: true, token: "$CONSUL_HTTP_TO
 
 func TestPatroniFailsOver(t *testing.T) {
 	program := requireProgram(t, "patroni", "patroni")
-	binaries, err := filepath.Glob("/usr/lib/postgresql/*/bin")
+	binDirs, err := filepath.Glob("/usr/lib/postgresql/*/bin")
 	must(t, err)
 	owner, err := user.Lookup("postgres")
-	if err != nil || len(binaries) == 0 || os.Getuid() != 0 {
+	if err != nil || len(binDirs) == 0 || os.Getuid() != 0 {
 		t.Skip("needs PostgreSQL, and root to switch to its user: apt-get install postgresql, or run `make interop` " +
 			"as root in a container")
 	}
@@ -58,7 +58,7 @@ func TestPatroniFailsOver(t *testing.T) {
 		must(t, os.Chown(dir, uid, -1))
 		file := filepath.Join(dir, "patroni.yaml")
 		must(t, os.WriteFile(file, fmt.Appendf(nil, patroniConfig, name, ports[0], ports[1], a.http, dir,
-			binaries[len(binaries)-1], ifSecure(patroniTLSConfig)), 0o644))
+			binDirs[len(binDirs)-1], ifSecure(patroniTLSConfig)), 0o644))
 		p := start(t, "setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", program, file)
 		t.Cleanup(func() { stopPatroni(p) })
 		return p

@@ -57,7 +57,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 			done = d.deregister(ctx, m.Name) && done
 		}
 	}
-	due := d.awaitNewcomers(winners, nodes)
+	due := d.filterNewcomers(winners, nodes)
 	for _, m := range due {
 		done = d.register(ctx, m) && done
 	}
@@ -80,7 +80,7 @@ func foldedNames(members []api.Member) map[string]bool {
 // warnExcluded logs the live agents that are newly excluded from the catalog.
 func (d *Duties) warnExcluded(others []api.Member) {
 	alive := slices.DeleteFunc(slices.Clone(others), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
-	for _, m := range d.memberHistory.exclude(alive) {
+	for _, m := range d.memberHistory.recordExcluded(alive) {
 		d.Logger.Warn("an agent has the same node ID as another, or a name that differs only in case, "+
 			"and is excluded from the catalog; give it a unique name, or if it is a copy, "+
 			"delete node-id in its data directory; then start it again",

@@ -14,7 +14,7 @@ import (
 type memberHistory struct {
 	mu        sync.Mutex
 	reconnect time.Duration        // time after which gossip removes a failed member
-	seen      map[string]bool      // listed since this server started; by folded name
+	seen      map[string]bool      // listed since this server started (but see forget); by folded name
 	missing   map[string]time.Time // when a node that was never listed was first found missing; by folded name
 	excluded  map[string]bool      // live members kept out of the catalog at the last sync; by exact name
 }
@@ -76,8 +76,8 @@ func (c *memberHistory) forget(name string) {
 	delete(c.missing, fold(name))
 }
 
-// exclude records the members outside the catalog, and returns the ones that are new since the last call.
-func (c *memberHistory) exclude(members []api.Member) []api.Member {
+// recordExcluded records the members that are kept out of the catalog, and returns the newly excluded ones.
+func (c *memberHistory) recordExcluded(members []api.Member) []api.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	previous := c.excluded

@@ -34,6 +34,6 @@ func TestAbsence(t *testing.T) {
 	}
 	c.forget("new")
 	if got := c.absence("new", start); got != undecided {
-		t.Errorf("absence() of an unknown name = %d, want undecided", got)
+		t.Errorf("absence() after forget() = %d, want undecided", got)
 	}
 }

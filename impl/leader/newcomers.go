@@ -14,8 +14,8 @@ import (
 // its metadata.
 const newcomerWait = retryPause
 
-// newcomers are the live members that are not yet in the catalog. Only its agent knows a node's
-// metadata, and only the leader its serfHealth check; the node should appear with both.
+// newcomers are the live members, other than this server, that the last sync did not find in the catalog. Only
+// its agent knows a node's metadata, and only the leader its serfHealth check; the node should appear with both.
 type newcomers struct {
 	mu     sync.Mutex
 	byName map[string]newcomer
@@ -26,9 +26,9 @@ type newcomer struct {
 	since  time.Time
 }
 
-// awaitNewcomers records which members are newcomers. It returns members without the newcomers that still have
+// filterNewcomers records which members are newcomers. It returns members without the newcomers that still have
 // time to register themselves.
-func (d *Duties) awaitNewcomers(members []api.Member, nodes map[string]api.Node) (rest []api.Member) {
+func (d *Duties) filterNewcomers(members []api.Member, nodes map[string]api.Node) (rest []api.Member) {
 	d.newcomers.mu.Lock()
 	defer d.newcomers.mu.Unlock()
 	previous := d.newcomers.byName
@@ -47,8 +47,8 @@ func (d *Duties) awaitNewcomers(members []api.Member, nodes map[string]api.Node)
 	return rest
 }
 
-// Register passes a client's registration to commit. If it is the first one of a new member, Register
-// adds the serfHealth check.
+// Register passes a client's registration to commit. If it has the name and ID of a newcomer that is still not in
+// the catalog, Register adds the serfHealth check.
 func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest) error) error {
 	d.newcomers.mu.Lock()
 	n, ok := d.newcomers.byName[r.Node]
@@ -65,7 +65,7 @@ func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest
 		return err
 	}
 	if entry.Service != nil {
-		// Let syncCatalog add a server's service, since the client may lack the right to.
+		// Let syncCatalog add a server's service, since the client may lack the permission.
 		d.MembersChanged(d.Server.Members())
 	} else {
 		d.Logger.Info("member joined, marking health alive", "member", r.Node)

@@ -15,8 +15,8 @@ type Call struct {
 }
 
 // Pseudo system calls, which Linux does not have. The Poll calls replace the runtime hooks of package internal/poll.
-// Their arguments are a descriptor, then 'r', 'w' or the sum of both, then the time until a
-// deadline (0: no deadline; negative: it has passed).
+// Their first argument is a descriptor. PollReset and PollWait also take 'r' or 'w'. PollDeadline takes 'r', 'w' or
+// the sum of both, then the time until the deadline (0: no deadline; negative: it has passed).
 const (
 	PollOpen uintptr = 1<<20 + iota
 	PollClose

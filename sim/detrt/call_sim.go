@@ -21,8 +21,8 @@ func simHandles(node unsafe.Pointer, sig int) bool
 //go:linkname simDeliver os/signal.simDeliver
 func simDeliver(sig int)
 
-// SetKernel makes k execute all later system calls of the node's goroutines. Without a kernel they
-// go to the real machine.
+// SetKernel makes k execute the later system calls of the node's goroutines (but see Kernel and OutOfBand). Without a
+// kernel they go to the real machine.
 func (n *Node) SetKernel(k Kernel) {
 	simNodeKernel(n.tag, func(trap uintptr, a [6]uintptr, p [6]unsafe.Pointer) (r, errno uintptr) {
 		r, e := k(Call{Number: trap, Args: a, stack: p})
@@ -30,8 +30,8 @@ func (n *Node) SetKernel(k Kernel) {
 	})
 }
 
-// Leaked returns the simulated descriptors that finalizers have closed since the last call, sorted.
-// Finalizers run in Collect.
+// Leaked returns the simulated descriptors that finalizers have tried to close since the last call, sorted.
+// The caller must close them. Finalizers run in Collect.
 func Leaked() []uintptr {
 	all := simTakeLeaked()
 	slices.Sort(all)

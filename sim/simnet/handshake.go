@@ -249,8 +249,8 @@ func (h handshake) await(ctx context.Context) error {
 	for {
 		n.mu.Lock()
 		switch {
-		case h.failure != nil:
-			err := os.NewSyscallError("connect", h.failure)
+		case h.pendingErr != nil:
+			err := os.NewSyscallError("connect", h.pendingErr)
 			h.close()
 			n.mu.Unlock()
 			return err

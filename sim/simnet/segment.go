@@ -219,10 +219,10 @@ func (c *conn) linger() {
 		c.remove()
 		return
 	}
-	if o.lingering {
+	if o.finWaitSet {
 		return
 	}
-	o.lingering = true
+	o.finWaitSet = true
 	n := c.stack.net
 	n.sched.After(finWait, func() {
 		n.mu.Lock()

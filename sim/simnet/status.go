@@ -25,7 +25,7 @@ type Status struct {
 	State       TCPState
 	Peer        netip.AddrPort // remote address of a stream, even after it has ended
 	Unread      int            // unread bytes of a stream or of the next datagram; for a listener, queued streams
-	Unsent      int            // bytes that the other end has not acknowledged
+	Unsent      int            // bytes in the send buffer: unsent, or sent and unacknowledged
 	RTT, RTTVar time.Duration
 	RTO         time.Duration
 }

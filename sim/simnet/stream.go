@@ -55,8 +55,8 @@ func (s *stream) tryRead(b []byte, peek bool) (int, <-chan struct{}, error) {
 		return n, nil, nil
 	case c.in.finReceived:
 		return 0, nil, io.EOF
-	case c.failure != nil:
-		return 0, nil, c.takeFailure("read")
+	case c.pendingErr != nil:
+		return 0, nil, c.takePendingErr("read")
 	case c.broken:
 		return 0, nil, io.EOF // as in Linux, after the error was returned once
 	case c.in.shutdown:
@@ -92,8 +92,8 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 		return 0, nil, c.err("write", net.ErrClosed)
 	case s.writeDeadline.Passed():
 		return 0, nil, c.err("write", os.ErrDeadlineExceeded)
-	case c.failure != nil:
-		return 0, nil, c.takeFailure("write")
+	case c.pendingErr != nil:
+		return 0, nil, c.takePendingErr("write")
 	case c.broken || c.out.fin:
 		return 0, nil, c.err("write", os.NewSyscallError("write", syscall.EPIPE))
 	}
@@ -115,7 +115,7 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 }
 
 // Close closes the program's side. The kernel continues to send written data, unless received data is
-// unread: then it resets the stream.
+// unread or the handshake is incomplete: then it resets the stream.
 func (s *stream) Close() error {
 	c := s.c
 	s.readDeadline.Stop()

@@ -26,7 +26,7 @@ const (
 const (
 	bufferSize  = 256 << 10 // default size of the send and receive buffer of one end
 	segmentSize = 32 << 10  // maximum size of a segment; network cards split such segments into packets
-	tcpHeader   = 40
+	tcpHeader   = 40        // size of the IPv4 and TCP headers
 )
 
 // conn is the kernel's state of one end of a TCP connection. Programs use it through type stream.
@@ -38,14 +38,14 @@ type conn struct {
 
 	// Guarded by stack.net.mu.
 	state       state
-	far         *conn     // the conn at the other end; at the dialling end, nil until the SYN-ACK arrives
-	owner       *listener // the listener that accepts the stream; nil at the dialling end
+	far         *conn     // the conn at the other end; at the dialing end, nil until the SYN-ACK arrives
+	owner       *listener // the listener that accepts the stream; nil at the dialing end
 	maxSegment  uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
 	options     Options
 	keepalive   *event.Event // timer; nil: none
 	out         sender
 	in          receiver
-	failure     error // pending error, like SO_ERROR; cleared by the first call that returns it
+	pendingErr  error // pending error, like SO_ERROR; cleared by the first call that returns it
 	broken      bool  // the stream was reset or has timed out
 	closedByApp bool  // closed by the program, or its process has ended
 	readable    deadline.Signal
@@ -60,8 +60,8 @@ type sender struct {
 	window      uint64        // the other end's receive window, from una on
 	fin         bool          // the sending half is closed; a FIN follows the data
 	finAt       uint64        // sequence number of the FIN, which follows the last byte
-	lingering   bool          // the finWait timer is running: see linger
-	lastArrival time.Duration // arrival time of the last packet sent: see Network.decide
+	finWaitSet  bool          // the finWait timer was set: see linger
+	lastArrival time.Duration // latest arrival time of the packets sent: see Network.decide
 	rtt         rtt
 	scoreboard  scoreboard
 	acks        pendingAcks
@@ -141,8 +141,8 @@ func (i *receiver) peek(b []byte) (n int) {
 // finished reports whether both ends have closed their sending halves, and this end's data is acknowledged.
 func (c *conn) finished() bool { return c.in.finReceived && c.out.fin && c.out.una > c.out.finAt }
 
-// close closes a socket that no program holds any more. It sends a reset if the handshake is incomplete, or if
-// there is unread data (RFC 1122, section 4.2.2.13).
+// close closes a socket that no program holds any more. Unless the stream is already removed, it sends a reset if
+// the handshake is incomplete, or if there is unread data (RFC 1122, section 4.2.2.13).
 func (c *conn) close() {
 	if c.closedByApp {
 		return
@@ -185,7 +185,7 @@ func (c *conn) fail(err syscall.Errno) {
 	if c.in.finReceived && err == syscall.ECONNRESET {
 		err = syscall.EPIPE // as in Linux, once the end of the stream was received
 	}
-	c.failure = err
+	c.pendingErr = err
 	c.broken = true
 	if !c.closedByApp && c.state != synReceived {
 		c.stack.broken = append(c.stack.broken, c)
@@ -195,10 +195,10 @@ func (c *conn) fail(err syscall.Errno) {
 	c.writable.Broadcast()
 }
 
-// takeFailure returns and clears the pending error of a failed stream.
-func (c *conn) takeFailure(call string) error {
-	err := c.failure
-	c.failure = nil
+// takePendingErr returns and clears the pending error of a failed stream.
+func (c *conn) takePendingErr(call string) error {
+	err := c.pendingErr
+	c.pendingErr = nil
 	return c.err(call, os.NewSyscallError(call, err))
 }
 
