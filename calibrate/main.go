@@ -170,7 +170,7 @@ func runReal(ctx context.Context, plan Plan, program, dir string) (real realResu
 	if err != nil {
 		return real, err
 	}
-	lateness := summarize(real.Late)
+	lateness := newSortedSample(real.Late)
 	real.Late = nil // only needed for the summary
 	fmt.Printf("%s: real agents took %v; the router's lag had a median of %s and a 99th percentile of %s\n",
 		plan.Link, time.Since(started).Round(time.Second), formatSeconds(lateness.quantile(0.5)),

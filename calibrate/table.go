@@ -18,18 +18,18 @@ import (
 type comparison struct {
 	plan            Plan
 	kind            Measurement
-	real, simulated summary
+	real, simulated sortedSample
 	distance        float64 // Kolmogorov-Smirnov, 0 to 1
 	verdict         verdict
 }
 
-// summary is a sorted sample.
-type summary struct {
+// sortedSample holds durations in ascending order.
+type sortedSample struct {
 	seconds []float64
 }
 
-func summarize(all []time.Duration) summary {
-	s := summary{make([]float64, len(all))}
+func newSortedSample(all []time.Duration) sortedSample {
+	s := sortedSample{make([]float64, len(all))}
 	for i, d := range all {
 		s.seconds[i] = d.Seconds()
 	}
@@ -37,7 +37,9 @@ func summarize(all []time.Duration) summary {
 	return s
 }
 
-func (s summary) quantile(p float64) float64 { return stat.Quantile(p, stat.Empirical, s.seconds, nil) }
+func (s sortedSample) quantile(p float64) float64 {
+	return stat.Quantile(p, stat.Empirical, s.seconds, nil)
+}
 
 // verdict is the result of a comparison.
 type verdict string
@@ -60,7 +62,7 @@ const absoluteTolerance = 0.001 // seconds
 
 // compare compares two samples.
 func compare(plan Plan, kind Measurement, real, simulated []time.Duration) comparison {
-	c := comparison{plan: plan, kind: kind, real: summarize(real), simulated: summarize(simulated)}
+	c := comparison{plan: plan, kind: kind, real: newSortedSample(real), simulated: newSortedSample(simulated)}
 	c.distance = stat.KolmogorovSmirnov(c.real.seconds, nil, c.simulated.seconds, nil)
 	n, m := float64(len(real)), float64(len(simulated))
 	// The asymptotic critical value of the two-sample test at 1 % (Smirnov 1948).
@@ -128,7 +130,7 @@ func (c comparison) reason() string {
 
 // formatQuantiles formats the median and the 90th percentile of a sample.
 func formatQuantiles(all []time.Duration) string {
-	s := summarize(all)
+	s := newSortedSample(all)
 	return fmt.Sprintf("%s (median) or %s (90th percentile)",
 		formatSeconds(s.quantile(0.5)), formatSeconds(s.quantile(0.9)))
 }

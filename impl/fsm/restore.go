@@ -78,7 +78,7 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 		if err := next.insert(tx); err != nil {
 			return err
 		}
-		lostLocks, err := kv.Supersede(tx, index, old.KV, lockDelays)
+		lostLocks, err := kv.PreserveLockGuarantees(tx, index, old.KV, lockDelays)
 		if err != nil {
 			return err
 		}

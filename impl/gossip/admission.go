@@ -26,7 +26,7 @@ type admission struct {
 	listedAsLeft atomic.Bool // set if a peer's member list says that this agent has left
 
 	mu       sync.Mutex
-	admitted map[string][]byte // encoded tags by member; nil until enableCache
+	admitted map[string][]byte // encoded tags by member name; nil until enableCache
 }
 
 var (
@@ -57,13 +57,13 @@ func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 		return a.check(nodes)
 	}
 	a.enableCache()
-	var unknown []*memberlist.Node
+	var uncached []*memberlist.Node
 	for _, n := range nodes {
 		if !a.isCached(n) {
-			unknown = append(unknown, n)
+			uncached = append(uncached, n)
 		}
 	}
-	return a.check(unknown)
+	return a.check(uncached)
 }
 
 // enableCache turns on the cache of admitted tags.
@@ -124,13 +124,13 @@ func (a *admission) forget(name string) {
 	delete(a.admitted, name)
 }
 
-// packedTags is serf's tagMagicByte, which precedes msgpack-encoded tags. Metadata without it is a plain role name.
-const packedTags = 255
+// tagMagicByte precedes msgpack-encoded tags, as in serf. Metadata without it is a plain role name.
+const tagMagicByte = 255
 
 // decodeTags decodes tags as serf encodes them.
 func (a *admission) decodeTags(b []byte) (map[string]string, error) {
 	tags := make(map[string]string)
-	if len(b) == 0 || b[0] != packedTags {
+	if len(b) == 0 || b[0] != tagMagicByte {
 		tags[tagRole] = string(b)
 		return tags, nil
 	}

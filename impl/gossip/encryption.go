@@ -83,6 +83,7 @@ var errPaddedVersion = errors.New("gossip message is not encrypted with a suppor
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
+// versionPacketConn drops packets with paddedVersion.
 type versionPacketConn struct{ net.PacketConn }
 
 func (c versionPacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
@@ -94,6 +95,7 @@ func (c versionPacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
+// versionConn rejects a stream whose message has paddedVersion.
 type versionConn struct {
 	net.Conn
 	offset int   // bytes read
@@ -115,15 +117,15 @@ func (c *versionConn) Read(b []byte) (int, error) {
 
 type versionListener struct{ net.Listener }
 
-func (l versionListener) Accept() (net.Conn, error) { return checkVersion(l.Listener.Accept()) }
+func (l versionListener) Accept() (net.Conn, error) { return newVersionConn(l.Listener.Accept()) }
 
 func versionDialer(dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		return checkVersion(dial(ctx, network, address))
+		return newVersionConn(dial(ctx, network, address))
 	}
 }
 
-func checkVersion(c net.Conn, err error) (net.Conn, error) {
+func newVersionConn(c net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}

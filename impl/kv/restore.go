@@ -16,11 +16,12 @@ type LockMark struct {
 	LockIndex uint64
 }
 
-// Supersede preserves the guarantees of locks across a snapshot restore at an index. The transaction
-// holds the restored state, and old is the state that it replaces. A holder that loses its lock in
+// PreserveLockGuarantees carries lock-delays and LockIndex values across a snapshot restore at a raft index. The
+// transaction holds the restored state, and old is the state that it replaces. A holder that loses its lock in
 // the restore is protected by its session's lock-delay, as if the session had ended; lockDelays holds the
-// delays by session ID, in lower case. Supersede returns the lock-delays that begin.
-func Supersede(tx *store.Txn, index uint64, old Dump, lockDelays map[string]time.Duration) ([]Freed, error) {
+// delays by lower-case session ID. It returns the lock-delays that begin.
+func PreserveLockGuarantees(tx *store.Txn, index uint64, old Dump,
+	lockDelays map[string]time.Duration) ([]Freed, error) {
 	var delays []Freed
 	marks := slices.Clone(old.LockMarks)
 	for _, e := range old.Entries {

@@ -131,7 +131,7 @@ func constant(n uintptr) handler {
 	return func(*Process, detrt.Call) (uintptr, syscall.Errno) { return n, 0 }
 }
 
-// noop handles calls that have no effect here.
+// noop does nothing and returns 0.
 func noop(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, 0 }
 
 // notImplemented fails like an older kernel that does not have the call. Callers then fall back to other calls.
@@ -140,7 +140,7 @@ func notImplemented(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, u
 // unsupportedSplice fails with EINVAL, as Linux does for files that do not support splice.
 func unsupportedSplice(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.EINVAL }
 
-// passThrough forwards a call on this process's memory to the real machine.
+// passThrough forwards a call on this process's memory to the host's kernel.
 func passThrough(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	n, _, err := syscall.Syscall6(c.Number, c.Args[0], c.Args[1], c.Args[2], c.Args[3], c.Args[4], c.Args[5])
 	return n, err

@@ -32,7 +32,7 @@ type Options struct {
 	// Tags are additional build tags, separated by commas.
 	Tags string
 	// Programs are the import paths of the programs that nodes run; see sim.Main.Package. If go.mod has a replace
-	// directive for a program's module, the build uses the dependency versions that module requires.
+	// directive for a program's module, the build uses that module's dependency versions where possible.
 	Programs []string
 	// Patches are applied in addition to the patches of sim/detrt, for example to build a mutant.
 	Patches []overlay.Patch
@@ -83,7 +83,7 @@ func build(ctx context.Context, o Options) (string, error) {
 
 // build builds the package with the tool's go.mod.
 func (t *tool) build(ctx context.Context, o Options, flags []string) (string, error) {
-	patches, fitErr, err := t.selectPatches(o)
+	patches, optionalErr, err := t.selectPatches(o)
 	if err != nil {
 		return "", err
 	}
@@ -112,7 +112,7 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	inModule := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
 	roots := t.roots()
 	roots.Copies = overlayDir(slices.DeleteFunc(slices.Clone(patches), inModule))
-	release, err := claim(ctx, o.Progress, cache, bin, sources, roots.Copies)
+	release, err := lockBuildDirs(ctx, o.Progress, cache, bin, sources, roots.Copies)
 	if err != nil {
 		return "", err
 	}
@@ -140,22 +140,22 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 		return o.Output, copyFile(o.Output, output)
 	}
 	binary, fresh, err := storeBinary(bin, output)
-	if fresh && fitErr != nil { // warn only once for each binary
+	if fresh && optionalErr != nil { // warn only once for each binary
 		fmt.Fprintf(os.Stderr,
 			"runs with %s are slower than with other versions of Go, since some patches do not apply to it:\n%v\n",
-			t.Version, fitErr)
+			t.Version, optionalErr)
 	}
 	return binary, err
 }
 
 // selectPatches returns the patches of a build in order. If the optional performance patches do not apply to this
-// version of Go, they are left out and fitErr says why.
-func (t *tool) selectPatches(o Options) (patches []overlay.Patch, fitErr error, err error) {
+// version of Go, they are left out and optionalErr says why.
+func (t *tool) selectPatches(o Options) (patches []overlay.Patch, optionalErr error, err error) {
 	all, err := detrt.Patches(t.Version)
 	if err != nil {
 		return nil, nil, err
 	}
-	if fitErr = overlay.Fit(t.roots(), detrt.Faster()); fitErr == nil {
+	if optionalErr = overlay.Fit(t.roots(), detrt.Faster()); optionalErr == nil {
 		all = append(all, detrt.Faster()...)
 	}
 	all = append(all, t.libraries()...)
@@ -170,7 +170,7 @@ func (t *tool) selectPatches(o Options) (patches []overlay.Patch, fitErr error, 
 	if len(omit) > 0 {
 		return nil, nil, fmt.Errorf("no such patch: %s", strings.Join(omit, ", "))
 	}
-	return append(patches, o.Patches...), fitErr, nil
+	return append(patches, o.Patches...), optionalErr, nil
 }
 
 // libraries returns the patches of libraries, which only Tribune's agents need. It returns none for another module,
@@ -199,8 +199,9 @@ func (t *tool) list(packages ...string) error {
 		return err
 	}
 	for line := range strings.Lines(string(out)) {
+		// Keep a trailing tab: the last field is empty for a vendored module, which has no folder of its own.
 		parts := strings.Split(strings.TrimRight(line, "\r\n"), "\t")
-		if len(parts) != 4 { // the last field is empty for a vendored module, which has no folder of its own
+		if len(parts) != 4 {
 			return fmt.Errorf("go list printed %q", line)
 		}
 		t.listed[parts[0]] = parts[1:]

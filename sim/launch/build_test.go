@@ -31,24 +31,24 @@ func TestModuleOf(t *testing.T) {
 	}
 	write("clone/go.mod", "module tribune\n")
 	write("clone/cmd/x.go", "")
-	write("mine/go.mod", "// Mine.\n\nmodule \"example.com/mine\" // ours\r\n\ngo 1.26\n")
-	write("mine/sub/x.go", "")
+	write("user/go.mod", "// A comment.\n\nmodule \"example.com/user\" // another comment\r\n\ngo 1.26\n")
+	write("user/sub/x.go", "")
 	write("none/x.go", "")
 	tribune, err := tribuneSources()
 	if err != nil {
 		t.Fatal(err)
 	}
 	clone := module{"tribune", filepath.Join(dir, "clone")}
-	mine := module{"example.com/mine", filepath.Join(dir, "mine")}
+	user := module{"example.com/user", filepath.Join(dir, "user")}
 	for _, c := range []struct {
 		dir, pkg string
 		want     module
 	}{
 		{"clone/cmd", "tribune/cmd/simctl", clone},
-		{"mine/sub", "example.com/mine/sub", mine},
-		{"mine/sub", "tribune/cmd/simctl", tribune},
+		{"user/sub", "example.com/user/sub", user},
+		{"user/sub", "tribune/cmd/simctl", tribune},
 		{"none", "tribune/cmd/simctl", tribune},
-		{"none", "example.com/mine", module{}},
+		{"none", "example.com/user", module{}},
 	} {
 		t.Chdir(filepath.Join(dir, c.dir))
 		got, err := moduleOf(c.pkg)
@@ -58,7 +58,8 @@ func TestModuleOf(t *testing.T) {
 	}
 }
 
-// TestFlagsFromSettings uses the build settings of CGO_ENABLED=0 go test -race -tags a,b -gcflags 'all=-N -l'.
+// TestFlagsFromSettings uses the build settings of
+// CGO_ENABLED=0 GOAMD64=v3 go test -race -tags a,b -gcflags 'all=-N -l'.
 func TestFlagsFromSettings(t *testing.T) {
 	flags, env := flagsFromSettings([]debug.BuildSetting{
 		{Key: "-buildmode", Value: "exe"}, {Key: "-compiler", Value: "gc"}, {Key: "-gcflags", Value: "all=-N -l"},

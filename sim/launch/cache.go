@@ -23,7 +23,7 @@ const (
 	// maxCacheBytes is the maximum total size of the folders that have not been used for minRetention.
 	maxCacheBytes = 4 << 30
 	// minRetention is the minimum time a binary or folder is kept after its last use, since a process may start a
-	// binary long after its build. A process that re-executes itself does not need the file.
+	// binary long after its build.
 	minRetention = 2 * time.Hour
 )
 
@@ -36,9 +36,10 @@ func cacheDir() (string, error) {
 	return filepath.Join(dir, "tribune"), nil
 }
 
-// claim creates a build's folders and marks them as used. Until release is called, it prevents
+// lockBuildDirs creates a build's folders and marks them as used. Until release is called, it prevents
 // other processes from building in bin and from sweeping the cache.
-func claim(ctx context.Context, line *progress.Line, cache, bin string, sources ...string) (release func(), err error) {
+func lockBuildDirs(ctx context.Context, line *progress.Line, cache, bin string,
+	sources ...string) (release func(), err error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return nil, err
 	}

@@ -36,7 +36,8 @@ func parseModule(t *testing.T) (*token.FileSet, map[string][]*ast.File) {
 		return err
 	})
 	if err != nil || packages["impl/agent"] == nil {
-		t.Fatalf("parse the module: %d packages, error %v; want impl/agent among them", len(packages), err)
+		t.Fatalf("parse the module: %d packages, error %v; want no error, and impl/agent among the packages",
+			len(packages), err)
 	}
 	return fset, packages
 }

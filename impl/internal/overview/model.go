@@ -90,7 +90,7 @@ func withTimes(tx *store.Txn, checks []*api.HealthCheck) []Check {
 // newPage converts the rows of the requested page to items.
 func newPage[Row, Item any](m model, r Request, rows []Row, item func(Row) Item) Page[Item] {
 	p := Page[Item]{Items: []Item{}, Total: len(rows), Nodes: m.nodeCounts, Instances: m.instanceCounts}
-	for _, row := range window(rows, r) {
+	for _, row := range pageItems(rows, r) {
 		p.Items = append(p.Items, item(row))
 	}
 	return p

@@ -15,8 +15,8 @@ const PageSize = 100
 
 // Request selects a page of a list.
 type Request struct {
-	Node    string // only this node
-	Service string // only instances of this service
+	Node    string // only this node; ignored for sessions if ID is set
+	Service string // only instances of this service; ignored for sessions
 	ID      string // only the instance or session with this ID
 	Search  string // words that must all occur in an item, ignoring case
 	Offset  int
@@ -24,7 +24,7 @@ type Request struct {
 	api.QueryOptions
 }
 
-// Page is a part of a list.
+// Page is one page of a list.
 type Page[Item any] struct {
 	Items []Item
 	Total int // items on all pages
@@ -77,8 +77,8 @@ type Check struct {
 	Since time.Time
 }
 
-// window returns the items of the requested page.
-func window[Item any](items []Item, r Request) []Item {
+// pageItems returns the items of the requested page.
+func pageItems[Item any](items []Item, r Request) []Item {
 	limit := PageSize
 	if r.Limit > 0 {
 		limit = min(r.Limit, PageSize)

@@ -52,7 +52,8 @@ func TestServicesAgreeWithHealth(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tx := apply(t, rapid.SliceOf(rapid.Custom(func(t *rapid.T) change {
 			pick := func(choices ...string) string { return rapid.SampledFrom(choices).Draw(t, "") }
-			return change{pick("n", "N", "n2", "secret"), pick("", "a", "b", "secret"), pick("passing", "warning", "critical", "odd")}
+			return change{pick("n", "N", "n2", "secret"), pick("", "a", "b", "secret"),
+				pick("passing", "warning", "critical", "invalid")}
 		})).Draw(t, "changes"))
 
 		want := map[string]overview.Counts{}
@@ -69,7 +70,7 @@ func TestServicesAgreeWithHealth(t *testing.T) {
 				switch {
 				case !visible(i.Node.Node):
 					continue
-				case has("critical") || has("odd"):
+				case has("critical") || has("invalid"):
 					counts.Critical++
 				case has("warning"):
 					counts.Warning++

@@ -19,7 +19,7 @@ type Problem struct {
 	ServiceID string
 	Address   string
 	Status    string    // for an instance, this includes the checks of its node
-	Since     time.Time // earliest time at which one of the worst checks got its status; zero if unknown
+	Since     time.Time // when the first of the checks that determine Status got that status; zero if unknown
 	Checks    []Check   // the checks that are not passing, the worst first
 	// Affected are the services with an instance that depends on the checks, with the health of all
 	// their instances that the request selects. Those with the fewest passing instances come first.
@@ -56,7 +56,7 @@ func problemsOf(tx *store.Txn, n *node) []problem {
 	add := func(i *instance, checks []*api.HealthCheck) {
 		if health.Worst(checks) != api.HealthPassing {
 			failing := slices.DeleteFunc(slices.Clone(checks), func(c *api.HealthCheck) bool { return c.Status == api.HealthPassing })
-			found = append(found, problem{n, i, failing, onset(tx, failing)})
+			found = append(found, problem{n, i, failing, worstSince(tx, failing)})
 		}
 	}
 	add(nil, n.checks)
@@ -74,8 +74,9 @@ func problemsOf(tx *store.Txn, n *node) []problem {
 	return found
 }
 
-// onset returns the earliest time at which one of the worst checks got its status. checks must not be empty.
-func onset(tx *store.Txn, checks []*api.HealthCheck) time.Time {
+// worstSince returns the earliest time at which one of the worst checks got its status, or zero if one of
+// their times is unknown. checks must not be empty.
+func worstSince(tx *store.Txn, checks []*api.HealthCheck) time.Time {
 	status := health.Worst(checks)
 	var times []time.Time
 	for _, c := range checks {
@@ -112,7 +113,7 @@ func (p problem) describe(tx *store.Txn, services map[string]*Service) Problem {
 	n := p.node
 	out := Problem{
 		Node: n.Node.Node, Address: n.Address, Status: n.status,
-		Since: onset(tx, slices.Concat(n.checks, p.failing)), Checks: withTimes(tx, p.failing),
+		Since: worstSince(tx, slices.Concat(n.checks, p.failing)), Checks: withTimes(tx, p.failing),
 	}
 	if i := p.instance; i != nil {
 		out.Service, out.ServiceID = i.Service, i.ID

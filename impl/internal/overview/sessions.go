@@ -49,7 +49,7 @@ func Sessions(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint
 	slices.SortStableFunc(rows, func(a, b api.Session) int { return cmp.Compare(b.CreateIndex, a.CreateIndex) })
 	return max(index, lockIndex), newPage(model{}, r, rows, func(s api.Session) Session {
 		item := Session{Session: s, Since: since.Session(tx, s.ID), TotalLocks: len(keysOf(s))}
-		for _, key := range window(keysOf(s), Request{}) {
+		for _, key := range pageItems(keysOf(s), Request{}) {
 			item.Locks = append(item.Locks, Lock{[]byte(key), since.Lock(tx, key)})
 		}
 		return item

@@ -13,15 +13,15 @@ import (
 )
 
 // filterPattern distinguishes filter expressions from plain words. Field names begin with a capital, so
-// "not in use" counts as plain words. It also matches most mistyped expressions, so that the user sees the
-// filter parser's error.
+// "not in use" counts as plain words. The pattern also matches many invalid expressions, so that the user
+// sees the filter parser's error.
 var filterPattern = regexp.MustCompile(
 	`[=!]=|\sin\s+[A-Z]|\b[A-Z]\S*\s+(not\s+)?(contains|matches)\s|\b[A-Z]\S*\s+is\s+(not\s+)?empty`)
 
 // list is one page of a paginated list.
 type list[Item any] struct {
 	overview.Page[Item]
-	FilterError    string // why the filter expression was refused
+	FilterError    string // why the filter expression was rejected
 	First, Last    int    // 1-based positions of the first and last item on the page
 	Previous, Next string // URLs, if there are such pages
 }
@@ -47,7 +47,7 @@ func (l *list[Item]) paginate(v *visit, size int) {
 	}
 }
 
-// fetchList reads the visitor's page of a list that the servers search and paginate.
+// fetchList reads the requested page of a list that the servers search and paginate.
 func fetchList[Item any](ctx context.Context, v *visit, path string, query url.Values, size int) (list[Item], error) {
 	c := call{method: http.MethodGet, path: path, query: query}
 	c = c.with("offset", strconv.Itoa(v.offset())).with("limit", strconv.Itoa(size))
@@ -64,7 +64,7 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	return l, err
 }
 
-// searchList returns the visitor's page of a list that the API returns whole. A plain-word search
+// searchList returns the requested page of a list that the API returns whole. A plain-word search
 // matches against texts(item).
 func searchList[Item any](v *visit, items []Item, size int, texts func(Item) []string) list[Item] {
 	if filterPattern.MatchString(v.Search) {

@@ -63,12 +63,12 @@ func networkPage(ctx context.Context, v *visit) (view, error) {
 		n.Origin = all[originIndex].Node
 		peers := peersOf(all[originIndex], all)
 		n.Peers = searchList(v, peers, rowsPerPage, func(p peer) []string { return []string{p.Node} })
-		n.draw(peers)
+		n.layOut(peers)
 	}
 	return view{template: "network", Title: "Network", SearchScope: "nodes", Data: n}, nil
 }
 
-// peersOf returns the nodes whose distance from origin is known, the nearest first.
+// peersOf returns the other nodes whose distance from origin is known, the nearest first.
 func peersOf(origin api.NodeCoordinate, all []api.NodeCoordinate) []peer {
 	var peers []peer
 	for i, c := range all {
@@ -85,8 +85,8 @@ func peersOf(origin api.NodeCoordinate, all []api.NodeCoordinate) []peer {
 	return peers
 }
 
-// draw lays out the map of peers, which are sorted by distance.
-func (n *network) draw(peers []peer) {
+// layOut computes the rings and dots of the map. peers must be sorted by distance.
+func (n *network) layOut(peers []peer) {
 	if len(peers) == 0 {
 		return
 	}
