@@ -100,12 +100,12 @@ func (s aclAgent) send(secret, line string) aclResponse {
 	return aclResponse{resp.StatusCode, string(body), resp.Header}
 }
 
-// expect sends a request, and checks the status and a part of the body.
-func (s aclAgent) expect(secret, line string, status int, part string) aclResponse {
+// expect sends a request, and checks the status and a substring of the body.
+func (s aclAgent) expect(secret, line string, status int, substring string) aclResponse {
 	s.Helper()
 	r := s.send(secret, line)
-	if r.status != status || !strings.Contains(r.body, part) {
-		s.Errorf("%.200s with token %q = %d %.400q, want %d with %q", line, secret, r.status, r.body, status, part)
+	if r.status != status || !strings.Contains(r.body, substring) {
+		s.Errorf("%.200s with token %q = %d %.400q, want %d with %q", line, secret, r.status, r.body, status, substring)
 	}
 	return r
 }

@@ -374,7 +374,7 @@ func (a *Agent) Local() *local.State { return a.local }
 // Members lists the members of the LAN pool, sorted by name.
 func (a *Agent) Members() []api.Member { return a.backend.Members() }
 
-// Advertise returns the address at which other agents reach this one.
+// Advertise returns the IP address at which other agents reach this one.
 func (a *Agent) Advertise() string { return a.backend.Advertise() }
 
 // HTTPAddr returns the first address of the HTTP API without TLS, or "" if there is none.

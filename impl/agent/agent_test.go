@@ -83,11 +83,11 @@ func (m machine) config(change ...func(*config.Config)) *config.Config {
 }
 
 func (m machine) tryStart(change ...func(*config.Config)) (*agent.Agent, error) {
-	return m.run(m.config(change...), slog.DiscardHandler)
+	return m.tryStartWith(m.config(change...), slog.DiscardHandler)
 }
 
-// run starts an agent with a configuration.
-func (m machine) run(c *config.Config, log slog.Handler) (a *agent.Agent, err error) {
+// tryStartWith starts an agent with the given configuration and log handler.
+func (m machine) tryStartWith(c *config.Config, log slog.Handler) (a *agent.Agent, err error) {
 	m.labMachine.Enter() // from here on, the test runs on that machine
 	a, err = agent.New(m.Context(), c, slog.New(log))
 	m.machineOf[a] = m.labMachine
@@ -220,7 +220,7 @@ func TestNodeID(t *testing.T) {
 		shared := m.config()
 		for i := 2; i <= 3; i++ {
 			other := w.machine(i)
-			a, err := other.run(shared, slog.DiscardHandler)
+			a, err := other.tryStartWith(shared, slog.DiscardHandler)
 			if err != nil {
 				w.Fatal(err)
 			}

@@ -27,7 +27,7 @@ func TestConsulConfigurations(t *testing.T) {
 			m.writeEtcFile("/etc/"+file, texts[file])
 			c, err := config.Load([]string{"-config-file", "/etc/" + file})
 			w.must(err)
-			a, err := m.run(c, slog.DiscardHandler)
+			a, err := m.tryStartWith(c, slog.DiscardHandler)
 			w.must(err)
 			return a, c.Warnings
 		}

@@ -37,7 +37,7 @@ func (m machine) startFrom(name string, log ...slog.Handler) *agent.Agent {
 	if err != nil {
 		m.Fatal(err)
 	}
-	a, err := m.run(c, append(log, slog.DiscardHandler)[0])
+	a, err := m.tryStartWith(c, append(log, slog.DiscardHandler)[0])
 	if err != nil {
 		m.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func checkStoredData(m machine, archive []byte, recorded map[string]any) {
 		if err != nil {
 			m.Fatal(err)
 		}
-		a, err := m.run(c, slog.DiscardHandler)
+		a, err := m.tryStartWith(c, slog.DiscardHandler)
 		if err != nil {
 			m.Fatalf("agent %s: %v", flags, err)
 		}

@@ -83,7 +83,7 @@ const (
 // Node is a member of the raft group.
 type Node struct {
 	Group
-	stored
+	storage
 
 	raft      *raft.Raft
 	transport *raft.NetworkTransport
@@ -124,7 +124,7 @@ func open(c Config, previous *Node) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the raft log in %s cannot be opened: %w", dir, err)
 	}
-	n := &Node{stored: stored{log: newGuard(log, c.Dir), snapshots: snapshots}, config: c, opened: time.Now(),
+	n := &Node{storage: storage{log: newGuard(log, c.Dir), snapshots: snapshots}, config: c, opened: time.Now(),
 		leader: previous.leader, state: previous.state}
 	n.Group = Group{n}
 	n.contact.hasApplied = n.hasApplied

@@ -19,7 +19,7 @@ const identityKey = "ServerID"
 // state comes back as a new one). So a new log takes the node's ID only if that ID is new too.
 //
 // group is the latest raft configuration found in the log and the snapshot.
-func (s *stored) initID(c Config, group []raft.Server) error {
+func (s *storage) initID(c Config, group []raft.Server) error {
 	storedID, err := s.log.Get([]byte(identityKey))
 	if err != nil {
 		return fmt.Errorf("read the server's ID in %s: %w", c.Dir, err)

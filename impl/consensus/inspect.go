@@ -42,11 +42,11 @@ func Inspect(dir string, fsm raft.FSM) (_ Disk, err error) {
 		return Disk{}, fmt.Errorf("open a copy of the raft log in %s: %w", dir, err)
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	s := stored{log: newGuard(log, dir), snapshots: &snapshotStore{dir: path.Join(dir, "snapshots"), log: discard}}
+	s := storage{log: newGuard(log, dir), snapshots: &snapshotStore{dir: path.Join(dir, "snapshots"), log: discard}}
 	return s.inspect(dir, fsm)
 }
 
-func (s *stored) inspect(dir string, fsm raft.FSM) (Disk, error) {
+func (s *storage) inspect(dir string, fsm raft.FSM) (Disk, error) {
 	contents, err := s.checkLog(dir)
 	if err != nil {
 		return Disk{}, err

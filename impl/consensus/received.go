@@ -41,7 +41,7 @@ func (s receivedSnapshot) Read(b []byte) (int, error) {
 // response, with errAlreadyCovered turned into success.
 func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
-	t.relay.Go(func() {
+	t.wg.Go(func() {
 		select {
 		case resp := <-responses:
 			if r, ok := resp.Response.(*raft.InstallSnapshotResponse); ok && errors.Is(resp.Error, errAlreadyCovered) {

@@ -22,7 +22,7 @@ const peersFile = "peers.json"
 
 // recover replaces the raft group with the one in peers.json, if that file exists, and removes the file.
 // All entries of the log then count as committed. Without the file, recover only runs checkComplete.
-func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
+func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
 	file := path.Join(c.Dir, peersFile)
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -61,7 +61,7 @@ func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMe
 
 // checkComplete returns an error if there is a snapshot but no log, or if checkSealedEnd fails.
 // A stored term of 0 means that there is no log, since the term is stored with it.
-func (s *stored) checkComplete(dir string, newest raft.SnapshotMeta) error {
+func (s *storage) checkComplete(dir string, newest raft.SnapshotMeta) error {
 	term, err := s.log.GetUint64([]byte(termKey))
 	if err != nil {
 		return err

@@ -38,7 +38,7 @@ func (g *guard) unseal() error {
 }
 
 // checkSealedEnd returns an error if the log and the snapshot both end before the index that seal recorded.
-func (s *stored) checkSealedEnd(dir string, newest raft.SnapshotMeta) error {
+func (s *storage) checkSealedEnd(dir string, newest raft.SnapshotMeta) error {
 	end, err := s.log.GetUint64([]byte(endKey))
 	if err != nil {
 		return err

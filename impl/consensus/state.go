@@ -127,7 +127,7 @@ func (n *Node) hasApplied(index uint64) bool {
 // of a server: contact.go explains why. On a healthy follower it is about a fifth of a second ago.
 // It ages while the state is behind or the leader has no contact with a majority.
 func (n *Node) Fresh() time.Time {
-	n.contact.advance(n.inTerm(n.raft.CurrentTerm(), time.Now(), raft.ServerID(n.id)))
+	n.contact.advance(n.majorityContact(n.raft.CurrentTerm(), time.Now(), raft.ServerID(n.id)))
 	return n.contact.latest()
 }
 

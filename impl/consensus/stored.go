@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stored is the raft state on the server's disk.
-type stored struct {
+// storage is the raft state on the server's disk.
+type storage struct {
 	log       *guard
 	entries   raft.LogStore // the log, through a cache
 	snapshots *snapshotStore
@@ -15,9 +15,9 @@ type stored struct {
 	hadState  bool   // the disk had raft state when the server started
 }
 
-// load checks the stored state and determines this server's ID. It returns the newest intact snapshot and
-// the raft group.
-func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, err error) {
+// load checks the stored state, cleans up after an interrupted snapshot installation or bootstrap, and determines
+// this server's ID. It returns the newest intact snapshot and the raft group.
+func (s *storage) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, err error) {
 	contents, err := s.checkLog(c.Dir)
 	if err != nil {
 		return newest, nil, err
@@ -55,7 +55,7 @@ type logContents struct {
 
 // checkLog reads the whole log once, so that a damaged segment is found at the start and not when
 // raft first needs the entry.
-func (s *stored) checkLog(dir string) (contents logContents, err error) {
+func (s *storage) checkLog(dir string) (contents logContents, err error) {
 	if contents.first, err = s.log.FirstIndex(); err != nil {
 		return contents, fmt.Errorf("the raft log in %s cannot be read: %w", dir, err)
 	}
@@ -84,7 +84,7 @@ func (s *stored) checkLog(dir string) (contents logContents, err error) {
 // 7 of the Raft paper, steps 6 and 7 in figure 13). This happens if the process ended after a leader's
 // snapshot was renamed into place and before the log was dropped. raft 1.8 does not check for it, and would
 // append after a gap, which raft-wal refuses.
-func (s *stored) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) error {
+func (s *storage) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) error {
 	if last == 0 || first > newest.Index {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (s *stored) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) e
 // undoBootstrap removes an interrupted bootstrap. raft writes term 1 first and then the group, as
 // the first entry. A server with only the term would refuse to bootstrap again. Elections begin with
 // term 2, so no vote was cast in term 1.
-func (s *stored) undoBootstrap() error {
+func (s *storage) undoBootstrap() error {
 	last, err := s.log.LastIndex()
 	if err != nil {
 		return err

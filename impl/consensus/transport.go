@@ -21,20 +21,20 @@ type serialTransport struct {
 	node  *Node
 	inbox chan raft.RPC
 	stop  chan struct{}
-	relay *sync.WaitGroup
+	wg    *sync.WaitGroup
 }
 
-// newSerialTransport returns a serialTransport for the node. close ends it.
+// newSerialTransport returns a serialTransport for the node. The caller must call close.
 func newSerialTransport(n *Node) serialTransport {
 	t := serialTransport{n.transport, n, make(chan raft.RPC), make(chan struct{}), &sync.WaitGroup{}}
-	t.relay.Go(t.listen)
+	t.wg.Go(t.forward)
 	return t
 }
 
-// close stops the goroutines of newSerialTransport; the transport's owner closes the transport.
+// close stops t's goroutines and waits for them. It does not close the NetworkTransport.
 func (t serialTransport) close() {
 	close(t.stop)
-	t.relay.Wait()
+	t.wg.Wait()
 }
 
 // SetHeartbeatHandler ignores the handler, so heartbeats take the same path as other messages.
@@ -43,10 +43,10 @@ func (serialTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 // Consumer returns the messages of other servers.
 func (t serialTransport) Consumer() <-chan raft.RPC { return t.inbox }
 
-// listen forwards the messages of other servers, and handles their promises. A server with a failed
+// forward passes the messages of other servers to raft, and handles their promises. A server with a failed
 // log stops taking part at once, however long it takes to close: raft would otherwise install a
 // snapshot, and continue although it could not drop the entries that the snapshot replaces.
-func (t serialTransport) listen() {
+func (t serialTransport) forward() {
 	for {
 		select {
 		case <-t.stop:
@@ -85,7 +85,7 @@ func (t serialTransport) refuse(rpc raft.RPC, reason error) {
 		rpc.Respond(nil, reason)
 		return
 	}
-	t.relay.Go(func() {
+	t.wg.Go(func() {
 		_, err := io.Copy(io.Discard, rpc.Reader)
 		rpc.Respond(nil, errors.Join(reason, err))
 	})
@@ -100,7 +100,7 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 		return errors.Join(t.NetworkTransport.AppendEntries(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
 	}
 	now := time.Now()
-	if since := n.inTerm(args.Term, now, raft.ServerID(n.id), id); !since.IsZero() {
+	if since := n.majorityContact(args.Term, now, raft.ServerID(n.id), id); !since.IsZero() {
 		p.index = n.state.index.Load()
 		p.age = now.Sub(since)
 	}
@@ -115,15 +115,15 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	}
 	if resp.Term == args.Term && n.raft.CurrentTerm() == args.Term {
 		n.contact.recordResponse(id, args.Term, p.number, now)
-		n.contact.advance(n.inTerm(args.Term, now, raft.ServerID(n.id)))
+		n.contact.advance(n.majorityContact(args.Term, now, raft.ServerID(n.id)))
 	}
 	return nil
 }
 
-// inTerm returns the latest moment at which each server of a majority was in a term led by this
-// server. It is zero if this server did not lead the term, has left it, or does not know the moment. The
-// servers in present count as being in the term now.
-func (n *Node) inTerm(term uint64, now time.Time, present ...raft.ServerID) time.Time {
+// majorityContact returns the latest moment at which a majority of voters is known to have been in term.
+// It is zero if this server did not lead the term, has left it, has not yet applied the entries of earlier
+// terms, or knows no such moment. The servers in present count as being in the term now.
+func (n *Node) majorityContact(term uint64, now time.Time, present ...raft.ServerID) time.Time {
 	servers := n.raft.GetConfiguration().Configuration().Servers
 	voters := make([]raft.ServerID, 0, len(servers))
 	for _, s := range servers {
@@ -165,7 +165,7 @@ func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddr
 	return errors.Join(t.NetworkTransport.RequestPreVote(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
 }
 
-// leads reports whether this server leads in a term and has the other server in its group.
+// leads reports whether this server is the leader in term and has the server id in its group.
 func (t serialTransport) leads(id raft.ServerID, term uint64) bool {
 	n := t.node
 	if !n.log.running.Load() || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {

@@ -148,7 +148,7 @@ func (p *Pool) Keyring(ctx context.Context, r keyring.Request) keyring.Response 
 	return p.queryKeys(ctx, keyQuery{Op: r.Op, Key: key}, r.RelayFactor)
 }
 
-// queryKeys repeats a query until all live members have responded, at most keyQueryRounds times.
+// queryKeys sends a query up to keyQueryRounds times, until all live members have responded or ctx ends.
 func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8) keyring.Response {
 	payload, err := p.codec.Encode(query)
 	if err != nil {

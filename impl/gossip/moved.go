@@ -27,7 +27,7 @@ const (
 type moves struct {
 	id       string        // this agent's node ID
 	address  string        // this agent's gossip address
-	outdated chan struct{} // receives when a member lists this agent at another address
+	outdated chan struct{} // receives when a member lists this agent at another address, or an announcement fails
 
 	mu     sync.Mutex
 	failed map[string]failure // by name

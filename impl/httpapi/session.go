@@ -40,12 +40,12 @@ func (s sessionAPI) endpoints() []endpoint {
 	}
 }
 
-// delay is a duration in a body: text such as "15s", or a number of nanoseconds. As in Consul, null
-// is ignored, and a positive value below 1000 nanoseconds is taken as that many seconds.
-type delay time.Duration
+// lockDelay is the LockDelay in a request body: text such as "15s", or a number of nanoseconds. As in Consul,
+// null is ignored, and a positive value below 1000 nanoseconds is taken as that many seconds.
+type lockDelay time.Duration
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (d *delay) UnmarshalJSON(b []byte) error {
+func (d *lockDelay) UnmarshalJSON(b []byte) error {
 	if string(b) == "null" {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (d *delay) UnmarshalJSON(b []byte) error {
 	if 0 < value && value < 1000 {
 		value *= time.Second
 	}
-	*d = delay(value)
+	*d = lockDelay(value)
 	return nil
 }
 
@@ -76,7 +76,7 @@ const maxDelay = 24 * time.Hour
 // sessionBody is the body of a request to create a session.
 type sessionBody struct {
 	Name, Node, Behavior, TTL string
-	LockDelay                 delay
+	LockDelay                 lockDelay
 	Checks                    []string // the predecessor of NodeChecks
 	NodeChecks                []string
 	ServiceChecks             []api.ServiceCheck
@@ -105,7 +105,7 @@ const defaultLockDelay = 15 * time.Second
 
 func (s sessionAPI) sessionCreate(_ http.ResponseWriter, r *http.Request) (any, error) {
 	body := sessionBody{
-		Node: s.Agent.Identity().NodeName, LockDelay: delay(defaultLockDelay),
+		Node: s.Agent.Identity().NodeName, LockDelay: lockDelay(defaultLockDelay),
 		Checks: []string{api.SerfCheckID}, NodeChecks: []string{api.SerfCheckID},
 	}
 	if err := decodeLoosely(r, &body); err != nil && !errors.Is(err, io.EOF) {

@@ -25,7 +25,7 @@ func serveRequest(method, target, body string) *httptest.ResponseRecorder {
 
 func TestEmptyValues(t *testing.T) {
 	const mesh = `"Proxy":{"Mode":"","MeshGateway":{},"Expose":{}}`
-	for target, parts := range map[string][]string{
+	for target, substrings := range map[string][]string{
 		"/v1/catalog/service/web": {`"ServiceTags":[]`, `"ServiceMeta":{}`, `"ServiceConnect":{}`,
 			`"Service` + mesh[1:], `"ServiceLocality":null`, `"ServiceKind":""`},
 		"/v1/health/service/web": {`"Tags":[]`, mesh, `"Connect":{}`, `"ExposedPort":0`, `"PeerName":""`},
@@ -33,9 +33,9 @@ func TestEmptyValues(t *testing.T) {
 		"/v1/connect/ca/roots":   {`"IntermediateCerts":null`, `"Active":false`},
 	} {
 		got := serveRequest("GET", target, "").Body.String()
-		for _, part := range parts {
-			if !strings.Contains(got, part) {
-				t.Errorf("GET %s = %s, want it to contain %s", target, got, part)
+		for _, want := range substrings {
+			if !strings.Contains(got, want) {
+				t.Errorf("GET %s = %s, want it to contain %s", target, got, want)
 			}
 		}
 	}
@@ -45,11 +45,11 @@ func TestEmptyValues(t *testing.T) {
 type registrationRecorder struct {
 	backend
 	service api.ServiceDefinition
-	node    api.RegisterRequest
+	catalog api.RegisterRequest
 }
 
 func (r *registrationRecorder) Register(_ context.Context, request api.RegisterRequest) (api.WriteResponse, error) {
-	r.node = request
+	r.catalog = request
 	return api.WriteResponse{}, nil
 }
 
@@ -84,7 +84,7 @@ func TestServiceMeshRegistrationIsKept(t *testing.T) {
 		`,"Connect":{"Native":true},"Locality":{"Region":"eu","Zone":"eu-1"}`
 	d := register(t, "/v1/agent/service/register", `{"Name":"p","kind":"connect-proxy",`+meshFields+`}`).service
 	n := register(t, "/v1/catalog/register",
-		`{"Node":"n","Address":"a","Service":{"Service":"p","Kind":"connect-proxy",`+meshFields+`}}`).node.Service
+		`{"Node":"n","Address":"a","Service":{"Service":"p","Kind":"connect-proxy",`+meshFields+`}}`).catalog.Service
 	for name, got := range map[string]any{"agent": d, "catalog": n} {
 		b, err := json.Marshal(got)
 		if err != nil {
@@ -108,7 +108,7 @@ func TestServiceMeshRegistrationIsKept(t *testing.T) {
 func TestCheckTypeIsInferred(t *testing.T) {
 	r := register(t, "/v1/catalog/register",
 		`{"Node":"n","Address":"a","Check":{"Name":"a","Definition":{"TCP":"x:1"}},"Checks":[{"Name":"b",`+
-			`"Definition":{"HTTP":"x"}},{"Name":"c","Type":"custom","Definition":{"UDP":"x:1"}},{"Name":"d"}]}`).node
+			`"Definition":{"HTTP":"x"}},{"Name":"c","Type":"custom","Definition":{"UDP":"x:1"}},{"Name":"d"}]}`).catalog
 	got := []string{r.Check.Type}
 	for _, c := range r.Checks {
 		got = append(got, c.Type)

@@ -34,8 +34,8 @@ func sources() fstest.MapFS {
 
 // fake is an executor with fixed trials.
 type fake struct {
-	baselines map[string]Trial
-	trials    map[string]Trial // by "mutant file"; others violate no check
+	baselines map[string]Trial // by Run.File
+	trials    map[string]Trial // by mutant number and Run.File, as in "0 cheap"; others violate no check
 	failAfter int              // return errInterrupted after this many runs; 0: never
 
 	mu       sync.Mutex
@@ -75,7 +75,7 @@ func newFake() *fake {
 		},
 		trials: map[string]Trial{
 			"0 cheap": {Violated: []string{"locks"}},
-			"3 jumps": {Violated: []string{"beyond the bound"}},
+			"3 jumps": {Violated: []string{"not executed because of MaxRuns"}},
 			"4 cheap": {Hung: true},
 		},
 	}
@@ -187,7 +187,7 @@ func TestKeyDependsOnScenario(t *testing.T) {
 }
 
 func TestTrialOf(t *testing.T) {
-	check := func(expected, got string) verdict.Result {
+	resultOf := func(expected, got string) verdict.Result {
 		return verdict.Result{Verdicts: []verdict.Verdict{{Check: "locks", Expected: expected, Got: got, OK: expected == got}}}
 	}
 	exitErr := func(output string) error { return &runner.ExitError{Err: errors.New("exit"), Output: output} }
@@ -201,11 +201,11 @@ func TestTrialOf(t *testing.T) {
 		want    Trial
 		wantErr bool
 	}{
-		{name: "a pass", result: check(spec.Holds, spec.Holds), want: Trial{Passed: true}},
-		{name: "an expected violation", result: check(spec.Violated, spec.Violated), want: Trial{Passed: true}},
-		{name: "a violation", result: check(spec.Holds, spec.Violated), want: Trial{Violated: []string{"locks"}}},
-		{name: "a missing violation", result: check(spec.Violated, spec.Holds)},
-		{name: "an undecided check", result: check(spec.Holds, "unknown")},
+		{name: "a pass", result: resultOf(spec.Holds, spec.Holds), want: Trial{Passed: true}},
+		{name: "an expected violation", result: resultOf(spec.Violated, spec.Violated), want: Trial{Passed: true}},
+		{name: "a violation", result: resultOf(spec.Holds, spec.Violated), want: Trial{Violated: []string{"locks"}}},
+		{name: "a missing violation", result: resultOf(spec.Violated, spec.Holds)},
+		{name: "an undecided check", result: resultOf(spec.Holds, "unknown")},
 		{name: "operations that never succeed", result: verdict.Result{Verdicts: notExercised},
 			want: Trial{Violated: []string{verdict.Exercised}}},
 		{name: "a trigger that never fired", result: verdict.Result{Verdicts: notExercised, Missed: make([]nemesis.Miss, 1)}},
