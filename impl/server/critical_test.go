@@ -11,11 +11,11 @@ import (
 )
 
 // registerExternal registers the service web on an external node. Its check has the given status, and a
-// DeregisterExternalServiceAfter of four minutes.
+// DeregisterCriticalServiceAfter of four minutes.
 func (w *world) registerExternal(i int, node, status string) {
 	w.Helper()
 	c := api.HealthCheck{CheckID: "up", ServiceID: "web", Status: status}
-	c.Definition.DeregisterExternalServiceAfter = api.Duration(4 * time.Minute)
+	c.Definition.DeregisterCriticalServiceAfter = api.Duration(4 * time.Minute)
 	r := api.RegisterRequest{Node: node, Address: "192.0.2.1", Service: &api.NodeService{Service: "web"}, Check: &c}
 	if _, err := w.server(i).Register(w.Context(), r); err != nil {
 		w.Fatal(err)
