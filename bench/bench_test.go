@@ -141,13 +141,13 @@ func BenchmarkSchedules(b *testing.B) {
 			if s.Schedule, err = spec.ParseSchedule(schedule); err != nil {
 				b.Fatal(err)
 			}
-			var pairs, windows spec.Features
+			var pairs, sequences spec.Features
 			var virtual time.Duration
 			var turns uint64
 			newInLastRun := 0
 			for b.Loop() {
 				pairs = nil
-				windows = nil
+				sequences = nil
 				virtual = 0
 				turns = 0
 				for seed := range uint64(seeds) {
@@ -157,7 +157,7 @@ func BenchmarkSchedules(b *testing.B) {
 						b.Fatal(err)
 					}
 					pairs, _ = pairs.Join(r.Figures.Turns.Pairs)
-					windows, newInLastRun = windows.Join(r.Figures.Turns.Windows)
+					sequences, newInLastRun = sequences.Join(r.Figures.Turns.Windows)
 					virtual += r.Virtual
 					turns += r.Figures.Turns.Count
 				}
@@ -165,7 +165,7 @@ func BenchmarkSchedules(b *testing.B) {
 			b.ReportMetric(float64(b.N)*virtual.Seconds()/b.Elapsed().Seconds(), "virtual-s/s")
 			b.ReportMetric(float64(turns)/virtual.Seconds(), "turns/virtual-s")
 			b.ReportMetric(pairs.Estimate(), "pairs")
-			b.ReportMetric(windows.Estimate(), "four-turn-sequences")
+			b.ReportMetric(sequences.Estimate(), "four-turn-sequences")
 			b.ReportMetric(float64(newInLastRun), "new-in-last-run")
 			b.ReportMetric(0, "ns/op")
 		})

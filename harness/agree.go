@@ -108,7 +108,7 @@ func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (al
 					time.Sleep(r.system.Every)
 					c.At = node
 					c.Operations++
-					o = record(r.operate(ctx, c, request))
+					o = record(r.execute(ctx, c, request))
 				}
 				byNode = append(byNode, o)
 			}

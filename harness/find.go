@@ -102,7 +102,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 		Unguided: o.Unguided, Branch: o.Branch}
 	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p, coverBinary}, options, func(r explore.Run[Case]) {
 		f.Cases++
-		p.next()
+		p.countCase()
 		if r.Outcome.Failure != "" || r.Differs {
 			failed = &r
 		}
@@ -293,7 +293,7 @@ func (s subject) Vary(number uint64, parent, other Case) Case {
 
 func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	r, err := s.run(ctx, c)
-	s.progress.add(r)
+	s.progress.countRun(r)
 	if err != nil && ctx.Err() == nil {
 		err = errors.Join(err, s.saveCaseWithoutResult(c))
 	}

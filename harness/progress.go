@@ -50,8 +50,8 @@ func newProgress(system string, s System, o Search) *progress {
 	}
 }
 
-// add counts a run.
-func (p *progress) add(r Result) {
+// countRun counts a run.
+func (p *progress) countRun(r Result) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.runs++
@@ -77,18 +77,18 @@ func (p *progress) add(r Result) {
 	}
 }
 
-// next counts a case, and logs the progress periodically.
-func (p *progress) next() {
+// countCase counts a case, and logs the progress periodically.
+func (p *progress) countCase() {
 	if p.finished++; time.Since(p.lastLog) < logInterval {
 		return
 	}
 	p.lastLog = time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.logf("%s: %s", p.system, p.rate())
+	p.logf("%s: %s", p.system, p.summary())
 }
 
-func (p *progress) rate() string {
+func (p *progress) summary() string {
 	took := time.Since(p.started).Seconds()
 	return fmt.Sprintf("%s of %d, %.1f runs per second, %.0f times real time, %d fault and event combinations",
 		text.Count(p.finished, "case"), p.cases, float64(p.runs)/took, p.virtual.Seconds()/took, len(p.reached))
@@ -108,13 +108,13 @@ func (p *progress) logPass() {
 	if len(p.exercised.Faults) == 0 && len(p.kinds) > 0 {
 		warnings = append(warnings, "no fault was injected in any case")
 	}
-	p.logf("%s: %s: %s", p.system, passText(len(warnings)), p.rate())
+	p.logf("%s: %s: %s", p.system, passText(len(warnings)), p.summary())
 	p.logf("%s: operations: %d done (%s), %d that did not take effect, %d with unknown outcome", p.system,
 		p.ops[linearizability.OK], exercise.List(p.exercised.Operations), p.ops[linearizability.Failed],
 		p.ops[linearizability.Unknown])
 	faults := cmp.Or(exercise.List(p.exercised.Faults), "none")
-	if never := slices.DeleteFunc(slices.Clone(p.kinds), p.exercised.Injected); len(never) > 0 {
-		faults += "; never injected: " + strings.Join(never, ", ")
+	if uninjected := slices.DeleteFunc(slices.Clone(p.kinds), p.exercised.Injected); len(uninjected) > 0 {
+		faults += "; never injected: " + strings.Join(uninjected, ", ")
 	}
 	p.logf("%s: faults: %s", p.system, faults)
 	for _, w := range warnings[:min(len(warnings), maxWarnings)] {

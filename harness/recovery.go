@@ -43,8 +43,8 @@ func (h health) crashLoops() bool {
 	return h.Failures >= 2 && (!h.Running || h.At-h.Started <= h.Longest)
 }
 
-// failsAtStart reports whether the node's last failed process ran for less than restartDelay, and so has the
-// current one, if there is one.
+// failsAtStart reports whether the node's last failed process and its current one, if there is one, both ran for
+// less than restartDelay.
 func (h health) failsAtStart() bool {
 	return h.Last < restartDelay && (!h.Running || h.At-h.Started < restartDelay)
 }

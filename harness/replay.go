@@ -19,8 +19,8 @@ import (
 
 // ReplayOptions configures the output of [Systems.Replay]. Nil writers are skipped.
 type ReplayOptions struct {
-	// Lines receives one line per event: starts and ends of processes, faults, log lines, calls and returns of
-	// operations, violations and disk errors.
+	// Lines receives one line per event: process events (such as start and exit), faults, log lines, calls and
+	// returns of operations, violations and disk errors.
 	Lines io.Writer
 	// Brief omits from Lines the operations and log lines that are unrelated to the problem, and routine or repeated
 	// process and disk events.
@@ -191,7 +191,7 @@ func (r Result) Describe() string {
 // Stderr returns the standard error of the run, with the stacks of panics.
 func (r Result) Stderr() string { return r.Said }
 
-// stack returns the stack of the first panic.
+// stack returns the stack of the first panic. It assumes that the standard error of the run begins with that panic.
 func (r Result) stack() string {
 	const prefix = "tribune: node "
 	first, _, _ := strings.Cut(strings.TrimPrefix(r.Stderr(), prefix), "\n"+prefix)

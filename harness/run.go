@@ -200,7 +200,7 @@ func isClient(name string) bool {
 }
 
 // addresses returns a machine's addresses: 10.0.0.1 and fd00::1 for the first node, 10.0.1.1 and fd00::1:1 for
-// the first client.
+// the first client. The IPv6 address is included only if s.IPv6 is set.
 func (s System) addresses(subnet, n int) []netip.Addr {
 	all := []netip.Addr{netip.AddrFrom4([4]byte{10, 0, byte(subnet), byte(n)})}
 	if s.IPv6 {
@@ -335,20 +335,20 @@ func (r *run) runClient(ctx context.Context, c *Client) {
 		c.Operations++
 		o := r.system.Generate(c)
 		if isRead(o) {
-			r.appendHistory(r.operate(ctx, c, o))
+			r.appendHistory(r.execute(ctx, c, o))
 			continue
 		}
 		if r.comparison.active {
 			r.awaitComparison()
 		}
 		r.comparison.writes++
-		r.appendHistory(r.operate(ctx, c, o))
+		r.appendHistory(r.execute(ctx, c, o))
 		r.comparison.writes--
 	}
 }
 
-// operate executes an operation, and returns it with its response.
-func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
+// execute executes an operation, and returns it with its response.
+func (r *run) execute(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
 	if !utf8.ValidString(o.Key) || !utf8.ValidString(o.Value) { // JSON would make different values equal
 		r.result.Broken = fmt.Sprintf("%s: an operation of Generate or Agree has key %q and value %q: "+
 			"both must be UTF-8; encode binary data in hexadecimal", c.Name, o.Key, o.Value)

@@ -79,7 +79,8 @@ func isPortFlag(name string) bool {
 
 var camelCase = regexp.MustCompile(`([a-z])([A-Z])`)
 
-// recordPortFlag records the default of an integer flag as the port, if the flag's name is that of a port.
+// recordPortFlag records the default of an integer flag as the port, if the flag's name is that of a port and
+// no port is known yet.
 func (p *Program) recordPortFlag(args []ast.Expr) {
 	if len(args) < 2 || !isPortFlag(stringLiteral(args, 0)) {
 		return
@@ -127,15 +128,15 @@ func (p *Program) recordRoute(method, pattern string) {
 	if !strings.HasPrefix(pattern, "/") || method != "" && !slices.Contains(methods, method) {
 		return
 	}
-	parts := strings.Split(pattern, "/")
-	for i, part := range parts {
-		if part == "{$}" {
-			parts[i] = ""
-		} else if strings.HasPrefix(part, "{") || strings.HasPrefix(part, ":") || strings.HasPrefix(part, "*") {
-			parts[i] = paramValue
+	segments := strings.Split(pattern, "/")
+	for i, segment := range segments {
+		if segment == "{$}" {
+			segments[i] = ""
+		} else if strings.HasPrefix(segment, "{") || strings.HasPrefix(segment, ":") || strings.HasPrefix(segment, "*") {
+			segments[i] = paramValue
 		}
 	}
-	p.Requests = append(p.Requests, Request{method, strings.Join(parts, "/")})
+	p.Requests = append(p.Requests, Request{method, strings.Join(segments, "/")})
 }
 
 // recordMethodOrAddress records n if it is an HTTP method, such as http.MethodPost or "POST", or an address.

@@ -37,10 +37,10 @@ type Program struct {
 // Request is an HTTP request.
 type Request struct{ Method, Path string }
 
-// Writes reports whether the request has a body: its method is neither GET nor DELETE.
+// Writes reports whether the request writes a value: its method is neither GET nor DELETE.
 func (r Request) Writes() bool { return r.Method != "GET" && r.Method != "DELETE" }
 
-// Writes reports whether one of the requests has a body.
+// Writes reports whether one of the requests writes a value.
 func (p Program) Writes() bool { return slices.ContainsFunc(p.Requests, Request.Writes) }
 
 // Flags lists the program's flags; "" if none was found.
@@ -81,7 +81,7 @@ func Commands(dir string) ([]string, error) {
 			slices.Contains([]string{"testdata", "vendor", "node_modules"}, base)) {
 			return filepath.SkipDir
 		}
-		if files, err := sources(name); err == nil && declaringFile(files, "main", false) != "" {
+		if files, err := parseDir(name); err == nil && declaringFile(files, "main", false) != "" {
 			found = append(found, filepath.Clean(name)) // WalkDir passes the root as it was given
 		}
 		return nil // skip folders that do not parse
@@ -89,8 +89,8 @@ func Commands(dir string) ([]string, error) {
 	return found, err
 }
 
-// sources reads the files of the package in a folder.
-func sources(dir string) ([]source, error) {
+// parseDir parses the Go files in a folder.
+func parseDir(dir string) ([]source, error) {
 	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ func Look(dir string) (Program, error) { return Analyze(dir) }
 // Analyze parses the command in a folder and returns what its source reveals.
 func Analyze(dir string) (Program, error) {
 	p := Program{Dir: dir}
-	files, err := sources(dir)
+	files, err := parseDir(dir)
 	if err != nil {
 		return p, err
 	}

@@ -2,8 +2,8 @@ package cli_test
 
 import "testing"
 
-// pool is a response that lists the members of a gossip pool, in a different order than the command prints them.
-const pool = `200 [
+// membersResponse lists the members of a gossip pool, in a different order than the command prints them.
+const membersResponse = `200 [
 {"Name":"web-1","Addr":"10.0.0.9","Port":8301,"Status":1,"Tags":{"role":"node","dc":"dc1",
 "build":"1.22.0:0123abcd","vsn":"2"}},
 {"Name":"s2","Addr":"10.0.0.2","Port":8301,"Status":4,"Tags":{"role":"consul","dc":"dc1","build":"0.1.0",
@@ -14,7 +14,7 @@ const pool = `200 [
 "vsn":"2","id":"c"}}]`
 
 func TestMembersAreListedServersFirst(t *testing.T) {
-	responses := []string{pool}
+	responses := []string{membersResponse}
 	requests := []string{"GET /v1/agent/members?segment=_all"}
 	checkAll(t, []cliCase{
 		{line: "members", responses: responses, requests: requests, stdout: "@members.txt"},

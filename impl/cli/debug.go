@@ -16,10 +16,10 @@ func debugCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Records a debugging archive for operators",
-		about: "Records an agent's configuration, members, metrics, log and profiles. The archive\n" +
-			"contains names, addresses and the logged output of health checks and watch\n" +
-			"handlers, but otherwise no tokens, encryption keys or KV values. An interrupt\n" +
-			"ends the recording early and keeps the data recorded so far.",
+		about: "Records an agent's configuration, members, metrics, log and profiles. Text that\n" +
+			"looks like a secret is redacted, but the archive contains names, addresses and\n" +
+			"the logged output of health checks and watch handlers. An interrupt ends the\n" +
+			"recording early and keeps the data recorded so far.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o bundle.Options
 			f.DurationVar(&o.Duration, "duration", 5*time.Minute, "`DURATION` of the recording, at least 10s")

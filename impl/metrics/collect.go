@@ -66,7 +66,7 @@ func (r *Registry) CollectProcess(push Push) error {
 	settings.EnableRuntimeMetrics = false // Registry.Process adds them
 	all := gometrics.FanoutSink{byPeer(peers, libraries), p.libraries}
 	if len(sinks) > 0 {
-		all = append(all, r.withoutOwn(gometrics.FanoutSink(sinks)))
+		all = append(all, r.withoutAgentMetrics(gometrics.FanoutSink(sinks)))
 	}
 	if _, err := gometrics.NewGlobal(settings, all); err != nil {
 		return fmt.Errorf("collecting library metrics: %w", err)

@@ -55,9 +55,9 @@ func byPeer(peers, others gometrics.MetricSink) router {
 	}
 }
 
-// withoutOwn returns a sink for libraries that drops the metrics that the agent also emits, so that they are not
-// counted twice.
-func (r *Registry) withoutOwn(sink gometrics.MetricSink) router {
+// withoutAgentMetrics returns a sink for libraries that drops the metrics that the agent also emits, so that they
+// are not counted twice.
+func (r *Registry) withoutAgentMetrics(sink gometrics.MetricSink) router {
 	return func(key []string, _ []gometrics.Label) gometrics.MetricSink {
 		if r.defines(Definition{Name: strings.Join(key, ".")}.Prometheus()) {
 			return &gometrics.BlackholeSink{}

@@ -54,7 +54,7 @@ func TestDogStatsdAddressIsRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	r.process.Load().dogstatsd.push.DogStatsd = server.LocalAddr().String() // as if the name resolved now
+	r.process.Load().dogstatsd.push.DogStatsd = server.LocalAddr().String() // as if the address resolved now
 	r.PushGauges()
 	if err := server.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
