@@ -142,12 +142,12 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 		data := [8]byte([]byte("tribune?"))
 		d := api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &useTLS}
 		for name, c := range map[string]struct {
-			respond      func(*http2.Framer) error
-			status, text string
+			respond        func(*http2.Framer) error
+			status, prefix string
 		}{
 			"nothing": {func(*http2.Framer) error { return nil }, api.HealthCritical, "HTTP2 ping failed: EOF"},
-			"another ping": {func(f *http2.Framer) error { return f.WritePing(true, [8]byte{}) }, api.HealthCritical,
-				"HTTP2 ping failed: EOF"},
+			"ACK of another ping": {func(f *http2.Framer) error { return f.WritePing(true, [8]byte{}) },
+				api.HealthCritical, "HTTP2 ping failed: EOF"},
 			"ping without ACK flag": {func(f *http2.Framer) error { return f.WritePing(false, data) }, api.HealthCritical,
 				"HTTP2 ping failed: EOF"},
 			"oversized frame": {func(f *http2.Framer) error { return f.WriteRawFrame(200, 0, 0, make([]byte, 1<<14+1)) },
@@ -164,8 +164,8 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 			}, api.HealthPassing, "HTTP2 ping was successful"},
 		} {
 			responders <- c.respond
-			if r := w.firstResult(d); r.status != c.status || !strings.HasPrefix(r.output, c.text) {
-				t.Errorf("%s: check result = %+v, want %s with prefix %q", name, r, c.status, c.text)
+			if r := w.firstResult(d); r.status != c.status || !strings.HasPrefix(r.output, c.prefix) {
+				t.Errorf("%s: check result = %+v, want %s with prefix %q", name, r, c.status, c.prefix)
 			}
 		}
 	})

@@ -169,7 +169,7 @@ func (c agentCall) reportMetrics(ctx context.Context, a *agent.Agent) {
 // printBanner prints the agent's settings, in Consul's format.
 func (c agentCall) printBanner(a *agent.Agent, s config.Config) {
 	first, second := c.versionLines()
-	_, number, _ := strings.Cut(first, " v")
+	_, version, _ := strings.Cut(first, " v")
 	https := ""
 	if s.ServesHTTPS() {
 		https = fmt.Sprintf("HTTPS: %d, ", s.Ports.HTTPS)
@@ -179,7 +179,7 @@ func (c agentCall) printBanner(a *agent.Agent, s config.Config) {
 		segment = "<all>"
 	}
 	for _, line := range []struct{ name, text string }{
-		{"Version", fmt.Sprintf("'%s' (%s)", number, second)},
+		{"Version", fmt.Sprintf("'%s' (%s)", version, second)},
 		{"Node ID", fmt.Sprintf("'%s'", s.NodeID)},
 		{"Node name", fmt.Sprintf("'%s'", s.NodeName)},
 		{"Datacenter", fmt.Sprintf("'%s' (Segment: '%s')", s.Datacenter, segment)},
@@ -231,8 +231,9 @@ func (g *gatedWriter) open() {
 	_, _ = g.buffered.WriteTo(g.out) // there is nowhere to report the error
 }
 
-// supervise runs the agent until a signal arrives or the agent stops on its own. After a signal, the agent first leaves
-// its cluster if the settings require it. The exit status is 1 after an error or a signal without a leave, else 0.
+// supervise runs the agent until a termination signal arrives or the agent stops on its own. After a signal, the
+// agent first leaves its cluster if the settings require it. The exit status is 1 after an error or a signal without
+// a leave, else 0.
 func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifier, signal func() Signal,
 	hangups <-chan struct{}) error {
 	runCtx, cancel := context.WithCancel(ctx)
@@ -261,7 +262,7 @@ func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifi
 	return nil
 }
 
-// reloadOn reloads the agent's configuration for each request on hangups. An invalid configuration
+// reloadOn reloads the agent's configuration for each SIGHUP on hangups. An invalid configuration
 // changes nothing.
 func (c agentCall) reloadOn(ctx context.Context, hangups <-chan struct{}, a *agent.Agent, systemd notifier) {
 	for {

@@ -79,7 +79,7 @@ func (t *tool) goList(args ...string) ([]byte, error) {
 	return t.run(slices.Concat([]string{"list"}, t.modFlags(), args)...)
 }
 
-// modFlags returns the flags that select the tool's go.mod.
+// modFlags returns the flags that select the tool's temporary go.mod, if it has one.
 func (t *tool) modFlags() []string {
 	if t.modfile == "" {
 		return nil

@@ -19,7 +19,7 @@ import (
 // A binary has one version of each module, and the go command selects the highest that any module requires.
 // Tribune's requirements would thus change the program under test. So if the go.mod of a test replaces
 // a program's module, by a folder or a release, the build uses a temporary go.mod, which pins the libraries
-// to the versions that a build in that module has.
+// to the versions that the program's own module selects.
 
 // moduleVersion is a module at a version. If Version is empty, Path is a module at any version, or a folder.
 type moduleVersion struct{ Path, Version string }
@@ -98,8 +98,8 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 		}
 		packages, err := programTool.listPackages(slices.Concat(flags, []string{program})...)
 		if err != nil { // such as a release whose go.mod names folders of its repository
-			v.notes = append(v.notes, fmt.Sprintf("%s uses the test's versions of libraries, since it does not build in %v: %v",
-				program, source, err))
+			v.notes = append(v.notes, fmt.Sprintf(
+				"%s uses the test's versions of libraries, since go list fails in %v: %v", program, source, err))
 			continue
 		}
 		if err := v.add(t, packages, test); err != nil {
@@ -108,7 +108,7 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 	}
 	if v != nil {
 		for _, path := range slices.Sorted(maps.Keys(v.conflicts)) {
-			v.drop(path, "the programs need different versions")
+			v.unpin(path, "the programs need different versions")
 		}
 	}
 	return v, nil
@@ -116,15 +116,15 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 
 // add pins the modules of a program's packages, except for Tribune and those that the test's go.mod replaces.
 func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
-	mains := map[string]bool{} // folders of the program's module, and of others in its workspace
+	mainModuleDirs := map[string]bool{} // folders of the program's module, and of others in its workspace
 	for _, p := range packages {
-		v.keepSettings(p.DefaultGODEBUG, test)
+		v.keepGodebug(p.DefaultGODEBUG, test)
 		m := p.Module
 		if m == nil || m.Path == tribuneModule {
 			continue
 		}
 		if m.Main {
-			mains[m.Dir] = true
+			mainModuleDirs[m.Dir] = true
 		}
 		if test.replaces(m.Path) {
 			continue
@@ -134,7 +134,7 @@ func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
 		}
 		v.pins[m.Path] = *m
 	}
-	for _, dir := range slices.Sorted(maps.Keys(mains)) {
+	for _, dir := range slices.Sorted(maps.Keys(mainModuleDirs)) {
 		if err := v.keepReplacements(t.in(dir), test); err != nil {
 			return err
 		}
@@ -143,6 +143,7 @@ func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
 }
 
 // replacement returns the folder or release that replaces a program's module in the go.mod of the module self.
+// It ignores a replacement of Tribune.
 func (f goMod) replacement(program, self string) (source moduleVersion, ok bool) {
 	within := func(module string) bool { return strings.HasPrefix(program+"/", module+"/") }
 	longest := ""
@@ -186,9 +187,9 @@ func absolute(base, path string) string {
 	return filepath.Join(base, path)
 }
 
-// keepSettings carries over a program's GODEBUG defaults, which depend on the Go version in its go.mod, except
+// keepGodebug carries over a program's GODEBUG defaults, which depend on the Go version in its go.mod, except
 // for asynctimerchan and the settings that the test's go.mod sets itself.
-func (v *versions) keepSettings(godebug string, test goMod) {
+func (v *versions) keepGodebug(godebug string, test goMod) {
 	for setting := range strings.SplitSeq(godebug, ",") {
 		key, _, ok := strings.Cut(setting, "=")
 		// Virtual time does not work with the timers of Go 1.22.
@@ -217,20 +218,20 @@ func (v *versions) keepReplacements(program *tool, test goMod) error {
 	return nil
 }
 
-// drop unpins a module, so that the go command selects its version, and records why in a note.
-func (v *versions) drop(path, why string) {
+// unpin lets the go command select the version of a pinned module, and records why in a note.
+func (v *versions) unpin(path, why string) {
 	v.notes = append(v.notes, fmt.Sprintf("%v is not pinned, so the test may use a newer version: %s",
 		v.pins[path].moduleVersion, why))
 	v.edits = append(v.edits, "-require="+v.pins[path].String())
 	delete(v.pins, path)
 }
 
-// failedPackage matches the packages that the go command could not compile or find.
+// failedPackage matches the go command's errors about a package that it could not compile or find.
 var failedPackage = regexp.MustCompile(`(?m)^# (\S+)|(?:contain|provides|providing) package ([^\s;:]+)`)
 
-// relax unpins the modules that may have kept the test's own packages from building, and reports whether it unpinned
-// any. The harness also imports a few libraries, and may need features that an old version lacks.
-func (v *versions) relax(failure string, test []listedPackage) bool {
+// unpinSuspects unpins the modules that may have kept the test's own packages from building, and reports whether it
+// unpinned any. The harness also imports a few libraries, and may need features that an old version lacks.
+func (v *versions) unpinSuspects(failure string, test []listedPackage) bool {
 	byPath := map[string]listedPackage{}
 	for _, p := range test {
 		byPath[p.ImportPath] = p
@@ -244,7 +245,7 @@ func (v *versions) relax(failure string, test []listedPackage) bool {
 				continue
 			}
 			if pin, ok := v.pins[m.Path]; ok && pin.Version != "" && pin.source() != m.source() {
-				v.drop(m.Path, failed.ImportPath+" does not build with the program's version")
+				v.unpin(m.Path, failed.ImportPath+" does not build with the program's version")
 			}
 		}
 	}
@@ -311,7 +312,7 @@ func (t *tool) withVersions(ctx context.Context, o Options, flags []string) (str
 			return "", failure
 		}
 		test, err := t.listPackages(slices.Concat(flags, []string{fmt.Sprint("-test=", o.Test), o.Package})...)
-		if err != nil || !v.relax(failure.Error(), test) {
+		if err != nil || !v.unpinSuspects(failure.Error(), test) {
 			return "", failure
 		}
 	}

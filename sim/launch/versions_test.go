@@ -156,12 +156,12 @@ func TestRelaxUnpinsOnlyModulesThatBreakTheBuild(t *testing.T) {
 		v := versions{pins: map[string]listedModule{
 			"x.test/sys": *moduleAt("x.test/sys", "v0.1.0"), "x.test/net": *moduleAt("x.test/net", "v0.1.0"),
 		}}
-		relaxed := v.relax(c.failure, test)
+		unpinned := v.unpinSuspects(c.failure, test)
 		kept := strings.Join(slices.Sorted(maps.Keys(v.pins)), " ")
-		if kept != c.kept || relaxed != (len(v.pins) < 2) || len(v.notes) != 2-len(v.pins) {
-			t.Errorf("relax(%q) = %v, keeps %q with the notes %q; want it to keep %q, "+
+		if kept != c.kept || unpinned != (len(v.pins) < 2) || len(v.notes) != 2-len(v.pins) {
+			t.Errorf("unpinSuspects(%q) = %v, keeps %q with the notes %q; want it to keep %q, "+
 				"add a note for each unpinned module, and report whether there is one",
-				c.failure, relaxed, kept, v.notes, c.kept)
+				c.failure, unpinned, kept, v.notes, c.kept)
 		}
 	}
 }

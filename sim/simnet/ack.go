@@ -12,7 +12,7 @@ type ack struct {
 	at         time.Duration // time of arrival
 	next       uint64        // all bytes before it have arrived
 	window     uint64        // the receive window
-	outOfOrder []span        // data received beyond gaps (SACK, RFC 2018)
+	outOfOrder []sackBlock   // data received beyond gaps (SACK, RFC 2018)
 	duplicate  bool          // the last segment received was a duplicate (D-SACK, RFC 2883)
 	serial     uint64        // counts the acknowledgements of its sender, to detect reordering
 }
@@ -42,13 +42,13 @@ func (c *conn) acknowledge() {
 	i.acked = i.nxt
 	i.offered = uint64(max(c.receiveBuffer()-i.size, 0))
 	i.serial++
-	a := ack{next: i.nxt, window: i.offered, outOfOrder: i.spans(), duplicate: i.duplicate, serial: i.serial}
+	a := ack{next: i.nxt, window: i.offered, outOfOrder: i.sackBlocks(), duplicate: i.duplicate, serial: i.serial}
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
 	d, arrives := n.decide(c.stack, c.peer, &p, 0, &c.out.lastArrival)
 	far := c.far
 	if !arrives {
 		if far != nil {
-			far.out.scoreboard.lossHorizon = max(far.out.scoreboard.lossHorizon, a.next)
+			far.out.scoreboard.maxDroppedSeq = max(far.out.scoreboard.maxDroppedSeq, a.next)
 			far.arm()
 		}
 		return
@@ -159,7 +159,7 @@ func (c *conn) handleAck(a ack) {
 		o.detectLosses(a.at, newlyAcked, advanced)
 	}
 	c.transmit()
-	c.linger()
+	c.maybeFinishClose()
 }
 
 // advance removes acknowledged data from the buffer.

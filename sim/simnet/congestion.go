@@ -7,7 +7,7 @@ import (
 )
 
 // initialWindow is the initial congestion window (RFC 6928), and the lower bound in restartAfterIdle.
-const initialWindow = 10 * minSegment
+const initialWindow = 10 * packetPayload
 
 // congestion limits the data in flight to a size that the network is estimated to carry.
 type congestion struct {
@@ -24,7 +24,7 @@ func (n *Network) segmentSize(from, to *Stack) uint64 {
 		return segmentSize
 	}
 	if l := n.link(from, to); l.Loss != nil && l.Loss != netmodel.Bernoulli(0) {
-		return minSegment
+		return packetPayload
 	}
 	return segmentSize
 }
@@ -32,15 +32,15 @@ func (n *Network) segmentSize(from, to *Stack) uint64 {
 // mss returns the current maximum segment size of a stream. It is one packet if a matching rule
 // applies per packet (Rule.Each).
 func (n *Network) mss(c *conn) uint64 {
-	if c.maxSegment == minSegment || c.stack == c.peer {
+	if c.maxSegment == packetPayload || c.stack == c.peer {
 		return c.maxSegment
 	}
 	for _, r := range n.rules {
 		if r.Each && r.matchesOrAborts(&Packet{
 			From: c.stack.name, To: c.peer.name, Protocol: TCP,
-			FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: minSegment + tcpHeader,
+			FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: packetPayload + tcpHeader,
 		}) {
-			return minSegment
+			return packetPayload
 		}
 	}
 	return c.maxSegment
@@ -61,7 +61,7 @@ func (o *sender) grow(acked uint64) {
 	case o.cwnd < o.ssthresh:
 		o.cwnd += acked
 	default:
-		o.cwnd += minSegment * acked / o.cwnd
+		o.cwnd += packetPayload * acked / o.cwnd
 	}
 	o.cwnd = min(o.cwnd, bufferSize)
 }
@@ -83,7 +83,7 @@ func (o *sender) enterRecovery() {
 	}
 	o.recover = o.nxt
 	o.scoreboard.reduction = rateReduction{priorCwnd: o.cwnd}
-	o.ssthresh = max(o.cwnd/2, 2*minSegment)
+	o.ssthresh = max(o.cwnd/2, 2*packetPayload)
 }
 
 // reduce updates the congestion window for newly acknowledged bytes, during a recovery without a timeout.
@@ -101,18 +101,18 @@ func (o *sender) reduce(newlyAcked uint64, advanced, newLoss bool) {
 	} else {
 		allowed = max(r.delivered-min(r.sent, r.delivered), newlyAcked)
 		if advanced && !newLoss {
-			allowed += minSegment
+			allowed += packetPayload
 		}
 		allowed = min(allowed, o.ssthresh-inFlight)
 	}
 	if r.sent == 0 {
-		allowed = max(allowed, minSegment)
+		allowed = max(allowed, packetPayload)
 	}
 	o.cwnd = inFlight + allowed
 }
 
 // roundUp rounds a number of bytes up to full packets.
-func roundUp(bytes uint64) uint64 { return (bytes + minSegment - 1) / minSegment * minSegment }
+func roundUp(bytes uint64) uint64 { return (bytes + packetPayload - 1) / packetPayload * packetPayload }
 
 // exitRecovery ends loss recovery.
 func (o *sender) exitRecovery() {

@@ -25,7 +25,7 @@ func (p Protocol) String() string {
 	return "tcp"
 }
 
-// Packet is the part of a packet that rules see.
+// Packet describes a datagram or TCP segment to rules. It may be larger than the MTU.
 type Packet struct {
 	From, To         string // hosts
 	Protocol         Protocol
@@ -33,13 +33,13 @@ type Packet struct {
 	Size             int // bytes, with headers
 }
 
-// wirePackets returns the number of fragments or packets into which a real link would split p.
+// wirePackets estimates the number of fragments or packets into which a real link would split p.
 func (p *Packet) wirePackets() int { return (p.Size + mtu - 1) / mtu }
 
 // Match selects packets for a rule; nil selects all.
 type Match func(*Packet) bool
 
-// Rule changes the delivery of packets between different hosts. Each link direction has its own Decide function.
+// Rule changes the delivery of packets between different hosts.
 type Rule struct {
 	// Name identifies the rule in the trace, and its random streams.
 	Name string
@@ -48,7 +48,7 @@ type Rule struct {
 	// Each marks a per-packet rule: one that decides for each packet on the wire. Matching streams then send
 	// MTU-sized segments instead of larger ones, whose packets would all share one decision.
 	Each bool
-	// Start returns the function for one link direction.
+	// Start is called once for each link direction, at its first matching packet, and returns its Decide function.
 	Start func() Decide
 }
 

@@ -18,7 +18,7 @@ type sentSegment struct {
 func (seg *sentSegment) size() uint64 { return seg.end - seg.seq }
 
 // packets returns the number of packets on a real link.
-func (seg *sentSegment) packets() uint64 { return (seg.size() + minSegment - 1) / minSegment }
+func (seg *sentSegment) packets() uint64 { return (seg.size() + packetPayload - 1) / packetPayload }
 
 // scoreboard is the sender's state of all segments in flight. It learns of gaps from selective
 // acknowledgements (RFC 2018), and detects losses by comparing the send times of missing and
@@ -32,26 +32,26 @@ type scoreboard struct {
 	latest        uint64        // order of the latest transmission known to have arrived
 	rtt           time.Duration // round-trip time of that transmission
 	lossCheckAt   time.Duration // when markOverdue must run again (RACK's reordering timer); 0: not set
-	// lossHorizon is the end of the last data with a lost packet or acknowledgement. A real sender cannot know it;
-	// sender.deadline uses it to skip tail loss probes that would have no effect.
-	lossHorizon uint64
-	probe       probe
-	reduction   rateReduction
+	// maxDroppedSeq is the highest segment end or acknowledgement number in a packet that the link or a rule dropped.
+	// A real sender cannot know it; sender.deadline uses it to skip tail loss probes that would have no effect.
+	maxDroppedSeq uint64
+	probe         probe
+	reduction     rateReduction
 }
 
-// span is a range of received data beyond a gap.
-type span struct{ seq, end uint64 }
+// sackBlock is a range of received data beyond a gap.
+type sackBlock struct{ seq, end uint64 }
 
-// spans returns the ranges received beyond gaps, in order. Real acknowledgements contain only the
+// sackBlocks returns the ranges received beyond gaps, in order. Real acknowledgements contain only the
 // three latest ranges, but together convey the same.
-func (i *receiver) spans() []span {
-	var all []span
+func (i *receiver) sackBlocks() []sackBlock {
+	var all []sackBlock
 	for _, seg := range i.outOfOrder {
 		if n := len(all); n > 0 && seg.seq <= all[n-1].end {
 			all[n-1].end = max(all[n-1].end, seg.end())
 			continue
 		}
-		all = append(all, span{seg.seq, seg.end()})
+		all = append(all, sackBlock{seg.seq, seg.end()})
 	}
 	return all
 }
@@ -152,23 +152,23 @@ func (b *scoreboard) markDelivered(seg *sentSegment, now, minRTT time.Duration) 
 }
 
 // markOverdue marks segments as lost if they were sent before one that has arrived, and at least a round trip
-// plus grace ago. It returns the number of newly lost bytes.
-func (b *scoreboard) markOverdue(now, grace time.Duration) (found uint64) {
+// plus reorderWindow ago. It returns the number of newly lost bytes.
+func (b *scoreboard) markOverdue(now, reorderWindow time.Duration) (newlyLost uint64) {
 	b.lossCheckAt = 0
 	for i := range b.sent {
 		seg := &b.sent[i]
 		if seg.sacked || seg.lost || seg.order > b.latest {
 			continue
 		}
-		if left := seg.sent + b.rtt + grace - now; left > 0 {
+		if left := seg.sent + b.rtt + reorderWindow - now; left > 0 {
 			b.lossCheckAt = max(b.lossCheckAt, now+left+minTimeout)
 			continue
 		}
 		seg.lost = true
-		found += seg.size()
+		newlyLost += seg.size()
 	}
-	b.lost += found
-	return found
+	b.lost += newlyLost
+	return newlyLost
 }
 
 // markAllLost marks as lost the first segment, and all others that were sent at least a round trip ago, unless
@@ -201,8 +201,8 @@ func (o *sender) inFlight() uint64 {
 	return o.nxt - o.una - o.scoreboard.sackedBytes - o.scoreboard.lost
 }
 
-// reorderWindow returns the time allowed for reordered segments. It is 0 during loss recovery, and once three later
-// packets have arrived.
+// reorderWindow returns the time allowed for reordered segments. It is 0 during loss recovery, and while at least
+// three packets are selectively acknowledged.
 func (o *sender) reorderWindow() time.Duration {
 	if o.una < o.recover || o.scoreboard.sackedPackets >= 3 {
 		return 0
@@ -218,9 +218,9 @@ func (o *sender) allows(size uint64) uint64 {
 	case size <= available:
 		return size
 	case inFlight == 0:
-		return min(size, max(available/minSegment, 1)*minSegment)
+		return min(size, max(available/packetPayload, 1)*packetPayload)
 	default:
-		return available / minSegment * minSegment
+		return available / packetPayload * packetPayload
 	}
 }
 

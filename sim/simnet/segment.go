@@ -18,10 +18,10 @@ const (
 	maxRetries = 15
 )
 
-// minSegment is the TCP payload of one full Ethernet frame. It is the unit of the congestion window.
-const minSegment = 1448
+// packetPayload is the TCP payload of one full Ethernet frame. It is the unit of the congestion window.
+const packetPayload = 1448
 
-// segment is a part of a stream.
+// segment is a TCP segment.
 type segment struct {
 	seq  uint64
 	data []byte
@@ -83,7 +83,7 @@ func (c *conn) sendNext(data []byte) {
 func (c *conn) sendSegment(seg segment) {
 	c.out.scoreboard.reduction.sent += seg.end() - seg.seq
 	if !c.sendPacket(len(seg.data), c.stack.net.sums.of(seg.data), func(far *conn) { far.receive(seg) }) {
-		c.out.scoreboard.lossHorizon = max(c.out.scoreboard.lossHorizon, seg.end())
+		c.out.scoreboard.maxDroppedSeq = max(c.out.scoreboard.maxDroppedSeq, seg.end())
 	}
 }
 
@@ -111,7 +111,7 @@ func (c *conn) replyReset() {
 	n.send(c.peer, c.stack, &p, 0, nil, func() { c.reset() })
 }
 
-// sendReset resets the stream at the other end.
+// sendReset sends a reset (RST) to the other end.
 func (c *conn) sendReset() {
 	n := c.stack.net
 	c.stack.record(trace.NetReset, c.peer.name, "sent")
@@ -169,7 +169,7 @@ func (c *conn) receive(seg segment) {
 		c.readable.Broadcast()
 	}
 	c.acknowledge()
-	c.linger()
+	c.maybeFinishClose()
 }
 
 // storeOutOfOrder stores a segment that arrived beyond a gap.
@@ -207,10 +207,11 @@ func (c *conn) appendInOrder(seg segment) {
 // (net.ipv4.tcp_fin_timeout).
 const finWait = time.Minute
 
-// linger removes a closed stream whose FIN is acknowledged, once the peer's FIN has arrived or after finWait. There
-// is no TIME-WAIT. If the last acknowledgement is lost, the other end gets a reset, but its program still reads all
-// data and EOF. Old packets cannot enter a new stream with the same ports, since each packet refers to its stream.
-func (c *conn) linger() {
+// maybeFinishClose removes a closed stream whose FIN is acknowledged, once the peer's FIN has arrived or after
+// finWait. There is no TIME-WAIT. If the last acknowledgement is lost, the other end gets a reset, but its program
+// still reads all data and EOF. Old packets cannot enter a new stream with the same ports, since each packet refers
+// to its stream.
+func (c *conn) maybeFinishClose() {
 	o := &c.out
 	if c.state != established || !c.closedByApp || !o.fin || o.una <= o.finAt {
 		return

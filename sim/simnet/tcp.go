@@ -60,7 +60,7 @@ type sender struct {
 	window      uint64        // the other end's receive window, from una on
 	fin         bool          // the sending half is closed; a FIN follows the data
 	finAt       uint64        // sequence number of the FIN, which follows the last byte
-	finWaitSet  bool          // the finWait timer was set: see linger
+	finWaitSet  bool          // the finWait timer was set: see maybeFinishClose
 	lastArrival time.Duration // latest arrival time of the packets sent: see Network.decide
 	rtt         rtt
 	scoreboard  scoreboard
@@ -161,7 +161,7 @@ func (c *conn) close() {
 	default:
 		c.stack.record(trace.NetClose, c.peer.name, "")
 		c.queueFIN()
-		c.linger()
+		c.maybeFinishClose()
 	}
 }
 

@@ -55,7 +55,7 @@ func (c *conn) arm() {
 // mayFireEarly reports whether the timer may have to fire before the full timeout. Without a loss, an
 // earlier check would have no effect.
 func (o *sender) mayFireEarly() bool {
-	return o.una < o.scoreboard.lossHorizon || o.scoreboard.lossCheckAt > 0
+	return o.una < o.scoreboard.maxDroppedSeq || o.scoreboard.lossCheckAt > 0
 }
 
 // deadline returns the sender's deadline, or the expiry of the user timeout if that is earlier.
@@ -77,7 +77,7 @@ func (o *sender) deadline() time.Duration {
 	if o.scoreboard.lossCheckAt > 0 {
 		at = min(at, o.scoreboard.lossCheckAt)
 	}
-	if o.shouldProbe() && (o.nxt-o.una > minSegment || len(o.scoreboard.sent) > 1) {
+	if o.shouldProbe() && (o.nxt-o.una > packetPayload || len(o.scoreboard.sent) > 1) {
 		last := o.scoreboard.sent[len(o.scoreboard.sent)-1]
 		at = min(at, max(o.timerStart, last.sent)+2*o.rtt.srtt+minTimeout)
 	}
@@ -99,7 +99,7 @@ func (c *conn) onTimeout() {
 	case o.scoreboard.lossCheckAt > 0 && now >= o.scoreboard.lossCheckAt:
 		var newlyAcked uint64
 		if o.una >= o.recover {
-			newlyAcked = minSegment // the first step of proportional rate reduction (RFC 6937)
+			newlyAcked = packetPayload // the first step of proportional rate reduction (RFC 6937)
 		}
 		o.detectLosses(now, newlyAcked, false)
 		c.transmit()
@@ -121,7 +121,7 @@ func (c *conn) onTimeout() {
 	o.enterRecovery()
 	o.scoreboard.markAllLost(now)
 	o.slowStart = true
-	o.cwnd = o.inFlight() + minSegment
+	o.cwnd = o.inFlight() + packetPayload
 	c.retransmitLost()
 }
 
@@ -145,13 +145,13 @@ func (c *conn) sendProbe() {
 	unsent := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
 	if o.scoreboard.probe.retransmitted = unsent == 0 || sent >= o.window; o.scoreboard.probe.retransmitted {
 		last := len(o.scoreboard.sent) - 1
-		if seg := o.scoreboard.sent[last]; seg.size() > minSegment {
-			o.scoreboard.split(last, seg.size()-minSegment)
+		if seg := o.scoreboard.sent[last]; seg.size() > packetPayload {
+			o.scoreboard.split(last, seg.size()-packetPayload)
 			last++
 		}
-		c.resend(last, minSegment)
+		c.resend(last, packetPayload)
 	} else {
-		c.sendNext(o.data[sent : sent+min(unsent, o.window-sent, minSegment)])
+		c.sendNext(o.data[sent : sent+min(unsent, o.window-sent, packetPayload)])
 	}
 	o.scoreboard.probe.end = o.nxt
 	o.timerStart = c.stack.net.sched.Now()
@@ -167,7 +167,7 @@ func (o *sender) checkProbe(a ack) {
 		o.scoreboard.probe = probe{}
 	case a.next > p.end:
 		o.scoreboard.probe = probe{}
-		o.ssthresh = max(o.cwnd/2, 2*minSegment)
+		o.ssthresh = max(o.cwnd/2, 2*packetPayload)
 		o.cwnd = o.ssthresh
 	}
 }
