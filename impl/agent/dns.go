@@ -34,7 +34,7 @@ func (a *Agent) startDNS(ctx context.Context) (err error) {
 
 // dnsBackend returns a backend that uses the agent's DNS token, since DNS queries carry none.
 func (a *Agent) dnsBackend() request.Stubs {
-	return request.WithToken(a.discovery(), a.tokens.Source(agenttoken.DNS))
+	return request.WithToken(a.discoveryBackend(), a.tokens.Source(agenttoken.DNS))
 }
 
 // isolated reports whether the LAN pool has no live server.

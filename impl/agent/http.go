@@ -41,7 +41,7 @@ func (a *Agent) listen() error {
 
 // serve starts the HTTP server.
 func (a *Agent) serve() {
-	stubs := request.NewStubs(a.discovery())
+	stubs := request.NewStubs(a.discoveryBackend())
 	acls := a.openACLs()
 	a.web.cache = cache.New(stubs, a.config.Query, a.metrics)
 	reads := httpapi.Catalog(stubs)

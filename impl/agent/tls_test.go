@@ -63,9 +63,9 @@ func (m machine) wantCertificate(ca tlstest.CA, pair pki.Pair) {
 
 func TestTLSOnlyAgent(t *testing.T) {
 	inWorld(t, func(w world) {
-		var handled atomic.Bool
+		var handlerRan atomic.Bool
 		w.lab.Commands = func(context.Context, host.Command) (int, error) {
-			handled.Store(true)
+			handlerRan.Store(true)
 			return 0, nil
 		}
 		m, ca := w.machine(1), tlstest.NewCA(w.T)
@@ -82,7 +82,7 @@ func TestTLSOnlyAgent(t *testing.T) {
 		m.installCerts(ca, renewed)
 		time.Sleep(30 * time.Second)
 		m.wantCertificate(ca, renewed)
-		if !handled.Load() {
+		if !handlerRan.Load() {
 			w.Error("the watch handler did not run within 30s, want it to run without a plain HTTP port")
 		}
 	})
@@ -214,21 +214,26 @@ func TestTLSAndKeyringAcrossDatacenters(t *testing.T) {
 		w.machine(2).installCerts(ca, ca.Issue("server.dc2.consul"))
 		w.server(2, settings, `datacenter = "dc2"`)
 
-		change := func(method, key string) string { return fmt.Sprintf(`%s /v1/operator/keyring {"Key":%q}`, method, key) }
+		keyRequest := func(method, key string) string {
+			return fmt.Sprintf(`%s /v1/operator/keyring {"Key":%q}`, method, key)
+		}
 		s.expectDenied(anonymous, "GET /v1/operator/keyring", "'keyring:read'")
-		s.expectDenied(anonymous, change("POST", next), "'keyring:write'")
+		s.expectDenied(anonymous, keyRequest("POST", next), "'keyring:write'")
 		s.expect(root, "POST /v1/operator/keyring?local-only=true {}", 400, "local-only can only be set for list requests")
-		s.expect(root, change("POST", "short"), 500, "\t* dc1 (LAN) error: illegal base64 data at input byte 4")
-		s.expect(root, change("DELETE", old), 500, "7 errors occurred:\n\t* WAN error: 2/2 nodes reported failure\n"+
+		s.expect(root, keyRequest("POST", "short"), 500, "\t* dc1 (LAN) error: illegal base64 data at input byte 4")
+		s.expect(root, keyRequest("DELETE", old), 500, "7 errors occurred:\n"+
+			"\t* WAN error: 2/2 nodes reported failure\n"+
 			"\t* m1.dc1: Removing the primary key is not allowed")
-		for _, line := range []string{change("POST", next), change("PUT", next), change("DELETE", old)} {
+		for _, line := range []string{keyRequest("POST", next), keyRequest("PUT", next), keyRequest("DELETE", old)} {
 			s.expect(root, line, 200, "")
 		}
 		pool := func(wan bool, dc string, n int) string {
 			keys, _ := json.Marshal(map[string]int{next: n})
-			return fmt.Sprintf(`{"WAN":%t,"Datacenter":%q,"Segment":"","Keys":%s,"PrimaryKeys":%[3]s,"NumNodes":%d}`, wan, dc, keys, n)
+			return fmt.Sprintf(`{"WAN":%t,"Datacenter":%q,"Segment":"","Keys":%s,"PrimaryKeys":%[3]s,"NumNodes":%d}`,
+				wan, dc, keys, n)
 		}
-		s.expect(root, "GET /v1/operator/keyring", 200, "["+pool(true, "dc1", 2)+","+pool(false, "dc1", 1)+","+pool(false, "dc2", 1)+"]")
+		s.expect(root, "GET /v1/operator/keyring", 200,
+			"["+pool(true, "dc1", 2)+","+pool(false, "dc1", 1)+","+pool(false, "dc2", 1)+"]")
 		s.expect(root, "GET /v1/operator/keyring?local-only=true", 200, "["+pool(false, "dc1", 1)+"]")
 		s.expect(root, "GET /v1/snapshot?dc=dc2", 200, "")
 	})

@@ -42,15 +42,15 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 // It gives up after retry_max_wan attempts, if that is set.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
-	remote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }
+	isRemote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }
 	for attempt := 1; ; attempt++ {
 		_, err := s.JoinWAN(a.ctx, j.Retry)
 		switch {
-		case err == nil && slices.ContainsFunc(s.MembersWAN(), remote):
+		case err == nil && slices.ContainsFunc(s.MembersWAN(), isRemote):
 			a.log.Info("joined the WAN pool")
 			return
 		case j.Max > 0 && attempt >= j.Max:
-			a.log.Error("could not join another datacenter; giving up until `tribune join -wan`",
+			a.log.Error("could not join another datacenter; giving up (retry with `tribune join -wan`)",
 				"attempts", attempt, "error", err)
 			return
 		case err != nil:
@@ -64,8 +64,8 @@ func (a *Agent) retryJoinWAN(s *server.Server) {
 	}
 }
 
-// discovery returns the backend for service discovery, which translates WAN addresses if configured.
-func (a *Agent) discovery() request.Backend {
+// discoveryBackend returns the backend for service discovery, which translates WAN addresses if configured.
+func (a *Agent) discoveryBackend() request.Backend {
 	if a.config.WAN.Translate {
 		return wan.Translator{Backend: a.backend, Datacenter: a.config.Datacenter}
 	}

@@ -30,19 +30,19 @@ func (w world) startWANAgent(i int, change ...func(*config.Config)) wanAgent {
 	})}
 }
 
-func (s wanAgent) stop() {
-	s.labMachine.Enter()
-	if err := s.agent.Close(); err != nil {
-		s.Errorf("Close: %v", err)
+func (a wanAgent) stop() {
+	a.labMachine.Enter()
+	if err := a.agent.Close(); err != nil {
+		a.Errorf("Close: %v", err)
 	}
 }
 
-func (s wanAgent) expect(method, path, body string, status int, substr string) {
-	s.Helper()
-	s.labMachine.Enter()
-	code, got, err := s.request(s.agent, method, path, body)
+func (a wanAgent) expect(method, path, body string, status int, substr string) {
+	a.Helper()
+	a.labMachine.Enter()
+	code, got, err := a.request(a.agent, method, path, body)
 	if err != nil || code != status || !strings.Contains(got, substr) {
-		s.Errorf("%s %s = %d %q, %v; want %d with %q", method, path, code, got, err, status, substr)
+		a.Errorf("%s %s = %d %q, %v; want %d with %q", method, path, code, got, err, status, substr)
 	}
 }
 
@@ -148,7 +148,7 @@ func TestDatacenterIsRemoved(t *testing.T) {
 	}
 }
 
-func TestWANJoinErrorsNameTheCause(t *testing.T) {
+func TestWANJoinErrorsAndWarningsNameTheCause(t *testing.T) {
 	inWorld(t, func(w world) {
 		one := w.startWANAgent(1)
 		defer one.stop()
@@ -163,10 +163,10 @@ func TestWANJoinErrorsNameTheCause(t *testing.T) {
 
 func TestServerStartsWithoutWANPool(t *testing.T) {
 	for name, change := range map[string]func(*config.Config){
-		"port in use":  func(*config.Config) {},
-		"port off":     func(c *config.Config) { c.WAN.Port = -1 },
-		"bad address":  func(c *config.Config) { c.WAN.Port, c.WAN.Bind = 9302, "nowhere" },
-		"bad networks": func(c *config.Config) { c.WAN.Port, c.WAN.Gossip.Allowed = 9302, []string{"all"} },
+		"port in use":   func(*config.Config) {},
+		"port disabled": func(c *config.Config) { c.WAN.Port = -1 },
+		"bad address":   func(c *config.Config) { c.WAN.Port, c.WAN.Bind = 9302, "nowhere" },
+		"bad networks":  func(c *config.Config) { c.WAN.Port, c.WAN.Gossip.Allowed = 9302, []string{"all"} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w world) {

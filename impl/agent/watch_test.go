@@ -83,7 +83,7 @@ func TestConfiguredWatch(t *testing.T) {
 		m.wantBody(a, "PUT", "/v1/kv/k", "three", "true")
 		time.Sleep(time.Second)
 		if got := recorder.drain(); len(got) != 0 {
-			w.Errorf("handlers after the watch was removed = %q, want none", got)
+			w.Errorf("handlers run after the watch was removed = %q, want none", got)
 		}
 		m.writeEtcFile("/etc/a.hcl", `watches = [{ type = "key" }]`)
 		if err := m.client(a).Agent().Reload(); err == nil || !strings.Contains(err.Error(), "watches: entry 1") {

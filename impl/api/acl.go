@@ -135,24 +135,24 @@ type ACLApplyResponse struct {
 	Token  *ACLToken
 	Policy *ACLPolicy
 	Role   *ACLRole
-	Index  uint64 // raft index of the write
+	Index  uint64 // index of the write; 0 after a bootstrap
 }
 
-// ACLBootstrapRequest creates the first management token.
+// ACLBootstrapRequest creates a management token. It succeeds only once, unless the operator resets the bootstrap.
 type ACLBootstrapRequest struct {
 	Secret string // if empty, a random secret is generated
 	WriteOptions
 }
 
-// ACLRequest reads tokens, policies or roles. Each set field that applies to the kind narrows the result.
+// ACLRequest reads tokens, policies or roles. The string fields that are set filter the result.
 type ACLRequest struct {
 	ID          string // object ID; for a token, its accessor ID
 	Name        string // of a policy or role; ignored if ID is set
-	PolicyID    string
-	RoleID      string
-	ServiceName string
-	AuthMethod  string
-	Relayed     bool // forwarded by a secondary datacenter, for which local tokens do not exist
+	PolicyID    string // tokens and roles only
+	RoleID      string // tokens only
+	ServiceName string // tokens only
+	AuthMethod  string // tokens only
+	Relayed     bool   // forwarded by a secondary datacenter, for which local tokens do not exist
 	QueryOptions
 }
 
@@ -182,13 +182,13 @@ type ACLChangesRequest struct {
 	QueryOptions
 }
 
-// ACLChanges lists all objects of one kind by hash, and the modified ones in full.
+// ACLChanges lists all replicated objects of one kind by hash, and the modified ones in full.
 type ACLChanges[Object any] struct {
-	Hashes   map[string][]byte // content hashes of all objects, by ID
+	Hashes   map[string][]byte // content hashes, by ID
 	Modified []Object
 }
 
-// ACLChangesResponse describes the primary datacenter's ACL objects at a single raft index.
+// ACLChangesResponse describes the primary datacenter's ACL objects at a single index.
 type ACLChangesResponse struct {
 	Policies ACLChanges[ACLPolicy]
 	Roles    ACLChanges[ACLRole]
@@ -201,7 +201,7 @@ type ACLReplicationStatus struct {
 	Enabled              bool
 	Running              bool
 	SourceDatacenter     string
-	ReplicationType      string // "policies" or "tokens"
+	ReplicationType      string // "policies" or "tokens"; empty unless Enabled
 	ReplicatedIndex      uint64
 	ReplicatedRoleIndex  uint64
 	ReplicatedTokenIndex uint64

@@ -94,8 +94,8 @@ func filterResponse(a *acl.Authorizer, response any) any {
 	return txn
 }
 
-// aclRule returns the rule for an ACL command whose response is an api.ACLApplyResponse.
-func aclRule[Command any](apply func(*store.Txn, uint64, Command) (api.ACLApplyResponse, error)) rule {
+// aclApplyFunc returns the applyFunc for an ACL command whose response is an api.ACLApplyResponse.
+func aclApplyFunc[Command any](apply func(*store.Txn, uint64, Command) (api.ACLApplyResponse, error)) applyFunc {
 	return func(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 		var c Command
 		if err := f.decode(body, &c); err != nil {

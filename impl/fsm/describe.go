@@ -49,18 +49,18 @@ func (t Type) String() string {
 	return fmt.Sprintf("type %d", byte(t))
 }
 
-// Describe summarizes a command in a line, for readers of a log: its name and, for most types, its
-// subject, without values. If the subject cannot be decoded, the line says so.
+// Describe summarizes a command of the raft log: its name and, for most types, the main fields of its request,
+// or the error from decoding them. It omits KV values.
 func Describe(command []byte) string {
 	if len(command) == 0 {
 		return "empty"
 	}
 	t := Type(command[0])
-	subject, err := describe(t&^IgnoreUnknown, codec.NewDecoderBytes(command[1:], newHandle()))
+	details, err := describe(t&^IgnoreUnknown, codec.NewDecoderBytes(command[1:], newHandle()))
 	if err != nil {
 		return fmt.Sprintf("%v, which cannot be decoded: %v", t, err)
 	}
-	return strings.TrimSpace(t.String() + " " + subject)
+	return strings.TrimSpace(t.String() + " " + details)
 }
 
 func describe(t Type, d *codec.Decoder) (string, error) {

@@ -1,4 +1,4 @@
-// Package fsm is the replicated state machine: a table maps command types to the rules that apply
+// Package fsm is the replicated state machine: a table maps command types to the functions that apply
 // them to the store; the package also writes and reads snapshots. raft applies committed commands
 // through it, in the same order on every server, so results must depend on the commands alone.
 //
@@ -6,7 +6,7 @@
 // stops the server, since its state would otherwise diverge from the other servers', unless the
 // type has the flag IgnoreUnknown. Inside a Guarded command an unknown type is refused instead, so a new
 // type must not be guarded before all servers know it. TxnType, RestoreType and GuardedType are not in
-// the table of rules: ApplyBatch handles them itself.
+// the table: ApplyBatch handles them itself.
 package fsm
 
 import (
@@ -63,15 +63,15 @@ type ReapRequest struct {
 	UpTo uint64
 }
 
-// rule applies one command in a transaction and returns the result.
-type rule func(f *FSM, tx *store.Txn, index uint64, body []byte) any
+// applyFunc applies one command in a transaction and returns the result.
+type applyFunc func(f *FSM, tx *store.Txn, index uint64, body []byte) any
 
 // FSM is the replicated state machine. It implements raft.BatchingFSM.
 type FSM struct {
 	store        *store.Store
 	handle       *codec.MsgpackHandle
 	coders       *pack.Codec // pooled encoders and decoders for handle
-	rules        map[Type]rule
+	applyFuncs   map[Type]applyFunc
 	log          *slog.Logger
 	setLockDelay func(key string, delay time.Duration)
 	delayChanges []delayChange // lock-delay changes of commands not yet committed to the store
@@ -106,12 +106,12 @@ func New(log *slog.Logger, setLockDelay func(key string, delay time.Duration)) (
 	h := newHandle()
 	return &FSM{
 		store: s, handle: h, coders: pack.New(h),
-		rules: map[Type]rule{
+		applyFuncs: map[Type]applyFunc{
 			RegisterType: register, DeregisterType: deregister, KVSType: applyKVS, SessionType: applySession,
 			TombstoneType:  reapTombstones,
 			CoordinateType: applyCoordinates, QueryType: applyQuery, CriticalTimeType: applyCriticalTimes,
 			AuthorityType: applyAuthority, AutopilotType: applyAutopilot,
-			ACLType: aclRule(aclstate.Apply), ACLBootstrapType: aclRule(aclstate.ApplyBootstrap),
+			ACLType: aclApplyFunc(aclstate.Apply), ACLBootstrapType: aclApplyFunc(aclstate.ApplyBootstrap),
 			ACLBatchType: applyACLBatch,
 		},
 		log: log, setLockDelay: setLockDelay,
@@ -168,8 +168,8 @@ func applyAutopilot(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 // Apply implements raft.FSM.
 func (f *FSM) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch applies committed entries in one store transaction for each second in which they were
-// appended. Each TxnType or RestoreType command gets a separate store transaction, since it can fail half-way.
+// ApplyBatch applies committed entries. Consecutive entries that were appended in the same second share a store
+// transaction, except that each TxnType or RestoreType command gets its own, since it can fail half-way.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	tx := f.store.Write()
@@ -225,7 +225,7 @@ func (f *FSM) apply(tx *store.Txn, l *raft.Log) any {
 		return fmt.Errorf("raft entry %d holds no command", l.Index)
 	}
 	t := Type(l.Data[0])
-	apply := f.rules[t&^IgnoreUnknown]
+	apply := f.applyFuncs[t&^IgnoreUnknown]
 	switch {
 	case apply != nil:
 		return apply(f, tx, f.StateIndex(l.Index), l.Data[1:])

@@ -13,8 +13,8 @@ import (
 
 var errOdd = errors.New("odd")
 
-// decodeNumber returns half of the number in a message, or errOdd if the number is odd.
-func decodeNumber(data []byte) (uint64, error) {
+// decodeAndHalve returns half of the number in a message, or errOdd if the number is odd.
+func decodeAndHalve(data []byte) (uint64, error) {
 	n := binary.BigEndian.Uint64(data)
 	if n%2 == 1 {
 		return 0, errOdd
@@ -24,11 +24,11 @@ func decodeNumber(data []byte) (uint64, error) {
 
 // TestSharedReturnsTheValueOfEachMessage uses more messages than the cache has slots.
 func TestSharedReturnsTheValueOfEachMessage(t *testing.T) {
-	shared := libraries.NewShared(decodeNumber)
+	shared := libraries.NewShared(decodeAndHalve)
 	data := make([]byte, 8) // reused for each message, like a buffer for packets
 	check := func(t rapid.TB, n uint64) {
 		binary.BigEndian.PutUint64(data, n)
-		want, wantErr := decodeNumber(data)
+		want, wantErr := decodeAndHalve(data)
 		if got, err := shared.Value(data); got != want || !errors.Is(err, wantErr) {
 			t.Fatalf("Value(%d) = %d, %v; want %d, %v", n, got, err, want, wantErr)
 		}

@@ -32,11 +32,11 @@ const (
 
 // Options configure an estimate.
 type Options struct {
-	// End is the last moment: one at which the run has failed.
+	// End is a time by which the run has failed. The last moment is End in whole milliseconds, but at least 12 ms.
 	End time.Duration
 	// Futures is the number of runs from each moment.
 	Futures int
-	// Parallel is the number of parallel runs; 0: one.
+	// Parallel is the number of parallel runs; 0 means 1.
 	Parallel int
 	// Fails repeats the run and switches at time at to random numbers derived from seed, which is nonzero. It
 	// reports whether that run fails in the same way. It is called from several goroutines at once.
@@ -60,8 +60,9 @@ func (p Point) Interval() (low, high float64) { return spread.Wilson(p.Failed, p
 // A Curve is a list of points, sorted by time.
 type Curve []Point
 
-// Estimate measures a curve, with most of its points where it rises. The result does not depend on Parallel. On an
-// error, such as a canceled context, it also returns the points that are complete.
+// Estimate measures a curve at evenly spaced moments and, if it rises significantly, adds points where it rises. The
+// result does not depend on Parallel. On an error, such as a canceled context, it also returns the points that are
+// complete.
 func Estimate(ctx context.Context, o Options) (Curve, error) {
 	if o.Futures < 1 {
 		return nil, fmt.Errorf("estimate a likelihood: %d futures per moment, want at least 1", o.Futures)
@@ -89,7 +90,8 @@ func (c Curve) next(end time.Duration) (i int, at time.Duration, ok bool) {
 	if _, _, rises := c.Rise(); !rises { // further points would follow noise
 		return 0, 0, false
 	}
-	// A narrow interval counts less, so that a second rise gets points too.
+	// Bisect the time interval with the largest rise, weighted by the logarithm of its width so that other rises
+	// get points too.
 	best := 0.0
 	for j := 1; j < len(c); j++ {
 		width := c[j].At - c[j-1].At
@@ -131,8 +133,8 @@ func measure(ctx context.Context, o Options, at time.Duration) (Point, error) {
 }
 
 // Rise returns the two points between which the run went wrong. It considers the pairs of points between which the
-// failure rate rises significantly, meaning that their confidence intervals do not overlap. Of the pairs with at
-// least half of the largest rise, it returns the pair that is closest in time. ok is false if no rise is
+// failure rate rises significantly, meaning that their confidence intervals do not overlap. Of those with at
+// least half of the largest such rise, it returns the pair that is closest in time. ok is false if no rise is
 // significant.
 func (c Curve) Rise() (from, to Point, ok bool) {
 	rise := func(a, b Point) float64 {
@@ -173,10 +175,10 @@ func (c Curve) Summary() string {
 			return fmt.Sprintf("The failure was likely from the start: %d of %d futures fail.", c[0].Failed, c[0].Runs)
 		}
 	}
-	return "No rise is significant; more futures per moment narrow the intervals."
+	return "No rise is significant; more futures per moment narrow the confidence intervals."
 }
 
-// Table returns a line for each point, with a bar.
+// Table returns a line for each point, with a bar for its failure rate.
 func (c Curve) Table() string {
 	const width = 20
 	var b strings.Builder

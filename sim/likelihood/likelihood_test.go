@@ -14,8 +14,8 @@ import (
 	"tribune/sim/likelihood"
 )
 
-// failing returns an Options.Fails whose futures fail with a probability that depends on when they branch.
-func failing(probability func(time.Duration) float64) func(context.Context, time.Duration, uint64) (bool, error) {
+// failsWith returns an Options.Fails whose futures fail with a probability that depends on when they branch.
+func failsWith(probability func(time.Duration) float64) func(context.Context, time.Duration, uint64) (bool, error) {
 	return func(_ context.Context, at time.Duration, seed uint64) (bool, error) {
 		return rand.New(rand.NewPCG(uint64(at), seed)).Float64() < probability(at), nil
 	}
@@ -34,7 +34,8 @@ func TestEstimateFindsAStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		end := time.Duration(rapid.Int64Range(10, 600_000).Draw(t, "end")) * time.Millisecond
 		at := time.Duration(rapid.Int64Range(int64(2*time.Millisecond), int64(end)).Draw(t, "step"))
-		c, err := likelihood.Estimate(t.Context(), likelihood.Options{End: end, Futures: 5, Fails: failing(step(at, 0, 1))})
+		c, err := likelihood.Estimate(t.Context(),
+			likelihood.Options{End: end, Futures: 5, Fails: failsWith(step(at, 0, 1))})
 		from, to, ok := c.Rise()
 		if maxWidth := end/5/1024 + 2*time.Millisecond; err != nil || !ok ||
 			from.At >= at || to.At < at || to.At-from.At > maxWidth {
@@ -55,11 +56,11 @@ func TestSummary(t *testing.T) {
 		futures     int
 		want        string
 	}{
-		{"a step in noise", step(7300*time.Millisecond, 0.1, 0.9), 40, "The run went wrong between 7.29"},
+		{"noisy step", step(7300*time.Millisecond, 0.1, 0.9), 40, "The run went wrong between 7.29"},
 		{"always", step(0, 1, 1), 10, "The failure was likely from the start: 10 of 10"},
 		{"too few futures", step(time.Second, 0, 1), 2, "No rise is significant"},
 	} {
-		o := likelihood.Options{End: 10 * time.Second, Futures: c.futures, Fails: failing(c.probability)}
+		o := likelihood.Options{End: 10 * time.Second, Futures: c.futures, Fails: failsWith(c.probability)}
 		curve, err := likelihood.Estimate(t.Context(), o)
 		if got := curve.Summary(); err != nil || !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: Summary() = %q (%v), want the prefix %q\n%s", c.name, got, err, c.want, curve.Table())

@@ -16,7 +16,7 @@ import (
 
 // Stop is the moment at which to take a snapshot.
 type Stop struct {
-	Event uint64        // the number of the last event before the moment, from 0
+	Event uint64        // the number of a trace event, counted from 0
 	After time.Duration // virtual time since that event
 }
 
@@ -42,7 +42,7 @@ func (s Snapshot) Node(name string) *Node {
 	return nil
 }
 
-// Node is a machine.
+// Node is the state of a simulated machine.
 type Node struct {
 	Name    string
 	Running bool // a process runs on it
@@ -52,7 +52,7 @@ type Node struct {
 	Clock   sim.Clock
 	Files   []simdisk.FileInfo
 	Sockets []simnet.Socket
-	// State is the state of the program by part, as JSON; nil if it was not queried.
+	// State holds the named parts of the program's state, such as "raft", as JSON; nil if none was queried.
 	State map[string]json.RawMessage
 	// Silent lists the parts whose query has not completed, because it waits for a lock, a goroutine or the disk.
 	Silent []string
