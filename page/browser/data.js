@@ -48,7 +48,7 @@ function linkItems(run) {
   run.findings.sort((a, b) => a.at - b.at);
 }
 
-// faultClass groups the kinds of faults by the affected part; each class has a colour.
+// faultClass returns the class of a kind of fault, which determines its colour.
 function faultClass(kind) {
   if (kind.startsWith("disk") || kind === "bit-rot") return "disk";
   if (kind.startsWith("clock")) return "clock";
@@ -93,7 +93,7 @@ function lowerBound(items, value, limit) {
 
 const SECOND = 1e9;
 
-// formatSeconds formats a time.
+// formatSeconds formats nanoseconds as seconds.
 function formatSeconds(ns, digits = 3) {
   return (ns / SECOND).toFixed(digits) + " s";
 }

@@ -45,15 +45,15 @@ func auditAntiEntropy(a *auditor) {
 	}
 	a.sleep(time.Second)
 	a.await(start,
-		deadline{"a TTL check expired", ttl, ttl + time.Second, critical("unlimited")},
-		deadline{"an alias followed its service", ttl, ttl + time.Second, critical("alias")})
+		expectation{"a TTL check expired", ttl, ttl + time.Second, critical("unlimited")},
+		expectation{"an alias followed its service", ttl, ttl + time.Second, critical("alias")})
 
 	// A service that passes for a moment restarts its deregistration timer.
 	a.World.Go(func() {
 		time.Sleep(timeout * 3 / 4)
 		a.put(auditedAgent, "/v1/agent/check/pass/service:revived", nil)
 	})
-	a.await(start, append(a.tamper(a.World.Now()-start+resyncLimit), deadline{
+	a.await(start, append(a.tamper(a.World.Now()-start+resyncLimit), expectation{
 		"a critical service was deregistered", ttl + timeout, ttl + timeout + reapInterval + time.Second,
 		func() bool { return a.catalogServices(auditedAgent)["doomed"].ID == "" },
 	})...)
@@ -71,7 +71,7 @@ func auditAntiEntropy(a *auditor) {
 
 // tamper changes an agent's node directly in the catalog, and returns the repairs that anti-entropy must make.
 // latest is the deadline of each repair.
-func (a *auditor) tamper(latest time.Duration) []deadline {
+func (a *auditor) tamper(latest time.Duration) []expectation {
 	node := func() api.Node { return fetch[struct{ Node api.Node }](a, "s1", "/v1/catalog/node/"+auditedAgent).Node }
 	n := node()
 	register := func(r api.CatalogRegistration) {
@@ -94,10 +94,10 @@ func (a *auditor) tamper(latest time.Duration) []deadline {
 	a.put("s1", "/v1/catalog/deregister", api.CatalogDeregistration{Node: n.Node, ServiceID: "removed"})
 
 	status := func(id string) string { return a.catalogCheck(auditedAgent, id).Status }
-	repair := func(what string, happened func() bool) deadline {
-		return deadline{"anti-entropy " + what, 0, latest, happened}
+	repair := func(what string, happened func() bool) expectation {
+		return expectation{"anti-entropy " + what, 0, latest, happened}
 	}
-	return []deadline{
+	return []expectation{
 		repair("restored the node", func() bool { return maps.Equal(node().Meta, n.Meta) }),
 		repair("restored tags", func() bool { return slices.Equal(service("changed").Tags, []string{"own"}) }),
 		repair("restored a status", func() bool { return status("service:failed") == api.HealthPassing }),

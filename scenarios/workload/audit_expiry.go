@@ -20,8 +20,8 @@ var sessionsAudit = Audit{
 
 func auditSessions(a *auditor) {
 	const ttl, tolerance = 10 * time.Second, 3 * time.Second
-	expiry := func(what, id string, after time.Duration) deadline {
-		return deadline{what + " expired", after + 2*ttl, after + 2*ttl + tolerance, func() bool {
+	expiry := func(what, id string, after time.Duration) expectation {
+		return expectation{what + " expired", after + 2*ttl, after + 2*ttl + tolerance, func() bool {
 			return len(fetch[[]api.SessionEntry](a, "s1", "/v1/session/info/"+id)) == 0
 		}}
 	}

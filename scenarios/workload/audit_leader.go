@@ -29,11 +29,11 @@ func auditMembers(a *auditor) {
 		a.equal("port of the service consul on "+name, entries[name].Port, serverPort)
 	}
 	start := a.World.Now()
-	change := func(verb api.ServiceOp, node string, edit func(*api.AgentService)) deadline {
+	change := func(verb api.ServiceOp, node string, edit func(*api.AgentService)) expectation {
 		s := entries[node]
 		edit(&s)
 		a.put("s1", "/v1/txn", api.TxnOps{{Service: &api.ServiceTxnOp{Verb: verb, Node: node, Service: s}}})
-		return deadline{"the leader repaired the service consul on " + node, 0, resyncLimit, func() bool {
+		return expectation{"the leader repaired the service consul on " + node, 0, resyncLimit, func() bool {
 			got := a.catalogServices(node)[id]
 			return got.Port == serverPort && maps.Equal(got.Meta, entries[node].Meta)
 		}}
@@ -171,10 +171,10 @@ func auditExternalServices(a *auditor) {
 	set("revived", api.HealthCritical, time.Minute)
 	a.transferLeadership()
 
-	removal := func(id string, timeout time.Duration) deadline {
+	removal := func(id string, timeout time.Duration) expectation {
 		const slack = 20 * time.Second // each step of the removal waits for a leader task that runs every 5 s
 		latest := timeout + timeout/8 + slack
-		return deadline{"the critical service " + id + " was removed", timeout, latest, func() bool {
+		return expectation{"the critical service " + id + " was removed", timeout, latest, func() bool {
 			return a.catalogServices(node)[id].ID == ""
 		}}
 	}

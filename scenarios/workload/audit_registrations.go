@@ -22,20 +22,20 @@ var registrationsAudit = Audit{
 
 const (
 	auditedAgent = "a1"
-	ownedPrefix  = "own-" // marks the services and checks that the audit registers
+	auditPrefix  = "own-" // marks the services and checks that the audit registers
 	endlessTTL   = "87600h"
 )
 
-// ownedService and ownedCheck hold the fields of a service and a check that the model predicts.
+// modelService and modelCheck hold the fields of a service and a check that the model predicts.
 type (
-	ownedService struct {
+	modelService struct {
 		Name, Address string
 		Port          int
 		Tags          []string
 		Meta          map[string]string
 		Weights       api.AgentWeights
 	}
-	ownedCheck struct {
+	modelCheck struct {
 		Name, Notes, ServiceID, ServiceName, Type string
 		checkResult
 	}
@@ -45,13 +45,13 @@ type (
 // registry is a sequential model of the registrations of one agent, by ID (Consul: "Agent HTTP API").
 type registry struct {
 	*auditor
-	services map[string]ownedService
-	checks   map[string]ownedCheck
+	services map[string]modelService
+	checks   map[string]modelCheck
 	updates  map[string]checkResult // the last update of each TTL check, which survives a stop or a kill
 }
 
 func auditRegistrations(a *auditor) {
-	r := &registry{a, map[string]ownedService{}, map[string]ownedCheck{}, map[string]checkResult{}}
+	r := &registry{a, map[string]modelService{}, map[string]modelCheck{}, map[string]checkResult{}}
 	changes := []func(){
 		r.addService, r.addService, r.addService, r.removeService, r.addCheck, r.addCheck, r.removeCheck,
 		r.update, r.update, r.update, r.serviceMaintenance, r.nodeMaintenance,
@@ -64,24 +64,25 @@ func auditRegistrations(a *auditor) {
 			r.compareHealth()
 			a.sleep(50 * time.Millisecond)
 		}
-		r.reboot(round % 3)
+		r.restartAgent(round % 3)
 	}
-	for _, id := range slices.Sorted(maps.Keys(r.checks)) { // a critical check of the node would hide its other services
+	// A critical node check that remained would make the agent's other services unhealthy.
+	for _, id := range slices.Sorted(maps.Keys(r.checks)) {
 		r.change(true, "check/deregister/"+id, nil)
 	}
 }
 
 func oneOf[T any](a *auditor, items ...T) T { return items[a.rng.IntN(len(items))] }
 
-func (r *registry) serviceID() string { return fmt.Sprint(ownedPrefix, r.rng.IntN(3)) }
+func (r *registry) serviceID() string { return fmt.Sprint(auditPrefix, r.rng.IntN(3)) }
 
 func (r *registry) status() string {
 	return oneOf(r.auditor, api.HealthPassing, api.HealthPassing, api.HealthWarning, api.HealthCritical)
 }
 
-// checkID picks the ID of a check that may exist.
+// checkID picks the ID of an existing check, or an ID that no check has.
 func (r *registry) checkID() string {
-	return oneOf(r.auditor, append(slices.Sorted(maps.Keys(r.checks)), ownedPrefix+"check")...)
+	return oneOf(r.auditor, append(slices.Sorted(maps.Keys(r.checks)), auditPrefix+"check")...)
 }
 
 // change sends a change, expects 200 if its object exists and 404 if not, and returns exists.
@@ -99,7 +100,7 @@ func (r *registry) hasService(id string) bool { return r.services[id].Name != ""
 func (r *registry) addService() {
 	a := r.auditor
 	d := api.AgentServiceRegistration{
-		ID: r.serviceID(), Name: ownedPrefix + oneOf(a, "x", "y"), Address: oneOf(a, "", "192.0.2.1", "2001:db8::1"),
+		ID: r.serviceID(), Name: auditPrefix + oneOf(a, "x", "y"), Address: oneOf(a, "", "192.0.2.1", "2001:db8::1"),
 		Port: oneOf(a, 1, 2), Tags: oneOf(a, nil, []string{"a"}), Meta: oneOf(a, nil, map[string]string{"k": "v"}),
 		Weights: oneOf(a, nil, &api.AgentWeights{Passing: 3, Warning: 2}),
 	}
@@ -111,42 +112,42 @@ func (r *registry) addService() {
 			id += fmt.Sprint(":", i+1)
 		}
 		d.Checks, keep[id] = append(d.Checks, c), true
-		r.setCheck(id, ownedCheck{Name: "Service '" + d.Name + "' check", Notes: c.Notes, ServiceID: d.ID, Type: "ttl"},
+		r.setCheck(id, modelCheck{Name: "Service '" + d.Name + "' check", Notes: c.Notes, ServiceID: d.ID, Type: "ttl"},
 			c.Status)
 	}
 	replace := oneOf(a, true, false)
 	r.change(true, fmt.Sprint("service/register?replace-existing-checks=", replace), d)
-	r.services[d.ID] = ownedService{d.Name, d.Address, d.Port, d.Tags, d.Meta,
+	r.services[d.ID] = modelService{d.Name, d.Address, d.Port, d.Tags, d.Meta,
 		*cmp.Or(d.Weights, &api.AgentWeights{Passing: 1, Warning: 1})}
-	r.dropChecks(func(id string, c ownedCheck) bool { return replace && c.ServiceID == d.ID && !keep[id] })
+	r.dropChecks(func(id string, c modelCheck) bool { return replace && c.ServiceID == d.ID && !keep[id] })
 }
 
 // setCheck defines a check. An existing check keeps its result.
-func (r *registry) setCheck(id string, c ownedCheck, initial string) {
+func (r *registry) setCheck(id string, c modelCheck, initial string) {
 	c.checkResult = cmp.Or(r.checks[id].checkResult, checkResult{Status: cmp.Or(initial, api.HealthCritical)})
 	r.checks[id] = c
 }
 
-func (r *registry) dropChecks(drop func(id string, c ownedCheck) bool) {
+func (r *registry) dropChecks(drop func(id string, c modelCheck) bool) {
 	maps.DeleteFunc(r.checks, drop)
 	maps.DeleteFunc(r.updates, func(id string, _ checkResult) bool { return r.checks[id].Name == "" })
 }
 
 func (r *registry) dropCheck(id string) {
-	r.dropChecks(func(other string, _ ownedCheck) bool { return other == id })
+	r.dropChecks(func(other string, _ modelCheck) bool { return other == id })
 }
 
 func (r *registry) removeService() {
 	if id := r.serviceID(); r.change(r.hasService(id), "service/deregister/"+id, nil) {
 		delete(r.services, id)
-		r.dropChecks(func(_ string, c ownedCheck) bool { return c.ServiceID == id })
+		r.dropChecks(func(_ string, c modelCheck) bool { return c.ServiceID == id })
 	}
 }
 
 func (r *registry) addCheck() {
 	a := r.auditor
 	d := api.AgentCheckRegistration{
-		ID: oneOf(a, "", ownedPrefix+"id"), Name: ownedPrefix + oneOf(a, "disk", "load"), Notes: oneOf(a, "", "note"),
+		ID: oneOf(a, "", auditPrefix+"id"), Name: auditPrefix + oneOf(a, "disk", "load"), Notes: oneOf(a, "", "note"),
 		ServiceID:         oneOf(a, "", r.serviceID()),
 		AgentServiceCheck: api.AgentServiceCheck{TTL: endlessTTL, Status: oneOf(a, "", r.status())},
 	}
@@ -157,7 +158,7 @@ func (r *registry) addCheck() {
 		return
 	}
 	if r.change(d.ServiceID == "" || r.hasService(d.ServiceID), "check/register", d) {
-		r.setCheck(cmp.Or(d.ID, d.Name), ownedCheck{Name: d.Name, Notes: d.Notes, ServiceID: d.ServiceID, Type: "ttl"},
+		r.setCheck(cmp.Or(d.ID, d.Name), modelCheck{Name: d.Name, Notes: d.Notes, ServiceID: d.ServiceID, Type: "ttl"},
 			d.Status)
 	}
 }
@@ -187,16 +188,16 @@ func (r *registry) updateCheck(id string) {
 
 func (r *registry) serviceMaintenance() {
 	id := r.serviceID()
-	r.maintain(r.hasService(id), "service/maintenance/"+id, api.ServiceMaintPrefix+id,
-		ownedCheck{Name: "Service Maintenance Mode", ServiceID: id})
+	r.changeMaintenance(r.hasService(id), "service/maintenance/"+id, api.ServiceMaintPrefix+id,
+		modelCheck{Name: "Service Maintenance Mode", ServiceID: id})
 }
 
 func (r *registry) nodeMaintenance() {
-	r.maintain(true, "maintenance", api.NodeMaint, ownedCheck{Name: "Node Maintenance Mode"})
+	r.changeMaintenance(true, "maintenance", api.NodeMaint, modelCheck{Name: "Node Maintenance Mode"})
 }
 
-// maintain turns a maintenance mode on or off. Turning it on again keeps the first reason.
-func (r *registry) maintain(exists bool, path, id string, c ownedCheck) {
+// changeMaintenance turns a maintenance mode on or off, at random. Turning it on again keeps the first reason.
+func (r *registry) changeMaintenance(exists bool, path, id string, c modelCheck) {
 	on := r.rng.IntN(3) == 0
 	c.Notes, c.Type = oneOf(r.auditor, "upgrade", "repair"), "maintenance"
 	switch {
@@ -208,9 +209,9 @@ func (r *registry) maintain(exists bool, path, id string, c ownedCheck) {
 	}
 }
 
-// reboot restarts the agent after an orderly stop (mode 0), a kill (1) or a power failure (2). A check then has
-// the result of its last update, or is critical if it had none. A power failure may lose updates.
-func (r *registry) reboot(mode int) {
+// restartAgent restarts the agent after an orderly stop (mode 0), a kill (1) or a power failure (2). A check then
+// has the result of its last update, or is critical if it had none. A power failure may lose updates.
+func (r *registry) restartAgent(mode int) {
 	const powerFailure = 2
 	r.restart(auditedAgent, []func(*sim.Node){
 		func(n *sim.Node) { r.equal("error of an orderly stop", n.Stop(stopTimeout), nil) },
@@ -238,7 +239,7 @@ func (r *registry) reboot(mode int) {
 	r.compare(r.inCatalog, "catalog after a restart")
 }
 
-func (r *registry) compare(read func() (map[string]ownedService, map[string]ownedCheck), where string) {
+func (r *registry) compare(read func() (map[string]modelService, map[string]modelCheck), where string) {
 	for id, c := range r.checks {
 		c.ServiceName = r.services[c.ServiceID].Name
 		r.checks[id] = c
@@ -248,37 +249,41 @@ func (r *registry) compare(read func() (map[string]ownedService, map[string]owne
 	r.equal("checks in the "+where, checks, r.checks)
 }
 
-func (r *registry) inAgent() (map[string]ownedService, map[string]ownedCheck) {
+func (r *registry) inAgent() (map[string]modelService, map[string]modelCheck) {
 	checks := fetch[map[string]api.HealthCheck](r.auditor, auditedAgent, "/v1/agent/checks")
-	return owned(fetch[map[string]api.AgentService](r.auditor, auditedAgent, "/v1/agent/services"),
+	return toModel(fetch[map[string]api.AgentService](r.auditor, auditedAgent, "/v1/agent/services"),
 		slices.Collect(maps.Values(checks)))
 }
 
-func (r *registry) inCatalog() (map[string]ownedService, map[string]ownedCheck) {
-	return owned(r.catalogServices(auditedAgent), fetch[[]api.HealthCheck](r.auditor, "s1", "/v1/health/node/"+auditedAgent))
+func (r *registry) inCatalog() (map[string]modelService, map[string]modelCheck) {
+	return toModel(r.catalogServices(auditedAgent),
+		fetch[[]api.HealthCheck](r.auditor, "s1", "/v1/health/node/"+auditedAgent))
 }
 
 func (a *auditor) catalogServices(node string) map[string]api.AgentService {
 	return fetch[struct{ Services map[string]api.AgentService }](a, "s1", "/v1/catalog/node/"+node).Services
 }
 
-// owned returns the services and checks that belong to the audit, in the form of the model.
-func owned(services map[string]api.AgentService, checks []api.HealthCheck) (map[string]ownedService, map[string]ownedCheck) {
-	ownServices, ownChecks := map[string]ownedService{}, map[string]ownedCheck{}
+// toModel converts the audit's services and checks to the model's types, and omits all others.
+func toModel(
+	services map[string]api.AgentService, checks []api.HealthCheck,
+) (map[string]modelService, map[string]modelCheck) {
+	modelServices, modelChecks := map[string]modelService{}, map[string]modelCheck{}
 	for id, s := range services {
-		if strings.HasPrefix(id, ownedPrefix) {
-			ownServices[id] = ownedService{s.Service, s.Address, s.Port, s.Tags, s.Meta, s.Weights}
+		if strings.HasPrefix(id, auditPrefix) {
+			modelServices[id] = modelService{s.Service, s.Address, s.Port, s.Tags, s.Meta, s.Weights}
 		}
 	}
 	for _, c := range checks {
-		if strings.Contains(c.CheckID, ownedPrefix) || c.CheckID == api.NodeMaint {
-			ownChecks[c.CheckID] = ownedCheck{c.Name, c.Notes, c.ServiceID, c.ServiceName, c.Type, checkResult{c.Status, c.Output}}
+		if strings.Contains(c.CheckID, auditPrefix) || c.CheckID == api.NodeMaint {
+			modelChecks[c.CheckID] = modelCheck{c.Name, c.Notes, c.ServiceID, c.ServiceName, c.Type,
+				checkResult{c.Status, c.Output}}
 		}
 	}
-	return ownServices, ownChecks
+	return modelServices, modelChecks
 }
 
-// compareHealth checks the status of a service, which is the worst of its own checks and the node's.
+// compareHealth checks the status of a random service, which is the worst of its own checks and the node's.
 func (r *registry) compareHealth() {
 	id := r.serviceID()
 	request := "GET /v1/agent/health/service/id/" + id

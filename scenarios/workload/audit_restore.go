@@ -17,15 +17,15 @@ var needsIsolation = Requirement{"no client agents and no other audit", func(s s
 
 var graceAudit = Audit{
 	Name: "grace", Needs: needsIsolation, MaxDuration: 170 * time.Second, run: auditGrace,
-	Checks: "after an import, sessions expire and absent nodes fail only after the grace period has ended",
+	Checks: "after a restore, sessions expire and absent nodes fail only after the grace period has ended",
 }
 
-// auditGrace imports a snapshot of Consul, that is, restores it, with a grace period.
+// auditGrace restores a snapshot that Consul took, with a grace period.
 func auditGrace(a *auditor) {
 	const (
 		grace     = 25 * time.Second
 		latestEnd = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
-		ttl       = 10 * time.Second       // TTL of the imported session
+		ttl       = 10 * time.Second       // TTL of the restored session
 		// An absent node fails a minute after the leader's periodic check has found that it is not a member.
 		absence = time.Minute
 	)
@@ -37,8 +37,8 @@ func auditGrace(a *auditor) {
 		return func() bool { return a.try("s1", "GET /v1/kv/"+importedPrefix+key, nil).status == http.StatusNotFound }
 	}
 	a.await(start,
-		deadline{"an imported session expired", grace + ttl, latestEnd + 2*ttl + 3*time.Second, deleted("ttl")},
-		deadline{"an imported node failed", grace + absence, latestEnd + resyncLimit + absence, deleted("node")})
+		expectation{"a restored session expired", grace + ttl, latestEnd + 2*ttl + 3*time.Second, deleted("ttl")},
+		expectation{"a restored node failed", grace + absence, latestEnd + resyncLimit + absence, deleted("node")})
 	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+importedPrefix+"plain", nil)
 }
 
@@ -87,5 +87,7 @@ func auditRestoredLocks(a *auditor) {
 	a.put("s1", "/v1/snapshot", string(snapshot))
 	a.importing = false
 	session := newSession(0)
-	a.await(start, deadline{"the lock-delay ended", long, long + 2*time.Second, func() bool { return acquire(session) }})
+	a.await(start, expectation{"the lock-delay ended", long, long + 2*time.Second, func() bool {
+		return acquire(session)
+	}})
 }

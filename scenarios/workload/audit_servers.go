@@ -37,8 +37,8 @@ func auditCompaction(a *auditor) {
 		retained      = 2
 	)
 	settings, servers := a.Plan.Scenario.Agent, a.Plan.ServerNames()
-	// logOf returns the first and last index of a server's log.
-	logOf := func(name string) (first, last uint64) {
+	// logRange returns the first and last index of a server's log, or zeros if the server is down.
+	logRange := func(name string) (first, last uint64) {
 		if agent := a.Agent(name); agent != nil {
 			s := agent.Server().Raft().Status()
 			return s.First, s.Last
@@ -47,7 +47,7 @@ func auditCompaction(a *auditor) {
 	}
 	var keys []string
 	for round := range retained + 1 {
-		_, before := logOf(a.Leader())
+		_, before := logRange(a.Leader())
 		for i := range settings.SnapshotThreshold + settings.TrailingLogs + 1 {
 			keys = append(keys, fmt.Sprintf("audit/%d/%03d", round, i))
 			a.put("s1", "/v1/kv/"+keys[len(keys)-1], "1")
@@ -55,12 +55,12 @@ func auditCompaction(a *auditor) {
 		}
 		a.within(snapshotLimit, "every server has compacted its log", func() bool {
 			return !slices.ContainsFunc(servers, func(name string) bool {
-				first, _ := logOf(name)
+				first, _ := logRange(name)
 				return first <= before
 			})
 		})
 		for _, name := range servers {
-			if first, last := logOf(name); last+1-first < uint64(settings.TrailingLogs) {
+			if first, last := logRange(name); last+1-first < uint64(settings.TrailingLogs) {
 				a.failf("%s has the entries %d to %d, want at least %d entries",
 					name, first, last, settings.TrailingLogs)
 			}
@@ -74,7 +74,7 @@ func auditCompaction(a *auditor) {
 	}
 	follower := servers[slices.IndexFunc(servers, func(name string) bool { return name != a.Leader() })]
 	a.restart(follower, (*sim.Node).Crash)
-	a.sleep(5 * time.Second) // a server that has just restarted forwards stale reads to the leader
+	a.sleep(5 * time.Second) // a server that has just restarted may forward stale reads to the leader
 	listed := fetch[[]string](a, follower, "/v1/kv/audit/?keys&stale")
 	if !slices.Equal(listed, keys) {
 		a.failf("%s lists %d keys after a restart, which are not the %d that were written", follower, len(listed), len(keys))
@@ -83,12 +83,13 @@ func auditCompaction(a *auditor) {
 
 var translationAudit = Audit{
 	Name: spec.AuditTranslation, MaxDuration: 40 * time.Second, run: auditTranslation,
-	Needs:  Requirement{"several datacenters", func(s spec.Scenario) bool { return len(s.Datacenters) > 1 }},
-	Checks: "with `translate_wan_addrs`, reads return WAN addresses from other datacenters, and LAN addresses from their own",
+	Needs: Requirement{"several datacenters", func(s spec.Scenario) bool { return len(s.Datacenters) > 1 }},
+	Checks: "with `translate_wan_addrs`, reads of another datacenter return WAN addresses, and reads of " +
+		"the local one LAN addresses",
 }
 
-// location holds the address and port of a service instance, and the address of its node.
-type location struct {
+// addresses holds the address and port of a service instance, and the address of its node.
+type addresses struct {
 	node, service string
 	port          int
 }
@@ -98,13 +99,13 @@ func auditTranslation(a *auditor) {
 	a.within(30*time.Second, "dc1 reaches dc2", func() bool {
 		return a.try("s1", "GET /v1/catalog/nodes?dc=dc2", nil).status == http.StatusOK
 	})
-	lan := location{"192.0.2.1", "192.0.2.2", 1}
+	lan := addresses{"192.0.2.1", "192.0.2.2", 1}
 	for _, c := range []struct {
 		tag string
-		wan location
+		wan addresses
 	}{
-		{"wan", location{"198.51.100.1", "198.51.100.2", 2}},
-		{"wan_ipv4", location{"198.51.100.3", "198.51.100.4", 3}},
+		{"wan", addresses{"198.51.100.1", "198.51.100.2", 2}},
+		{"wan_ipv4", addresses{"198.51.100.3", "198.51.100.4", 3}},
 		{"other", lan},
 	} {
 		name := externalNode + c.tag
@@ -115,52 +116,52 @@ func auditTranslation(a *auditor) {
 		})
 		query := api.PreparedQueryDefinition{Name: name, Service: api.ServiceQuery{Service: name}}
 		a.expect(http.StatusOK, remote, "POST /v1/query", query)
-		a.expectLocation("s1", name, c.wan)
-		a.expectLocation(remote, name, lan)
+		a.expectAddresses("s1", name, c.wan)
+		a.expectAddresses(remote, name, lan)
 
 		query.Service.Failover.Datacenters = []string{"dc2"}
 		a.expect(http.StatusOK, "s1", "POST /v1/query", query)
 		found := fetch[api.PreparedQueryExecuteResponse](a, "s1", "/v1/query/"+name+"/execute")
-		a.equal("instances of "+name+" after a failover", locations(found.Nodes), []location{c.wan})
+		a.equal("instances of "+name+" after a failover", addressesOf(found.Nodes), []addresses{c.wan})
 	}
 }
 
-// expectLocation reads a node of dc2 and its service of the same name through the health, query and catalog
+// expectAddresses reads a node of dc2 and its service of the same name through the health, query and catalog
 // endpoints, and requires each to return the addresses in want.
-func (a *auditor) expectLocation(agent, name string, want location) {
-	check := func(path string, read func(path string) []location) {
-		a.equal(fmt.Sprintf("addresses in %s on %s", path, agent), read(path+"?dc=dc2"), []location{want})
+func (a *auditor) expectAddresses(agent, name string, want addresses) {
+	expectAt := func(path string, read func(path string) []addresses) {
+		a.equal(fmt.Sprintf("addresses in %s on %s", path, agent), read(path+"?dc=dc2"), []addresses{want})
 	}
-	check("/v1/health/service/"+name, func(path string) []location {
-		return locations(fetch[[]api.ServiceEntry](a, agent, path))
+	expectAt("/v1/health/service/"+name, func(path string) []addresses {
+		return addressesOf(fetch[[]api.ServiceEntry](a, agent, path))
 	})
-	check("/v1/query/"+name+"/execute", func(path string) []location {
-		return locations(fetch[api.PreparedQueryExecuteResponse](a, agent, path).Nodes)
+	expectAt("/v1/query/"+name+"/execute", func(path string) []addresses {
+		return addressesOf(fetch[api.PreparedQueryExecuteResponse](a, agent, path).Nodes)
 	})
-	check("/v1/catalog/node/"+name, func(path string) []location {
+	expectAt("/v1/catalog/node/"+name, func(path string) []addresses {
 		found := fetch[api.CatalogNode](a, agent, path)
-		return locations([]api.ServiceEntry{{Node: found.Node, Service: found.Services[name]}})
+		return addressesOf([]api.ServiceEntry{{Node: found.Node, Service: found.Services[name]}})
 	})
-	check("/v1/catalog/service/"+name, func(path string) (all []location) {
+	expectAt("/v1/catalog/service/"+name, func(path string) (all []addresses) {
 		for _, s := range fetch[[]api.CatalogService](a, agent, path) {
-			all = append(all, location{s.Address, s.ServiceAddress, s.ServicePort})
+			all = append(all, addresses{s.Address, s.ServiceAddress, s.ServicePort})
 		}
 		return all
 	})
-	check("/v1/catalog/nodes", func(path string) (all []location) {
+	expectAt("/v1/catalog/nodes", func(path string) (all []addresses) {
 		for _, n := range fetch[[]api.Node](a, agent, path) {
 			if n.Node == name {
-				all = append(all, location{n.Address, want.service, want.port})
+				all = append(all, addresses{n.Address, want.service, want.port})
 			}
 		}
 		return all
 	})
 }
 
-func locations(instances []api.ServiceEntry) (all []location) {
+func addressesOf(instances []api.ServiceEntry) (all []addresses) {
 	for _, i := range instances {
 		if i.Node != nil && i.Service != nil {
-			all = append(all, location{i.Node.Address, i.Service.Address, i.Service.Port})
+			all = append(all, addresses{i.Node.Address, i.Service.Address, i.Service.Port})
 		}
 	}
 	return all
@@ -202,7 +203,7 @@ func auditConnections(a *auditor) {
 // countOpen counts the connections that their peer has not closed.
 func countOpen(conns []net.Conn) (n int) {
 	for _, c := range conns {
-		_ = c.SetReadDeadline(time.Now().Add(time.Microsecond)) // fails only if c is closed, as Read then does
+		_ = c.SetReadDeadline(time.Now().Add(time.Microsecond)) // fails only if c is closed; Read then fails too
 		if _, err := c.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
 			n++
 		}

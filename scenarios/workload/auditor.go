@@ -49,7 +49,7 @@ func (a *auditor) equal(what string, got, want any) {
 	}
 }
 
-// auditResponse is an HTTP response. Its status is 0 if there was none.
+// auditResponse is an HTTP response. Its status is 0 if the request was not sent or got no complete response.
 type auditResponse struct {
 	status int
 	header http.Header
@@ -66,7 +66,7 @@ func (a *auditor) try(agent, request string, body any) (r auditResponse) {
 		content = []byte(text)
 	}
 	if err == nil {
-		a.node.Do(func() { r, err = a.exchange(agent, request, content) })
+		a.node.Do(func() { r, err = a.roundTrip(agent, request, content) })
 	}
 	if err != nil {
 		r = auditResponse{body: []byte(err.Error())}
@@ -75,7 +75,7 @@ func (a *auditor) try(agent, request string, body any) (r auditResponse) {
 	return r
 }
 
-func (a *auditor) exchange(agent, request string, body []byte) (auditResponse, error) {
+func (a *auditor) roundTrip(agent, request string, body []byte) (auditResponse, error) {
 	method, path, _ := strings.Cut(request, " ")
 	r, err := http.NewRequest(method, fmt.Sprintf("http://%s:%d%s", agent, httpPort, path), bytes.NewReader(body))
 	if err != nil {
@@ -126,18 +126,18 @@ func (a *auditor) sleep(d time.Duration) {
 	}
 }
 
-// deadline is an event that must happen within a time window.
-type deadline struct {
+// expectation is an event that must happen within a time window.
+type expectation struct {
 	what             string
 	earliest, latest time.Duration
 	happened         func() bool
 }
 
-// await polls until all deadlines are met. Their windows are relative to start, which must not be later than
-// the action that causes the events.
-func (a *auditor) await(start time.Duration, pending ...deadline) {
+// await polls until all pending events have happened or the audit has failed. Their windows are relative to
+// start, which must not be later than the action that causes the events.
+func (a *auditor) await(start time.Duration, pending ...expectation) {
 	for a.err == nil {
-		pending = slices.DeleteFunc(pending, func(d deadline) bool {
+		pending = slices.DeleteFunc(pending, func(d expectation) bool {
 			called := a.World.Now() - start
 			happened := d.happened()
 			switch returned := a.World.Now() - start; {
@@ -157,10 +157,10 @@ func (a *auditor) await(start time.Duration, pending ...deadline) {
 
 // within waits for an event that must happen within limit.
 func (a *auditor) within(limit time.Duration, what string, happened func() bool) {
-	a.await(a.World.Now(), deadline{what, 0, limit, happened})
+	a.await(a.World.Now(), expectation{what, 0, limit, happened})
 }
 
-// restart stops an agent by calling stop, starts it again, and waits until it reaches the leader.
+// restart stops an agent by calling stop, starts it again, and waits until it serves a consistent read.
 func (a *auditor) restart(agent string, stop func(*sim.Node)) {
 	if a.err != nil {
 		return
@@ -170,10 +170,10 @@ func (a *auditor) restart(agent string, stop func(*sim.Node)) {
 	a.resume(agent)
 }
 
-// resume starts an agent that is down, and waits until it reaches the leader.
+// resume starts an agent that is down, and waits until it serves a consistent read.
 func (a *auditor) resume(agent string) {
 	a.Up(agent)
-	a.within(auditTimeout, agent+" works again", func() bool {
+	a.within(auditTimeout, agent+" serves a consistent read", func() bool {
 		return a.try(agent, "GET /v1/catalog/nodes?consistent", nil).status == http.StatusOK
 	})
 }

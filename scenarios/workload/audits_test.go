@@ -14,7 +14,7 @@ func auditCanaries() map[string]func(*run) {
 		"audit":           audit(func(a *auditor) { a.equal("tags", []string{"a"}, []string{"b"}) }),
 		"audit, too late": audit(func(a *auditor) { a.within(0, "it ends", func() bool { return false }) }),
 		"audit, too early": audit(func(a *auditor) {
-			a.await(a.World.Now(), deadline{"it ends", second, minute, func() bool { return true }})
+			a.await(a.World.Now(), expectation{"it ends", second, minute, func() bool { return true }})
 		}),
 		"audit, unfinished": func(r *run) { (&audits{shared: r.shared, running: "grace"}).Settle(&verdict.Recovered{}) },
 	}

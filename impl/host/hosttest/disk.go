@@ -22,12 +22,12 @@ import (
 // power failure it may lose each unsynced sector of a file and each unsynced name in a directory,
 // independently. After a failed sync, reads return the written bytes, but they are not durable.
 type Disk struct {
-	mu      sync.Mutex
-	live    map[string]*inode // the state that programs see, by clean path
-	durable map[string]*inode // the names as of their directory's last sync, or the last power failure
-	locks   map[string]*lock
-	boot    int // counts power failures, which invalidate open files
-	fault   func(op, name string) error
+	mu         sync.Mutex
+	live       map[string]*inode // the state that programs see, by clean path
+	durable    map[string]*inode // the names as of their directory's last sync, or the last power failure
+	locks      map[string]*lock
+	generation int // incremented by each power failure, which invalidates open files
+	fault      func(op, name string) error
 }
 
 // inode is a file or a directory.
@@ -51,7 +51,8 @@ func NewDisk() *Disk {
 
 // Fail sets a function that the disk calls before each of these operations: "create", "read", "write",
 // "truncate", "sync", "syncdir", "rename", "remove" and "mkdir". If it returns an error, the operation
-// fails with that error. A failed write still writes the first half of its data. Nil ends all faults.
+// fails with that error. A failed write still writes the first half of its data.
+// A nil function injects no errors.
 func (d *Disk) Fail(fault func(op, name string) error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -69,11 +70,11 @@ func (d *Disk) injectedError(op, name string) error {
 	return nil
 }
 
-// PowerFailure drops a random part of all unsynced changes, invalidates open files and releases all locks.
+// PowerFailure drops a random subset of the unsynced changes, invalidates open files and releases all locks.
 func (d *Disk) PowerFailure(r *rand.Rand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.boot++
+	d.generation++
 	d.locks = map[string]*lock{}
 	names := maps.Clone(d.live)
 	maps.Copy(names, d.durable)
@@ -117,7 +118,8 @@ func (n *inode) powerFailure(r *rand.Rand) {
 	n.resized = false
 }
 
-// markDirty marks the sectors that overlap the byte range [from, to) as dirty.
+// markDirty marks the sectors that overlap the byte range [from, to) as dirty. If the range is empty, it
+// marks the sector of from, unless from is at a sector boundary.
 func (n *inode) markDirty(from, to int) {
 	if n.dirty == nil {
 		n.dirty = map[int]bool{}
@@ -202,7 +204,7 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 		n.resize(0)
 	}
 	return &file{
-		disk: d, boot: d.boot, name: name, node: n,
+		disk: d, generation: d.generation, name: name, node: n,
 		readable: flag&os.O_WRONLY == 0, writable: writable, append: flag&os.O_APPEND != 0,
 	}, nil
 }
@@ -259,7 +261,7 @@ func (d *Disk) Stat(name string) (fs.FileInfo, error) {
 	return info{path.Base(name), int64(len(n.live)), n.dir}, nil
 }
 
-// Rename implements host.FS for files; for a directory it returns errors.ErrUnsupported.
+// Rename implements host.FS for files only; renaming a directory fails.
 func (d *Disk) Rename(oldName, newName string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

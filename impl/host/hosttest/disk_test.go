@@ -88,7 +88,7 @@ func TestFailedSyncLosesData(t *testing.T) {
 	}
 }
 
-func TestNamesNeedSyncDir(t *testing.T) {
+func TestRenameWithoutSyncDirMayBeLost(t *testing.T) {
 	lost, renamed := 0, 0
 	for seed := range uint64(64) {
 		d := hosttest.NewDisk()
@@ -150,10 +150,12 @@ func TestLock(t *testing.T) {
 }
 
 // withPowerFailures runs f on fresh disks, injecting EIO from operation n on, for n = 0, 1, ... until f
-// succeeds. Each run ends with a power failure; then check verifies the disk. done reports whether f succeeded.
-func withPowerFailures(t *testing.T, prepare, f func(d *hosttest.Disk) error, check func(d *hosttest.Disk, done bool)) {
+// succeeds. Each run ends with a power failure; then verify gets the disk and whether f succeeded.
+func withPowerFailures(
+	t *testing.T, prepare, f func(d *hosttest.Disk) error, verify func(d *hosttest.Disk, succeeded bool),
+) {
 	t.Helper()
-	for failAfter, done := 0, false; !done; failAfter++ {
+	for failAfter, succeeded := 0, false; !succeeded; failAfter++ {
 		for seed := range uint64(16) {
 			d := hosttest.NewDisk()
 			if err := prepare(d); err != nil {
@@ -166,10 +168,10 @@ func withPowerFailures(t *testing.T, prepare, f func(d *hosttest.Disk) error, ch
 				}
 				return nil
 			})
-			done = f(d) == nil
+			succeeded = f(d) == nil
 			d.Fail(nil)
 			d.PowerFailure(rand.New(rand.NewPCG(seed, uint64(failAfter))))
-			check(d, done)
+			verify(d, succeeded)
 		}
 	}
 }
@@ -179,11 +181,11 @@ func TestReplaceFileSurvivesPowerFailure(t *testing.T) {
 	withPowerFailures(t,
 		func(d *hosttest.Disk) error { return host.ReplaceFile(d, "/f", []byte("old")) },
 		func(d *hosttest.Disk) error { return host.ReplaceFile(d, "/f", []byte(long)) },
-		func(d *hosttest.Disk, done bool) {
+		func(d *hosttest.Disk, succeeded bool) {
 			got, err := host.ReadFile(d, "/f")
-			if err != nil || string(got) != long && (done || string(got) != "old") {
-				t.Fatalf("done %t: ReadFile() = %.20q, %v; want the new content or, if not done, the old content",
-					done, got, err)
+			if err != nil || string(got) != long && (succeeded || string(got) != "old") {
+				t.Fatalf("ReplaceFile succeeded: %t; ReadFile() = %.20q, %v; want the new content (or the old, if not)",
+					succeeded, got, err)
 			}
 			if err := host.ReplaceFile(d, "/f", []byte("next")); err != nil {
 				t.Fatalf("ReplaceFile() after the power failure = %v, want nil", err)

@@ -9,15 +9,15 @@ import (
 
 // file is an open file. Its fields are guarded by Disk.mu.
 type file struct {
-	disk     *Disk
-	boot     int // Disk.boot when the file was opened
-	name     string
-	node     *inode
-	readable bool
-	writable bool
-	append   bool
-	offset   int64
-	closed   bool
+	disk       *Disk
+	generation int // Disk.generation when the file was opened
+	name       string
+	node       *inode
+	readable   bool
+	writable   bool
+	append     bool
+	offset     int64
+	closed     bool
 }
 
 // lock locks the disk and returns a function to unlock it, or an error if the file is closed
@@ -25,7 +25,7 @@ type file struct {
 func (f *file) lock(op string) (unlock func(), err error) {
 	f.disk.mu.Lock()
 	switch {
-	case f.boot != f.disk.boot:
+	case f.generation != f.disk.generation:
 		err = &fs.PathError{Op: op, Path: f.name, Err: errPowerFailure}
 	case f.closed:
 		err = &fs.PathError{Op: op, Path: f.name, Err: fs.ErrClosed}
@@ -101,7 +101,7 @@ func (f *file) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// writeAt is WriteAt for a caller that holds Disk.mu.
+// writeAt writes b at off, even in append mode. The caller holds Disk.mu.
 func (f *file) writeAt(b []byte, off int64) (int, error) {
 	if err := f.checkAccess("write", f.writable, off); err != nil {
 		return 0, err

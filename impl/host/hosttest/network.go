@@ -1,4 +1,4 @@
-// Package hosttest has a network and a disk for unit tests of code that uses package host.
+// Package hosttest provides a network and a disk for unit tests of code that uses package host.
 //
 // The network connects several hosts in one process, without latency or loss; a test can disconnect
 // hosts. In a power failure, the disk loses a random part of the unsynced data. Both work inside
@@ -85,7 +85,7 @@ func (n *Network) Heal(a netip.Addr) {
 	n.cond.Broadcast()
 }
 
-// Conns returns the number of open stream ends on a host.
+// Conns returns the number of a host's open TCP sockets, excluding listeners.
 func (n *Network) Conns(a netip.Addr) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()

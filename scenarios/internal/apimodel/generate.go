@@ -24,9 +24,9 @@ type Generator struct {
 
 	ids     map[string][]string // the newest IDs seen in responses, by kind of object
 	indexes map[string]uint64   // the last ModifyIndex seen in a response, by indexKey
-	holders map[string]string   // the session last seen holding a lock or trying to acquire it, by key
+	holders map[string]string   // by key, the session last seen holding or requesting its lock; "" if none
 
-	// The last generated version of each object. The next version is derived from it by a small change.
+	// The last generated version of each node, service and check, from which the next version is derived.
 	nodes    map[string]node
 	services map[string]service
 	checks   map[string]check

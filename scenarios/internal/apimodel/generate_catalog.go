@@ -188,7 +188,7 @@ func (g *Generator) updateCoordinate() request {
 	const dimensions = 8
 	c := coordinate{Node: g.nodeName()}
 	c.Coord.Vec, c.Coord.Error = make([]float64, dimensions), 1.5
-	c.Coord.Vec[0] = float64(g.rng.IntN(8)) // whole seconds, so that equal distances stay equal
+	c.Coord.Vec[0] = float64(g.rng.IntN(8)) // whole seconds, so that rounding does not break ties in distance
 	return c
 }
 
