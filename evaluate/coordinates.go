@@ -312,7 +312,7 @@ type bound struct {
 	name       string
 	truth      [][]time.Duration
 	dimensions uint
-	average    float64 // limit on the mean relative error
+	meanError  float64 // limit on the mean relative error
 }
 
 func serfBounds() []bound {

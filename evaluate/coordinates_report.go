@@ -69,10 +69,10 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		values := r.Each("bound "+b.name, last("average"))
 		claims = append(claims, paper.Claim{
 			Text: "serf's mean error on its generated networks", Of: b.name, Source: "serf's performance tests",
-			Published: fmt.Sprintf("at most %.5f", b.average), Values: values, Format: "%.5f", High: b.average * 1.5,
+			Published: fmt.Sprintf("at most %.5f", b.meanError), Values: values, Format: "%.5f", High: b.meanError * 1.5,
 			Tolerance:   "serf's bound is for one sequence of random numbers",
 			Explanation: "With some other sequences the members converge to a worse optimum; the best seed meets the bound",
-			Shown:       slices.Min(values) <= b.average,
+			Shown:       slices.Min(values) <= b.meanError,
 		})
 	}
 	for _, c := range []struct {
@@ -122,18 +122,18 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 		}
 	}
 	return append(claims, paper.Claim{
-		Text: "median error among serf's members if half of the members are Tribune's, relative to none, " +
-			"noisy round-trip times",
+		Text: "median error among serf's members with noisy round-trip times, in a mixed cluster relative to " +
+			"a serf-only one",
 		Kind: paper.Goal, Published: "at most 1",
 		Values: ratio(r.Each("unsteady mixed", last("median")), r.Each("unsteady serf", last("median"))), High: 1.05,
-		Tolerance: "equal except for serf's own random numbers",
+		Tolerance: "serf's members ignore fitted coordinates, so the errors should be about equal",
 	}, paper.Claim{
 		Text: "median error after 300 s relative to serf's, over a simulated network, " + describe("gcp"),
 		Kind: paper.Goal, Published: "at most 0.70",
 		Values: ratio(r.Each("live gcp", last("median")), r.Each("gcp serf", atCycle("median", liveDuration))), High: .7,
 		Tolerance: "the same estimator, with the agents' gossip and memberlist's probes",
 	}, paper.Claim{
-		Text: "error with 25 % of the probes lost, relative to none lost, Tribune", Kind: paper.Goal,
+		Text: "Tribune's error with 25 % of the probes lost, relative to no loss", Kind: paper.Goal,
 		Published: "about 1",
 		Values:    ratio(r.Each("loss tribune", last("median")), r.Each("gcp tribune", last("median"))), High: 1.6,
 		Tolerance: "fewer probes are the only effect",

@@ -25,8 +25,8 @@ func TestMonitoringFilesUseExistingMetrics(t *testing.T) {
 			a := m.start(role)
 			defer w.close(a)
 			m.waitReady(a)
-			_, page, _ := m.request(a, "GET", "/v1/agent/metrics?format=prometheus", "")
-			exposed += page
+			_, body, _ := m.request(a, "GET", "/v1/agent/metrics?format=prometheus", "")
+			exposed += body
 		}
 		for file, names := range used {
 			for _, name := range names {

@@ -138,10 +138,10 @@ func (r *reloader) checkScriptsAllowed(c *config.Config) error {
 	return nil
 }
 
-// configPollInterval is the time between checks of the configuration files.
+// configPollInterval is the time between polls of the configuration files.
 const configPollInterval = 2 * time.Second
 
-// reloadOnChange reloads the configuration when its files have changed. It waits until two checks find
+// reloadOnChange reloads the configuration when its files have changed. It waits until two consecutive polls find
 // the same content, to avoid reading a half-written file. It does not retry the content that it last rejected.
 func (r *reloader) reloadOnChange() {
 	digests := func() (loaded, current string) {

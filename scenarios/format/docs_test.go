@@ -37,8 +37,8 @@ func documentedExample(t *testing.T) string {
 func keysOf(typ reflect.Type) []string {
 	var all []string
 	for f := range typ.Fields() {
-		key, inline, _ := strings.Cut(f.Tag.Get("yaml"), ",")
-		if inline != "" && f.Type.Kind() == reflect.Struct {
+		key, options, _ := strings.Cut(f.Tag.Get("yaml"), ",")
+		if options != "" && f.Type.Kind() == reflect.Struct {
 			all = append(all, keysOf(f.Type)...)
 		}
 		if key == "" {

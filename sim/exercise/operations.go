@@ -65,8 +65,8 @@ func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 			}
 			s.Add(severity, allowed, "no %s succeeded: %d tried, the last failed with: %s", kind, t.tried, t.lastError)
 		case t.healthy >= minConclusive && t.healthySucceeded == 0:
-			s.Add(Warning, allowed, "no %s succeeded outside of faults: %d tried; the last error was: %s", kind,
-				t.healthy, t.lastError)
+			s.Add(Warning, allowed, "no %s succeeded while the system seemed healthy: %d tried; the last error was: %s",
+				kind, t.healthy, t.lastError)
 		case t.refused == t.succeeded && t.refused >= minConclusive:
 			s.Add(Warning, allowed, "no %s took effect: %d were refused", kind, t.refused)
 		}

@@ -26,7 +26,7 @@ const (
 	follow   followPolicy = iota // follow a symbolic link
 	noFollow                     // follow a symbolic link only if the path ends with a slash
 	create                       // follow a symbolic link, and reject a slash at the end
-	entry                        // never follow: the call changes the entry of a directory
+	entry                        // never follow: the call operates on the directory entry itself
 )
 
 // followUnless returns noFollow if bit is set in flags, and follow otherwise.
@@ -67,9 +67,9 @@ func (p *Process) locate(c detrt.Call, dir, name int, policy followPolicy) (loca
 	return location{}, unix.ENOTDIR
 }
 
-// resolve resolves name relative to the directory base. The result need not exist. Unless policy is entry, a missing
-// parent directory is usually left for the later disk operation to report, which lets synthetic files such as
-// /etc/hosts exist without their directories.
+// resolve resolves name relative to the directory base. The result need not exist, unless the path requires a
+// directory, as "a/." does. A missing parent directory is usually left for the later disk operation to report (but not
+// if policy is entry), which lets synthetic files such as /etc/hosts exist without their directories.
 func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) (location, syscall.Errno) {
 	const maxLinks = 40
 	if len(name) >= unix.PathMax {
@@ -83,9 +83,9 @@ func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) 
 		}
 	}
 	symlinks := p.view.Symlinks()
-	for parts, links := split(name), 0; len(parts) > 0; {
-		l.last, parts = parts[0], parts[1:]
-		final := len(parts) == 0
+	for components, links := split(name), 0; len(components) > 0; {
+		l.last, components = components[0], components[1:]
+		final := len(components) == 0
 		if l.isDotOrRoot() || final && (policy == entry || policy == create && l.slash) && l.name != removedDir {
 			if err := p.checkDirectory(l.name); err != 0 {
 				return l, err
@@ -109,7 +109,7 @@ func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) 
 			l.name = "/"
 		}
 		l.slash = l.slash || final && strings.HasSuffix(target, "/")
-		parts = slices.Concat(split(target), parts)
+		components = slices.Concat(split(target), components)
 	}
 	if l.slash && policy != entry {
 		return l, p.checkDirectory(l.name)
