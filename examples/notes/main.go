@@ -24,8 +24,8 @@ var (
 
 func main() {
 	flag.Parse()
-	http.HandleFunc("GET /{name}", local(read))
-	http.HandleFunc("PUT /{name}", local(write))
+	http.HandleFunc("GET /{name}", validateName(read))
+	http.HandleFunc("PUT /{name}", validateName(write))
 	log.Fatal(http.ListenAndServe(*listen, nil))
 }
 
@@ -82,8 +82,8 @@ func syncFolder() error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// local rejects names that lead out of the folder. A name can contain escaped slashes, as in /..%2Fx.
-func local(next http.HandlerFunc) http.HandlerFunc {
+// validateName rejects names that lead out of the folder. A name can contain escaped slashes, as in /..%2Fx.
+func validateName(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !filepath.IsLocal(r.PathValue("name")) {
 			http.Error(w, "invalid name", http.StatusBadRequest)

@@ -104,7 +104,7 @@ func TestRegression(t *testing.T) {
 
 func TestNamesStayInTheFolder(t *testing.T) {
 	mux := http.NewServeMux()
-	mux.Handle("/{name}", local(func(http.ResponseWriter, *http.Request) {}))
+	mux.Handle("/{name}", validateName(func(http.ResponseWriter, *http.Request) {}))
 	for path, want := range map[string]int{
 		"/note": http.StatusOK, "/..%2Fx": http.StatusBadRequest, "/a%2F..%2F..%2Fx": http.StatusBadRequest,
 	} {

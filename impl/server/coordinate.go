@@ -34,7 +34,8 @@ type coordinateQueue struct {
 	dropped int // number of coordinates dropped because the queue was full
 }
 
-// add records a coordinate, and replaces an older one of that node.
+// add queues a coordinate, replacing the one of the same node and segment. If there is none to replace and the
+// queue is full, it drops c.
 func (q *coordinateQueue) add(c api.NodeCoordinate) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -111,7 +112,7 @@ func (s *Server) coordinateUpdate(_ context.Context, c *call, u api.CoordinateUp
 	return api.WriteResponse{}, nil
 }
 
-// coordinateNodes lists the coordinates of all nodes.
+// coordinateNodes lists the coordinates of the nodes that the caller may read.
 func (s *Server) coordinateNodes(ctx context.Context, c *call,
 	r api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
 	return coordinates(ctx, s, c, coordinate.Nodes)
@@ -165,7 +166,7 @@ func (s *Server) coordinateDatacenters(context.Context, *call, api.QueryOptions)
 func (s *Server) Coordinate() *api.Coordinate { return s.pool.Coordinate() }
 
 // sortNear sorts items by the round trip time of their nodes from a source; the source's own node
-// comes first. Nodes without a coordinate come last, and ties keep their order.
+// counts as zero. Other nodes without a coordinate come last, and ties keep their order.
 func sortNear[Item any](tx *store.Txn, from api.Source, items []Item) error {
 	name, err := sourceNode(tx, from)
 	if err != nil || name == "" {

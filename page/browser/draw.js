@@ -401,7 +401,7 @@ function drawOverview(ctx, scene, height) {
   ctx.fillStyle = colors.soft;
   ctx.fillText("whole run", 8, height / 2);
   const lane = { y: 6, height: height - 16 };
-  drawDensity({ ...scene, ctx, view: all }, lane, scene.overviewOps, 0, scene.overviewOps.length);
+  drawOpHistogram({ ...scene, ctx, view: all }, lane, scene.overviewOps, 0, scene.overviewOps.length);
   ctx.globalAlpha = 0.8;
   for (const f of run.faults) {
     const b = bar(all, f.from, f.until, 1);

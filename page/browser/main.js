@@ -57,7 +57,7 @@ class App {
     if (this.selected && this.selected.type === "node") this.details.show(this.selected);
   }
 
-  // select selects an item, or none if it is null, and shows its details. If reveal is set, the window moves to it.
+  // select selects an item, or none if it is null, and shows its details. If reveal is set, it also calls reveal.
   select(item, reveal = false) {
     this.selected = item;
     this.details.show(item);
@@ -72,7 +72,7 @@ class App {
       const ops = item.ops.slice(0, 3).map((i) => this.run.ops[i]);
       const from = Math.min(item.at, ...ops.map((o) => o.call));
       const until = Math.max(item.at, ...ops.slice(0, 1).map((o) => o.end), ...ops.slice(1).map((o) => Math.min(o.end, item.at + SECOND)));
-      // If the operations involved began more than 5 s earlier, show only the moment of the finding.
+      // If the operations involved began more than 5 s earlier, start the window shortly before the finding.
       if (item.at - from > 5 * SECOND) this.view.reveal(item.at - 0.2 * SECOND, until);
       else this.view.reveal(from, until);
       this.chart.scrollIntoView({ block: "nearest" });
@@ -85,7 +85,7 @@ class App {
     this.view.set(at - half, at + half);
   }
 
-  // zoom zooms around the selected item if it is in the window, and otherwise around the centre.
+  // zoom zooms around the start of the selected item if that is in the window, and otherwise around the centre.
   zoom(factor) {
     const at = this.selected ? startTime(this.selected) : null;
     if (at !== null && at >= this.view.from && at <= this.view.until) this.view.zoom(factor, at);
@@ -168,11 +168,11 @@ function drag(app, down) {
   });
 }
 
-// brush selects a window by dragging; a click centres the window there. scale converts an x coordinate to a time.
-function brush(app, canvas, down, scale) {
-  const from = scale(down.offsetX);
+// brush selects a window by dragging; a click centres the window there. toTime converts an x coordinate to a time.
+function brush(app, canvas, down, toTime) {
+  const from = toTime(down.offsetX);
   let to = from;
-  trackPointer(canvas, down, (e) => { to = scale(down.offsetX + e.clientX - down.clientX); }, (e) => {
+  trackPointer(canvas, down, (e) => { to = toTime(down.offsetX + e.clientX - down.clientX); }, (e) => {
     if (Math.abs(e.clientX - down.clientX) > 4) app.view.set(Math.min(from, to), Math.max(from, to));
     else app.view.set(from - app.view.length / 2, from + app.view.length / 2);
   });
@@ -190,7 +190,7 @@ function trackPointer(element, down, move, end) {
   element.addEventListener("pointerup", up);
 }
 
-// hover shows a short description of the item under the pointer.
+// hover shows a short description of the item under the pointer, or else the time there.
 function hover(app, e) {
   const tip = document.getElementById("tip");
   const item = app.drawn && itemAt(app.drawn, e.offsetX, e.offsetY);
@@ -283,8 +283,8 @@ function addToggles(app, id, names, selected) {
   }));
 }
 
-// writeSample describes the data that the page leaves out.
-function writeSample(app) {
+// writeSamplingNotice says how much of the run's data the page includes, if it omits any.
+function writeSamplingNotice(app) {
   const { sample, messages, events, ops } = app.run;
   const parts = [];
   const fraction = (kept, all, what) => `${kept.toLocaleString("en")} of ${all.toLocaleString("en")} ${what}`;
@@ -300,7 +300,7 @@ function main() {
   writeSummary(app);
   writeLikelihood(app);
   writeMore(app);
-  writeSample(app);
+  writeSamplingNotice(app);
   bindControls(app);
   bindEvents(app);
   bindKeys(app);

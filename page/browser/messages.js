@@ -8,7 +8,7 @@ const MAX_ARROWS = 1500;
 function drawMessages(scene) {
   const { view, run, filter } = scene;
   if (!filter.messages) return;
-  drawGaps(scene);
+  shadeOmittedIntervals(scene);
   const messages = visibleMessages(scene);
   if (messages.length > MAX_ARROWS) {
     return drawNotice(scene, `${messages.length.toLocaleString("en")} messages in this window: zoom in to see them`);
@@ -17,7 +17,7 @@ function drawMessages(scene) {
   for (const m of messages) drawArrow(scene, m);
 }
 
-// visibleMessages returns the messages in the window between visible nodes.
+// visibleMessages returns the messages in the window that are between visible nodes and pass the filter.
 function visibleMessages(scene) {
   const { view, run, layout, filter } = scene;
   const last = lowerBound(run.messages, (m) => m.arrived, view.until + scene.maxLatency);
@@ -79,12 +79,12 @@ function drawCross(ctx, at) {
   ctx.stroke();
 }
 
-// drawGaps shades the intervals whose messages the page omits.
-function drawGaps(scene) {
+// shadeOmittedIntervals shades the intervals whose messages the page omits.
+function shadeOmittedIntervals(scene) {
   const { ctx, view, run, layout, colors } = scene;
   if (run.sample.all_messages) return;
   let from = 0;
-  const gap = (until) => {
+  const shade = (until) => {
     const b = until > from && bar(view, from, until);
     if (!b) return;
     ctx.fillStyle = colors.soft;
@@ -93,10 +93,10 @@ function drawGaps(scene) {
     ctx.globalAlpha = 1;
   };
   for (const w of run.sample.windows) {
-    gap(w.from);
+    shade(w.from);
     from = w.until;
   }
-  gap(run.end);
+  shade(run.end);
 }
 
 function drawNotice(scene, text) {

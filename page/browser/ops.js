@@ -7,34 +7,34 @@ function drawOps(scene, lane) {
   if (ops.length === 0) return;
   const first = lowerBound(ops, (o) => o.call, view.from - lane.node.maxOpDuration);
   const last = lowerBound(ops, (o) => o.call, view.until);
-  if ((last - first) * 5 > view.width) drawDensity(scene, lane, ops, first, last);
+  if ((last - first) * 5 > view.width) drawOpHistogram(scene, lane, ops, first, last);
   else for (let i = first; i < last; i++) drawOp(scene, lane, ops[i]);
 }
 
-// drawDensity draws a histogram of ops[first..last), stacked by outcome. Outcomes other than "done" are on top and
+// drawOpHistogram draws a histogram of ops[first..last), stacked by outcome. Outcomes other than "done" are on top and
 // have a larger minimum height, since they matter most.
-function drawDensity(scene, lane, ops, first, last) {
+function drawOpHistogram(scene, lane, ops, first, last) {
   const { ctx, view, colors } = scene;
-  const pixels = 3;
-  const columns = Math.ceil((view.width - view.left) / pixels) + 1;
+  const columnWidth = 3;
+  const columns = Math.ceil((view.width - view.left) / columnWidth) + 1;
   const counts = OUTCOMES.map(() => new Uint16Array(columns));
   let maxCount = 1;
   for (let i = first; i < last; i++) {
-    const column = Math.floor((view.x(ops[i].call) - view.left) / pixels);
+    const column = Math.floor((view.x(ops[i].call) - view.left) / columnWidth);
     if (column < 0 || column >= columns) continue;
-    const kind = OUTCOMES.indexOf(ops[i].outcome);
-    maxCount = Math.max(maxCount, ++counts[kind][column]);
+    const outcomeIndex = OUTCOMES.indexOf(ops[i].outcome);
+    maxCount = Math.max(maxCount, ++counts[outcomeIndex][column]);
   }
   const available = lane.height - 6;
   for (let column = 0; column < columns; column++) {
     let y = lane.y + lane.height - 3;
-    OUTCOMES.forEach((outcome, kind) => {
-      const n = counts[kind][column];
+    OUTCOMES.forEach((outcome, outcomeIndex) => {
+      const n = counts[outcomeIndex][column];
       if (n === 0) return;
-      const height = Math.max((n / maxCount) * available * 0.75, kind === 0 ? 1.5 : 4);
+      const height = Math.max((n / maxCount) * available * 0.75, outcomeIndex === 0 ? 1.5 : 4);
       y -= height;
       ctx.fillStyle = colors[outcomeColor(outcome)];
-      ctx.fillRect(view.left + column * pixels, Math.max(y, lane.y + 2), pixels - 0.6, height);
+      ctx.fillRect(view.left + column * columnWidth, Math.max(y, lane.y + 2), columnWidth - 0.6, height);
     });
   }
 }

@@ -67,8 +67,8 @@ func (u usages) sorted() []Usage {
 	})
 }
 
-// MarshalJSON encodes the record as an object with its Type and Data. Times are in RFC 3339 format. KV values,
-// and other strings that are not valid UTF-8, are in base64.
+// MarshalJSON encodes the record as an object with its Type and Data. Times are in RFC 3339 format. KV values
+// are in base64, as are strings that are not valid UTF-8.
 func (r Record) MarshalJSON() ([]byte, error) {
 	var data any
 	if r.Type == typeChunking {

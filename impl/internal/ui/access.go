@@ -110,7 +110,7 @@ func tokenPage(ctx context.Context, v *visit) (view, error) {
 	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Data: t}, nil
 }
 
-// ownTokenPage works for any token. A token that may not read its own rules can still check a right.
+// ownTokenPage shows the visitor's token. A token that may not read its own rules can still check a right.
 func ownTokenPage(ctx context.Context, v *visit) (view, error) {
 	t := token{Check: v.accessCheck()}
 	if err := v.get(ctx, "/v1/acl/token/self", nil, &t); err != nil {

@@ -53,7 +53,7 @@ func (v *visit) notFoundError(kind, name string) error {
 	return errorf(http.StatusNotFound, "There is no %s %q.", kind, name)
 }
 
-// Dashboard returns the URL of a service's dashboard, or "" if none is configured.
+// Dashboard returns the URL of a service's dashboard, or "" if no HTTP or HTTPS URL is configured.
 func (v *visit) Dashboard(service string) string {
 	// The placeholders may occur in the path or in the query.
 	escaped := func(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }

@@ -51,7 +51,7 @@ type call struct {
 	body   []byte
 }
 
-// with returns a copy of c that has one more parameter.
+// with returns a copy of c with a query parameter set.
 func (c call) with(name, value string) call {
 	query := url.Values{}
 	maps.Copy(query, c.query)
