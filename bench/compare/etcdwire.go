@@ -32,7 +32,7 @@ func (e etcdAPI) put(ctx context.Context, key, value []byte, lease uint64) error
 	return e.conn.Invoke(ctx, "/etcdserverpb.KV/Put", request.proto(), new(emptypb.Empty))
 }
 
-// grant returns a new lease.
+// grant creates a lease and returns its ID.
 func (e etcdAPI) grant(ctx context.Context, seconds uint64) (lease uint64, err error) {
 	const ttlField, idField = 1, 2
 	err = e.call(ctx, "/etcdserverpb.Lease/LeaseGrant", message{}.varint(ttlField, seconds), idField, func(value []byte) {

@@ -19,12 +19,12 @@ type fakeConn struct {
 	method, request, response string
 }
 
-func (e fakeConn) Invoke(_ context.Context, method string, request, response any, _ ...grpc.CallOption) error {
+func (c fakeConn) Invoke(_ context.Context, method string, request, response any, _ ...grpc.CallOption) error {
 	sent, err := proto.Marshal(request.(proto.Message))
-	if got := hex.EncodeToString(sent); err != nil || method != e.method || got != e.request {
-		return fmt.Errorf("got %s %s, %v; want %s %s", method, got, err, e.method, e.request)
+	if got := hex.EncodeToString(sent); err != nil || method != c.method || got != c.request {
+		return fmt.Errorf("got %s %s, %v; want %s %s", method, got, err, c.method, c.request)
 	}
-	b, err := hex.DecodeString(e.response)
+	b, err := hex.DecodeString(c.response)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ const throughputClients = 16
 // retryTimeout is how long load.retry repeats a failing request.
 const retryTimeout = 5 * time.Minute
 
-// load is a set of clients, spread evenly over the servers of a cluster.
+// load is a set of clients, assigned round-robin to the servers of a cluster.
 type load struct {
 	cluster *cluster
 	clients []client
@@ -140,7 +140,7 @@ func (l *load) repeat(ctx context.Context, op operation, clients []client, runni
 // measure measures an operation for the given duration with one client, and then again with all clients.
 func (l *load) measure(ctx context.Context, op operation, duration time.Duration) (map[metric]float64, error) {
 	for _, c := range l.clients {
-		if err := l.retry(ctx, c, op, 0); err != nil { // wait until followers have replicated the data
+		if err := l.retry(ctx, c, op, 0); err != nil { // a follower may not have the data yet
 			return nil, err
 		}
 	}

@@ -43,8 +43,8 @@ func TestExec(t *testing.T) {
 			if status, out, stderr := a.run(line, 0); status != 2 || out != want || stderr != "" {
 				a.Errorf("tribune %s: status %d, stdout %q, stderr %q; want 2 and %q", line, status, out, stderr, want)
 			}
-			if keys := a.keys(""); len(keys) > 0 || a.sessions() > 0 {
-				a.Errorf("%s left the keys %q and %d sessions, want none", line, keys, a.sessions())
+			if keys := a.keys(""); len(keys) > 0 || a.sessionCount() > 0 {
+				a.Errorf("%s left the keys %q and %d sessions, want none", line, keys, a.sessionCount())
 			}
 		}
 		if files, err := a.FS().ReadDir("/data"); err != nil || script != "the input" ||
@@ -79,8 +79,8 @@ func TestExecStatus(t *testing.T) {
 			!strings.Contains(out, "==> m1: acknowledged\n    m1: heartbeat received\n") {
 			a.Errorf("interrupted exec = status %d, %q; want 1, an acknowledgement and a heartbeat", status, out)
 		}
-		if keys := a.keys(""); len(keys) > 0 || a.sessions() > 0 {
-			a.Errorf("interrupted exec left the keys %q and %d sessions, want none", keys, a.sessions())
+		if keys := a.keys(""); len(keys) > 0 || a.sessionCount() > 0 {
+			a.Errorf("interrupted exec left the keys %q and %d sessions, want none", keys, a.sessionCount())
 		}
 		time.Sleep(time.Minute) // the agent notices the end of the session
 		if status, out, _ := a.run("exec -shell=false /none/true", 0); status != 2 ||

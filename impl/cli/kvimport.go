@@ -124,8 +124,8 @@ type importer struct {
 	out    io.Writer
 }
 
-// checkSizes returns an error if the agent would refuse an entry for its size. It probes the
-// agent's limits with the largest entries, using a check-and-set that can never succeed.
+// checkSizes returns an error if the agent would refuse an entry for its size, or if a probe fails.
+// It probes the agent's limits with the largest values, using a check-and-set that can never succeed.
 func (im importer) checkSizes(entries []importEntry) error {
 	const impossibleIndex = math.MaxInt64
 	bySize := slices.SortedFunc(slices.Values(entries), func(a, b importEntry) int { return len(b.Value) - len(a.Value) })

@@ -101,8 +101,8 @@ func (a *localAgent) run(line string, signalAfter time.Duration) (status int, st
 	return status, out.String(), errOut.String()
 }
 
-// sessions returns the number of sessions.
-func (a *localAgent) sessions() int {
+// sessionCount returns the number of sessions.
+func (a *localAgent) sessionCount() int {
 	a.Helper()
 	l, _, err := a.client().Session().List(nil)
 	if err != nil {
@@ -161,7 +161,7 @@ func TestLock(t *testing.T) {
 		for _, limitFlag := range []string{"", "-n 2 "} {
 			a.commands = func(_ context.Context, c system.Command) (int, error) {
 				_, err := fmt.Fprintln(c.Stdout, strings.Join(c.Args, " "), c.Env[len(c.Env)-1], readStdin(c.Stdin) != "",
-					len(a.keys("app/")), a.sessions())
+					len(a.keys("app/")), a.sessionCount())
 				return 3, err
 			}
 			keys := map[string]int{"": 1, "-n 2 ": 2}[limitFlag]
@@ -180,8 +180,8 @@ func TestLock(t *testing.T) {
 						c.line, status, out, stderr, c.status, c.want)
 				}
 			}
-			if keys := a.keys("app/"); len(keys) > 0 || a.sessions() > 0 {
-				a.Errorf("lock %sleft the keys %q and %d sessions, want none", limitFlag, keys, a.sessions())
+			if keys := a.keys("app/"); len(keys) > 0 || a.sessionCount() > 0 {
+				a.Errorf("lock %sleft the keys %q and %d sessions, want none", limitFlag, keys, a.sessionCount())
 			}
 		}
 	})
@@ -267,9 +267,9 @@ func TestChildIsStopped(t *testing.T) {
 		}
 		status, out, stderr := a.run("lock -verbose other x", time.Minute)
 		if status != 0 || stderr != "" || !strings.Contains(out, "Shutdown triggered, stopping child\n") ||
-			a.sessions() > 0 {
+			a.sessionCount() > 0 {
 			a.Errorf("lock with a signal: status %d, stdout %q, stderr %q, %d sessions; want 0, a stopped child and no session",
-				status, out, stderr, a.sessions())
+				status, out, stderr, a.sessionCount())
 		}
 	})
 }
@@ -340,8 +340,8 @@ func TestLockAcquisitionFailsWhileHeld(t *testing.T) {
 		if status := <-holderStatus; status != 0 {
 			a.Errorf("the holder of the lock exited with status %d, want 0", status)
 		}
-		if keys := a.keys("app/"); !slices.Equal(keys, nil) || a.sessions() > 0 {
-			a.Errorf("lock left the keys %q and %d sessions, want none", keys, a.sessions())
+		if keys := a.keys("app/"); !slices.Equal(keys, nil) || a.sessionCount() > 0 {
+			a.Errorf("lock left the keys %q and %d sessions, want none", keys, a.sessionCount())
 		}
 	})
 }

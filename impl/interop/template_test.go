@@ -58,16 +58,16 @@ func TestConsulTemplateFollowsAService(t *testing.T) {
 	}
 	first := "  server 127.0.0.1:8080 weight=1;\n"
 	second := "  server 127.0.0.1:8081 weight=2;\n"
-	awaitOutput("two are registered", first+second, footer)
+	awaitOutput("two instances are registered", first+second, footer)
 	must(t, local.UpdateTTL("web-0", "", api.HealthCritical))
 	awaitOutput("the first is critical", second, footer)
 	must(t, local.UpdateTTL("web-0", "", api.HealthPassing))
 	awaitOutput("the first passes again", first+second, footer)
 	must(t, local.ServiceDeregister("web-1"))
-	awaitOutput("the second is gone", first, footer)
+	awaitOutput("the second is deregistered", first, footer)
 	_, err := c.client.KV().Put(&api.KVPair{Key: "web/motto", Value: []byte("festina lente")}, nil)
 	must(t, err)
 	awaitOutput("a key is written", first, "# festina lente\n# c1\n# s1\n")
 	must(t, local.ServiceDeregister("web-0"))
-	awaitOutput("both are gone", noServers, "# festina lente\n# c1\n# s1\n")
+	awaitOutput("both are deregistered", noServers, "# festina lente\n# c1\n# s1\n")
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // unboundConfig configures a resolver with strict options: 0x20 case randomization, QNAME
-// minimisation (RFC 9156), and no queries below an NXDOMAIN name (RFC 8020). The last
-// lines forward .consul to the agent.
+// minimisation (RFC 9156), and harden-below-nxdomain (RFC 8020; it affects only DNSSEC-validated
+// responses). The last lines direct queries for .consul to the agent.
 const unboundConfig = `server:
   interface: 127.0.0.1
   port: %d

@@ -240,7 +240,7 @@ func (s *Session) printRoles() {
 	}
 }
 
-// faultsCommand uses the result of the run, which has the start and the end of each fault.
+// faultsCommand lists the faults that are active at the current position.
 func faultsCommand(_ context.Context, s *Session, _ string) error {
 	n := 0
 	for _, f := range s.run.Faults {

@@ -14,20 +14,20 @@ import (
 
 // goroutine is a goroutine in a dump.
 type goroutine struct {
-	node   string // "-" is the world
-	state  string // its wait reason, such as "select"
-	since  time.Duration
-	frames []frame // innermost first; the last is the go statement that created the goroutine
+	node   string        // "-" if it belongs to no node
+	state  string        // its wait reason, such as "select"
+	since  time.Duration // the start of its wait
+	frames []frame       // innermost first; the last is the go statement that created the goroutine
 }
 
 type frame struct {
 	function string // with the name of its package, but not the whole import path
-	file     string // with its directory and line number
-	library  bool   // whether the function is in the standard library
+	file     string // with the name of its directory, and the line number
+	stdlib   bool   // whether the function is in the standard library
 }
 
-// parseDump parses a dump of runtime.Stack in a run. It leaves out goroutines outside of the simulated world
-// and of ended processes.
+// parseDump parses a dump of runtime.Stack in a run. It leaves out goroutines that run outside the simulated
+// world or belong to a process that has ended.
 func parseDump(dump string) []goroutine {
 	// goroutine 7 [select (durable), synctest bubble 1, node s1, since 1250000]:
 	header := regexp.MustCompile(`^goroutine \d+ \[([^,\]]*)(.*)\]:$`)
@@ -83,8 +83,8 @@ func parseFrame(line string) frame {
 		name = name[:i] // drop the arguments
 	}
 	root, _, _ := strings.Cut(name, "/")
-	library := !strings.Contains(root, ".") || !strings.Contains(name, "/")
-	f := frame{function: path.Base(name), library: library && !inMainModule(name)}
+	stdlib := !strings.Contains(root, ".") || !strings.Contains(name, "/")
+	f := frame{function: path.Base(name), stdlib: stdlib && !inMainModule(name)}
 	if created {
 		f.function = "started by " + f.function
 	}
@@ -144,7 +144,7 @@ func (g goroutine) stack() string {
 func (g goroutine) top() string {
 	var tops []string
 	for _, f := range g.frames {
-		if f.library {
+		if f.stdlib {
 			continue
 		}
 		tops = append(tops, f.function+"  "+f.file)

@@ -16,7 +16,7 @@ import (
 // maxSnapshots is the number of snapshots to cache, so that returning to a recent position needs no replay.
 const maxSnapshots = 8
 
-// slowReplay is the real time after which an inspection prints its duration.
+// slowReplay is the real time that a replay must exceed for its duration to be printed.
 const slowReplay = time.Second
 
 // currentSnapshot returns the state of the world at the current position.

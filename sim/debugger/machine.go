@@ -128,9 +128,9 @@ func (s *Session) countGoroutines(groups []group) {
 func (g group) sinceText() string {
 	first, last := slices.Min(g.since), slices.Max(g.since)
 	if first == last {
-		return rounded(first)
+		return formatDuration(first)
 	}
-	return rounded(first) + " to " + rounded(last)
+	return formatDuration(first) + " to " + formatDuration(last)
 }
 
-func rounded(d time.Duration) string { return d.Round(time.Microsecond).String() }
+func formatDuration(d time.Duration) string { return d.Round(time.Microsecond).String() }

@@ -17,7 +17,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// outcomes returns the distinct descriptions of a disk after many power failures, sorted.
+// outcomes applies a power failure to each of many clones of d, and returns their distinct descriptions, sorted.
 func outcomes(d *simdisk.Disk, describe func(*simdisk.Disk) string) []string {
 	seen := map[string]bool{}
 	for seed := range uint64(300) {

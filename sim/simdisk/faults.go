@@ -89,12 +89,12 @@ func (f *faults) Stalled() bool {
 type FailRule struct {
 	Name string // names the random stream; rules with equal names are numbered
 	// Op is "open", "read", "write", "sync", "syncdir", "rename", "remove", "truncate", "mkdir" or
-	// "stat"; "" for all.
+	// "stat" (by name, not File.Stat); "" for all.
 	Op          string
-	Glob        string                     // pattern of the file's name (Matches); for a rename, of the old one
+	Glob        string                     // pattern of the file's name (see Matches); for a rename, of the old one
 	Choose      func(op, name string) bool // selects among these operations; nil: all
 	Probability float64                    // 0 counts as 1
-	Skip        int                        // number of matching operations that succeed first
+	Skip        int                        // number of matching operations to skip first
 	Times       int                        // maximum number of failures; 0: unlimited
 	Err         error                      // nil: syscall.EIO
 }

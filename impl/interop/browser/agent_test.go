@@ -42,7 +42,7 @@ const (
 		initial_management = "` + managementToken + `" agent = "` + managementToken + `" } } `
 )
 
-// agent is a running agent process. Each has its own loopback address and uses ports below the
+// agent is a running agent process. Each has a random loopback address and uses ports below the
 // ephemeral range, to avoid port conflicts.
 type agent struct {
 	t       *testing.T
@@ -140,7 +140,7 @@ func (a *agent) register(node int, service, status, output string) {
 			"Definition": {"HTTP": "http://10.0.1.%[1]d:8080/ready", "Interval": "10s"}}}`, node, service, status, output))
 }
 
-// page returns an action that opens a page of the first datacenter.
+// page returns an action that opens a UI page of the datacenter dc1.
 func (a *agent) page(path string) chromedp.Action[chromedp.Void] {
 	return chromedp.Navigate(a.url + "/ui/dc1/" + path)
 }
