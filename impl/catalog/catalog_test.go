@@ -333,8 +333,9 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 				}
 				if woken := isWoken(b.ws); a.text != b.text && !woken {
 					t.Fatalf("read %q has a new result but was not woken, want a wake-up", name)
-				} else if service, ok := strings.CutPrefix(name, "health "); ok && woken && m.has(service, "") &&
-					!m.has(service, touched) && !next.has(service, touched) {
+				} else if service, ok := strings.CutPrefix(name, "health "); ok && woken &&
+					m.hasInstance(service, "") && !m.hasInstance(service, touched) &&
+					!next.hasInstance(service, touched) {
 					t.Fatalf("read %q was woken by a change of %s, which does not run the service; want no wake-up",
 						name, touched)
 				}
@@ -344,8 +345,8 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 	})
 }
 
-// has reports whether a service has an instance on a node, or on any node if node is empty.
-func (m model) has(service, node string) bool {
+// hasInstance reports whether a service has an instance on a node, or on any node if node is empty.
+func (m model) hasInstance(service, node string) bool {
 	for n, instances := range m.services {
 		for _, s := range instances {
 			if s.Service == service && (node == "" || node == n) {
@@ -443,7 +444,7 @@ func TestHealthFilters(t *testing.T) {
 		want    string
 	}{
 		{"everything", nil, nil, false, "n1 n2"},
-		{"a tag in another case", []string{"BLUE"}, nil, false, "n1 n2"},
+		{"a tag in upper case", []string{"BLUE"}, nil, false, "n1 n2"},
 		{"two tags", []string{"blue", "v1"}, nil, false, "n1"},
 		{"an unknown tag", []string{"red"}, nil, false, ""},
 		{"a rack", nil, map[string]string{"rack": "2"}, false, "n2"},

@@ -34,27 +34,28 @@ func CriticalChecks(tx *store.Txn) ([]api.HealthCheck, error) {
 // services of checks that reached their time limit. It ignores updates about an earlier critical
 // period that has ended meanwhile. It returns the nodes that lost a service. An update without a removal
 // wakes no watchers.
-func RecordCriticalTimes(tx *store.Txn, index uint64, notes []api.CriticalTimeNote) (touched []string, err error) {
-	for _, n := range notes {
-		old, err := first[api.HealthCheck](tx, checks, "id", n.Node, n.CheckID)
+func RecordCriticalTimes(tx *store.Txn, index uint64, updates []api.CriticalTimeNote) (affected []string, err error) {
+	for _, u := range updates {
+		old, err := first[api.HealthCheck](tx, checks, "id", u.Node, u.CheckID)
 		if err != nil {
 			return nil, err
 		}
-		if old == nil || old.ServiceID == "" || n.CriticalTime.Since == 0 || old.CriticalTime.Since != n.CriticalTime.Since {
+		if old == nil || old.ServiceID == "" || u.CriticalTime.Since == 0 ||
+			old.CriticalTime.Since != u.CriticalTime.Since {
 			continue
 		}
-		if n.Over {
-			touched = append(touched, n.Node)
-			if err := Deregister(tx, index, api.DeregisterRequest{Node: n.Node, ServiceID: old.ServiceID}); err != nil {
+		if u.Over {
+			affected = append(affected, u.Node)
+			if err := Deregister(tx, index, api.DeregisterRequest{Node: u.Node, ServiceID: old.ServiceID}); err != nil {
 				return nil, err
 			}
 			continue
 		}
 		c := *old
-		c.CriticalTime = n.CriticalTime
+		c.CriticalTime = u.CriticalTime
 		if err := put(tx, 0, checks, &c); err != nil {
 			return nil, err
 		}
 	}
-	return touched, nil
+	return affected, nil
 }

@@ -28,8 +28,8 @@ var (
 var weights = api.Weights{Passing: 3, Warning: 2}
 
 // sampleCatalog returns a catalog whose entries cover the kinds of addresses and health statuses.
-func sampleCatalog() *fake {
-	return &fake{nodes: []api.Node{n1, n2, n3, n4, n5, n6}, instances: []api.CheckServiceNode{
+func sampleCatalog() *fakeCatalog {
+	return &fakeCatalog{nodes: []api.Node{n1, n2, n3, n4, n5, n6}, instances: []api.CheckServiceNode{
 		instance(n1, api.NodeService{ID: "web1", Service: "Web", Port: 80, Tags: []string{"Blue", "v1.2"},
 			Weights: weights}, api.HealthPassing),
 		instance(n2, api.NodeService{ID: "web2", Service: "Web", Port: 81, Tags: []string{"blue", "fast"},

@@ -140,12 +140,12 @@ func (svc randomService) limit() int {
 }
 
 func TestResponsesMatchModelAndFitSizeLimit(t *testing.T) {
-	catalog := &fake{}
+	catalog := &fakeCatalog{}
 	inWorld(t, catalog, nil, func(w *world) { rapid.Check(w.T, func(rt *rapid.T) { checkAgainstModel(rt, w, catalog) }) })
 }
 
 // checkAgainstModel compares the responses to a query for generated instances with the model.
-func checkAgainstModel(rt *rapid.T, w *world, catalog *fake) {
+func checkAgainstModel(rt *rapid.T, w *world, catalog *fakeCatalog) {
 	svc := genService(rt)
 	q := query("web.service.consul", svc.qtype)
 	if svc.edns > 0 {
@@ -218,8 +218,8 @@ func subset(list []string, set map[string]bool) bool {
 }
 
 // manyServiceInstances returns a catalog with n instances of the service web.
-func manyServiceInstances(n int) *fake {
-	f := &fake{}
+func manyServiceInstances(n int) *fakeCatalog {
+	f := &fakeCatalog{}
 	for i := range n {
 		node := api.Node{Node: fmt.Sprintf("n%d", i), Address: fmt.Sprintf("10.1.%d.%d", i/256, i%256)}
 		f.instances = append(f.instances, instance(node, api.NodeService{Service: "web", Port: 80, Weights: weights},
@@ -241,7 +241,7 @@ func TestLargeResponseIsCutToTCPMessageLimit(t *testing.T) {
 func TestMetadataThatDoesNotFitIsOmitted(t *testing.T) {
 	big := api.Node{Node: "big", Address: "10.0.0.1", Meta: map[string]string{"a": strings.Repeat("a", 200),
 		"b": strings.Repeat("b", 300)}}
-	catalog := &fake{nodes: []api.Node{big}, instances: []api.CheckServiceNode{instance(big,
+	catalog := &fakeCatalog{nodes: []api.Node{big}, instances: []api.CheckServiceNode{instance(big,
 		api.NodeService{Service: "web", Port: 80, Weights: weights}, api.HealthPassing)}}
 	inWorld(t, catalog, func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, _ := w.exchange(query("web.service.consul", miekg.TypeSRV), false)
@@ -262,7 +262,7 @@ func TestMetadataThatDoesNotFitIsOmitted(t *testing.T) {
 func TestNXDOMAINOfLongDomainOmitsSOAToFit(t *testing.T) {
 	label := strings.Repeat("d", 60)
 	domain := strings.Join([]string{label, label, label}, ".") + "."
-	inWorld(t, &fake{}, func(c *dns.Config) {
+	inWorld(t, &fakeCatalog{}, func(c *dns.Config) {
 		c.Domain = domain
 		c.Settings.DisableCompression = true
 		c.Settings.EnableTruncate = true
@@ -298,7 +298,7 @@ func TestResponseMayReachExactLimit(t *testing.T) {
 func TestSOAOfLongDomainOmitsNameServersToFit(t *testing.T) {
 	label := strings.Repeat("d", 60)
 	domain := strings.Join([]string{label, label, label[:30]}, ".") + "."
-	catalog := &fake{instances: []api.CheckServiceNode{instance(n1, api.NodeService{Service: "consul"},
+	catalog := &fakeCatalog{instances: []api.CheckServiceNode{instance(n1, api.NodeService{Service: "consul"},
 		api.HealthPassing)}}
 	inWorld(t, catalog, func(c *dns.Config) { c.Domain, c.Settings.DisableCompression = domain, true }, func(w *world) {
 		if m, _ := w.exchange(query(domain, miekg.TypeSOA), true); len(m.Answer) != 1 ||

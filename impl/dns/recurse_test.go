@@ -282,7 +282,7 @@ func TestHostNameIsNotRetriedAfterRecursorTimeout(t *testing.T) {
 }
 
 func TestCNAMEChainLimit(t *testing.T) {
-	catalog := &fake{}
+	catalog := &fakeCatalog{}
 	for i := range 9 {
 		next := fmt.Sprintf("s%d.service.consul", i+1)
 		catalog.instances = append(catalog.instances, instance(n1, api.NodeService{Service: fmt.Sprintf("s%d", i),

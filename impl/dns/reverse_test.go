@@ -13,7 +13,7 @@ import (
 )
 
 func TestReverseLookupAmongManyServices(t *testing.T) {
-	catalog := &fake{}
+	catalog := &fakeCatalog{}
 	add := func(name, address string) {
 		s := api.NodeService{Service: name, Address: address}
 		catalog.instances = append(catalog.instances, instance(api.Node{}, s, api.HealthPassing))
@@ -44,7 +44,7 @@ func TestReverseLookupUsesRecursorIfCatalogHangs(t *testing.T) {
 			recursors("10.0.5.1")(c)
 			c.Isolated = func() bool { return isolated }
 		}
-		inWorld(t, &fake{hang: true}, set, func(w *world) {
+		inWorld(t, &fakeCatalog{hang: true}, set, func(w *world) {
 			w.recursor("10.0.5.1", respondWith(0, record))
 			start := time.Now()
 			got := text(w.lookup("9.0.0.10.in-addr.arpa", miekg.TypePTR).Answer)

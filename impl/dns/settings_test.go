@@ -18,8 +18,8 @@ import (
 )
 
 // manyInstances returns a catalog with n nodes (at most 9), each with a passing instance of the service web.
-func manyInstances(n int) *fake {
-	f := &fake{}
+func manyInstances(n int) *fakeCatalog {
+	f := &fakeCatalog{}
 	for i := range n {
 		node := api.Node{Node: "n" + string(rune('a'+i)), Address: "10.1.0." + string(rune('1'+i))}
 		f.nodes = append(f.nodes, node)
@@ -139,7 +139,9 @@ func TestMetadataFollowsRFC1464(t *testing.T) {
 		"RFC1035-case": {"kept", "kept"},
 		"rfc1035-none": {"", ""},
 	} {
-		catalog := &fake{nodes: []api.Node{{Node: "n", Address: "10.0.0.1", Meta: map[string]string{key: c.value}}}}
+		catalog := &fakeCatalog{nodes: []api.Node{
+			{Node: "n", Address: "10.0.0.1", Meta: map[string]string{key: c.value}},
+		}}
 		inWorld(t, catalog, nil, func(w *world) {
 			m := w.lookup("n.node.consul", miekg.TypeTXT)
 			got := strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\009`,
@@ -258,7 +260,7 @@ func TestStaleReads(t *testing.T) {
 					o api.QueryOptions) (dns.QueryResult, error) {
 					found, err := execute(ctx, name, client, o)
 					if err == nil {
-						found.QueryMeta, err = catalog.begin(ctx, o)
+						found.QueryMeta, err = catalog.recordRead(ctx, o)
 					}
 					return found, err
 				}
@@ -325,7 +327,7 @@ func TestInvalidHostNamesInCatalog(t *testing.T) {
 	for _, invalid := range []string{"a..b", ".", "..", " ", "x\\", "\\1", "\\300", "é", "\x00", "\"",
 		strings.Repeat("l", 64), strings.Repeat("l.", 130), "10.0.0.1:80"} {
 		bad := api.Node{Node: invalid, Address: "10.0.0.1", Meta: map[string]string{invalid: invalid}}
-		catalog := &fake{nodes: []api.Node{bad, {Node: "lost", Address: invalid, Meta: bad.Meta}},
+		catalog := &fakeCatalog{nodes: []api.Node{bad, {Node: "badaddr", Address: invalid, Meta: bad.Meta}},
 			instances: []api.CheckServiceNode{
 				instance(bad, api.NodeService{Service: "web", Port: 80, Weights: weights}, api.HealthPassing),
 				instance(n1, api.NodeService{Service: "web", Port: 1 << 20, Address: invalid,
@@ -338,7 +340,8 @@ func TestInvalidHostNamesInCatalog(t *testing.T) {
 			if len(m.Answer) == 0 {
 				t.Errorf("SRV query with %q in the catalog: response = %v, want an answer", invalid, m)
 			}
-			for _, name := range []string{"lost.node.consul", "consul", "1.0.0.10.in-addr.arpa", "9.0.0.10.in-addr.arpa"} {
+			for _, name := range []string{"badaddr.node.consul", "consul", "1.0.0.10.in-addr.arpa",
+				"9.0.0.10.in-addr.arpa"} {
 				w.lookup(name, miekg.TypeANY)
 			}
 		})

@@ -30,9 +30,9 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// fake is an in-memory catalog. Like the real one, it ignores the case of names and tags.
-type fake struct {
-	mu        sync.Mutex // serializes concurrent calls of begin
+// fakeCatalog is an in-memory catalog. Like the real one, it ignores the case of names and tags.
+type fakeCatalog struct {
+	mu        sync.Mutex // serializes concurrent calls of recordRead
 	nodes     []api.Node
 	instances []api.CheckServiceNode
 	err       error
@@ -41,8 +41,8 @@ type fake struct {
 	hang      bool // reads block until their context is canceled
 }
 
-// begin records a read, and returns its metadata and the injected error.
-func (f *fake) begin(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
+// recordRead records a read, and returns its metadata and the injected error.
+func (f *fakeCatalog) recordRead(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
 	f.mu.Lock()
 	f.reads = append(f.reads, o)
 	hang := f.hang
@@ -66,8 +66,9 @@ func hasTags(tags, want []string) bool {
 	return true
 }
 
-func (f *fake) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
-	meta, err := f.begin(ctx, r.QueryOptions)
+func (f *fakeCatalog) HealthOfService(ctx context.Context,
+	r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
+	meta, err := f.recordRead(ctx, r.QueryOptions)
 	var found []api.CheckServiceNode
 	for _, i := range f.instances {
 		if strings.EqualFold(i.Service.Service, r.Service) && hasTags(i.Service.Tags, r.Tags) {
@@ -77,8 +78,8 @@ func (f *fake) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.L
 	return api.List[api.CheckServiceNode]{Items: found, QueryMeta: meta}, err
 }
 
-func (f *fake) NodeServices(ctx context.Context, r api.CatalogRequest) (api.NodeServicesResponse, error) {
-	meta, err := f.begin(ctx, r.QueryOptions)
+func (f *fakeCatalog) NodeServices(ctx context.Context, r api.CatalogRequest) (api.NodeServicesResponse, error) {
+	meta, err := f.recordRead(ctx, r.QueryOptions)
 	resp := api.NodeServicesResponse{QueryMeta: meta}
 	for i := range f.nodes {
 		if strings.EqualFold(f.nodes[i].Node, r.Node) {
@@ -88,13 +89,13 @@ func (f *fake) NodeServices(ctx context.Context, r api.CatalogRequest) (api.Node
 	return resp, err
 }
 
-func (f *fake) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
-	meta, err := f.begin(ctx, r.QueryOptions)
+func (f *fakeCatalog) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
+	meta, err := f.recordRead(ctx, r.QueryOptions)
 	return api.List[api.Node]{Items: f.nodes, QueryMeta: meta}, err
 }
 
-func (f *fake) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
-	meta, err := f.begin(ctx, r.QueryOptions)
+func (f *fakeCatalog) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
+	meta, err := f.recordRead(ctx, r.QueryOptions)
 	resp := api.ServicesResponse{Services: map[string][]string{}, QueryMeta: meta}
 	keep, filterErr := filter.By[api.CatalogService](r.Filter) // ignores r.Address, as earlier releases do
 	if filterErr != nil {
@@ -108,8 +109,8 @@ func (f *fake) Services(ctx context.Context, r api.CatalogRequest) (api.Services
 	return resp, err
 }
 
-func (f *fake) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
-	meta, err := f.begin(ctx, r.QueryOptions)
+func (f *fakeCatalog) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
+	meta, err := f.recordRead(ctx, r.QueryOptions)
 	resp := api.List[api.CatalogService]{QueryMeta: meta}
 	for _, i := range f.instances {
 		if strings.EqualFold(i.Service.Service, r.Service) {
@@ -139,12 +140,12 @@ type world struct {
 	lab     *lab.Lab
 	machine *lab.Machine
 	client  host.Network
-	catalog *fake
+	catalog *fakeCatalog
 	server  *dns.Server
 }
 
 // inWorld runs a test in a simulated world; set changes the default configuration.
-func inWorld(t *testing.T, catalog *fake, set func(*dns.Config), f func(*world)) {
+func inWorld(t *testing.T, catalog *fakeCatalog, set func(*dns.Config), f func(*world)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		w := &world{T: t, lab: l, machine: l.Machine("server", serverIP.String()),
 			client:  l.Machine("client", clientIP.String()).Stack(),

@@ -144,7 +144,7 @@ func TestParallelRunsDoNotChangeExploration(t *testing.T) {
 }
 
 func TestExplorationStopsAtFirstFailure(t *testing.T) {
-	failed := func(runs []explore.Run[string]) (n int) {
+	failures := func(runs []explore.Run[string]) (n int) {
 		for _, r := range runs {
 			if r.Outcome.Failure != "" {
 				n++
@@ -153,13 +153,13 @@ func TestExplorationStopsAtFirstFailure(t *testing.T) {
 		return n
 	}
 	s := &combinationLock{word: "a"}
-	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200}); failed(runs) != 1 ||
+	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200}); failures(runs) != 1 ||
 		runs[len(runs)-1].Outcome.Failure == "" {
-		t.Errorf("Explore(): %d failures in %d runs, want one at the end", failed(runs), len(runs))
+		t.Errorf("Explore(): %d failures in %d runs, want one at the end", failures(runs), len(runs))
 	}
-	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200, KeepGoing: true}); failed(runs) < 5 ||
+	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200, KeepGoing: true}); failures(runs) < 5 ||
 		len(runs) != 200 {
-		t.Errorf("Explore() with KeepGoing: %d failures in %d runs, want at least 5 in 200", failed(runs), len(runs))
+		t.Errorf("Explore() with KeepGoing: %d failures in %d runs, want at least 5 in 200", failures(runs), len(runs))
 	}
 }
 
@@ -210,16 +210,17 @@ func TestAddUsesEarlierCorpus(t *testing.T) {
 	}
 }
 
-type broken struct{ *combinationLock }
+type brokenSubject struct{ *combinationLock }
 
 var errBroken = errors.New("no process could be started")
 
-func (broken) Run(context.Context, string) (explore.Outcome, error) {
+func (brokenSubject) Run(context.Context, string) (explore.Outcome, error) {
 	return explore.Outcome{}, errBroken
 }
 
 func TestErrorEndsExploration(t *testing.T) {
-	e := explore.New(broken{&combinationLock{word: "a"}}, explore.Options{First: 7}, func(explore.Run[string]) {
+	s := brokenSubject{&combinationLock{word: "a"}}
+	e := explore.New(s, explore.Options{First: 7}, func(explore.Run[string]) {
 		t.Error("Explore() reported a run that returned an error, want no report")
 	})
 	if err := e.Explore(t.Context()); !errors.Is(err, errBroken) || !strings.Contains(err.Error(), "case 7") {

@@ -1,7 +1,7 @@
 // Package image finds the package-level variables of a Go program in its ELF executable.
 //
 // The linker sorts variables by size, so variables of different packages are interleaved. Most variables
-// have a name in the symbol table. The others are assigned to packages by reachability (see unnamed.go).
+// have a name in the symbol table. The others are classified as shared or per-process by reachability (see unnamed.go).
 package image
 
 import (
@@ -34,7 +34,7 @@ type initTask struct {
 
 // Variables returns the variables of which each simulated process has a copy, with their initial values.
 // file is the path of the running executable, and perProcess reports whether a package's variables are copied.
-// Each function in programs describes one simulated program, and reports whether that program initializes a package.
+// Each function in programs reports whether one simulated program initializes a given per-process package.
 // If programs is empty, there is a single program, which initializes all per-process packages.
 func Variables(file string, perProcess func(pkg string) bool,
 	programs ...func(pkg string) bool) (detrt.Variables, error) {
@@ -83,8 +83,8 @@ func byAddress(a, b symbol) int { return cmp.Compare(a.addr, b.addr) }
 // addrRange is a range of memory that contains variables.
 type addrRange struct{ from, to uintptr }
 
-// readSymbols returns the symbols sorted by address, the address ranges of their sections, and the tasks that
-// initialize the per-process packages.
+// readSymbols returns the symbols of variables sorted by address, the address ranges of their sections, and the tasks
+// that initialize the per-process packages.
 func readSymbols(f *elf.File, perProcess func(string) bool) (
 	symbols []symbol, sections []addrRange, inits []initTask, err error,
 ) {
@@ -137,7 +137,7 @@ func readSymbols(f *elf.File, perProcess func(string) bool) (
 }
 
 // packageOf returns the import path of a symbol's package, with %2e for dots in its last element. It is "" for
-// symbols of other languages and for symbols that the linker makes for the whole program.
+// a name without a dot, like that of a C global, and for one with a colon, like the linker's go:buildinfo.
 func packageOf(name string) string {
 	name, _, _ = strings.Cut(name, "[")
 	slash := strings.LastIndexByte(name, '/') + 1
@@ -151,9 +151,9 @@ func packageOf(name string) string {
 // wordSize is the size of a pointer.
 const wordSize = 8
 
-// perProcessPieces returns the ranges of a section that contain no shared variable.
-func perProcessPieces(p addrRange, symbols []symbol) (pieces []detrt.Piece) {
-	from := p.from
+// perProcessPieces returns the ranges of a section that contain no shared variable and are not just padding.
+func perProcessPieces(section addrRange, symbols []symbol) (pieces []detrt.Piece) {
+	from := section.from
 	hasSymbol := false
 	endPiece := func(addr uintptr) {
 		// An unnamed gap smaller than a word is padding.
@@ -162,11 +162,11 @@ func perProcessPieces(p addrRange, symbols []symbol) (pieces []detrt.Piece) {
 		}
 		hasSymbol = false
 	}
-	first, _ := slices.BinarySearchFunc(symbols, p.from, func(s symbol, addr uintptr) int {
+	first, _ := slices.BinarySearchFunc(symbols, section.from, func(s symbol, addr uintptr) int {
 		return cmp.Compare(s.addr, addr)
 	})
 	for _, s := range symbols[first:] {
-		if s.addr >= p.to {
+		if s.addr >= section.to {
 			break
 		}
 		if s.perProcess {
@@ -176,7 +176,7 @@ func perProcessPieces(p addrRange, symbols []symbol) (pieces []detrt.Piece) {
 		endPiece(s.addr)
 		from = max(from, s.addr+s.size)
 	}
-	endPiece(p.to)
+	endPiece(section.to)
 	return pieces
 }
 

@@ -18,9 +18,9 @@ type object struct {
 // objects are sorted by address.
 type objects []object
 
-// classifyUnnamed classifies the variables without a name by the pointers in the program's file. It returns those
-// that only shared variables reach, and those of unknown packages, which no named variable reaches. The rest are
-// per-process.
+// classifyUnnamed classifies the variables without a name by the pointers in the program's file. It returns the
+// shared ones, which only shared variables reach, and those of unknown packages, which no named variable reaches.
+// All but the shared ones are per-process.
 func classifyUnnamed(contents []content, sections []addrRange, symbols []symbol) (
 	shared []symbol, unknown []addrRange,
 ) {
@@ -46,19 +46,19 @@ func classifyUnnamed(contents []content, sections []addrRange, symbols []symbol)
 	return shared, unknown
 }
 
-// gaps returns the ranges without a name. Ranges shorter than a word are padding.
+// gaps returns the ranges that no symbol covers. It omits those shorter than a word, which are padding.
 func gaps(sections []addrRange, symbols []symbol) (list objects) {
-	for _, p := range sections {
-		from := p.from
-		first, _ := slices.BinarySearchFunc(symbols, p.from, func(s symbol, addr uintptr) int {
+	for _, section := range sections {
+		from := section.from
+		first, _ := slices.BinarySearchFunc(symbols, section.from, func(s symbol, addr uintptr) int {
 			return cmp.Compare(s.addr, addr)
 		})
-		for _, s := range append(symbols[first:len(symbols):len(symbols)], symbol{addr: p.to}) {
-			to := min(s.addr, p.to)
+		for _, s := range append(symbols[first:len(symbols):len(symbols)], symbol{addr: section.to}) {
+			to := min(s.addr, section.to)
 			if to >= from+wordSize {
 				list = append(list, object{addrRange: addrRange{from, to}})
 			}
-			if s.addr >= p.to {
+			if s.addr >= section.to {
 				break
 			}
 			from = max(from, s.addr+s.size)

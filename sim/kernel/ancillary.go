@@ -28,7 +28,7 @@ func controlMessages(d *descriptor, to netip.Addr) (messages [][]byte) {
 	return messages
 }
 
-// putControl writes the control messages of recvmsg to the caller's buffer, as many as fit.
+// putControl writes the control messages of recvmsg to the caller's buffer, up to the first that does not fit.
 func putControl(h *unix.Msghdr, messages [][]byte) {
 	buf, n := unsafe.Slice(h.Control, h.Controllen), 0
 	for _, m := range messages {
@@ -41,8 +41,8 @@ func putControl(h *unix.Msghdr, messages [][]byte) {
 	h.SetControllen(n)
 }
 
-// sourceAddress returns the source address in the control messages of sendmsg, if there is one. It refuses other
-// messages.
+// sourceAddress returns the source address in the control messages of sendmsg, if there is one. Any other
+// control message is reported as an unsupported feature.
 func (p *Process) sourceAddress(c detrt.Call) (from netip.Addr, _ syscall.Errno) {
 	h := messageHeader(c)
 	if h.Controllen == 0 {

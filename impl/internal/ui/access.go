@@ -96,7 +96,7 @@ func (t *token) expand(ctx context.Context, v *visit, accessor string) error {
 
 func tokenPage(ctx context.Context, v *visit) (view, error) {
 	t := token{Check: v.accessCheck()}
-	if err := t.expand(ctx, v, v.name("id")); err != nil {
+	if err := t.expand(ctx, v, v.pathValue("id")); err != nil {
 		return view{}, err
 	}
 	if check := &t.Check; check.Resource != "" {
@@ -139,13 +139,13 @@ func (v *visit) authorize(ctx context.Context, check accessCheck) (bool, error) 
 
 func policyPage(ctx context.Context, v *visit) (view, error) {
 	var p api.ACLPolicy
-	err := v.get(ctx, "/v1/acl/policy/"+url.PathEscape(v.name("id")), nil, &p)
+	err := v.get(ctx, "/v1/acl/policy/"+url.PathEscape(v.pathValue("id")), nil, &p)
 	return view{template: "policy", Title: p.Name, Data: p}, err
 }
 
 func rolePage(ctx context.Context, v *visit) (view, error) {
 	var role api.ACLRole
-	if err := v.get(ctx, "/v1/acl/role/"+url.PathEscape(v.name("id")), nil, &role); err != nil {
+	if err := v.get(ctx, "/v1/acl/role/"+url.PathEscape(v.pathValue("id")), nil, &role); err != nil {
 		return view{}, err
 	}
 	policies := make([]api.ACLPolicy, len(role.Policies))

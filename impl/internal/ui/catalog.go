@@ -37,7 +37,7 @@ func servicesPage(ctx context.Context, v *visit) (view, error) {
 }
 
 func servicePage(ctx context.Context, v *visit) (view, error) {
-	name := v.name("service")
+	name := v.pathValue("service")
 	l, err := fetchList[overview.Instance](ctx, v, instancesPath, url.Values{"service": {name}}, rowsPerPage)
 	if err == nil && l.FilterError == "" && l.Instances.Total() == 0 {
 		err = v.notFoundError("service", name)
@@ -68,8 +68,8 @@ func (v *visit) Dashboard(service string) string {
 }
 
 func instancePage(ctx context.Context, v *visit) (view, error) {
-	id := v.name("id")
-	query := url.Values{"service": {v.name("service")}, "node": {v.name("node")}, "id": {id}}
+	id := v.pathValue("id")
+	query := url.Values{"service": {v.pathValue("service")}, "node": {v.pathValue("node")}, "id": {id}}
 	var found overview.Page[overview.Instance]
 	if err := v.get(ctx, instancesPath, query, &found); err != nil {
 		return view{}, err
@@ -86,7 +86,7 @@ func nodesPage(ctx context.Context, v *visit) (view, error) {
 }
 
 func nodePage(ctx context.Context, v *visit) (view, error) {
-	name := v.name("node")
+	name := v.pathValue("node")
 	query := url.Values{"node": {name}}
 	var found overview.Page[overview.Node]
 	if err := v.get(ctx, nodesPath, query, &found); err != nil {

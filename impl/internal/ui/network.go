@@ -53,7 +53,7 @@ func networkPage(ctx context.Context, v *visit) (view, error) {
 	if err := v.get(ctx, "/v1/coordinate/nodes", nil, &all); err != nil {
 		return view{}, err
 	}
-	n := network{Origin: v.name("node")}
+	n := network{Origin: v.pathValue("node")}
 	name := cmp.Or(n.Origin, v.Config.Node)
 	originIndex := slices.IndexFunc(all, func(c api.NodeCoordinate) bool { return strings.EqualFold(c.Node, name) })
 	if originIndex < 0 && n.Origin == "" && len(all) > 0 {

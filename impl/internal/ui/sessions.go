@@ -16,6 +16,7 @@ func sessionsPage(ctx context.Context, v *visit) (view, error) {
 }
 
 func endSession(ctx context.Context, v *visit) (view, error) {
-	_, err := v.api.do(ctx, call{method: http.MethodPut, path: "/v1/session/destroy/" + url.PathEscape(v.name("id"))}, nil)
+	path := "/v1/session/destroy/" + url.PathEscape(v.pathValue("id"))
+	_, err := v.api.do(ctx, call{method: http.MethodPut, path: path}, nil)
 	return redirect(v.Link("sessions")), err
 }

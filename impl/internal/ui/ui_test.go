@@ -17,7 +17,9 @@ func TestLinksRoundTripAnyName(t *testing.T) {
 	var got string
 	mux := http.NewServeMux()
 	mux.HandleFunc("/ui/dc/key/{key...}", func(_ http.ResponseWriter, r *http.Request) { got = (&visit{request: r}).key() })
-	mux.HandleFunc("/ui/dc/nodes/{n}", func(_ http.ResponseWriter, r *http.Request) { got = (&visit{request: r}).name("n") })
+	mux.HandleFunc("/ui/dc/nodes/{n}", func(_ http.ResponseWriter, r *http.Request) {
+		got = (&visit{request: r}).pathValue("n")
+	})
 	l := links{"/ui/", "dc"}
 	rapid.Check(t, func(t *rapid.T) {
 		name := string(rapid.SliceOf(rapid.OneOf(rapid.SampledFrom([]byte("/.~")), rapid.Byte())).Draw(t, "name"))

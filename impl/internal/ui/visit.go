@@ -31,7 +31,7 @@ func redirect(target string) view {
 	return view{handler: http.RedirectHandler(target, http.StatusSeeOther)}
 }
 
-// visit is one rendering of a page. Its exported fields and methods are for the templates.
+// visit holds the state for loading and rendering a page once. Its exported fields and methods are for the templates.
 type visit struct {
 	links
 	Config      *Config
@@ -108,6 +108,7 @@ func (v *visit) get(ctx context.Context, path string, query url.Values, out any)
 	return v.read(ctx, call{method: http.MethodGet, path: path, query: query}, out)
 }
 
+// read is like get, but takes a call.
 func (v *visit) read(ctx context.Context, c call, out any) error {
 	if v.NoLeader { // use stale reads, so that the UI keeps working during an outage
 		c = c.with("stale", "")
@@ -127,8 +128,8 @@ func (v *visit) read(ctx context.Context, c call, out any) error {
 	return err
 }
 
-// name returns the decoded value of a wildcard in the route's pattern.
-func (v *visit) name(wildcard string) string { return unmark(v.request.PathValue(wildcard)) }
+// pathValue returns the decoded value of a wildcard in the route's pattern.
+func (v *visit) pathValue(wildcard string) string { return unmark(v.request.PathValue(wildcard)) }
 
 // Local reports whether the page is about the agent's own datacenter.
 func (v *visit) Local() bool { return v.Datacenter == v.Config.Datacenter }
@@ -136,7 +137,7 @@ func (v *visit) Local() bool { return v.Datacenter == v.Config.Datacenter }
 // SignedIn reports whether the visitor has signed in. A token in a request header does not count.
 func (v *visit) SignedIn() bool { return v.api.token != "" }
 
-// Path returns the URL of the page without its query.
+// Path returns the escaped path of the page's URL.
 func (v *visit) Path() string { return v.request.URL.EscapedPath() }
 
 // ReturnURL returns the URL to come back to after signing in.

@@ -47,7 +47,7 @@ function patch(node, next) {
 // unmovedSet returns the largest set of elements that need not move: a longest increasing subsequence.
 function unmovedSet(before, after) {
   const ranks = new Map(before.map((element, rank) => [element, rank]));
-  const tails = []; // tails[i] is the last link of the lowest-ending subsequence of length i + 1
+  const tails = []; // tails[i] ends the increasing subsequence of length i + 1 whose last rank is smallest
   for (const element of after) {
     const i = tails.findLastIndex((tail) => ranks.get(tail.element) < ranks.get(element));
     tails[i + 1] = {element, previous: tails[i]};
