@@ -47,3 +47,16 @@ func TestAllowedPanicsAreNotFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestStackOfFirstPanic(t *testing.T) {
+	const panics = "tribune: node a panics: x\nmain.f()\ntribune: node b panics: y\n"
+	for stderr, want := range map[string]string{
+		panics:                          "a panics: x\nmain.f()",
+		"tribune: busy loop\n" + panics: "a panics: x\nmain.f()",
+		"other output":                  "other output",
+	} {
+		if got := (Result{Said: stderr}).stack(); got != want {
+			t.Errorf("stack() with the standard error %q = %q, want %q", stderr, got, want)
+		}
+	}
+}

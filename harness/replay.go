@@ -191,10 +191,14 @@ func (r Result) Describe() string {
 // Stderr returns the standard error of the run, with the stacks of panics.
 func (r Result) Stderr() string { return r.Said }
 
-// stack returns the stack of the first panic. It assumes that the standard error of the run begins with that panic.
+// stack returns the stack of the first panic, or the whole standard error of the run if that shows no panic.
 func (r Result) stack() string {
-	const prefix = "tribune: node "
-	first, _, _ := strings.Cut(strings.TrimPrefix(r.Stderr(), prefix), "\n"+prefix)
+	const prefix = "\ntribune: node "
+	_, panics, found := strings.Cut("\n"+r.Stderr(), prefix)
+	if !found {
+		return r.Stderr()
+	}
+	first, _, _ := strings.Cut(panics, prefix)
 	return first
 }
 
