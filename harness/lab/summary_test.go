@@ -1,6 +1,9 @@
 package lab
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestSummaryIgnoresSkippedSubtests(t *testing.T) {
 	const name = "TestA/lab/lab"
@@ -9,5 +12,13 @@ func TestSummaryIgnoresSkippedSubtests(t *testing.T) {
 		if output, skipped := summary(out, name); output != "reason" || skipped != want {
 			t.Errorf("summary(%q, %q) = %q, %t; want \"reason\", %t", out, name, output, skipped, want)
 		}
+	}
+}
+
+func TestChildArgs(t *testing.T) {
+	parent := []string{"x.test", "-test.run", "TestA", "-test.v", "-test.short", "-test.count=2", "-own"}
+	want := []string{"x.test", "-test.run=^TestA$", "-test.v", "-test.short", "-own"}
+	if got := childArgs("TestA", parent); !slices.Equal(got, want) {
+		t.Errorf("childArgs(TestA, %q) = %q, want %q", parent, got, want)
 	}
 }

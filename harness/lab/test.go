@@ -2,6 +2,7 @@ package lab
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"hash/fnv"
 	"io"
@@ -162,12 +163,27 @@ func childArgs(name string, parentArgs []string) []string {
 		exact = append(exact, "^"+regexp.QuoteMeta(part)+"$")
 	}
 	args := []string{parentArgs[0], "-test.run=" + strings.Join(exact, "/"), "-test.v"}
-	for _, arg := range parentArgs[1:] {
-		if !strings.HasPrefix(strings.TrimLeft(arg, "-"), "test.") || strings.Contains(arg, "test.short") {
+	for i := 1; i < len(parentArgs); i++ {
+		arg := parentArgs[i]
+		flagName := strings.TrimLeft(arg, "-")
+		switch {
+		case !strings.HasPrefix(flagName, "test.") || strings.HasPrefix(flagName, "test.short"):
 			args = append(args, arg)
+		case takesValue(flagName): // as in -test.run TestA
+			i++
 		}
 	}
 	return args
+}
+
+// takesValue reports whether name is a flag that is not boolean.
+func takesValue(name string) bool {
+	f := flag.Lookup(name)
+	if f == nil {
+		return false
+	}
+	b, ok := f.Value.(interface{ IsBoolFlag() bool })
+	return !ok || !b.IsBoolFlag()
 }
 
 // summary returns the output of a test without the lines of package testing about its progress, and reports
