@@ -37,7 +37,8 @@ func (c Case) lastFaultEnd(injections []nemesis.Injection) time.Duration {
 	return at
 }
 
-// lastEnd returns the time at which the last injection known at from ends, clamped to [from, end].
+// lastEnd returns the time at which the last injection known at from ends, clamped to [from, end]. It returns
+// end if one of those injections has a trigger.
 func lastEnd(injections []nemesis.Injection, from, end time.Duration) time.Duration {
 	at := from
 	for _, in := range injections {
@@ -52,7 +53,7 @@ func lastEnd(injections []nemesis.Injection, from, end time.Duration) time.Durat
 	return min(at, end)
 }
 
-// scheduleComparison starts the comparison after the last fault, if the run has one.
+// scheduleComparison schedules the comparison after the last fault, if the run has one.
 func (r *run) scheduleComparison() {
 	if len(r.system.Agree) == 0 || len(r.c.Faults) == 0 {
 		return
@@ -159,7 +160,8 @@ func (rs responses) withoutFailures(skip func(node string) bool) (filtered respo
 
 // disagreements returns the anomalies of the final comparison, or else those of the comparison after the
 // faults. The operations of the latter are appended to the history only if the nodes disagree, and only after the
-// system's own check has run, which could mistake the extra client's reads for the final state.
+// system's own check has run, which could mistake the extra client's reads for the final state. Failed requests are
+// ignored in the comparison after the faults, and in the final one if the node is in down.
 func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 	atEnd := r.atEnd.withoutFailures(func(node string) bool { return slices.Contains(down, node) })
 	if all := atEnd.anomalies("in the end"); len(all) > 0 {
@@ -199,7 +201,7 @@ func describeRequest(o linearizability.Op) string {
 
 // excerpts shortens two long responses to the text around their first difference.
 func excerpts(a, b string) (string, string) {
-	const before, limit = 20, 100 // characters
+	const maxPrefix, limit = 20, 100 // characters
 	x, y := []rune(a), []rune(b)
 	common := 0
 	for common < min(len(x), len(y)) && x[common] == y[common] {
@@ -209,7 +211,7 @@ func excerpts(a, b string) (string, string) {
 		if len(text) <= limit {
 			return string(text)
 		}
-		from := max(0, common-before)
+		from := max(0, common-maxPrefix)
 		to := min(len(text), from+limit)
 		short := string(text[from:to])
 		if from > 0 {

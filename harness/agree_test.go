@@ -132,7 +132,7 @@ func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
 	} {
 		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1, Faults: []nemesis.Fault{partition}})
 		if err != nil || !strings.HasPrefix(r.Problem, want) || want == "" && r.Problem != "" {
-			t.Errorf("Run(%s): problem = %q, %v; want %q", system, r.Problem, err, want)
+			t.Errorf("Run(%s): problem = %q, %v; want prefix %q (if empty, no problem)", system, r.Problem, err, want)
 		}
 		for _, a := range r.Anomalies {
 			if o := r.History[a.Ops[0]]; o.ServedBy != "b" || o.Call != a.At {

@@ -30,7 +30,7 @@ func (n *serverNames) lookup(id string) string {
 // leaderPollInterval is how often announceElections checks whether this server is the leader.
 const leaderPollInterval = time.Second
 
-// announceElections sends an event to all agents when this server becomes the leader; they log its
+// announceElections sends an event to the agents of this datacenter when this server becomes the leader; they log its
 // name.
 func (a *Agent) announceElections(s *server.Server) {
 	tick := time.NewTicker(leaderPollInterval)

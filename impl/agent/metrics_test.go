@@ -57,7 +57,7 @@ func TestPrometheusMetrics(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		m.exercise(a)
-		time.Sleep(2 * time.Second) // the leader registers its own node, and checks the sessions
+		time.Sleep(2 * time.Second) // the leader registers its own node, and starts to track the TTL of the session
 		families := m.scrape(a)
 		for name, f := range families {
 			if !model.LegacyValidation.IsValidMetricName(name) || !strings.HasPrefix(name, "consul_") || f.GetHelp() == "" {
@@ -119,7 +119,7 @@ func TestMetricsWithOfficialClient(t *testing.T) {
 			w.Errorf("Metrics().Samples = %v, want 3 KV applies, 2 KV reads and 1 registration", samples)
 		}
 		if len(info.Counters) == 0 || info.Points == nil || info.Timestamp == "" {
-			w.Errorf("Metrics() = %+v, want counters, points and a timestamp", info)
+			w.Errorf("Metrics() = %+v, want counters, non-nil Points and a timestamp", info)
 		}
 		w.close(a)
 	})

@@ -268,7 +268,7 @@ func (c *Config) validateTimes() error {
 // minSnapshotInterval is the shortest interval that raft accepts.
 const minSnapshotInterval = 5 * time.Millisecond
 
-// addWarnings warns about valid but risky settings, and lists all keys without effect in one line.
+// addWarnings warns about valid but risky settings, and lists the keys in c.ignored in one warning.
 func (c *Config) addWarnings() {
 	c.addSecurityWarnings()
 	if strings.Contains(c.NodeName, " ") {

@@ -91,6 +91,7 @@ func (c *Config) expandWAN() {
 	}
 }
 
+// checkWAN expands c.WAN.Bind, and returns an error for the first invalid setting.
 func (c *Config) checkWAN() error {
 	w := &c.WAN
 	if w.Bind != "" {

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// replaceZeros handles the settings for which zero is not a usable value. Zero means the default or
-// no limit, because generated files often list every key with its zero value.
+// replaceZeros replaces zero by the default in the settings below, because generated files often list every key with
+// its zero value. For the limit of RPC connections per client, zero or less means no limit.
 func (c *Config) replaceZeros() {
 	d := Default()
 	setDefault(&c.Raft.Multiplier, d.Raft.Multiplier)

@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// wanMutants returns the bugs of requests between datacenters.
+// wanMutants returns the mutants with bugs in requests between datacenters.
 func wanMutants() []Mutant {
 	const forward = "	s.metrics.crossDC.Inc()\n"
 	mutant := func(name, scenario, bug string, p overlay.Patch) Mutant {

@@ -31,7 +31,7 @@ type Injection struct {
 // Outage summarizes the injections of one kind of fault.
 type Outage struct {
 	Kind       string        `json:"kind"`
-	Leaderless spread.Spread `json:"leaderless"` // the longest time without a leader, by injection
+	Leaderless spread.Spread `json:"leaderless"` // the longest time without a leader, for each injection
 	Writeless  spread.Spread `json:"writeless"`  // the longest time without a successful write
 }
 
@@ -79,7 +79,7 @@ func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span
 	return worst
 }
 
-// ByKind returns the outages by kind of fault, sorted by kind, preceded by the total; nil if no fault was injected.
+// ByKind returns the outages by kind of fault, sorted by kind with [All] first; nil if no fault was injected.
 // leaderless and writeless are the periods without a leader and without a successful write. An injection counts as
 // zero if no such period overlaps it or the AttributionWindow that follows it.
 func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {

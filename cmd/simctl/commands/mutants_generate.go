@@ -88,8 +88,8 @@ func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err erro
 	return nil
 }
 
-// generatedRuns returns the runs that generated mutants are tested with: -storms runs for each storm, and one run
-// with the default seed for each other scenario. The canary is omitted unless -only names it.
+// generatedRuns returns the runs that generated mutants are tested with: -storms runs for each storm scenario, and one
+// run with the default seed for each other scenario. The canary scenario is omitted unless -only names it.
 func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
 	files := namedScenarios()
 	if o.dir != scenarioDir {
@@ -194,32 +194,32 @@ func (c *Console) runGenerated(ctx context.Context, o mutantsOptions, names []st
 	return errors.Join(err, journal.Close())
 }
 
-// score runs the measurement, prints it and, with -update, records it. The score is printed only if sample is set,
-// which means that wanted is a random sample rather than a list of named mutants.
+// score runs the measurement, prints it and, with -update, records it. The score is printed only if isSample is
+// set, that is, if wanted is a random sample rather than a list of named mutants.
 func (c *Console) score(ctx context.Context, o mutantsOptions, m *scoring.Measurement, runs []scoring.Run,
-	wanted []mutate.Mutant, sample bool) error {
+	wanted []mutate.Mutant, isSample bool) error {
 	out := newScorePrinter(c, m, len(runs), wanted)
 	defer out.line.Clear()
-	if err := m.Baseline(ctx, runs, out.baseline); err != nil {
+	if err := m.Baseline(ctx, runs, out.recordBaseline); err != nil {
 		return err
 	}
 	if out.failed == len(runs) {
 		return errFailed
 	}
 	out.beginMutants()
-	results, err := m.Test(ctx, wanted, out.result)
+	results, err := m.Test(ctx, wanted, out.printResult)
 	if err != nil {
 		return err
 	}
-	out.survivors(results)
+	out.printSurvivors(results)
 	score := mutants.Score{Command: o.generateCommand(), Machine: machine(), Population: len(m.All),
 		Runs: len(runs) - out.failed}
 	for _, r := range results {
 		score.Mutants = append(score.Mutants,
 			mutants.GeneratedResult{Name: r.Mutant.Name, Operator: string(r.Mutant.Operator), Outcome: r.Outcome})
 	}
-	if sample {
-		out.summary(score, results)
+	if isSample {
+		out.printSummary(score, results)
 	}
 	if o.update {
 		rates, err := o.loadBaseline() // reload: the file may have changed during the measurement

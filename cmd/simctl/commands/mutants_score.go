@@ -23,14 +23,14 @@ type scorePrinter struct {
 	line       *progress.Line
 	equivalent map[string]string // by mutant name, the reason why it is equivalent to the original code
 	wanted     []mutate.Mutant
-	bound      int
+	maxRuns    int // for each mutant
 	width      int // length of the longest mutant name
 
 	failed      int           // number of failures in the baseline: the runs without a mutant
 	baselineCPU time.Duration // CPU time of the baseline, including runs loaded from the journal
 
 	mu          sync.Mutex // guards the fields below, which describe the current phase
-	unit        string
+	unit        string     // what done and total count
 	done, total int
 	resumed     int // items that were done before the first executed run; excluded from the estimate
 	runs        int // runs executed, excluding those loaded from the journal
@@ -40,7 +40,7 @@ type scorePrinter struct {
 // newScorePrinter prints the heading, and sets m.Ran to update the progress line.
 func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []mutate.Mutant) *scorePrinter {
 	p := &scorePrinter{Console: c, line: progress.New(c.Err), equivalent: mutants.Equivalent(), wanted: wanted,
-		bound: m.MaxRuns, unit: "runs without a mutant", total: runs}
+		maxRuns: m.MaxRuns, unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
 		p.width = max(p.width, len(m.Name))
 	}
@@ -83,8 +83,8 @@ func (p *scorePrinter) show() {
 	})
 }
 
-// baseline records a run without a mutant, and prints it if it failed.
-func (p *scorePrinter) baseline(r scoring.Run, t scoring.Trial) {
+// recordBaseline records a run without a mutant, and prints it if it failed.
+func (p *scorePrinter) recordBaseline(r scoring.Run, t scoring.Trial) {
 	p.baselineCPU += t.CPU
 	if !t.Passed {
 		p.failed++
@@ -98,12 +98,12 @@ func (p *scorePrinter) baseline(r scoring.Run, t scoring.Trial) {
 func (p *scorePrinter) beginMutants() {
 	p.line.Clear()
 	p.printf("%d of %d runs pass without a mutant; each mutant gets at most %d of them\n\n",
-		p.total-p.failed, p.total, p.bound)
+		p.total-p.failed, p.total, p.maxRuns)
 	p.unit, p.done, p.total, p.runs = "mutants", 0, len(p.wanted), 0
 }
 
-// result prints the result of a mutant.
-func (p *scorePrinter) result(r scoring.Result) {
+// printResult prints the result of a mutant.
+func (p *scorePrinter) printResult(r scoring.Result) {
 	p.line.Clear()
 	p.printf("%-9s  %-*s  %s\n", r.Outcome, p.width, r.Mutant.Name, describeResult(r))
 	if !r.Outcome.Survived() {
@@ -141,9 +141,9 @@ func diffOf(m mutate.Mutant) string {
 	return fmt.Sprintf("--- a/%[1]s\n+++ b/%[1]s\n%s", strings.TrimPrefix(m.File, "tribune/"), m.Diff())
 }
 
-// survivors prints the surviving mutants with their diffs, by file and line. "Model-labelled" means that a language
-// model classified the mutant as equivalent.
-func (p *scorePrinter) survivors(results []scoring.Result) {
+// printSurvivors prints the surviving mutants with their diffs, by file and line. "Model-labelled" means that a
+// language model classified the mutant as equivalent.
+func (p *scorePrinter) printSurvivors(results []scoring.Result) {
 	p.line.Clear()
 	results = slices.DeleteFunc(slices.Clone(results), func(r scoring.Result) bool { return !r.Outcome.Survived() })
 	slices.SortFunc(results, func(a, b scoring.Result) int {
@@ -158,8 +158,8 @@ func (p *scorePrinter) survivors(results []scoring.Result) {
 	}
 }
 
-// summary prints the score and its cost.
-func (p *scorePrinter) summary(score mutants.Score, results []scoring.Result) {
+// printSummary prints the score and its cost.
+func (p *scorePrinter) printSummary(score mutants.Score, results []scoring.Result) {
 	var runs int
 	var cpu time.Duration
 	for _, r := range results {

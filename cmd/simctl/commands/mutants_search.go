@@ -43,9 +43,9 @@ func (o mutantsOptions) checkStarts() error {
 // comparison measures the processor time that searches need to find mutants. It runs one search at a time.
 type comparison struct {
 	*Console
-	options mutantsOptions
-	from    spec.Scenario
-	line    *progress.Line
+	options  mutantsOptions
+	scenario spec.Scenario
+	line     *progress.Line
 }
 
 func (c *Console) compareSearches(ctx context.Context, o mutantsOptions, wanted []mutants.Mutant) error {
@@ -57,7 +57,7 @@ func (c *Console) compareSearches(ctx context.Context, o mutantsOptions, wanted 
 	x := comparison{c, o, *all[0], progress.New(c.Err)}
 	for _, m := range wanted {
 		c.printf("%s: processor time until found, in at most %s of %s\n", m.Name, text.Count(o.bound, "case"),
-			x.from.Name)
+			x.scenario.Name)
 		if err := x.measureMutant(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
@@ -114,17 +114,18 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 	if guided {
 		guide = x.options.guide
 	}
-	inner, err := guide.subject(x.from, m.Name, first, x.Err)
+	subject, err := guide.subject(x.scenario, m.Name, first, x.Err)
 	if err != nil {
 		return explore.Cost{}, err
 	}
-	// The scenario that was written for the mutant would find it without any search.
-	inner.Related = slices.DeleteFunc(inner.Related, func(s spec.Scenario) bool { return s.Name+".yaml" == m.Scenario })
+	// The scenario that is expected to catch the mutant would do so without any search.
+	subject.Related = slices.DeleteFunc(subject.Related,
+		func(s spec.Scenario) bool { return s.Name+".yaml" == m.Scenario })
 	bound, begin := x.options.bound, time.Now()
 	return explore.Measure(func() (cases int, found bool, err error) {
 		options := explore.Options{First: first, Last: first + uint64(bound) - 1, Parallel: x.options.parallel,
 			Unguided: !guided, Branch: guide.branch}
-		e := explore.New(newStormSubject(inner, func(time.Duration) {}), options, func(r explore.Run[stormCase]) {
+		e := explore.New(newStormSubject(subject, func(time.Duration) {}), options, func(r explore.Run[stormCase]) {
 			cases++
 			found = r.Outcome.Failure != ""
 			x.line.Show(func() string {
@@ -132,7 +133,7 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 					progress.Left(time.Since(begin), cases, bound))
 			})
 		})
-		for i, s := range inner.Related {
+		for i, s := range subject.Related {
 			e.Seed(stormCase{first + 2*uint64(i) + 1, s}) // seeded cases alternate with generated ones
 		}
 		err = errors.Join(e.Explore(ctx), ctx.Err())

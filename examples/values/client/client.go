@@ -45,8 +45,8 @@ func Holds(t *testing.T, all harness.Systems, system string, cases uint64) {
 	}
 }
 
-// Finds asserts that a search finds a bug: it fails the test if no case of a system fails. With FIXED=1 in
-// the environment, it fails the test if a case does fail.
+// Finds asserts that a search finds a bug: it fails the test if none of 1000 cases of a system fails. With FIXED=1 in
+// the environment, it calls [Holds] instead.
 func Finds(t *testing.T, all harness.Systems, system string) {
 	t.Helper()
 	if os.Getenv("FIXED") != "" {
