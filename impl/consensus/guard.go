@@ -30,9 +30,9 @@ type guard struct {
 	mu  sync.Mutex
 	err error // the first failure
 
-	// reading is read-locked by readers and write-locked by Close. raft-wal releases its state when it is
+	// readMu is read-locked by readers and write-locked by Close. raft-wal releases its state when it is
 	// closed, so a concurrent reader would find none.
-	reading sync.RWMutex
+	readMu sync.RWMutex
 }
 
 var (
@@ -112,32 +112,32 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 	return g.recordErr(g.WAL.StoreLogs(checksummed))
 }
 
-// Close implements io.Closer. Later calls on the log return an error.
+// Close implements io.Closer. Later reads of the log return an error.
 func (g *guard) Close() error {
-	g.reading.Lock()
-	defer g.reading.Unlock()
+	g.readMu.Lock()
+	defer g.readMu.Unlock()
 	return g.WAL.Close()
 }
 
 // FirstIndex implements raft.LogStore.
 func (g *guard) FirstIndex() (uint64, error) {
-	g.reading.RLock()
-	defer g.reading.RUnlock()
+	g.readMu.RLock()
+	defer g.readMu.RUnlock()
 	return g.WAL.FirstIndex()
 }
 
 // LastIndex implements raft.LogStore.
 func (g *guard) LastIndex() (uint64, error) {
-	g.reading.RLock()
-	defer g.reading.RUnlock()
+	g.readMu.RLock()
+	defer g.readMu.RUnlock()
 	return g.WAL.LastIndex()
 }
 
 // GetLog implements raft.LogStore. A truncated entry is not found; raft-wal would still read it
 // while its segment exists.
 func (g *guard) GetLog(index uint64, l *raft.Log) error {
-	g.reading.RLock()
-	defer g.reading.RUnlock()
+	g.readMu.RLock()
+	defer g.readMu.RUnlock()
 	first, err := g.WAL.FirstIndex()
 	if err != nil {
 		return err
@@ -222,8 +222,8 @@ func (g *guard) SetUint64(key []byte, value uint64) error {
 	return err
 }
 
-// writeStable writes to the stable store, unless an earlier write has failed. The failure of a vote must reach
-// raft, which then does not grant it: a response can still leave a transport that has just closed.
+// writeStable writes to the stable store, unless an earlier write has failed. A failure to store a vote must be
+// returned to raft, or raft would grant the vote: even a transport that has just closed can still send the response.
 func (g *guard) writeStable(write func() error) error {
 	if err := g.firstErr(); err != nil {
 		return err

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// raft grants a vote unless storing it returns an error, even while the Node closes.
+// After a failed write, storing a vote must return an error even while the Node closes, or raft would grant the vote.
 func TestVoteFailsAfterAFailedWrite(t *testing.T) {
 	g := &guard{err: io.ErrShortWrite, closing: make(chan struct{})}
 	g.running.Store(true)

@@ -219,8 +219,8 @@ func lockCanaries() map[string]func(*run) {
 			r.lock.recordAcquisition("h2", 2, r.World.Now())
 		},
 		"fencing tokens, two at once": func(r *run) {
-			r.lock.write("h1", "s", 2)
-			r.lock.write("h2", "t", 2)
+			r.lock.recordWrite("h1", "s", 2)
+			r.lock.recordWrite("h2", "t", 2)
 		},
 		"lock-delay": func(r *run) { r.handOver(14 * second) },
 		"lock-delay, after a renewal": func(r *run) {

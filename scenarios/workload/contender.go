@@ -291,7 +291,7 @@ func (c *contender) hold(ctx context.Context, token uint64) {
 	until := time.Now().Add(time.Duration(c.rng.Int64N(int64(maxHold))))
 	for time.Now().Before(until) && c.renew(ctx) {
 		c.pause(ctx, maxWriteDelay/2)
-		c.lock.write(c.name, c.session, token)
+		c.lock.recordWrite(c.name, c.session, token)
 		c.pause(ctx, writeEvery)
 	}
 }

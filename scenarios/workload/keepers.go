@@ -27,8 +27,8 @@ var keepersInvariants = []verdict.Invariant{
 }
 
 const (
-	keeperTTL    = 10 * time.Second
-	maxKeyChecks = 8 // upper bound on the reads of one key
+	keeperTTL   = 10 * time.Second
+	maxKeyReads = 8 // upper bound on the reads of one key
 )
 
 // keepers is the workload of clients with ephemeral keys, which are deleted with their session.
@@ -81,7 +81,7 @@ func (k *keeper) iterate(ctx context.Context) error {
 	if err != nil || !acquired {
 		return err
 	}
-	for range k.rng.IntN(maxKeyChecks) {
+	for range k.rng.IntN(maxKeyReads) {
 		if err := k.verify(ctx); err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func (k *keeper) iterate(ctx context.Context) error {
 // verify compares the key with its session. It reads the session before and after the key: an ended session never comes
 // back, so a key must not exist if the first read finds no session, nor be missing if the second read finds one.
 func (k *keeper) verify(ctx context.Context) error {
-	before, err := k.alive(ctx)
+	before, err := k.sessionExists(ctx)
 	if err != nil {
 		return err
 	}
@@ -107,25 +107,25 @@ func (k *keeper) verify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	after, err := k.alive(ctx)
+	after, err := k.sessionExists(ctx)
 	if err == nil {
 		k.compare(before, pair != nil, after)
 	}
 	return err
 }
 
-// alive reports whether the session exists.
-func (k *keeper) alive(ctx context.Context) (bool, error) {
+// sessionExists reports whether the session exists.
+func (k *keeper) sessionExists(ctx context.Context) (bool, error) {
 	s, _, err := k.apis[k.current].Session().Info(k.session, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	return s != nil, err
 }
 
 // compare checks that the key exists exactly as long as its session, which was read before and after the key.
-func (k *keeper) compare(before, exists, after bool) {
+func (k *keeper) compare(sessionBefore, keyExists, sessionAfter bool) {
 	switch {
-	case exists && !before:
+	case keyExists && !sessionBefore:
 		k.World.Violate("keys of sessions", "%s has the key %s, but its session %s had ended", k.name, k.key, k.session)
-	case !exists && after:
+	case !keyExists && sessionAfter:
 		k.World.Violate("keys of sessions", "%s lacks the key %s, but its session %s exists", k.name, k.key, k.session)
 	}
 }

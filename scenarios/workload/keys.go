@@ -68,7 +68,7 @@ func (k *keys) work(ctx context.Context, c *client) {
 	w := k.Plan.Scenario.Workload
 	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)
 	for {
-		// Uniformly distributed around the mean, so that clients do not move in step.
+		// Uniformly distributed around the mean, so that clients do not run in lockstep.
 		sleep(ctx, time.Duration((0.5+c.rng.Float64())*mean))
 		if ctx.Err() != nil {
 			return

@@ -97,7 +97,7 @@ func (l *locks) Report(r *verdict.Result) {
 	if len(l.contenders) > 0 {
 		r.Lock = &verdict.Locking{
 			Writes:  l.resource.writes,
-			Tokens:  len(l.acquired),
+			Tokens:  len(l.acquisitions),
 			Late:    l.resource.late,
 			History: l.history,
 		}
@@ -112,11 +112,11 @@ const (
 // lock is one lock that clients compete for. It guards a resource outside the cluster.
 type lock struct {
 	*shared
-	destroy   chan string   // sessions for the operator to destroy
-	holder    string        // the last client to acquire the lock, until it stops holding it
-	acquired  []acquisition // in the order of their return
-	freeSince time.Duration // when checkHandover found the lock free or last reported it; 0 once it is held
-	resource  resource
+	destroy      chan string   // sessions for the operator to destroy
+	holder       string        // the last client to acquire the lock, until it stops holding it
+	acquisitions []acquisition // in the order of their return
+	freeSince    time.Duration // when checkHandover found the lock free or last reported it; 0 once it is held
+	resource     resource
 
 	history   []linearizability.LockOp
 	ttlStart  map[string]time.Duration // by session: call time of the last acknowledged creation or renewal
@@ -147,8 +147,8 @@ func (l *lock) DestroySession() {
 
 // reacquired reports whether a contender got the lock since the faults and restores ended.
 func (l *lock) reacquired() (bool, string) {
-	n := len(l.acquired)
-	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender has acquired the lock during the recovery"
+	n := len(l.acquisitions)
+	return n > 0 && l.acquisitions[n-1].returned > l.healed, "no contender has acquired the lock during the recovery"
 }
 
 // record executes an operation on the lock or a session and adds it to the history.
@@ -190,13 +190,13 @@ type acquisition struct {
 // recordAcquisition records an acquisition that began at started, and checks its token, which must be higher than those
 // of the acquisitions that had returned by then.
 func (l *lock) recordAcquisition(client string, token uint64, started time.Duration) {
-	for _, a := range l.acquired {
+	for _, a := range l.acquisitions {
 		if a.returned < started && a.token >= token {
 			l.World.Violate("fencing tokens", "%s got token %d, but token %d was issued earlier", client, token, a.token)
 		}
 	}
 	l.checkLockDelay(client)
-	l.acquired = append(l.acquired, acquisition{token, l.World.Now()})
+	l.acquisitions = append(l.acquisitions, acquisition{token, l.World.Now()})
 	l.holder = client
 }
 
@@ -212,11 +212,11 @@ func (l *lock) checkLockDelay(client string) {
 		case acquired && latest == nil:
 			latest = o
 		case acquired && o.Session != latest.Session:
-			since := latest.Return - l.earliestEnd(o.Session)
-			if !l.released[o.Session] && since < l.Plan.Scenario.Earliest(delay) {
+			elapsed := latest.Return - l.earliestEnd(o.Session)
+			if !l.released[o.Session] && elapsed < l.Plan.Scenario.Earliest(delay) {
 				l.World.Violate("lock-delay", "%s acquired the lock at %v, at most %v after the end of the session "+
 					"of another holder, which did not release it and has a lock-delay of %v",
-					client, latest.Return, since, delay)
+					client, latest.Return, elapsed, delay)
 			}
 			return
 		}
@@ -231,8 +231,8 @@ func (l *lock) earliestEnd(session string) (end time.Duration) {
 			end = max(end, o.Call)
 		}
 	}
-	left := l.Injected(faults.Leave, 0, l.Plan.MemberNames()...)
-	if started, known := l.ttlStart[session]; known && !l.destroyed[session] && !left {
+	memberLeft := l.Injected(faults.Leave, 0, l.Plan.MemberNames()...)
+	if started, known := l.ttlStart[session]; known && !l.destroyed[session] && !memberLeft {
 		end = max(end, started+l.Plan.Scenario.Earliest(lockTTL))
 	}
 	return end
@@ -248,8 +248,8 @@ type resource struct {
 	late    []string // writes that arrived after a later holder's write
 }
 
-// write records the arrival of a holder's write.
-func (l *lock) write(client, session string, token uint64) {
+// recordWrite records the arrival of a holder's write.
+func (l *lock) recordWrite(client, session string, token uint64) {
 	r := &l.resource
 	r.writes++
 	switch {

@@ -67,7 +67,7 @@ func newHealedRun(w *sim.World) *healedRun {
 	for _, member := range c.Plan.MemberNames() {
 		r.events.received[member] = map[string]bool{"e1": true, "e2": true, "e3": true}
 	}
-	r.lock.acquired = []acquisition{{1, time.Hour}}
+	r.lock.acquisitions = []acquisition{{1, time.Hour}}
 	r.programs.all = []*program{{programs: r.programs, name: "u1", lockAcquired: 1, slotAcquired: 1,
 		found: []string{"u1"}}}
 	return &healedRun{r}
@@ -141,8 +141,8 @@ func (h *healedRun) canaries() map[string]func() string {
 			return failureReason(h.monitor.Equal)
 		},
 		"Converge, a server that is down": h.withoutAgents(h.monitor.Equal),
-		"Lock, not acquired again":        withValue(&h.lock.acquired[0].returned, 0, h.lock.reacquired),
-		"Lock, without a holder":          withValue(&h.lock.acquired, nil, h.lock.reacquired),
+		"Lock, not acquired again":        withValue(&h.lock.acquisitions[0].returned, 0, h.lock.reacquired),
+		"Lock, without a holder":          withValue(&h.lock.acquisitions, nil, h.lock.reacquired),
 		"Programs, without the lock":      withValue(&h.programs.all[0].lockAcquired, 0, h.programs.settled),
 		"Programs, without a slot":        withValue(&h.programs.all[0].slotAcquired, 0, h.programs.settled),
 		"Programs, without the services":  withValue(&h.programs.all[0].found, nil, h.programs.settled),

@@ -13,7 +13,7 @@ var runtimeHeap string
 // addresses in each run of a seed. This matters because programs print, sort and hash addresses.
 var heap = []overlay.Patch{{
 	Name: "heap",
-	Why:  "the function that begins the run's part of the heap",
+	Why:  "the functions that begin the run's part of the heap and recognize addresses below it",
 	File: "runtime/tribune_heap.go",
 	New:  runtimeHeap,
 }, {

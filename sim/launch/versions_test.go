@@ -136,7 +136,7 @@ replace lib.test/override => lib.test/override v1.2.0
 	}
 }
 
-func TestRelaxUnpinsOnlyModulesThatBreakTheBuild(t *testing.T) {
+func TestUnpinSuspects(t *testing.T) {
 	moduleAt := func(path, version string) *listedModule {
 		return &listedModule{moduleVersion: moduleVersion{path, version}}
 	}

@@ -62,7 +62,7 @@ func (c *conn) acknowledge() {
 			n.mu.Lock()
 			defer n.mu.Unlock()
 			if c.peer.down {
-				n.lose(&p, 0, "host down")
+				n.recordDrop(&p, 0, "host down")
 				return
 			}
 			if far == nil || far.state == removed {

@@ -146,7 +146,7 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 	const size, packet, second = 400 << 10, 1448 + 40, time.Second
 	for _, c := range []struct {
 		rule  simnet.Rule
-		large bool
+		large bool // segments exceed one packet while the rule applies
 	}{
 		{simnet.Lose("loss", nil, netmodel.Bernoulli(0.1)), false},
 		{simnet.Duplicate("double", nil, 0.1, second), false},

@@ -154,7 +154,7 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *ti
 		dropReason = v.droppedBy
 	}
 	if dropReason != "" {
-		n.lose(p, sum, dropReason)
+		n.recordDrop(p, sum, dropReason)
 		return delivery{}, false
 	}
 	return delivery{latency, v.copies}, true
@@ -168,8 +168,8 @@ type bottleneck struct {
 // maxQueueDelay is the maximum queueing delay at a bottleneck. Packets that would wait longer are dropped.
 const maxQueueDelay = time.Second
 
-// enqueue adds the packet's waiting and transmission time to its latency, and reports whether the
-// queue is full.
+// enqueue queues a packet and adds its waiting and transmission time to its latency, unless the queue is full.
+// It reports whether the queue is full.
 func (b *bottleneck) enqueue(size int, bandwidth int64, now, latency time.Duration) (time.Duration, bool) {
 	if b.busyUntil-now > maxQueueDelay {
 		return latency, true
@@ -178,8 +178,8 @@ func (b *bottleneck) enqueue(size int, bandwidth int64, now, latency time.Durati
 	return latency + b.busyUntil - now, false
 }
 
-// lose records a dropped packet in the trace.
-func (n *Network) lose(p *Packet, sum uint64, reason string) {
+// recordDrop records a dropped packet in the trace.
+func (n *Network) recordDrop(p *Packet, sum uint64, reason string) {
 	n.rec.Record(trace.Event{
 		At:   n.sched.Now(),
 		Node: p.To,
@@ -210,7 +210,7 @@ func (n *Network) deliver(delay time.Duration, to *Stack, p *Packet, sum uint64,
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if to.down {
-			n.lose(p, sum, "host down")
+			n.recordDrop(p, sum, "host down")
 			return
 		}
 		n.rec.Record(trace.Event{

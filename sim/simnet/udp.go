@@ -235,7 +235,7 @@ func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 	if c != nil {
 		if c.bytes > 0 && c.bytes+len(d.data)+udpHeader > cmp.Or(c.options.ReceiveBuffer, udpBuffer) {
 			p := Packet{From: from.stack.name, To: s.name, Size: len(d.data) + udpHeader}
-			s.net.lose(&p, s.net.sums.of(d.data), "buffer full")
+			s.net.recordDrop(&p, s.net.sums.of(d.data), "buffer full")
 			return
 		}
 		c.queue = append(c.queue, d)

@@ -13,8 +13,8 @@ import (
 
 func TestReadDataDir(t *testing.T) {
 	for _, tt := range []struct {
-		name, wantID string
-		wantLater    uint64
+		name, wantID     string
+		wantLaterEntries uint64
 	}{
 		{"server-wal", "2-84-1797705344349", 123 - 84},
 		{"server-boltdb", "3-117-1797705787393", 146 - 117},
@@ -24,13 +24,13 @@ func TestReadDataDir(t *testing.T) {
 		if out, err := unpack.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v\n%s", unpack, err, out)
 		}
-		s, later, err := migrate.ReadDataDir(dir)
+		s, laterEntries, err := migrate.ReadDataDir(dir)
 		if err != nil {
 			t.Fatalf("ReadDataDir(%s): %v", tt.name, err)
 		}
-		if _, err := s.State.Load(); err != nil || s.Meta.ID != tt.wantID || later != tt.wantLater {
+		if _, err := s.State.Load(); err != nil || s.Meta.ID != tt.wantID || laterEntries != tt.wantLaterEntries {
 			t.Errorf("ReadDataDir(%s) = snapshot %s (Load: %v) and %d later entries, want %s and %d",
-				tt.name, s.Meta.ID, err, later, tt.wantID, tt.wantLater)
+				tt.name, s.Meta.ID, err, laterEntries, tt.wantID, tt.wantLaterEntries)
 		}
 
 		state := filepath.Join(dir, "raft/snapshots", tt.wantID, "state.bin")

@@ -39,16 +39,16 @@ type instance struct {
 }
 
 func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (m model, err error) {
-	var found []catalog.Inventory
+	var inventories []catalog.Inventory
 	switch {
 	case r.Node != "":
-		m.index, found, err = catalog.InventoryOf(tx, ws, r.Node)
+		m.index, inventories, err = catalog.InventoryOf(tx, ws, r.Node)
 	case r.Service != "":
-		m.index, found, err = catalog.InventoriesWith(tx, ws, r.Service)
+		m.index, inventories, err = catalog.InventoriesWith(tx, ws, r.Service)
 	default:
-		m.index, found, err = catalog.Inventories(tx, ws)
+		m.index, inventories, err = catalog.Inventories(tx, ws)
 	}
-	for _, inv := range found {
+	for _, inv := range inventories {
 		if !canRead.Node(inv.Node.Node) {
 			continue
 		}
@@ -123,10 +123,12 @@ func search[Row, Subject any](rows []Row, r Request, texts func(Row) []string,
 	return kept, nil
 }
 
+// texts returns the strings in which Request.Search looks for words.
 func (n *node) texts() []string {
 	return appendPairs([]string{n.Node.Node, n.Address, n.status}, n.Meta)
 }
 
+// texts returns the strings in which Request.Search looks for words.
 func (i instance) texts() []string {
 	texts := []string{i.Service, i.ID, i.node.Node.Node, Address(i.node.Node, i.NodeService), i.status}
 	return appendPairs(append(texts, i.Tags...), i.Meta)

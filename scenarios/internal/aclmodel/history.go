@@ -73,27 +73,27 @@ type History struct {
 
 // Check returns the verdict on a response, and the versions that may have been in effect for it.
 func (h History) Check(r Response) (Verdict, []Version) {
-	called := []Version{{}} // before its creation the token does not exist
+	versions := []Version{{}} // before its creation the token does not exist
 	oldest := 0
 	for _, v := range h.Versions {
 		if v.Called > r.Return {
 			break
 		}
 		if v.Acknowledged != 0 && v.Acknowledged < r.Horizon || v.Index != 0 && v.Index <= r.Index {
-			oldest = len(called)
+			oldest = len(versions)
 		}
-		called = append(called, v)
+		versions = append(versions, v)
 	}
 	explains := func(v Version) bool {
 		wrong := func(d Decision) bool { return v.Rules.Allow(d.Right, h.DefaultAllow) != d.Allowed }
 		return v.Exists != r.NotFound && !slices.ContainsFunc(r.Decisions, wrong)
 	}
-	switch possible := called[oldest:]; {
+	switch possible := versions[oldest:]; {
 	case slices.ContainsFunc(possible, explains):
 		return Explained, possible
 	case r.NotFound:
 		return Missing, possible
-	case slices.ContainsFunc(called, explains):
+	case slices.ContainsFunc(versions, explains):
 		return Outdated, possible
 	default:
 		return WrongRights, possible
