@@ -19,11 +19,11 @@ const (
 	clientName = "simctl campaign "
 	// requestTimeout limits a request to NATS. A request sent during a leader election may get no response.
 	requestTimeout = 5 * time.Second
-	// maxOutage is the time after which a process gives up on NATS.
+	// maxOutage is how long retry repeats an operation that keeps failing.
 	maxOutage = 5 * time.Minute
 )
 
-// connect connects to the servers at o.URL. The connection is restored whenever it breaks.
+// connect connects to the servers at o.URL. The client reconnects after network errors.
 func connect(o campaignflags.Options, out *console) (*store, error) {
 	options := []nats.Option{
 		nats.Name(clientName + o.Name),
@@ -80,7 +80,7 @@ type fatalError struct{ error }
 
 func (e fatalError) Unwrap() error { return e.error }
 
-// retry calls op until it succeeds, fails permanently, or has failed for maxOutage.
+// retry calls op until it succeeds, fails permanently or has failed for maxOutage, or until ctx is done.
 func retry(ctx context.Context, out *console, op func() error) error {
 	var failingSince time.Time
 	for {
@@ -104,7 +104,7 @@ func retry(ctx context.Context, out *console, op func() error) error {
 	}
 }
 
-// permanent reports whether an operation would fail again. Most errors of a NATS cluster are transient: they end
+// permanent reports whether no retry can fix err. Most errors of a NATS cluster are transient: they end
 // with its next leader election.
 func permanent(err error) bool {
 	const replicasNotSupported = 10074 // JetStream's error code when a single server is asked for replicas

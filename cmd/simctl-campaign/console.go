@@ -38,7 +38,7 @@ func (c *console) progress(text func() string) {
 	c.line.Show(text)
 }
 
-// warn prints a transient error of NATS. It is rate-limited, since every goroutine sees the same outage.
+// warn prints a NATS error as a warning. It is rate-limited, since several goroutines may see the same outage.
 func (c *console) warn(err error) {
 	c.mu.Lock()
 	due := time.Since(c.lastWarning) >= 10*time.Second

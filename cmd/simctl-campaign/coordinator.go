@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// The coordinator saves its state once per batch of results. These bound a batch's size and duration.
+	// The coordinator saves its state after each batch of results. These bound a batch's size and duration.
 	batchSize = 1024
 	batchTime = 500 * time.Millisecond
 )
@@ -29,14 +29,14 @@ type coordinator struct {
 	id       string
 	started  time.Time
 
-	ledger        *ledger // nil after an error, until load succeeds
+	ledger        *ledger // nil until load succeeds, and again after a step fails
 	claimRevision uint64  // the revision of the state with which this coordinator last claimed the campaign
 	savedAt       time.Time
 
-	phase     phase
-	shrunkAt  time.Time       // when the search ended, or a finding was last shrunk
-	checkedAt time.Time       // when the queue was last compared with the state
-	missing   map[string]bool // NATS subjects of the tasks that were first found missing at checkedAt
+	phase        phase
+	shrunkAt     time.Time       // when the search ended, or a finding was last shrunk
+	reconciledAt time.Time       // when the queue was last compared with the state
+	missing      map[string]bool // NATS subjects of the tasks that were first found missing at reconciledAt
 
 	counted uint64 // cases counted since this coordinator started
 	workers map[string]workerStatus
@@ -83,15 +83,15 @@ func (c *coordinator) load(ctx context.Context) error {
 	if err := c.store.setLease(ctx, c.options.Lease); err != nil {
 		return err
 	}
-	if err := c.announce(ctx); err != nil {
+	if err := c.storePlan(ctx); err != nil {
 		return err
 	}
 	c.ledger = l
 	return nil
 }
 
-// announce stores the plan for the workers.
-func (c *coordinator) announce(ctx context.Context) error {
+// storePlan stores the plan for the workers.
+func (c *coordinator) storePlan(ctx context.Context) error {
 	return put(ctx, c.store, planKey, plan{c.identity, c.phase, c.options.Lease, c.options.Shrink})
 }
 
@@ -120,7 +120,7 @@ func (c *coordinator) run(ctx context.Context, report func(status) error) error 
 			return ctx.Err()
 		}
 	}
-	if c.counted == 0 && !c.complete() {
+	if c.counted == 0 && !c.limitReached() {
 		return errors.New("no case was completed since the coordinator started: start workers, or increase -for")
 	}
 	return nil
@@ -134,7 +134,7 @@ func (c *coordinator) step(ctx context.Context) error {
 	if err := c.issue(ctx); err != nil {
 		return err
 	}
-	if time.Since(c.checkedAt) >= c.options.Lease {
+	if time.Since(c.reconciledAt) >= c.options.Lease {
 		if err := c.requeue(ctx); err != nil {
 			return err
 		}
@@ -150,13 +150,13 @@ func (c *coordinator) step(ctx context.Context) error {
 // advance moves to the next phase if the current one is over.
 func (c *coordinator) advance(ctx context.Context) error {
 	o, next := c.options, c.phase
-	if next == searching && (c.complete() || o.For > 0 && time.Since(c.started) >= o.For) {
+	if next == searching && (c.limitReached() || o.For > 0 && time.Since(c.started) >= o.For) {
 		next, c.shrunkAt = shrinking, time.Now()
 	}
 	// The timeout covers two attempts, in case a worker dies just before it finishes shrinking, plus the lease until
 	// redelivery and a margin for the runs that continue past the limit of -shrink.
 	timeout := 2*o.Shrink + o.Lease + 5*time.Minute
-	if left := len(c.unshrunk(0)); next == shrinking && (left == 0 || time.Since(c.shrunkAt) > timeout) {
+	if left := len(c.findingsToShrink(0)); next == shrinking && (left == 0 || time.Since(c.shrunkAt) > timeout) {
 		if left > 0 {
 			c.out.warnf("no worker has shrunk a finding for %v; %s left unshrunk", timeout, count(left, "finding"))
 		}
@@ -170,17 +170,17 @@ func (c *coordinator) advance(ctx context.Context) error {
 		return err
 	}
 	c.phase = next
-	return c.announce(ctx)
+	return c.storePlan(ctx)
 }
 
-// complete reports whether the campaign has reached the limit of -cases or -findings.
-func (c *coordinator) complete() bool {
+// limitReached reports whether the campaign has reached the limit of -cases or -findings.
+func (c *coordinator) limitReached() bool {
 	o, s := c.options, c.ledger.state
 	return o.Cases > 0 && s.Cases >= o.Cases || o.Findings > 0 && len(s.Causes) >= o.Findings
 }
 
-// unshrunk returns the findings of state.Causes[from:] that remain to be shrunk.
-func (c *coordinator) unshrunk(from int) (all []finding) {
+// findingsToShrink returns the findings of state.Causes[from:] that remain to be shrunk.
+func (c *coordinator) findingsToShrink(from int) (all []finding) {
 	for _, cause := range c.ledger.state.Causes[from:] {
 		if f := c.ledger.findings[cause.Finding]; f.shrinkable() && c.options.Shrink > 0 {
 			all = append(all, f)
@@ -189,8 +189,8 @@ func (c *coordinator) unshrunk(from int) (all []finding) {
 	return all
 }
 
-// issue queues new cases, up to the limit campaignflags.MaxOutstanding. It does nothing until there is room for
-// minBatch cases.
+// issue queues new cases, up to the limit campaignflags.MaxOutstanding. It does nothing after the search phase, or
+// without room for minBatch cases.
 func (c *coordinator) issue(ctx context.Context) error {
 	s := &c.ledger.state
 	outstanding := s.Outstanding.size()
@@ -226,7 +226,7 @@ func (c *coordinator) requeue(ctx context.Context) error {
 	for number := range c.ledger.state.Outstanding.all() {
 		tasks = append(tasks, c.store.caseTask(number))
 	}
-	for _, f := range c.unshrunk(0) {
+	for _, f := range c.findingsToShrink(0) {
 		tasks = append(tasks, c.store.shrinkTask(f))
 	}
 	var lost []task
@@ -240,7 +240,7 @@ func (c *coordinator) requeue(ctx context.Context) error {
 			missing[t.subject] = true
 		}
 	}
-	c.missing, c.checkedAt = missing, time.Now()
+	c.missing, c.reconciledAt = missing, time.Now()
 	// Even an idle coordinator must notice that another one has taken over.
 	if err := c.save(ctx); err != nil {
 		return err
@@ -248,7 +248,7 @@ func (c *coordinator) requeue(ctx context.Context) error {
 	return c.store.enqueue(ctx, lost)
 }
 
-// record saves results and acknowledges them.
+// record saves results, acknowledges them, and queues new findings for shrinking.
 func (c *coordinator) record(ctx context.Context, messages []jetstream.Msg) error {
 	known := len(c.ledger.state.Causes)
 	var workers []string // the worker of each case that was counted
@@ -280,7 +280,7 @@ func (c *coordinator) record(ctx context.Context, messages []jetstream.Msg) erro
 		c.workers[name] = workerStatus{name, c.workers[name].Cases + 1, c.savedAt}
 	}
 	var tasks []task
-	for _, f := range c.unshrunk(known) {
+	for _, f := range c.findingsToShrink(known) {
 		tasks = append(tasks, c.store.shrinkTask(f))
 	}
 	return c.store.enqueue(ctx, tasks)
@@ -295,7 +295,7 @@ func (c *coordinator) save(ctx context.Context) error {
 
 func (c *coordinator) status() status {
 	s := c.ledger.status(c.options.Name)
-	s.Phase, s.Unshrunk = c.phase, len(c.unshrunk(0))
+	s.Phase, s.Unshrunk = c.phase, len(c.findingsToShrink(0))
 	s.Workers = slices.SortedFunc(maps.Values(c.workers), func(a, b workerStatus) int {
 		return strings.Compare(a.Name, b.Name)
 	})

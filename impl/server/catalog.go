@@ -71,7 +71,7 @@ func (s *Server) register(ctx context.Context, c *call, r api.RegisterRequest) (
 	return resp, err
 }
 
-// supportsReplace reports whether all servers support RegisterRequest.Replace. If only some did, their
+// supportsReplace reports whether all known servers support RegisterRequest.Replace. If only some did, their
 // states would diverge.
 func (s *Server) supportsReplace() bool { return !s.addressBook.hasLegacy(netip.Addr{}) }
 

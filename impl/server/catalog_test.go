@@ -60,30 +60,30 @@ func TestMembersInCatalog(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
 		w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
-		failing := w.leader()
-		w.close(failing)
-		other := w.leader()
+		oldLeader := w.leader()
+		w.close(oldLeader)
+		newLeader := w.leader()
 		var want []string
 		for i := 1; i <= 3; i++ {
 			line := fmt.Sprintf("s%d@10.0.0.%d", i, i)
-			if i == failing {
+			if i == oldLeader {
 				want = append(want, line+failed)
 			} else {
 				want = append(want, line+alive)
 			}
 		}
-		w.waitForCatalog(other, want...)
-		w.start(failing)
-		w.join(failing, other)
-		w.waitForCatalog(other, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
-		leaving := w.follower()
-		if err := w.server(leaving).Leave(w.Context()); err != nil {
+		w.waitForCatalog(newLeader, want...)
+		w.start(oldLeader)
+		w.join(oldLeader, newLeader)
+		w.waitForCatalog(newLeader, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
+		follower := w.follower()
+		if err := w.server(follower).Leave(w.Context()); err != nil {
 			w.Fatal(err)
 		}
-		w.close(leaving)
+		w.close(follower)
 		want = nil
 		for i := 1; i <= 3; i++ {
-			if i != leaving {
+			if i != follower {
 				want = append(want, fmt.Sprintf("s%d@10.0.0.%d", i, i)+alive)
 			}
 		}
@@ -97,16 +97,16 @@ func TestMemberWithNewIDKeepsName(t *testing.T) {
 		w.startCluster(3)
 		const alive = " serfHealth=passing consul:8300"
 		w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
-		rebuilt := w.follower()
-		w.close(rebuilt)
-		w.start(rebuilt, func(c *server.Config) {
+		follower := w.follower()
+		w.close(follower)
+		w.start(follower, func(c *server.Config) {
 			c.NodeID = id(9)
 			c.DataDir = w.T.TempDir()
 		})
-		w.join(rebuilt, w.leader(rebuilt))
+		w.join(follower, w.leader(follower))
 		w.waitFor(3*time.Minute, "the new ID in the catalog", func() bool {
 			resp, err := w.server(w.leader()).NodeServices(w.Context(),
-				api.CatalogRequest{Node: fmt.Sprintf("s%d", rebuilt)})
+				api.CatalogRequest{Node: fmt.Sprintf("s%d", follower)})
 			return err == nil && resp.Node != nil && resp.Node.ID == id(9) && len(resp.Services) == 1
 		})
 	})

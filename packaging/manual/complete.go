@@ -94,7 +94,7 @@ func (c command) zsh() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "#compdef %s\n# generated from the help of %s\n\n", c.words[0], c.words[0])
 	for _, sub := range c.all() {
-		fmt.Fprintf(&b, "%s() {\n", sub.function())
+		fmt.Fprintf(&b, "%s() {\n", sub.zshFunction())
 		if len(sub.subcommands) > 0 {
 			b.WriteString("    local -a commands=(\n")
 			for _, s := range sub.subcommands {
@@ -103,12 +103,13 @@ func (c command) zsh() string {
 			fmt.Fprintf(&b, "    )\n    if (( CURRENT == 2 )); then\n        _describe command commands\n"+
 				"        return\n    fi\n")
 			fmt.Fprintf(&b, "    shift words\n    (( CURRENT-- ))\n"+
-				"    (( $+functions[%s_$words[1]] )) && %s_$words[1]\n}\n\n", sub.function(), sub.function())
+				"    (( $+functions[%s_$words[1]] )) && %s_$words[1]\n}\n\n", sub.zshFunction(), sub.zshFunction())
 			continue
 		}
 		b.WriteString("    _arguments")
 		for _, o := range sub.options {
-			spec := o.name + "[" + strings.NewReplacer("[", `\[`, "]", `\]`, ":", `\:`).Replace(brief(o.description)) + "]"
+			escaper := strings.NewReplacer("[", `\[`, "]", `\]`, ":", `\:`)
+			spec := o.name + "[" + escaper.Replace(shortDescription(o.description)) + "]"
 			if o.value != "" {
 				spec += ":" + o.value + ":"
 			}
@@ -125,12 +126,12 @@ func (c command) zsh() string {
 		}
 		b.WriteString("\n}\n\n")
 	}
-	fmt.Fprintf(&b, "%s \"$@\"\n", c.function())
+	fmt.Fprintf(&b, "%s \"$@\"\n", c.zshFunction())
 	return b.String()
 }
 
-// function returns the name of the command's function in zsh.
-func (c command) function() string { return "_" + strings.Join(c.words, "_") }
+// zshFunction returns the name of the command's function in zsh.
+func (c command) zshFunction() string { return "_" + strings.Join(c.words, "_") }
 
 // fish returns the completion for fish.
 func (c command) fish() string {
@@ -168,7 +169,7 @@ complete -c %[1]s -f
 			case o.value != "":
 				b.WriteString(" -x")
 			}
-			fmt.Fprintf(&b, " -d %s\n", shellQuote(brief(o.description)))
+			fmt.Fprintf(&b, " -d %s\n", shellQuote(shortDescription(o.description)))
 		}
 		if sub.takesScenarios() {
 			fmt.Fprintf(&b, "complete -c %s%s -a %s\n", program, condition, shellQuote("("+scenarioNames+")"))
@@ -180,8 +181,8 @@ complete -c %[1]s -f
 	return b.String()
 }
 
-// brief returns the first part of an option's text, as a short description.
-func brief(description string) string {
+// shortDescription returns the beginning of an option's description, up to a "; " or " (default".
+func shortDescription(description string) string {
 	description, _, _ = strings.Cut(description, "; ")
 	description, _, _ = strings.Cut(description, " (default")
 	return description

@@ -25,7 +25,7 @@ type option struct {
 	description string
 }
 
-// takesFile reports whether the option's value is the name of a file or directory.
+// takesFile reports whether the option's placeholder or description indicates a file or directory.
 func (o option) takesFile() bool {
 	return filePlaceholder.MatchString(o.value) || strings.HasPrefix(o.description, "file ") ||
 		strings.HasPrefix(o.description, "directory ")
@@ -116,7 +116,7 @@ func readOptions(text string) ([]option, error) {
 	return all, nil
 }
 
-// cutLine cuts text around the first line that equals one of the headings.
+// cutLine cuts text around the first line that equals one of the headings, apart from surrounding space.
 func cutLine(text string, headings ...string) (before, after string, found bool) {
 	offset := 0
 	for line := range strings.Lines(text) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// helps maps commands to their output with -h. The texts cover the formats of both tribune and simctl.
-var helps = map[string]string{
+// helpTexts maps commands to their output with -h. The texts cover the formats of both tribune and simctl.
+var helpTexts = map[string]string{
 	"": `Usage: tool [--help] <command> [<args>]
 
 Available commands are:
@@ -48,7 +48,7 @@ Options:
 }
 
 func help(args ...string) (string, error) {
-	text, ok := helps[strings.Join(args[:len(args)-1], " ")]
+	text, ok := helpTexts[strings.Join(args[:len(args)-1], " ")]
 	if last := args[len(args)-1]; last != "-h" || !ok {
 		return "", errors.New("no such command")
 	}
@@ -91,9 +91,9 @@ func TestRead(t *testing.T) {
 // in an unknown format are errors.
 func TestReadRejectsOtherFormats(t *testing.T) {
 	for name, text := range map[string]string{
-		"no usage":    "tool stores keys\n",
-		"no commands": "Usage: tool <command>\n\nnone\n",
-		"options":     "Usage: tool\n\nOptions:\n  --cas=N, -c  only if unchanged\n",
+		"no usage":              "tool stores keys\n",
+		"no commands":           "Usage: tool <command>\n\nnone\n",
+		"unknown option format": "Usage: tool\n\nOptions:\n  --cas=N, -c  only if unchanged\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, err := read(func(...string) (string, error) { return text, nil }, "tool")

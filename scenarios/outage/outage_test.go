@@ -59,9 +59,10 @@ func TestFindsLongestOutage(t *testing.T) {
 	}{
 		"between two writes": {longAttempt, []time.Duration{60, 10, 70}, 90,
 			outage.Span{From: 10, To: 60}},
-		"after the last": {longAttempt, []time.Duration{60, 10, 70}, 200,
+		"after the last success": {longAttempt, []time.Duration{60, 10, 70}, 200,
 			outage.Span{From: 70, To: 200}},
-		"not before the first": {longAttempt, []time.Duration{60, 62}, 65, outage.Span{From: 62, To: 65}},
+		"not before the first success": {longAttempt, []time.Duration{60, 62}, 65,
+			outage.Span{From: 62, To: 65}},
 		"nothing counts after the end": {longAttempt, []time.Duration{60, 62, 80}, 65,
 			outage.Span{From: 62, To: 65}},
 		"a success at the end": {longAttempt, []time.Duration{90}, 90, outage.Span{To: 90}},
@@ -73,7 +74,7 @@ func TestFindsLongestOutage(t *testing.T) {
 			{From: 55, To: 60}}, []time.Duration{10, 60}, 61, outage.Span{From: 20, To: 60}},
 		"an attempt that overlaps a success": {[]outage.Span{{From: 5, To: 40}, {From: 6, To: 10}},
 			[]time.Duration{10}, 50, outage.Span{From: 10, To: 50}},
-		"a longer gap with a shorter outage": {[]outage.Span{{From: 5, To: 10}, {From: 99, To: 100},
+		"time without attempts after a success does not count": {[]outage.Span{{From: 5, To: 10}, {From: 99, To: 100},
 			{From: 101, To: 120}}, []time.Duration{10, 100, 120}, 121, outage.Span{From: 101, To: 120}},
 	} {
 		if got := outage.Longest(c.attempts, c.successes, c.end); got != c.want {

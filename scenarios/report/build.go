@@ -16,13 +16,13 @@ import (
 	"tribune/sim/likelihood"
 )
 
-// Build returns the data of a page for a run and its trace. dir is the report's folder, which the commands on
+// Build returns the data of a page for a run and its trace. dir is the report's directory, which the commands on
 // the page refer to.
 func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	result := r.Result
 	p := page.Run{
 		Facts: facts(r), Verdicts: verdicts(result), Ops: ops(r), Role: r.Plan.Role,
-		Settings: settings(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: result.Picture,
+		Settings: scenarioYAML(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: result.Picture,
 		Likelihood: r.Likelihood,
 	}
 	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
@@ -59,9 +59,9 @@ func facts(run Run) page.Facts {
 	}
 }
 
-// settings returns the run's scenario as YAML, with its seed. For a storm it is the generated scenario, which is no
+// scenarioYAML returns the run's scenario as YAML, with its seed. For a storm it is the generated scenario, which is no
 // longer marked as a storm.
-func settings(p spec.Plan) string {
+func scenarioYAML(p spec.Plan) string {
 	s := p.Scenario
 	s.Storm = false
 	s.Seed = p.Seed
@@ -147,7 +147,7 @@ func ops(run Run) []page.Op {
 	return all
 }
 
-// verdicts returns the verdicts of a result in words.
+// verdicts converts the verdicts of a result for the page.
 func verdicts(r verdict.Result) []page.Verdict {
 	all := []page.Verdict{}
 	for _, v := range r.Verdicts {

@@ -45,7 +45,7 @@ func resultFromTrace(r Run, recording io.Reader) (verdict.Result, error) {
 }
 
 // How many lines of a crashed process's output a report shows. The output is mostly the stacks of thousands of
-// goroutines, and the first stack shows the cause.
+// goroutines, and the first stack usually shows the cause.
 const (
 	firstLines = 400
 	lastLines  = 100
@@ -64,21 +64,21 @@ func headAndTail(text string) string {
 
 // traceParser reads the parts of a result from a trace.
 type traceParser struct {
-	plan    spec.Plan
-	result  verdict.Result
-	open    map[int]int       // by client: the index in result.History of its unfinished operation
-	leading map[string]int    // by current leader: its index in result.Leaders
-	terms   map[string]uint64 // by server: the term of the last election that it won
+	plan           spec.Plan
+	result         verdict.Result
+	pending        map[int]int       // by client: the index in result.History of its unfinished operation
+	currentLeaders map[string]int    // by current leader: its index in result.Leaders
+	terms          map[string]uint64 // by server: the term of the last election that it won
 
-	begins, returns *regexp.Regexp // match the trace lines of operations
+	callPattern, returnPattern *regexp.Regexp // match the trace lines of operations
 }
 
 func newTraceParser(p spec.Plan) *traceParser {
 	const op = `^(get|put|cas|delete|delete-cas) (\S+) `
 	return &traceParser{
-		plan: p, open: map[int]int{}, leading: map[string]int{}, terms: map[string]uint64{},
-		begins:  regexp.MustCompile(op + `(.*)$`),
-		returns: regexp.MustCompile(op + `returns (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
+		plan: p, pending: map[int]int{}, currentLeaders: map[string]int{}, terms: map[string]uint64{},
+		callPattern:   regexp.MustCompile(op + `(.*)$`),
+		returnPattern: regexp.MustCompile(op + `returns (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
 	}
 }
 
@@ -92,7 +92,7 @@ func (s *traceParser) parse(e trace.Event) {
 		s.log(e)
 	case trace.Life:
 		if page.StateAfter(e.Text) == "down" {
-			delete(s.leading, e.Node)
+			delete(s.currentLeaders, e.Node)
 		}
 	case trace.Op:
 		s.op(e)
@@ -100,7 +100,7 @@ func (s *traceParser) parse(e trace.Event) {
 		invariant, text, _ := strings.Cut(e.Text, ": ")
 		r.Violations = append(r.Violations, verdict.Violation{At: e.At, Invariant: invariant, Text: text})
 	}
-	for _, i := range s.leading {
+	for _, i := range s.currentLeaders {
 		r.Leaders[i].Until = e.At
 	}
 }
@@ -151,8 +151,8 @@ func (s *traceParser) kindOf(f verdict.Fault) string {
 }
 
 // describes reports whether text, which names the given servers and agents, is the description of an injection. The
-// plan names roles, such as the leader, rather than nodes, and a role may resolve to a client, so describes tries each
-// word of the text as a target.
+// plan names roles, such as the leader, rather than nodes, and a role may resolve to a client, so for an injection
+// with one or two targets, describes tries each word of the text as a target.
 func (s *traceParser) describes(text string, injection spec.Injection, nodes []string) bool {
 	candidates := [][]string{injection.Hits}
 	names := slices.Concat(injection.Hits, regexp.MustCompile(`[\w-]+`).FindAllString(text, -1))
@@ -184,11 +184,11 @@ func (s *traceParser) log(e trace.Event) {
 	}
 	switch {
 	case strings.HasPrefix(e.Text, "INFO entering leader state"):
-		s.leading[e.Node] = len(s.result.Leaders)
+		s.currentLeaders[e.Node] = len(s.result.Leaders)
 		s.result.Leaders = append(s.result.Leaders,
 			verdict.Leader{At: e.At, Until: e.At, Term: s.terms[e.Node], Server: e.Node})
 	case strings.HasPrefix(e.Text, "INFO entering follower state"):
-		delete(s.leading, e.Node)
+		delete(s.currentLeaders, e.Node)
 	}
 }
 
@@ -199,12 +199,12 @@ func (s *traceParser) op(e trace.Event) {
 		return
 	}
 	r := &s.result
-	if m := s.returns.FindStringSubmatch(e.Text); m != nil {
-		i, ok := s.open[client]
+	if m := s.returnPattern.FindStringSubmatch(e.Text); m != nil {
+		i, ok := s.pending[client]
 		if !ok {
 			return
 		}
-		delete(s.open, client)
+		delete(s.pending, client)
 		o := &r.History[i]
 		o.Return = e.At
 		o.Outcome = linearizability.Outcome(m[3])
@@ -214,8 +214,8 @@ func (s *traceParser) op(e trace.Event) {
 		o.Error = m[8]
 		o.SeenAt, _ = strconv.ParseUint(m[7], 10, 64) // the pattern matches only digits
 		r.Ops.Add(o.Outcome)
-	} else if m := s.begins.FindStringSubmatch(e.Text); m != nil {
-		s.open[client] = len(r.History)
+	} else if m := s.callPattern.FindStringSubmatch(e.Text); m != nil {
+		s.pending[client] = len(r.History)
 		o := linearizability.Op{ID: len(r.History), Client: client, Kind: linearizability.Kind(m[1]), Key: m[2],
 			Value: m[3], Call: e.At, Outcome: linearizability.Unknown, ServedBy: e.Peer}
 		if o.Kind == linearizability.Get {
@@ -240,7 +240,7 @@ func (s *traceParser) clientNumber(name string) int {
 // end records the operations that the end of the run interrupted as having an unknown outcome.
 func (s *traceParser) end() {
 	r := &s.result
-	for _, i := range s.open {
+	for _, i := range s.pending {
 		r.History[i].Return = r.Virtual
 		r.History[i].Error = "the run ended before the response"
 		r.Ops.Unknown++

@@ -86,7 +86,7 @@ type Process struct {
 	noSpace      *simdisk.File // a file for which an mmap write has found the disk full, or nil
 	limits       [numResources]unix.Rlimit
 	commands     map[int]*command
-	locals       map[any]*local // Unix sockets by inode or abstract name
+	unixSockets  map[any]*unixSocket // Unix sockets by inode or abstract name
 	inotifies    []*inotify
 	umask        uint32
 }
@@ -97,7 +97,7 @@ type Process struct {
 func New(m Machine, e Effects, next int) *Process {
 	p := &Process{
 		Machine: m, Effects: e, view: simdisk.ViewOf(m.Disk), program: "/bin/program",
-		limits: initialLimits(), commands: map[int]*command{}, locals: map[any]*local{},
+		limits: initialLimits(), commands: map[int]*command{}, unixSockets: map[any]*unixSocket{},
 		umask: 0o22,
 	}
 	p.dir, _ = p.view.Open("/") // always exists

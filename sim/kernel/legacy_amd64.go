@@ -6,7 +6,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// legacyCalls maps calls without a directory argument to their successors.
+// legacyCalls maps system calls without a dirfd argument to their *at successors.
 var legacyCalls = map[uintptr]uintptr{
 	unix.SYS_OPEN:     unix.SYS_OPENAT,
 	unix.SYS_STAT:     unix.SYS_NEWFSTATAT,

@@ -11,14 +11,14 @@ import (
 // numResources is the number of resource limits, see getrlimit(2).
 const numResources = unix.RLIMIT_RTTIME + 1
 
-// maxOpenFiles is the initial limit of open descriptors.
-const maxOpenFiles = 1 << 20
+// initialOpenFilesLimit is the initial limit of open descriptors.
+const initialOpenFilesLimit = 1 << 20
 
 func initialLimits() (limits [numResources]unix.Rlimit) {
 	for i := range limits {
 		limits[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 	}
-	limits[unix.RLIMIT_NOFILE] = unix.Rlimit{Cur: maxOpenFiles, Max: maxOpenFiles}
+	limits[unix.RLIMIT_NOFILE] = unix.Rlimit{Cur: initialOpenFilesLimit, Max: initialOpenFilesLimit}
 	limits[unix.RLIMIT_STACK].Cur = 8 << 20
 	return limits
 }

@@ -16,22 +16,22 @@ import (
 )
 
 const (
-	localBuffer   = 208 << 10 // capacity of a socket's receive queue, in bytes; Linux's default
-	maxLocalQueue = 4096      // maximum backlog of a listener, and maximum number of queued messages
+	unixBufferSize = 208 << 10 // capacity of a socket's receive queue, in bytes; Linux's default
+	maxUnixQueue   = 4096      // maximum backlog of a listener, and maximum number of queued messages
 )
 
-// local is a Unix socket (AF_UNIX, also called AF_LOCAL), which reaches only sockets of the same process. It ends with
-// its process, but its name on the disk remains.
-type local struct {
+// unixSocket is an AF_UNIX socket. It reaches only sockets of the same process. It ends with its process, but its
+// socket file, if any, remains on the disk.
+type unixSocket struct {
 	process  *Process
-	sockType int32  // SOCK_STREAM, SOCK_DGRAM or SOCK_SEQPACKET
-	name     string // "" if unnamed; abstract names begin with a zero byte
-	key      any    // key in Process.locals
-	remote   *local // the other end
+	sockType int32       // SOCK_STREAM, SOCK_DGRAM or SOCK_SEQPACKET
+	name     string      // "" if unnamed; abstract names begin with a zero byte
+	key      any         // key in Process.unixSockets
+	remote   *unixSocket // the other end
 
 	listens     bool
 	backlog     int           // argument of listen, capped; as on Linux, one more connection may wait
-	acceptQueue []*local      // connections not yet accepted
+	acceptQueue []*unixSocket // connections not yet accepted
 	queue       []unixMessage // not yet received
 	size        int           // bytes in queue
 	change      deadline.Signal
@@ -39,67 +39,67 @@ type local struct {
 	readClosed, writeClosed bool // the receiving or the sending half is shut down
 	closed                  bool
 	err                     syscall.Errno // pending error (SO_ERROR)
-	blockedOn               *local        // the receiver whose full queue most recently blocked a send or connect
+	blockedOn               *unixSocket   // the receiver whose full queue most recently blocked a send or connect
 }
 
-// unixMessage is a datagram, or a part of a stream.
+// unixMessage is a datagram, or a chunk of a byte stream.
 type unixMessage struct {
 	data []byte
 	from string
 }
 
-// isLocalType reports whether a socket type is supported for Unix sockets.
-func isLocalType(kind uintptr) bool {
+// isUnixSocketType reports whether a socket type is supported for Unix sockets.
+func isUnixSocketType(kind uintptr) bool {
 	return kind == unix.SOCK_STREAM || kind == unix.SOCK_DGRAM || kind == unix.SOCK_SEQPACKET
 }
 
 func socketpair(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if c.Args[0] != unix.AF_UNIX || !isLocalType(c.Args[1]&socketTypeMask) {
+	if c.Args[0] != unix.AF_UNIX || !isUnixSocketType(c.Args[1]&socketTypeMask) {
 		return 0, unix.EOPNOTSUPP
 	}
-	one := &local{process: p, sockType: int32(c.Args[1] & socketTypeMask)}
-	other := &local{process: p, sockType: one.sockType, remote: one}
+	one := &unixSocket{process: p, sockType: int32(c.Args[1] & socketTypeMask)}
+	other := &unixSocket{process: p, sockType: one.sockType, remote: one}
 	one.remote = other
 	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketTypeMask
 	put(c, 3, [2]int32{int32(p.add(one, flags)), int32(p.add(other, flags))})
 	return 0, 0
 }
 
-func (s *local) kind() int32       { return s.sockType }
-func (s *local) stat() fileStat    { return fileStat{mode: unix.S_IFSOCK | 0o777} }
-func (s *local) localAddr() []byte { return encodeLocal(s.name) }
+func (s *unixSocket) kind() int32       { return s.sockType }
+func (s *unixSocket) stat() fileStat    { return fileStat{mode: unix.S_IFSOCK | 0o777} }
+func (s *unixSocket) localAddr() []byte { return encodeUnixAddr(s.name) }
 
-func (s *local) read(b []byte) (int, syscall.Errno) {
+func (s *unixSocket) read(b []byte) (int, syscall.Errno) {
 	r, err := s.receive(b, false)
 	return min(r.size, len(b)), err
 }
 
-func (s *local) listening() bool { return s.listens }
+func (s *unixSocket) listening() bool { return s.listens }
 
-func (s *local) unread() int {
+func (s *unixSocket) unread() int {
 	if s.sockType == unix.SOCK_DGRAM && len(s.queue) > 0 {
 		return len(s.queue[0].data)
 	}
 	return s.size
 }
 
-func (s *local) write(b []byte) (int, syscall.Errno) { return s.send(b, nil) }
+func (s *unixSocket) write(b []byte) (int, syscall.Errno) { return s.send(b, nil) }
 
-func (s *local) peer() []byte {
+func (s *unixSocket) peer() []byte {
 	if s.remote == nil {
 		return nil
 	}
-	return encodeLocal(s.remote.name)
+	return encodeUnixAddr(s.remote.name)
 }
 
-func (s *local) takeError() syscall.Errno {
+func (s *unixSocket) takeError() syscall.Errno {
 	err := s.err
 	s.err = 0
 	return err
 }
 
-// encodeLocal encodes a struct sockaddr_un.
-func encodeLocal(name string) []byte {
+// encodeUnixAddr encodes a struct sockaddr_un.
+func encodeUnixAddr(name string) []byte {
 	b := append(binary.NativeEndian.AppendUint16(nil, unix.AF_UNIX), name...)
 	if name != "" && name[0] != 0 {
 		b = append(b, 0)
@@ -107,8 +107,8 @@ func encodeLocal(name string) []byte {
 	return b
 }
 
-// parseLocal decodes a struct sockaddr_un. The result is "" for an unnamed socket.
-func parseLocal(b []byte) (name string, err syscall.Errno) {
+// parseUnixAddr decodes a struct sockaddr_un. The result is "" for an unnamed socket.
+func parseUnixAddr(b []byte) (name string, err syscall.Errno) {
 	if len(b) < 2 || len(b) > unix.SizeofSockaddrUnix || binary.NativeEndian.Uint16(b) != unix.AF_UNIX {
 		return "", unix.EINVAL
 	}
@@ -119,8 +119,8 @@ func parseLocal(b []byte) (name string, err syscall.Errno) {
 	return name, 0
 }
 
-func (s *local) bind(address []byte) syscall.Errno {
-	name, err := parseLocal(address)
+func (s *unixSocket) bind(address []byte) syscall.Errno {
+	name, err := parseUnixAddr(address)
 	if err != 0 {
 		return err
 	}
@@ -129,7 +129,7 @@ func (s *local) bind(address []byte) syscall.Errno {
 	case s.name != "":
 		return unix.EINVAL
 	case name == "": // the kernel chooses the name
-		for i := 0; name == "" || p.locals[name] != nil; i++ {
+		for i := 0; name == "" || p.unixSockets[name] != nil; i++ {
 			name = fmt.Sprintf("\x00%05x", i)
 		}
 	}
@@ -148,10 +148,10 @@ func (s *local) bind(address []byte) syscall.Errno {
 		p.view.SetMode(file, 0o777&^fs.FileMode(p.umask))
 		key = inodeOf(p.view.Peek(file))
 	}
-	if p.locals[key] != nil {
+	if p.unixSockets[key] != nil {
 		return unix.EADDRINUSE
 	}
-	p.locals[key] = s
+	p.unixSockets[key] = s
 	s.name, s.key = name, key
 	return 0
 }
@@ -161,9 +161,9 @@ func inodeOf(info fs.FileInfo) uint64 {
 	return a.Inode
 }
 
-// lookupPeer returns the socket with an address.
-func (s *local) lookupPeer(address []byte) (*local, syscall.Errno) {
-	name, err := parseLocal(address)
+// lookupPeer returns the socket that is bound to address.
+func (s *unixSocket) lookupPeer(address []byte) (*unixSocket, syscall.Errno) {
+	name, err := parseUnixAddr(address)
 	if err != 0 || name == "" {
 		return nil, unix.EINVAL
 	}
@@ -182,7 +182,7 @@ func (s *local) lookupPeer(address []byte) (*local, syscall.Errno) {
 		}
 		key = inodeOf(info)
 	}
-	found := s.process.locals[key]
+	found := s.process.unixSockets[key]
 	switch {
 	case found == nil:
 		return nil, unix.ECONNREFUSED
@@ -192,18 +192,18 @@ func (s *local) lookupPeer(address []byte) (*local, syscall.Errno) {
 	return found, 0
 }
 
-func (s *local) listen(backlog int) syscall.Errno {
+func (s *unixSocket) listen(backlog int) syscall.Errno {
 	switch {
 	case s.sockType == unix.SOCK_DGRAM:
 		return unix.EOPNOTSUPP
 	case s.name == "" || s.remote != nil:
 		return unix.EINVAL
 	}
-	s.listens, s.backlog = true, int(min(uint(backlog), maxLocalQueue))
+	s.listens, s.backlog = true, int(min(uint(backlog), maxUnixQueue))
 	return 0
 }
 
-func (s *local) accept() (socketObject, syscall.Errno) {
+func (s *unixSocket) accept() (socketObject, syscall.Errno) {
 	switch {
 	case s.sockType == unix.SOCK_DGRAM:
 		return nil, unix.EOPNOTSUPP
@@ -218,7 +218,7 @@ func (s *local) accept() (socketObject, syscall.Errno) {
 	return next, 0
 }
 
-func (s *local) connect(to []byte) syscall.Errno {
+func (s *unixSocket) connect(to []byte) syscall.Errno {
 	if s.sockType != unix.SOCK_DGRAM && s.remote != nil {
 		return unix.EISCONN
 	}
@@ -240,18 +240,18 @@ func (s *local) connect(to []byte) syscall.Errno {
 		s.blockedOn = other
 		return unix.EAGAIN
 	}
-	s.remote = &local{process: s.process, sockType: s.sockType, name: other.name, remote: s}
+	s.remote = &unixSocket{process: s.process, sockType: s.sockType, name: other.name, remote: s}
 	other.acceptQueue = append(other.acceptQueue, s.remote)
 	other.change.Broadcast()
 	return 0
 }
 
 // hasSpace reports whether the socket can receive more.
-func (s *local) hasSpace() bool {
-	return len(s.acceptQueue) <= s.backlog && len(s.queue) < maxLocalQueue && s.size < localBuffer
+func (s *unixSocket) hasSpace() bool {
+	return len(s.acceptQueue) <= s.backlog && len(s.queue) < maxUnixQueue && s.size < unixBufferSize
 }
 
-func (s *local) ready(write bool) <-chan struct{} {
+func (s *unixSocket) ready(write bool) <-chan struct{} {
 	switch {
 	case write && s.blockedOn != nil && !s.blockedOn.closed && !s.blockedOn.readClosed && !s.blockedOn.hasSpace():
 		return s.blockedOn.change.Wait()
@@ -262,12 +262,12 @@ func (s *local) ready(write bool) <-chan struct{} {
 }
 
 // atEOF reports whether no more data can arrive.
-func (s *local) atEOF() bool {
+func (s *unixSocket) atEOF() bool {
 	return s.closed || s.readClosed || s.sockType != unix.SOCK_DGRAM && !s.listens &&
 		(s.remote == nil || s.remote.closed || s.remote.writeClosed)
 }
 
-func (s *local) receive(b []byte, peek bool) (r receiveResult, _ syscall.Errno) {
+func (s *unixSocket) receive(b []byte, peek bool) (r receiveResult, _ syscall.Errno) {
 	if s.sockType == unix.SOCK_STREAM && s.remote == nil {
 		return r, unix.EINVAL
 	}
@@ -286,7 +286,7 @@ func (s *local) receive(b []byte, peek bool) (r receiveResult, _ syscall.Errno) 
 		return r, unix.EAGAIN
 	}
 	if sender := s.queue[0].from; sender != "" {
-		r.from = encodeLocal(sender)
+		r.from = encodeUnixAddr(sender)
 	}
 	if s.sockType != unix.SOCK_STREAM {
 		copy(b, s.queue[0].data)
@@ -301,8 +301,8 @@ func (s *local) receive(b []byte, peek bool) (r receiveResult, _ syscall.Errno) 
 	return r, 0
 }
 
-// consume removes bytes of a stream from the queue, or a datagram of that size.
-func (s *local) consume(n int) {
+// consume removes n bytes of a stream from the queue, or one datagram of that size.
+func (s *unixSocket) consume(n int) {
 	s.size -= n
 	for len(s.queue) > 0 && n >= len(s.queue[0].data) {
 		n -= len(s.queue[0].data)
@@ -316,7 +316,7 @@ func (s *local) consume(n int) {
 	s.change.Broadcast()
 }
 
-func (s *local) send(b, to []byte) (int, syscall.Errno) {
+func (s *unixSocket) send(b, to []byte) (int, syscall.Errno) {
 	other := s.remote
 	switch {
 	case len(to) == 0 && other == nil:
@@ -343,13 +343,13 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 		return 0, unix.ECONNREFUSED
 	case s.writeClosed || other.closed || other.readClosed:
 		return 0, unix.EPIPE
-	case s.sockType != unix.SOCK_STREAM && len(b) > localBuffer:
+	case s.sockType != unix.SOCK_STREAM && len(b) > unixBufferSize:
 		return 0, unix.EMSGSIZE
 	case !other.hasSpace():
 		s.blockedOn = other
 		return 0, unix.EAGAIN
 	case s.sockType == unix.SOCK_STREAM:
-		b = b[:min(len(b), localBuffer-other.size)]
+		b = b[:min(len(b), unixBufferSize-other.size)]
 	}
 	if len(b) > 0 || s.sockType != unix.SOCK_STREAM {
 		other.queue = append(other.queue, unixMessage{slices.Clone(b), s.name})
@@ -359,7 +359,7 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 	return len(b), 0
 }
 
-func (s *local) shutdown(receiving, sending bool) syscall.Errno {
+func (s *unixSocket) shutdown(receiving, sending bool) syscall.Errno {
 	if s.sockType != unix.SOCK_DGRAM && s.remote == nil && !s.listens {
 		return unix.ENOTCONN
 	}
@@ -371,10 +371,10 @@ func (s *local) shutdown(receiving, sending bool) syscall.Errno {
 	return 0
 }
 
-func (s *local) close() syscall.Errno {
+func (s *unixSocket) close() syscall.Errno {
 	s.closed = true
 	if s.key != nil {
-		delete(s.process.locals, s.key)
+		delete(s.process.unixSockets, s.key)
 	}
 	for _, c := range s.acceptQueue {
 		c.remote.err = unix.ECONNRESET

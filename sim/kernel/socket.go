@@ -54,8 +54,8 @@ func socket(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EPROTONOSUPPORT // package net works without it
 	case domain == unix.AF_NETLINK && protocol == unix.NETLINK_ROUTE:
 		return p.add(&netlink{process: p}, flags), 0
-	case domain == unix.AF_UNIX && isLocalType(kind):
-		return p.add(&local{process: p, sockType: int32(kind)}, flags), 0
+	case domain == unix.AF_UNIX && isUnixSocketType(kind):
+		return p.add(&unixSocket{process: p, sockType: int32(kind)}, flags), 0
 	case internet && kind == unix.SOCK_STREAM && (protocol == 0 || protocol == unix.IPPROTO_TCP):
 		return p.add(&inet{Endpoint: p.Net.NewEndpoint(false), ipv6: domain == unix.AF_INET6}, flags), 0
 	case internet && kind == unix.SOCK_DGRAM && (protocol == 0 || protocol == unix.IPPROTO_UDP):
