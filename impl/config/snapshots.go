@@ -15,7 +15,7 @@ type Snapshots struct {
 
 func snapshotSettings() []setting {
 	return []setting{
-		{"snapshots.interval", "", "time between the snapshots that a server saves, 1s or more; 0: none",
+		{"snapshots.interval", "", "for servers: time between scheduled snapshots (backups), 1s or more; 0: none",
 			func(c *Config) any { return &c.Snapshots.Interval }},
 		{"snapshots.keep", "", "number of scheduled snapshots that a server keeps",
 			func(c *Config) any { return &c.Snapshots.Keep }},

@@ -20,7 +20,8 @@ func telemetrySettings() []setting {
 		{"telemetry.dogstatsd_tags", "", "additional tags for metrics sent to DogStatsD",
 			func(c *Config) any { return &c.Telemetry.Tags }},
 		{"telemetry.disable_hostname", "",
-			"omit the host name from gauge names for statsd, statsite and JSON; if false, JSON has each gauge " +
-				"under both names", func(c *Config) any { return &c.Telemetry.NoHostName }},
+			"omit the host name from gauge names for statsd, statsite and the JSON of /v1/agent/metrics; if " +
+				"false, the JSON has each gauge under both names",
+			func(c *Config) any { return &c.Telemetry.NoHostName }},
 	}
 }
