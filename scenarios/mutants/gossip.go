@@ -141,6 +141,7 @@ func oldLeaveIntent() Mutant {
 		Origin:   "hashicorp/consul#13379",
 		Scenario: "leave-under-loss.yaml",
 		MaxSeeds: 40,
+		Escapes:  "the member refutes the message, and no check detects that others listed it as leaving in the meantime",
 		Patches: []overlay.Patch{{
 			Name: "old-leave-intent",
 			Why:  "other members see a live member as leaving",

@@ -95,7 +95,6 @@ func All() []Mutant {
 		noRejoin(),
 		meekRefutation(),
 		saidOnce(),
-		oldLeaveIntent(),
 		nowhere(),
 		eventTwice(),
 		eventTakenForAnother(),
@@ -129,6 +128,7 @@ func All() []Mutant {
 // Escaped returns the mutants that no scenario catches within reasonable time.
 func Escaped() []Mutant {
 	return []Mutant{
+		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
 	}

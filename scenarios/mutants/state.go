@@ -100,7 +100,7 @@ func restoreLosesIndex() Mutant {
 		Area:     "snapshots",
 		Bug:      "restoring a snapshot changes the indexes of nodes",
 		Origin:   "hashicorp/consul#8474",
-		Scenario: "snapshots-and-watches.yaml",
+		Scenario: "renames.yaml",
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "restore-loses-index",
