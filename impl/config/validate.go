@@ -172,10 +172,7 @@ func (c *Config) validateDNS() error {
 	s.Recursors = slices.DeleteFunc(slices.Clone(s.Recursors), func(r string) bool {
 		return isTemplate(r) || isHostName(r)
 	})
-	// The key recursors is at the top level, so its errors get no prefix.
-	recursors := Default().DNS
-	recursors.Recursors = s.Recursors
-	if err := recursors.Validate(); err != nil {
+	if err := s.ValidateRecursors(); err != nil { // the key recursors is not in dns_config
 		return err
 	}
 	if err := s.Validate(); err != nil {

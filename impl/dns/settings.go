@@ -75,6 +75,16 @@ func (s Settings) Validate() error {
 	return err
 }
 
+// ValidateRecursors is the part of Validate that checks the addresses in Recursors.
+func (s Settings) ValidateRecursors() error {
+	for _, text := range s.Recursors {
+		if _, err := parseRecursor(text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // compiledSettings are validated Settings, with recursors and TTL patterns parsed.
 type compiledSettings struct {
 	Settings
