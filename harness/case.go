@@ -64,7 +64,7 @@ type Result struct {
 	Exercised  exercise.Summary
 	Roles      []RoleInterval // sorted by At
 	Violations []sim.Violation
-	Ends       []End  // processes that panicked or failed
+	Ends       []End  // processes that ended with an error
 	Said       string // standard error of the run, which Stderr returns
 	// Likelihood shows how likely the problem was over time; see ReplayOptions.Futures.
 	Likelihood likelihood.Curve
@@ -81,7 +81,8 @@ type Result struct {
 	took               time.Duration // real time
 }
 
-// End records that a node's process panicked or exited with a nonzero status, or that its Program returned an error.
+// End records that a node's process panicked, exited with a nonzero status or was ended by a signal that it does
+// not handle, or that its Program returned an error.
 type End struct {
 	At   time.Duration
 	Node string

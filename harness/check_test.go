@@ -9,7 +9,7 @@ import (
 	"tribune/sim/exercise"
 )
 
-func TestRelaxedSearchIsReported(t *testing.T) {
+func TestWeakenedLinearizabilityCheckIsReported(t *testing.T) {
 	for _, c := range []struct {
 		system System
 		want   exercise.Severity

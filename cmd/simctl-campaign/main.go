@@ -4,7 +4,7 @@
 //
 //	simctl-campaign [options] PROGRAM [ARGUMENT...]
 //
-// The program is the subject: it generates, runs and shrinks cases, by the protocol of package tribune/sim/worker.
+// The program is the executor: it generates, runs and shrinks cases, by the protocol of package tribune/sim/worker.
 //
 // One coordinator queues the numbers of cases. Any number of workers take them, and publish a result before they
 // acknowledge a number. JetStream delivers a number again if its worker stops responding, so no case is lost.
@@ -98,16 +98,16 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitFailed
 }
 
-// campaign starts the subject, connects to NATS, and runs in the mode that the options select.
+// campaign starts the executor, connects to NATS, and runs in the mode that the options select.
 func campaign(ctx context.Context, o campaignflags.Options, program []string, out *console) error {
-	var sub *subject
+	var ex *executor
 	if len(program) > 0 {
 		var err error
-		if sub, err = startSubject(ctx, program, out.stderr); err != nil {
+		if ex, err = startExecutor(ctx, program, out.stderr); err != nil {
 			return err
 		}
-		defer sub.close()
-		o.Name = cmp.Or(o.Name, defaultName(sub.hello.Name))
+		defer ex.close()
+		o.Name = cmp.Or(o.Name, defaultName(ex.hello.Name))
 	}
 	o.Report = cmp.Or(o.Report, filepath.Join("runs", "campaign", o.Name))
 	var server *embeddedServer
@@ -130,11 +130,11 @@ func campaign(ctx context.Context, o campaignflags.Options, program []string, ou
 	defer s.close()
 	switch {
 	case o.Join:
-		return join(ctx, o, s, sub, out)
+		return join(ctx, o, s, ex, out)
 	case o.Results:
 		return results(ctx, o, s, out)
 	}
-	err = coordinate(ctx, o, s, sub, out)
+	err = coordinate(ctx, o, s, ex, out)
 	if server != nil && (err == nil || errors.Is(err, errFindings)) {
 		server.awaitWorkers(ctx)
 	}
@@ -148,14 +148,14 @@ func defaultName(name string) string {
 }
 
 // join runs a worker for a campaign that another process coordinates.
-func join(ctx context.Context, o campaignflags.Options, s *store, sub *subject, out *console) error {
+func join(ctx context.Context, o campaignflags.Options, s *store, ex *executor, out *console) error {
 	workCtx := ctx
 	if o.For > 0 {
 		var cancel context.CancelFunc
 		workCtx, cancel = context.WithTimeout(ctx, o.For)
 		defer cancel()
 	}
-	w := &runner{store: s, subject: sub, out: out, parallel: o.Parallel}
+	w := &runner{store: s, executor: ex, out: out, parallel: o.Parallel}
 	err := w.run(workCtx)
 	if ctx.Err() == nil && workCtx.Err() != nil {
 		err = nil
@@ -192,12 +192,12 @@ func results(ctx context.Context, o campaignflags.Options, s *store, out *consol
 }
 
 // coordinate runs the coordinator, and a worker beside it unless -parallel is 0.
-func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *subject, out *console) error {
+func coordinate(ctx context.Context, o campaignflags.Options, s *store, ex *executor, out *console) error {
 	r, err := newReport(o, out)
 	if err != nil {
 		return err
 	}
-	c := newCoordinator(o, s, sub.identity(), out)
+	c := newCoordinator(o, s, ex.identity(), out)
 	if err := retry(ctx, out, func() error { return c.load(ctx) }); err != nil {
 		return err
 	}
@@ -220,7 +220,7 @@ func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *sub
 	var local sync.WaitGroup
 	if o.Parallel > 0 {
 		// The worker needs its own store, since the coordinator replaces its store's handles after an error.
-		w := &runner{store: s.clone(), subject: sub, out: out, parallel: o.Parallel, local: true}
+		w := &runner{store: s.clone(), executor: ex, out: out, parallel: o.Parallel, local: true}
 		local.Go(func() {
 			if err := w.run(workCtx); err != nil {
 				stop(err)

@@ -21,7 +21,7 @@ import (
 	"tribune/sim/worker"
 )
 
-// TestMain lets the test binary also act as the subject (the program under test) and as the command.
+// TestMain lets the test binary also act as the executor (the program under test) and as the command.
 func TestMain(m *testing.M) {
 	switch {
 	case worker.Requested():
@@ -43,7 +43,7 @@ const asCommandEnv = "TEST_AS_COMMAND"
 // wantComplete. Its behaviour is controlled by files in a folder:
 //
 //	limit      cases with a higher number wait until the file changes; without the file no case waits
-//	waiting-N  is created when a case waits; N is the process ID of the command that started the subject
+//	waiting-N  is created when a case waits; N is the process ID of the command that started the executor
 //	broken     every run is an error
 //	huge       every run reaches a state whose name exceeds the maximum message size
 //	passing    no case fails, and all reach the same state
@@ -202,7 +202,7 @@ func eventually(t testing.TB, what string, done func() bool) {
 	}
 }
 
-// start starts the command in the fake's folder, with a build of the fake as its subject.
+// start starts the command in the fake's folder, with a build of the fake as its executor.
 func (f fake) start(t testing.TB, build, options string) *process {
 	t.Helper()
 	self, err := os.Executable()

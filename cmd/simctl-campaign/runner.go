@@ -22,10 +22,10 @@ const pollInterval = time.Second
 // errFinished ends a worker whose campaign has finished.
 var errFinished = errors.New("the campaign has finished")
 
-// runner is a worker: it takes tasks from the queue and passes them to its subject, the process that runs cases.
+// runner is a worker: it takes tasks from the queue and passes them to its executor, the process that runs cases.
 type runner struct {
 	store    *store
-	subject  *subject
+	executor *executor
 	out      *console
 	parallel int
 	local    bool // the coordinator is in this process, and reports the progress
@@ -33,7 +33,7 @@ type runner struct {
 	name        string
 	plan        atomic.Pointer[plan]
 	revision    uint64      // the plan's revision in the bucket
-	corpusSeq   uint64      // the sequence number of the last corpus entry that was sent to the subject
+	corpusSeq   uint64      // the sequence number of the last corpus entry that was sent to the executor
 	pollShrinks atomic.Bool // set by each poll: the next free goroutine checks the queue for a finding to shrink
 	cases       atomic.Uint64
 }
@@ -46,8 +46,8 @@ func (w *runner) run(ctx context.Context) error {
 	var running sync.WaitGroup
 	running.Go(func() {
 		select {
-		case <-w.subject.done:
-			stop(w.subject.err)
+		case <-w.executor.done:
+			stop(w.executor.err)
 		case <-ctx.Done():
 		}
 	})
@@ -73,7 +73,7 @@ func (w *runner) run(ctx context.Context) error {
 	return err
 }
 
-// awaitPlan waits until a coordinator has written a plan, and gives the corpus to the subject.
+// awaitPlan waits until a coordinator has written a plan, and gives the corpus to the executor.
 func (w *runner) awaitPlan(ctx context.Context) error {
 	for first := true; ; first = false {
 		var p plan
@@ -92,7 +92,7 @@ func (w *runner) awaitPlan(ctx context.Context) error {
 		}
 		// Skip a plan left by an earlier search: one that had already finished when this worker started or, for a
 		// local worker, one with another identity.
-		if first && p.Phase == finished || w.local && p.Identity != w.subject.identity() {
+		if first && p.Phase == finished || w.local && p.Identity != w.executor.identity() {
 			w.revision = revision
 		}
 		if revision > w.revision {
@@ -116,7 +116,7 @@ func (w *runner) awaitPlan(ctx context.Context) error {
 
 // applyPlan adopts a plan, or returns the reason to stop.
 func (w *runner) applyPlan(p plan) error {
-	switch id := w.subject.identity(); {
+	switch id := w.executor.identity(); {
 	case p.Identity != id:
 		return badInput("this worker was rejected: the campaign %s %s; give it the same program and arguments as the "+
 			"coordinator", w.store.name, p.Identity.difference(id))
@@ -138,7 +138,7 @@ func (w *runner) poll(ctx context.Context) error {
 		return err
 	}
 	w.pollShrinks.Store(true)
-	return w.store.readCorpus(ctx, &w.corpusSeq, w.subject.add)
+	return w.store.readCorpus(ctx, &w.corpusSeq, w.executor.add)
 }
 
 // work runs one task at a time until an error occurs.
@@ -199,7 +199,7 @@ func (w *runner) runCase(ctx context.Context, m jetstream.Msg) error {
 		return nil
 	}
 	start := time.Now()
-	response, err := w.subject.call(ctx, worker.Request{Run: number})
+	response, err := w.executor.call(ctx, worker.Request{Run: number})
 	if err != nil {
 		return err
 	}
@@ -213,10 +213,10 @@ func (w *runner) runCase(ctx context.Context, m jetstream.Msg) error {
 func (w *runner) shrink(ctx context.Context, m jetstream.Msg) error {
 	f, err := decode[finding](m.Data())
 	limit := w.plan.Load().Shrink
-	if err != nil || f.Identity != w.subject.identity() || limit == 0 {
+	if err != nil || f.Identity != w.executor.identity() || limit == 0 {
 		return nil // the coordinator queues it again if it is needed
 	}
-	response, err := w.subject.call(ctx, worker.Request{Shrink: &worker.Shrink{Failure: f.Failure, Limit: limit}})
+	response, err := w.executor.call(ctx, worker.Request{Shrink: &worker.Shrink{Failure: f.Failure, Limit: limit}})
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (w *runner) shrink(ctx context.Context, m jetstream.Msg) error {
 }
 
 func (w *runner) report(ctx context.Context, r result) error {
-	r.Identity, r.Worker = w.subject.identity(), w.name
+	r.Identity, r.Worker = w.executor.identity(), w.name
 	// Allow less than half of max_payload: a finding is stored in one message with its shrunk case and the headers.
 	if limit := w.store.conn.MaxPayload() * 2 / 5; int64(len(encode(r))) > limit {
 		w.out.warnf("omitting a case from a result that exceeds %d bytes; raise max_payload of NATS", limit)

@@ -90,7 +90,7 @@ func (a *Agent) fetchIdentity(ctx context.Context, secret string) (api.ACLIdenti
 	return resp.ACLIdentity, err
 }
 
-// authorize resolves a secret to its rights, for the requests that this agent serves itself.
+// authorize resolves a secret to its permissions, for the requests that this agent serves itself.
 func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
 	recovery := a.tokens.Get(agenttoken.Recovery)
 	if recovery != "" && subtle.ConstantTimeCompare([]byte(secret), []byte(recovery)) == 1 {
@@ -100,20 +100,20 @@ func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, 
 		return s.Authorize(ctx, secret)
 	}
 	resolved, err := a.aclCache.Resolve(ctx, secret)
-	return resolved.Rights, err
+	return resolved.Permissions, err
 }
 
 // readCached calls read. If ACLs are enabled and r asks for the agent's cache, it resolves the token
-// first, so that a cached result is not reused after the token's rights have changed.
+// first, so that a cached result is not reused after the token's permissions have changed.
 func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogRequest,
 	read func(context.Context, api.CatalogRequest) (Resp, error)) (zero Resp, _ error) {
 	if acls != nil && r.Cache.Use {
-		rights, err := acls.Authorize(ctx, r.Token)
+		permissions, err := acls.Authorize(ctx, r.Token)
 		if err != nil {
 			return zero, err
 		}
-		r.Cache.Rights = rights.Version()
-		r.Cache.Use = r.Cache.Rights != 0 // else the token was not resolved, and the servers must decide
+		r.Cache.Permissions = permissions.Version()
+		r.Cache.Use = r.Cache.Permissions != 0 // else the token was not resolved, and the servers must decide
 	}
 	return read(ctx, r)
 }
@@ -124,9 +124,9 @@ func operatorsOnly(acls *httpapi.ACL, next http.Handler) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		rights, err := acls.RightsOf(r)
+		permissions, err := acls.PermissionsOf(r)
 		if err == nil {
-			err = rights.Check(acl.Operator, acl.Read, "")
+			err = permissions.Check(acl.Operator, acl.Read, "")
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusForbidden)

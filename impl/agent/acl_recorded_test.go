@@ -19,7 +19,7 @@ type aclExchange struct {
 	Status               int
 	Response             string // the body; in acl-matrix.jsonl, a substring of it
 	Anonymous            int    // status without a token
-	Filtered             bool   // whether the response to a token without rights is marked as filtered
+	Filtered             bool   // whether the response to a token without permissions is marked as filtered
 }
 
 func readACLExchanges(t *testing.T, file string) (all []aclExchange) {
@@ -90,7 +90,7 @@ func TestRecordedACLExchanges(t *testing.T) {
 	})
 }
 
-// TestRecordedDenials sends each request without a token, and with a token that has no rights.
+// TestRecordedDenials sends each request without a token, and with a token that has no permissions.
 func TestRecordedDenials(t *testing.T) {
 	exchanges := readACLExchanges(t, "acl-matrix.jsonl")
 	withACLs(t, func(w *aclWorld) {

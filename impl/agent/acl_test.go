@@ -16,7 +16,7 @@ import (
 )
 
 // TestEveryRouteChecksItsToken walks the table of routes. Unless it is listed here as public, a route
-// must reject an unknown token. It must also deny a token without rights, except that a read may return
+// must reject an unknown token. It must also deny a token without permissions, except that a read may return
 // a filtered result. The test's objects contain the word "planted", so that a leak shows in the response.
 func TestEveryRouteChecksItsToken(t *testing.T) {
 	public := strings.Fields(`/v1/status/leader /v1/status/peers /v1/catalog/datacenters /v1/coordinate/datacenters
@@ -49,7 +49,7 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 			"/v1/agent/join/":                "10.0.0.1",
 			"/v1/internal/acl/authorize":     " []",
 		}
-		noRights := s.admin("PUT /v1/acl/token {}").SecretID
+		noPermissions := s.admin("PUT /v1/acl/token {}").SecretID
 		time.Sleep(time.Minute) // until the agents have sent their coordinates
 		for _, a := range []aclAgent{s, c} {
 			a.admin(`PUT /v1/agent/service/register {"Name":"planted","Check":{"CheckID":"planted","TTL":"1h"}}`)
@@ -63,11 +63,11 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 					line = route + cmp.Or(suffixes[path], "planted {}")
 				}
 				a.expect(unknownSecret, line, http.StatusForbidden, "ACL not found")
-				r := a.send(noRights, line)
+				r := a.send(noPermissions, line)
 				isRead := method == "GET" || path == "/v1/internal/acl/authorize"
 				filtered := isRead && r.status == http.StatusOK && !strings.Contains(r.body, "planted")
 				if !filtered && !strings.Contains(r.body, "lacks permission") {
-					w.Errorf("%s without rights = %d %.200q, want a denial or a filtered read", line, r.status, r.body)
+					w.Errorf("%s without permissions = %d %.200q, want a denial or a filtered read", line, r.status, r.body)
 				}
 			}
 		}
@@ -376,7 +376,7 @@ func TestTokenReplication(t *testing.T) {
 	})
 }
 
-// A client agent caches the rights that its server sends, so they must be complete even if the server
+// A client agent caches the permissions that its server sends, so they must be complete even if the server
 // had to wait for the token.
 func TestNewTokenHasItsPoliciesInSecondary(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {

@@ -110,10 +110,10 @@ func (s aclAgent) expect(secret, line string, status int, substring string) aclR
 	return r
 }
 
-// expectDenied checks that a request is denied for lack of a right, such as `'key:read' on "a"`.
-func (s aclAgent) expectDenied(secret, line, right string) {
+// expectDenied checks that a request is denied for lack of a permission, such as `'key:read' on "a"`.
+func (s aclAgent) expectDenied(secret, line, permission string) {
 	s.Helper()
-	s.expect(secret, line, http.StatusForbidden, "lacks permission "+right)
+	s.expect(secret, line, http.StatusForbidden, "lacks permission "+permission)
 }
 
 // createdIDs holds the IDs of a new object.

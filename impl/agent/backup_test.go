@@ -328,7 +328,7 @@ func TestRestoreWithACLs(t *testing.T) {
 		})
 		err := s.client(s.agent).Snapshot().Restore(&capi.WriteOptions{Token: revoked.SecretID}, body)
 		if !strings.Contains(fmt.Sprint(err), "Permission denied") {
-			w.Errorf("Restore with a right that was revoked during the upload: %v, want a denial", err)
+			w.Errorf("Restore with a permission that was revoked during the upload: %v, want a denial", err)
 		}
 		s.expectDenied(revoked.SecretID, "GET /v1/snapshot?stale", `'acl:write'`)
 

@@ -43,13 +43,13 @@ type ACLLink struct {
 	Name string
 }
 
-// ACLServiceIdentity grants the rights that an instance of a service needs.
+// ACLServiceIdentity grants the permissions that an instance of a service needs.
 type ACLServiceIdentity struct {
 	ServiceName string
 	Datacenters []string `json:",omitempty"`
 }
 
-// ACLNodeIdentity grants the rights that the agent of a node needs.
+// ACLNodeIdentity grants the permissions that the agent of a node needs.
 type ACLNodeIdentity struct {
 	NodeName   string
 	Datacenter string

@@ -46,7 +46,7 @@ type CacheOptions struct {
 	MaxAge         time.Duration // 0: any age
 	MustRevalidate bool          // ask the servers even if a result is cached
 	StaleIfError   time.Duration // accept this age if no server responds
-	Rights         uint64        // version of the token's rights; part of the cache key
+	Permissions    uint64        // version of the token's permissions; part of the cache key
 }
 
 // DefaultWait and MaxWait are the defaults of QueryTimes. A jitter of up to a sixteenth is added to the

@@ -157,7 +157,8 @@ func fetchOnce[Response any](ctx context.Context, c *Cache, r api.CatalogRequest
 // key returns the cache key of a request, which omits the fields that do not affect the result.
 func key(kind string, r api.CatalogRequest) string {
 	r.QueryOptions = api.QueryOptions{
-		Datacenter: r.Datacenter, Token: r.Token, Filter: r.Filter, Cache: api.CacheOptions{Rights: r.Cache.Rights},
+		Datacenter: r.Datacenter, Token: r.Token, Filter: r.Filter,
+		Cache: api.CacheOptions{Permissions: r.Cache.Permissions},
 	}
 	if r.Source.Node != api.NearIP {
 		r.Source.IP = "" // it does not affect the result

@@ -27,8 +27,8 @@ func servicesRegisterCommand() command {
 		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Registers services with the agent",
 		about: "Registers the services defined in JSON or HCL files, as in the agent's\n" +
-			"configuration (\"service\" or \"services\"; other settings are ignored). Without\n" +
-			"files, registers the service that the options describe.",
+			"configuration (\"service\" or \"services\"; other settings must parse, but are not\n" +
+			"used). Without files, registers the service that the options describe.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var s api.ServiceDefinition
 			f.StringVar(&s.ID, "id", "", "`ID` of the service; default: its name")

@@ -41,7 +41,7 @@ func defaultACL() ACL {
 	return ACL{DefaultPolicy: "allow", DownPolicy: "extend-cache", TokenTTL: 30 * time.Second}
 }
 
-// TTL returns how long an agent may cache the rights of a token. A token is cached together with
+// TTL returns how long an agent may cache the permissions of a token. A token is cached together with
 // its roles and policies, so the shortest of their TTLs applies. A PolicyTTL or RoleTTL of 0 is ignored.
 func (a ACL) TTL() time.Duration {
 	return min(a.TokenTTL, cmp.Or(a.PolicyTTL, a.TokenTTL), cmp.Or(a.RoleTTL, a.TokenTTL))

@@ -72,12 +72,12 @@ func (e *Events) EventList(ctx context.Context, r api.EventListRequest) (api.Lis
 	return e.ListVisible(ctx, acl.Unrestricted(), r)
 }
 
-func visible(rights *acl.Authorizer, ev *api.UserEvent) bool {
-	return rights.Allows(acl.Event, acl.Read, ev.Name)
+func visible(permissions *acl.Authorizer, ev *api.UserEvent) bool {
+	return permissions.Allows(acl.Event, acl.Read, ev.Name)
 }
 
 // ListVisible is EventList for the events that a token may see. The others do not affect the index.
-func (e *Events) ListVisible(ctx context.Context, rights *acl.Authorizer,
+func (e *Events) ListVisible(ctx context.Context, permissions *acl.Authorizer,
 	r api.EventListRequest) (resp api.List[api.UserEvent], err error) {
 	keep, err := e.selector(r)
 	if err != nil {
@@ -91,7 +91,7 @@ func (e *Events) ListVisible(ctx context.Context, rights *acl.Authorizer,
 	}
 	for {
 		found, changed := e.list.snapshot(keep)
-		found = authz.Filter(rights, &resp.QueryMeta, found, visible)
+		found = authz.Filter(permissions, &resp.QueryMeta, found, visible)
 		resp.Items, resp.Index = found, 1
 		if len(found) > 0 {
 			resp.Index = Index(found[len(found)-1].ID)

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Guarded wraps a client's command with its token. The state machine checks the token's rights in
+// Guarded wraps a client's command with its token. The state machine checks the token's permissions in
 // the state that the command would change, so the order of the log decides whether a revocation
 // came first. The leader's ACL settings are included because the servers' configurations may differ.
 type Guarded struct {
@@ -22,7 +22,7 @@ type Guarded struct {
 	Command      []byte
 }
 
-// unguard returns the inner command of a Guarded and its token's rights, or the response that refuses it.
+// unguard returns the inner command of a Guarded and its token's permissions, or the response that refuses it.
 func (f *FSM) unguard(tx *store.Txn, body []byte) (command []byte, _ *acl.Authorizer, refusal any) {
 	var g Guarded
 	if err := f.decode(body, &g); err != nil {

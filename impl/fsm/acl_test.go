@@ -13,7 +13,7 @@ import (
 )
 
 // TestLogOrderDecidesRevocation applies the same guarded writes before and after a revocation of their token's
-// rights. Only the earlier ones may take effect.
+// permissions. Only the earlier ones may take effect.
 func TestLogOrderDecidesRevocation(t *testing.T) {
 	policy := api.ACLPolicy{ID: "p", Name: "p", Rules: `key "a" { policy = "write" }`}
 	token := api.ACLToken{AccessorID: "t", SecretID: "s", ACLGrants: api.ACLGrants{Policies: []api.ACLLink{{ID: "p"}}}}

@@ -179,10 +179,10 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			tx = f.store.Write()
 		}
 		f.appendedAt = l.AppendedAt
-		var rights *acl.Authorizer
+		var permissions *acl.Authorizer
 		if l.Type == raft.LogCommand && len(l.Data) > 0 && Type(l.Data[0]) == GuardedType {
 			l = new(*l) // copy the entry, which belongs to raft, before changing it
-			if l.Data, rights, responses[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
+			if l.Data, permissions, responses[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
 				continue
 			}
 		}
@@ -199,8 +199,8 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		default:
 			responses[i] = f.apply(tx, l)
 		}
-		if rights != nil {
-			responses[i] = filterResponse(rights, responses[i])
+		if permissions != nil {
+			responses[i] = filterResponse(permissions, responses[i])
 		}
 	}
 	f.commit(tx)

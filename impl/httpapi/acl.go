@@ -123,7 +123,7 @@ func (h aclAPI) replication(_ http.ResponseWriter, r *http.Request) (any, error)
 // maxAuthorizations limits the entries in the body of /v1/internal/acl/authorize.
 const maxAuthorizations = 64
 
-// authorize reports which of the listed rights the request's token has.
+// authorize reports which of the listed permissions the request's token has.
 func (h aclAPI) authorize(_ http.ResponseWriter, r *http.Request) (any, error) {
 	var requests []struct {
 		Resource string
@@ -137,7 +137,7 @@ func (h aclAPI) authorize(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if len(requests) > maxAuthorizations {
 		return nil, fault.New(fault.Invalid, "Refusing to process more than %d authorizations at once", maxAuthorizations)
 	}
-	a, err := h.rightsInDatacenter(r)
+	a, err := h.permissionsInDatacenter(r)
 	if err != nil {
 		return nil, err
 	}
@@ -149,12 +149,12 @@ func (h aclAPI) authorize(_ http.ResponseWriter, r *http.Request) (any, error) {
 	return nonNil(requests), nil
 }
 
-// rightsInDatacenter returns the rights of a request's token in the datacenter that ?dc names.
-func (h aclAPI) rightsInDatacenter(r *http.Request) (*acl.Authorizer, error) {
+// permissionsInDatacenter returns the permissions of a request's token in the datacenter that ?dc names.
+func (h aclAPI) permissionsInDatacenter(r *http.Request) (*acl.Authorizer, error) {
 	q := r.URL.Query()
 	dc := datacenter(q)
 	if h.ACL == nil || dc == "" || dc == h.agent.Identity().Datacenter {
-		return rightsOf(r), nil
+		return permissionsOf(r), nil
 	}
 	resp, err := request.ACLResolve().Do(r.Context(), h.backend,
 		api.ACLResolveRequest{QueryOptions: api.QueryOptions{Datacenter: dc, Token: token(r, q)}})

@@ -131,7 +131,7 @@ func (s agentAPI) reload(w http.ResponseWriter, _ *http.Request) (any, error) {
 	return respondEmpty(w, s.Agent.Reload())
 }
 
-// monitor streams the log until the client disconnects, the token's rights change or the agent stops.
+// monitor streams the log until the client disconnects, the token's permissions change or the agent stops.
 func (s agentAPI) monitor(w http.ResponseWriter, r *http.Request) (any, error) {
 	q := r.URL.Query()
 	asJSON, err := boolParameter(q, "logjson")

@@ -59,7 +59,7 @@ func (s authorityAPI) leaf(w http.ResponseWriter, r *http.Request) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := rightsOf(r).Check(acl.Service, acl.Write, service); err != nil {
+	if err := permissionsOf(r).Check(acl.Service, acl.Write, service); err != nil {
 		return nil, err // checked here because no server sees the token if the certificate is cached
 	}
 	leaf, err := s.Authority.Leaf(r.Context(), service, o)

@@ -23,26 +23,26 @@ type ACL struct {
 	Authorize     func(ctx context.Context, secret string) (*acl.Authorizer, error)
 	DefaultToken  func() string
 	SetToken      func(kind agenttoken.Kind, secret string) error
-	Registrations RegistrationRights
+	Registrations RegistrationPermissions
 	// ListEvents is Events.EventList for the events that a token may see.
 	ListEvents func(context.Context, *acl.Authorizer, api.EventListRequest) (api.List[api.UserEvent], error)
 }
 
-// RegistrationRights authorizes changes to the agent's own services and checks.
-type RegistrationRights interface {
+// RegistrationPermissions authorizes changes to the agent's own services and checks.
+type RegistrationPermissions interface {
 	MayAddService(*acl.Authorizer, api.ServiceDefinition) error
 	MayAddCheck(*acl.Authorizer, api.CheckDefinition) error
 	MayChangeService(a *acl.Authorizer, id string) error
 	MayChangeCheck(a *acl.Authorizer, id string) error
 }
 
-// A right is what a route requires of a token.
-type right int
+// A permission is what a route requires of a token.
+type permission int
 
 const (
-	public    right = iota + 1 // nothing; the token is not even resolved
-	byServers                  // the handler passes the token on, and the servers check it
-	byHandler                  // depends on the object; the handler consults rightsOf
+	public    permission = iota + 1 // nothing; the token is not even resolved
+	byServers                       // the handler passes the token on, and the servers check it
+	byHandler                       // depends on the object; the handler consults permissionsOf
 	agentRead
 	agentWrite
 	nodeWrite
@@ -51,7 +51,7 @@ const (
 	aclRead
 )
 
-func (r right) check(a *acl.Authorizer, node string) error {
+func (r permission) check(a *acl.Authorizer, node string) error {
 	switch r {
 	case byHandler:
 		return nil
@@ -68,13 +68,13 @@ func (r right) check(a *acl.Authorizer, node string) error {
 	case aclRead:
 		return a.Check(acl.ACL, acl.Read, "")
 	}
-	return errors.New("the route does not declare a required ACL right")
+	return errors.New("the route does not declare a required ACL permission")
 }
 
 // Keys of a request's context.
 type (
 	defaultTokenKey struct{}
-	rightsKey       struct{}
+	permissionsKey  struct{}
 )
 
 // token returns the ACL token of a request or, if it has none, the agent's default token.
@@ -86,17 +86,17 @@ func token(r *http.Request, q url.Values) string {
 	return secret
 }
 
-// rightsOf returns the rights of a request to a route that is checked byHandler.
-func rightsOf(r *http.Request) *acl.Authorizer {
-	return r.Context().Value(rightsKey{}).(*acl.Authorizer)
+// permissionsOf returns the permissions of a request to a route that is checked byHandler.
+func permissionsOf(r *http.Request) *acl.Authorizer {
+	return r.Context().Value(permissionsKey{}).(*acl.Authorizer)
 }
 
-func withRights(ctx context.Context, r *http.Request, a *acl.Authorizer) *http.Request {
-	return r.WithContext(context.WithValue(ctx, rightsKey{}, a))
+func withPermissions(ctx context.Context, r *http.Request, a *acl.Authorizer) *http.Request {
+	return r.WithContext(context.WithValue(ctx, permissionsKey{}, a))
 }
 
-// RightsOf resolves the token of a request that is served outside this package.
-func (c *ACL) RightsOf(r *http.Request) (*acl.Authorizer, error) {
+// PermissionsOf resolves the token of a request that is served outside this package.
+func (c *ACL) PermissionsOf(r *http.Request) (*acl.Authorizer, error) {
 	return c.Authorize(r.Context(), cmp.Or(explicitToken(r, r.URL.Query()), c.DefaultToken()))
 }
 
@@ -107,8 +107,9 @@ func (c *ACL) defaultPolicy() string {
 	return c.DefaultPolicy
 }
 
-// serveAuthorized runs the handler of e if the request's token has the right that e declares. If the token's
-// rights change while the handler blocks, an unsent result is discarded and the request is authorized and run again.
+// serveAuthorized runs the handler of e if the request's token has the permission that e declares. If the token's
+// permissions change while the handler blocks, an unsent result is discarded, and the request is authorized
+// and run again.
 func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Request, q url.Values) (any, error) {
 	if s.ACL != nil {
 		if secret := s.ACL.DefaultToken(); secret != "" {
@@ -116,28 +117,28 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 		}
 	}
 	switch {
-	case e.right == public || e.right == byServers:
+	case e.permission == public || e.permission == byServers:
 		return e.handle(w, r)
 	case s.ACL == nil:
-		return e.handle(w, withRights(r.Context(), r, acl.Unrestricted()))
+		return e.handle(w, withPermissions(r.Context(), r, acl.Unrestricted()))
 	}
 	secret := token(r, q)
 	blocks := r.Method == http.MethodGet && (q.Has("index") || q.Has("hash") || e.path == "/v1/agent/monitor")
 	for {
 		a, err := s.ACL.Authorize(r.Context(), secret)
 		if err == nil {
-			err = e.right.check(a, s.Agent.Identity().NodeName)
+			err = e.permission.check(a, s.Agent.Identity().NodeName)
 		}
 		if err != nil {
 			return nil, err
 		}
 		if !blocks {
-			return e.handle(w, withRights(r.Context(), r, a))
+			return e.handle(w, withPermissions(r.Context(), r, a))
 		}
-		ctx, stop := s.ACL.watchRights(r.Context(), secret, a)
-		v, err := e.handle(w, withRights(ctx, r, a))
+		ctx, stop := s.ACL.watchPermissions(r.Context(), secret, a)
+		v, err := e.handle(w, withPermissions(ctx, r, a))
 		stop()
-		if sent := v == nil && err == nil; sent || s.ACL.rightsUnchanged(r.Context(), secret, a) {
+		if sent := v == nil && err == nil; sent || s.ACL.permissionsUnchanged(r.Context(), secret, a) {
 			return v, err
 		}
 	}
@@ -146,19 +147,19 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 // recheckInterval is how often the token of a blocking request is resolved again.
 const recheckInterval = time.Second
 
-// rightsUnchanged reports whether secret still resolves to the token of a, with the same Authorizer.Version.
-func (c *ACL) rightsUnchanged(ctx context.Context, secret string, a *acl.Authorizer) bool {
+// permissionsUnchanged reports whether secret still resolves to the token of a, with the same Authorizer.Version.
+func (c *ACL) permissionsUnchanged(ctx context.Context, secret string, a *acl.Authorizer) bool {
 	latest, err := c.Authorize(ctx, secret)
 	return err == nil && latest.Version() == a.Version() && latest.Accessor() == a.Accessor()
 }
 
-// watchRights returns a context that is canceled once rightsUnchanged, polled every recheckInterval, is false.
-func (c *ACL) watchRights(ctx context.Context, secret string, a *acl.Authorizer) (_ context.Context, stop func()) {
+// watchPermissions returns a context that is canceled once permissionsUnchanged, polled every recheckInterval, is false.
+func (c *ACL) watchPermissions(ctx context.Context, secret string, a *acl.Authorizer) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		defer cancel()
-		for unchanged := true; unchanged; unchanged = c.rightsUnchanged(ctx, secret, a) {
+		for unchanged := true; unchanged; unchanged = c.permissionsUnchanged(ctx, secret, a) {
 			select {
 			case <-ctx.Done():
 				return
@@ -172,20 +173,20 @@ func (c *ACL) watchRights(ctx context.Context, secret string, a *acl.Authorizer)
 	}
 }
 
-// authorizeRegistration calls authorize, a method of RegistrationRights, if ACLs are enabled.
+// authorizeRegistration calls authorize, a method of RegistrationPermissions, if ACLs are enabled.
 func authorizeRegistration[Subject any](c *ACL, r *http.Request,
-	authorize func(RegistrationRights, *acl.Authorizer, Subject) error, subject Subject) error {
+	authorize func(RegistrationPermissions, *acl.Authorizer, Subject) error, subject Subject) error {
 	if c == nil {
 		return nil
 	}
-	return authorize(c.Registrations, rightsOf(r), subject)
+	return authorize(c.Registrations, permissionsOf(r), subject)
 }
 
 // visibleOnly returns the items that the request's token may see.
 func visibleOnly[Item any](w http.ResponseWriter, r *http.Request, items []Item,
 	visible func(*acl.Authorizer, *Item) bool) []Item {
 	var meta api.QueryMeta
-	items = authz.Filter(rightsOf(r), &meta, items, visible)
+	items = authz.Filter(permissionsOf(r), &meta, items, visible)
 	writeFiltered(w, meta)
 	return items
 }

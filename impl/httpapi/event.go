@@ -77,7 +77,7 @@ func (s eventAPI) eventList(w http.ResponseWriter, r *http.Request) (any, error)
 	}
 	var resp api.List[api.UserEvent]
 	if s.acls != nil {
-		resp, err = s.acls.ListEvents(r.Context(), rightsOf(r), request)
+		resp, err = s.acls.ListEvents(r.Context(), permissionsOf(r), request)
 	} else {
 		resp, err = s.Events.EventList(r.Context(), request)
 	}

@@ -100,10 +100,10 @@ type server struct {
 }
 
 type endpoint struct {
-	path    string
-	methods []string
-	right   right
-	handle  handler
+	path       string
+	methods    []string
+	permission permission
+	handle     handler
 }
 
 // New returns the handler of the whole API.

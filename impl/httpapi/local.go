@@ -113,7 +113,7 @@ func (s localAPI) registerService(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, err
 	}
-	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayAddService, d); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayAddService, d); err != nil {
 		return nil, err
 	}
 	return s.flushAndRespond(w, r, s.AddService(d, replace))
@@ -136,7 +136,7 @@ func (s localAPI) deregisterService(w http.ResponseWriter, r *http.Request) (any
 	if err != nil {
 		return nil, err
 	}
-	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeService, id); err != nil {
 		return nil, err
 	}
 	return s.flushAndRespond(w, r, s.RemoveService(id))
@@ -163,7 +163,7 @@ func (s localAPI) serviceMaintenance(w http.ResponseWriter, r *http.Request) (an
 	if err != nil {
 		return nil, err
 	}
-	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeService, id); err != nil {
 		return nil, err
 	}
 	return s.flushAndRespond(w, r, s.ServiceMaintenance(id, on, reason, secret))
@@ -189,7 +189,7 @@ func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, er
 	if t := explicitToken(r, r.URL.Query()); t != "" && d.Token == "" {
 		d.Token = t
 	}
-	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayAddCheck, d); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayAddCheck, d); err != nil {
 		return nil, err
 	}
 	return s.flushAndRespond(w, r, s.AddCheck(d))
@@ -200,7 +200,7 @@ func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, err
 	}
-	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeCheck, id); err != nil {
 		return nil, err
 	}
 	return s.flushAndRespond(w, r, s.RemoveCheck(id))
@@ -212,7 +212,7 @@ func (s localAPI) setStatus(prefix, status string) handler {
 		if err != nil {
 			return nil, err
 		}
-		if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+		if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeCheck, id); err != nil {
 			return nil, err
 		}
 		return s.flushAndRespond(w, r, s.Touch(id, status, r.URL.Query().Get("note")))
@@ -233,7 +233,7 @@ func (s localAPI) updateCheck(w http.ResponseWriter, r *http.Request) (any, erro
 	default:
 		return nil, fault.New(fault.Invalid, "Invalid check status: '%s'", body.Status)
 	}
-	if err := authorizeRegistration(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeCheck, id); err != nil {
 		return nil, err
 	}
 	return s.flushAndRespond(w, r, s.Touch(id, body.Status, body.Output))
@@ -287,7 +287,7 @@ func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 		if !found {
 			return nil, fault.New(fault.NotFound, "unknown service ID: %s", id)
 		}
-		if err := rightsOf(r).Check(acl.Service, acl.Read, body.Service); err != nil {
+		if err := permissionsOf(r).Check(acl.Service, acl.Read, body.Service); err != nil {
 			return nil, err
 		}
 		if hash == "" || body.ContentHash != hash || ctx.Err() != nil {
@@ -317,7 +317,7 @@ func (s localAPI) healthByID(w http.ResponseWriter, r *http.Request) (any, error
 	if len(found) == 0 {
 		return s.health(w, r, nil, "ServiceId "+id+" not found", unknownService{AggregatedStatus: api.HealthCritical})
 	}
-	if err := rightsOf(r).Check(acl.Service, acl.Read, found[0].Service.Service); err != nil {
+	if err := permissionsOf(r).Check(acl.Service, acl.Read, found[0].Service.Service); err != nil {
 		return nil, err
 	}
 	return s.health(w, r, found, "", found[0])
@@ -335,7 +335,7 @@ func (s localAPI) healthByName(w http.ResponseWriter, r *http.Request) (any, err
 	if err != nil {
 		return nil, err
 	}
-	if err := rightsOf(r).Check(acl.Service, acl.Read, name); err != nil {
+	if err := permissionsOf(r).Check(acl.Service, acl.Read, name); err != nil {
 		return nil, err
 	}
 	found := s.healthOf(r, func(n api.AgentService) bool { return n.Service == name })
@@ -367,7 +367,7 @@ func (s localAPI) healthOf(r *http.Request, match func(api.AgentService) bool) [
 	var list []serviceHealth
 	for _, h := range s.Health(match) {
 		body := serviceHealth{h.AggregatedStatus, h.Service, []plainCheck{}}
-		for _, c := range authz.Filter(rightsOf(r), new(api.QueryMeta), h.Checks, authz.CheckOwnerVisible) {
+		for _, c := range authz.Filter(permissionsOf(r), new(api.QueryMeta), h.Checks, authz.CheckOwnerVisible) {
 			body.Checks = append(body.Checks, plainCheck{HealthCheck: c, Definition: json.RawMessage(emptyDefinition)})
 		}
 		list = append(list, body)

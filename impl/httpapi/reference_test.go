@@ -18,7 +18,7 @@ func TestReferenceListsAllRoutes(t *testing.T) {
 		file   = "../../docs/http-api.md"
 		header = "| path | methods | permission |\n|---|---|---|\n"
 	)
-	rights := map[right]string{
+	permissions := map[permission]string{
 		public: "none", byServers: "servers", byHandler: "agent", agentRead: "`agent:read`", agentWrite: "`agent:write`",
 		nodeWrite: "`node:write`", operatorRead: "`operator:read`", operatorWrite: "`operator:write`", aclRead: "`acl:read`",
 	}
@@ -26,7 +26,7 @@ func TestReferenceListsAllRoutes(t *testing.T) {
 	slices.SortFunc(routes, func(a, b endpoint) int { return strings.Compare(a.path, b.path) })
 	var want strings.Builder
 	for _, e := range routes {
-		fmt.Fprintf(&want, "| `%s` | %s | %s |\n", e.path, strings.Join(e.methods, ", "), rights[e.right])
+		fmt.Fprintf(&want, "| `%s` | %s | %s |\n", e.path, strings.Join(e.methods, ", "), permissions[e.permission])
 	}
 
 	page, err := os.ReadFile(file)

@@ -16,7 +16,7 @@ type LockMark struct {
 	LockIndex uint64
 }
 
-// PreserveLockGuarantees carries lock-delays and LockIndex values across a snapshot restore at a raft index. The
+// PreserveLockGuarantees carries lock-delays and LockIndex values across a snapshot restore at an index. The
 // transaction holds the restored state, and old is the state that it replaces. A holder that loses its lock in
 // the restore is protected by its session's lock-delay, as if the session had ended; lockDelays holds the
 // delays by lower-case session ID. It returns the lock-delays that begin.

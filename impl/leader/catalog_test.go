@@ -15,16 +15,16 @@ func TestResolveConflicts(t *testing.T) {
 		{"no conflict", "a=1 b=2", "a=1 b=2", "a b"},
 		{"renamed: its old name failed", "a=1:failed b=1", "a=1", "b"},
 		{"renamed, and seen before its old name failed", "a=1 b=1", "a=1", "a"},
-		{"a copy of a live agent", "a=1 b=1", "b=1", "b"},
-		{"a live copy of a failed agent", "a=1:failed b=1", "a=1 b=9", "b"},
+		{"the ID of a live agent", "a=1 b=1", "b=1", "b"},
+		{"the ID of a failed agent", "a=1:failed b=1", "a=1 b=9", "b"},
 		{"both failed: the catalog decides", "a=1:failed b=1:failed", "b=1", "b"},
-		{"two unknown copies", "b=1 a=1", "", "b"},
+		{"two unregistered members with one ID", "b=1 a=1", "", "b"},
 		{"no ID", "a= b=", "", "a b"},
 		{"the same name in another case", "DB=1 db=2", "db=2", "db"},
 		{"names that differ in case, both new", "DB=1 db=2", "", "DB"},
 		{"the same name and ID in another case", "DB=1:failed db=1", "DB=1", "db"},
 		{"a new agent with the name of a failed one", "DB=1:failed db=2", "DB=1", "db"},
-		{"a copy under a name that is taken", "DB=1 a=2:failed db=2", "DB=1 a=2", "DB a"},
+		{"a duplicate ID under a name that is taken", "DB=1 a=2:failed db=2", "DB=1 a=2", "DB a"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			winners, _ := resolveConflicts(parseMembers(c.members), parseNodes(c.nodes))
@@ -67,7 +67,7 @@ func names(members []api.Member) string {
 	return strings.Join(list, " ")
 }
 
-// For any copies, renames and failures, each ID has one node, a live holder keeps its ID, and a
+// For any duplicate IDs, renames and failures, each ID has one node, a live holder keeps its ID, and a
 // second call changes nothing.
 func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -28,7 +28,7 @@ type Certificates struct {
 }
 
 // cacheKey identifies a certificate. If a request names a datacenter, its token is part of the key: the
-// agent knows only the token's local rights, so it must not serve what was signed for another token.
+// agent knows only the token's local permissions, so it must not serve what was signed for another token.
 type cacheKey struct{ service, datacenter, token string }
 
 // cachedCert is the certificate of a service.

@@ -122,7 +122,7 @@ func (s *Server) aclTokens(ctx context.Context, c *call, r api.ACLRequest) (resp
 	err = s.readACLs(ctx, c, &resp.QueryMeta, func(tx *store.Txn) error {
 		resp.Items = aclstate.Tokens(tx, r, time.Now())
 		for i := range resp.Items {
-			authz.Redact(c.rights, &resp.Items[i].SecretID)
+			authz.Redact(c.permissions, &resp.Items[i].SecretID)
 		}
 		return nil
 	})
@@ -153,7 +153,7 @@ func (s *Server) aclExpand(ctx context.Context, c *call, r api.ACLRequest) (api.
 			return acl.ErrNoSuchToken
 		}
 		resp.ACLIdentity = token.Identity(tx)
-		authz.Redact(c.rights, &resp.Token.SecretID)
+		authz.Redact(c.permissions, &resp.Token.SecretID)
 		return nil
 	})
 	return resp, err

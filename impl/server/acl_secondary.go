@@ -80,7 +80,7 @@ func (s *Server) resolveAtPrimary(ctx context.Context, tx *store.Txn, ws store.W
 	if r.Identity != nil && r.Identity.Token.ExpirationTime != nil {
 		ttl = min(ttl, time.Until(*r.Identity.Token.ExpirationTime))
 	}
-	return principal{rights: r.Rights, fetched: r.Identity, recheck: time.Now().Add(max(ttl, time.Second))}, err
+	return principal{permissions: r.Permissions, fetched: r.Identity, recheck: time.Now().Add(max(ttl, time.Second))}, err
 }
 
 // awaitReplica resolves a token that may be too new for the replica: if the primary datacenter knows
@@ -105,8 +105,8 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 		_ = s.fsm.Store().Wait(ctx, tokenWatch) // fails only when ctx ends, which ends the loop
 	}
 	// Replication may be stuck, and this may be the token that is needed to repair it.
-	rights, err := acl.Compile(s.acl.env, id)
-	return principal{rights: rights, fetched: &id, recheck: time.Now().Add(time.Second)}, err
+	permissions, err := acl.Compile(s.acl.env, id)
+	return principal{permissions: permissions, fetched: &id, recheck: time.Now().Add(time.Second)}, err
 }
 
 // withholdLocalToken makes a request for another datacenter anonymous if its token is local.

@@ -24,8 +24,8 @@ type ACLConfig struct {
 	Enabled           bool
 	DefaultAllow      bool
 	DownPolicy        aclcache.DownPolicy
-	TTL               time.Duration // how long cached rights, or a lagging state, are trusted
-	KeyListPolicy     bool          // listing keys needs the right key:list
+	TTL               time.Duration // how long cached permissions, or a lagging state, are trusted
+	KeyListPolicy     bool          // listing keys needs the permission key:list
 	InitialManagement string        // secret of a management token to create; may be empty
 	InitialTokens     []InitialToken
 	Primary           string // name of the primary datacenter; empty means this datacenter
@@ -55,13 +55,13 @@ func (s *Server) openACLs() {
 	}
 }
 
-// A principal is a resolved token. If neither stored nor fetched is set, its rights come from the
+// A principal is a resolved token. If neither stored nor fetched is set, its permissions come from the
 // configuration or, for an AnyServer request, from resolveAnywhere.
 type principal struct {
-	rights  *acl.Authorizer
-	stored  *aclstate.Token  // in this server's state
-	fetched *api.ACLIdentity // from the primary datacenter
-	recheck time.Time        // when to resolve the token again even if the state is unchanged; zero means never
+	permissions *acl.Authorizer
+	stored      *aclstate.Token  // in this server's state
+	fetched     *api.ACLIdentity // from the primary datacenter
+	recheck     time.Time        // when to resolve the token again even if the state is unchanged; zero means never
 	// tokenState is the state in which the token appeared, if the request waited for its replication. The
 	// request must continue with that state: an earlier one may lack the token's policies and roles.
 	tokenState *store.Txn
@@ -71,15 +71,15 @@ type principal struct {
 // to the leader, which may have just created the token.
 var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooStale)
 
-// authorize resolves the token of c in the state of tx, and checks the right that c needs. For a blocking
-// query it adds the watch channels of everything that the rights depend on to ws, which may be nil.
+// authorize resolves the token of c in the state of tx, and checks the permission that c needs. For a blocking
+// query it adds the watch channels of everything that the permissions depend on to ws, which may be nil.
 func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store.WatchSet) (err error) {
 	switch {
 	case !s.config.ACL.Enabled || c.endpoint.allowed == nil:
-		c.rights = s.acl.unrestricted
+		c.permissions = s.acl.unrestricted
 		return nil
 	case c.AnyServer:
-		c.rights, err = s.resolveAnywhere(ctx, c.endpoint.secret(tx, c))
+		c.permissions, err = s.resolveAnywhere(ctx, c.endpoint.secret(tx, c))
 	default:
 		if c.Query == nil || c.Query.MinQueryIndex == 0 {
 			ws = nil // nothing will wait
@@ -106,13 +106,13 @@ func (s *Server) resolve(ctx context.Context, tx *store.Txn, ws store.WatchSet, 
 	if err := acl.CheckSecret(secret); err != nil {
 		return principal{}, err
 	}
-	switch token, rights := aclstate.Resolve(tx, ws, s.acl.env, secret); {
+	switch token, permissions := aclstate.Resolve(tx, ws, s.acl.env, secret); {
 	case s.secondary() && (token == nil || !token.Local && !s.replicatesTokens()):
 		return s.resolveAtPrimary(ctx, tx, ws, secret)
 	case token != nil:
-		return storedPrincipal(token, rights)
+		return storedPrincipal(token, permissions)
 	case secret == "": // the leader has not created the anonymous token yet
-		return principal{rights: acl.New(s.acl.env, api.ACLAnonymousID)}, nil
+		return principal{permissions: acl.New(s.acl.env, api.ACLAnonymousID)}, nil
 	}
 	if index, err := aclstate.ResetIndex(tx); index == 0 {
 		return principal{}, cmp.Or(err, acl.ErrNotBootstrapped)
@@ -120,8 +120,8 @@ func (s *Server) resolve(ctx context.Context, tx *store.Txn, ws store.WatchSet, 
 	return principal{}, acl.ErrNotFound
 }
 
-func storedPrincipal(token *aclstate.Token, rights *acl.Authorizer) (principal, error) {
-	p := principal{rights: rights, stored: token}
+func storedPrincipal(token *aclstate.Token, permissions *acl.Authorizer) (principal, error) {
+	p := principal{permissions: permissions, stored: token}
 	if token.ExpirationTime != nil {
 		if token.Expired(time.Now()) {
 			return principal{}, acl.ErrNotFound
@@ -131,40 +131,40 @@ func storedPrincipal(token *aclstate.Token, rights *acl.Authorizer) (principal, 
 	return p, nil
 }
 
-// Authorize returns the rights of a secret for a request that this server's agent handles itself. During
+// Authorize returns the permissions of a secret for a request that this server's agent handles itself. During
 // an outage, the down policy decides.
 func (s *Server) Authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
-	rights, err := s.resolveAnywhere(ctx, secret)
+	permissions, err := s.resolveAnywhere(ctx, secret)
 	if aclcache.IsOutage(err) && ctx.Err() == nil {
 		return s.config.ACL.DownPolicy.Fallback(s.acl.env, secret), nil
 	}
-	return rights, err
+	return permissions, err
 }
 
 // resolveAnywhere resolves a secret whether or not this server leads. It treats the server's state as
 // a cache: when the state lacks the token or is older than the TTL, it asks the leader. During an outage, a
-// down policy that extends the cache keeps the rights from an older state.
+// down policy that extends the cache keeps the permissions from an older state.
 func (s *Server) resolveAnywhere(ctx context.Context, secret string) (*acl.Authorizer, error) {
 	fresh := s.age() <= s.config.ACL.TTL
 	local, err := s.resolve(ctx, s.fsm.Store().Read(), nil, secret)
 	if err == nil && fresh || err != nil && !acl.IsNotFound(err) {
-		return local.rights, err
+		return local.permissions, err
 	}
 	extend := err == nil && s.config.ACL.DownPolicy.Extends()
 	if _, leader := s.Raft().Leader(); extend && leader == "" {
-		return local.rights, nil
+		return local.permissions, nil
 	}
 	resp, err := request.ACLResolve().Do(ctx, s, api.ACLResolveRequest{QueryOptions: api.QueryOptions{Token: secret}})
 	switch {
 	case err == nil:
 		return acl.Compile(s.acl.env, resp.ACLIdentity)
 	case extend && aclcache.IsOutage(err) && ctx.Err() == nil:
-		return local.rights, nil
+		return local.permissions, nil
 	}
 	return nil, err
 }
 
-// awaitChange waits until a channel of ws closes or the rights of c must be resolved again. It returns
+// awaitChange waits until a channel of ws closes or the permissions of c must be resolved again. It returns
 // an error only if ctx ends.
 func (s *Server) awaitChange(ctx context.Context, c *call, ws store.WatchSet) error {
 	if !c.recheck.IsZero() {

@@ -107,7 +107,7 @@ func (s *Server) deregister(ctx context.Context, c *call, r api.DeregisterReques
 	return api.WriteResponse{Index: index}, err
 }
 
-// list serves a read with any number of items. It applies the token's rights, then the request's
+// list serves a read with any number of items. It applies the token's permissions, then the request's
 // filter, and sorts by distance from r.Source, if that is set.
 func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogRequest,
 	visible func(*acl.Authorizer, *Item) bool,
@@ -122,7 +122,7 @@ func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogReques
 		if err != nil {
 			return 0, false, err
 		}
-		found = authz.Filter(c.rights, &resp.QueryMeta, found, visible)
+		found = authz.Filter(c.permissions, &resp.QueryMeta, found, visible)
 		if resp.Items, err = keep(found); err == nil {
 			err = sortNear(tx, r.Source, resp.Items)
 		}
@@ -152,7 +152,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			if r.Filter == "" && r.Address == "" {
 				index, resp.Services, err = catalog.Services(tx, ws, r.NodeMeta)
-				resp.Services = authz.FilterServiceNames(c.rights, &resp.QueryMeta, resp.Services)
+				resp.Services = authz.FilterServiceNames(c.permissions, &resp.QueryMeta, resp.Services)
 				return index, len(resp.Services) > 0, err
 			}
 			var all []api.CatalogService
@@ -163,7 +163,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 			}
 			if err == nil {
 				// A filter on node fields could reveal them, so the token must be able to read the node too.
-				all, err = keep(authz.Filter(c.rights, &resp.QueryMeta, all, authz.InstanceVisible))
+				all, err = keep(authz.Filter(c.permissions, &resp.QueryMeta, all, authz.InstanceVisible))
 			}
 			resp.Services = catalog.TagsByName(all)
 			return index, len(resp.Services) > 0, err
@@ -190,11 +190,11 @@ func (s *Server) nodeServices(ctx context.Context, c *call, r api.CatalogRequest
 	err = s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, resp.Node, resp.Services, err = catalog.NodeByNameOrID(tx, ws, r.Node)
-			if resp.Node != nil && !authz.NodeVisible(c.rights, resp.Node) {
+			if resp.Node != nil && !authz.NodeVisible(c.permissions, resp.Node) {
 				resp.Node, resp.Services = nil, nil
-				authz.MarkFiltered(c.rights, &resp.QueryMeta)
+				authz.MarkFiltered(c.permissions, &resp.QueryMeta)
 			}
-			resp.Services = authz.Filter(c.rights, &resp.QueryMeta, resp.Services, authz.ServiceVisible)
+			resp.Services = authz.Filter(c.permissions, &resp.QueryMeta, resp.Services, authz.ServiceVisible)
 			if err == nil {
 				resp.Services, err = keep(resp.Services)
 			}

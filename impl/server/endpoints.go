@@ -123,7 +123,7 @@ func handle[Req, Resp any](
 ) endpoint {
 	e := public(m, handler, prepare...)
 	e.secret = func(_ *store.Txn, c *call) string { return *c.Token }
-	e.allowed = func(tx *store.Txn, c *call) error { return allowed(tx, c.rights, *c.Request.(*Req)) }
+	e.allowed = func(tx *store.Txn, c *call) error { return allowed(tx, c.permissions, *c.Request.(*Req)) }
 	return e
 }
 

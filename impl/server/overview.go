@@ -12,7 +12,7 @@ import (
 // summarize returns the handler for one of the lists of package overview.
 func summarize[Item any](
 	s *Server,
-	list func(*store.Txn, store.WatchSet, overview.Request, overview.Rights) (uint64, overview.Page[Item], error),
+	list func(*store.Txn, store.WatchSet, overview.Request, overview.Permissions) (uint64, overview.Page[Item], error),
 ) func(context.Context, *call, overview.Request) (overview.Page[Item], error) {
 	return func(ctx context.Context, c *call, r overview.Request) (page overview.Page[Item], err error) {
 		err = s.run(ctx, c, &page.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (index uint64, _ bool, err error) {
@@ -25,16 +25,16 @@ func summarize[Item any](
 					need = acl.List // the locks of a session are a list of keys
 				}
 				return func(name string) bool {
-					ok := c.rights.Allows(resource, need, name)
+					ok := c.permissions.Allows(resource, need, name)
 					hidden = hidden || !ok
 					return ok
 				}
 			}
-			index, page, err = list(tx, ws, r, overview.Rights{
+			index, page, err = list(tx, ws, r, overview.Permissions{
 				Node: readable(acl.Node), Service: readable(acl.Service), Key: readable(acl.Key), Session: readable(acl.Session),
 			})
 			if hidden {
-				authz.MarkFiltered(c.rights, &page.QueryMeta)
+				authz.MarkFiltered(c.permissions, &page.QueryMeta)
 			}
 			return index, true, err // even an empty page has counts
 		})

@@ -53,14 +53,14 @@ func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (ap
 			switch {
 			case err != nil:
 			case r.ID == "":
-				resp.Items = authz.Filter(c.rights, &resp.QueryMeta, resp.Items, authz.QueryVisible)
+				resp.Items = authz.Filter(c.permissions, &resp.QueryMeta, resp.Items, authz.QueryVisible)
 			case len(resp.Items) == 0:
 				err = errNoQuery()
 			default:
-				err = authz.CheckQueryRead(c.rights, &resp.Items[0])
+				err = authz.CheckQueryRead(c.permissions, &resp.Items[0])
 			}
 			for i := range resp.Items {
-				authz.Redact(c.rights, &resp.Items[i].Token)
+				authz.Redact(c.permissions, &resp.Items[i].Token)
 			}
 			return index, len(resp.Items) > 0, err
 		})
@@ -80,8 +80,8 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 			}
 			if err == nil {
 				resp.Query = *q
-				authz.Redact(c.rights, &resp.Query.Token)
-				err = authz.CheckQueryRead(c.rights, q)
+				authz.Redact(c.permissions, &resp.Query.Token)
+				err = authz.CheckQueryRead(c.permissions, q)
 			}
 			return 0, true, err
 		})
@@ -116,7 +116,7 @@ func (s *Server) queryExecute(ctx context.Context, c *call,
 			from.Node = r.Agent
 		}
 		resp.QueryResult = api.QueryResult{Service: q.Service.Service, DNS: q.DNS, Datacenter: s.config.Datacenter}
-		resp.Nodes, err = matchingInstances(tx, c.rights, &resp.QueryMeta, match, from)
+		resp.Nodes, err = matchingInstances(tx, c.permissions, &resp.QueryMeta, match, from)
 		return 0, true, err
 	})
 	if err == nil && len(resp.Nodes) == 0 {
@@ -127,13 +127,13 @@ func (s *Server) queryExecute(ctx context.Context, c *call,
 
 // matchingInstances returns this datacenter's instances for a query: those nearest to from first,
 // otherwise in random order.
-func matchingInstances(tx *store.Txn, rights *acl.Authorizer, meta *api.QueryMeta,
+func matchingInstances(tx *store.Txn, permissions *acl.Authorizer, meta *api.QueryMeta,
 	r request.FailoverRequest, from api.Source) ([]api.CheckServiceNode, error) {
 	_, all, err := catalog.Health(tx, nil, r.Service.Service, nil, nil, false)
 	if err != nil {
 		return nil, err
 	}
-	nodes := query.Choose(r.Service, authz.Filter(rights, meta, all, authz.HealthVisible))
+	nodes := query.Choose(r.Service, authz.Filter(permissions, meta, all, authz.HealthVisible))
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	if err := sortNear(tx, from, nodes); err != nil {
 		return nil, err

@@ -116,7 +116,7 @@ func (s *Server) age() time.Duration {
 
 // run executes q in the consistency mode of c, and fills in meta. For a blocking query it repeats q
 // until the index passes MinQueryIndex or the wait expires. A restore also ends the wait, as does
-// a change of the token's rights, since c is authorized again before each execution.
+// a change of the token's permissions, since c is authorized again before each execution.
 func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
 	opts, ended := *c.Query, c.ended
 	waitCtx := ctx
@@ -150,12 +150,12 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		abandoned := s.fsm.Store().Abandoned()
 		ws := store.WatchSet{}
 		tx := s.fsm.Store().Read()
-		previous := c.rights
+		previous := c.permissions
 		if err := s.authorize(ctx, c, tx, ws); err != nil {
 			return err
 		}
 		tx = cmp.Or(c.tokenState, tx)
-		if previous != nil && previous.Version() != c.rights.Version() {
+		if previous != nil && previous.Version() != c.permissions.Version() {
 			blocks = false // the client may now see more or less at the same index
 		}
 		meta.ResultsFilteredByACLs = false

@@ -10,7 +10,7 @@
 //     as kv.go or catalog.go.
 //   - pipeline.go routes every request: to another datacenter (wan.go), to the leader (forward.go), or to a
 //     handler on this server.
-//   - authorize.go resolves tokens, and rights.go, with package authz, defines the rights that requests need.
+//   - authorize.go resolves tokens, and permissions.go, with package authz, defines the permissions that requests need.
 //     acl*.go manage tokens and policies, their replication and their roll-out.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.

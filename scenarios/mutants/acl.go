@@ -16,7 +16,7 @@ func aclMutants() []Mutant {
 		mutant("cache-shared-by-tokens", "acl-revocation.yaml", "",
 			"the agent's cache serves one token's result to another", overlay.Patch{
 				File: "tribune/impl/cache/cache.go",
-				Old:  "Token: r.Token, Filter: r.Filter, Cache: api.CacheOptions{Rights: r.Cache.Rights},",
+				Old:  "Token: r.Token, Filter: r.Filter,\n\t\tCache: api.CacheOptions{Permissions: r.Cache.Permissions},",
 				New:  "Filter: r.Filter,",
 			}),
 		mutant("write-checked-once", "acl-revocation.yaml", "",
@@ -43,7 +43,7 @@ func aclMutants() []Mutant {
 				File: "tribune/impl/internal/aclcache/aclcache.go",
 				Old:  "		old.(*entry).failed = time.Now()\n",
 				New: `		e := old.(*entry)
-		e.Rights, e.Expires = acl.New(c.config.Env, e.Rights.Accessor()), time.Now().Add(time.Hour)
+		e.Permissions, e.Expires = acl.New(c.config.Env, e.Permissions.Accessor()), time.Now().Add(time.Hour)
 `,
 			}),
 		mutant("concurrent-bootstraps", "acl-bootstrap.yaml", "",

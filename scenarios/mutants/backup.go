@@ -27,7 +27,7 @@ func backupMutants() []Mutant {
 			"server/snapshot.go", "max(index, status.Last.Index)", "max(index, 0*status.Last.Index)",
 		},
 		{
-			"restore-offset-forgotten", "restores.yaml", "a server that restarts after an import assigns lower indexes",
+			"restore-offset-forgotten", "restores.yaml", "a server that restarts after a restore may assign lower indexes",
 			"fsm/snapshot.go", "	f.offset.Store(s.Restore.Last.Offset)\n", "",
 		},
 		{
@@ -41,7 +41,7 @@ func backupMutants() []Mutant {
 		},
 		{
 			"import-without-grace", "restores.yaml",
-			"imported nodes get no grace period for their agents to join, so their sessions end",
+			"restored nodes get no grace period for their agents to join, so their sessions end",
 			"leader/catalog.go", "c.CreateIndex < d.graceIndex()", "false",
 		},
 	} {

@@ -23,7 +23,7 @@ func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) s
 	s = s.withOrigin(parent)
 	c := parent
 	c.Branches = nemesis.Before(c.Branches, at)
-	c.Allow.MissedFaults, c.Strict = true, false // a short continuation exercises less
+	c.Allow.MissedFaults, c.Strict = true, false // a branch can shorten the fault phase
 	limit := math.MaxInt
 	if bounds := s.From.Explore.Faults; len(bounds) == 2 {
 		limit = bounds[1] - len(c.AllFaults())

@@ -121,13 +121,13 @@ func (a *auditor) catalogCheck(node, id string) api.HealthCheck {
 }
 
 var agentPermissionsAudit = Audit{
-	Name: spec.AuditAgentPermissions, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentRights,
+	Name: spec.AuditAgentPermissions, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentPermissions,
 	Checks: "a change of an agent's registrations needs the permissions for everything that it replaces, " +
 		"and a request without a token has those of the anonymous token",
 }
 
-func auditAgentRights(a *auditor) {
-	a.auditRegistrationRights()
+func auditAgentPermissions(a *auditor) {
+	a.auditRegistrationPermissions()
 	a.auditAnonymousToken()
 }
 
@@ -137,7 +137,7 @@ func (a *auditor) newPolicy(name, rules string) []*api.ACLTokenPolicyLink {
 	return []*api.ACLTokenPolicyLink{{Name: name}}
 }
 
-func (a *auditor) auditRegistrationRights() {
+func (a *auditor) auditRegistrationPermissions() {
 	tokens := map[string]string{} // by the name of the only resource that each may write
 	for _, t := range []struct{ resource, name string }{{"service", "red"}, {"service", "blue"}, {"node", auditedAgent}} {
 		policy := a.newPolicy("write-"+t.name, fmt.Sprintf(`%s %q { policy = "write" }`, t.resource, t.name))
@@ -150,7 +150,7 @@ func (a *auditor) auditRegistrationRights() {
 	check := func(id, serviceID string) api.AgentCheckRegistration {
 		return api.AgentCheckRegistration{Name: id, ServiceID: serviceID, AgentServiceCheck: ttl}
 	}
-	const nobody = "" // no single token has all the required rights
+	const nobody = "" // no single token has all the required permissions
 	for _, c := range []struct {
 		allowed, path string
 		body          any

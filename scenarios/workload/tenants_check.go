@@ -16,7 +16,7 @@ import (
 
 var tenantsInvariants = []verdict.Invariant{
 	{
-		Names: "rights follow rules",
+		Names: "permissions match rules",
 		Means: "everything that a response grants, refuses or filters follows from a single version of its token's " +
 			"rules",
 		Source: "Consul, \"ACL Rules\"",
@@ -89,13 +89,13 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 	if u.downPolicy || mayFallBack && !u.NotFound && u.Decisions[0].Allowed {
 		return
 	}
-	u.Horizon = faults.horizon(u)
+	u.Cutoff = faults.cutoff(u)
 	if u.replicated() {
 		u.Index = 0 // the index is from a different datacenter's log, so it cannot be compared
 	}
 	switch result, possible := u.token.Check(u.Response); result {
-	case aclmodel.WrongRights:
-		t.World.Violate("rights follow rules", "%v; the token was %v", u, possible)
+	case aclmodel.WrongPermissions:
+		t.World.Violate("permissions match rules", "%v; the token was %v", u, possible)
 	case aclmodel.Outdated:
 		t.World.Violate("revocation takes effect", "%v; by then the token was %v", u, possible)
 	case aclmodel.Missing:
@@ -110,9 +110,9 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 // replicated reports whether the request went to a datacenter that has only a copy of the token.
 func (u tokenUse) replicated() bool { return spec.DatacenterOf(u.agent) != u.token.home }
 
-// horizon returns the time before which all acknowledged changes must show in a response, as docs/acl.md guarantees.
-// It is 0 or negative if no bound applies.
-func (l faultLog) horizon(u tokenUse) time.Duration {
+// cutoff returns the time before which all acknowledged changes must show in a response. It turns the rules of
+// docs/acl.md into time bounds, and is 0 or negative if no bound applies.
+func (l faultLog) cutoff(u tokenUse) time.Duration {
 	const instant = 1 // a request may follow an acknowledgment without virtual time passing
 	s, quiet := l.scenario, l.quiet(u.call, u.Return)
 	current := u.NotFound || u.mode == modeConsistent // only a confirmed leader declares a token unknown

@@ -31,7 +31,7 @@ const (
 	modeConsistent tokenMode = "consistent" // also used for writes
 	modeDefault    tokenMode = "default"
 	modeStale      tokenMode = "stale"
-	modeAgent      tokenMode = "agent"  // the rights that the agent has cached
+	modeAgent      tokenMode = "agent"  // the permissions that the agent has cached
 	modeCached     tokenMode = "cached" // a result that the agent has cached
 )
 
@@ -68,11 +68,11 @@ var (
 // A tokenUse is one request with its response.
 type tokenUse struct {
 	tokenRequest
-	token *token
-	agent string
-	right aclmodel.Right
-	call  time.Duration
-	meta  *api.QueryMeta // nil after an error, and for writes and agentHealth
+	token      *token
+	agent      string
+	permission aclmodel.Permission
+	call       time.Duration
+	meta       *api.QueryMeta // nil after an error, and for writes and agentHealth
 	aclmodel.Response
 	downPolicy bool // refused because the agent could not resolve the token
 }
@@ -87,9 +87,9 @@ func (u tokenUse) String() string {
 }
 
 func (u *tokenUse) decide(name string, allowed bool) {
-	right := u.right
-	right.Name = name
-	u.Decisions = append(u.Decisions, aclmodel.Decision{Right: right, Allowed: allowed})
+	permission := u.permission
+	permission.Name = name
+	u.Decisions = append(u.Decisions, aclmodel.Decision{Permission: permission, Allowed: allowed})
 }
 
 func (t *tenant) useAnyToken(ctx context.Context) {
@@ -103,7 +103,7 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 	}
 }
 
-// pollAgent uses the permanent token on a client agent, so that the agent tries to refresh its cached rights during
+// pollAgent uses the permanent token on a client agent, so that the agent tries to refresh its cached permissions during
 // every outage.
 func (t *tenant) pollAgent(ctx context.Context) {
 	if agents := t.Plan.AgentNames(); len(agents) > 0 {
@@ -131,7 +131,7 @@ func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenReq
 	}
 	u := tokenUse{
 		tokenRequest: r, token: tok, agent: t.agents[agentIndex], call: t.World.Now(),
-		right: aclmodel.Right{Resource: r.resource, Name: name, Level: r.level},
+		permission: aclmodel.Permission{Resource: r.resource, Name: name, Level: r.level},
 	}
 	q := &api.QueryOptions{
 		Token: tok.secret, RequireConsistent: r.mode == modeConsistent, AllowStale: r.mode == modeStale,
@@ -179,17 +179,17 @@ func (t *tenant) setKey(agent *api.Client, key string, q *api.QueryOptions) (ind
 }
 
 func (t *tenant) txn(agent *api.Client, q *api.QueryOptions, u *tokenUse) (err error) {
-	u.Index, err = t.setKey(agent, u.right.Name, q)
+	u.Index, err = t.setKey(agent, u.permission.Name, q)
 	return err
 }
 
 func (t *tenant) putKey(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
-	_, err := agent.KV().Put(&api.KVPair{Key: u.right.Name, Value: []byte(t.newValue())}, writeOptions(q))
+	_, err := agent.KV().Put(&api.KVPair{Key: u.permission.Name, Value: []byte(t.newValue())}, writeOptions(q))
 	return err
 }
 
 func (t *tenant) getKey(agent *api.Client, q *api.QueryOptions, u *tokenUse) (err error) {
-	_, u.meta, err = agent.KV().Get(u.right.Name, q)
+	_, u.meta, err = agent.KV().Get(u.permission.Name, q)
 	return err
 }
 
@@ -214,15 +214,15 @@ func (t *tenant) listKeys(agent *api.Client, q *api.QueryOptions, u *tokenUse) e
 }
 
 func (t *tenant) register(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
-	_, err := agent.Catalog().Register(t.registration(u.right.Name), writeOptions(q))
+	_, err := agent.Catalog().Register(t.registration(u.permission.Name), writeOptions(q))
 	return err
 }
 
 func (t *tenant) health(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
-	instances, meta, err := agent.Health().Service(u.right.Name, "", false, q)
+	instances, meta, err := agent.Health().Service(u.permission.Name, "", false, q)
 	if err == nil {
 		u.meta = meta
-		u.decide(u.right.Name, len(instances) > 0)
+		u.decide(u.permission.Name, len(instances) > 0)
 	}
 	return err
 }
@@ -243,7 +243,7 @@ func (t *tenant) listServices(agent *api.Client, q *api.QueryOptions, u *tokenUs
 // agentHealth queries a service that the agent does not have. Only a token that may read the service gets a 404.
 func (t *tenant) agentHealth(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
 	var none []struct{}
-	_, err := agent.Raw().Query("/v1/agent/health/service/name/"+u.right.Name, &none, q)
+	_, err := agent.Raw().Query("/v1/agent/health/service/name/"+u.permission.Name, &none, q)
 	if status, ok := errors.AsType[api.StatusError](err); ok && status.Code == http.StatusNotFound {
 		return nil
 	}

@@ -19,7 +19,7 @@ func tokenUsed(agent string, mode tokenMode, call time.Duration, respond func(*t
 			{Exists: true, Rules: aclmodel.Rules{{Resource: "key", Name: "a"}}, Called: 10 * second, Acknowledged: 11 * second},
 			{Called: 24 * second, Acknowledged: 25 * second},
 		}
-		u := tokenUse{token: tok, agent: agent, call: call, right: aclmodel.Right{Resource: "key"}}
+		u := tokenUse{token: tok, agent: agent, call: call, permission: aclmodel.Permission{Resource: "key"}}
 		u.mode, u.Return = mode, call
 		respond(&u)
 		(&tenant{client: r.client()}).checkUse(cutLink(30*second), u)
@@ -45,16 +45,16 @@ func deletionFailedInSecondary(home int) func(*run) {
 
 func tenantCanaries() map[string]func(*run) {
 	return map[string]func(*run){
-		"rights follow rules": tokenUsed("s1", modeStale, 21*second, allowedKey("b", 0)),
-		"revocation takes effect, consistent read after the deletion": tokenUsed("s1", modeConsistent, 25*second, allowedKey("a", 0)),
-		"revocation takes effect, rights older than the stale data":   tokenUsed("s1", modeStale, 29*second, allowedKey("a", second)),
-		"revocation takes effect, deletion never replicated":          tokenUsed("dc2-s1", modeConsistent, 2*minute, allowedKey("a", 0)),
-		"revocation takes effect, rights cached beyond the TTL":       tokenUsed("a1", modeAgent, 2*minute, allowedKey("a", 0)),
-		"valid token works, new token unknown on a follower":          tokenUsed("s2", modeStale, 11*second, tokenNotFound),
-		"valid token works, token unknown in a cut-off secondary":     tokenUsed("dc2-s1", modeDefault, 22*second, tokenNotFound),
-		"valid token works, down policy after the outage":             tokenUsed("a1", modeAgent, 2*minute, byDownPolicy),
-		"revocation available":                                        deletionFailedInSecondary(1),
-		"revocation ends queries":                                     tokenUsed("s1", modeDefault, 2*minute, func(u *tokenUse) { u.blocks, u.NotFound = true, true }),
+		"permissions match rules":                                        tokenUsed("s1", modeStale, 21*second, allowedKey("b", 0)),
+		"revocation takes effect, consistent read after the deletion":    tokenUsed("s1", modeConsistent, 25*second, allowedKey("a", 0)),
+		"revocation takes effect, permissions older than the stale data": tokenUsed("s1", modeStale, 29*second, allowedKey("a", second)),
+		"revocation takes effect, deletion never replicated":             tokenUsed("dc2-s1", modeConsistent, 2*minute, allowedKey("a", 0)),
+		"revocation takes effect, permissions cached beyond the TTL":     tokenUsed("a1", modeAgent, 2*minute, allowedKey("a", 0)),
+		"valid token works, new token unknown on a follower":             tokenUsed("s2", modeStale, 11*second, tokenNotFound),
+		"valid token works, token unknown in a cut-off secondary":        tokenUsed("dc2-s1", modeDefault, 22*second, tokenNotFound),
+		"valid token works, down policy after the outage":                tokenUsed("a1", modeAgent, 2*minute, byDownPolicy),
+		"revocation available":                                           deletionFailedInSecondary(1),
+		"revocation ends queries":                                        tokenUsed("s1", modeDefault, 2*minute, func(u *tokenUse) { u.blocks, u.NotFound = true, true }),
 		"single bootstrap": func(r *run) {
 			w := &tenants{shared: r.shared, bootstrapped: []string{"first"}}
 			w.checkManagement([]*api.ACLTokenListEntry{{SecretID: "second"}})
@@ -64,7 +64,7 @@ func tenantCanaries() map[string]func(*run) {
 
 func tenantControls() map[string]func(*run) {
 	return map[string]func(*run){
-		"rights as old as the stale data":          tokenUsed("s1", modeStale, 29*second, allowedKey("a", 5*second)),
+		"permissions as old as the stale data":     tokenUsed("s1", modeStale, 29*second, allowedKey("a", 5*second)),
 		"deletion not replicated while cut off":    tokenUsed("dc2-s1", modeConsistent, 29*second, allowedKey("a", 0)),
 		"down policy during an outage":             tokenUsed("dc2-s1", modeAgent, 22*second, byDownPolicy),
 		"global token not revocable while cut off": deletionFailedInSecondary(0),

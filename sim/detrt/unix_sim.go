@@ -29,8 +29,8 @@ func simNanotime() int64
 // unix.Getpid, are written in assembly in a module, which an overlay of the standard library does not
 // reach.
 //
-// Some libraries, such as ristretto, read the clock with runtime.nanotime. The runtime itself does not
-// call this function, since the compiler inlines it.
+// Some libraries, such as ristretto, read the clock with runtime.nanotime. The runtime's own calls are
+// inlined, so they are not redirected, unless inlining is disabled.
 func redirectAll() error {
 	raw, plain, replacement := unixNoError()
 	clock, virtual := reflect.ValueOf(nanotime).Pointer(), reflect.ValueOf(simNanotime).Pointer()

@@ -3,7 +3,7 @@
 // with helpers that call into this module.
 //
 // Agents gossip through hashicorp/serf and hashicorp/memberlist. While a large pool starts, every agent
-// receives messages about every other one dozens of times, and handling them takes most of the processor time.
+// receives messages about every other one many times, and handling them takes most of the processor time.
 package libraries
 
 import (

@@ -92,7 +92,7 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 		" run -seed 2 storm.yaml\n",
 		"1 of 3 runs pass without a mutant",
 		"run 1: locks, seed 1: durable\n",
-		fmt.Sprintf("SURVIVED %s: 1 run reached it, 1 with a difference; 1 tried, 1 of them with", all[1].Name),
+		fmt.Sprintf("SURVIVED %s: 1 run reached it, and in 1 it could change a value or branch; 1 tried", all[1].Name),
 		"another fingerprint\n--- a/cmd/simctl/",
 		"+\tif n >= 9 {\n",
 		"Raw score: 2 of 3, 66.7 %",

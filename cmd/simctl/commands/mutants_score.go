@@ -124,7 +124,8 @@ func describeResult(r scoring.Result) string {
 	case mutants.Unchanged:
 		return text.Count(r.Reached, "run") + " reached it, never with values for which it makes a difference"
 	case mutants.Missed:
-		return fmt.Sprintf("%s reached it, %d with a difference; %d tried, %d of them with another fingerprint",
+		return fmt.Sprintf("%s reached it, and in %d it could change a value or branch; %d tried with the mutant, "+
+			"of which %d had another fingerprint",
 			text.Count(r.Reached, "run"), r.Candidates, r.Tried, r.Diverged)
 	}
 	return fmt.Sprintf("run %d: %s, seed %d: %s", r.Tried, r.By.Order.Scenario.Name, r.By.Order.Seed,

@@ -88,7 +88,7 @@ func (a *Authorizer) Anonymous() bool { return a.accessor == api.ACLAnonymousID 
 // Enforcing reports whether ACLs are enforced. It is false only for an authorizer from Unrestricted.
 func (a *Authorizer) Enforcing() bool { return !a.unrestricted }
 
-// Allows reports whether the token has a right. The name is empty for resources without names.
+// Allows reports whether the token has a permission. The name is empty for resources without names.
 func (a *Authorizer) Allows(r Resource, need Level, name string) bool {
 	return a.unrestricted || a.decide(r, a.rules.match(r, name).level, need)
 }
@@ -100,7 +100,7 @@ func (a *Authorizer) decide(r Resource, have, need Level) bool {
 	return have.grants(need)
 }
 
-// Check is like Allows, but returns an error of kind fault.Denied that names the missing right.
+// Check is like Allows, but returns an error of kind fault.Denied that names the missing permission.
 func (a *Authorizer) Check(r Resource, need Level, name string) error {
 	if a.Allows(r, need, name) {
 		return nil
@@ -108,7 +108,7 @@ func (a *Authorizer) Check(r Resource, need Level, name string) error {
 	return a.denied(r, need, name)
 }
 
-// CheckTree checks the right to write every possible key that begins with root.
+// CheckTree checks the permission to write every possible key that begins with root.
 func (a *Authorizer) CheckTree(root string) error {
 	if a.unrestricted || a.decide(Key, a.rules.longestPrefix(Key, root).level, Write) && !a.rules.restrictsBelow(root) {
 		return nil

@@ -39,14 +39,14 @@ func IsNotFound(err error) bool {
 }
 
 func (a *Authorizer) denied(r Resource, need Level, name string) error {
-	right := fmt.Sprintf("'%v:%v'", r, need)
+	permission := fmt.Sprintf("'%v:%v'", r, need)
 	if name != "" {
-		right += fmt.Sprintf(" on %q", name)
+		permission += fmt.Sprintf(" on %q", name)
 	}
 	if a.Anonymous() {
 		return fault.New(fault.Denied, "%s: anonymous token lacks permission %s. The anonymous token is used "+
-			"implicitly when a request does not specify a token.", fault.TextPermissionDenied, right)
+			"implicitly when a request does not specify a token.", fault.TextPermissionDenied, permission)
 	}
 	return fault.New(fault.Denied, "%s: token with AccessorID '%s' lacks permission %s",
-		fault.TextPermissionDenied, a.accessor, right)
+		fault.TextPermissionDenied, a.accessor, permission)
 }

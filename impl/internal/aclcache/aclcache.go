@@ -18,21 +18,21 @@ import (
 	"tribune/impl/internal/acl"
 )
 
-// DownPolicy selects the rights that apply while a token cannot be resolved.
+// DownPolicy selects the permissions that apply while a token cannot be resolved.
 type DownPolicy string
 
 // The down policies.
 const (
-	ExtendCache DownPolicy = "extend-cache" // cached rights however old, otherwise the default policy
+	ExtendCache DownPolicy = "extend-cache" // cached permissions however old, otherwise the default policy
 	AsyncCache  DownPolicy = "async-cache"  // the same, without ever waiting for a refresh
 	Deny        DownPolicy = "deny"
 	Allow       DownPolicy = "allow"
 )
 
-// Extends reports whether rights stay valid beyond their TTL during an outage.
+// Extends reports whether permissions stay valid beyond their TTL during an outage.
 func (p DownPolicy) Extends() bool { return p == ExtendCache || p == AsyncCache }
 
-// Fallback returns the rights of a secret during an outage, if there are no cached rights to extend.
+// Fallback returns the permissions of a secret during an outage, if there are no cached permissions to extend.
 func (p DownPolicy) Fallback(env acl.Environment, secret string) *acl.Authorizer {
 	if !p.Extends() {
 		env.DefaultAllow = p == Allow
@@ -54,7 +54,7 @@ func IsOutage(err error) bool {
 const (
 	capacity     = 16384            // tokens
 	fetchTimeout = 10 * time.Second // meant to outlast a leader election
-	// refreshWait limits the wait for a refresh, counted from its start, if the old rights can be extended.
+	// refreshWait limits the wait for a refresh, counted from its start, if the old permissions can be extended.
 	// Once a refresh has failed in an outage, requests skip that wait for the next min(refreshWait, TTL).
 	refreshWait = 2 * time.Second
 )
@@ -69,9 +69,9 @@ type Config struct {
 
 // Result is a resolved token.
 type Result struct {
-	Rights   *acl.Authorizer
-	Identity *api.ACLIdentity // nil if the rights come from DownPolicy.Fallback
-	Expires  time.Time        // time at which the TTL ends; zero if Identity is nil
+	Permissions *acl.Authorizer
+	Identity    *api.ACLIdentity // nil if the permissions come from DownPolicy.Fallback
+	Expires     time.Time        // time at which the TTL ends; zero if Identity is nil
 }
 
 type entry struct {
@@ -115,7 +115,7 @@ func (c *Cache) Close() {
 	c.wg.Wait()
 }
 
-// Resolve returns the rights of a secret.
+// Resolve returns the permissions of a secret.
 func (c *Cache) Resolve(ctx context.Context, secret string) (Result, error) {
 	if err := acl.CheckSecret(secret); err != nil {
 		return Result{}, err
@@ -161,7 +161,7 @@ func (c *Cache) lookup(secret string) (entry, *flight, error) {
 // await returns the outcome of a flight, or the down policy's substitute for it.
 func (c *Cache) await(ctx context.Context, secret string, old entry, f *flight) (Result, error) {
 	policy := c.config.DownPolicy
-	extend := old.Rights != nil && policy.Extends()
+	extend := old.Permissions != nil && policy.Extends()
 	var timeout <-chan time.Time
 	if extend {
 		if policy == AsyncCache || time.Since(old.failed) < min(refreshWait, c.config.TTL) {
@@ -182,17 +182,17 @@ func (c *Cache) await(ctx context.Context, secret string, old entry, f *flight) 
 	case extend:
 		return old.Result, nil
 	}
-	return Result{Rights: policy.Fallback(c.config.Env, secret)}, nil
+	return Result{Permissions: policy.Fallback(c.config.Env, secret)}, nil
 }
 
 func (c *Cache) fetch(secret string, f *flight) {
 	defer close(f.done)
 	ctx, cancel := context.WithTimeout(c.ctx, fetchTimeout)
 	defer cancel()
-	var rights *acl.Authorizer
+	var permissions *acl.Authorizer
 	id, err := c.config.Fetch(ctx, secret)
 	if err == nil {
-		rights, err = acl.Compile(c.config.Env, id)
+		permissions, err = acl.Compile(c.config.Env, id)
 	}
 
 	c.mu.Lock()
@@ -202,7 +202,7 @@ func (c *Cache) fetch(secret string, f *flight) {
 	switch old, cached := c.entries.Peek(secret); {
 	case err == nil:
 		// The TTL starts with the fetch: the token may have been revoked while the response traveled.
-		f.result = Result{Rights: rights, Identity: &id, Expires: f.started.Add(c.config.TTL)}
+		f.result = Result{Permissions: permissions, Identity: &id, Expires: f.started.Add(c.config.TTL)}
 		c.entries.Add(secret, &entry{Result: f.result})
 	case acl.IsNotFound(err):
 		c.entries.Remove(secret)

@@ -41,7 +41,7 @@ func withCache(t *testing.T, p DownPolicy, f func(s *fakeServers, check func(sec
 		f(s, func(secret string, want bool) {
 			t.Helper()
 			r, err := c.Resolve(t.Context(), secret)
-			if got := err == nil && r.Rights.Allows(acl.Operator, acl.Read, ""); got != want {
+			if got := err == nil && r.Permissions.Allows(acl.Operator, acl.Read, ""); got != want {
 				t.Errorf("%s, servers return %v: Resolve(%q) allowed = %v (%v), want %v", p, s.err, secret, got, err, want)
 			}
 			time.Sleep(time.Second)

@@ -76,8 +76,8 @@ func (f *fixture) dump() Dump {
 }
 
 func (f *fixture) mayWrite(secret, key string) bool {
-	_, rights := Resolve(f.store.Read(), nil, acl.Environment{}, secret)
-	return rights.Allows(acl.Key, acl.Write, key)
+	_, permissions := Resolve(f.store.Read(), nil, acl.Environment{}, secret)
+	return permissions.Allows(acl.Key, acl.Write, key)
 }
 
 func TestRejectedCommandsChangeNothing(t *testing.T) {
@@ -138,8 +138,8 @@ func TestResolveUsesTransactionSnapshot(t *testing.T) {
 	f.mustApply(api.ACLApplyRequest{Op: api.ACLDelete, Policy: policy})
 	after := f.store.Read()
 	for i, tx := range []*store.Txn{before, after, before, after} {
-		_, rights := Resolve(tx, nil, acl.Environment{}, token.SecretID)
-		if got, want := rights.Allows(acl.Key, acl.Write, "a"), tx == before; got != want {
+		_, permissions := Resolve(tx, nil, acl.Environment{}, token.SecretID)
+		if got, want := permissions.Allows(acl.Key, acl.Write, "a"), tx == before; got != want {
 			t.Errorf("Resolve call %d (before the policy's deletion: %v): Allows(key:write, a) = %v, want %v",
 				i+1, tx == before, got, want)
 		}
@@ -161,7 +161,7 @@ func TestOnlyOneOfTwoBootstrapsApplies(t *testing.T) {
 	}
 }
 
-// BenchmarkResolve resolves one of 10,000 tokens, each with its own role and policy, and checks a right.
+// BenchmarkResolve resolves one of 10,000 tokens, each with its own role and policy, and checks a permission.
 func BenchmarkResolve(b *testing.B) {
 	f := newFixture(b)
 	var secrets []string

@@ -51,7 +51,7 @@ func PrepareBootstrap(tx *store.Txn, secret string, resetIndex uint64, now time.
 	return Bootstrap{Token: t, ResetIndex: resetIndex}, err
 }
 
-// PrepareInitialToken returns the command for a configured initial token, with management rights. Its secret need
+// PrepareInitialToken returns the command for a configured initial token, with management permissions. Its secret need
 // not be a UUID.
 func PrepareInitialToken(secret string, now time.Time) (Bootstrap, error) {
 	t := managementToken("Initial Management Token", secret, now)

@@ -22,7 +22,7 @@ func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, a
 // Resolve combines BySecret and Token.Authorizer. It returns nil for an unknown secret.
 //
 // If ws is nil and tx is read-only, the result for a known secret is memoized. The memo is attached to the row
-// of the change index, which every ACL write replaces, so a transaction never sees the rights of another state.
+// of the change index, which every ACL write replaces, so a transaction never sees the permissions of another state.
 func Resolve(tx *store.Txn, ws store.WatchSet, env acl.Environment, secret string) (*Token, *acl.Authorizer) {
 	if ws != nil {
 		return resolve(tx, ws, env, secret)
@@ -34,14 +34,14 @@ func Resolve(tx *store.Txn, ws store.WatchSet, env acl.Environment, secret strin
 	key := memoKey{env, secret}
 	if found, ok := memo.Load(key); ok {
 		r := found.(resolution)
-		return r.token, r.rights
+		return r.token, r.permissions
 	}
-	token, rights := resolve(tx, nil, env, secret)
+	token, permissions := resolve(tx, nil, env, secret)
 	if token != nil { // unknown secrets would let anyone grow the memo
 		key.secret = strings.Clone(secret) // it may be part of a long header
-		memo.Store(key, resolution{token, rights})
+		memo.Store(key, resolution{token, permissions})
 	}
-	return token, rights
+	return token, permissions
 }
 
 type memoKey struct {
@@ -50,8 +50,8 @@ type memoKey struct {
 }
 
 type resolution struct {
-	token  *Token
-	rights *acl.Authorizer
+	token       *Token
+	permissions *acl.Authorizer
 }
 
 func resolve(tx *store.Txn, ws store.WatchSet, env acl.Environment, secret string) (*Token, *acl.Authorizer) {
@@ -62,7 +62,7 @@ func resolve(tx *store.Txn, ws store.WatchSet, env acl.Environment, secret strin
 	return token, token.Authorizer(tx, ws, env)
 }
 
-// Authorizer returns the token's rights in the state of tx, and watches the roles and policies that
+// Authorizer returns the token's permissions in the state of tx, and watches the roles and policies that
 // they depend on. Links to deleted objects grant nothing.
 func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, env acl.Environment) *acl.Authorizer {
 	a := acl.New(env, t.AccessorID)
@@ -73,7 +73,7 @@ func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, env acl.Environment
 	return a
 }
 
-// Identity returns the token with everything that another agent needs to compute its rights.
+// Identity returns the token with everything that another agent needs to compute its permissions.
 func (t *Token) Identity(tx *store.Txn) api.ACLIdentity {
 	id := api.ACLIdentity{Token: t.view(tx)}
 	seen := map[*policyRow]bool{}

@@ -1,5 +1,5 @@
 // Package aclstate stores tokens, policies and roles: their tables, the commands that change them,
-// and the resolution of a secret to its rights, all within a store transaction.
+// and the resolution of a secret to its permissions, all within a store transaction.
 //
 // Rows hold their rules in parsed form, so resolving a token costs one lookup for the token and one
 // for each role and policy. Commands are deterministic: the leader chooses IDs and times beforehand.

@@ -81,7 +81,7 @@ func CheckVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
 }
 
 // CheckOwnerVisible reports whether a token may see the service of a check or, if it has none, its
-// node. Transactions and the agent's endpoints require only that right.
+// node. Transactions and the agent's endpoints require only that permission.
 func CheckOwnerVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
 	if c.ServiceID != "" {
 		return a.Allows(acl.Service, acl.Read, c.ServiceName)
@@ -105,7 +105,7 @@ func QueryVisible(a *acl.Authorizer, q *api.PreparedQuery) bool {
 	return SecretsVisible(a) || !unnamed(q) && a.Allows(acl.Query, acl.Read, q.Name)
 }
 
-// CheckQueryRead checks the right to see a prepared query whose ID or name the caller knows.
+// CheckQueryRead checks the permission to see a prepared query whose ID or name the caller knows.
 func CheckQueryRead(a *acl.Authorizer, q *api.PreparedQuery) error {
 	if SecretsVisible(a) {
 		return nil

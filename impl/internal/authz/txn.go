@@ -54,7 +54,7 @@ func (w *catalogWrite) txnOp(op api.TxnOp) error {
 }
 
 // sessionOp authorizes the destruction of a session. If the session no longer exists, it checks the node in the
-// request, since a transaction that needs no right at all would let anyone fill the raft log.
+// request, since a transaction that needs no permission at all would let anyone fill the raft log.
 func sessionOp(tx *store.Txn, a *acl.Authorizer, s api.Session) error {
 	stored, err := session.Find(tx, s.ID)
 	if err != nil {

@@ -1,7 +1,7 @@
-// Package authz defines the rights that most writes to the replicated state need, and which parts of
+// Package authz defines the permissions that most writes to the replicated state need, and which parts of
 // a result a token may see. The other checks are in the packages that serve the requests, such as server.
 //
-// The functions that authorize a command take a store transaction, because the rights can depend on what is
+// The functions that authorize a command take a store transaction, because the permissions can depend on what is
 // overwritten. They run on the leader before it appends a command, and again in the state machine if
 // this datacenter stores the token, so they must be deterministic.
 package authz
@@ -40,7 +40,7 @@ func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
 		return err
 	}
 	if r.Service == nil && len(checks) == 0 {
-		nodes = append(nodes, r.Node) // even a no-op adds a log entry, so it must require a right
+		nodes = append(nodes, r.Node) // even a no-op adds a log entry, so it must require a permission
 	}
 	for _, name := range nodes {
 		if err := a.Check(acl.Node, acl.Write, name); err != nil {
@@ -61,7 +61,7 @@ func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
 	return nil
 }
 
-// Deregister authorizes a removal from the catalog. The right to write a node covers its services and checks.
+// Deregister authorizes a removal from the catalog. The permission to write a node covers its services and checks.
 func Deregister(tx *store.Txn, a *acl.Authorizer, r api.DeregisterRequest) error {
 	w := catalogWrite{tx: tx, a: a}
 	switch err := w.node(r.Node); {
@@ -74,8 +74,8 @@ func Deregister(tx *store.Txn, a *acl.Authorizer, r api.DeregisterRequest) error
 	}
 }
 
-// Service checks the right to register an instance. A proxy receives the traffic of its destination,
-// so it needs the right for that service too.
+// Service checks the permission to register an instance. A proxy receives the traffic of its destination,
+// so it needs the permission for that service too.
 func Service(a *acl.Authorizer, name string, proxy *api.ServiceProxy) error {
 	if err := a.Check(acl.Service, acl.Write, name); err != nil || proxy == nil || proxy.DestinationServiceName == "" {
 		return err
@@ -83,7 +83,7 @@ func Service(a *acl.Authorizer, name string, proxy *api.ServiceProxy) error {
 	return a.Check(acl.Service, acl.Write, proxy.DestinationServiceName)
 }
 
-// Check checks the right to change an existing health check.
+// Check checks the permission to change an existing health check.
 func Check(a *acl.Authorizer, c *api.HealthCheck) error {
 	if c.ServiceID != "" {
 		return a.Check(acl.Service, acl.Write, c.ServiceName)
@@ -107,7 +107,7 @@ func newInstanceID(node, id string) instanceID {
 
 func (w *catalogWrite) node(name string) error { return OnNode(w.tx, w.a, acl.Node, name) }
 
-// service checks the right to change an instance. One that is neither stored nor in w.added needs node:write.
+// service checks the permission to change an instance. One that is neither stored nor in w.added needs node:write.
 func (w *catalogWrite) service(node, id string) error {
 	if slices.Contains(w.added, newInstanceID(node, id)) {
 		return nil
@@ -124,7 +124,7 @@ func (w *catalogWrite) service(node, id string) error {
 	return nil
 }
 
-// check checks the right to change a health check. If it does not exist, the right to write the node is required.
+// check checks the permission to change a health check. If it does not exist, node:write is required.
 func (w *catalogWrite) check(node, id string) error {
 	switch c, err := catalog.FindCheck(w.tx, node, id); {
 	case err != nil:
@@ -165,7 +165,7 @@ func (w *catalogWrite) setCheck(node string, c *api.HealthCheck) error {
 	return err
 }
 
-// OnNode checks the right to write a resource that is named after a node. Node names are case-insensitive
+// OnNode checks the permission to write a resource that is named after a node. Node names are case-insensitive
 // but rules are not, so it uses the name as stored in the catalog if the node exists.
 func OnNode(tx *store.Txn, a *acl.Authorizer, r acl.Resource, node string) error {
 	stored, err := catalog.Find(tx, node)
@@ -188,7 +188,7 @@ func Session(tx *store.Txn, a *acl.Authorizer, r api.SessionApplyRequest) error 
 	return ExistingSession(tx, a, r.Session.ID)
 }
 
-// ExistingSession checks the right to renew or destroy a session. No right is needed if it does not exist.
+// ExistingSession checks the permission to renew or destroy a session. No permission is needed if it does not exist.
 func ExistingSession(tx *store.Txn, a *acl.Authorizer, id string) error {
 	s, err := session.Find(tx, id)
 	if s == nil {
@@ -213,7 +213,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 			return onQuery(a, acl.Write, &old[0])
 		}
 	}
-	// The state machine would also reject the following cases, but only after a caller without any right
+	// The state machine would also reject the following cases, but only after a caller without any permission
 	// had added an entry to the raft log.
 	if r.Op != api.QueryCreate {
 		return fmt.Errorf("%w: '%s'", query.ErrUnknown, r.Query.ID)
@@ -226,7 +226,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	return nil
 }
 
-// onQuery checks a right on a prepared query. One that has no name and is not a template is protected only by its ID.
+// onQuery checks a permission on a prepared query. An unnamed one that is no template is protected only by its ID.
 func onQuery(a *acl.Authorizer, need acl.Level, q *api.PreparedQuery) error {
 	if unnamed(q) {
 		return nil

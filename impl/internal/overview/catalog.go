@@ -18,7 +18,7 @@ type Service struct {
 
 // Services lists the services with an instance that matches, the worst first. The counts ignore
 // Search and Filter, so that a search cannot make a service look healthy. Filters are as for Instances.
-func Services(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Service], error) {
+func Services(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (uint64, Page[Service], error) {
 	m, instances, err := findInstances(tx, ws, r, canRead)
 	if err != nil {
 		return 0, Page[Service]{}, err
@@ -68,7 +68,7 @@ type Instance struct {
 }
 
 // Instances lists instances, the worst first. A filter applies to an api.CheckServiceNode.
-func Instances(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Instance], error) {
+func Instances(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (uint64, Page[Instance], error) {
 	m, rows, err := findInstances(tx, ws, r, canRead)
 	slices.SortStableFunc(rows, func(a, b instance) int { return worstFirst(a.status, b.status) })
 	return m.index, newPage(m, r, rows, func(i instance) Instance {
@@ -76,7 +76,7 @@ func Instances(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uin
 	}), err
 }
 
-func findInstances(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (model, []instance, error) {
+func findInstances(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (model, []instance, error) {
 	m, err := load(tx, ws, r, canRead)
 	if err != nil {
 		return m, nil, err
@@ -101,7 +101,7 @@ type Node struct {
 }
 
 // Nodes lists nodes, the worst first. A filter applies to an api.Node.
-func Nodes(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Node], error) {
+func Nodes(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (uint64, Page[Node], error) {
 	m, err := load(tx, ws, r, canRead)
 	if err != nil {
 		return 0, Page[Node]{}, err

@@ -38,7 +38,7 @@ type instance struct {
 	checks []*api.HealthCheck // service-level checks only
 }
 
-func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (m model, err error) {
+func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (m model, err error) {
 	var inventories []catalog.Inventory
 	switch {
 	case r.Node != "":

@@ -35,8 +35,8 @@ type Page[Item any] struct {
 	QueryMeta api.QueryMeta `codec:"QueryMeta" json:"-"`
 }
 
-// Rights report what the caller may read. Everything else is omitted from both items and counts.
-type Rights struct {
+// Permissions report what the caller may read. Everything else is omitted from both items and counts.
+type Permissions struct {
 	Node, Service, Key func(name string) bool
 	Session            func(node string) bool
 }

@@ -45,7 +45,7 @@ func apply(t rapid.TB, changes []change) *store.Txn {
 
 func visible(name string) bool { return name != "secret" }
 
-var rights = overview.Rights{Node: visible, Service: visible}
+var permissions = overview.Permissions{Node: visible, Service: visible}
 
 // TestServicesAgreeWithHealth compares the counts with what /v1/health/service would give the caller.
 func TestServicesAgreeWithHealth(t *testing.T) {
@@ -79,12 +79,12 @@ func TestServicesAgreeWithHealth(t *testing.T) {
 				}
 				want[name] = counts
 			}
-			_, page, err := overview.Instances(tx, nil, overview.Request{Service: name}, rights)
+			_, page, err := overview.Instances(tx, nil, overview.Request{Service: name}, permissions)
 			if err != nil || page.Instances != want[name] {
 				t.Fatalf("Instances(%s) counts %+v, %v; want %+v", name, page.Instances, err, want[name])
 			}
 		}
-		_, page, err := overview.Services(tx, nil, overview.Request{}, rights)
+		_, page, err := overview.Services(tx, nil, overview.Request{}, permissions)
 		got := map[string]overview.Counts{}
 		for _, s := range page.Items {
 			got[s.Name] = s.Instances
@@ -92,7 +92,7 @@ func TestServicesAgreeWithHealth(t *testing.T) {
 		if err != nil || !maps.Equal(got, want) {
 			t.Fatalf("Services = %+v, %v; want %+v", got, err, want)
 		}
-		if _, nodes, err := overview.Nodes(tx, nil, overview.Request{Service: "secret"}, rights); err != nil || nodes.Total > 0 {
+		if _, nodes, err := overview.Nodes(tx, nil, overview.Request{Service: "secret"}, permissions); err != nil || nodes.Total > 0 {
 			t.Fatalf("Nodes(Service: secret) = %+v, %v; want none", nodes, err)
 		}
 	})
@@ -120,7 +120,7 @@ func TestProblems(t *testing.T) {
 		{overview.Request{Search: "secret"}, nil},
 		{overview.Request{QueryOptions: api.QueryOptions{Filter: `Node == "n3"`}}, all[3:4]},
 	} {
-		_, page, err := overview.Problems(tx, nil, c.request, rights)
+		_, page, err := overview.Problems(tx, nil, c.request, permissions)
 		var got []string
 		for _, p := range page.Items {
 			text := p.Node + "/" + p.Service + " " + p.Status

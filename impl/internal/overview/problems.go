@@ -36,7 +36,7 @@ type problem struct {
 
 // Problems lists what is not passing, the newest first. The problems of the instances on a failing
 // node follow that of the node. A filter applies to each api.HealthCheck that does not pass.
-func Problems(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Problem], error) {
+func Problems(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (uint64, Page[Problem], error) {
 	m, err := load(tx, ws, r, canRead)
 	if err != nil {
 		return 0, Page[Problem]{}, err

@@ -28,7 +28,7 @@ type Lock struct {
 }
 
 // Sessions lists sessions, the newest first. A filter applies to an api.Session.
-func Sessions(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Session], error) {
+func Sessions(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (uint64, Page[Session], error) {
 	index, rows, err := session.Read(tx, ws, api.SessionRequest{ID: r.ID, Node: r.Node})
 	if err != nil {
 		return 0, Page[Session]{}, err

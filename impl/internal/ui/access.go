@@ -64,7 +64,7 @@ type token struct {
 	Check accessCheck
 }
 
-// accessCheck is a check of one right of a token, in the format of /v1/internal/acl/authorize.
+// accessCheck is a check of one permission of a token, in the format of /v1/internal/acl/authorize.
 // Segment is the name of the resource, such as a key.
 type accessCheck struct {
 	Resource, Access, Segment string
@@ -101,16 +101,16 @@ func tokenPage(ctx context.Context, v *visit) (view, error) {
 	}
 	if check := &t.Check; check.Resource != "" {
 		env := acl.Environment{Datacenter: v.Datacenter, DefaultAllow: t.AgentACLDefaultPolicy == "allow"}
-		rights, err := acl.Compile(env, api.ACLIdentity{Policies: t.ExpandedPolicies})
+		permissions, err := acl.Compile(env, api.ACLIdentity{Policies: t.ExpandedPolicies})
 		if err != nil {
 			return view{}, err
 		}
-		check.Allow, check.Error = rights.Authorize(check.Resource, check.Access, check.Segment)
+		check.Allow, check.Error = permissions.Authorize(check.Resource, check.Access, check.Segment)
 	}
 	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Data: t}, nil
 }
 
-// ownTokenPage shows the visitor's token. A token that may not read its own rules can still check a right.
+// ownTokenPage shows the visitor's token. A token that may not read its own rules can still check a permission.
 func ownTokenPage(ctx context.Context, v *visit) (view, error) {
 	t := token{Check: v.accessCheck()}
 	if err := v.get(ctx, "/v1/acl/token/self", nil, &t); err != nil {
@@ -126,7 +126,7 @@ func ownTokenPage(ctx context.Context, v *visit) (view, error) {
 	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Static: true, Data: t}, err
 }
 
-// authorize reports whether the visitor has a right.
+// authorize reports whether the visitor has a permission.
 func (v *visit) authorize(ctx context.Context, check accessCheck) (bool, error) {
 	body, err := json.Marshal([]accessCheck{check})
 	if err != nil {

@@ -149,7 +149,7 @@ func TestDatacenters(t *testing.T) {
 	other.await("/v1/kv/there", "there")
 }
 
-func TestSignInWithFewRights(t *testing.T) {
+func TestSignInWithFewPermissions(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	a.register(1, "web", "critical", "refused")
 	a.register(1, "payroll", "critical", "")

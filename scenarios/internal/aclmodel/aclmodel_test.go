@@ -19,9 +19,9 @@ func TestAllow(t *testing.T) {
 		{Rules{exact("ab", Write), exact("ab", Read)}, Write, false, true},
 		{Rules{exact("ab", Write), exact("ab", Deny)}, Read, true, false},
 	} {
-		right := Right{"key", "ab", c.level}
-		if got := c.rules.Allow(right, c.byDefault); got != c.want {
-			t.Errorf("%v: Allow(%v, %t) = %t, want %t", c.rules, right, c.byDefault, got, c.want)
+		permission := Permission{"key", "ab", c.level}
+		if got := c.rules.Allow(permission, c.byDefault); got != c.want {
+			t.Errorf("%v: Allow(%v, %t) = %t, want %t", c.rules, permission, c.byDefault, got, c.want)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestCheck(t *testing.T) {
 	mayRead := func(key string) Rules { return Rules{{"key", key, false, Read}} }
 	read := func(keys ...string) (all []Decision) {
 		for _, key := range keys {
-			all = append(all, Decision{Right{"key", key, Read}, true})
+			all = append(all, Decision{Permission{"key", key, Read}, true})
 		}
 		return all
 	}
@@ -44,17 +44,17 @@ func TestCheck(t *testing.T) {
 		Response
 		want Verdict
 	}{
-		"old rules during a change":     {Response{Decisions: read("a"), Horizon: 24, Return: 26}, Explained},
-		"new rules during a change":     {Response{Decisions: read("b"), Horizon: 19, Return: 21}, Explained},
-		"a mix of both":                 {Response{Decisions: read("a", "b"), Horizon: 19, Return: 26}, WrongRights},
-		"new rules too early":           {Response{Decisions: read("b"), Return: 19}, WrongRights},
-		"old rules too late":            {Response{Decisions: read("a"), Horizon: 26, Return: 27}, Outdated},
+		"old rules during a change":     {Response{Decisions: read("a"), Cutoff: 24, Return: 26}, Explained},
+		"new rules during a change":     {Response{Decisions: read("b"), Cutoff: 19, Return: 21}, Explained},
+		"a mix of both":                 {Response{Decisions: read("a", "b"), Cutoff: 19, Return: 26}, WrongPermissions},
+		"new rules too early":           {Response{Decisions: read("b"), Return: 19}, WrongPermissions},
+		"old rules too late":            {Response{Decisions: read("a"), Cutoff: 26, Return: 27}, Outdated},
 		"old rules with newer data":     {Response{Decisions: read("a"), Index: 3, Return: 22}, Outdated},
-		"unacknowledged and lost":       {Response{Decisions: read("b"), Horizon: 38, Return: 39}, Explained},
-		"unacknowledged but applied":    {Response{Decisions: read("c"), Horizon: 38, Return: 39}, Explained},
-		"accepted after the deletion":   {Response{Horizon: 46, Return: 47}, Outdated},
-		"not found after the creation":  {Response{NotFound: true, Horizon: 16, Return: 17}, Missing},
-		"not found during the deletion": {Response{NotFound: true, Horizon: 39, Return: 41}, Explained},
+		"unacknowledged and lost":       {Response{Decisions: read("b"), Cutoff: 38, Return: 39}, Explained},
+		"unacknowledged but applied":    {Response{Decisions: read("c"), Cutoff: 38, Return: 39}, Explained},
+		"accepted after the deletion":   {Response{Cutoff: 46, Return: 47}, Outdated},
+		"not found after the creation":  {Response{NotFound: true, Cutoff: 16, Return: 17}, Missing},
+		"not found during the deletion": {Response{NotFound: true, Cutoff: 39, Return: 41}, Explained},
 	} {
 		if got, _ := h.Check(c.Response); got != c.want {
 			t.Errorf("%s: Check(%+v) = %d, want %d", name, c.Response, got, c.want)

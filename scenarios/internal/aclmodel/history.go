@@ -31,17 +31,17 @@ func (v Version) String() string {
 	return fmt.Sprintf("[%v, %s, index %d]", v.Rules, state, v.Index)
 }
 
-// A Decision is a right that an agent has granted or refused.
+// A Decision is a permission that an agent has granted or refused.
 type Decision struct {
-	Right   Right
-	Allowed bool
+	Permission Permission
+	Allowed    bool
 }
 
 func (d Decision) String() string {
 	if d.Allowed {
-		return "allowed " + d.Right.String()
+		return "allowed " + d.Permission.String()
 	}
-	return "denied " + d.Right.String()
+	return "denied " + d.Permission.String()
 }
 
 // A Response is what one request revealed about its token.
@@ -49,9 +49,9 @@ type Response struct {
 	NotFound  bool       // the agent did not know the token
 	Decisions []Decision // if the token was found; one version must explain all of them
 
-	Horizon time.Duration // the response must reflect the changes acknowledged before this time
-	Index   uint64        // the response must reflect the changes up to this log index
-	Return  time.Duration // when the response arrived
+	Cutoff time.Duration // the response must reflect the changes acknowledged before this time
+	Index  uint64        // the response must reflect the changes up to this log index
+	Return time.Duration // when the response arrived
 }
 
 // Verdict is the result of checking a response.
@@ -59,10 +59,10 @@ type Verdict int
 
 // The verdicts.
 const (
-	Explained   Verdict = iota // a version that may have been in effect explains the response
-	WrongRights                // no version that had been requested by then explains the response
-	Outdated                   // only a version that had already been replaced explains the response
-	Missing                    // the token was not found although it existed
+	Explained        Verdict = iota // a version that may have been in effect explains the response
+	WrongPermissions                // no version that had been requested by then explains the response
+	Outdated                        // only a version that had already been replaced explains the response
+	Missing                         // the token was not found although it existed
 )
 
 // History holds the versions of a token, starting with its creation.
@@ -79,13 +79,13 @@ func (h History) Check(r Response) (Verdict, []Version) {
 		if v.Called > r.Return {
 			break
 		}
-		if v.Acknowledged != 0 && v.Acknowledged < r.Horizon || v.Index != 0 && v.Index <= r.Index {
+		if v.Acknowledged != 0 && v.Acknowledged < r.Cutoff || v.Index != 0 && v.Index <= r.Index {
 			oldest = len(versions)
 		}
 		versions = append(versions, v)
 	}
 	explains := func(v Version) bool {
-		wrong := func(d Decision) bool { return v.Rules.Allow(d.Right, h.DefaultAllow) != d.Allowed }
+		wrong := func(d Decision) bool { return v.Rules.Allow(d.Permission, h.DefaultAllow) != d.Allowed }
 		return v.Exists != r.NotFound && !slices.ContainsFunc(r.Decisions, wrong)
 	}
 	switch possible := versions[oldest:]; {
@@ -96,6 +96,6 @@ func (h History) Check(r Response) (Verdict, []Version) {
 	case slices.ContainsFunc(versions, explains):
 		return Outdated, possible
 	default:
-		return WrongRights, possible
+		return WrongPermissions, possible
 	}
 }

@@ -19,14 +19,14 @@ const (
 
 func (l Level) String() string { return [...]string{"read", "write", "deny"}[l] }
 
-// A Right is the permission to read or write one named resource.
-type Right struct {
+// A Permission is read or write access to one named resource.
+type Permission struct {
 	Resource string // such as "key"
 	Name     string
 	Level    Level
 }
 
-func (r Right) String() string { return fmt.Sprintf("%s:%v on %s", r.Resource, r.Level, r.Name) }
+func (r Permission) String() string { return fmt.Sprintf("%s:%v on %s", r.Resource, r.Level, r.Name) }
 
 // A Rule sets the level of a name, or of all names with a prefix.
 type Rule struct {
@@ -36,13 +36,13 @@ type Rule struct {
 	Level    Level
 }
 
-// specificity returns how closely the rule matches a right, or -1 if it does not apply.
-func (r Rule) specificity(right Right) int {
+// specificity returns how closely the rule matches a permission, or -1 if it does not apply.
+func (r Rule) specificity(permission Permission) int {
 	switch {
-	case r.Resource != right.Resource:
-	case r.Prefix && strings.HasPrefix(right.Name, r.Name):
+	case r.Resource != permission.Resource:
+	case r.Prefix && strings.HasPrefix(permission.Name, r.Name):
 		return len(r.Name)
-	case r.Name == right.Name:
+	case r.Name == permission.Name:
 		return len(r.Name) + 1
 	}
 	return -1
@@ -63,16 +63,16 @@ func (rules Rules) String() string {
 	return strings.Join(blocks, " ")
 }
 
-// Allow reports whether the rules grant a right. If none applies, it returns byDefault.
-func (rules Rules) Allow(right Right, byDefault bool) bool {
+// Allow reports whether the rules grant a permission. If none applies, it returns byDefault.
+func (rules Rules) Allow(permission Permission, byDefault bool) bool {
 	best, level := -1, Deny
 	for _, r := range rules {
-		if s := r.specificity(right); s > best || s == best && r.Level > level {
+		if s := r.specificity(permission); s > best || s == best && r.Level > level {
 			best, level = s, r.Level
 		}
 	}
 	if best < 0 {
 		return byDefault
 	}
-	return level != Deny && level >= right.Level
+	return level != Deny && level >= permission.Level
 }

@@ -50,7 +50,7 @@ func (r Request) encode() (message, url.URL) {
 	return m, url.URL{Path: m.path, RawQuery: q.Encode()}
 }
 
-// HTTP returns r as an HTTP request to the agent at address. The token must have all rights, unless ACLs are disabled.
+// HTTP returns r as an HTTP request to the agent at address. With ACLs, the token must have all permissions.
 func (r Request) HTTP(ctx context.Context, address, token string) (*http.Request, error) {
 	m, u := r.encode()
 	u.Scheme, u.Host = "http", address

@@ -15,8 +15,8 @@ import (
 	"tribune/sim/worker"
 )
 
-// subject is the process that generates, runs and shrinks cases. It is safe for concurrent use.
-type subject struct {
+// executor is the process that generates, runs and shrinks cases. It is safe for concurrent use.
+type executor struct {
 	hello    worker.Hello
 	cmd      *exec.Cmd
 	requests *os.File
@@ -31,8 +31,8 @@ type subject struct {
 	pending map[uint64]chan<- worker.Response
 }
 
-// startSubject starts a program and waits for its worker.Hello, which may follow a build of some minutes.
-func startSubject(ctx context.Context, program []string, output io.Writer) (*subject, error) {
+// startExecutor starts a program and waits for its worker.Hello, which may follow a build of some minutes.
+func startExecutor(ctx context.Context, program []string, output io.Writer) (*executor, error) {
 	childRequests, requests, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 	cmd.ExtraFiles = []*os.File{childRequests, childResponses}
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.WaitDelay = time.Second
-	// Use a separate process group: if Ctrl-C reached the subject first, this process would report its exit as an
+	// Use a separate process group: if Ctrl-C reached the executor first, this process would report its exit as an
 	// error.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	err = cmd.Start()
@@ -54,7 +54,7 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 	if err != nil {
 		return nil, errors.Join(inputError{err}, requests.Close(), responses.Close())
 	}
-	s := &subject{cmd: cmd, requests: requests, done: make(chan struct{}), pending: map[uint64]chan<- worker.Response{}}
+	s := &executor{cmd: cmd, requests: requests, done: make(chan struct{}), pending: map[uint64]chan<- worker.Response{}}
 	helloReceived := make(chan struct{})
 	go s.receive(responses, helloReceived)
 	select {
@@ -68,7 +68,7 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 	case <-s.done:
 		err = badInput("%w before it began to search; a test must exist and call Systems.Find", s.err)
 	case <-ctx.Done():
-		_ = cmd.Process.Signal(syscall.SIGTERM) // the subject is not yet reading requests, so it would miss their EOF
+		_ = cmd.Process.Signal(syscall.SIGTERM) // the executor is not yet reading requests, so it would miss their EOF
 		err = ctx.Err()
 	}
 	s.close()
@@ -76,7 +76,7 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 }
 
 // receive passes responses to their callers until the process ends.
-func (s *subject) receive(responses *os.File, helloReceived chan<- struct{}) {
+func (s *executor) receive(responses *os.File, helloReceived chan<- struct{}) {
 	defer close(s.done)
 	in := json.NewDecoder(responses)
 	err := in.Decode(&s.hello)
@@ -107,19 +107,19 @@ func (s *subject) receive(responses *os.File, helloReceived chan<- struct{}) {
 
 // close stops the process, which abandons its work. It is killed if it is slow to exit, since a checker cannot
 // be interrupted.
-func (s *subject) close() {
+func (s *executor) close() {
 	_ = s.requests.Close()
 	kill := time.AfterFunc(3*time.Second, func() { _ = s.cmd.Process.Kill() })
 	defer kill.Stop()
 	<-s.done
 }
 
-func (s *subject) identity() identity { return identity{s.hello.Build, s.hello.Input} }
+func (s *executor) identity() identity { return identity{s.hello.Build, s.hello.Input} }
 
-// add adds an entry to the subject's corpus.
-func (s *subject) add(e worker.Entry) error { return s.send(worker.Request{Add: &e}) }
+// add adds an entry to the executor's corpus.
+func (s *executor) add(e worker.Entry) error { return s.send(worker.Request{Add: &e}) }
 
-func (s *subject) send(r worker.Request) error {
+func (s *executor) send(r worker.Request) error {
 	s.sendMu.Lock()
 	defer s.sendMu.Unlock()
 	if err := json.NewEncoder(s.requests).Encode(r); err != nil {
@@ -129,7 +129,7 @@ func (s *subject) send(r worker.Request) error {
 }
 
 // call sends a request and waits for its response, and checks that the response has the matching result.
-func (s *subject) call(ctx context.Context, r worker.Request) (response worker.Response, err error) {
+func (s *executor) call(ctx context.Context, r worker.Request) (response worker.Response, err error) {
 	if err := ctx.Err(); err != nil {
 		return response, err
 	}
