@@ -49,7 +49,7 @@ func (s *shrinker) recordAttempt(c Case, what string, fails bool) {
 
 // replaceTimesWithTriggers replaces the times of the smallest case's faults by triggers, as long as it still fails.
 func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) error {
-	with := func(faults []nemesis.Fault) Case {
+	withFaults := func(faults []nemesis.Fault) Case {
 		c := smallest
 		c.Faults = faults
 		return c
@@ -60,11 +60,11 @@ func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) 
 			if r := s.finding.Smallest; r.Fingerprint != "" { // reuse the result of the last failing case
 				return r.hits, true
 			}
-			r, _, err := s.all.run(ctx, with(faults), runs.Options{Passages: maxHits})
+			r, _, err := s.all.run(ctx, withFaults(faults), runs.Options{Passages: maxHits})
 			return r.hits, err == nil
 		},
 		Fails: func(ctx context.Context, faults []nemesis.Fault) (bool, error) {
-			last = with(faults)
+			last = withFaults(faults)
 			return s.fails(ctx, last)
 		},
 		Tried: func(what string, fails bool) { s.recordAttempt(last, what, fails) },

@@ -133,7 +133,7 @@ func busyOthers(out io.Writer) {
 		}
 		for tries := 0; done < 3; tries++ {
 			if _ = time.Now(); tries == 100_000 {
-				panic("no other goroutine has had a turn")
+				panic("some goroutines have not had a turn")
 			}
 		}
 		fmt.Fprintln(out, time.Now().Format(time.RFC3339Nano))

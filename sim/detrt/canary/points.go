@@ -9,7 +9,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// pointCanaries returns the canaries for the scheduling points. Under the schedule shuffle, no
+// pointCanaries returns the canaries for the scheduling points. Under the "shuffle" schedule, no
 // goroutine is preempted at these points.
 func pointCanaries() []canary {
 	return []canary{

@@ -346,7 +346,8 @@ func mutexClock(out io.Writer) {
 	wg.Wait()
 }
 
-// finalizers runs finalizers and cleanups. Each must run at the first collection after its object became unreachable.
+// finalizers runs finalizers and cleanups. Each must run at the first garbage collection after its object became
+// unreachable.
 func finalizers(out io.Writer) {
 	type object struct{ p *int }
 	var mu sync.Mutex

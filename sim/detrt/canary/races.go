@@ -218,7 +218,7 @@ func aba(n *noise) bool {
 		defer mu.Unlock()
 		return head, next[head]
 	}
-	swap := func(old, replacement int) bool {
+	compareAndSwap := func(old, replacement int) bool {
 		mu.Lock()
 		defer mu.Unlock()
 		if head != old {
@@ -230,7 +230,7 @@ func aba(n *noise) bool {
 	pop := func() int {
 		for {
 			h, successor := read()
-			if swap(h, successor) {
+			if compareAndSwap(h, successor) {
 				mu.Lock()
 				free[h] = true
 				mu.Unlock()
