@@ -9,7 +9,7 @@ import (
 	"tribune/impl/system"
 )
 
-// script runs a command: exit status 0 is passing, 1 a warning, any other status critical.
+// script returns a probe that runs a command: exit status 0 is passing, 1 a warning, any other outcome critical.
 func (c Config) script(d api.CheckDefinition, timeout time.Duration) probe {
 	return func(ctx context.Context) result {
 		output := &tail{limit: c.outputMaxSize(d)}

@@ -12,8 +12,8 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// RestoreGraceHeader is the header of PUT /v1/snapshot that holds a duration such as "10m": how long restored
-// nodes have to join, and restored sessions to be renewed.
+// RestoreGraceHeader is the header of PUT /v1/snapshot that holds a duration such as "10m": the grace period
+// in which restored nodes can join and restored sessions can be renewed.
 const RestoreGraceHeader = "X-Tribune-Restore-Grace"
 
 func (s *server) snapshot(w http.ResponseWriter, r *http.Request) (any, error) {

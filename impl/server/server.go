@@ -363,7 +363,8 @@ func (s *Server) StateDigest() (string, error) { return s.fsm.Digest() }
 // apply to it, so it must not be used to serve a request.
 func (s *Server) ReadState() *store.Txn { return s.fsm.Store().Read() }
 
-// Watched returns the number of watch channels on which blocking queries wait; a channel counts once per waiter.
+// Watched returns the number of watch channels on which blocking queries or ACL replication wait; a channel
+// counts once per waiter.
 func (s *Server) Watched() int { return s.fsm.Store().Watched() }
 
 // Failed returns a channel that receives the error that stops the server, such as a broken disk; the caller

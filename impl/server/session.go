@@ -41,8 +41,8 @@ func (s *Server) sessionApply(ctx context.Context, c *call,
 	return api.SessionApplyResponse{ID: r.Session.ID}, err
 }
 
-// checkSession validates a new session and sets its defaults. Its validation errors are of kind
-// fault.Internal, since Consul responds to them with status 500.
+// checkSession validates a new session, sets its defaults and ID, and clamps its lock-delay. Its validation
+// errors are of kind fault.Internal, since Consul responds to them with status 500.
 func checkSession(sess *api.Session, minTTL time.Duration) error {
 	if sess.Node == "" {
 		return fault.New(fault.Internal, "Must provide Node")
@@ -82,8 +82,8 @@ func (s *Server) sessionRead(ctx context.Context, c *call, r api.SessionRequest)
 	return resp, err
 }
 
-// sessionRenew restarts the TTL of a session and returns the session, none if it has ended. While the
-// session's end is being committed, it returns fault.Unknown, and the request is retried. A leader that was
+// sessionRenew restarts the TTL of a session and returns the session, or none if it has ended. While an
+// expired session is being destroyed, it returns fault.Unknown, and the request is retried. A leader that was
 // paused must not renew a session that another leader has ended, so, unlike in Consul, it confirms its
 // leadership first.
 func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest) (api.List[api.Session], error) {
