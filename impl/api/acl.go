@@ -94,7 +94,7 @@ type ACLToken struct {
 	ACLGrants
 	Roles          []ACLLink  `json:",omitempty"`
 	Local          bool       // valid only in the datacenter that created it
-	AuthMethod     string     `json:",omitempty"` // set only in tokens imported from Consul
+	AuthMethod     string     `json:",omitempty"` // set only in tokens that Consul created
 	ExpirationTime *time.Time `json:",omitempty"`
 	CreateTime     time.Time
 	Hash           []byte

@@ -45,7 +45,7 @@ type CacheOptions struct {
 	Use            bool
 	MaxAge         time.Duration // 0: any age
 	MustRevalidate bool          // ask the servers even if a result is cached
-	StaleIfError   time.Duration // accept this age if no server responds
+	StaleIfError   time.Duration // maximum age of a cached result to return if no server responds
 	Permissions    uint64        // version of the token's permissions; part of the cache key
 }
 
@@ -85,7 +85,7 @@ type QueryMeta struct {
 	// ConsistencyLevel is "leader", "stale" or "consistent"
 	// (X-Consul-Effective-Consistency).
 	ConsistencyLevel string
-	// ResultsFilteredByACLs means that the token may not see a part of the result.
+	// ResultsFilteredByACLs means that a part of the result was omitted because the token may not read it.
 	ResultsFilteredByACLs bool `codec:",omitempty" json:",omitempty"`
 
 	Cache CacheMeta `codec:"-"`
@@ -106,7 +106,8 @@ type WriteOptions struct {
 	Token      string
 }
 
-// RaftIndex records the raft indexes of an entry's creation and last change.
+// RaftIndex records the indexes of an entry's creation and last change. They are indexes of the raft log,
+// plus an offset that the restore of a snapshot may add.
 type RaftIndex struct {
 	CreateIndex uint64
 	ModifyIndex uint64

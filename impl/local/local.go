@@ -5,7 +5,7 @@
 //   - register.go adds and removes services and checks; load.go adds the ones of the
 //     configuration and the data directory; maintenance.go has the checks that take
 //     an instance out of service.
-//   - authorize.go checks a token's right to change a registration.
+//   - authorize.go checks a token's permission to change a registration.
 //   - update.go handles the results of checks.
 //   - table.go holds the state; read.go serves queries about it.
 //   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them.

@@ -40,7 +40,7 @@ func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 	}
 	for _, n := range numbers {
 		if b := n.bounds; len(b) == 2 && (n.n > b[1] || n.n < b[0] && !n.mayBeFewer) {
-			t.Fatalf("generated scenario has %d %s, want within %v:\n%s", n.n, n.what, b, format.Write(c, ""))
+			t.Fatalf("generated scenario has %s = %d, want within %v:\n%s", n.what, n.n, b, format.Write(c, ""))
 		}
 	}
 	if len(e.Rate) == 2 && (w.Rate < e.Rate[0] || w.Rate > e.Rate[1]) {
@@ -131,7 +131,7 @@ func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		if from.Storm {
 			from.Faults = nil
 		}
-		if len(from.Workload.Audits) == 0 { // audits allow no bounds
+		if len(from.Workload.Audits) == 0 { // a scenario with audits cannot have an explore section
 			from.Explore = anyBounds(t)
 		}
 		// Widen the bounds on the number of faults. The maximum must allow for the file's faults of kinds that are not

@@ -170,8 +170,8 @@ func recordChange(tx *store.Txn, index uint64) error {
 	return errors.Join(err, tx.DropIndex(changeIndex), tx.SetIndex(changeIndex, max(last, index)))
 }
 
-// The insert functions store an object without changing its raft indexes. They compute its hash unless
-// it already has one, from another datacenter or a snapshot.
+// The insert functions store an object without changing its CreateIndex and ModifyIndex. They compute its hash
+// unless it already has one, from another datacenter or a snapshot.
 
 func insertToken(tx *store.Txn, t api.ACLToken) error {
 	if t.ExpirationTime != nil && t.ExpirationTime.IsZero() {
@@ -208,7 +208,7 @@ func hash(fields ...any) []byte {
 	return h.Sum(nil)
 }
 
-// The put functions store an object as modified at a raft index.
+// The put functions store an object with the given ModifyIndex. An existing object keeps its CreateIndex.
 
 func putToken(tx *store.Txn, index uint64, t api.ACLToken) error {
 	t.CreateIndex, t.ModifyIndex = index, index
