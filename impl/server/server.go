@@ -363,7 +363,7 @@ func (s *Server) StateDigest() (string, error) { return s.fsm.Digest() }
 // apply to it, so it must not be used to serve a request.
 func (s *Server) ReadState() *store.Txn { return s.fsm.Store().Read() }
 
-// Watched returns the number of watch channels on which blocking queries or ACL replication wait; a channel
+// Watched returns the number of watch channels on which requests, mostly blocking queries, wait; a channel
 // counts once per waiter.
 func (s *Server) Watched() int { return s.fsm.Store().Watched() }
 
