@@ -57,7 +57,7 @@ func (p *Program) recordField(f *ast.Field) {
 }
 
 // recordAddressFlag records a flag whose default is a listen address. If the address has a host, the test sets the
-// flag to the port alone, because other machines cannot reach a loopback address.
+// flag to the port alone: the host may be a loopback address, which other machines cannot reach.
 func (p *Program) recordAddressFlag(args []ast.Expr) {
 	name, address := stringLiteral(args, 0), stringLiteral(args, 1)
 	host, port, err := net.SplitHostPort(address)
@@ -90,8 +90,8 @@ func (p *Program) recordPortFlag(args []ast.Expr) {
 	}
 }
 
-// recordListenAddress reports whether an address has a wildcard or loopback host and a nonzero port. It sets p.Port
-// from such an address, unless the port is already known.
+// recordListenAddress reports whether an address has a wildcard or loopback host and a nonzero numeric port. It sets
+// p.Port from such an address, unless the port is already known.
 func (p *Program) recordListenAddress(address string) bool {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !slices.Contains([]string{"", "localhost", "127.0.0.1", "0.0.0.0", "::", "::1"}, host) {
@@ -120,7 +120,8 @@ var methods = []string{"DELETE", "GET", "PATCH", "POST", "PUT"}
 // paramValue replaces every path parameter, such as {id}, in the test's requests.
 const paramValue = "1"
 
-// recordRoute adds a request for a router's pattern, such as "GET /users/{id}" or "/users/:id".
+// recordRoute adds a request for a router's pattern, such as "GET /users/{id}" or "/users/:id". It ignores
+// patterns with a host, and methods that the test does not use.
 func (p *Program) recordRoute(method, pattern string) {
 	if first, path, found := strings.Cut(pattern, " "); found {
 		method, pattern = first, strings.TrimSpace(path)
@@ -139,7 +140,8 @@ func (p *Program) recordRoute(method, pattern string) {
 	p.Requests = append(p.Requests, Request{method, strings.Join(segments, "/")})
 }
 
-// recordMethodOrAddress records n if it is an HTTP method, such as http.MethodPost or "POST", or an address.
+// recordMethodOrAddress records n if it is an address, or an HTTP method that the test can use, such as
+// http.MethodPost or "POST".
 func (p *Program) recordMethodOrAddress(n ast.Node) {
 	name := ""
 	switch n := n.(type) {
@@ -158,7 +160,7 @@ func (p *Program) recordMethodOrAddress(n ast.Node) {
 	}
 }
 
-// expandMethods replaces each request without a method by requests with GET and all methods in the source:
+// expandMethods replaces each request without a method by requests with GET and each of p.sourceMethods:
 // its handler may distinguish the methods itself.
 func (p *Program) expandMethods() {
 	var all []Request

@@ -110,8 +110,8 @@ func parseDir(dir string) ([]source, error) {
 	return files, nil
 }
 
-// declaringFile returns the name of the file that declares a function of package main or main_test, or "". It
-// searches only the test files if test is true, and only the other files otherwise.
+// declaringFile returns the name of the file that declares the named function in package main or main_test, or "".
+// It searches only the test files if test is true, and only the other files otherwise.
 func declaringFile(files []source, name string, test bool) string {
 	for _, f := range files {
 		if f.test != test || strings.TrimSuffix(f.ast.Name.Name, "_test") != "main" {

@@ -16,7 +16,7 @@ type Staleness struct {
 	Age   spread.Spread `json:"age"`   // ages of all reads
 }
 
-// String returns the percentage of fresh reads, and the ages.
+// String returns the number of reads, the percentage of fresh ones and, unless all are fresh, the ages.
 func (s Staleness) String() string {
 	if s.Reads == 0 {
 		return "no reads"

@@ -1,7 +1,7 @@
-// Package versions checks reads of a key/value store by the versions that they returned,
-// without a search. Every put gives its key a new, higher version (Consul's ModifyIndex), and
-// values are unique. So a read identifies the write that it saw, and versions order the writes.
-// These checks are cheap, and independent of the search for a linearization.
+// Package versions checks reads of a key/value store by the versions that they returned.
+// Every put gives its key a new, higher version (Consul's ModifyIndex), and values are unique.
+// So a read identifies the write that it saw, and versions order the writes. These checks are
+// cheap, and independent of the linearizability checker.
 //
 //   - staleness.go: the age of reads, and its limits (bounded staleness: Bailis et al.,
 //     Probabilistically Bounded Staleness, 2012).

@@ -46,8 +46,8 @@ type fixture struct {
 
 func (s *fixture) errorf(format string, args ...any) { fmt.Fprintf(s.out, format+"\n", args...) }
 
-// injected lists the injections with their times.
-func (s *fixture) injected() []string {
+// injections lists the injections with their times.
+func (s *fixture) injections() []string {
 	var all []string
 	for _, l := range s.nemesis.Log() {
 		all = append(all, fmt.Sprintf("%v %s", l.At.Truncate(time.Millisecond), l.Text))
@@ -57,7 +57,7 @@ func (s *fixture) injected() []string {
 
 // checkLog compares the injections, with their times, with want.
 func (s *fixture) checkLog(want ...string) {
-	if got := strings.Join(s.injected(), "\n"); got != strings.Join(want, "\n") {
+	if got := strings.Join(s.injections(), "\n"); got != strings.Join(want, "\n") {
 		s.errorf("Nemesis.Log() =\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 	}
 }
@@ -86,8 +86,8 @@ func (s *fixture) checkDropped(want map[string]int) {
 	}
 }
 
-// after returns the events that follow the first one with the given node and text.
-func (s *fixture) after(node, text string) []trace.Event {
+// eventsAfter returns the events that follow the first one with the given node and text.
+func (s *fixture) eventsAfter(node, text string) []trace.Event {
 	for i, e := range s.events {
 		if e.Node == node && e.Text == text {
 			return s.events[i+1:]
@@ -96,7 +96,7 @@ func (s *fixture) after(node, text string) []trace.Event {
 	return nil
 }
 
-// checkLosses compares the losses of a node in the log of the injections with those in the trace.
+// checkLosses compares all losses in Nemesis.Log with the node's losses in the trace.
 func (s *fixture) checkLosses(node string) {
 	var logged, traced []string
 	for _, l := range s.nemesis.Log() {
@@ -317,7 +317,7 @@ func TestMain(m *testing.M) {
 	for name, test := range testCases() {
 		mains[name] = childMain(test)
 	}
-	for name, test := range panics() {
+	for name, test := range panicCases() {
 		mains[name] = childMain(test)
 	}
 	launch.ChildMain(mains)

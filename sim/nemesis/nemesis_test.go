@@ -97,7 +97,7 @@ func injectionCases() map[string]testCase {
 			faults: []nemesis.Fault{fault("power", "here", "file-write-after", 500*ms, file("count"), of("n2"), nth(3))},
 			check: func(s *fixture) {
 				s.checkLog("300ms power failure of n2, on file-write-after")
-				for _, e := range s.after("", "power failure of n2, on file-write-after") {
+				for _, e := range s.eventsAfter("", "power failure of n2, on file-write-after") {
 					if e.Node == "n2" && e.Kind == trace.DiskSync && e.At < 800*ms {
 						s.errorf("n2 synced at %v, want no sync before its power returns at 800ms", e.At)
 					}
@@ -119,7 +119,7 @@ func injectionCases() map[string]testCase {
 			faults: []nemesis.Fault{fault("pause", "here", "file-sync-before", 2*time.Second, file("*"), of("n3"))},
 			check: func(s *fixture) {
 				s.checkLog("100ms n3 is paused, on file-sync-before")
-				for _, e := range s.after("n3", "pause") {
+				for _, e := range s.eventsAfter("n3", "pause") {
 					if e.Node == "n3" && e.Kind == trace.DiskSync {
 						if e.At < 2100*ms {
 							s.errorf("n3 synced at %v, want no sync before its pause ends at 2.1s", e.At)
@@ -185,7 +185,7 @@ func correlatedCases() map[string]testCase {
 			},
 			check: func(s *fixture) {
 				for node, want := range map[string]string{"n1": "5", "n2": "0"} {
-					if text := want + " bits flipped in the files of " + node; s.after("", text) == nil {
+					if text := want + " bits flipped in the files of " + node; s.eventsAfter("", text) == nil {
 						s.errorf("the trace lacks the event %q", text)
 					}
 				}
@@ -265,7 +265,7 @@ func effectCases() map[string]testCase {
 				if i < 0 || s.events[i].At > 8100*ms {
 					s.errorf("n2 logged nothing from 7.5s to 8.1s, want Heal() at 8s to end its pause")
 				}
-				if s.after("", "n1 is repaired") == nil || s.after("", "healed")[0].At < 9*time.Second {
+				if s.eventsAfter("", "n1 is repaired") == nil || s.eventsAfter("", "healed")[0].At < 9*time.Second {
 					s.errorf("Heal() returned before the repair of n1, want it to wait until 9s")
 				}
 			},
@@ -291,7 +291,7 @@ func effectCases() map[string]testCase {
 			faults: []nemesis.Fault{timed("clock-drift", "n1", time.Second, time.Second, rate(1.0004))},
 			check: func(s *fixture) {
 				s.checkLog("1s the clock of n1 runs at 1.00040 of true time")
-				if s.after("n1", "clock rate 100040/100000") == nil {
+				if s.eventsAfter("n1", "clock rate 100040/100000") == nil {
 					s.errorf("the trace lacks the event \"clock rate 100040/100000\" of n1")
 				}
 			},
@@ -444,7 +444,7 @@ func TestFewerKinds(t *testing.T) {
 }
 
 func TestDescriptionOfLosses(t *testing.T) {
-	injected := nemesis.FaultRecord{Text: "power failure of a, b"}
+	record := nemesis.FaultRecord{Text: "power failure of a, b"}
 	for _, want := range []string{
 		"power failure of a, b",
 		"power failure of a, b; x0 lost y",
@@ -452,10 +452,10 @@ func TestDescriptionOfLosses(t *testing.T) {
 		"power failure of a, b; x0 lost y; x1 lost y; x2 lost y",
 		"power failure of a, b; x0 lost y; x1 lost y; x2 lost y; more nodes that lost data: 1",
 	} {
-		if got := injected.Description(); got != want {
+		if got := record.Description(); got != want {
 			t.Errorf("Description() = %q, want %q", got, want)
 		}
-		injected.Lost = append(injected.Lost, fmt.Sprintf("x%d lost y", len(injected.Lost)))
+		record.Lost = append(record.Lost, fmt.Sprintf("x%d lost y", len(record.Lost)))
 	}
 }
 
@@ -464,7 +464,7 @@ func TestReached(t *testing.T) {
 		{At: 2 * time.Second, Point: "elected"}, {At: 2*time.Second + 50*ms, Point: "restored"},
 		{At: 9 * time.Second, Point: "elected"},
 	}
-	injected := []nemesis.FaultRecord{
+	records := []nemesis.FaultRecord{
 		{At: time.Second, Until: 3 * time.Second, Kind: "partition", Shape: "halves"},
 		{At: 5 * time.Second, Until: 6 * time.Second, Kind: "partition", Shape: "ring"},
 		{At: 8 * time.Second, Kind: "kill"},
@@ -474,7 +474,7 @@ func TestReached(t *testing.T) {
 		"fault kill ×1", "fault partition halves ×1", "fault partition ring ×1", "restored during partition halves",
 		"restored ×1",
 	}
-	if got := nemesis.Reached(hits, injected); !slices.Equal(got, want) {
+	if got := nemesis.Reached(hits, records); !slices.Equal(got, want) {
 		t.Errorf("Reached() =\n%q\nwant\n%q", got, want)
 	}
 }

@@ -12,8 +12,9 @@ import (
 	"tribune/sim/simnet"
 )
 
-// panics are test cases in which a fault or a network rule panics. Each name is expected in the first line of stderr.
-func panics() map[string]testCase {
+// panicCases are test cases in which a fault or a network rule panics. Each name is expected in the first line of
+// stderr.
+func panicCases() map[string]testCase {
 	return map[string]testCase{
 		"the fault broken panics: no such file": {
 			faults: []nemesis.Fault{{Kind: "broken", At: nemesis.Duration{Duration: time.Second}}},
@@ -26,7 +27,7 @@ func panics() map[string]testCase {
 }
 
 func TestPanicEndsRunAndNamesFaultOrRule(t *testing.T) {
-	for name := range panics() {
+	for name := range panicCases() {
 		var stderr bytes.Buffer
 		input := append(binary.BigEndian.AppendUint64(nil, 1), "shuffle"...)
 		_, err := launch.Output(t.Context(), launch.Spec{Main: name, Input: input, Stderr: &stderr})
