@@ -32,7 +32,7 @@ func auditGrace(a *auditor) {
 	start := a.World.Now()
 	a.header = http.Header{httpapi.RestoreGraceHeader: {grace.String()}}
 	a.put("s1", "/v1/snapshot", string(consulSnapshot))
-	a.header, a.importing = nil, false
+	a.header, a.restorePending = nil, false
 	deleted := func(key string) func() bool {
 		return func() bool { return a.try("s1", "GET /v1/kv/"+importedPrefix+key, nil).status == http.StatusNotFound }
 	}
@@ -85,7 +85,7 @@ func auditRestoredLocks(a *auditor) {
 	a.sleep(2 * short)
 	start := startDelay(long)
 	a.put("s1", "/v1/snapshot", string(snapshot))
-	a.importing = false
+	a.restorePending = false
 	session := newSession(0)
 	a.await(start, expectation{"the lock-delay ended", long, long + 2*time.Second, func() bool {
 		return acquire(session)

@@ -71,7 +71,8 @@ func newAudits(s *shared) Workload {
 	w := &audits{shared: s}
 	if len(s.Plan.Scenario.Workload.Audits) > 0 {
 		w.node = s.addNode("auditor")
-		s.importing = s.Plan.Scenario.HasAudit(graceAudit.Name) || s.Plan.Scenario.HasAudit(restoredLocksAudit.Name)
+		s.restorePending = s.Plan.Scenario.HasAudit(graceAudit.Name) ||
+			s.Plan.Scenario.HasAudit(restoredLocksAudit.Name)
 	}
 	return w
 }

@@ -73,7 +73,7 @@ func (k *keys) work(ctx context.Context, c *client) {
 		if ctx.Err() != nil {
 			return
 		}
-		if len(k.restorers) > 0 || k.importing {
+		if len(k.restorers) > 0 || k.restorePending {
 			continue
 		}
 		o := c.operate(ctx, c.generate())

@@ -33,8 +33,8 @@ type shared struct {
 	machines *machine.Set
 	records  map[string]*record // by client agent
 
-	restorers []*sim.Node // empty once their restores can no longer undo a write
-	importing bool        // an audit has yet to restore a snapshot
+	restorers      []*sim.Node // empty once their restores can no longer undo a write
+	restorePending bool        // an audit has yet to restore a snapshot
 
 	history      []linearizability.Op  // KV operations, in the order in which they returned
 	failed       int                   // operations in the history that did not succeed

@@ -1,4 +1,4 @@
-// Package workload implements the clients of a run. A simple workload is one type in one file, such as listers.go. To
+// Package workload implements the clients of a run. A simple workload is a single file, such as listers.go. To
 // add one, write its file, and add a line at the end of the table below. Scenario files, storms, explorations and
 // shrinking then include its clients.
 //

@@ -17,8 +17,9 @@ type Options struct {
 	Start    time.Time // initial virtual time; times before the year 2000 mean the start of that year
 }
 
-// Schedule decides the order in which the goroutines of a node run. In every kind, the next node to
-// run is that of a goroutine chosen uniformly from all runnable ones; if that goroutine has no node, it runs itself.
+// Schedule decides the order in which the goroutines of a node run. In every kind, the scheduler first picks one of
+// all runnable goroutines uniformly. If that goroutine has no node, it runs next; otherwise
+// a goroutine of its node does.
 //
 // With "shuffle", or "", the next goroutine is chosen uniformly from the runnable ones whenever a
 // goroutine waits or yields. A goroutine keeps running until then, so its work between two waits is
