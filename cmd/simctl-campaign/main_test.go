@@ -42,7 +42,7 @@ const asCommandEnv = "TEST_AS_COMMAND"
 // fake is an explore.Subject in which a case is just its number, so that a test knows what a campaign must count; see
 // wantComplete. Its behaviour is controlled by files in a folder:
 //
-//	limit      cases with a higher number wait until the file changes; without the file no case waits
+//	limit      cases with a higher number wait until the limit is raised; without the file no case waits
 //	waiting-N  is created when a case waits; N is the process ID of the command that started the executor
 //	broken     every run is an error
 //	huge       every run reaches a state whose name exceeds the maximum message size

@@ -18,7 +18,7 @@ const (
 	KVSet        KVOp = "set"
 	KVCAS        KVOp = "cas"         // set if ModifyIndex equals DirEntry.ModifyIndex; 0: only if absent
 	KVDelete     KVOp = "delete"      // one key
-	KVDeleteCAS  KVOp = "delete-cas"  // one key, if its ModifyIndex equals DirEntry.ModifyIndex
+	KVDeleteCAS  KVOp = "delete-cas"  // one key, if its ModifyIndex equals DirEntry.ModifyIndex; succeeds if absent
 	KVDeleteTree KVOp = "delete-tree" // every key under a prefix
 	KVLock       KVOp = "lock"        // set, if DirEntry.Session can lock the key
 	KVUnlock     KVOp = "unlock"      // set, if DirEntry.Session has locked the key, and unlock it
@@ -28,7 +28,7 @@ const (
 type KVApplyRequest struct {
 	Op    KVOp
 	Entry DirEntry
-	// AsOf is set by the leader for KVLock: the raft index up to which it has checked for lock-delays.
+	// AsOf is set by the leader for KVLock: the index up to which it has checked for lock-delays.
 	// The lock fails if a lock-delay of the key began at a later index.
 	AsOf uint64
 	WriteOptions
@@ -38,7 +38,7 @@ type KVApplyRequest struct {
 // a lock is held by another session or is within its lock-delay, or if an unlock's session does not hold the lock.
 type KVApplyResponse struct {
 	OK    bool
-	Index uint64 // raft index of the write; 0 if the leader rejected it because of a lock-delay
+	Index uint64 // index of the write; 0 if the leader rejected it because of a lock-delay
 }
 
 // KVRequest reads one key, or with Recurse every key under a prefix.

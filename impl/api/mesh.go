@@ -22,7 +22,7 @@ type ServicePort struct {
 const KindConnectProxy = "connect-proxy"
 
 // ServiceProxy is the registration of a service mesh proxy. The agent keeps it for the programs
-// that read it. With ACLs, registering a proxy also requires the right to write its destination service.
+// that read it. With ACLs, registering a proxy also requires permission to write its destination service.
 type ServiceProxy struct {
 	DestinationServiceName string   `json:",omitempty"`
 	DestinationServiceID   string   `json:",omitempty"`
@@ -52,7 +52,7 @@ type Expose struct {
 	Paths  Verbatim `json:",omitempty" bexpr:"-"`
 }
 
-// ServiceConnect describes a service's part in a service mesh.
+// ServiceConnect holds a service's settings for a service mesh.
 type ServiceConnect struct {
 	Native bool `json:",omitempty"` // the service joins the mesh itself, without a proxy
 }

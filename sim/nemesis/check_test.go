@@ -38,10 +38,10 @@ func TestCheckLinks(t *testing.T) {
 	link := func(kind, target, with string) nemesis.Fault {
 		return nemesis.Fault{Kind: kind, Target: target, With: with}
 	}
-	shaped := link("partition", "n1", "n2")
-	shaped.Shape = "isolate"
-	double := link("partition", "n1", "n2")
-	double.To = "n3"
+	linkWithShape := link("partition", "n1", "n2")
+	linkWithShape.Shape = "isolate"
+	withAndTo := link("partition", "n1", "n2")
+	withAndTo.To = "n3"
 	checkInvalid(t, []invalidFault{
 		{`target: both ends of the link are n1`, link("partition", "n1", "n1")},
 		{`with: "majority" is not allowed; an end of a link must be one of random, here, peer, n1, n2, n3, first, rest`,
@@ -49,8 +49,8 @@ func TestCheckLinks(t *testing.T) {
 		{`with: "peer" needs a trigger (on)`, link("partition", "n1", "peer")},
 		{`with: a fault of kind "kill" takes no with`, link("kill", "n1", "n2")},
 		{`: a fault of a single link needs target, the other end`, link("partition", "", "n2")},
-		{`shape: a partition of a single link takes no shape`, shaped},
-		{`to: cannot be combined with 'with': 'with' affects both directions, 'to' only packets from the target`, double},
+		{`shape: a partition of a single link takes no shape`, linkWithShape},
+		{`to: cannot be combined with 'with': 'with' affects both directions, 'to' only packets from the target`, withAndTo},
 	})
 }
 

@@ -41,7 +41,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	n.lost = map[int64]sector{}
 	n.lengths = nil
 	n.truncations = nil
-	d.used += n.space() * pageSize
+	d.used += n.allocatedPages() * pageSize
 }
 
 // loseSectors undoes an arbitrary part of the writes since the last sync, and all that a failed sync lost.

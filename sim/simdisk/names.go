@@ -102,7 +102,7 @@ func (d *Disk) change(op, name string, steps ...step) {
 	}
 	for _, n := range removed {
 		if n.links == 0 && !n.unlinked {
-			d.updateUsage(n, -n.space())
+			d.updateUsage(n, -n.allocatedPages())
 			n.unlinked = true
 		}
 	}

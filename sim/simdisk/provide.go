@@ -37,7 +37,7 @@ func (v View) ProvideFile(name string, content []byte) error {
 		d.pin(entryRef{dir, p})
 		dir = dir.live[p]
 	}
-	d.updateUsage(n, -n.space())
+	d.updateUsage(n, -n.allocatedPages())
 	attrs := n.attributes
 	*n = *newFile() // discard the old content and all unsynced state
 	n.attributes = attrs
@@ -47,7 +47,7 @@ func (v View) ProvideFile(name string, content []byte) error {
 		copy(page[:], content[off:])
 		n.pages[int64(off/pageSize)] = page
 	}
-	d.updateUsage(n, n.space())
+	d.updateUsage(n, n.allocatedPages())
 	n.size, n.durableSize = int64(len(content)), int64(len(content))
 	return nil
 }

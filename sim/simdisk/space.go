@@ -28,8 +28,8 @@ func spansBelow(spans []span, end int64) (rest []span) {
 	return rest
 }
 
-// space returns the number of a file's pages that are written or reserved.
-func (n *inode) space() int64 {
+// allocatedPages returns the number of a file's pages that are written or reserved.
+func (n *inode) allocatedPages() int64 {
 	if len(n.reserved) == 0 {
 		return int64(len(n.pages))
 	}
@@ -56,7 +56,7 @@ func (d *Disk) updateUsage(n *inode, pages int64) {
 func (f *File) Space() int64 {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()
-	return f.node.space() * pageSize
+	return f.node.allocatedPages() * pageSize
 }
 
 // Allocate reserves space for a range of the file, so that writes to it succeed on a full disk. If extend is set, it
@@ -73,9 +73,9 @@ func (f *File) Allocate(off, size int64, extend bool) error {
 			return syscall.EFBIG
 		}
 		d.beforeAllocation()
-		old, space := n.reserved, n.space()
+		old, oldPages := n.reserved, n.allocatedPages()
 		n.reserved = addSpan(old, span{off / pageSize, pagesIn(off+size) - 1})
-		added := n.space() - space
+		added := n.allocatedPages() - oldPages
 		capacity := d.effective().Capacity
 		if added > 0 && !n.unlinked && capacity > 0 && d.used+added*pageSize > capacity {
 			n.reserved = old

@@ -56,7 +56,7 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 		d.collect(n, size, n.size-size) // a power failure may bring these bytes back
 	}
 	d.markModified(n)
-	old, space := n.size, n.space()
+	old, oldPages := n.size, n.allocatedPages()
 	switch {
 	case size < old:
 		n.recordTruncation(size)
@@ -68,7 +68,7 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	}
 	n.resize(size)
 	n.publishSize(old)
-	d.updateUsage(n, n.space()-space)
+	d.updateUsage(n, n.allocatedPages()-oldPages)
 	d.record(trace.DiskMeta, name, size, 0, "truncate")
 }
 

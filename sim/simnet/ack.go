@@ -14,7 +14,7 @@ type ack struct {
 	window     uint64        // the receive window
 	outOfOrder []sackBlock   // data received beyond gaps (SACK, RFC 2018)
 	duplicate  bool          // the last segment received was a duplicate (D-SACK, RFC 2883)
-	serial     uint64        // counts the acknowledgements of its sender, to detect reordering
+	serial     uint64        // its number among the acknowledgements of one end, to detect reordering
 }
 
 // pendingAcks holds acknowledgements in flight that the sender is not waiting for. The connection processes them

@@ -171,9 +171,9 @@ func (b *scoreboard) markOverdue(now, reorderWindow time.Duration) (newlyLost ui
 	return newlyLost
 }
 
-// markAllLost marks as lost the first segment, and all others that were sent at least a round trip ago, unless
+// markLostOnRTO marks as lost the first segment, and all others that were sent at least a round trip ago, unless
 // they were selectively acknowledged.
-func (b *scoreboard) markAllLost(now time.Duration) {
+func (b *scoreboard) markLostOnRTO(now time.Duration) {
 	b.lossCheckAt = 0
 	for i := range b.sent {
 		seg := &b.sent[i]

@@ -18,7 +18,8 @@ const (
 	maxRetries = 15
 )
 
-// packetPayload is the TCP payload of one full Ethernet frame. It is the unit of the congestion window.
+// packetPayload is the TCP payload of one full Ethernet frame, in bytes. Congestion control uses it as the
+// sender's maximum segment size (SMSS, RFC 5681).
 const packetPayload = 1448
 
 // segment is a TCP segment.

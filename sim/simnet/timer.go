@@ -85,7 +85,7 @@ func (o *sender) deadline() time.Duration {
 }
 
 // onTimeout handles the timer that has expired: the user timeout, the reordering timer, the tail loss probe or the
-// retransmission timeout. A retransmission timeout marks segments as lost (see markAllLost) and returns the stream
+// retransmission timeout. A retransmission timeout marks segments as lost (see markLostOnRTO) and returns the stream
 // to slow start, with a first flight of one packet. With nothing in flight, it probes the closed window instead.
 // After maxRetries retries the stream fails, unless it has a user timeout.
 func (c *conn) onTimeout() {
@@ -119,7 +119,7 @@ func (c *conn) onTimeout() {
 		return
 	}
 	o.enterRecovery()
-	o.scoreboard.markAllLost(now)
+	o.scoreboard.markLostOnRTO(now)
 	o.slowStart = true
 	o.cwnd = o.inFlight() + packetPayload
 	c.retransmitLost()
