@@ -42,7 +42,7 @@ type trial struct {
 	// In each cycle, each member probes a random member. memberlist has one cycle per second.
 	cycles      int
 	serf        coordinate.Config        // configuration of the members that use serf's estimator
-	tribune     func(member int) bool    // reports whether a member uses Tribune's estimator
+	usesTribune func(member int) bool    // reports whether a member uses Tribune's estimator
 	malicious   func(member int) bool    // reports whether a member advertises random coordinates
 	loss        float64                  // fraction of probes that are lost
 	jitter      float64                  // mean of an additional exponential delay, in seconds
@@ -59,7 +59,7 @@ func everyTenth(i int) bool { return i%10 == 0 }
 
 func newTrial(truth [][]float64, cycles int, tribune func(int) bool) trial {
 	t := trial{
-		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), tribune: tribune, malicious: noMembers,
+		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), usesTribune: tribune, malicious: noMembers,
 		change: func(int, trial) {}, scored: func(i, j int) bool { return true },
 	}
 	for _, cycle := range []int{10, 25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1000} {
@@ -75,7 +75,7 @@ func (t trial) run(w *sim.World) (Series, error) {
 	r := w.Stream("coordinates")
 	all := make([]estimator, len(t.truth))
 	for i := range all {
-		if t.tribune(i) {
+		if t.usesTribune(i) {
 			c, err := position.NewClient()
 			if err != nil {
 				return nil, err
@@ -268,6 +268,7 @@ func coordinateCases(quick bool) (cases []Case) {
 		noisy.scored = func(i, j int) bool { return !everyOther(i) && !everyOther(j) }
 		add("unsteady "+kind.name, seeds, noisy)
 	}
+	// Vivaldi as published by Dabek et al.: two dimensions and a height, without serf's adjustment and latency filter.
 	dabek := newTrial(measuredRTTs("planetlab"), 400, noMembers)
 	dabek.serf.Dimensionality, dabek.serf.AdjustmentWindowSize, dabek.serf.LatencyFilterSize = 2, 0, 1
 	add("dabek", seeds, dabek)
@@ -309,10 +310,10 @@ func stepTrial(tribune func(int) bool) trial {
 
 // bound is a limit from serf's own performance tests.
 type bound struct {
-	name       string
-	truth      [][]time.Duration
-	dimensions uint
-	meanError  float64 // limit on the mean relative error
+	name         string
+	truth        [][]time.Duration
+	dimensions   uint
+	maxMeanError float64 // limit on the mean relative error
 }
 
 func serfBounds() []bound {

@@ -69,10 +69,11 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		values := r.Each("bound "+b.name, last("average"))
 		claims = append(claims, paper.Claim{
 			Text: "serf's mean error on its generated networks", Of: b.name, Source: "serf's performance tests",
-			Published: fmt.Sprintf("at most %.5f", b.meanError), Values: values, Format: "%.5f", High: b.meanError * 1.5,
+			Published: fmt.Sprintf("at most %.5f", b.maxMeanError), Values: values, Format: "%.5f",
+			High:        b.maxMeanError * 1.5,
 			Tolerance:   "serf's bound is for one sequence of random numbers",
 			Explanation: "With some other sequences the members converge to a worse optimum; the best seed meets the bound",
-			Shown:       slices.Min(values) <= b.meanError,
+			Shown:       slices.Min(values) <= b.maxMeanError,
 		})
 	}
 	for _, c := range []struct {

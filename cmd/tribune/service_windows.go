@@ -13,7 +13,7 @@ import (
 const serviceName = "Tribune"
 
 // stopHint is the time in milliseconds that the service manager waits for a status update while the
-// agent leaves its cluster.
+// agent stops.
 const stopHint = 30_000
 
 // runAsService runs a command line if this process was started by the service manager.

@@ -44,7 +44,7 @@ func TestAgentSurvivesClosedStdout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for reloads := 1; reloads <= 2; reloads++ { // the first write to the closed pipe, and a later one
+	for reloads := 1; reloads <= 2; reloads++ { // by the second reload, a write to the closed pipe has failed
 		if err := agent.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Error(err)
 		}

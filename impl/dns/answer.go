@@ -92,7 +92,7 @@ func (r *request) addressRecords(instances []api.CheckServiceNode, ttl time.Dura
 	entries := make([]entry, 0, len(instances))
 	for _, n := range instances {
 		loc, _ := r.location(n, r.q.Qtype)
-		hasIP = hasIP || r.hasAddress(n, dns.TypeA) || r.hasAddress(n, dns.TypeAAAA)
+		hasIP = hasIP || r.hasIPAddress(n, dns.TypeA) || r.hasIPAddress(n, dns.TypeAAAA)
 		if loc.name != "" && !loc.ip.IsValid() && hostName == "" {
 			hostName = loc.name
 		}
@@ -129,8 +129,8 @@ func (r *request) namedLocation(n api.CheckServiceNode) location {
 	return location{r.addressName(loc.ip), loc.ip}
 }
 
-// hasAddress reports whether an instance's location for the type of a question is an IP address, of either family.
-func (r *request) hasAddress(n api.CheckServiceNode, qtype uint16) bool {
+// hasIPAddress reports whether an instance's location for the type of a question is an IP address, of either family.
+func (r *request) hasIPAddress(n api.CheckServiceNode, qtype uint16) bool {
 	loc, _ := r.location(n, qtype)
 	return loc.ip.IsValid()
 }

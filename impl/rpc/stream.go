@@ -18,8 +18,9 @@ import (
 // transferred when the receiver of the response calls Run, which it must do exactly once.
 type Stream struct {
 	Meta api.QueryMeta
-	// Run sends the contents of in to the handler, and then copies its output to out. It has no timeout
-	// of its own: the connection's keepalive detects a dead peer.
+	// Run transfers the data: in is the caller's input, and out receives the handler's output. In a Stream
+	// returned by Call, it sends all of in first, and has no timeout of its own: the connection's keepalive
+	// detects a dead peer.
 	Run func(ctx context.Context, in io.Reader, out io.Writer) error
 }
 

@@ -15,8 +15,8 @@ import (
 // enqueueTimeout bounds a command's wait for a slot in raft's queue.
 const enqueueTimeout = 30 * time.Second
 
-// commit replicates and applies a command. An error from the state machine means that
-// the command was committed, but rejected when it was applied.
+// commit replicates and applies a command. It returns the index that clients see and the state machine's response.
+// An error from the state machine means that the command was committed, but rejected when it was applied.
 func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, any, error) {
 	command, err := s.fsm.Encode(t, request)
 	if err != nil {

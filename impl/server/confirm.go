@@ -153,8 +153,8 @@ func (s *Server) confirmTerm() uint64 {
 	return term
 }
 
-// otherVoters returns the servers to query, starting with those in quorum.responsive, and the
-// number of responses that form a majority together with this server.
+// otherVoters returns the voters other than this server, starting with those in quorum.responsive, and
+// how many of them are needed for a majority.
 func (s *Server) otherVoters() (others []consensus.Server, needed int, err error) {
 	group, err := s.Raft().Servers()
 	voters := 0

@@ -169,7 +169,7 @@ func TestSignInWithFewPermissions(t *testing.T) {
 	b.press("main a", kb.Enter)
 	b.await("h1", "Sign in")
 	b.press("[name=secret]", "wrong"+kb.Enter)
-	b.await("main", "not accepted")
+	b.await("main", "Signing in failed")
 	b.press("[name=secret]", token.SecretID+kb.Enter)
 	b.await("#value", "old")
 	if got := evaluate[string](b, "document.cookie + JSON.stringify({...localStorage, ...sessionStorage})"); got != "{}" {
