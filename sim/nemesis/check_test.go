@@ -50,7 +50,8 @@ func TestCheckLinks(t *testing.T) {
 		{`with: a fault of kind "kill" takes no with`, link("kill", "n1", "n2")},
 		{`: a fault of a single link needs target, the other end`, link("partition", "", "n2")},
 		{`shape: a partition of a single link takes no shape`, linkWithShape},
-		{`to: cannot be combined with 'with': 'with' affects both directions, 'to' only packets from the target`, withAndTo},
+		{`to: cannot be combined with 'with': 'with' affects both directions, 'to' only packets from the target`,
+			withAndTo},
 	})
 }
 
