@@ -60,7 +60,7 @@ type CASignRequest struct {
 type CASignResponse struct {
 	Cert   string // PEM
 	RootID string // ID of the root that signed Cert
-	Index  uint64 // raft index of the servers' state at the time of signing
+	Index  uint64 // index of the servers' state at the time of signing
 }
 
 // CALeaf is the certificate of a service with its private key

@@ -51,7 +51,7 @@ type NodeService struct {
 	RaftIndex
 }
 
-// Same reports whether two instances are equal, ignoring their raft indexes and PeerName.
+// Same reports whether two instances are equal, ignoring their indexes and PeerName.
 func (s NodeService) Same(other NodeService) bool {
 	return s.Kind == other.Kind && s.ID == other.ID && s.Service == other.Service &&
 		slices.Equal(s.Tags, other.Tags) && s.Address == other.Address &&
@@ -145,7 +145,7 @@ type DeregisterRequest struct {
 
 // WriteResponse is the response to a write without a result.
 type WriteResponse struct {
-	Index uint64 // raft index of the write; 0 for some methods, such as MethodCoordinateUpdate
+	Index uint64 // index of the write; 0 for some methods, such as MethodCoordinateUpdate
 }
 
 // CatalogService is an instance of a service together with its node.

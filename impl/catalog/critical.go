@@ -7,7 +7,7 @@ import (
 	"tribune/impl/store"
 )
 
-// criticalTime returns the CriticalTime field for the check c, which replaces old (possibly nil) at a raft index.
+// criticalTime returns the CriticalTime field for the check c, which replaces old (possibly nil) at an index.
 func criticalTime(index uint64, old *api.HealthCheck, c api.HealthCheck) api.CriticalTime {
 	switch {
 	case c.Status != api.HealthCritical || c.Definition.DeregisterCriticalServiceAfter <= 0:
@@ -30,7 +30,7 @@ func CriticalChecks(tx *store.Txn) ([]api.HealthCheck, error) {
 	return found, err
 }
 
-// RecordCriticalTimes records, at a raft index, how long checks have been critical, and removes the
+// RecordCriticalTimes records, at an index, how long checks have been critical, and removes the
 // services of checks that reached their time limit. It ignores updates about an earlier critical
 // period that has ended meanwhile. It returns the nodes that lost a service. An update without a removal
 // wakes no watchers.

@@ -7,7 +7,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Deregister applies a removal at a raft index. Removing a missing entry succeeds.
+// Deregister applies a removal at an index. Removing a missing entry succeeds.
 func Deregister(tx *store.Txn, index uint64, r api.DeregisterRequest) error {
 	switch {
 	case r.ServiceID != "":

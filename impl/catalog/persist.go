@@ -7,7 +7,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Dump is the complete content of the tables, sorted, with the raft indexes for blocking queries.
+// Dump is the complete content of the tables, sorted, with the indexes for blocking queries.
 type Dump struct {
 	Nodes    []api.Node
 	Services []ServiceOf
@@ -21,7 +21,7 @@ type ServiceOf struct {
 	api.NodeService
 }
 
-// Index is a named raft index in a Dump.
+// Index is a named index in a Dump.
 type Index struct {
 	Name  string
 	Index uint64
@@ -57,7 +57,7 @@ func Export(tx *store.Txn) (Dump, error) {
 	return d, nil
 }
 
-// IndexNames returns the sorted names of the catalog-wide raft indexes and of those of the Dump's nodes and services.
+// IndexNames returns the sorted names of the catalog-wide indexes and of those of the Dump's nodes and services.
 func (d Dump) IndexNames() []string {
 	names := make([]string, 0, 5+len(d.Nodes)+len(d.Services))
 	names = append(names, nodes, services, checks, serviceRemovals, nodeRemovals)

@@ -23,7 +23,7 @@ const (
 	errNoService refusal = "Missing service registration"
 )
 
-// Register applies a registration at a raft index and returns the affected nodes. It refuses the
+// Register applies a registration at an index and returns the affected nodes. It refuses the
 // registration, and changes nothing, if, for example, the name or ID belongs to another live node, or a check
 // names another node or an unknown service.
 func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (affected []string, err error) {

@@ -3,7 +3,7 @@
 //
 // Lookups of node names, service names and IDs are case-insensitive; results preserve the case.
 //
-// Blocking queries wait on named raft indexes: one for each of the tables nodes, services and checks, and
+// Blocking queries wait on named indexes: one for each of the tables nodes, services and checks, and
 // one for each node and each service. The index of a service advances when one of its instances, or
 // an instance's node or checks, change. So a change of one service does not wake the watchers of
 // another existing one. When a service loses its last instance, its index is removed. Reads of a missing service
@@ -28,7 +28,7 @@ const (
 	nodeRemovals    = "gone"
 )
 
-// indexName returns the name of the raft index of one node or one service.
+// indexName returns the name of the index of one node or one service.
 func indexName(table, name string) string { return table + "." + strings.ToLower(name) }
 
 // instance is a row of the table of services. Rows never change once inserted.

@@ -19,7 +19,7 @@ type target struct {
 	result      func() (api.TxnResult, error)
 }
 
-// ApplyTxnOp applies a transaction's operation on a node, a service or a check at a raft index. It
+// ApplyTxnOp applies a transaction's operation on a node, a service or a check at an index. It
 // returns the resulting row, if one remains, and the nodes that a set or check-and-set affects. After an
 // error the caller must abort the transaction.
 func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, affected []string, err error) {

@@ -12,7 +12,7 @@ import (
 // entry is a row of the table of entries. Rows never change once inserted.
 type entry = api.DirEntry
 
-// Apply applies a write at a raft index and reports whether it succeeded. It fails if a
+// Apply applies a write at an index and reports whether it succeeded. It fails if a
 // check-and-set finds a different ModifyIndex, or if a lock cannot be acquired or released (lock.go). Other
 // writes ignore locks. The caller must check that the session of a lock exists. An invalid request returns
 // an error and changes nothing.

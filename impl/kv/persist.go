@@ -8,7 +8,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Reap removes the tombstones and the lock-delay records whose raft index is at most upTo. This can
+// Reap removes the tombstones and the lock-delay records whose index is at most upTo. This can
 // change the index of a prefix, so a blocking query may return once with unchanged entries.
 func Reap(tx *store.Txn, upTo uint64) error {
 	if err := reap(tx, tombstones, func(row any) bool { return row.(*tombstone).Index <= upTo }); err != nil {

@@ -1,7 +1,7 @@
 // Package kv is the key/value store: its tables, and Consul's rules for changing and reading them
 // within a store transaction (Consul API: KV Store).
 //
-// Every entry has the raft indexes of its creation and last change. A deleted key leaves a
+// Every entry has the indexes of its creation and last change. A deleted key leaves a
 // tombstone with the index of its deletion, so that a deletion advances the index of a prefix for
 // blocking queries. Reap removes old tombstones. A write without a change keeps the entry's
 // ModifyIndex, so it wakes no watchers.

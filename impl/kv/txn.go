@@ -14,7 +14,7 @@ func (e opError) Error() string { return string(e) }
 
 func opErrorf(format string, args ...any) error { return opError(fmt.Sprintf(format, args...)) }
 
-// Step applies a transaction's operation at a raft index and returns the resulting entries. They include
+// Step applies a transaction's operation at an index and returns the resulting entries. They include
 // the Value only for the get verbs. After an error the caller must abort the transaction. Step does not
 // check that the session of a lock exists. A lock fails if its key's lock-delay began after the index asOf.
 func Step(tx *store.Txn, index uint64, op api.TxnKVOp, asOf uint64) ([]api.DirEntry, error) {

@@ -63,7 +63,7 @@ func (prefixIndexer) FromArgs(args ...any) ([]byte, error) {
 // PrefixFromArgs implements memdb.PrefixIndexer.
 func (k prefixIndexer) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(args...) }
 
-// Apply applies a command at a raft index. An error means that the command is invalid in this
+// Apply applies a command at an index. An error means that the command is invalid in this
 // state; nothing was changed.
 func Apply(tx *store.Txn, index uint64, r api.QueryApplyRequest) error {
 	old, err := first(tx, "id", r.Query.ID)

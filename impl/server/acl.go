@@ -23,7 +23,7 @@ import (
 	"tribune/impl/text"
 )
 
-// resetFile names a file in the leader's data directory. If it holds the reset index (the raft index of the last
+// resetFile names a file in the leader's data directory. If it holds the reset index (the index of the last
 // bootstrap), ACLs can be bootstrapped again.
 const resetFile = "acl-bootstrap-reset"
 

@@ -3,7 +3,7 @@
 // store is independent of the domain packages (kv, catalog, session, ...), which define their
 // tables and the rules over a transaction.
 //
-// The store has one table of its own, "index". It holds the raft index of the last change under a
+// The store has one table of its own, "index". It holds the index of the last change under a
 // name, which stands for a table, a part of one or several tables. Blocking queries wait on these.
 package store
 
@@ -174,7 +174,7 @@ func (t *Txn) DeletePrefix(table, prefix string) (bool, error) {
 	return t.tx.DeletePrefix(table, "id_prefix", prefix)
 }
 
-// Index returns the highest raft index that SetIndex recorded for one of the names, 0 if there is none.
+// Index returns the highest index that SetIndex recorded for one of the names, 0 if there is none.
 func (t *Txn) Index(names ...string) (uint64, error) { return t.Watch(nil, names...) }
 
 // Watch is like Index, and also adds a channel for each name to ws that closes when the name's index changes.
@@ -194,7 +194,7 @@ func (t *Txn) Watch(ws WatchSet, names ...string) (uint64, error) {
 	return highest, nil
 }
 
-// DropIndex removes the raft index that SetIndex recorded under a name.
+// DropIndex removes the index that SetIndex recorded under a name.
 func (t *Txn) DropIndex(name string) error {
 	if _, err := t.tx.DeleteAll(indexTable, "id", name); err != nil {
 		return fmt.Errorf("store: index of %s: %w", name, err)
@@ -202,7 +202,7 @@ func (t *Txn) DropIndex(name string) error {
 	return nil
 }
 
-// SetIndex records a raft index under a name, such as that of a table, unless a higher index is recorded there.
+// SetIndex records an index under a name, such as that of a table, unless a higher index is recorded there.
 func (t *Txn) SetIndex(name string, index uint64) error {
 	current, err := t.Index(name)
 	if err != nil || current >= index {

@@ -17,7 +17,7 @@ import (
 	"tribune/impl/store"
 )
 
-// row is a row of the test tables: a key, a group shared by several rows, and the raft index of the
+// row is a row of the test tables: a key, a group shared by several rows, and the index of the
 // write.
 type row struct {
 	Key, Group string

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Apply applies a command from Prepare at a raft index.
+// Apply applies a command from Prepare at an index.
 func Apply(tx *store.Txn, index uint64, r api.ACLApplyRequest) (resp api.ACLApplyResponse, err error) {
 	set := r.Op == api.ACLCreate || r.Op == api.ACLUpdate
 	switch {

@@ -25,7 +25,7 @@ func (b Batch) Len() int {
 	return len(b.DeleteTokens) + len(b.Policies) + len(b.Roles) + len(b.Tokens) + len(b.DeleteRoles) + len(b.DeletePolicies)
 }
 
-// ApplyBatch applies the command at a raft index. It stops at a policy that it cannot parse, and
+// ApplyBatch applies the command at an index. It stops at a policy that it cannot parse, and
 // keeps the changes before it.
 func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 	if err := tokens.remove(tx, index, b.DeleteTokens...); err != nil {

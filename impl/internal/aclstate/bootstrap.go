@@ -37,7 +37,7 @@ type Bootstrap struct {
 	Configured bool   // the secret is from the configuration, such as acl.tokens.initial_management
 }
 
-// ResetIndex returns the raft index of the last bootstrap, or 0. The replication of tokens counts as a
+// ResetIndex returns the index of the last bootstrap, or 0. The replication of tokens counts as a
 // bootstrap; see ApplyBatch.
 func ResetIndex(tx *store.Txn) (uint64, error) { return tx.Index(bootstrapIndex) }
 
@@ -86,7 +86,7 @@ func checkReset(tx *store.Txn, given uint64) error {
 	}
 }
 
-// ApplyBootstrap applies the command at a raft index.
+// ApplyBootstrap applies the command at an index.
 func ApplyBootstrap(tx *store.Txn, index uint64, b Bootstrap) (api.ACLApplyResponse, error) {
 	if b.Configured {
 		return api.ACLApplyResponse{}, createInitialToken(tx, index, b.Token)

@@ -15,7 +15,7 @@ type Dump struct {
 	Roles          []api.ACLRole
 	Seeds          []string // digests of the secrets of the initial tokens that were created
 	BootstrapIndex uint64   // the reset index; 0 before the first bootstrap
-	Index          uint64   // raft index of the last change
+	Index          uint64   // index of the last change
 }
 
 // Empty reports whether d has no tokens, policies or roles.
