@@ -48,10 +48,11 @@ func (c *checker) link() {
 	switch {
 	case f.Target == "":
 		c.fail("", "a fault of a single link needs target, the other end")
-	case f.Target == f.otherEnd() &&
-		!c.topology.isRandom(f.Target), f.Target == "random" && f.otherEnd() == "random" && len(c.topology.Servers) < 2,
-		f.Target == c.topology.Other && f.otherEnd() == c.topology.Other && len(c.topology.Others) < 2:
+	case f.Target != f.otherEnd():
+	case !c.topology.isRandom(f.Target):
 		c.fail("target", "target: both ends of the link are %s", f.Target)
+	case f.Target == "random" && len(c.topology.Servers) < 2, f.Target == c.topology.Other && len(c.topology.Others) < 2:
+		c.fail("target", "target: both ends of the link are %s, but there is only one such node", f.Target)
 	}
 }
 
