@@ -45,7 +45,7 @@ func (s *Server) progress(context.Context, *call, empty) (progress, error) {
 type peer struct {
 	consensus.Server
 	member   api.Member // Name is empty if gossip does not know the server
-	progress progress   // ID is empty if the server did not respond
+	progress progress   // zero if the request failed, or a server with another ID responded
 	isLeader bool
 }
 
@@ -193,13 +193,13 @@ type healthHistory struct {
 	byID map[string]healthRecord // by ID in the raft group
 }
 
-// healthRecord is a server's health, with the time of its last change.
+// healthRecord is a server's health, with the time since which it has been recorded unchanged.
 type healthRecord struct {
 	healthy bool
 	since   time.Time
 }
 
-// record records a server's current health, and returns the time of its last change.
+// record records a server's current health, and returns the time since which it has been recorded unchanged.
 func (h *healthHistory) record(id string, healthy bool) time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
