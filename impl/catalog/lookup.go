@@ -5,8 +5,8 @@ import (
 	"tribune/impl/store"
 )
 
-// ErrNoService is the error for a write that refers to an unknown service instance, such as the registration of a
-// health check for it. Agents then register the service again.
+// ErrNoService is the error for registering a health check of an unknown service instance.
+// Agents then register the service again.
 const ErrNoService = errNoService
 
 // FindService returns the instance with an ID on a node, or nil.

@@ -148,7 +148,7 @@ func startRecovered(ctx context.Context, survivors []string, address string) (_ 
 	if err != nil {
 		return nil, "", err
 	}
-	// With its old address, the server would find the original and refuse to run as its copy.
+	// If peers.json kept the old address, the server would find the original, with the same ID, and refuse to run.
 	peers = regexp.MustCompile(`[0-9.]+:`).ReplaceAll(peers, []byte(address+":"))
 	if err := os.WriteFile(file, peers, 0o600); err != nil {
 		return nil, "", err

@@ -14,7 +14,7 @@ var go127 = release{language: "go1.27", newest: "go1.27.5", patches: []overlay.P
 }, {
 	Name: "identity-hash",
 	Why: "maps keyed by pointers, channels and interfaces hash by address, which depends on all earlier allocations " +
-		"and collections",
+		"and garbage collections",
 	File: "internal/runtime/maps/runtime_hash64.go",
 	Old: `func memHash64Fallback(k uint64, seed uintptr) uintptr {
 	a := uintptr(k)

@@ -55,8 +55,8 @@ var heap = []overlay.Patch{{
 //go:embed runtime_identity.go.txt
 var runtimeIdentity string
 
-// identities has the patches that give an object an identity: a deterministic number that maps hash in place of its
-// address. The patch identity-hash of each Go release uses it.
+// identities has the patches that give an object an identity: a deterministic number that replaces its address in
+// the hash of a map key. The patch identity-hash of each Go release uses it.
 var identities = []overlay.Patch{{
 	Name: "identity",
 	Why:  "the functions that the other patches of identities call",

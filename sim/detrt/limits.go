@@ -17,7 +17,7 @@ var limits = []overlay.Patch{{
 `,
 }, {
 	Name: "limit-garbage",
-	Why:  "a program could enable collections that depend on the size of the heap",
+	Why:  "a program could enable garbage collections that depend on the size of the heap",
 	File: "runtime/mgcpacer.go",
 	Old: `func setGCPercent(in int32) (out int32) {
 `,
@@ -28,7 +28,7 @@ var limits = []overlay.Patch{{
 `,
 }, {
 	Name: "limit-memory",
-	Why:  "a memory limit would enable collections that depend on the size of the heap",
+	Why:  "a memory limit would enable garbage collections that depend on the size of the heap",
 	File: "runtime/mgcpacer.go",
 	Old: `func setMemoryLimit(in int64) (out int64) {
 `,
@@ -39,7 +39,7 @@ var limits = []overlay.Patch{{
 `,
 }, {
 	Name: "limit-collections",
-	Why:  "a collection that the world has not scheduled would run finalizers at the same time as nodes",
+	Why:  "a garbage collection that the world has not scheduled would run finalizers at the same time as nodes",
 	File: "runtime/mgc.go",
 	Old: `func GC() {
 `,

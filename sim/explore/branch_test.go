@@ -82,7 +82,7 @@ func TestBranchingFindsRareFailure(t *testing.T) {
 	}
 }
 
-// earlyHorizon is a dice subject whose horizon is at its first moment.
+// earlyHorizon is a dice subject whose Outcome.Horizon is at its first moment.
 type earlyHorizon struct{ dice }
 
 func (s earlyHorizon) Run(ctx context.Context, c string) (explore.Outcome, error) {
