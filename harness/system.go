@@ -56,8 +56,8 @@ type System struct {
 	// Generate returns a client's next operation. Each written value must be unique.
 	Generate func(c *Client) linearizability.Op
 	// Do executes an operation and fills in the response; for a cas and a delete-cas that
-	// includes Done. After an error the operation may have taken effect, now or later, or
-	// not. An error that wraps ErrNotApplied means that it has not, and never will.
+	// includes Done. After an error it is unknown whether the operation has taken effect
+	// or still will, unless the error wraps ErrNotApplied.
 	Do func(ctx context.Context, c *Client, o *linearizability.Op) error
 	// Every is the mean time between two operations of a client; 0: 100 ms.
 	Every time.Duration

@@ -194,7 +194,7 @@ type World struct {
 
 // observer receives events.
 type observer struct {
-	minLevel slog.Level // lowest level of log lines
+	minLevel slog.Level // lowest level of the log lines that it receives even if the trace omits them
 	notify   func(trace.Event)
 }
 

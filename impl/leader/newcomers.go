@@ -14,8 +14,8 @@ import (
 // its metadata.
 const newcomerWait = retryPause
 
-// newcomers are the live members, other than this server, that the last sync did not find in the catalog. Only
-// its agent knows a node's metadata, and only the leader its serfHealth check; the node should appear with both.
+// newcomers are live members, other than this server, that the last sync did not find in the catalog. A node should
+// enter the catalog with both its metadata, which its agent sends, and its serfHealth check, which the leader adds.
 type newcomers struct {
 	mu     sync.Mutex
 	byName map[string]newcomer

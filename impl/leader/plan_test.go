@@ -71,7 +71,7 @@ func TestPlan(t *testing.T) {
 		{"one failed: it may come back", "a b c", "a b:failed c", "", 3, ""},
 		{"one failed and another replaced it", "a b c d", "a b:failed c d", "", 3, "-b"},
 		{"two failed, one was replaced: one is removed", "a b c d e f", "a b:failed c:failed d e f", "", 5, "-b"},
-		{"one of four failed after bootstrap", "a b c d", "a b:failed c d", "", 0, "-b"},
+		{"one of four failed, without bootstrap_expect", "a b c d", "a b:failed c d", "", 0, "-b"},
 		{"two of five failed in a group that grew from one", "a b c d e", "a b:failed c:failed d e", "", 1, "-b -c"},
 		{"a non-voter that failed", "a b c d?", "a b c d:failed", "", 3, "-d"},
 		{"failed ones stay in a group that grew from one", "a b c", "a b:failed c", "", 1, ""},
