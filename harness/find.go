@@ -39,7 +39,7 @@ type Search struct {
 	// Unguided generates every case from scratch.
 	Unguided bool
 	// Branch makes the search replay runs up to the moments at which they reached rare states, and try short
-	// continuations with different random numbers and faults.
+	// branches with different random numbers and faults.
 	Branch bool
 	// Cover lists package patterns, as for go test -coverpkg, whose code coverage guides the search. The search
 	// rebuilds the test binary with coverage counters. Code in test files is not instrumented.
@@ -124,7 +124,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 // divergenceError describes the difference between two runs of a case.
 func (all Systems) divergenceError(ctx context.Context, c Case) error {
 	err := all.checkDeterminism(ctx, c)
-	if !errors.Is(err, ErrDiverged) { // the repeated runs were identical, or failed
+	if !errors.Is(err, ErrDiverged) { // the repeated runs were identical, or ended with an error
 		err = errors.Join(fmt.Errorf("%w: %s", ErrDiverged, oneLine(c)), err)
 	}
 	return err
@@ -230,7 +230,9 @@ func smallerCases(s System, c Case) []shrink.Candidate[Case] {
 	const minDuration = 2 * time.Second // shortest fault phase to try
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
 	if len(c.Branches) > 0 {
-		l.Seeds = 5 // worth several seeds: most other reductions alter the run before the branches begin
+		// Try several seeds without branches: a case with branches is hard to shrink, because most other
+		// reductions change the run before the branches begin.
+		l.Seeds = 5
 		l.Add("no branches", func(reduced *Case) {
 			reduced.Faults = nemesis.Unbranched(c.injections(s), c.end())
 			reduced.Duration.Duration = c.end()

@@ -87,7 +87,7 @@ func BenchmarkSearch(b *testing.B) {
 }
 
 // The shrunk case must also fail in the binary without coverage counters.
-func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
+func TestLongBranchesAndCoverageFindADeepBug(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
 	}

@@ -278,7 +278,7 @@ func TestInvalidCasesAreRefused(t *testing.T) {
 func TestRunAppliesDefaults(t *testing.T) {
 	r, err := systems().Run(t.Context(), harness.Case{System: "right", Seed: 1})
 	if err != nil || r.Problem != "" || len(r.History) < 100 || r.Case.Clients != 3 {
-		t.Errorf("Run() with defaults: %d operations of %d clients, problem %q, %v; want at least 100 of 3, no problem",
+		t.Errorf("Run(): %d operations, %d clients, problem %q, %v; want at least 100 operations, 3 clients, no problem",
 			len(r.History), r.Case.Clients, r.Problem, err)
 	}
 }

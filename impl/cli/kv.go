@@ -167,7 +167,7 @@ func kvPutCommand() command {
 	}
 }
 
-// putValue returns the value for "kv put". A value may be binary, so input that is not in base64 is
+// putValue returns the value for "kv put". A value may be binary, so without -base64 the input is
 // kept unchanged; likely mistakes, such as a byte order mark, only cause a note on standard error.
 func (c *call) putValue(args []string, encoded bool) ([]byte, error) {
 	if len(args) == 0 {

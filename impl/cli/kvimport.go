@@ -124,7 +124,7 @@ type importer struct {
 	out    io.Writer
 }
 
-// checkSizes returns an error if the agent would refuse an entry for its size, or if a probe fails.
+// checkSizes returns an error if the agent would refuse a value for its size, or if a probe fails.
 // It probes the agent's limits with the largest values, using a check-and-set that can never succeed.
 func (im importer) checkSizes(entries []importEntry) error {
 	const impossibleIndex = math.MaxInt64

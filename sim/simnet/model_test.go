@@ -83,7 +83,8 @@ func genStreamCase(t *rapid.T) streamCase {
 	return s
 }
 
-// rule returns the rule of the i-th fault. The kinds "to" and "from" block the packets to and from host a.
+// rule returns the rule of the i-th fault. The kinds "to" and "from" block the packets to and from host a;
+// "cut" blocks both directions.
 func (f fault) rule(i int) simnet.Rule {
 	name := fmt.Sprint(f.kind, " ", i)
 	switch f.kind {
@@ -147,7 +148,7 @@ func (s streamCase) run(t *testing.T) (o outcome) {
 		s.write(t.Context(), b, &o)
 		select {
 		case <-readerDone:
-		case <-time.After(time.Hour): // no connection arrived
+		case <-time.After(time.Hour): // in case no connection arrives
 		}
 		_ = l.Close()
 		<-readerDone
