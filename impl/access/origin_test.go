@@ -14,10 +14,10 @@ func TestCrossOriginWrites(t *testing.T) {
 		return access.Rules{Headers: map[string]string{"access-control-allow-origin": origin}}
 	}
 	for _, tt := range []struct {
-		rules                access.Rules
-		method, origin, site string
-		want                 int
-		wantCORS             string
+		rules                     access.Rules
+		method, origin, fetchSite string
+		want                      int
+		wantCORS                  string
 	}{
 		{access.Rules{}, "PUT", "", "", 200, ""},
 		{access.Rules{}, "PUT", self, "", 200, ""},
@@ -36,12 +36,12 @@ func TestCrossOriginWrites(t *testing.T) {
 	} {
 		r := httptest.NewRequest(tt.method, self+"/v1/query", nil)
 		r.Header.Set("Origin", tt.origin)
-		r.Header.Set("Sec-Fetch-Site", tt.site)
+		r.Header.Set("Sec-Fetch-Site", tt.fetchSite)
 		w := httptest.NewRecorder()
 		tt.rules.Handler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, r)
 		if got := w.Header().Get("Access-Control-Allow-Origin"); w.Code != tt.want || got != tt.wantCORS {
 			t.Errorf("%+v: %s from %q (%s) = %d, Access-Control-Allow-Origin %q; want %d, %q",
-				tt.rules, tt.method, tt.origin, tt.site, w.Code, got, tt.want, tt.wantCORS)
+				tt.rules, tt.method, tt.origin, tt.fetchSite, w.Code, got, tt.want, tt.wantCORS)
 		}
 	}
 }

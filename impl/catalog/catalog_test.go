@@ -122,7 +122,7 @@ var (
 	states       = []string{api.HealthPassing, api.HealthWarning, api.HealthCritical}
 )
 
-// result holds the rows of a read as text without their indexes, the index for a blocking query,
+// result holds the rows of a read as text (without their RaftIndex), the index for a blocking query,
 // and the channels to watch.
 type result struct {
 	text  string

@@ -30,10 +30,9 @@ func CriticalChecks(tx *store.Txn) ([]api.HealthCheck, error) {
 	return found, err
 }
 
-// RecordCriticalTimes records, at an index, how long checks have been critical, and removes the
-// services of checks that reached their time limit. It ignores updates about an earlier critical
-// period that has ended meanwhile. It returns the nodes that lost a service. An update without a removal
-// wakes no watchers.
+// RecordCriticalTimes records how long checks have been critical. If an update has Over set, it instead
+// removes the check's service, at the given index. It ignores updates about a critical period that has
+// ended. It returns the nodes that lost a service. An update without a removal wakes no watchers.
 func RecordCriticalTimes(tx *store.Txn, index uint64, updates []api.CriticalTimeNote) (affected []string, err error) {
 	for _, u := range updates {
 		old, err := first[api.HealthCheck](tx, checks, "id", u.Node, u.CheckID)

@@ -31,7 +31,7 @@ func recordTime(t interface{ Fatal(...any) }, s *store.Store, index uint64, n ap
 }
 
 // TestTimeInCriticalStateEqualsModel compares the checks' CriticalTime with a model, while checks
-// change and the leader's updates (CriticalTimeNote) arrive late.
+// change and some of the leader's updates (CriticalTimeNote) arrive late.
 func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)

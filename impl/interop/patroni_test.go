@@ -31,7 +31,7 @@ postgresql:
   parameters: {unix_socket_directories: %[5]s, shared_buffers: 16MB}
   authentication:
     superuser: {username: postgres, password: a}
-    replication: {username: copy, password: b}
+    replication: {username: replicator, password: b}
 `
 
 const patroniTLSConfig = `, scheme: https, verify: true, token: "$CONSUL_HTTP_TOKEN", ` +

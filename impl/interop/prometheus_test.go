@@ -59,7 +59,7 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 	var ports []int
 	for range 2 {
 		app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, "app_up 1\n") // Prometheus repeats a failed scrape
+			_, _ = io.WriteString(w, "app_up 1\n") // Prometheus scrapes again every second
 		}))
 		defer app.Close()
 		ports = append(ports, app.Listener.Addr().(*net.TCPAddr).Port)
