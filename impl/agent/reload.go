@@ -36,7 +36,7 @@ func (a *Agent) Reload() error {
 	return err
 }
 
-// reloader holds the last loaded configuration and the initial one. The latter still
+// reloader holds the last applied configuration and the initial one. The latter still
 // applies to settings that cannot change at run time.
 type reloader struct {
 	agent           *Agent

@@ -11,14 +11,14 @@ import (
 
 const (
 	minCriticalLimit = time.Minute // shortest time limit, as in Consul's agents
-	recordsPerLimit  = 8           // how many times the elapsed time is recorded per time limit
+	recordsPerLimit  = 8           // the elapsed time is recorded at most this many times per time limit
 )
 
 // criticalServices removes services with a check that has been critical for longer than the limit in its
 // definition in the catalog. It is meant for services without an agent: agents remove their own.
 //
-// The leader measures the time with its own clock from when it first saw the critical state, and
-// records the elapsed time after every eighth of the limit. The next leader continues from there.
+// The leader measures the time with its own clock from when it first saw the critical state, and records the
+// elapsed time whenever it has grown by at least an eighth of the limit. The next leader continues from there.
 // So a change of leaders delays a removal by at most an eighth of the limit plus this duty's interval plus the
 // time without a leader, and never makes it early.
 type criticalServices struct {

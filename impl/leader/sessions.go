@@ -110,8 +110,8 @@ func (l *leases) count() int {
 	return len(l.due)
 }
 
-// reset discards the leases of an earlier term. By then, the destructions that were pending in that term have
-// been applied, or never will be.
+// reset discards the leases of an earlier term. When it is called, the destructions that were pending in that
+// term have been applied, or never will be.
 func (l *leases) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

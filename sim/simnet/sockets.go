@@ -11,7 +11,7 @@ type Socket struct {
 	Local  string // "IP:PORT"
 	Remote string // "IP:PORT" of the other end, if there is one
 	Peer   string // the other end's host, if there is one; empty for UDP to a loopback address
-	Unread int    // unread bytes, for UDP with headers; for a listener, streams that wait for Accept
+	Unread int    // unread bytes (for UDP, including headers); for a listener, streams that wait for Accept
 	Unsent int    // bytes in the send buffer, where they stay until their acknowledgement is processed
 }
 

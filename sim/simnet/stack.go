@@ -31,7 +31,7 @@ type Stack struct {
 	listeners map[uint16][]*listener
 	datagrams map[uint16][]*packetConn
 	conns     map[tuple]*conn
-	broken    []*conn     // failed streams that their program has not closed, oldest first
+	broken    []*conn     // reset or timed-out streams that their program has not closed, oldest first
 	bound     []*Endpoint // TCP sockets that have an address, and neither listen nor have a stream
 	nextPort  uint16
 }
@@ -128,7 +128,7 @@ func sortedPorts[V any](m map[uint16]V) []uint16 {
 }
 
 // Streams returns the number of TCP streams that programs of this host have not closed, including
-// failed ones.
+// broken ones.
 func (s *Stack) Streams() int {
 	s.net.mu.Lock()
 	defer s.net.mu.Unlock()
@@ -141,8 +141,8 @@ func (s *Stack) Streams() int {
 	return n
 }
 
-// sortedConns returns all streams, including failed ones that are not closed. A new stream may
-// reuse the port of a failed one.
+// sortedConns returns all streams, including broken ones that are not closed, by local and then remote address.
+// The sort is stable, since a new stream may have the same addresses as a broken one.
 func (s *Stack) sortedConns() []*conn {
 	all := make([]*conn, 0, len(s.conns)+len(s.broken))
 	for _, c := range s.conns {
@@ -310,7 +310,7 @@ func (s *Stack) Proxy(*url.URL) (*url.URL, error) { return nil, nil }
 // for them to refer to.
 func (s *Stack) Expand(text string) (string, error) {
 	if strings.Contains(text, "{{") {
-		return "", fmt.Errorf("%q: a simulated machine has no interfaces", text)
+		return "", fmt.Errorf("%q: this network does not support address templates", text)
 	}
 	return text, nil
 }

@@ -5,7 +5,7 @@
 // testing/synctest bubbles, because blocked calls wait on a sync.Cond. For latency,
 // packet loss and disk timing, use the simulator.
 //
-// Deprecated: Use the machines of [tribune/harness/lab], which also serve packages net and os.
+// Deprecated: Use the machines of [tribune/harness/lab], on which packages net and os also work.
 package hosttest
 
 import (

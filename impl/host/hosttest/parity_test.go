@@ -43,7 +43,7 @@ func errorKind(err error) string {
 		name   string
 	}{
 		{syscall.ENOTEMPTY, "not empty"}, {syscall.EISDIR, "is a directory"}, {syscall.ENOTDIR, "not a directory"},
-		{syscall.EBADF, "bad file descriptor"}, {syscall.EINVAL, "invalid"}, {syscall.EWOULDBLOCK, "held"},
+		{syscall.EBADF, "bad file descriptor"}, {syscall.EINVAL, "invalid"}, {syscall.EWOULDBLOCK, "would block"},
 		{fs.ErrNotExist, "does not exist"}, {fs.ErrExist, "exists"}, {fs.ErrClosed, "closed"}, {io.EOF, "end of file"},
 	} {
 		if errors.Is(err, k.target) {
@@ -370,7 +370,7 @@ list .: [d/ g]`},
 	}, `
 without its directory: does not exist
 take: done
-take it again: held
+take it again: would block
 take another: done
 release both: done
 list .: [lock other]

@@ -26,7 +26,7 @@ type Permission struct {
 	Level    Level
 }
 
-func (r Permission) String() string { return fmt.Sprintf("%s:%v on %s", r.Resource, r.Level, r.Name) }
+func (p Permission) String() string { return fmt.Sprintf("%s:%v on %s", p.Resource, p.Level, p.Name) }
 
 // A Rule sets the level of a name, or of all names with a prefix.
 type Rule struct {
