@@ -41,7 +41,7 @@ func keyringCommand() command {
 		about: "Lists or changes the gossip keys of all agents in all datacenters.\n" +
 			"To replace a key, -install the new one, -use it, and -remove the old one.\n" +
 			"Each step can be repeated.\n" +
-			"Agents that are down miss a change; -list names them.",
+			"Agents that are down miss a change; -list names those marked as failed.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			k := &keyringCall{call: c}
 			f.StringVar(&k.install, "install", "", "`KEY` to add for decryption")
