@@ -58,7 +58,7 @@ func TestResumeFromJournal(t *testing.T) {
 		t.Errorf("Run() with another build's runs: error %v, results %v; want %v", err, got, want)
 	}
 	if _, err := measure(true, 1, 4); err == nil || !strings.Contains(err.Error(), "another build") ||
-		!strings.Contains(err.Error(), "2 are missing") {
+		!strings.Contains(err.Error(), "(2 missing)") {
 		t.Errorf("Run() with missing runs of another build = %v, want an error that reports 2 missing runs", err)
 	}
 	if _, err := evaluate.OpenJournal(dir, false, true); err == nil || !strings.Contains(err.Error(), "-quick") {

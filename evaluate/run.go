@@ -151,7 +151,7 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 	for i, s := range studies {
 		results[i] = &Results{Quick: o.Quick, cases: map[string][]Series{}}
 		for _, c := range s.Cases(o.Quick) {
-			slots, jobs := plan(s, c, o)
+			slots, jobs := makeJobs(s, c, o)
 			results[i].cases[c.Name] = slots
 			if len(jobs) == 0 {
 				continue
@@ -163,8 +163,8 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 		}
 	}
 	if missing := len(q.jobs); missing > 0 && o.Journal != nil && o.Journal.otherBuild != "" {
-		return nil, fmt.Errorf("%s: another build of this program recorded these runs, and %d are missing: continue with "+
-			"that build, or measure again without -continue", o.Journal.file.Name(), missing)
+		return nil, fmt.Errorf("%s: another build of this program wrote this file, which lacks runs (%d missing): "+
+			"continue with that build, or measure again without -continue", o.Journal.file.Name(), missing)
 	}
 	if err := q.run(ctx, o.Progress); err != nil {
 		return nil, err
@@ -178,8 +178,8 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 	return sections, nil
 }
 
-// plan returns the slots for the measurements of a case, one per seed, and the runs that are still needed.
-func plan(s Study, c Case, o Options) (slots []Series, jobs []*job) {
+// makeJobs returns the slots for the measurements of a case, one per seed, and the runs that are still needed.
+func makeJobs(s Study, c Case, o Options) (slots []Series, jobs []*job) {
 	seeds := o.Seeds
 	if len(seeds) == 0 {
 		for k := range c.Seeds {

@@ -55,8 +55,8 @@ func nearest(home int, distance func(dc int) float64) int {
 	return best
 }
 
-// score returns the fraction of servers for which pick names the truly nearest datacenter.
-func (p placement) score(pick func(server int) int) float64 {
+// accuracy returns the fraction of servers for which pick names the truly nearest datacenter.
+func (p placement) accuracy(pick func(server int) int) float64 {
 	correct := 0.0
 	for i := range datacenters * serversPerDatacenter {
 		home := i / serversPerDatacenter
@@ -73,7 +73,7 @@ func (p placement) score(pick func(server int) int) float64 {
 func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 	p := randomPlacement(w, measuredRTTs(cloud))
 	t := trial{malicious: noMembers, jitter: clusterJitter}
-	var serfs, tribune []estimator
+	var serf, tribune []estimator
 	for i := range datacenters * serversPerDatacenter {
 		row := make([]float64, datacenters*serversPerDatacenter)
 		for j := range row {
@@ -85,16 +85,16 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 		if err := errors.Join(errSerf, errTribune); err != nil {
 			return nil, err
 		}
-		serfs, tribune = append(serfs, serfEstimator{a}), append(tribune, b)
+		serf, tribune = append(serf, serfEstimator{a}), append(tribune, b)
 	}
 	seed := w.Stream("probes").Uint64()
-	scores := func(estimators []estimator) (fractions []float64) {
+	accuracyOverTime := func(estimators []estimator) (fractions []float64) {
 		r, elapsed := sim.Stream(seed, "probes"), time.Duration(0)
 		for _, minute := range wanMinutes() {
 			for ; elapsed.Minutes() < minute; elapsed += wanProbeInterval {
 				t.probe(r, estimators)
 			}
-			fractions = append(fractions, p.score(func(i int) int {
+			fractions = append(fractions, p.accuracy(func(i int) int {
 				return nearest(i/serversPerDatacenter, func(dc int) float64 {
 					var rtts []float64
 					for _, other := range estimators[dc*serversPerDatacenter:][:serversPerDatacenter] {
@@ -107,7 +107,7 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 		}
 		return fractions
 	}
-	return Series{"serf": scores(serfs), "tribune": scores(tribune)}, nil
+	return Series{"serf": accuracyOverTime(serf), "tribune": accuracyOverTime(tribune)}, nil
 }
 
 // federation is a group of datacenters of real agents.
@@ -140,8 +140,8 @@ func (f *federation) start(i, region int) error {
 	return <-ready
 }
 
-// await waits until each of the servers sees len(servers) live WAN members, and returns the seconds that this took.
-func (f *federation) await(servers []*server.Server) (float64, error) {
+// awaitAgreement waits until each of the servers sees len(servers) live WAN members, and returns the elapsed seconds.
+func (f *federation) awaitAgreement(servers []*server.Server) (float64, error) {
 	const limit = 10 * time.Minute
 	start := f.world.Now()
 	disagrees := func(s *server.Server) bool {
@@ -170,19 +170,19 @@ func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 	time.Sleep(15 * time.Second)
 	for i := serversPerDatacenter; i < len(f.servers); i += serversPerDatacenter {
 		w.Node(f.names[i]).Go(func() {
-			_, _ = f.servers[i].JoinWAN(context.Background(), f.names[:1]) // await reports a failure
+			_, _ = f.servers[i].JoinWAN(context.Background(), f.names[:1]) // awaitAgreement reports a failure
 		})
 	}
-	joinSeconds, err := f.await(f.servers)
+	joinSeconds, err := f.awaitAgreement(f.servers)
 	if err != nil {
 		return nil, err
 	}
 	time.Sleep(10 * time.Second)
-	accuracy := p.score(func(i int) int { return int(f.servers[i].Datacenters()[1][0] - '0') })
+	accuracy := p.accuracy(func(i int) int { return int(f.servers[i].Datacenters()[1][0] - '0') })
 	heal := w.Net().Add(simnet.Block("cut", simnet.Between(f.names[:serversPerDatacenter], f.names[serversPerDatacenter:])))
-	cutSeconds, errCut := f.await(f.servers[serversPerDatacenter:])
+	cutSeconds, errCut := f.awaitAgreement(f.servers[serversPerDatacenter:])
 	heal()
-	healSeconds, errHeal := f.await(f.servers)
+	healSeconds, errHeal := f.awaitAgreement(f.servers)
 	series := Series{"join": {joinSeconds}, "cut": {cutSeconds}, "heal": {healSeconds}, "picked": {accuracy}}
 	return series, errors.Join(errCut, errHeal)
 }

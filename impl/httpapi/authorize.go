@@ -51,8 +51,8 @@ const (
 	aclRead
 )
 
-func (r permission) check(a *acl.Authorizer, node string) error {
-	switch r {
+func (p permission) check(a *acl.Authorizer, node string) error {
+	switch p {
 	case byHandler:
 		return nil
 	case agentRead:
@@ -174,12 +174,12 @@ func (c *ACL) watchPermissions(ctx context.Context, secret string, a *acl.Author
 }
 
 // authorizeRegistration calls authorize, a method of RegistrationPermissions, if ACLs are enabled.
-func authorizeRegistration[Subject any](c *ACL, r *http.Request,
-	authorize func(RegistrationPermissions, *acl.Authorizer, Subject) error, subject Subject) error {
+func authorizeRegistration[Object any](c *ACL, r *http.Request,
+	authorize func(RegistrationPermissions, *acl.Authorizer, Object) error, object Object) error {
 	if c == nil {
 		return nil
 	}
-	return authorize(c.Registrations, permissionsOf(r), subject)
+	return authorize(c.Registrations, permissionsOf(r), object)
 }
 
 // visibleOnly returns the items that the request's token may see.

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// backend extends fake with canned responses for the other interfaces. Each method returns the fake's err.
+// backend extends fake with canned responses for the other interfaces. These methods return the fake's err.
 type backend struct{ *fake }
 
 func listOf[Item any](b backend, item Item) (api.List[Item], error) {

@@ -15,15 +15,15 @@ import (
 // ListenPacket opens a UDP socket, and requests a large receive buffer for bursts of gossip or DNS queries.
 func ListenPacket(ctx context.Context, address string) (net.PacketConn, error) {
 	var c net.ListenConfig
-	packets, err := c.ListenPacket(ctx, "udp", address)
-	if udp, ok := packets.(*net.UDPConn); ok {
-		_ = udp.SetReadBuffer(packetBuffer) // the kernel may grant less
+	conn, err := c.ListenPacket(ctx, "udp", address)
+	if udp, ok := conn.(*net.UDPConn); ok {
+		_ = udp.SetReadBuffer(receiveBufferSize) // the kernel may grant less
 	}
-	return packets, err
+	return conn, err
 }
 
-// packetBuffer is the requested size of a socket's receive buffer. With the kernel's default, bursts can be lost.
-const packetBuffer = 2 << 20
+// receiveBufferSize is what ListenPacket requests, in bytes. With the kernel's default, bursts can be lost.
+const receiveBufferSize = 2 << 20
 
 // Dial opens a connection to an address; the context bounds the time to connect.
 func Dial(ctx context.Context, network, address string) (net.Conn, error) {

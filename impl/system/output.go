@@ -15,8 +15,8 @@ import (
 type outputs []*output
 
 type output struct {
-	pipe *os.File      // the write end, which the command inherits
-	done chan struct{} // closed when all processes have closed the pipe
+	writeEnd *os.File      // inherited by the command
+	done     chan struct{} // closed when all processes have closed the pipe
 
 	mu  sync.Mutex
 	dst io.Writer
@@ -42,7 +42,7 @@ func (pipes *outputs) add(dst *io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("create a pipe for the output: %w", err)
 	}
-	o := &output{pipe: w, done: make(chan struct{}), dst: *dst}
+	o := &output{writeEnd: w, done: make(chan struct{}), dst: *dst}
 	go o.copy(r) // lives as long as the command's background processes
 	*pipes = append(*pipes, o)
 	*dst = w
@@ -69,7 +69,7 @@ func (pipes *outputs) detach() {
 	ctx, cancel := context.WithTimeout(context.Background(), outputWait)
 	defer cancel()
 	for _, o := range *pipes {
-		_ = o.pipe.Close() // close our copy of the write end, so that the reader can see EOF
+		_ = o.writeEnd.Close() // close our copy, so that the reader can see EOF
 		select {
 		case <-o.done:
 		case <-ctx.Done():

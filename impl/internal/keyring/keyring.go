@@ -46,7 +46,7 @@ func ParseKey(encoded string) ([]byte, error) {
 	return key, memberlist.ValidateKey(key)
 }
 
-// Keyring is a memberlist keyring whose changes are durable before they take effect. Its methods
+// Keyring is a memberlist keyring that saves changes to its file, if it has one, before they take effect. Its methods
 // must not be called concurrently; memberlist may read the keys at any time.
 type Keyring struct {
 	ring      *memberlist.Keyring
