@@ -10,7 +10,7 @@ type RaftServer struct {
 	Leader          bool
 	ProtocolVersion string
 	Voter           bool
-	LastIndex       uint64 // last index of the server's log; 0 if it did not respond
+	LastIndex       uint64 // last index of the server's log or snapshot, whichever is higher; 0 if it did not respond
 }
 
 // RaftConfiguration lists the servers of the raft group.

@@ -9,7 +9,7 @@ const (
 )
 
 // Session is a session (Consul API: Sessions). It ends when one of its checks turns critical or is
-// removed, when its node is removed, when it is not renewed within its TTL, and when it is
+// removed, when its node is removed, when it is not renewed for twice its TTL, and when it is
 // destroyed.
 type Session struct {
 	ID            string

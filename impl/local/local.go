@@ -152,7 +152,7 @@ func (s *State) SetNodeMeta(meta map[string]string) {
 func (s *State) SetDiscardOutput(discard bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.discard = discard
+	s.discardOutput = discard
 }
 
 // Sync schedules a full comparison with the catalog.

@@ -17,7 +17,7 @@ import (
 // TestLoadConsulRegistrations starts with the files of a Consul agent.
 func TestLoadConsulRegistrations(t *testing.T) {
 	sha := func(id string) string { s := sha256.Sum256([]byte(id)); return hex.EncodeToString(s[:]) }
-	legacy := func(id string) string { s := md5.Sum([]byte(id)); return hex.EncodeToString(s[:]) } // before 1.11
+	legacy := func(id string) string { s := md5.Sum([]byte(id)); return hex.EncodeToString(s[:]) } // before Consul 1.11
 	withAgent(t, func(a *agent) {
 		a.stop()
 		for name, text := range map[string]string{

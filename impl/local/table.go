@@ -11,13 +11,13 @@ import (
 
 // table holds this agent's node, services and checks.
 type table struct {
-	mu         sync.Mutex
-	node       api.Node // only its metadata may change
-	discard    bool     // keep no output of checks
-	services   map[string]*service
-	checks     map[string]*check
-	nodeSynced bool          // the catalog has the current node, or denied its registration
-	changed    chan struct{} // closed at the next change
+	mu            sync.Mutex
+	node          api.Node // only its metadata may change
+	discardOutput bool     // keep no output of checks
+	services      map[string]*service
+	checks        map[string]*check
+	nodeSynced    bool          // the catalog has the current node, or denied its registration
+	changed       chan struct{} // closed at the next change
 
 	// These indexes make the cost of a push independent of the size of the table.
 	byService     map[string]map[string]*check // checks by service ID, "" for the node, then by check ID
@@ -26,10 +26,10 @@ type table struct {
 	nextDue       time.Time // lower bound on all non-zero check.due times; zero: no output is delayed
 }
 
-func newTable(node api.Node, discard bool) *table {
+func newTable(node api.Node, discardOutput bool) *table {
 	return &table{
 		node:          node,
-		discard:       discard,
+		discardOutput: discardOutput,
 		services:      map[string]*service{},
 		checks:        map[string]*check{},
 		changed:       make(chan struct{}),

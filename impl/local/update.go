@@ -20,7 +20,7 @@ const (
 func (s *State) UpdateCheck(id, status, output string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.discard {
+	if s.discardOutput {
 		output = ""
 	}
 	c := s.checks[id]

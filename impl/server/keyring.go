@@ -19,39 +19,39 @@ const keyringTimeout = 13 * time.Second
 func (s *Server) keyring(ctx context.Context, _ *call, r keyring.Request) ([]keyring.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
-	pools := []keyring.Response{{Datacenter: s.config.Datacenter}}
+	responses := []keyring.Response{{Datacenter: s.config.Datacenter}}
 	if !r.LocalOnly && s.wan.err == nil {
-		pools = []keyring.Response{{Datacenter: s.config.Datacenter, WAN: true}, pools[0]}
+		responses = []keyring.Response{{Datacenter: s.config.Datacenter, WAN: true}, responses[0]}
 		for _, dc := range s.otherDatacenters() {
-			pools = append(pools, keyring.Response{Datacenter: dc.Name})
+			responses = append(responses, keyring.Response{Datacenter: dc.Name})
 		}
 	}
 	var wg sync.WaitGroup
-	for i, pool := range pools {
+	for i, pool := range responses {
 		wg.Go(func() {
 			switch {
 			case pool.WAN:
-				pools[i] = s.wan.pool.Keyring(ctx, r)
+				responses[i] = s.wan.pool.Keyring(ctx, r)
 			case pool.Datacenter == s.config.Datacenter:
-				pools[i] = s.pool.Keyring(ctx, r)
+				responses[i] = s.pool.Keyring(ctx, r)
 			default:
-				pools[i] = s.remoteKeyring(ctx, pool.Datacenter, r)
+				responses[i] = s.remoteKeyring(ctx, pool.Datacenter, r)
 			}
-			pools[i].Datacenter, pools[i].WAN = pool.Datacenter, pool.WAN
+			responses[i].Datacenter, responses[i].WAN = pool.Datacenter, pool.WAN
 		})
 	}
 	wg.Wait()
-	return pools, nil
+	return responses, nil
 }
 
 func (s *Server) remoteKeyring(ctx context.Context, datacenter string, r keyring.Request) keyring.Response {
 	r.Datacenter, r.LocalOnly = datacenter, true
-	pools, err := request.Keyring().Do(ctx, s, r)
+	responses, err := request.Keyring().Do(ctx, s, r)
 	switch {
 	case err != nil:
 		return keyring.Response{Error: err.Error()}
-	case len(pools) != 1:
+	case len(responses) != 1:
 		return keyring.Response{Error: "Invalid response"}
 	}
-	return pools[0]
+	return responses[0]
 }

@@ -56,7 +56,7 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 		if err := os.WriteFile(program, nil, 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Truncate(program, maxCacheBytes/2-1000); err != nil { // holes take no space
+		if err := os.Truncate(program, maxCacheBytes/2-1000); err != nil { // a sparse file takes no space
 			t.Fatal(err)
 		}
 		lastUsed := time.Now().Add(-age)

@@ -19,8 +19,8 @@ import (
 )
 
 // buildUntilSignal builds until the build is done or a signal arrives that would end the process.
-// It returns that signal. A nonzero timeout is the -timeout of go test. The go command kills this process a minute
-// after that timeout with a goroutine dump, so the build is canceled at the timeout with an error that says what to do.
+// It returns that signal. A nonzero timeout is the -timeout of go test. A minute or more after it, the go command
+// kills this process with a goroutine dump, so the build is canceled at the timeout with an error that says what to do.
 func buildUntilSignal(o Options, timeout time.Duration) (binary string, s os.Signal, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -202,7 +202,7 @@ func (b *buildLog) count() (started, all int) {
 	return started, len(b.packages)
 }
 
-// close clears the progress line.
+// close waits for a running call of list, and clears the progress line.
 func (b *buildLog) close() {
 	b.listing.Wait()
 	if b.line != nil {

@@ -38,7 +38,7 @@ func TestRun(t *testing.T) {
 		sleepAndCheck(21*time.Hour, 2)
 		store.ReportRejected()
 		sleepAndCheck(time.Second, 3)
-		store.ReportRejected() // comes from a connection opened before the renewal, so it must be ignored
+		store.ReportRejected() // within minRenewalInterval of the renewal, so it must be ignored
 		sleepAndCheck(time.Minute, 3)
 	})
 }

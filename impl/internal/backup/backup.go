@@ -63,7 +63,7 @@ func New(c Config) (*Schedule, error) {
 	s.failures = c.Metrics.Counter("snapshot.failures", "scheduled snapshots that failed (not in Consul)", nil)
 	c.Metrics.Gauge("snapshot.interval_seconds", "the setting snapshots.interval (not in Consul)", nil, c.Interval.Seconds)
 	c.Metrics.Gauge("snapshot.age_seconds",
-		"age of the newest verified scheduled snapshot, or the uptime if there is none in the past (not in Consul)",
+		"age of the newest verified scheduled snapshot, or the uptime if it is missing or in the future (not in Consul)",
 		nil, func() float64 { return s.age().Seconds() })
 	return s, nil
 }

@@ -82,7 +82,8 @@ func Record(ctx context.Context, config *capi.Config, dir string, o Options) err
 		return fmt.Errorf("querying the agent: %w", err)
 	}
 	var members []api.Member
-	_, _ = client.Raw().Query("/v1/agent/members", &members, allowStale(ctx)) // on failure, peers' IDs get redacted
+	// If this fails, the other members' node IDs are redacted like any unknown UUID.
+	_, _ = client.Raw().Query("/v1/agent/members", &members, allowStale(ctx))
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
