@@ -300,7 +300,7 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 		err = errors.Join(err, s.saveCaseWithoutResult(c))
 	}
 	return explore.Outcome{Features: r.Reached, Failure: signature(r.Problem), Fingerprint: r.Fingerprint,
-		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Horizon: r.Case.end()}, err
+		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Cutoff: r.Case.end()}, err
 }
 
 // saveCaseWithoutResult writes c to a file, since a varied case cannot be generated again from its seed. It

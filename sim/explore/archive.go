@@ -25,11 +25,11 @@ type Moment struct {
 type origin[C any] struct {
 	c    C
 	at   time.Duration
-	late bool // at or after Outcome.Horizon
+	late bool // at or after Outcome.Cutoff
 }
 
 // archive keeps, for each state, the passing run that reached it earliest, preferring runs that reached it before
-// Outcome.Horizon: branches from that run are the cheapest, and have the most time left.
+// Outcome.Cutoff: branches from that run are the cheapest, and have the most time left.
 type archive[K comparable, C any] struct {
 	records []stateRecord[C] // in the order of their discovery
 	index   map[K]int

@@ -33,7 +33,7 @@ func (dice) Branch(number uint64, parent string, at time.Duration) string {
 }
 
 func (s dice) Run(_ context.Context, c string) (explore.Outcome, error) {
-	o := explore.Outcome{Fingerprint: c, Horizon: throws * time.Second}
+	o := explore.Outcome{Fingerprint: c, Cutoff: throws * time.Second}
 	sixes := len(c) - len(strings.TrimLeft(c, "6"))
 	for n := 1; n <= sixes; n++ {
 		m := explore.Moment{At: time.Duration(n) * time.Second}
@@ -82,17 +82,17 @@ func TestBranchingFindsRareFailure(t *testing.T) {
 	}
 }
 
-// earlyHorizon is a dice subject whose Outcome.Horizon is at its first moment.
-type earlyHorizon struct{ dice }
+// earlyCutoff is a dice subject whose Outcome.Cutoff is at its first moment.
+type earlyCutoff struct{ dice }
 
-func (s earlyHorizon) Run(ctx context.Context, c string) (explore.Outcome, error) {
+func (s earlyCutoff) Run(ctx context.Context, c string) (explore.Outcome, error) {
 	o, err := s.dice.Run(ctx, c)
-	o.Horizon = time.Second
+	o.Cutoff = time.Second
 	return o, err
 }
 
-func TestNoBranchAtTheHorizon(t *testing.T) {
-	all := allRuns(t, earlyHorizon{dice{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
+func TestNoBranchAtTheCutoff(t *testing.T) {
+	all := allRuns(t, earlyCutoff{dice{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
 	if slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Branched }) ||
 		!slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Kept && r.NewBlocks > 0 }) {
 		t.Errorf("Explore() reported %+v, want no branch, and a case that is kept for its blocks", all)

@@ -37,8 +37,8 @@ type Outcome struct {
 	// Moments record when the run first reached each feature and basic block. Options.Branch uses the times. The
 	// blocks guide the search like features. Moments may be nil.
 	Moments []Moment `json:",omitempty"`
-	// Horizon is the time from which a branch of this run is of no use, such as the end of its faults.
-	Horizon time.Duration `json:",omitempty"`
+	// Cutoff is the time from which a branch of this run is of no use, such as the end of its faults.
+	Cutoff time.Duration `json:",omitempty"`
 }
 
 // Options configure an exploration. The zero value runs one case at a time until one fails or the context ends.
@@ -280,7 +280,7 @@ func (e *Explorer[C]) record(r *Run[C]) {
 	for _, m := range r.Outcome.Moments {
 		var o *origin[C]
 		if r.Outcome.Failure == "" {
-			o = &origin[C]{r.Case, m.At, m.At >= r.Outcome.Horizon}
+			o = &origin[C]{r.Case, m.At, m.At >= r.Outcome.Cutoff}
 		}
 		e.features.add(m.Features, o)
 		r.NewBlocks += e.blocks.add(m.Blocks, o)
