@@ -332,7 +332,7 @@ func (m model) apply(a *agent, s step) error {
 		delete(m.services, s.id)
 		delete(m.checks, c)
 		if err := a.RemoveService(s.id); (err == nil) != exists {
-			return fmt.Errorf("RemoveService(%s) = %w, want success: %t", s.id, err, exists)
+			return fmt.Errorf("RemoveService(%s) = %v, want success: %t", s.id, err, exists)
 		}
 	case "result":
 		status := []string{api.HealthPassing, api.HealthWarning, api.HealthCritical}[s.number]
@@ -344,7 +344,7 @@ func (m model) apply(a *agent, s step) error {
 		exists := m.checks[c] != ""
 		delete(m.checks, c)
 		if err := a.RemoveCheck(c); (err == nil) != exists {
-			return fmt.Errorf("RemoveCheck(%s) = %w, want success: %t", c, err, exists)
+			return fmt.Errorf("RemoveCheck(%s) = %v, want success: %t", c, err, exists)
 		}
 	case "restart":
 		a.stop()

@@ -448,7 +448,8 @@ func TestDropsDoNotAffectLaterRules(t *testing.T) {
 		withoutFlap := arrivals(t, seed, []simnet.Rule{loss})
 		withFlap := arrivals(t, seed,
 			[]simnet.Rule{simnet.Flap("flap", nil, 0, 10*time.Millisecond, 20*time.Millisecond), loss})
-		for from, got := range withFlap {
+		for from := range withoutFlap {
+			got := withFlap[from]
 			if len(got) == 0 || len(got) >= len(withoutFlap[from]) {
 				t.Errorf("seed %d: %d packets arrive without the flap and %d with it, want fewer but some",
 					seed, len(withoutFlap[from]), len(got))
