@@ -26,6 +26,7 @@ import (
 //
 // Replicas may resolve a conflict in favor of an earlier write on another node. The overwritten write counts as lost
 // only if, before accepting it, its node had already shown that earlier write or a later one from the same other node.
+// The nodes are treated as replicas only if some read shows a write of another node.
 func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	if a := noneAccepted(history); a != nil {
 		return a
@@ -98,7 +99,7 @@ type conflicts struct {
 
 // explains reports whether conflict resolution can explain why c.read does not show c.write: another node received a
 // deletion or, unless the key is a list, a write that c.read shows, and it may have been replicated to this node only
-// after c.write.
+// after c.write. It reports false if no read in the history shows a write of another node.
 func (f *conflicts) explains(c comparison) bool {
 	if f.scan(); len(f.replicated) == 0 {
 		return false // there is no sign that the nodes replicate

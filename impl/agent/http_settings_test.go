@@ -111,7 +111,7 @@ func TestHTTPSettings(t *testing.T) {
 			w.must(response.Body.Close())
 			if got := response.Header.Get("X-Consul-Effective-Consistency"); response.StatusCode != c.want ||
 				got != c.consistency || response.Header.Get("X-Frame-Options") != "DENY" {
-				w.Errorf("%s %s = %s, %v; want %d, consistency %q and X-Frame-Options",
+				w.Errorf("%s %s = %s, %v; want %d, consistency %q and X-Frame-Options DENY",
 					c.method, c.path, response.Status, response.Header, c.want, c.consistency)
 			}
 		}

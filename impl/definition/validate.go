@@ -46,7 +46,7 @@ func ValidateService(d api.ServiceDefinition) error {
 	return nil
 }
 
-// ValidateMeta applies Consul's rules for the metadata of a node or a service.
+// ValidateMeta checks the metadata of a node or a service. It measures lengths in characters; Consul counts bytes.
 func ValidateMeta(meta map[string]string) error {
 	if len(meta) > maxMeta {
 		return fmt.Errorf("metadata cannot contain more than %d key/value pairs", maxMeta)

@@ -102,19 +102,19 @@ func TestUnboundNegativeCaching(t *testing.T) {
 
 	register(t, c, "web2", "2001:db8::2", "web", 80, "")
 	register(t, c, "none", "10.1.0.3", "none", 80, "")
-	for _, name := range []string{"none.service.consul A", "web.service.consul AAAA"} {
-		args := strings.Fields(name)
-		eventually(t, name+" resolves after the negative TTL of 1s", func() error {
+	for _, query := range []string{"none.service.consul A", "web.service.consul AAAA"} {
+		args := strings.Fields(query)
+		eventually(t, query+" resolves after the negative TTL of 1s", func() error {
 			if d := dig(t, forward, args...); len(d.answer) != 1 {
 				return fmt.Errorf("unbound returned %s %q, want one record", d.status, d.answer)
 			}
 			return nil
 		})
 		if d := dig(t, c.client.dns, args...); len(d.answer) != 1 {
-			t.Errorf("dig %s at the agent: want one record; got:\n%s", name, d.raw)
+			t.Errorf("dig %s at the agent: want one record; got:\n%s", query, d.raw)
 		}
 		if d := dig(t, stub, args...); len(d.answer) != 0 {
-			t.Errorf("dig %s through unbound: want the cached negative response; got:\n%s", name, d.raw)
+			t.Errorf("dig %s through unbound: want the cached negative response; got:\n%s", query, d.raw)
 		}
 	}
 	_, err := c.client.Catalog().Deregister(&api.CatalogDeregistration{Node: "web1"}, nil)

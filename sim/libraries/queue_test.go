@@ -26,9 +26,9 @@ func (b *broadcast) Finished()                             {}
 // TestQueueMatchesMemberlist compares a Queue with memberlist's unpatched queue. The latter restarts its message
 // IDs whenever it is empty, even while it fills a packet, so messages can have equal ranks.
 func TestQueueMatchesMemberlist(t *testing.T) {
-	const transmits = 4
+	const maxTransmits = 4
 	rapid.Check(t, func(t *rapid.T) {
-		upstream := memberlist.TransmitLimitedQueue{NumNodes: func() int { return 1 }, RetransmitMult: transmits}
+		upstream := memberlist.TransmitLimitedQueue{NumNodes: func() int { return 1 }, RetransmitMult: maxTransmits}
 		var q libraries.Queue[*broadcast]
 		var id, count int64
 		byName := map[string]*broadcast{}
@@ -64,7 +64,7 @@ func TestQueueMatchesMemberlist(t *testing.T) {
 				if q.Len() == 0 {
 					id = 0
 				}
-				finished := func(b *broadcast) bool { return b.rank.Transmits == transmits }
+				finished := func(b *broadcast) bool { return b.rank.Transmits == maxTransmits }
 				maps.DeleteFunc(byName, func(_ string, b *broadcast) bool { return finished(b) })
 				q.PutAll(slices.DeleteFunc(taken, finished), func(b *broadcast) libraries.Rank { return b.rank })
 			},
