@@ -85,16 +85,16 @@ type Node struct {
 	Group
 	storage
 
-	raft      *raft.Raft
-	transport *raft.NetworkTransport
-	config    Config
-	opened    time.Time
-	caughtUp  atomic.Bool
-	leader    chan bool
-	serial    serialTransport
-	state     *state
-	contact   contact
-	lease     time.Duration
+	raft       *raft.Raft
+	transport  *raft.NetworkTransport
+	config     Config
+	opened     time.Time
+	caughtUp   atomic.Bool
+	leadership chan bool
+	serial     serialTransport
+	state      *state
+	contact    contact
+	lease      time.Duration
 
 	callsMu sync.Mutex     // guards config.Compaction, and prevents calls.Add after log.closing is closed
 	calls   sync.WaitGroup // callers that wait for an entry
@@ -104,7 +104,7 @@ type Node struct {
 // that names the file or its directory. It does not change that file, except to erase a damaged last batch
 // of log entries.
 func Open(c Config) (*Node, error) {
-	return open(c, &Node{leader: make(chan bool, 1), state: &state{FSM: c.FSM}})
+	return open(c, &Node{leadership: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }
 
 // open starts a Node that takes over the state machine, leadership channel and freshness of previous.
@@ -125,7 +125,7 @@ func open(c Config, previous *Node) (*Node, error) {
 		return nil, fmt.Errorf("the raft log in %s cannot be opened: %w", dir, err)
 	}
 	n := &Node{storage: storage{log: newGuard(log, c.Dir), snapshots: snapshots}, config: c, opened: time.Now(),
-		leader: previous.leader, state: previous.state}
+		leadership: previous.leadership, state: previous.state}
 	n.Group = Group{n}
 	n.contact.hasApplied = n.hasApplied
 	n.contact.fresh = previous.contact.fresh
@@ -214,7 +214,7 @@ func (n *Node) settings(c Config) *raft.Config {
 	rc.ElectionTimeout = timeout
 	rc.LeaderLeaseTimeout = lease
 	n.lease = lease
-	rc.NotifyCh = n.leader
+	rc.NotifyCh = n.leadership
 	rc.ShutdownOnRemove = false
 	rc.NoSnapshotRestoreOnStart = n.state.resumes
 	compact := c.Compaction.withDefaults()
@@ -265,7 +265,7 @@ func (n *Node) Failed() <-chan error { return n.log.failed }
 
 // Leadership returns a channel that receives true when this server becomes the leader, and false when it
 // loses leadership. It must have a single reader.
-func (n *Node) Leadership() <-chan bool { return n.leader }
+func (n *Node) Leadership() <-chan bool { return n.leadership }
 
 // Apply commits a command and returns its raft index and the FSM's response. The context's deadline
 // bounds the wait for a slot in raft's queue. After that, Apply waits until the command is applied or

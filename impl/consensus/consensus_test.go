@@ -179,8 +179,8 @@ func TestReopenedServerHasEveryCommand(t *testing.T) {
 	}
 }
 
-// damage flips a byte of the only file that matches the pattern, and returns the file's path. offset chooses the
-// byte from the file's size without trailing zeros.
+// damage flips a byte of the only file that matches the pattern, and returns the file's path. offset returns the
+// byte's position, given the file's size without trailing zeros.
 func damage(t *testing.T, pattern string, offset func(size int) int) string {
 	t.Helper()
 	files, err := filepath.Glob(pattern)

@@ -35,8 +35,8 @@ func (s *Server) leadACLs(ctx context.Context) {
 	}
 }
 
-// maintainACLs activates ACLs as soon as possible, and deletes expired tokens. The state machine has
-// no clock, so it accepts an expired token until it applies the deletion.
+// maintainACLs activates ACLs as soon as possible, and deletes expired tokens (in a secondary datacenter, only
+// local ones). The state machine has no clock, so it accepts an expired token until it applies the deletion.
 func (s *Server) maintainACLs(ctx context.Context) {
 	tick := time.NewTicker(aclMaintenanceInterval)
 	defer tick.Stop()
@@ -60,7 +60,7 @@ func (s *Server) maintainACLs(ctx context.Context) {
 }
 
 // activateACLs creates the built-in objects if they are missing, and the configured initial tokens once. It does
-// nothing in a secondary datacenter.
+// nothing if ACLs are disabled, or in a secondary datacenter.
 func (s *Server) activateACLs(ctx context.Context) error {
 	if !s.config.ACL.Enabled || s.secondary() {
 		return nil

@@ -76,8 +76,8 @@ func (s *Server) checkACLsAvailable() error {
 	return nil
 }
 
-// checkLeaderEnforces keeps a server that denies by default from forwarding c to a leader that would
-// allow everything.
+// checkLeaderEnforces keeps a server that denies by default from forwarding a call that needs authorization to a
+// leader that would allow everything.
 func (s *Server) checkLeaderEnforces(c *call, address string) error {
 	name := (*s.acl.nonEnforcing.Load())[address]
 	if name != "" && !s.config.ACL.DefaultAllow && c.endpoint.allowed != nil {

@@ -30,11 +30,11 @@ var eventsInvariants = []verdict.Invariant{
 }
 
 const (
-	eventName  = "deploy"
-	sendEvery  = 2 * time.Second
-	listEvery  = 3 * time.Second
-	eventsKept = 256 // how many events an agent keeps
-	lastEvents = 3   // how many events, sent during Settle, must reach every agent
+	eventName   = "deploy"
+	sendEvery   = 2 * time.Second
+	listEvery   = 3 * time.Second
+	eventsKept  = 256 // how many events an agent keeps
+	finalEvents = 3   // how many events, sent during Settle, must reach every agent
 )
 
 // events is the workload of clients that send user events through agents, and of a listener that polls the agents'
@@ -45,7 +45,7 @@ type events struct {
 	listener *sim.Node
 
 	settling     bool                       // Settle has begun
-	last         []string                   // payloads of the first lastEvents events sent while settling
+	final        []string                   // payloads of the first finalEvents events sent while settling
 	received     map[string]map[string]bool // by agent: the payloads that it last listed
 	incarnations map[string]int             // by agent: the incarnation that listed them
 }
@@ -102,8 +102,8 @@ func (e *events) send(number int, name string) sim.Program {
 			_, _, err := c.apis[agentIndex].Event().Fire(&api.UserEvent{Name: eventName, Payload: []byte(payload)},
 				(&api.WriteOptions{}).WithContext(ctx))
 			e.World.Recordf(trace.Op, name, members[agentIndex], "event %s: %v", payload, err)
-			if settling && err == nil && len(e.last) < lastEvents {
-				e.last = append(e.last, payload)
+			if settling && err == nil && len(e.final) < finalEvents {
+				e.final = append(e.final, payload)
 			}
 		}
 	}
@@ -136,7 +136,7 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	}
 }
 
-// recordEvents records an agent's list of events, which must contain each event once.
+// recordEvents records an agent's list of events, and checks the invariant "each event once".
 func (e *events) recordEvents(member string, incarnation int, events []*api.UserEvent) {
 	listed := map[string]bool{}
 	for _, event := range events {
@@ -159,13 +159,13 @@ func (e *events) recordEvents(member string, incarnation int, events []*api.User
 	e.World.Recordf(trace.Op, "listener", member, "%d events", len(listed))
 }
 
-// settled reports whether the final events (e.last) have been sent, and every agent has listed them.
+// settled reports whether the final events have been sent, and every agent has listed them.
 func (e *events) settled() (bool, string) {
-	if len(e.last) < lastEvents {
-		return false, fmt.Sprintf("only %d of the %d final events could be sent", len(e.last), lastEvents)
+	if len(e.final) < finalEvents {
+		return false, fmt.Sprintf("only %d of the %d final events could be sent", len(e.final), finalEvents)
 	}
 	for _, member := range e.Plan.MemberNames() {
-		for _, payload := range e.last {
+		for _, payload := range e.final {
 			if !e.received[member][payload] {
 				return false, fmt.Sprintf("the last event list received from %s lacks the event %s", member, payload)
 			}

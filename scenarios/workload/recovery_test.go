@@ -63,7 +63,7 @@ func newHealedRun(w *sim.World) *healedRun {
 	r.services.Start()
 	r.watches.keys.all = []*keyWatcher{{client: r.client(), key: "x"}}
 	r.watches.prefixes.all = []*prefixWatcher{{client: r.client()}}
-	r.events.last = []string{"e1", "e2", "e3"}
+	r.events.final = []string{"e1", "e2", "e3"}
 	for _, member := range c.Plan.MemberNames() {
 		r.events.received[member] = map[string]bool{"e1": true, "e2": true, "e3": true}
 	}
@@ -153,8 +153,8 @@ func (h *healedRun) canaries() map[string]func() string {
 			[]*healthWatcher{{client: h.client(), agent: "a1"}}, h.watches.settled),
 		"Events, missing on a server": withValue(&h.events.received,
 			map[string]map[string]bool{"s1": h.events.received["s1"]}, h.events.settled),
-		"Events, one is lost":      withValue(&h.events.last[2], "e4", h.events.settled),
-		"Events, too few sent":     withValue(&h.events.last, []string{"e1", "e2"}, h.events.settled),
+		"Events, one is lost":      withValue(&h.events.final[2], "e4", h.events.settled),
+		"Events, too few sent":     withValue(&h.events.final, []string{"e1", "e2"}, h.events.settled),
 		"Services, without agents": h.withoutAgents(h.services.settled),
 		"Services, one is down":    withValue(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
 		"Services, never registered": withValue(registered, map[string]*registration{"d": {port: 7}},

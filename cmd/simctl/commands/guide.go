@@ -23,7 +23,8 @@ func (o *guideOptions) define(f *flag.FlagSet) {
 	f.BoolVar(&o.branch, "branch", false, "return to the moments at which runs reached rare states, and try "+
 		"short branches from there")
 	f.BoolVar(&o.coverage, "coverage", false, "count the agent's covered code blocks as states; needs a separate build")
-	f.BoolVar(&o.shipped, "shipped", false, "also start from the scenarios that come with simctl")
+	f.BoolVar(&o.shipped, "shipped", false, "also start from the scenarios that come with simctl, except "+
+		"storms and the canary")
 }
 
 // anySet reports whether any of the options is set.
