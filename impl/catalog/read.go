@@ -378,8 +378,8 @@ func allPassing(checks []api.HealthCheck) bool {
 	return true
 }
 
-// healthOf lists all instances of a service as in Health. All readers share the result until the
-// index of the service advances, so the CriticalTime fields of its checks may be stale.
+// healthOf lists all instances of a service as in Health. Read transactions may share the result until
+// the index of the service advances, so the CriticalTime fields of its checks may be stale.
 func healthOf(tx *store.Txn, name string) ([]api.CheckServiceNode, error) {
 	return store.Derive(tx, indexName(services, name), func() ([]api.CheckServiceNode, error) {
 		rows, err := all[instance](tx, services, "name", name)

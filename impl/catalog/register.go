@@ -209,7 +209,7 @@ func requestedNode(r api.RegisterRequest) api.Node {
 	}
 }
 
-// inherit returns n with the fields that it keeps from the node that it updates.
+// inherit returns n with the fields of old that an update keeps.
 func inherit(n api.Node, old *api.Node, keepMeta bool) api.Node {
 	n.CreateIndex = old.CreateIndex
 	if n.ID == "" || strings.EqualFold(n.ID, old.ID) {

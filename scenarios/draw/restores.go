@@ -16,7 +16,7 @@ func (d *generator) restores() {
 		return
 	}
 	requested := d.base.Workload.Groups[spec.Restorers] > 0 || len(d.base.Explore.Groups[spec.Restorers]) > 0
-	// Bounds, faults or datacenters in the file may need clients and agents that restorers would exclude.
+	// The file's explore section, faults or datacenters may need clients and agents that restorers would exclude.
 	generic := len(d.base.Faults)+len(d.base.Datacenters) == 0 && reflect.ValueOf(d.base.Explore).IsZero()
 	if !requested && (!generic || d.stream("restores").IntN(5) > 0) {
 		w.Groups = w.Groups.With(spec.Restorers, 0)

@@ -47,13 +47,13 @@ func Plan(p spec.Plan) string {
 func settings(s spec.Scenario) string {
 	var b strings.Builder
 	if s.Network.Latency.Duration > 0 {
-		fmt.Fprintf(&b, "The median one-way latency is %v.\n", s.Network.Latency)
+		fmt.Fprintf(&b, "The median one-way latency within a datacenter is %v.\n", s.Network.Latency)
 	}
 	if s.Network.Loss > 0 {
-		fmt.Fprintf(&b, "%.3g %% of packets are lost.\n", 100*s.Network.Loss)
+		fmt.Fprintf(&b, "%.3g %% of packets within a datacenter are lost.\n", 100*s.Network.Loss)
 	}
 	if s.Network.Bandwidth > 0 {
-		fmt.Fprintf(&b, "Each link carries at most %d bits per second.\n", s.Network.Bandwidth)
+		fmt.Fprintf(&b, "Each link within a datacenter carries at most %d bits per second.\n", s.Network.Bandwidth)
 	}
 	if s.Agent.SnapshotThreshold > 0 {
 		fmt.Fprintf(&b, "The snapshot threshold, in log entries, is %d.\n", s.Agent.SnapshotThreshold)
