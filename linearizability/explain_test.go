@@ -198,7 +198,7 @@ func checkExplained(t *testing.T, cases []explainCase) {
 	}
 }
 
-// TestAnomaliesAreContradictions checks every anomaly by a search: the history is still not
+// TestAnomaliesAreContradictions checks every anomaly with Check: the history is still not
 // linearizable after all reads that the anomaly does not name are removed.
 func TestAnomaliesAreContradictions(t *testing.T) {
 	found := 0
@@ -250,7 +250,7 @@ func TestFocusEndsAtContradiction(t *testing.T) {
 	r := linearizability.Check(assignIDs(h), linearizability.DefaultBudget)
 	all := linearizability.Explain(h, r, time.Minute)
 	f := r.Focus(h, all, time.Minute)
-	// The last two of 38 seconds remain, and the operations of the anomaly.
+	// Focus keeps the 2 s before the first stale read, at 38 s, and the operations that the anomaly names.
 	if f.Verdict != linearizability.Violated || f.Ops < 200 || f.Ops > 220 {
 		t.Errorf("Focus() = %s with %d operations, want violated with 200 to 220", f.Verdict, f.Ops)
 	}

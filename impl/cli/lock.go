@@ -37,17 +37,18 @@ func lockCommand() command {
 	return command{
 		usage:    "[options] PREFIX CHILD...",
 		synopsis: "Executes a command holding a lock",
-		about: "Acquires the lock PREFIX/.lock, or with -n one of several slots under PREFIX, runs the\n" +
-			"command CHILD, and releases the lock. If the lock is lost, or tribune receives a\n" +
-			"termination signal, CHILD is sent SIGTERM and killed after 5 seconds, or at a second\n" +
-			"signal. CHILD runs with CONSUL_LOCK_HELD=true in its environment.",
+		about: "Acquires the lock PREFIX/.lock, or with -n one of several slots under PREFIX,\n" +
+			"runs the command CHILD, and releases the lock. If the lock is lost, or tribune\n" +
+			"receives a termination signal, CHILD is sent SIGTERM (Ctrl-Break on Windows)\n" +
+			"and killed after 5 seconds, or at a second signal.\n" +
+			"CHILD runs with CONSUL_LOCK_HELD=true in its environment.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o lockOptions
 			f.BoolVar(&o.childExit, "child-exit-code", false,
 				"exit with status 2 if CHILD fails, unless tribune stopped it on a signal")
 			f.IntVar(&o.limit, "n", 1, "`NUMBER` of concurrent holders (a semaphore); must be the same for all holders")
 			f.IntVar(&o.retries, "monitor-retry", 3,
-				"`NUMBER` of retries after an error while monitoring the lock")
+				"`NUMBER` of retries if monitoring the lock gets a network error or HTTP 500")
 			f.StringVar(&o.name, "name", "", "`NAME` of the session; default: derived from CHILD and PREFIX")
 			f.BoolVar(&o.passStdin, "pass-stdin", false, "pass standard input to CHILD")
 			f.DurationVar(&o.timeout, "timeout", 0, "`TIME` to wait for the lock; 0: no limit")
@@ -119,10 +120,10 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	queryCtx, abort := context.WithCancel(context.Background())
 	defer abort()
 	config.HttpClient.Transport = abortableQueries{queryCtx, config.HttpClient.Transport}
-	stopped, forceCtx, release := c.Stops(context.Background())
-	defer release()
+	stopped, forceCtx, restoreSignals := c.Stops(context.Background())
+	defer restoreSignals()
 	stopWatching := context.AfterFunc(stopped, func() {
-		release() // no child is running yet, so let a second signal kill the process
+		restoreSignals() // no child is running yet, so let a second signal kill the process
 		abort()
 	})
 	session, destroySession, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
@@ -147,7 +148,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	ran := stopWatching()
 	if ran {
 		failed = c.runChild(stopped, forceCtx, lost, child, o)
-		context.AfterFunc(stopped, release) // the child has exited, so let a second signal kill the process
+		context.AfterFunc(stopped, restoreSignals) // the child has exited, so let a second signal kill the process
 	}
 	if err := l.release(); err != nil {
 		return fmt.Errorf("lock release failed: %w", err)
