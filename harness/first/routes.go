@@ -24,7 +24,7 @@ func (r Request) segments() []string {
 	return strings.Split(strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(r.Path)), "/")
 }
 
-// isProbe reports whether the request queries the state of a process, as /healthz and /v1/status do, but not
+// isProbe reports whether the path seems to query the state of a process, as /healthz and /v1/status do, but not
 // /orders/1/status.
 func (r Request) isProbe() bool {
 	parts := r.segments()
@@ -75,7 +75,7 @@ func (p Program) splitRequests() (sent, omitted []Request) {
 		return slices.DeleteFunc(slices.Clone(list), func(r Request) bool { return !f(r) })
 	}
 	sent = keep(p.Requests, func(r Request) bool { return !r.isInternal() && !r.isProbe() })
-	// Omit the routes that the program calls itself, unless no write would remain: nodes may also forward
+	// Omit the routes that the program itself requests, unless no write would remain: nodes may also forward
 	// client requests to each other.
 	if rest := keep(sent, func(r Request) bool { return !p.sends(r) }); slices.ContainsFunc(rest, Request.Writes) {
 		sent = rest

@@ -5,7 +5,7 @@
 //   - foreign.go refuses the data directory of a Consul server.
 //   - settings.go implements the settings of the HTTP API and the node's tagged addresses.
 //   - identity.go determines the agent's ID and address.
-//   - backend.go chooses between a server and a client.
+//   - backend.go chooses between a server and a client agent.
 //   - leader.go announces new leaders, exports the autopilot metrics, and names servers in raft's log lines.
 //   - tls.go loads and renews certificates; https.go serves the HTTP API with them.
 //   - acl.go holds the agent's tokens, and resolves the tokens of requests; acl_initial.go lists
@@ -248,7 +248,7 @@ func (a *Agent) retryJoin() {
 		n, err := a.backend.Join(a.ctx, j.Retry)
 		if err == nil {
 			a.log.Info("Join cluster completed. Synced with initial agents", "num_agents", n)
-			a.local.Sync() // instead of waiting for the next retry
+			a.local.Sync() // instead of waiting for anti-entropy's next attempt
 			close(a.joined)
 			a.joinWhileAlone()
 			return

@@ -46,7 +46,7 @@ type Config struct {
 	Transport memberlist.NodeAwareTransport // if nil, the pool listens on Bind
 	PeersFile string                        // file that saves members' addresses across restarts; may be empty
 	WAN       bool                          // the pool spans datacenters
-	// Admit, if set, refuses an agent by returning an error with the reason. It is called under
+	// Admit, if set, refuses an agent by returning an error with the reason. It may be called under
 	// memberlist's locks, so it must not call the Pool.
 	Admit func(api.Member) error
 	// Events, if set, receives the events fired by agents of the pool, including this one. Gossip
@@ -81,7 +81,7 @@ type Timing struct {
 	SuspicionMult  int
 }
 
-// applyTo applies the values to the settings of memberlist.
+// applyTo copies the nonzero values to the settings of memberlist.
 func (t Timing) applyTo(c *memberlist.Config) {
 	c.GossipInterval = cmp.Or(t.GossipInterval, c.GossipInterval)
 	c.ProbeInterval = cmp.Or(t.ProbeInterval, c.ProbeInterval)
@@ -159,7 +159,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	if c.WAN {
 		p.coordinates.byName = map[string]*api.Coordinate{}
 	}
-	lost, err := p.peers.load(c.Rejoin)
+	missing, err := p.peers.load(c.Rejoin)
 	if err != nil {
 		p.log.Warn("could not read the saved peers; join a member manually", "error", err)
 	}
@@ -173,7 +173,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.wg.Go(p.watch)
 	p.wg.Go(p.serveKeys)
 	ctx, p.stop = context.WithCancel(context.Background())
-	p.maintainer.Go(func() { p.maintain(ctx, lost) })
+	p.maintainer.Go(func() { p.maintain(ctx, missing) })
 	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
 	p.maintainer.Go(func() { p.watchAckRatio(ctx, sc.MemberlistConfig.ProbeInterval) })
 	return p, nil

@@ -17,7 +17,7 @@ import (
 // acknowledged key that the other members go on to use.
 const (
 	keyQueryName   = "tribune:keyring"
-	keyQueryRounds = 4  // attempts for each query, since queries and responses travel over UDP
+	keyQueryRounds = 4  // maximum attempts per query, since queries and responses travel over UDP
 	keyQueryBuffer = 16 // a dropped query is repeated by its sender
 )
 
@@ -58,7 +58,7 @@ func newKeys(c Config) (*keys, error) {
 	}, nil
 }
 
-// enqueue passes a query to serveKeys without blocking.
+// enqueue passes a key query to serveKeys, unless the buffer is full. It ignores other queries.
 func (k *keys) enqueue(q *serf.Query) {
 	if q.Name != keyQueryName {
 		return
@@ -69,7 +69,8 @@ func (k *keys) enqueue(q *serf.Query) {
 	}
 }
 
-// serveKeys responds to key queries until serf has shut down.
+// serveKeys responds to key queries until serf has shut down. If plaintext is rejected, it also confirms the
+// keyring (see keyring.Keyring.Confirm) when another member joins.
 func (p *Pool) serveKeys() {
 	for {
 		select {

@@ -48,8 +48,8 @@ func noRejoin() Mutant {
 			Name: "no-rejoin",
 			Why:  "after a power failure every agent must be joined manually",
 			File: "tribune/impl/gossip/gossip.go",
-			Old:  "	p.maintainer.Go(func() { p.maintain(ctx, lost) })\n",
-			New:  "	p.maintainer.Go(func() { p.maintain(ctx, lost[:0]) })\n",
+			Old:  "	p.maintainer.Go(func() { p.maintain(ctx, missing) })\n",
+			New:  "	p.maintainer.Go(func() { p.maintain(ctx, missing[:0]) })\n",
 		}},
 	}
 }
