@@ -95,11 +95,11 @@ func check(history []linearizability.Op) (anomalies []linearizability.Anomaly) {
 		if o.Kind != take || o.Seen == "" {
 			continue
 		}
-		if first, ok := finished[o.Seen]; ok && o.Call > history[first].Return {
+		if doneIndex, ok := finished[o.Seen]; ok && o.Call > history[doneIndex].Return {
 			text := fmt.Sprintf("client %d got %s at %.3f s, done at %.3f s", o.Client, o.Seen, o.Return.Seconds(),
-				history[first].Return.Seconds())
+				history[doneIndex].Return.Seconds())
 			anomalies = append(anomalies, linearizability.Anomaly{
-				Kind: "a finished job is handed out", Text: text, Ops: []int{i, first},
+				Kind: "a finished job is handed out", Text: text, Ops: []int{i, doneIndex},
 			})
 		}
 		if first, ok := taken[o.Seen]; ok && o.Return < history[first].Call+queue.Lease {

@@ -121,9 +121,12 @@ type LogFile struct {
 
 // RPC limits a client agent's requests to servers.
 type RPC struct {
-	Rate    float64       // requests per second; 0 or less: unlimited
-	Burst   int           // burst size for Rate
-	Timeout time.Duration // timeout of one attempt, at most 15s for a read; a blocking query's wait time is added
+	Rate  float64 // requests per second; 0 or less: unlimited
+	Burst int     // burst size for Rate
+
+	// Timeout is the timeout of one attempt, at most 15s for reads and idempotent writes. A blocking query's
+	// wait time is added.
+	Timeout time.Duration
 }
 
 // PortLimits limits the connections to the server port.
@@ -204,7 +207,7 @@ type Leave struct {
 type Probing struct {
 	Scripts        bool          // allow all script checks, including those registered through the API
 	LocalScripts   bool          // allow script checks that are defined in files
-	OutputInterval time.Duration // delay before new output reaches the catalog if the check's status is unchanged
+	OutputInterval time.Duration // mean delay before new output reaches the catalog if the status is unchanged
 	OutputMaxSize  int           // maximum size of a check's output, in bytes
 	DiscardOutput  bool          // keep no output of checks
 }

@@ -81,7 +81,7 @@ func (m *metaStore) checkNoSegments(dir string) error {
 	return nil
 }
 
-// recoverTail repairs the last segment. If it is full, recoverTail completes the rotation
+// recoverTail repairs the last segment. If it is sealed on disk, recoverTail completes the rotation
 // that raft-wal had begun. raft-wal first seals the segment on disk, and then records in the meta file that
 // it is sealed and that another one follows. If only the first step was done, raft-wal would open the
 // segment for writing and refuse every write.

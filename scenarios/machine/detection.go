@@ -12,8 +12,8 @@ const (
 	checkTimeout = 4 * time.Second
 	// syncTime is the time allowed for the result of a check to reach the leader's catalog.
 	syncTime = time.Second
-	// outputInterval is the interval at which agents push the output of checks: short enough for the output to reach the
-	// catalog soon after the faults end.
+	// outputInterval is the mean delay before agents push a check's new output: short enough for the output to reach
+	// the catalog soon after the faults end.
 	outputInterval = 5 * time.Second
 	// Detection is the longest time until the catalog shows that a service is down, if no fault interferes.
 	Detection = checkInterval + checkTimeout + syncTime

@@ -1,6 +1,6 @@
 // Package likelihood estimates how likely the failure of a run was over time.
 //
-// From each of several moments of the run it tries futures, which are continuations of the run with other
+// From each of several moments of the run it tries futures, which are branches of the run with other
 // random numbers, and counts those that fail in the same way. That fraction rises where something happened that
 // the failure needs, which can be long before a check notices it.
 package likelihood
