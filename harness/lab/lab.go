@@ -14,8 +14,8 @@
 //		})
 //	}
 //
-// The network loses and delays nothing by itself; all faults of package sim are available. To test whole programs under
-// faults that the seed chooses, use package harness.
+// The network between the machines loses and delays nothing by itself; all faults of package sim are available. To test
+// whole programs under faults that the seed chooses, use package harness.
 package lab
 
 import (

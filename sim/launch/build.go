@@ -96,9 +96,9 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	if err != nil {
 		return "", err
 	}
-	fresh := false
+	newBinary := false
 	defer func() {
-		if fresh { // the cache has a new binary
+		if newBinary {
 			sweep(cache)
 		}
 	}()
@@ -139,8 +139,8 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	if o.Output != "" {
 		return o.Output, copyFile(o.Output, output)
 	}
-	binary, fresh, err := storeBinary(bin, output)
-	if fresh && optionalErr != nil { // warn only once for each binary
+	binary, newBinary, err := storeBinary(bin, output)
+	if newBinary && optionalErr != nil { // warn only once for each binary
 		fmt.Fprintf(os.Stderr,
 			"runs with %s are slower than with other versions of Go, since some patches do not apply to it:\n%v\n",
 			t.Version, optionalErr)

@@ -62,8 +62,8 @@ func lockBuildDirs(ctx context.Context, line *progress.Line, cache, bin string,
 	return func() { unlockBin(); unlockCache() }, nil
 }
 
-// sweep removes the least recently used folders until the unused ones fit into maxCacheBytes. During another build
-// it does nothing; the next build of a new binary sweeps again.
+// sweep removes the least recently used folders until those that have not been used for minRetention fit into
+// maxCacheBytes. During another build it does nothing; the next build of a new binary sweeps again.
 func sweep(cache string) {
 	unlock, err := lock(cache, syscall.LOCK_EX|syscall.LOCK_NB)
 	if err != nil {
@@ -122,7 +122,7 @@ func markUsed(binary string) {
 
 // storeBinary copies the binary output to a path in dir that depends on its content, and removes the binaries in dir
 // that were not used for minRetention. It returns the path, and reports whether the binary is new.
-func storeBinary(dir, output string) (stored string, fresh bool, err error) {
+func storeBinary(dir, output string) (stored string, isNew bool, err error) {
 	hash, err := digest(output)
 	if err != nil {
 		return "", false, err

@@ -16,7 +16,7 @@ type storedToken struct {
 
 func (r *reader) addToken(t storedToken) error {
 	if t.AccessorID == "" || t.Rules != "" {
-		// Skip legacy tokens: importing one without its rules, which may include denials, could grant it more.
+		// Skip legacy tokens: restoring one without its rules, which may include denials, could grant it more.
 		r.Omitted["legacy ACL tokens"]++
 		return nil
 	}
