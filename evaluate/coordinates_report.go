@@ -27,17 +27,17 @@ func reportCoordinates(r *Results) paper.Section {
 		Method: []string{
 			"Vivaldi gives each host a point whose distance to other points predicts the round-trip time. " +
 				"serf's estimator keeps such a coordinate for each member, with 8 dimensions, a height and an " +
-				"adjustment. Tribune's runs serf's and also fits a coordinate to the last 64 members probed. A member " +
-				"uses the coordinate that predicted its recent probes better. " +
-				"Members advertise serf's coordinate, and the fitted one " +
-				"while it is in use; serf's members see only serf's.",
+				"adjustment. Tribune's estimator runs serf's, and also fits a second coordinate to the round-trip " +
+				"times to up to 64 recently probed members. A member uses the coordinate that predicted its " +
+				"recent probes better. It advertises serf's coordinate, and also the fitted one while that is in " +
+				"use; members with serf's estimator ignore fitted coordinates.",
 			"Each member probes one random member per cycle; in memberlist a cycle is a second. Round trips come from measured " +
 				"matrices. The error of a pair is |estimate - actual| / actual; values are medians over all pairs, " +
 				"unless noted.",
 		},
 		Limits: []string{
-			"The settings of the fit were tuned on these matrices. The clusters with few sites are " +
-				"synthetic: AWS's times between regions with 0.1 ms of exponential jitter.",
+			"The settings of the fit were tuned on these matrices. The two clusters of 60 members are " +
+				"synthetic: AWS's round-trip times with 0.1 ms of exponential jitter.",
 			"For about a minute after a sudden change of paths, serf's estimates are the better ones.",
 		},
 	}

@@ -101,10 +101,10 @@ func (d detector) pool(w *sim.World, members int) (pool, *failureReports, error)
 // anomalies is the Interval experiment of the Lifeguard paper: some members send and receive
 // no packets for repeated periods, which the paper calls anomalies.
 type anomalies struct {
-	members, slow  int           // size of the pool, and number of members that are blocked
-	blocked, pause time.Duration // length of each block, and of the pause between blocks
-	duration       time.Duration
-	drop           bool // packets are dropped instead of delayed
+	members, blocked   int           // size of the pool, and number of members that are blocked
+	blockLength, pause time.Duration // length of each block, and of the pause between blocks
+	duration           time.Duration
+	drop               bool // packets are dropped instead of delayed
 }
 
 func (a anomalies) run(w *sim.World, d detector) (Series, error) {
@@ -113,16 +113,16 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 		return nil, err
 	}
 	r := w.Stream("detection")
-	slow := map[string]bool{}
+	blocked := map[string]bool{}
 	started, packetsBefore := w.Now(), packets(p)
 	bytesBefore := bytesSent(p)
 	var wg sync.WaitGroup
-	for _, i := range r.Perm(a.members)[:a.slow] {
-		slow[p[i].node.Name()] = true
+	for _, i := range r.Perm(a.members)[:a.blocked] {
+		blocked[p[i].node.Name()] = true
 		wg.Go(func() {
 			for w.Now()-started < a.duration {
 				release := p[i].transport.block(a.drop)
-				time.Sleep(a.blocked)
+				time.Sleep(a.blockLength)
 				release()
 				time.Sleep(a.pause)
 			}
@@ -133,11 +133,11 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 	defer reports.mu.Unlock()
 	positives, byHealthy := 0.0, 0.0
 	for _, f := range reports.all {
-		if slow[f.failed] {
+		if blocked[f.failed] {
 			continue
 		}
 		positives++
-		if !slow[f.reporter] {
+		if !blocked[f.reporter] {
 			byHealthy++
 		}
 	}
@@ -161,9 +161,10 @@ func anomalySettings(quick bool) (all []anomalies) {
 	if quick {
 		return []anomalies{{64, 16, 16 * time.Second, 250 * time.Millisecond, 2 * time.Minute, false}}
 	}
-	for _, slow := range blockedCounts() {
-		for _, blocked := range []time.Duration{8192, 16384, 32768} {
-			all = append(all, anomalies{128, slow, blocked * time.Millisecond, 256 * time.Millisecond, 2 * time.Minute, false})
+	for _, blocked := range blockedCounts() {
+		for _, length := range []time.Duration{8192, 16384, 32768} {
+			all = append(all, anomalies{128, blocked, length * time.Millisecond, 256 * time.Millisecond,
+				2 * time.Minute, false})
 		}
 	}
 	return all
@@ -172,12 +173,12 @@ func anomalySettings(quick bool) (all []anomalies) {
 // blockedCounts returns the numbers of blocked members in the paper's second figure.
 func blockedCounts() []int { return []int{1, 4, 8, 12, 16, 20, 24, 28, 32} }
 
-// shortInterval returns a setting with a 16 ms pause between the blocks.
-func shortInterval(quick bool) anomalies {
+// shortPause returns a setting with a 16 ms pause between the blocks.
+func shortPause(quick bool) anomalies {
 	a := anomalies{128, 32, 16384 * time.Millisecond, 16 * time.Millisecond, 2 * time.Minute, false}
 	if quick {
 		a.members = 64
-		a.slow = 16
+		a.blocked = 16
 	}
 	return a
 }
@@ -192,7 +193,7 @@ func (a anomalies) name() string {
 	if a.drop {
 		what = "cut off"
 	}
-	return fmt.Sprintf("%d of %d %s %v, open %v", a.slow, a.members, what, a.blocked, a.pause)
+	return fmt.Sprintf("%d of %d %s %v, open %v", a.blocked, a.members, what, a.blockLength, a.pause)
 }
 
 // timedDetectors returns the detectors whose detection time is measured, by the name of their case.
@@ -207,7 +208,7 @@ func detectionCases(quick bool) (cases []Case) {
 		seeds, kills = 2, 4
 	}
 	for _, d := range detectors() {
-		for _, a := range append(anomalySettings(quick), withLoss(), shortInterval(quick)) {
+		for _, a := range append(anomalySettings(quick), withLoss(), shortPause(quick)) {
 			cases = append(cases, Case{
 				Name: a.name() + " " + d.name, Seeds: seeds, Usual: 2 * timePerMember * time.Duration(a.members),
 				Run: func(w *sim.World) (Series, error) { return a.run(w, d) },

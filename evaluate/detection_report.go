@@ -108,7 +108,7 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 				"may differ from the paper's",
 		}
 		if d.suspicion {
-			shortRatio := ratioIn(shortInterval(r.Quick), d)
+			shortRatio := ratioIn(shortPause(r.Quick), d)
 			claim.Explanation = fmt.Sprintf("The paper also has blocks with shorter pauses in between. With 16 ms instead of a quarter "+
 				"of a second, and blocks of 16 s, the ratio is %.3f", shortRatio)
 			claim.Shown = shortRatio <= c.high
@@ -191,15 +191,15 @@ func detectionFigure(r *Results) paper.Figure {
 	for i, d := range detectors()[2:] {
 		measuredLine := paper.Line{Name: d.name, Colour: i, Points: true}
 		published := paper.Line{Name: d.name + ", published", Colour: i, Model: true}
-		for k, slow := range blockedCounts() {
-			include := func(a anomalies) bool { return a.slow == slow }
+		for k, blocked := range blockedCounts() {
+			include := func(a anomalies) bool { return a.blocked == blocked }
 			positives, swim := stat.Mean(sum(r, d, "false", include), nil),
 				stat.Mean(sum(r, detectors()[0], "false", include), nil)
 			if positives > 0 && swim > 0 { // the axis is logarithmic
-				measuredLine.X = append(measuredLine.X, float64(slow))
+				measuredLine.X = append(measuredLine.X, float64(blocked))
 				measuredLine.Y = append(measuredLine.Y, positives/swim)
 			}
-			published.X = append(published.X, float64(slow))
+			published.X = append(published.X, float64(blocked))
 			published.Y = append(published.Y, publishedCurves()[d.name][k]/publishedCurves()["SWIM"][k])
 		}
 		f.Lines = append(f.Lines, measuredLine, published)

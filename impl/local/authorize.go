@@ -9,10 +9,10 @@ import (
 	"tribune/impl/internal/authz"
 )
 
-// The following methods check a token's right to change a registration of this agent. If the change
+// The following methods check a token's permission to change a registration of this agent. If the change
 // needs a service or check that is not in the table, the error is of kind fault.NotFound.
 
-// MayChangeService checks the right to deregister a service or put it into maintenance.
+// MayChangeService checks permission to deregister a service or put it into maintenance.
 func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -22,7 +22,7 @@ func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
 	return errUnknownService(id)
 }
 
-// MayChangeCheck checks the right to deregister a check or set its status.
+// MayChangeCheck checks permission to deregister a check or set its status.
 func (t *table) MayChangeCheck(a *acl.Authorizer, id string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -32,7 +32,7 @@ func (t *table) MayChangeCheck(a *acl.Authorizer, id string) error {
 	return errUnknownCheck(id)
 }
 
-// MayAddService checks the right to register a service, and to replace whatever has its ID or the ID
+// MayAddService checks permission to register a service, and to replace whatever has its ID or the ID
 // of one of its checks. IDs are compared as in the catalog, ignoring case.
 func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error {
 	d.ID = cmp.Or(d.ID, d.Name)
@@ -56,7 +56,7 @@ func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error 
 	return err
 }
 
-// MayAddCheck checks the right to register a check, and to replace the one with its ID.
+// MayAddCheck checks permission to register a check, and to replace the one with its ID.
 func (t *table) MayAddCheck(a *acl.Authorizer, d api.CheckDefinition) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,7 +66,7 @@ func (t *table) MayAddCheck(a *acl.Authorizer, d api.CheckDefinition) error {
 	return cmp.Or(t.mayWrite(a, d.ServiceID), t.mayUseCheckID(a, cmp.Or(d.CheckID, d.Name)))
 }
 
-// mayUseCheckID checks the right to use a check ID. Reserved IDs need node:write. The caller holds mu.
+// mayUseCheckID checks permission to use a check ID. Reserved IDs need node:write. The caller holds mu.
 func (t *table) mayUseCheckID(a *acl.Authorizer, id string) (err error) {
 	if strings.EqualFold(id, api.SerfCheckID) || strings.EqualFold(id, api.NodeMaintenanceID) ||
 		strings.HasPrefix(strings.ToLower(id), api.ServiceMaintenance) {
@@ -80,7 +80,7 @@ func (t *table) mayUseCheckID(a *acl.Authorizer, id string) (err error) {
 	return err
 }
 
-// mayWrite checks the right to write a service or, if serviceID is empty or unknown, the node. The
+// mayWrite checks permission to write a service or, if serviceID is empty or unknown, the node. The
 // caller holds mu.
 func (t *table) mayWrite(a *acl.Authorizer, serviceID string) error {
 	if n := t.services[serviceID]; n != nil {

@@ -182,17 +182,17 @@ func readAll[Record any, Pointer interface {
 // rename moves a file from its legacy name to current, the name under which it is later replaced and removed.
 // If current already exists, rename reports that there is a newer file, and removes the legacy one, which
 // would otherwise bring the registration back after its removal.
-func (f files) rename(name, current string) (newer bool, err error) {
+func (f files) rename(legacy, current string) (newer bool, err error) {
 	if _, err := os.Stat(current); err == nil {
 		newer = true
 	}
 	if newer {
-		err = os.Remove(name)
+		err = os.Remove(legacy)
 	} else {
-		err = system.Rename(name, current)
+		err = system.Rename(legacy, current)
 	}
 	if err != nil {
 		return false, err
 	}
-	return newer, system.SyncDir(path.Dir(name))
+	return newer, system.SyncDir(path.Dir(legacy))
 }
