@@ -1,5 +1,5 @@
 about: >
-  Clients import a Consul snapshot, and then save and restore their own. Leaders crash and disks
+  Clients restore a Consul snapshot, and then save and restore their own. Leaders crash and disks
   fill in the middle of restores. Each restore must take effect on all servers or on none.
 topology: {servers: 3, clients: 2}
 agent: {raft_snapshot_threshold: 40, raft_trailing_logs: 30}

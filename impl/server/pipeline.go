@@ -45,7 +45,7 @@ type call struct {
 func (s *Server) Do(ctx context.Context, c *request.Call) error { return s.dispatch(ctx, c, fromSelf) }
 
 // dispatch routes a request to its datacenter, validates it, and passes it to the server that may handle it.
-// The rate limits apply unless it is an AnyServer request.
+// This server's rate limits do not apply to AnyServer requests or to those for another datacenter.
 func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) error {
 	c := &call{Call: rc, endpoint: s.endpoints[rc.Name], origin: from}
 	if c.endpoint == nil {

@@ -116,7 +116,8 @@ func (s *Server) age() time.Duration {
 
 // run executes q in the consistency mode of c, and fills in meta. For a blocking query it repeats q
 // until the index passes MinQueryIndex or the wait expires. A restore also ends the wait, as does
-// a change of the token's permissions, since c is authorized again before each execution.
+// a change of the token's permissions, since c is authorized again before each execution. A higher
+// index normally does not end the wait if q keeps finding nothing.
 func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
 	opts, ended := *c.Query, c.ended
 	waitCtx := ctx

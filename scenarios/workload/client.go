@@ -147,12 +147,12 @@ func (c *client) repeat(ctx context.Context, interval time.Duration, iterate fun
 
 // operate executes an operation and adds it to the history.
 func (c *client) operate(ctx context.Context, o linearizability.Op) linearizability.Op {
-	server := c.agents[c.current]
+	agent := c.agents[c.current]
 	o.ID = c.newID()
 	o.Client = c.number
-	o.ServedBy = server
+	o.ServedBy = agent
 	o.Call = c.World.Now()
-	c.World.Recordf(trace.Op, c.name, server, "%s %s %s", o.Kind, o.Key, o.Value)
+	c.World.Recordf(trace.Op, c.name, agent, "%s %s %s", o.Kind, o.Key, o.Value)
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout())
 	err := c.perform(ctx, &o)
 	cancel()
@@ -165,7 +165,7 @@ func (c *client) operate(ctx context.Context, o linearizability.Op) linearizabil
 			c.current = c.rng.IntN(len(c.apis))
 		}
 	}
-	c.World.Recordf(trace.Op, c.name, server, "%s %s returns %s done=%t found=%t %s@%d %s", o.Kind, o.Key, o.Outcome,
+	c.World.Recordf(trace.Op, c.name, agent, "%s %s returns %s done=%t found=%t %s@%d %s", o.Kind, o.Key, o.Outcome,
 		o.Done, o.Found, o.Seen, o.SeenAt, o.Error)
 	c.history = append(c.history, o)
 	return o
@@ -207,7 +207,8 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 		o.SeenAt = pair.ModifyIndex
 		c.seen[o.Key] = pair.ModifyIndex
 	}
-	if incarnation == c.World.Node(o.ServedBy).Starts() && !c.forwarded(o.Mode) && meta.LastContact < neverContacted {
+	if incarnation == c.World.Node(o.ServedBy).Starts() && !c.mayBeForwarded(o.Mode) &&
+		meta.LastContact < neverContacted {
 		o.Life = incarnation
 	}
 	if o.Mode == "consistent" || o.Mode == "stale" && o.Life != 0 {
@@ -221,9 +222,9 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 // its earlier responses.
 const neverContacted = 365 * 24 * time.Hour
 
-// forwarded reports whether reads in this consistency mode need not be monotonic because they may be forwarded:
+// mayBeForwarded reports whether reads in this consistency mode need not be monotonic because they may be forwarded:
 // to the leader, if the data are older than max_stale, or to whichever server a client agent picks.
-func (c *client) forwarded(mode string) bool {
+func (c *client) mayBeForwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
 	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && w.Via == "agents"
 }

@@ -97,7 +97,7 @@ func (l *lock) newContender(i, number int, name string, n host.Network) (*conten
 func (c *contender) iterate(ctx context.Context) error {
 	if c.machine != nil && c.session != "" {
 		// The session has no TTL: it would keep the lock for as long as its checks pass.
-		if err := c.end(ctx); err != nil {
+		if err := c.endSession(ctx); err != nil {
 			return err
 		}
 	}
@@ -128,11 +128,11 @@ func (c *contender) iterate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.end(ctx)
+	return c.endSession(ctx)
 }
 
-// end destroys the contender's session, and forgets it if that succeeded.
-func (c *contender) end(ctx context.Context) error {
+// endSession destroys the contender's session, and forgets it if that succeeded.
+func (c *contender) endSession(ctx context.Context) error {
 	err := c.destroySession(ctx, c.session)
 	if err == nil {
 		c.session = ""

@@ -27,7 +27,8 @@ const (
 	dnsPort        = 8600
 	resolveEvery   = 2 * time.Second
 	resolveTimeout = 2 * time.Second // timeout of one query
-	// A round after the first queries up to maxResolvedAgents agents, or 1/resolveDivisor of all agents if that is more.
+	// After the first round, each round covers up to maxResolvedAgents agents, or 1/resolveDivisor of all agents if
+	// that is more.
 	maxResolvedAgents = 12
 	resolveDivisor    = 20
 	// dnsLag is the time by which the responding server may be behind the leader without faults.
@@ -242,7 +243,8 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 	return true, ""
 }
 
-// commitDelay bounds how late the monitor sees a commit when the server that learned of it first is killed or paused.
+// commitDelay bounds how late cluster.Monitor sees a commit when the server that learned of it first is killed or
+// paused.
 const commitDelay = 15 * time.Second
 
 // checkAge reports DNS answers that are older than max_stale, if the scenario sets it. An answer is too old if no

@@ -67,7 +67,7 @@ func (p *prefixWatcher) source() string {
 	switch {
 	case !p.stale:
 		return "consistent"
-	case p.forwarded("stale"):
+	case p.mayBeForwarded("stale"):
 		return ""
 	}
 	server := p.agents[p.current]
