@@ -1,5 +1,5 @@
 about: >
-  Clients watch a prefix with blocking queries while servers restore snapshots. In stale reads from one
+  Clients watch a prefix with blocking queries while servers restore raft snapshots. In stale reads from one
   server process, and in consistent reads, no index may decrease or have two different results. In the end
   every watcher must have seen the final state.
 agent: {raft_snapshot_threshold: 60, raft_trailing_logs: 10}

@@ -188,13 +188,14 @@ func checkAgainstModel(rt *rapid.T, w *world, catalog *fakeCatalog) {
 		wantAnswers > svc.settings.UDPAnswerLimit
 	omitted := len(gotRecords) < wantAnswers || len(gotAdditional) < len(additional)
 	if omitted != (limited || tcpSize > svc.limit()) {
-		rt.Fatalf("records omitted = %t, want %t (%d bytes, limit %d)", omitted, !omitted, tcpSize, svc.limit())
+		rt.Fatalf("records omitted = %t, want %t (%d bytes over TCP, size limit %d)",
+			omitted, !omitted, tcpSize, svc.limit())
 	}
 	if m.Truncated != (omitted && svc.settings.EnableTruncate && !svc.tcp) {
 		rt.Fatalf("TC = %t, want %t (records omitted: %t)", m.Truncated, !m.Truncated, omitted)
 	}
 	if wantAnswers > 0 && len(gotRecords) == 0 {
-		rt.Fatal("the response has no records, want at least one")
+		rt.Fatal("the response has no answer records, want at least one")
 	}
 	for _, rr := range m.Answer {
 		if srv, ok := rr.(*miekg.SRV); ok && !slices.ContainsFunc(m.Extra, func(e miekg.RR) bool {

@@ -76,7 +76,7 @@ type ExitError struct {
 	Name   string // the system's name
 	Seed   uint64
 	Err    error  // such as the exit error of the process, or a system call that is not simulated
-	Output string // its standard error: the cause, and the stacks of its goroutines
+	Output string // the process's standard error, such as a panic with the stacks of goroutines
 }
 
 // Error implements error.

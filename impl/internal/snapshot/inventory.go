@@ -152,8 +152,10 @@ type Difference struct {
 	Total     int      // items in the source
 	Missing   []string // only in the source
 	Different []string
-	Volatile  []string // instead of Missing or Different, if it may have expired or an agent syncs it in the target
-	Added     []string // only in the target
+	// Volatile lists an item instead of Missing or Different if an agent syncs it in the target, or if on either
+	// side it is an expired token or depends on a session's TTL.
+	Volatile []string
+	Added    []string // only in the target
 }
 
 // Compare returns the differences between inv, the source, and a target, for every kind of item.

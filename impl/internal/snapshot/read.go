@@ -84,8 +84,8 @@ func (r *reader) add(record Record) error {
 }
 
 // decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts the non-empty fields that
-// T lacks as omitted, and omits the whole record if one of them names a non-default namespace or partition, or a
-// peered cluster.
+// T lacks as omitted, unless they name the default namespace or partition. If one of them names another namespace or
+// partition, or a peered cluster, it omits the whole record instead.
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 	var value T
 	if err := record.decode(&value); err != nil {
