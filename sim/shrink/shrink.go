@@ -15,7 +15,7 @@ import (
 // Candidate is a smaller case to try.
 type Candidate[C any] struct {
 	Case C
-	// What describes the reduction: "without the partition at 12 s".
+	// What describes the reduction: "clients reduced to 2".
 	What string
 }
 

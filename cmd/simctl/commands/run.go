@@ -208,14 +208,14 @@ func writeFile(name string, write func(io.Writer) error) error {
 }
 
 // writeReport writes the report of a run. The binary is the program that executed the run, or "" for this program.
-func writeReport(dir, binary string, run report.Run, recording *os.File) (err error) {
+func writeReport(dir, binary string, run report.Run, traceFile *os.File) (err error) {
 	if run.Program, err = launch.Identity(binary); err != nil {
 		return err
 	}
-	if _, err := recording.Seek(0, io.SeekStart); err != nil {
+	if _, err := traceFile.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	return report.Write(dir, run, recording)
+	return report.Write(dir, run, traceFile)
 }
 
 // display shows the progress of a run.

@@ -77,7 +77,7 @@ func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
 	}
 	parent := ancestors[len(ancestors)-1]
 	if s, ok := n.(ast.Stmt); ok {
-		if _, branch := s.(*ast.IfStmt); !branch && f.onlyTelemetry(s) { // an if's init statement may have mutants
+		if _, isIf := s.(*ast.IfStmt); !isIf && f.onlyTelemetry(s) { // an if's init statement may have mutants
 			return false
 		}
 		if f.droppable(s, ancestors) {
@@ -93,7 +93,7 @@ func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
 	}
 	condition := isCondition(e, ancestors)
 	if condition {
-		if branch, ok := parent.(*ast.IfStmt); ok && f.onlyTelemetry(branch) {
+		if ifStmt, ok := parent.(*ast.IfStmt); ok && f.onlyTelemetry(ifStmt) {
 			return false
 		}
 		f.add(e, Mutant{Operator: Negate, wrapper: "Not", span: f.span(e), change: edit{f.span(e), f.negated(e)}})
@@ -160,8 +160,8 @@ func (f *finder) droppable(s ast.Stmt, ancestors []ast.Node) bool {
 		call, ok := ast.Unparen(s.X).(*ast.CallExpr)
 		return !ok || f.callee(call) != types.Universe.Lookup("panic")
 	case *ast.ReturnStmt:
-		branch, ok := ancestors[len(ancestors)-2].(*ast.IfStmt)
-		return ok && branch.Else == nil
+		ifStmt, ok := ancestors[len(ancestors)-2].(*ast.IfStmt)
+		return ok && ifStmt.Else == nil
 	}
 	return false
 }
@@ -206,7 +206,7 @@ func (f *finder) addClock(call *ast.CallExpr, parent ast.Node) {
 	if !ok {
 		return
 	}
-	var reading ast.Expr
+	var timeExpr ast.Expr
 	switch fn.FullName() {
 	case "time.Now":
 		// These methods use only the wall clock anyway.
@@ -215,18 +215,18 @@ func (f *finder) addClock(call *ast.CallExpr, parent ast.Node) {
 		if method, ok := parent.(*ast.SelectorExpr); ok && slices.Contains(wall, method.Sel.Name) {
 			return
 		}
-		reading = call
+		timeExpr = call
 	case "time.Since", "time.Until":
-		reading = call.Args[0]
+		timeExpr = call.Args[0]
 	default:
 		return
 	}
-	text := f.text(reading)
-	if _, ok := reading.(*ast.StarExpr); ok {
+	text := f.text(timeExpr)
+	if _, ok := timeExpr.(*ast.StarExpr); ok {
 		text = "(" + text + ")"
 	}
-	f.add(call, Mutant{Operator: Clock, wrapper: "Wall", span: f.span(reading),
-		change: edit{f.span(reading), text + ".Round(0)"}})
+	f.add(call, Mutant{Operator: Clock, wrapper: "Wall", span: f.span(timeExpr),
+		change: edit{f.span(timeExpr), text + ".Round(0)"}})
 }
 
 // onlyTelemetry reports whether a statement only logs or updates metrics. For an if, only its branches count.
@@ -235,8 +235,8 @@ func (f *finder) onlyTelemetry(s ast.Stmt) bool {
 	switch s := s.(type) {
 	case *ast.BlockStmt:
 		return len(s.List) > 0 && !slices.ContainsFunc(s.List, func(s ast.Stmt) bool {
-			branch, ok := s.(*ast.IfStmt)
-			return !f.onlyTelemetry(s) || ok && (branch.Init != nil || containsCall(branch.Cond))
+			ifStmt, ok := s.(*ast.IfStmt)
+			return !f.onlyTelemetry(s) || ok && (ifStmt.Init != nil || containsCall(ifStmt.Cond))
 		})
 	case *ast.IfStmt:
 		return f.onlyTelemetry(s.Body) && (s.Else == nil || f.onlyTelemetry(&ast.BlockStmt{List: []ast.Stmt{s.Else}}))
