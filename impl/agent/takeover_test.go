@@ -34,6 +34,7 @@ func withIdentity(name, id string) func(*config.Config) {
 }
 
 // wantStable waits until the placement of the service web is want, and checks that it stays so for the duration.
+// It also checks that no node is deregistered and registered again in that time.
 func (w world) wantStable(duration time.Duration, c *capi.Client, want string) {
 	w.Helper()
 	w.eventually(time.Minute, func() error {
@@ -80,8 +81,8 @@ func TestRenamedAgentKeepsServices(t *testing.T) {
 	})
 }
 
-// TestCopiedAgentDoesNotReplaceOriginal starts two agents with one ID.
-func TestCopiedAgentDoesNotReplaceOriginal(t *testing.T) {
+// A second agent with the same ID is registered only after the first one has stopped.
+func TestDuplicateIDDoesNotReplaceOriginal(t *testing.T) {
 	const id = "0c0c0c0c-0c0c-0c0c-0c0c-0c0c0c0c0c0c"
 	inWorld(t, func(w world) {
 		machines, servers := w.startServers(1)
@@ -92,19 +93,19 @@ func TestCopiedAgentDoesNotReplaceOriginal(t *testing.T) {
 		first.waitReady(a)
 		first.wantBody(a, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(time.Minute, c, "original of m1 original")
-		b := second.start(joinServers(1, false), withIdentity("copy", id))
+		b := second.start(joinServers(1, false), withIdentity("duplicate", id))
 		defer w.close(b)
 		second.waitReady(b)
 		second.wantBody(b, "PUT", "/v1/agent/service/register", webService, "")
 		w.wantStable(20*time.Minute, c, "original of m1 original")
 		w.close(a)
 		w.eventually(5*time.Minute, func() error {
-			if got := placement(c, "web"); got != "copy of copy m1" {
-				return fmt.Errorf("placement after the original stopped = %q, want \"copy of copy m1\"", got)
+			if got := placement(c, "web"); got != "duplicate of duplicate m1" {
+				return fmt.Errorf("placement after the original stopped = %q, want \"duplicate of duplicate m1\"", got)
 			}
 			return nil
 		})
-		w.wantStable(20*time.Minute, c, "copy of copy m1")
+		w.wantStable(20*time.Minute, c, "duplicate of duplicate m1")
 	})
 }
 

@@ -35,8 +35,8 @@ func loadTLS(c *config.Config, settings config.TLS) (*tlsconfig.Bundle, error) {
 	})
 }
 
-// validateTLS checks the TLS settings. It tolerates files that are missing or that it may not read: a
-// configuration is often validated on another host or by another user.
+// validateTLS checks the TLS settings. At a file that is missing or that it may not read, it stops and returns nil:
+// a configuration is often validated on another host or by another user.
 func validateTLS(c *config.Config) error {
 	_, err := loadTLS(c, c.TLS)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {

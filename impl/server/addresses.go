@@ -56,11 +56,11 @@ func (b *addressBook) update(servers []gossip.Server) []gossip.Server {
 	}
 	b.byID = byID
 	return slices.DeleteFunc(servers, func(s gossip.Server) bool {
-		isCopy := s.Status == gossip.StatusAlive && byID[s.ID].address != s.Address
-		if isCopy {
+		isDuplicate := s.Status == gossip.StatusAlive && byID[s.ID].address != s.Address
+		if isDuplicate {
 			b.logDuplicate(s.ID, s.Address)
 		}
-		return isCopy
+		return isDuplicate
 	})
 }
 

@@ -56,8 +56,8 @@ func (s *Server) tryBootstrap() (done bool) {
 }
 
 // initialVoters returns the members of the first group: up to expect live servers, those with the
-// lowest IDs, so that servers with the same view make the same choice. It also returns the
-// other live servers, which must be asked whether a group already exists. If one of them has a different,
+// lowest IDs, so that servers with the same view make the same choice. As others, it returns all live servers
+// except self; they must be asked whether a group already exists. If one of them has a different,
 // nonzero bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores
 // all other servers.
 func initialVoters(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,

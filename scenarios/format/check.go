@@ -227,8 +227,8 @@ func (c *checker) clocks() {
 	}
 	rates := c.scenario.Clocks.Rates
 	if skew := c.scenario.Clocks.Skew; skew.Duration < 0 || skew.Duration > maxSkew {
-		c.fail("clocks.skew", "clocks.skew: %v is not between 0s and 100 years; clocks are off by up to this, either way",
-			skew)
+		c.fail("clocks.skew", "clocks.skew: %v is not between 0s and 100 years; "+
+			"it is the maximum offset of a clock, in either direction", skew)
 	}
 	if len(rates) != 0 && (len(rates) != 2 || rates[0] > rates[1] || rates[0] < 0.1 || rates[1] > 10) {
 		c.fail("clocks.rates", "clocks.rates: %v is not a pair of a minimum and a maximum rate, between 0.1 and 10",

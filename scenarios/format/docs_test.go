@@ -110,7 +110,7 @@ func TestDocsListEachKindOfFault(t *testing.T) {
 	}
 }
 
-// scenarioReference returns the scenario reference.
+// scenarioReference returns the text of docs/scenario-reference.md.
 func scenarioReference(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/scenario-reference.md")

@@ -35,7 +35,7 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 		"recovery: {leader: 0s}\n":   "x.yaml:1: recovery.leader: 0s is not a positive duration, such as 10s",
 		"network:\n  latency: -1s\n": "x.yaml:2: network.latency: -1s is not a positive duration, such as 10s",
 		"clocks: {skew: 2000000h}\n": "x.yaml:1: clocks.skew: 2000000h0m0s is not " +
-			"between 0s and 100 years; clocks are off by up to this, either way",
+			"between 0s and 100 years; it is the maximum offset of a clock, in either direction",
 		"workload: {rate: 50%}\n":  `x.yaml:1: workload.rate takes a number, such as 0.5, not "50%"`,
 		"workload: {rate: .nan}\n": `x.yaml:1: workload.rate takes a number, such as 0.5, not ".nan"`,
 		"faults: [{kind: partition, target: holder, with: s1}]\n": "x.yaml:1: target: \"holder\" is not allowed; " +

@@ -24,8 +24,8 @@ type Mix struct {
 	Triggered int
 	// Triggers are the triggers to choose from. Only notable ones are used; see [Topology.NotableTriggers].
 	Triggers []Trigger
-	// Together is the percentage of the remaining faults that fire when another one begins. In reality, faults
-	// with a common cause, such as a broken switch, happen together.
+	// Together is the percentage of the remaining faults that fire within 2 s after another one begins. In reality,
+	// faults with a common cause, such as a broken switch, happen together.
 	Together int
 
 	// Aimed is an older name of Triggered. It applies if Triggered is 0.
@@ -131,7 +131,7 @@ func (m Mix) notable() []Trigger {
 	return slices.DeleteFunc(slices.Clone(triggers), func(p Trigger) bool { return !p.notable() })
 }
 
-// maybeCorrelate makes f fire when another fault begins, with the probability Mix.Together.
+// maybeCorrelate makes f fire within 2 s after another fault begins, with the probability Mix.Together.
 func (f *Fault) maybeCorrelate(m Mix, r *rand.Rand) {
 	if m.Together == 0 {
 		return
