@@ -98,7 +98,7 @@ func testCases() map[string]testCase {
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
 		"shared port": sharedPort, "misc flags": miscFlags,
 		"invalid mmap access": invalidMmapAccess,
-		"chatter":             chatter(false), "chatter with extra random numbers": chatter(true),
+		"chatter":             randomActivity(false), "chatter with extra random numbers": randomActivity(true),
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 func recordRun(in []byte, out io.Writer) {
 	recording := trace.NewRecording(out, recentEvents)
 	o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording}
-	err := sim.Run(o, func(w *sim.World) { chatter(false)(&fixture{w, recording, io.Discard}) })
+	err := sim.Run(o, func(w *sim.World) { randomActivity(false)(&fixture{w, recording, io.Discard}) })
 	if err := errors.Join(err, recording.Flush()); err != nil {
 		panic(err)
 	}
@@ -39,7 +39,7 @@ func stopRun(in []byte, out io.Writer) {
 		}}
 	err := sim.Run(o, func(world *sim.World) {
 		w = world
-		chatter(false)(&fixture{w, recording, io.Discard})
+		randomActivity(false)(&fixture{w, recording, io.Discard})
 	})
 	fmt.Fprintf(out, "the run did not stop: %v", err)
 }

@@ -232,9 +232,9 @@ func memoryReleased(s *fixture) {
 	}
 }
 
-// chatter returns a test case in which nodes send random datagrams, write files, log, and are killed, paused and
+// randomActivity returns a test case in which nodes send random datagrams, write files, log, and are killed, paused and
 // crashed. If extraDraws is set, one otherwise idle node consumes additional random numbers.
-func chatter(extraDraws bool) testCase {
+func randomActivity(extraDraws bool) testCase {
 	return func(s *fixture) {
 		names := []string{"a", "b", "c", "d"}
 		var nodes []*sim.Node
@@ -252,16 +252,16 @@ func chatter(extraDraws bool) testCase {
 			return nil
 		})
 		for _, n := range nodes {
-			n.Start(noisyProgram(names))
+			n.Start(randomProgram(names))
 		}
 		time.Sleep(2 * time.Second)
 		nodes[0].Kill()
 		resume := nodes[1].Pause()
 		nodes[2].Crash()
 		time.Sleep(time.Second)
-		nodes[0].Start(noisyProgram(names))
+		nodes[0].Start(randomProgram(names))
 		resume()
-		nodes[2].Start(noisyProgram(names))
+		nodes[2].Start(randomProgram(names))
 		time.Sleep(2 * time.Second)
 		if count := strings.Count(s.lines(trace.Log), "INFO received"); count < 100 {
 			s.errorf("the nodes received %d datagrams, want at least 100", count)
@@ -269,8 +269,8 @@ func chatter(extraDraws bool) testCase {
 	}
 }
 
-// noisyProgram returns a program whose output depends on map order, select, crypto/rand and math/rand.
-func noisyProgram(names []string) sim.Program {
+// randomProgram returns a program whose output depends on map order, select, crypto/rand and math/rand.
+func randomProgram(names []string) sim.Program {
 	return func(ctx context.Context, h host.Host, log *slog.Logger) error {
 		conn, err := h.Network().ListenPacket(ctx, "udp", ":7")
 		if err != nil {

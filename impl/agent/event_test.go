@@ -49,7 +49,8 @@ func TestEventsWithOfficialClient(t *testing.T) {
 		list, meta, err = receiver.List("deploy", &capi.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: time.Minute})
 		if took := time.Since(start); err != nil || len(list) != 2 ||
 			meta.LastIndex != receiver.IDToIndex(list[1].ID) || took < 30*time.Second || took > 40*time.Second {
-			w.Errorf("blocking List() = %+v, %+v, %v after %v; want two events after 30s to 40s", list, meta, err, took)
+			w.Errorf("blocking List() = %+v, %+v, %v after %v; want two events and the last one's index after 30s to 40s",
+				list, meta, err, took)
 		}
 		if _, _, err := sender.Fire(&capi.UserEvent{Name: "large", Payload: slices.Repeat([]byte("x"), 512)},
 			nil); err == nil || !strings.Contains(err.Error(), "413") {

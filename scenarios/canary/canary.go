@@ -74,7 +74,8 @@ func Result[T any](ctx context.Context, program string) (result T, err error) {
 type Call struct{ Check, Format, Where string }
 
 // Calls finds the calls x.F(...) in the non-test files under dirs in which F is one of functions and the first
-// argument is a string literal, the name of a check. A literal second argument is the format of the report.
+// argument is a string literal, the name of a check. A literal second argument is the format of the report. In a
+// concatenation, only the literal parts count.
 func Calls(dirs []string, functions ...string) ([]Call, error) {
 	var all []Call
 	for _, dir := range dirs {

@@ -19,8 +19,8 @@ func (c *Cluster) ManagementSecret() string {
 	return "5ec2e700-0000-4000-8000-000000000000"
 }
 
-// enableACLs configures access control if the scenario has it. Clients that send no token keep all permissions, through
-// the default token or, with acl_bootstrap, through the default policy.
+// enableACLs configures access control if the scenario has it. Clients need not send a token: the default token is
+// the management token or, with acl_bootstrap, the default policy is allow.
 func (c *Cluster) enableACLs(s *config.Config) {
 	scenario := &c.Plan.Scenario
 	if !scenario.HasACLs() {
