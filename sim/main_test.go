@@ -98,7 +98,7 @@ func testCases() map[string]testCase {
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
 		"shared port": sharedPort, "misc flags": miscFlags,
 		"invalid mmap access": invalidMmapAccess,
-		"chatter":             randomActivity(false), "chatter with extra random numbers": randomActivity(true),
+		"random activity":     randomActivity(false), "extra random numbers": randomActivity(true),
 	}
 }
 
@@ -142,13 +142,13 @@ func TestWorld(t *testing.T) {
 func TestRunDependsOnlyOnItsSeed(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(4) {
-		want := runCase(t, "chatter", seed, launch.Perturb{})
+		want := runCase(t, "random activity", seed, launch.Perturb{})
 		if seen[want] {
 			t.Errorf("seed %d: fingerprint = %s, as for an earlier seed; want a distinct one", seed, want)
 		}
 		seen[want] = true
 		for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {
-			if got := runCase(t, "chatter", seed, p); got != want {
+			if got := runCase(t, "random activity", seed, p); got != want {
 				t.Errorf("seed %d with %+v: fingerprint = %s, want %s", seed, p, got, want)
 			}
 		}
@@ -168,8 +168,8 @@ func TestMainsAreDeterministic(t *testing.T) {
 
 func TestRandomNumbersOfNodesAreIndependent(t *testing.T) {
 	for seed := range uint64(3) {
-		if a, b := runCase(t, "chatter", seed, launch.Perturb{}),
-			runCase(t, "chatter with extra random numbers", seed, launch.Perturb{}); a != b {
+		if a, b := runCase(t, "random activity", seed, launch.Perturb{}),
+			runCase(t, "extra random numbers", seed, launch.Perturb{}); a != b {
 			t.Errorf("seed %d: fingerprint with extra random numbers consumed on one node = %s, want %s", seed, b, a)
 		}
 	}

@@ -232,8 +232,8 @@ func memoryReleased(s *fixture) {
 	}
 }
 
-// randomActivity returns a test case in which nodes send random datagrams, write files, log, and are killed, paused and
-// crashed. If extraDraws is set, one otherwise idle node consumes additional random numbers.
+// randomActivity returns a test case in which nodes send random datagrams, write files, log, and are killed, paused
+// and crashed. If extraDraws is set, one otherwise idle node consumes additional random numbers.
 func randomActivity(extraDraws bool) testCase {
 	return func(s *fixture) {
 		names := []string{"a", "b", "c", "d"}
