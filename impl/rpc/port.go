@@ -49,7 +49,7 @@ type Port struct {
 	grpc       *queue
 	mu         sync.Mutex
 	raft       *queue                   // guarded by mu
-	links      links                    // the connections that the port owns
+	conns      connSet                  // the connections that the port owns
 	isLegacy   func(netip.Addr) bool    // see Listen
 	limits     Limits                   // guarded by mu
 	lastLogged map[netip.Addr]time.Time // guarded by mu: start of each Consul agent's logInterval, by address
@@ -116,7 +116,7 @@ func (p *Port) Close() error {
 	p.once.Do(func() {
 		p.stop()
 		p.closeErr = p.listener.Close()
-		p.links.close()
+		p.conns.close()
 		p.wg.Wait()
 	})
 	return p.closeErr
@@ -138,7 +138,7 @@ func (p *Port) accept() {
 			continue
 		}
 		limit := p.currentLimits().ConnsPerPeer
-		l, dropped, err := p.links.add(c, remoteIP(c), limit)
+		oc, dropped, err := p.conns.add(c, remoteIP(c), limit)
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return
@@ -152,7 +152,7 @@ func (p *Port) accept() {
 			p.log.Warn("dropped a silent connection to the server port: too many connections from this address", "from",
 				c.RemoteAddr().String(), "limit", limit)
 		}
-		p.wg.Go(func() { p.route(l) })
+		p.wg.Go(func() { p.route(oc) })
 	}
 }
 
@@ -165,30 +165,30 @@ func remoteIP(c net.Conn) netip.Addr {
 }
 
 // route authenticates a connection and passes it to the handler of its protocol, or else closes it.
-func (p *Port) route(l *link) {
-	_ = l.SetDeadline(time.Now().Add(p.currentLimits().Handshake)) // fails only if l is closed
-	conn, protocol, err := p.handshake(l)
+func (p *Port) route(oc *ownedConn) {
+	_ = oc.SetDeadline(time.Now().Add(p.currentLimits().Handshake)) // fails only if oc is closed
+	conn, protocol, err := p.handshake(oc)
 	if err == nil {
-		err = l.SetDeadline(time.Time{})
+		err = oc.SetDeadline(time.Time{})
 	}
 	ok := false
 	switch {
 	case err != nil:
 	case protocol == raftByte, protocol == legacyRaftByte && p.isLegacy(netip.Addr{}):
-		ok = p.links.markRaft(l) && p.raftQueue().put(conn)
+		ok = p.conns.markRaft(oc) && p.raftQueue().put(conn)
 	case protocol == grpcByte:
-		ok = p.grpc.put(acceptedConn{conn, l})
+		ok = p.grpc.put(acceptedConn{conn, oc})
 	case protocol == enrollByte && p.security.Enroll != nil:
 		err = p.serveEnrollment(conn)
 	case protocol <= lastConsulByte:
-		p.logConsulAgent(remoteIP(l))
+		p.logConsulAgent(remoteIP(oc))
 	default:
 		err = fmt.Errorf("unknown protocol %d", protocol)
 	}
 	if err != nil {
-		p.refuse(l, err)
+		p.refuse(oc, err)
 	} else if !ok {
-		_ = l.Close()
+		_ = oc.Close()
 	}
 }
 
@@ -215,7 +215,7 @@ func (p *Port) logConsulAgent(from netip.Addr) {
 
 // MuteRaft closes all raft connections and refuses new ones, until it is called with false: to raft on the
 // other servers, this one seems down.
-func (p *Port) MuteRaft(muted bool) { p.links.mute(muted) }
+func (p *Port) MuteRaft(muted bool) { p.conns.mute(muted) }
 
 // Raft returns the port as a stream layer for raft. If raft has closed the previous layer, it returns
 // a new one.
@@ -253,8 +253,8 @@ func (r *raftLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net
 	if err != nil {
 		return nil, err
 	}
-	if l := r.port.links.addDialled(c); l != nil {
-		return l, nil
+	if oc := r.port.conns.addDialled(c); oc != nil {
+		return oc, nil
 	}
 	return nil, net.ErrClosed
 }

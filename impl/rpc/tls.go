@@ -46,7 +46,7 @@ type admission struct {
 // acceptedConn is an authorized incoming gRPC connection, after its protocol byte.
 type acceptedConn struct {
 	net.Conn
-	link *link
+	owned *ownedConn
 }
 
 // tlsConn closes without sending TLS's close_notify alert, whose write could block on a dead peer for seconds.
@@ -71,23 +71,23 @@ func readByte(r io.Reader) (byte, error) {
 
 // handshake returns the byte that names the protocol of an incoming connection. It authorizes the caller, except
 // for an enrollment over TLS.
-func (p *Port) handshake(l *link) (conn net.Conn, protocol byte, err error) {
-	if protocol, err = readByte(l); err != nil {
+func (p *Port) handshake(oc *ownedConn) (conn net.Conn, protocol byte, err error) {
+	if protocol, err = readByte(oc); err != nil {
 		return nil, 0, io.EOF // a port scan, or a peer that went away
 	}
 	if protocol != tlsByte {
-		return l, protocol, p.admit(l, nil, protocol)
+		return oc, protocol, p.admit(oc, nil, protocol)
 	}
 	config := p.security.TLS.Incoming()
 	if config == nil {
 		return nil, 0, errors.New("the caller uses TLS, and this server has no cert_file")
 	}
-	secure := tlsConn{tls.Server(prefixedConn{l, io.MultiReader(bytes.NewReader([]byte{tlsByte}), l)}, config)}
+	secure := tlsConn{tls.Server(prefixedConn{oc, io.MultiReader(bytes.NewReader([]byte{tlsByte}), oc)}, config)}
 	if protocol, err = readByte(secure); err != nil {
 		return nil, 0, err
 	}
 	if protocol != enrollByte {
-		if err := p.admit(l, secure.ConnectionState().PeerCertificates, protocol); err != nil {
+		if err := p.admit(oc, secure.ConnectionState().PeerCertificates, protocol); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -95,17 +95,17 @@ func (p *Port) handshake(l *link) (conn net.Conn, protocol byte, err error) {
 	return secure, protocol, err
 }
 
-func (p *Port) admit(l *link, chain []*x509.Certificate, protocol byte) error {
+func (p *Port) admit(oc *ownedConn, chain []*x509.Certificate, protocol byte) error {
 	p.admitMu.RLock()
 	defer p.admitMu.RUnlock()
-	return p.authorize(l, admission{
+	return p.authorize(oc, admission{
 		caller: tlsconfig.Caller{Chain: chain, Connected: time.Now()},
 		raft:   protocol == raftByte || protocol == legacyRaftByte,
 	})
 }
 
 // authorize checks a connection against the current settings, and records the admission if it passes.
-func (p *Port) authorize(l *link, a admission) (err error) {
+func (p *Port) authorize(oc *ownedConn, a admission) (err error) {
 	var roots []*x509.Certificate
 	if p.security.AgentRoots != nil && len(a.caller.Chain) > 0 {
 		roots = p.security.AgentRoots()
@@ -116,7 +116,7 @@ func (p *Port) authorize(l *link, a admission) (err error) {
 	if a.raft && a.trust < tlsconfig.TrustRaft {
 		return errors.New("raft requires the certificate of a server of this datacenter")
 	}
-	l.admission.Store(&a)
+	oc.admission.Store(&a)
 	return nil
 }
 
@@ -124,10 +124,10 @@ func (p *Port) authorize(l *link, a admission) (err error) {
 func (p *Port) Reauthorize() {
 	p.admitMu.Lock()
 	defer p.admitMu.Unlock()
-	for _, l := range p.links.list() {
-		if a := l.admission.Load(); a != nil {
-			if err := p.authorize(l, *a); err != nil {
-				p.refuse(l, err)
+	for _, oc := range p.conns.list() {
+		if a := oc.admission.Load(); a != nil {
+			if err := p.authorize(oc, *a); err != nil {
+				p.refuse(oc, err)
 			}
 		}
 	}
@@ -135,13 +135,13 @@ func (p *Port) Reauthorize() {
 
 // refuse closes a connection and logs the reason, unless that is EOF or net.ErrClosed. The log is rate-limited,
 // since anyone can cause a refusal.
-func (p *Port) refuse(l *link, reason error) {
+func (p *Port) refuse(oc *ownedConn, reason error) {
 	if !errors.Is(reason, io.EOF) && !errors.Is(reason, net.ErrClosed) {
 		p.refusals.Do(func() {
-			p.log.Warn("refused a connection to the server port", "from", l.RemoteAddr().String(), "error", reason)
+			p.log.Warn("refused a connection to the server port", "from", oc.RemoteAddr().String(), "error", reason)
 		})
 	}
-	_ = l.Close()
+	_ = oc.Close()
 }
 
 // portCredentials gives gRPC the identity of connections that the Port has already authenticated.
@@ -164,7 +164,7 @@ func FromServer(ctx context.Context) bool {
 		return false
 	}
 	c, ok := p.AuthInfo.(acceptedConn)
-	return ok && c.link.admission.Load().trust >= tlsconfig.TrustServer
+	return ok && c.owned.admission.Load().trust >= tlsconfig.TrustServer
 }
 
 // dialer connects to the servers of one datacenter.

@@ -11,7 +11,7 @@ func auditMutants() []Mutant {
 		{
 			"connection-limit-off-by-one", "forwarding", "audit-servers.yaml",
 			"the server port accepts one connection more than its limit",
-			"rpc/port.go", "p.links.add(c, remoteIP(c), limit)", "p.links.add(c, remoteIP(c), limit+1)",
+			"rpc/port.go", "p.conns.add(c, remoteIP(c), limit)", "p.conns.add(c, remoteIP(c), limit+1)",
 		},
 		{
 			"volatile-check", "anti-entropy", "audit-agent.yaml",

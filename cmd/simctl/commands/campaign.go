@@ -52,7 +52,7 @@ continues the campaign. See docs/campaigns.md.`)
 	case *test != "" && mutant != "":
 		return fmt.Errorf("%w: give -test or -mutant, not both", errInput)
 	case *test != "" && len(rest) == 1:
-		subject, err = testSubject(*test, rest[0])
+		subject, err = testCommand(*test, rest[0])
 	case *test != "":
 		return fmt.Errorf("%w: give the name of one test, such as TestFind", errInput)
 	case len(rest) != 1:
@@ -66,7 +66,7 @@ continues the campaign. See docs/campaigns.md.`)
 		if worker.Requested() {
 			return serveCampaign(ctx, *all[0], mutant)
 		}
-		subject, err = scenarioSubject(rest[0], mutant)
+		subject, err = scenarioCommand(rest[0], mutant)
 	}
 	if err != nil {
 		return err
@@ -79,9 +79,9 @@ continues the campaign. See docs/campaigns.md.`)
 	return fmt.Errorf("start %s: %w", program, syscall.Exec(program, argv, os.Environ()))
 }
 
-// scenarioSubject returns the command that runs the cases of a scenario. For a mutant the command is the mutant's
+// scenarioCommand returns the command that runs the cases of a scenario. For a mutant the command is the mutant's
 // binary, so that the campaign records the identity of that build.
-func scenarioSubject(file, mutant string) ([]string, error) {
+func scenarioCommand(file, mutant string) ([]string, error) {
 	binary, err := buildMutant(mutant)
 	if err == nil && binary == "" {
 		binary, err = os.Executable()
@@ -89,8 +89,8 @@ func scenarioSubject(file, mutant string) ([]string, error) {
 	return []string{binary, "campaign", "-mutant=" + mutant, "--", file}, err
 }
 
-// testSubject returns the command that runs the named test or subtest of a test binary.
-func testSubject(binary, test string) ([]string, error) {
+// testCommand returns the command that runs the named test or subtest of a test binary.
+func testCommand(binary, test string) ([]string, error) {
 	if filepath.Base(binary) == binary {
 		binary = "./" + binary // not a program in PATH
 	}

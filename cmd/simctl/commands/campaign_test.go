@@ -24,9 +24,9 @@ func TestCampaignRejectsBadInput(t *testing.T) {
 	}
 }
 
-func TestTestSubjectSelectsOneTest(t *testing.T) {
+func TestTestCommandSelectsOneTest(t *testing.T) {
 	want := []string{os.Args[0], `-test.run=^TestFind$/^v1\.2$`}
-	if got, err := testSubject(os.Args[0], "TestFind/v1.2"); err != nil || !slices.Equal(got, want) {
-		t.Errorf("testSubject(TestFind/v1.2) = %q, %v; want %q", got, err, want)
+	if got, err := testCommand(os.Args[0], "TestFind/v1.2"); err != nil || !slices.Equal(got, want) {
+		t.Errorf("testCommand(TestFind/v1.2) = %q, %v; want %q", got, err, want)
 	}
 }

@@ -23,7 +23,7 @@ import (
 
 // Exit statuses.
 const (
-	exitOK          = 0   // all checks gave the expected verdicts
+	exitOK          = 0   // the command succeeded, and no check failed
 	exitFailed      = 1   // a check failed, or another error occurred
 	exitInput       = 2   // bad input, or simctl could not rebuild itself, or find or build simctl-campaign
 	exitInterrupted = 130 // interrupted, as in shells
@@ -234,5 +234,5 @@ func parse(f *flag.FlagSet, args []string) ([]string, error) {
 }
 
 // ensureRuntime replaces this process with one with the deterministic runtime, unless it already has that runtime.
-// That may need a build, so commands validate their input first.
+// That may need a build, so commands validate their input first. If it fails or is interrupted, the process exits.
 func ensureRuntime() { launch.Ensure("tribune/cmd/simctl", false) }

@@ -106,7 +106,7 @@ func createInitialToken(tx *store.Txn, index uint64, t api.ACLToken) error {
 	if InitialTokenCreated(tx, t.SecretID) {
 		return nil
 	}
-	if BySecret(tx, nil, t.SecretID) == nil { // an imported state may have it already
+	if BySecret(tx, nil, t.SecretID) == nil { // a state restored from a snapshot may have it already
 		if _, err := Apply(tx, index, api.ACLApplyRequest{Op: api.ACLCreate, ACLToken: &t}); err != nil {
 			return err
 		}

@@ -24,8 +24,8 @@ const (
 // invalid returns the error for a bad request. Consul responds to these with status 500.
 func invalid(format string, args ...any) error { return fault.New(fault.Internal, format, args...) }
 
-// Prepare turns a client's request into a command for Apply: it validates what does not depend on
-// the order of commands, and chooses IDs and times. It does not modify the request's object.
+// Prepare turns a client's request into a command for Apply: it validates the fields, and chooses IDs and times.
+// Conflicts with stored objects are left to Apply. Prepare does not modify the request's object.
 func Prepare(tx *store.Txn, r api.ACLApplyRequest, now time.Time) (api.ACLApplyRequest, error) {
 	var err error
 	switch {
@@ -108,7 +108,7 @@ func preparePolicy(tx *store.Txn, p *api.ACLPolicy, op api.ACLOp) error {
 	case slash && first == "builtin" && p.Name != old.Name:
 		return invalid("Invalid Policy: invalid Name. Names cannot be prefixed with 'builtin/'")
 	}
-	if p.Rules != old.Rules { // an imported policy with unknown keywords can still be renamed
+	if p.Rules != old.Rules { // a Consul policy with unknown keywords can still be renamed
 		if err := acl.Validate(p.Rules); err != nil {
 			return err
 		}

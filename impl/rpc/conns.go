@@ -19,22 +19,22 @@ const maxPerPeer = 100
 // longer; raft replaces them if they are closed.
 const maxSilence = keepaliveTime + keepaliveTimeout
 
-// links holds a port's connections, oldest first.
-type links struct {
+// connSet holds a port's connections, oldest first.
+type connSet struct {
 	mu     sync.Mutex
-	open   []*link
+	open   []*ownedConn
 	muted  bool // refuse raft connections
 	closed bool
 }
 
-// link is a connection owned by a port, which closes it unless its user does so first.
-type link struct {
+// ownedConn is a connection owned by a port, which closes it unless its user does so first.
+type ownedConn struct {
 	net.Conn
-	owner    *links
+	owner    *connSet
 	peer     netip.Addr
 	dialled  bool
 	raft     bool                      // guarded by owner.mu
-	lastRead atomic.Pointer[time.Time] // last successful read; for an incoming link, initially its accept time
+	lastRead atomic.Pointer[time.Time] // last successful read; if incoming, initially its accept time
 	once     sync.Once
 	closeErr error
 
@@ -47,16 +47,16 @@ var errTooMany = errors.New("too many connections from this address")
 // add registers an incoming connection. If its peer is at the limit, add closes the peer's longest idle
 // connection and reports dropped, or returns errTooMany if none has been silent for maxSilence. It returns
 // net.ErrClosed if the port is closed. On an error, add closes c.
-func (s *links) add(c net.Conn, peer netip.Addr, limit int) (l *link, dropped bool, err error) {
+func (s *connSet) add(c net.Conn, peer netip.Addr, limit int) (oc *ownedConn, dropped bool, err error) {
 	now := time.Now()
-	l = &link{Conn: c, owner: s, peer: peer}
-	l.lastRead.Store(&now)
+	oc = &ownedConn{Conn: c, owner: s, peer: peer}
+	oc.lastRead.Store(&now)
 	s.mu.Lock()
 	idlest, n := s.longestIdle(peer)
 	switch {
 	case n >= limit && now.Sub(*idlest.lastRead.Load()) < maxSilence:
 		err = errTooMany
-	case !s.register(l):
+	case !s.register(oc):
 		err = net.ErrClosed
 	}
 	s.mu.Unlock()
@@ -66,14 +66,14 @@ func (s *links) add(c net.Conn, peer netip.Addr, limit int) (l *link, dropped bo
 	}
 	if n >= limit {
 		_ = idlest.Close() // silent for too long
-		return l, true, nil
+		return oc, true, nil
 	}
-	return l, false, nil
+	return oc, false, nil
 }
 
 // longestIdle returns the incoming connection of a peer that has been silent for the longest time, and the number
 // of the peer's incoming connections. The caller holds mu.
-func (s *links) longestIdle(peer netip.Addr) (idlest *link, n int) {
+func (s *connSet) longestIdle(peer netip.Addr) (idlest *ownedConn, n int) {
 	for _, o := range s.open {
 		if o.peer != peer || o.dialled {
 			continue
@@ -88,79 +88,79 @@ func (s *links) longestIdle(peer netip.Addr) (idlest *link, n int) {
 
 // addDialled registers an outgoing raft connection. If raft is muted or the port is closed, it closes c and
 // returns nil.
-func (s *links) addDialled(c net.Conn) *link {
-	l := &link{Conn: c, owner: s, dialled: true, raft: true}
+func (s *connSet) addDialled(c net.Conn) *ownedConn {
+	oc := &ownedConn{Conn: c, owner: s, dialled: true, raft: true}
 	s.mu.Lock()
-	ok := !s.muted && s.register(l)
+	ok := !s.muted && s.register(oc)
 	s.mu.Unlock()
 	if !ok {
 		_ = c.Close() // not in use yet
 		return nil
 	}
-	return l
+	return oc
 }
 
-// register registers a link unless the port is closed. The caller holds mu.
-func (s *links) register(l *link) bool {
+// register registers a connection unless the port is closed. The caller holds mu.
+func (s *connSet) register(oc *ownedConn) bool {
 	if !s.closed {
-		s.open = append(s.open, l)
+		s.open = append(s.open, oc)
 	}
 	return !s.closed
 }
 
-// markRaft marks a link as raft's, and returns false if raft connections are refused.
-func (s *links) markRaft(l *link) bool {
+// markRaft marks a connection as raft's, and returns false if raft connections are refused.
+func (s *connSet) markRaft(oc *ownedConn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l.raft = !s.muted
-	return l.raft
+	oc.raft = !s.muted
+	return oc.raft
 }
 
-// mute closes raft's links and refuses new ones, until it is called with false.
-func (s *links) mute(muted bool) {
+// mute closes raft's connections and refuses new ones, until it is called with false.
+func (s *connSet) mute(muted bool) {
 	s.mu.Lock()
 	s.muted = muted
 	open := slices.Clone(s.open)
-	open = slices.DeleteFunc(open, func(l *link) bool { return !muted || !l.raft })
+	open = slices.DeleteFunc(open, func(oc *ownedConn) bool { return !muted || !oc.raft })
 	s.mu.Unlock()
-	for _, l := range open {
-		_ = l.Close() // raft gets an error
+	for _, oc := range open {
+		_ = oc.Close() // raft gets an error
 	}
 }
 
-func (s *links) list() []*link {
+func (s *connSet) list() []*ownedConn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.open)
 }
 
-func (s *links) close() {
+func (s *connSet) close() {
 	s.mu.Lock()
 	s.closed = true
 	open := slices.Clone(s.open)
 	s.mu.Unlock()
-	for _, l := range open {
-		_ = l.Close() // its user gets an error
+	for _, oc := range open {
+		_ = oc.Close() // its user gets an error
 	}
 }
 
-func (l *link) Read(b []byte) (int, error) {
-	n, err := l.Conn.Read(b)
+func (oc *ownedConn) Read(b []byte) (int, error) {
+	n, err := oc.Conn.Read(b)
 	if n > 0 {
 		now := time.Now()
-		l.lastRead.Store(&now)
+		oc.lastRead.Store(&now)
 	}
 	return n, err
 }
 
-func (l *link) Close() error {
-	l.once.Do(func() {
-		l.closeErr = l.Conn.Close()
-		l.owner.mu.Lock()
-		defer l.owner.mu.Unlock()
-		if i := slices.Index(l.owner.open, l); i >= 0 {
-			l.owner.open = slices.Delete(l.owner.open, i, i+1)
+func (oc *ownedConn) Close() error {
+	oc.once.Do(func() {
+		oc.closeErr = oc.Conn.Close()
+		oc.owner.mu.Lock()
+		defer oc.owner.mu.Unlock()
+		if i := slices.Index(oc.owner.open, oc); i >= 0 {
+			oc.owner.open = slices.Delete(oc.owner.open, i, i+1)
 		}
 	})
-	return l.closeErr
+	return oc.closeErr
 }
