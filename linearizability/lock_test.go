@@ -38,11 +38,11 @@ func TestLockVerdicts(t *testing.T) {
 			Client: 999, Kind: linearizability.LockRead, Holder: holder, Token: token, Outcome: ok, Call: call, Return: ret,
 		}
 	}
-	lost := func(o lockOp) lockOp {
+	unknownOutcome := func(o lockOp) lockOp {
 		o.Outcome, o.Done = unknown, false
 		return o
 	}
-	gone := func(o lockOp) lockOp {
+	sessionEnded := func(o lockOp) lockOp {
 		o.Gone = true
 		return o
 	}
@@ -72,20 +72,23 @@ func TestLockVerdicts(t *testing.T) {
 		{"refused to its holder", violated,
 			[]lockOp{acquire("a", true, 0, 1), acquire("a", false, 2, 3), read("a", 1, 4, 5)}},
 		{"acquired by a destroyed session", violated, []lockOp{destroy("a", 0, 1), acquire("a", true, 2, 3)}},
-		{"ended session is renewed", violated, []lockOp{gone(acquire("a", false, 0, 1)), renew("a", true, 2, 3)}},
+		{"ended session is renewed", violated,
+			[]lockOp{sessionEnded(acquire("a", false, 0, 1)), renew("a", true, 2, 3)}},
 		{"released by another session", violated, []lockOp{acquire("a", true, 0, 1), release("b", true, 2, 3)}},
 		{"held by a destroyed session", violated,
 			[]lockOp{acquire("a", true, 0, 1), destroy("a", 2, 3), read("a", 1, 4, 5)}},
 		{"acquisition with an unknown outcome takes effect late", holds,
-			[]lockOp{lost(acquire("a", true, 0, 1)), read("", 0, 2, 3), acquire("b", false, 4, 5), read("a", 1, 6, 7)}},
+			[]lockOp{unknownOutcome(acquire("a", true, 0, 1)), read("", 0, 2, 3), acquire("b", false, 4, 5),
+				read("a", 1, 6, 7)}},
 		{"acquisition with an unknown outcome never takes effect", holds,
-			[]lockOp{lost(acquire("a", true, 0, 1)), acquire("b", true, 2, 3), read("b", 1, 4, 5)}},
+			[]lockOp{unknownOutcome(acquire("a", true, 0, 1)), acquire("b", true, 2, 3), read("b", 1, 4, 5)}},
 		{"acquisition with an unknown outcome takes effect after its session's end", violated, []lockOp{
-			lost(acquire("a", true, 0, 1)), destroy("a", 2, 3), acquire("b", true, 4, 5), release("b", true, 6, 7),
-			read("a", 2, 8, 9),
+			unknownOutcome(acquire("a", true, 0, 1)), destroy("a", 2, 3), acquire("b", true, 4, 5),
+			release("b", true, 6, 7), read("a", 2, 8, 9),
 		}},
 		{"release with an unknown outcome", holds,
-			[]lockOp{acquire("a", true, 0, 1), lost(release("a", true, 2, 3)), read("a", 1, 4, 5), acquire("b", true, 6, 7)}},
+			[]lockOp{acquire("a", true, 0, 1), unknownOutcome(release("a", true, 2, 3)), read("a", 1, 4, 5),
+				acquire("b", true, 6, 7)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := linearizability.CheckLock(c.history, linearizability.DefaultBudget).Verdict; got != c.want {
@@ -161,7 +164,7 @@ func TestLockIsLinearizable(t *testing.T) {
 	})
 }
 
-func TestSearchIsShortWithManyUnknownOutcomes(t *testing.T) {
+func TestCheckLockStaysInBudgetWithManyUnknownOutcomes(t *testing.T) {
 	acquire := func(client int, session string, call, ret time.Duration) linearizability.LockOp {
 		return linearizability.LockOp{
 			Client: client, Kind: linearizability.LockAcquire, Session: session, Done: true, Outcome: ok, Call: call,
@@ -190,7 +193,7 @@ func TestSearchIsShortWithManyUnknownOutcomes(t *testing.T) {
 	}
 }
 
-func TestSearchIsShortWithLiveHolder(t *testing.T) {
+func TestCheckLockStaysInBudgetWithLiveHolder(t *testing.T) {
 	history := []linearizability.LockOp{}
 	op := func(kind linearizability.LockKind, session string, outcome linearizability.Outcome,
 		at time.Duration) linearizability.LockOp {

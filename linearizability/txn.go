@@ -14,7 +14,7 @@ import (
 // Verb is the kind of a transaction's step.
 type Verb string
 
-// The steps, named as in Consul's transaction API.
+// The verbs, named as in Consul's transaction API. An entry's index is its ModifyIndex.
 const (
 	StepSet            Verb = "set"
 	StepCAS            Verb = "cas" // set if the entry's index equals Step.Index, or if that is 0 and there is no entry
@@ -70,7 +70,7 @@ func CheckTxns(history []Txn, budget Budget) Result {
 	return r
 }
 
-// groupTxns groups transactions by connected keys, and returns their indexes by the name of the group. It skips
+// groupTxns groups transactions by connected keys, and returns their positions in history by group name. It skips
 // empty and Failed transactions, and read-only ones with an unknown outcome, since they constrain nothing.
 func groupTxns(history []Txn) map[string][]int {
 	root := map[string]string{} // union-find over keys
@@ -136,7 +136,7 @@ func txnOperations(history []Txn) []porcupine.Operation {
 	return withEndOfHistory(all)
 }
 
-// call is an operation of any model.
+// call is a transaction or a lock operation, as withEndOfHistory takes it.
 type call struct {
 	client     int
 	start, end time.Duration
@@ -242,7 +242,7 @@ func (ts txnState) step(t Txn) []txnState {
 	return nil
 }
 
-// attempt runs all steps. It returns the possible states if no step fails, and true if a step
+// attempt runs the steps of t. It returns the possible states if no step fails, and reports whether a step
 // can fail. While an entry's index is unknown, a condition on it can both hold and fail.
 func (ts txnState) attempt(t Txn) (committed []txnState, canAbort bool) {
 	next := ts
@@ -355,7 +355,7 @@ func (ts *txnState) matches(i int, s Step, written bool) (canHold, canFail bool)
 	return ts.observeIndex(i, s.Index), !known || e.index != s.Index
 }
 
-// observeIndex records an entry's index, and reports whether that index is possible.
+// observeIndex records an entry's index, and reports whether that index is possible. Index 0 means unknown.
 func (ts *txnState) observeIndex(i int, index uint64) bool {
 	e := ts.entries[i]
 	switch {

@@ -15,13 +15,14 @@ type (
 	step = linearizability.Step
 )
 
-// done returns a committed transaction.
-func done(client int, call, ret time.Duration, steps ...step) txn {
+// committed returns a committed transaction.
+func committed(client int, call, ret time.Duration, steps ...step) txn {
 	return txn{Client: client, Steps: steps, Done: true, Outcome: ok, Call: call, Return: ret}
 }
 
-// refused returns t as rolled back because a condition failed.
-func refused(t txn) txn {
+// rolledBack returns a transaction that was rolled back because a step failed.
+func rolledBack(client int, call, ret time.Duration, steps ...step) txn {
+	t := committed(client, call, ret, steps...)
 	t.Done = false
 	return t
 }
@@ -62,72 +63,81 @@ func TestTxnVerdicts(t *testing.T) {
 	absent := func(key string) step { return step{Verb: linearizability.StepCheckNotExists, Key: key} }
 	remove := func(key string) step { return step{Verb: linearizability.StepDelete, Key: key} }
 	deleteCASZero := func(key string) step { return step{Verb: linearizability.StepDeleteCAS, Key: key} }
-	setXY := done(1, 0, 1, set("x", "x1", 5), set("y", "y1", 5))
+	setXY := committed(1, 0, 1, set("x", "x1", 5), set("y", "y1", 5))
 	checkTxns(t, []txnCase{
-		{"both writes are read", holds, []txn{setXY, done(2, 2, 3, get("x", "x1", 5), get("y", "y1", 5))}},
+		{"both writes are read", holds, []txn{setXY, committed(2, 2, 3, get("x", "x1", 5), get("y", "y1", 5))}},
 		{"only one of two writes is read", violated,
-			[]txn{done(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)), done(2, 2, 3, get("x", "x1", 5), get("y", "", 0))}},
+			[]txn{committed(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)),
+				committed(2, 2, 3, get("x", "x1", 5), get("y", "", 0))}},
 		{"one write is read and later the other is missing", violated,
-			[]txn{setXY, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "", 0))}},
+			[]txn{setXY, committed(2, 2, 3, get("x", "x1", 5)), committed(2, 4, 5, get("y", "", 0))}},
 		{"a read mixes the writes of two transactions", violated, []txn{
-			done(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)), done(2, 0, 9, set("x", "x2", 6), set("y", "y2", 6)),
-			done(3, 10, 11, get("x", "x1", 5), get("y", "y2", 6)),
+			committed(1, 0, 9, set("x", "x1", 5), set("y", "y1", 5)),
+			committed(2, 0, 9, set("x", "x2", 6), set("y", "y2", 6)),
+			committed(3, 10, 11, get("x", "x1", 5), get("y", "y2", 6)),
 		}},
-		{"refused transaction has no effect", holds,
-			[]txn{setXY, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))),
-				done(2, 4, 5, get("x", "x1", 5))}},
-		{"first step of a refused transaction takes effect", violated,
-			[]txn{setXY, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))),
-				done(2, 4, 5, get("x", "x2", 6))}},
-		{"refused though its conditions hold", violated,
-			[]txn{setXY, refused(done(2, 2, 3, checkIndex("x", 5), casStep("y", "y2", 5, 0)))}},
+		{"rolled-back transaction has no effect", holds,
+			[]txn{setXY, rolledBack(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4)),
+				committed(2, 4, 5, get("x", "x1", 5))}},
+		{"first step of a rolled-back transaction takes effect", violated,
+			[]txn{setXY, rolledBack(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4)),
+				committed(2, 4, 5, get("x", "x2", 6))}},
+		{"rolled back though its conditions hold", violated,
+			[]txn{setXY, rolledBack(2, 2, 3, checkIndex("x", 5), casStep("y", "y2", 5, 0))}},
 		{"committed though a condition fails", violated, []txn{setXY,
-			done(2, 2, 3, checkIndex("x", 4), set("y", "y2", 6))}},
+			committed(2, 2, 3, checkIndex("x", 4), set("y", "y2", 6))}},
 		{"two successful CAS from one index", violated, []txn{
-			setXY, done(1, 2, 9, casStep("x", "x2", 5, 6), set("y", "y2", 6)),
-			done(2, 2, 9, casStep("x", "x3", 5, 7), set("y", "y3", 7)),
+			setXY, committed(1, 2, 9, casStep("x", "x2", 5, 6), set("y", "y2", 6)),
+			committed(2, 2, 9, casStep("x", "x3", 5, 7), set("y", "y3", 7)),
 		}},
 		{"key is deleted and created again", holds, []txn{
-			setXY, done(1, 2, 3, remove("x"), casStep("y", "y2", 5, 6)), done(1, 4, 5, absent("x"), set("x", "x2", 7)),
+			setXY, committed(1, 2, 3, remove("x"), casStep("y", "y2", 5, 6)),
+			committed(1, 4, 5, absent("x"), set("x", "x2", 7)),
 		}},
 		{"deleted key still exists", violated,
-			[]txn{setXY, done(1, 2, 3, remove("x"), set("y", "y2", 6)), refused(done(1, 4, 5, absent("x")))}},
-		{"key with a plus sign", holds, []txn{done(1, 0, 1, set("z+a", "1", 5)), done(2, 2, 3, get("z+a", "1", 5))}},
-		{"check-index 0 of an existing key", violated, []txn{setXY, done(2, 2, 3, checkIndex("x", 0))}},
-		{"refused check-index 0", holds, []txn{setXY, refused(done(2, 2, 3, checkIndex("x", 0)))}},
-		{"delete-cas 0 of an existing key", violated, []txn{setXY, done(2, 2, 3, deleteCASZero("x"))}},
-		{"delete-cas 0 of a missing key", holds, []txn{setXY, done(2, 2, 3, deleteCASZero("z"))}},
-		{"index that decreases", violated, []txn{setXY, done(1, 2, 3, set("x", "x2", 4))}},
+			[]txn{setXY, committed(1, 2, 3, remove("x"), set("y", "y2", 6)), rolledBack(1, 4, 5, absent("x"))}},
+		{"key with a plus sign", holds,
+			[]txn{committed(1, 0, 1, set("z+a", "1", 5)), committed(2, 2, 3, get("z+a", "1", 5))}},
+		{"check-index 0 of an existing key", violated, []txn{setXY, committed(2, 2, 3, checkIndex("x", 0))}},
+		{"rolled back by check-index 0", holds, []txn{setXY, rolledBack(2, 2, 3, checkIndex("x", 0))}},
+		{"delete-cas 0 of an existing key", violated, []txn{setXY, committed(2, 2, 3, deleteCASZero("x"))}},
+		{"delete-cas 0 of a missing key", holds, []txn{setXY, committed(2, 2, 3, deleteCASZero("z"))}},
+		{"index that decreases", violated, []txn{setXY, committed(1, 2, 3, set("x", "x2", 4))}},
 	})
 }
 
 func TestTxnVerdictsWithUnknownOutcomes(t *testing.T) {
-	// lost returns t with an unknown outcome, as if its response had been lost.
-	lost := func(t txn) txn {
+	// unknownOutcome returns t with an unknown outcome, as if its response had been lost.
+	unknownOutcome := func(t txn) txn {
 		t.Outcome, t.Done = unknown, false
 		return t
 	}
-	setXY := lost(done(1, 0, 1, set("x", "x1", 0), set("y", "y1", 0)))
+	setXY := unknownOutcome(committed(1, 0, 1, set("x", "x1", 0), set("y", "y1", 0)))
 	checkTxns(t, []txnCase{
 		{"takes effect late", holds,
-			[]txn{setXY, done(2, 2, 3, get("x", "", 0)), done(2, 4, 5, get("x", "x1", 5), get("y", "y1", 5))}},
-		{"never takes effect", holds, []txn{setXY, done(2, 2, 3, get("x", "", 0))}},
-		{"takes effect in part", violated, []txn{setXY, done(2, 4, 5, get("x", "x1", 5), get("y", "", 0))}},
+			[]txn{setXY, committed(2, 2, 3, get("x", "", 0)),
+				committed(2, 4, 5, get("x", "x1", 5), get("y", "y1", 5))}},
+		{"never takes effect", holds, []txn{setXY, committed(2, 2, 3, get("x", "", 0))}},
+		{"takes effect in part", violated, []txn{setXY, committed(2, 4, 5, get("x", "x1", 5), get("y", "", 0))}},
 		{"two indexes in one transaction", violated,
-			[]txn{setXY, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "y1", 6))}},
-		{"one index in one transaction", holds, []txn{setXY, done(2, 2, 3, get("x", "x1", 5)),
-			done(2, 4, 5, checkIndex("y", 5))}},
-		{"CAS gets an index below the required one", violated, []txn{setXY, done(2, 2, 3, casStep("x", "x2", 9, 8))}},
-		{"CAS gets the next index", holds, []txn{setXY, done(2, 2, 3, casStep("x", "x2", 8, 9))}},
+			[]txn{setXY, committed(2, 2, 3, get("x", "x1", 5)), committed(2, 4, 5, get("y", "y1", 6))}},
+		{"one index in one transaction", holds, []txn{setXY, committed(2, 2, 3, get("x", "x1", 5)),
+			committed(2, 4, 5, checkIndex("y", 5))}},
+		{"CAS gets an index below the required one", violated,
+			[]txn{setXY, committed(2, 2, 3, casStep("x", "x2", 9, 8))}},
+		{"CAS gets the next index", holds, []txn{setXY, committed(2, 2, 3, casStep("x", "x2", 8, 9))}},
 		{"earlier write has the higher index", violated, []txn{
-			setXY, done(2, 2, 3, get("x", "x1", 0)), done(2, 4, 5, set("y", "y2", 7)), done(2, 6, 7, get("x", "x1", 8)),
+			setXY, committed(2, 2, 3, get("x", "x1", 0)), committed(2, 4, 5, set("y", "y2", 7)),
+			committed(2, 6, 7, get("x", "x1", 8)),
 		}},
 		{"later write has the lower index", violated, []txn{
-			lost(done(1, 0, 1, set("x", "x1", 0))), done(2, 2, 3, get("x", "x1", 0)),
-			lost(done(3, 4, 5, set("y", "y2", 0), checkIndex("x", 7))), done(2, 6, 7, get("y", "y2", 6)),
+			unknownOutcome(committed(1, 0, 1, set("x", "x1", 0))), committed(2, 2, 3, get("x", "x1", 0)),
+			unknownOutcome(committed(3, 4, 5, set("y", "y2", 0), checkIndex("x", 7))),
+			committed(2, 6, 7, get("y", "y2", 6)),
 		}},
 		{"write index below an index that was read", violated,
-			[]txn{setXY, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("x", "x1", 5), set("z", "z1", 4))}},
+			[]txn{setXY, committed(2, 2, 3, get("x", "x1", 5)),
+				committed(2, 4, 5, get("x", "x1", 5), set("z", "z1", 4))}},
 	})
 }
 

@@ -37,8 +37,8 @@ func TestApply(t *testing.T) {
 		tx.Commit()
 		if got, _, err := autopilot.Read(s.Read()); err != nil || got.MinQuorum != c.wantQuorum ||
 			changed && (got.ModifyIndex != c.index || got.CreateIndex != 6) {
-			t.Errorf("Read() after index %d = %+v, %v; want MinQuorum %d and current indexes",
-				c.index, got, err, c.wantQuorum)
+			t.Errorf("Read() after index %d = %+v, %v; want MinQuorum %d (if changed: CreateIndex 6, ModifyIndex %d)",
+				c.index, got, err, c.wantQuorum, c.index)
 		}
 	}
 	saved, _, err := autopilot.Read(s.Read())

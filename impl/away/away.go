@@ -1,5 +1,5 @@
-// Package away records when a server last ran, in a file with Consul's name and format. A server that
-// returns after a long absence has an outdated state, its address may belong to another server, and its
+// Package away records when a server last ran, in the same file and format as Consul. A server that
+// returns after a long absence may have an outdated state, its address may belong to another server, and its
 // cluster may have been rebuilt.
 package away
 

@@ -13,21 +13,21 @@ import (
 
 // testSessions covers a session with a locked key.
 func testSessions(t *testing.T, c cluster) {
-	client := c.client.Session()
+	sessions := c.client.Session()
 	kv := c.client.KV()
-	id, _, err := client.Create(&api.SessionEntry{Name: "mine", TTL: "10s", LockDelay: time.Millisecond,
+	id, _, err := sessions.Create(&api.SessionEntry{Name: "mine", TTL: "10s", LockDelay: time.Millisecond,
 		Behavior: api.SessionBehaviorDelete}, nil)
 	must(t, err)
-	if s, _, err := client.Info(id, nil); err != nil || s.Name != "mine" || s.Node != "c1" || s.TTL != "10s" {
+	if s, _, err := sessions.Info(id, nil); err != nil || s.Name != "mine" || s.Node != "c1" || s.TTL != "10s" {
 		t.Errorf("Info() = %+v, %v; want the created session", s, err)
 	}
-	if all, _, err := client.Node("c1", nil); err != nil || len(all) != 1 || all[0].ID != id {
+	if all, _, err := sessions.Node("c1", nil); err != nil || len(all) != 1 || all[0].ID != id {
 		t.Errorf("Node(c1) = %+v, %v; want the session", all, err)
 	}
-	if all, _, err := client.List(nil); err != nil || len(all) != 1 {
+	if all, _, err := sessions.List(nil); err != nil || len(all) != 1 {
 		t.Errorf("List() = %+v, %v; want one session", all, err)
 	}
-	if s, _, err := client.Renew(id, nil); err != nil || s.ID != id {
+	if s, _, err := sessions.Renew(id, nil); err != nil || s.ID != id {
 		t.Errorf("Renew() = %+v, %v; want the session", s, err)
 	}
 	pair := &api.KVPair{Key: "held", Session: id}
@@ -45,15 +45,15 @@ func testSessions(t *testing.T, c cluster) {
 	if got, _, err := kv.Acquire(pair, nil); !got || err != nil {
 		t.Errorf("Acquire() after Release() = %t, %v; want true", got, err)
 	}
-	_, err = client.Destroy(id, nil)
+	_, err = sessions.Destroy(id, nil)
 	must(t, err)
 	if p, _, err := kv.Get("held", nil); p != nil || err != nil {
 		t.Errorf("Get() after destroying a session with the behaviour delete = %+v, %v; want no key", p, err)
 	}
-	if _, _, err := client.Renew(id, nil); err != nil { // the client maps 404 to a nil session
+	if _, _, err := sessions.Renew(id, nil); err != nil { // the client maps 404 to a nil session
 		t.Errorf("Renew() of a destroyed session: error = %v, want nil", err)
 	}
-	_, err = client.Destroy(other, nil)
+	_, err = sessions.Destroy(other, nil)
 	must(t, err)
 }
 

@@ -177,12 +177,12 @@ func (m *Monitor) checkPersistence(o Observation) {
 	if o.VoteTerm == 0 {
 		return
 	}
-	b := voteKey{o.ID, o.VoteTerm}
-	if other, ok := m.votes[b]; ok && other != o.VotedFor {
+	key := voteKey{o.ID, o.VoteTerm}
+	if other, ok := m.votes[key]; ok && other != o.VotedFor {
 		m.reporter.Violate("one vote per term", "%s voted for %s and for %s in term %d", o.Server, other, o.VotedFor,
 			o.VoteTerm)
 	}
-	m.votes[b] = o.VotedFor
+	m.votes[key] = o.VotedFor
 }
 
 // checkLeader checks that a term has one leader, and that a new leader's log holds all entries

@@ -60,7 +60,7 @@ const (
 	// last until their wait time expires.
 	Limit = 90 * time.Second
 	// Goroutines and Streams are the allowed growth of a level. PeerGoroutines and PeerStreams are added for each
-	// server in the cluster. The allowance covers legitimate growth: a former leader keeps up to three idle streams
+	// server (see New). The allowance covers legitimate growth: a former leader keeps up to three idle streams
 	// to each peer (raft's pool), with a goroutine each; a leader runs a few background goroutines; and a client
 	// agent keeps a gRPC connection, with six goroutines, to each server that it has used. A real leak exceeds the
 	// allowance, because it grows with each of hundreds of requests, connections or faults.
@@ -141,9 +141,9 @@ func allowedGrowth(kind string, servers, agents int) Level {
 // checked for watch channels. DescribeLeaks returns "" if all levels are acceptable.
 func DescribeLeaks(start, end map[string]Level, servers, agents int) string {
 	for _, kind := range []string{Server, Agent} {
-		s, seen := start[kind]
+		s, sampled := start[kind]
 		e, g := end[kind], allowedGrowth(kind, servers, agents)
-		if seen && (e.Goroutines > s.Goroutines+g.Goroutines || e.Streams > s.Streams+g.Streams) {
+		if sampled && (e.Goroutines > s.Goroutines+g.Goroutines || e.Streams > s.Streams+g.Streams) {
 			return fmt.Sprintf("%s has %v, but had %v at the start", DescribeKind(kind), e, s)
 		}
 		if e.Watched > 0 {

@@ -96,8 +96,8 @@ func (s *Store) Issue(name string) pki.Pair {
 
 // IssueBetween returns a certificate for an agent with a period of validity.
 func (s *Store) IssueBetween(name string, notBefore, notAfter time.Time) pki.Pair {
-	now := notBefore.Add(pki.Backdate)
-	return must(pki.Issue(s.ca, s.Agents[name].identity, now, notAfter.Sub(now)))
+	issuedAt := notBefore.Add(pki.Backdate)
+	return must(pki.Issue(s.ca, s.Agents[name].identity, issuedAt, notAfter.Sub(issuedAt)))
 }
 
 // Write replaces the TLS files of the calling process's node.
