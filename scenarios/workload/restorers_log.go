@@ -85,7 +85,7 @@ func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
 		l.lockIndexes[e.Key] = e.LockIndex
 	}
 	if countImported(state) < countImported(l.versions[len(l.versions)-1].state) {
-		l.world.Violate("imported keys", "the entry at index %d deleted an imported key", index)
+		l.world.Violate("imported keys", "the write at index %d deleted an imported key", index)
 	}
 	l.versions = append(l.versions, stateVersion{index, state})
 }
@@ -140,6 +140,7 @@ func withoutFuzzerRows[Row any](rows []Row, name func(Row) string) (kept []Row) 
 	return kept
 }
 
+// countImported returns the number of keys that come from consulSnapshot.
 func countImported(s *fsm.State) (n int) {
 	for _, e := range s.KV.Entries {
 		if strings.HasPrefix(e.Key, importedPrefix) {

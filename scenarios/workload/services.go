@@ -114,7 +114,7 @@ func catalogRequest(node string) api.CatalogRequest {
 	return api.CatalogRequest{Node: node, QueryOptions: api.QueryOptions{AllowStale: true}}
 }
 
-// checkGroup checks a group of agents (see machine.Set.Groups) in the leader's catalog during the run. Groups are
+// checkGroup checks a group of agents (see machine.Machine.Group) in the leader's catalog during the run. Groups are
 // checked round-robin, to limit the cost in large clusters.
 func (s *services) checkGroup() {
 	if s.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 {
@@ -206,8 +206,9 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	}
 }
 
-// checkTimely reports a health check that has disagreed with the true state of its service for longer than a check
-// run and a sync take. It also reports a dead agent whose serfHealth passes for longer than gossip's detection time.
+// checkTimely reports a health check of machine.Web or machine.Job that still disagrees with its service more than
+// machine.Detection after the service went up or down. It also reports a dead agent whose serfHealth passes for longer
+// than gossip's detection time.
 func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.Duration) {
 	passing := c.Status == api.HealthPassing
 	if c.CheckID == api.SerfCheckID {
@@ -256,7 +257,7 @@ func (s *services) settledWithAddresses() (bool, string) {
 		}
 		local := a.Local().Node().TaggedAddresses
 		if found.Node == nil || !maps.Equal(local, found.Node.TaggedAddresses) {
-			return false, fmt.Sprintf("the catalog lacks addresses of %s: %v", name, local)
+			return false, fmt.Sprintf("the catalog does not match the tagged addresses of %s: %v", name, local)
 		}
 	}
 	return s.settled() // last, because it is the most expensive
@@ -288,9 +289,9 @@ func (s *services) settledInGroups() (bool, string) {
 	return s.agrees(s.machines.Groups[group], group == len(s.machines.Groups)-1)
 }
 
-// agrees reports whether the catalog agrees with some agents, and with their true state. If all is set, it also
-// checks the list of nodes, and DNS.
-func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
+// agrees reports whether the catalog agrees with the given agents, and with their true state. If withNodesAndDNS is
+// set, it also checks the list of nodes, and DNS.
+func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool, string) {
 	for _, m := range agents {
 		a := s.Agent(m.Agent)
 		if a == nil {
@@ -300,7 +301,7 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 			return false, m.Agent + ": " + reason
 		}
 	}
-	if !all {
+	if !withNodesAndDNS {
 		return true, ""
 	}
 	nodes, err := cluster.Query(s.Cluster, (*server.Server).Nodes, catalogRequest(""))
@@ -315,7 +316,7 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	}
 	want := slices.Clone(s.Plan.MemberNames())
 	if slices.Sort(want); !slices.Equal(found, want) {
-		return false, fmt.Sprintf("the catalog has the nodes %v", found)
+		return false, fmt.Sprintf("the catalog has the nodes %v, want %v", found, want)
 	}
 	return s.dns.resolved()
 }
@@ -337,7 +338,7 @@ const maxRepairTime = quiescentTime + 10*time.Second
 
 // checkQuiescent checks that a catalog that agrees with all agents does not change.
 func (s *services) checkQuiescent(settled func() (bool, string)) {
-	defer s.checkNoWrites(s.committed())
+	defer s.checkNoWrites(s.commitIndex())
 	for end := s.World.Now() + quiescentTime; s.World.Now() < end; time.Sleep(time.Second / 4) {
 		if ok, reason := settled(); !ok {
 			s.World.Violate("anti-entropy quiesces", "%s", reason)
@@ -346,12 +347,12 @@ func (s *services) checkQuiescent(settled func() (bool, string)) {
 	}
 }
 
-// committed returns the leader's commit index.
-func (s *services) committed() uint64 {
+// commitIndex returns the leader's commit index, or math.MaxUint64 if there is no leader.
+func (s *services) commitIndex() uint64 {
 	if leader := s.LeadingAgent(); leader != nil {
 		return leader.Server().Raft().Status().Committed
 	}
-	return math.MaxUint64 // without a leader the commit index is unknown
+	return math.MaxUint64
 }
 
 // checkNoWrites reports (de)registrations of client agents in the raft log after an index at which the catalog

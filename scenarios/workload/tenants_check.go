@@ -36,7 +36,8 @@ var tenantsInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "valid token works",
-		Means: "a new token works wherever it is valid, at once unless faults delay replication, and the down policy ends with the outage",
+		Means: "a new token works wherever it is valid, at once unless faults delay replication, and the down " +
+			"policy ends with the outage",
 	},
 	{
 		Names: "single bootstrap",
@@ -64,7 +65,8 @@ func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 }
 
 func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, call time.Duration, err error) {
-	if spec.DatacenterOf(agent) == tok.home && !faults.restartsAgents() && faults.datacenterHealthy(tok.home, call) {
+	if spec.DatacenterOf(agent) == tok.home && !faults.hasEncryptionOutages() &&
+		faults.datacenterHealthy(tok.home, call) {
 		t.World.Violate("revocation available",
 			"%s could not delete token %s, although its datacenter had no recent fault: %v",
 			agent, tok.accessor, err)
@@ -84,7 +86,8 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 	if u.downPolicy && quiet {
 		t.World.Violate("valid token works", "%v; the down policy applied without an outage", u)
 	}
-	// Under the default policy "allow", a response does not show that the down policy has granted it.
+	// With extend-cache, an agent that has not cached the token falls back to the default policy during an outage.
+	// If that is "allow", the response does not show the fallback.
 	mayFallBack := u.mode == modeAgent && !quiet && u.token.DefaultAllow && faults.extendsCache()
 	if u.downPolicy || mayFallBack && !u.NotFound && u.Decisions[0].Allowed {
 		return
@@ -107,7 +110,7 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 	}
 }
 
-// replicated reports whether the request went to a datacenter that has only a copy of the token.
+// replicated reports whether the request went to a datacenter other than the token's home.
 func (u tokenUse) replicated() bool { return spec.DatacenterOf(u.agent) != u.token.home }
 
 // cutoff returns the time before which all acknowledged changes must show in a response. It turns the rules of
@@ -123,27 +126,27 @@ func (l faultLog) cutoff(u tokenUse) time.Duration {
 		return u.call - propagationTime - s.Latest(cluster.TokenTTL)
 	case quiet && u.replicated():
 		return u.call - propagationTime
-	case current: // a replica keeps what it had before the faults
+	case current: // a secondary datacenter keeps what it had before the faults
 		return l.lastQuiet(u.call) - propagationTime
 	case u.replicated() || !l.leasesHold():
 		return 0
 	}
-	lease := s.Latest(2 * s.Checks.Lag.Duration) // a leader may notice an expired lease a whole lease late
+	stepDownTime := s.Latest(2 * s.Checks.Lag.Duration) // a leader may notice an expired lease a whole lease late
 	switch {
 	case u.mode == modeDefault:
-		return u.call - lease
+		return u.call - stepDownTime
 	case u.mode == modeStale && u.meta != nil:
-		return u.call - lease - s.Latest(u.meta.LastContact)
+		return u.call - stepDownTime - s.Latest(u.meta.LastContact)
 	case u.mode == modeAgent && !l.extendsCache():
-		return u.call - lease - s.Latest(cluster.TokenTTL)
+		return u.call - stepDownTime - s.Latest(cluster.TokenTTL)
 	}
 	return 0
 }
 
 func (l faultLog) extendsCache() bool { return l.scenario.Agent.ACLDownPolicy != "deny" }
 
-// restartsAgents reports whether the encryption workload causes outages, which are not in the fault log.
-func (l faultLog) restartsAgents() bool {
+// hasEncryptionOutages reports whether the encryption workload causes outages, which are not in the fault log.
+func (l faultLog) hasEncryptionOutages() bool {
 	e := l.scenario.Agent.Encryption
 	return e == spec.EncryptionRollout || e == spec.EncryptionExpiring
 }
@@ -156,10 +159,10 @@ func (l faultLog) leasesHold() bool {
 }
 
 // quiet reports whether, between two times, all datacenters had started and recovered from all faults. It is
-// always false in a scenario without timing guarantees.
+// always false unless hasWANBounds and replicaReady hold and the encryption workload causes no outages.
 func (l faultLog) quiet(from, to time.Duration) bool {
 	s := l.scenario
-	return hasWANBounds(s) && !l.restartsAgents() && from >= l.federationTime() && l.replicaReady() &&
+	return hasWANBounds(s) && !l.hasEncryptionOutages() && from >= l.federationTime() && l.replicaReady() &&
 		!slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 			return f.At <= to && lastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
 		})

@@ -24,7 +24,7 @@ const (
 
 const tokenWait = 4 * time.Second // wait time of a blocking query
 
-// A tokenMode identifies which state decides a request.
+// A tokenMode identifies the state against which a request is authorized.
 type tokenMode string
 
 const (
@@ -86,7 +86,7 @@ func (u tokenUse) String() string {
 		u.name, u.mode, u.agent, u.token.accessor, u.call, u.Return, result, u.Index)
 }
 
-func (u *tokenUse) decide(name string, allowed bool) {
+func (u *tokenUse) addDecision(name string, allowed bool) {
 	permission := u.permission
 	permission.Name = name
 	u.Decisions = append(u.Decisions, aclmodel.Decision{Permission: permission, Allowed: allowed})
@@ -103,8 +103,8 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 	}
 }
 
-// pollAgent uses the permanent token on a client agent, so that the agent tries to refresh its cached permissions during
-// every outage.
+// pollAgent uses the permanent token on a client agent, so that the agent tries to refresh its cached permissions
+// during every outage.
 func (t *tenant) pollAgent(ctx context.Context) {
 	if agents := t.Plan.AgentNames(); len(agents) > 0 {
 		agentIndex := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])
@@ -143,13 +143,13 @@ func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenReq
 	case errorContains(err, textNotFound):
 		u.NotFound = true
 	case errorContains(err, textDenied):
-		u.decide(name, false)
+		u.addDecision(name, false)
 		u.downPolicy = errorContains(err, textDownPolicy)
 	case err != nil:
 		t.World.Recordf(trace.Op, t.name, u.agent, "%s with token %s: %v", r.name, tok.accessor, err)
 		return aclmodel.Response{}
 	case len(u.Decisions) == 0:
-		u.decide(name, true)
+		u.addDecision(name, true)
 	}
 	if u.meta != nil {
 		u.Index = u.meta.LastIndex
@@ -172,7 +172,7 @@ func (t *tenant) setKey(agent *api.Client, key string, q *api.QueryOptions) (ind
 		return 0, err
 	case !ok:
 		return 0, errors.New(resp.Errors[0].What)
-	case len(resp.Results) == 0: // filtered
+	case len(resp.Results) == 0: // ACLs filtered out the result
 		return 0, nil
 	}
 	return resp.Results[0].KV.ModifyIndex, nil
@@ -208,7 +208,7 @@ func (t *tenant) listKeys(agent *api.Client, q *api.QueryOptions, u *tokenUse) e
 	}
 	u.meta = meta
 	for _, name := range t.names() {
-		u.decide(name, slices.Contains(keys, name))
+		u.addDecision(name, slices.Contains(keys, name))
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (t *tenant) health(agent *api.Client, q *api.QueryOptions, u *tokenUse) err
 	instances, meta, err := agent.Health().Service(u.permission.Name, "", false, q)
 	if err == nil {
 		u.meta = meta
-		u.decide(u.permission.Name, len(instances) > 0)
+		u.addDecision(u.permission.Name, len(instances) > 0)
 	}
 	return err
 }
@@ -235,7 +235,7 @@ func (t *tenant) listServices(agent *api.Client, q *api.QueryOptions, u *tokenUs
 	u.meta = meta
 	for _, name := range t.names() {
 		_, listed := services[name]
-		u.decide(name, listed)
+		u.addDecision(name, listed)
 	}
 	return nil
 }

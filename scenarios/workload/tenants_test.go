@@ -28,7 +28,7 @@ func tokenUsed(agent string, mode tokenMode, call time.Duration, respond func(*t
 
 func allowedKey(name string, age time.Duration) func(*tokenUse) {
 	return func(u *tokenUse) {
-		u.decide(name, true)
+		u.addDecision(name, true)
 		u.meta = &api.QueryMeta{LastContact: age}
 	}
 }

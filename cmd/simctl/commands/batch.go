@@ -97,7 +97,7 @@ func (b *batch) runJob(ctx context.Context, i int) {
 	}
 	b.summaries[i] = &summary
 	b.mu.Unlock()
-	if b.printMu.TryLock() { // skip the update while a report is being printed
+	if b.printMu.TryLock() { // skip the update rather than wait for a rerun
 		defer b.printMu.Unlock()
 		b.line.Show(b.progress)
 	}
@@ -114,8 +114,8 @@ func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report
 	return summary
 }
 
-// reconcileRerun chooses between the summaries of a failed run and of its repetition, which has already printed its
-// output, and returns further lines to print. err is the repetition's error.
+// reconcileRerun chooses between the summaries of a failed run and of its rerun, which has already printed its
+// output, and returns further lines to print. err is the rerun's error.
 func reconcileRerun(first, rerun report.Summary, o runOptions, err error) (keep report.Summary, output string) {
 	if crash := (*runner.ExitError)(nil); err != nil && !errors.As(err, &crash) && rerun.Unreported == "" {
 		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)

@@ -25,7 +25,7 @@ import (
 const campaignProgram = "simctl-campaign"
 
 // runCampaign checks the input, and replaces this process with campaignProgram. That program in turn starts the
-// subject, which runs the cases: either a test binary, or simctl campaign as a worker. In a worker, runCampaign serves
+// executor, which runs the cases: either a test binary, or simctl campaign itself. In an executor, runCampaign serves
 // cases instead of replacing the process.
 func (c *Console) runCampaign(ctx context.Context, args []string) error {
 	f := flags("campaign", "[options] FILE|TEST",
@@ -46,13 +46,13 @@ continues the campaign. See docs/campaigns.md.`)
 	if err := o.Check(f); err != nil {
 		return fmt.Errorf("%w: %w", errInput, err)
 	}
-	var subject []string
+	var executor []string
 	switch {
 	case len(rest) == 0 && o.Results && o.Name != "":
 	case *test != "" && mutant != "":
 		return fmt.Errorf("%w: give -test or -mutant, not both", errInput)
 	case *test != "" && len(rest) == 1:
-		subject, err = testCommand(*test, rest[0])
+		executor, err = testCommand(*test, rest[0])
 	case *test != "":
 		return fmt.Errorf("%w: give the name of one test, such as TestFind", errInput)
 	case len(rest) != 1:
@@ -66,7 +66,7 @@ continues the campaign. See docs/campaigns.md.`)
 		if worker.Requested() {
 			return serveCampaign(ctx, *all[0], mutant)
 		}
-		subject, err = scenarioCommand(rest[0], mutant)
+		executor, err = scenarioCommand(rest[0], mutant)
 	}
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ continues the campaign. See docs/campaigns.md.`)
 	if err != nil {
 		return err
 	}
-	argv := slices.Concat([]string{program}, campaignflags.Args(f), []string{"--"}, subject)
+	argv := slices.Concat([]string{program}, campaignflags.Args(f), []string{"--"}, executor)
 	return fmt.Errorf("start %s: %w", program, syscall.Exec(program, argv, os.Environ()))
 }
 

@@ -173,7 +173,7 @@ type instance struct {
 }
 
 // instances lists the identities and templated policies of g. It skips unknown templates, which
-// imported or replicated data may name.
+// restored or replicated data may name.
 func instances(g api.ACLGrants) []instance {
 	var all []instance
 	add := func(template, argument string, datacenters ...string) {
@@ -226,8 +226,8 @@ func ImplicitPolicies(g api.ACLGrants) []api.ACLPolicy {
 	return policies
 }
 
-// ValidIdentityName reports whether name is valid for a service or node identity: at most 256
-// lower-case letters and digits, with '-' and '_' between them.
+// ValidIdentityName reports whether name is valid for a service or node identity: 1 to 256
+// lower-case letters, digits, '-' and '_', with a letter or digit at each end.
 func ValidIdentityName(name string) bool {
 	return name != "" && len(name) <= 256 && strings.Trim(name, "-_") == name &&
 		strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_") == ""

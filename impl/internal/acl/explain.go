@@ -21,12 +21,12 @@ type EffectiveRule struct {
 // Explain merges the rules of the policies that apply in a datacenter, for display. The result is
 // sorted by resource and name, so that a rule follows the prefix rules that it overrides.
 func Explain(datacenter string, policies []api.ACLPolicy) ([]EffectiveRule, error) {
-	type subject struct {
+	type ruleKey struct {
 		resource Resource
 		scope    scope
 		name     string
 	}
-	merged := map[subject]EffectiveRule{}
+	merged := map[ruleKey]EffectiveRule{}
 	for _, p := range policies {
 		if len(p.Datacenters) > 0 && !slices.Contains(p.Datacenters, datacenter) {
 			continue
@@ -41,7 +41,7 @@ func Explain(datacenter string, policies []api.ACLPolicy) ([]EffectiveRule, erro
 					continue
 				}
 				for name := range rules.trees[r][s].ToMap() {
-					key := subject{r, s, name}
+					key := ruleKey{r, s, name}
 					if level := rules.get(r, s, name).level; level > merged[key].Level {
 						merged[key] = EffectiveRule{r, name, s == prefix, level, &p}
 					}
@@ -50,7 +50,7 @@ func Explain(datacenter string, policies []api.ACLPolicy) ([]EffectiveRule, erro
 		}
 	}
 	var sorted []EffectiveRule
-	for _, key := range slices.SortedFunc(maps.Keys(merged), func(a, b subject) int {
+	for _, key := range slices.SortedFunc(maps.Keys(merged), func(a, b ruleKey) int {
 		return cmp.Or(cmp.Compare(a.resource, b.resource), cmp.Compare(a.name, b.name), cmp.Compare(b.scope, a.scope))
 	}) {
 		sorted = append(sorted, merged[key])
