@@ -14,7 +14,7 @@ import (
 const (
 	aboutCompare = "Compares keys, sessions, prepared queries, the catalog and ACLs. The exit\n" +
 		"status is 2 if an item is missing or different. An item is volatile instead if\n" +
-		"it may have expired, or if it exists and an agent keeps it up to date."
+		"it may have expired, or if in the target it can expire or an agent updates it."
 	allUsage = "list all items that differ, not only the first ten of each list"
 )
 

@@ -113,12 +113,12 @@ func (l *list) withoutParts() {
 		}
 	}
 	for i, name := range l.From.Workload.Audits {
-		l.Add("without the audit "+name, func(s *spec.Scenario) {
+		l.Add("no audit "+name, func(s *spec.Scenario) {
 			s.Workload.Audits = slices.Concat(s.Workload.Audits[:i], s.Workload.Audits[i+1:])
 		})
 	}
 	if l.From.Workload.Via == "agents" {
-		l.Add("clients talk to servers", func(s *spec.Scenario) { s.Workload.Via = spec.Defaults().Workload.Via })
+		l.Add("clients that talk to servers", func(s *spec.Scenario) { s.Workload.Via = spec.Defaults().Workload.Via })
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 
 var restorersGroup = Group{
 	Key: spec.Restorers, Nodes: "restore", Most: 2,
-	Does: "import a snapshot of Consul, then undo their own writes and locks by restoring snapshots",
+	Does: "restore a snapshot of Consul, then undo their own writes and locks by restoring snapshots",
 }
 
 var restorersInvariants = []verdict.Invariant{
@@ -116,7 +116,7 @@ type restorer struct {
 }
 
 // iterate saves a snapshot, writes a key and takes a lock, and then undoes the write and the lock by a restore. Until
-// some restore has been acknowledged, it only imports Consul's snapshot.
+// some restore has been acknowledged, it only restores Consul's snapshot.
 func (r *restorer) iterate(ctx context.Context) error {
 	if len(r.acknowledged) == 0 {
 		return r.restore(ctx, savedSnapshot{consulSnapshot, consulSnapshotIndex})

@@ -21,12 +21,12 @@ import (
 
 var viewersGroup = Group{
 	Key: spec.Viewers, Nodes: "ui", Most: 1,
-	Does: "each change the checks of a node while they have the web UI's first page open",
+	Does: "each change the checks of a node while they have the web UI's home page open",
 }
 
 var viewersInvariants = []verdict.Invariant{{
 	Names: "page agrees with health, page is live",
-	Means: "the first page of the UI shows the problems that `/v1/health/service` has for the same state; " +
+	Means: "the home page of the UI shows the problems that `/v1/health/service` has for the same state; " +
 		"after the faults, an open page shows a change",
 	Source: "docs/ui.md",
 }}
@@ -58,7 +58,7 @@ func (w *viewers) Start() []*sim.Node {
 		c.repeat(ctx, viewEvery, func(ctx context.Context) {
 			c.current = c.rng.IntN(len(c.apis))
 			err := viewer{c}.iterate(ctx)
-			c.World.Recordf(trace.Op, c.name, c.agents[c.current], "watch a change on the first page: %v", err)
+			c.World.Recordf(trace.Op, c.name, c.agents[c.current], "watch a change on the home page: %v", err)
 			if err == nil {
 				w.updated[c.name] = true
 			}

@@ -18,7 +18,7 @@
 //   - watches.go: blocking queries (watcher.go) for a key (watch_key.go), a prefix (watch_prefix.go)
 //     and health checks (watch_health.go).
 //   - events.go: user events.
-//   - viewers.go: the first page of the web UI.
+//   - viewers.go: the home page of the web UI.
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
 //   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: timing guarantees.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.

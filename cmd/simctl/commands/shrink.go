@@ -60,7 +60,7 @@ result is a scenario file that describes the failure.`)
 		return fmt.Errorf("%w: %s, seed %d: %w", errInput, files[0], s.Seed, err)
 	}
 	stopped := errors.Is(err, search.ErrStopped)
-	if ctx.Err() != nil && !stopped {
+	if ctx.Err() != nil && err != nil && !stopped {
 		c.println("No smaller scenario was found yet. To retry, run the same command again.")
 	}
 	if err != nil && !stopped {

@@ -19,7 +19,7 @@ import (
 const MaxRulesSize = 512 << 10
 
 // Parse parses the rules of a stored policy, in HCL or JSON. It skips unknown keywords, which policies
-// imported from Consul may contain.
+// from a snapshot of Consul may contain.
 func Parse(source string) (*Rules, error) {
 	p := parser{rules: &Rules{}}
 	if err := p.parse(source); err != nil {
