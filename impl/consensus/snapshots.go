@@ -24,8 +24,7 @@ import (
 // A snapshot is one file, TERM-INDEX.snap (both in hex): the line snapshotMagic, the length of the metadata (4
 // bytes, big endian), the metadata (a raft.SnapshotMeta as JSON), the state, and a trailer of
 // the state's length (8 bytes) and the CRC-32C of everything before the trailer (4 bytes). It is
-// written under a temporary name and renamed once it is durable, so a file with this name is
-// complete.
+// written under a temporary name and renamed once it is durable, so a .snap file is complete.
 const (
 	snapshotMagic  = "tribune snapshot 1\n"
 	snapshotSuffix = ".snap"

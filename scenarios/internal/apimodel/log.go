@@ -26,7 +26,7 @@ const (
 	aclBatchCommand   = 72
 	guardedCommand    = 73 // wraps a command with the accessor ID of the token that authorized it
 
-	optionalCommand = 128 // flag bit in the type, which the model ignores
+	ignoreUnknownFlag = 128 // fsm.IgnoreUnknown: a flag in the type, irrelevant to the model
 )
 
 // command is a decoded command of any type, reduced to the fields that the checker uses.
@@ -70,7 +70,7 @@ type version struct {
 
 	outcome                  // the outcome of the client's write; empty if the entry matches no request
 	expiredSession string    // the ID of a session that was destroyed without a request of the history
-	noOps          []outcome // the outcomes of the following entries that left the state unchanged
+	noOps          []outcome // the outcomes of the following client writes that left the state unchanged
 }
 
 // outcome is the model's response to an entry.
@@ -122,7 +122,7 @@ func decode(data []byte, handle *codec.MsgpackHandle) (kind byte, _ *command, _ 
 	if len(data) == 0 {
 		return 0, nil, nil
 	}
-	switch kind = data[0] &^ optionalCommand; kind {
+	switch kind = data[0] &^ ignoreUnknownFlag; kind {
 	case registerCommand, deregisterCommand, kvCommand, txnCommand, coordinateCommand, autopilotCommand:
 		if !bytes.Contains(data, []byte(Marker)) {
 			return kind, nil, nil

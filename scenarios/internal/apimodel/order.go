@@ -22,7 +22,7 @@ const endState = -1
 // maxSteps bounds the search. As the order of writes is given, a valid history needs a few steps for each operation.
 const maxSteps = 2_000_000
 
-// checkOrder checks that the ordered operations are linearizable with respect to c.versions, and that each other
+// checkOrder checks that the ordered operations are linearizable with respect to c.versions, and that every other
 // definite response matches some version (see observation for both terms). It returns an error if the search exceeds
 // maxSteps and refuteOrder finds no violation.
 func (c *checker) checkOrder() error {
@@ -100,15 +100,15 @@ func (c *checker) step(ver int, e event) (possible bool, next int) {
 func (c *checker) refuteOrder() (refuted bool) {
 	ops := slices.DeleteFunc(slices.Clone(c.ops), func(o *observation) bool { return !o.definite || !o.ordered })
 	slices.SortStableFunc(ops, func(a, b *observation) int { return cmp.Compare(a.Return, b.Return) })
-	seen := []int{0} // seen[i] is the oldest version that is possible after ops[:i]
+	oldestAfter := []int{0} // oldestAfter[i] is the oldest version that is possible after ops[:i]
 	for i, o := range ops {
-		oldest := seen[sort.Search(i, func(k int) bool { return ops[k].Return >= o.Call })]
+		oldest := oldestAfter[sort.Search(i, func(k int) bool { return ops[k].Return >= o.Call })]
 		for ver := oldest; ; ver++ {
 			if possible, next := c.step(ver, event{op: o}); possible {
 				if c.mismatch(o, ver) == "" {
 					next = ver
 				}
-				seen = append(seen, max(seen[i], next))
+				oldestAfter = append(oldestAfter, max(oldestAfter[i], next))
 				break
 			}
 			if ver == len(c.versions)-1 {
