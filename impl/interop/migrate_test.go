@@ -65,7 +65,8 @@ type migratedData struct {
 	Proxies  []*api.CatalogService
 }
 
-// addData adds one item of each kind through the agent whose URL is base, and returns all data.
+// addData adds a proxy service, a session, a key, a prepared query, and an ACL policy, role and token, through the
+// agent whose URL is base. It returns the result of readData for the new token.
 func addData(t *testing.T, c *api.Client, base, name string) migratedData {
 	t.Helper()
 	eventually(t, "register a node", func() error {

@@ -69,8 +69,8 @@ class Details {
     return make("div", { class: "violation" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
-  // nearbyWrites lists up to 12 other operations on the key of op, within 0.5 s of it. It omits those in whose
-  // description every step begins with "get" or "read".
+  // nearbyWrites lists up to 12 other operations on the key of op, within 0.5 s of it. It omits reads: operations
+  // whose steps all begin with "get" or "read".
   nearbyWrites(op) {
     const onlyReads = (o) => o.what.split("; ").every((step) => /^(get|read)/i.test(step));
     const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !onlyReads(o));

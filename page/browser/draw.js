@@ -307,7 +307,7 @@ function drawFlag(scene, f) {
   addHitBox(scene, x - 4, RULER - 11, 8, 10, f);
 }
 
-// drawFindings marks the first operation of each finding, even in a histogram, unless the filter hides it.
+// drawFindings draws a ring around each finding's first operation, even in a histogram, unless the filter hides it.
 function drawFindings(scene) {
   const { ctx, run, view, layout, colors } = scene;
   ctx.strokeStyle = colors.bad;

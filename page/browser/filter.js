@@ -31,7 +31,7 @@ class Filter {
   // apply recomputes which items are shown.
   apply() {
     const name = (i) => (i >= 0 ? this.run.nodes[i].name : "");
-    this.found = 0;
+    this.found = 0; // number of visible operations
     this.run.ops.forEach((o) => {
       o.shown = this.outcomes.has(o.outcome) && (!this.key || o.key === this.key) &&
         (!this.node || name(o.node) === this.node || name(o.server) === this.node) &&

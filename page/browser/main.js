@@ -47,7 +47,7 @@ class App {
   }
 
   draw() {
-    this.drawn = this.scene;
+    this.drawn = this.scene; // kept for hit testing
     drawChart(this.drawn);
     drawOverview(this.overview.getContext("2d"), this.drawn, 54);
     const { view } = this;
