@@ -142,7 +142,7 @@ func TestInvalidFiles(t *testing.T) {
 			`10s}, not "kill"`,
 		"one: [a]\n":       `f.yaml:1: one takes keys and values, such as {kind: kill, at: 10s}, not a list`,
 		"mix: 5\n":         `f.yaml:1: mix takes keys and values, such as {word: 3}, not "5"`,
-		"pair: [1]\n":      `f.yaml:1: pair takes a list of 2, such as [0.5, 0.5], not a list`,
+		"pair: [1]\n":      `f.yaml:1: pair takes a list of 2, such as [0.5, 0.5], not a list of 1`,
 		"labels: {a: 1}\n": `f.yaml:1: labels takes a list, such as [word], not keys and values`,
 		"name: {a: 1}\n":   `f.yaml:1: name takes a string, such as word, not keys and values`,
 		"name: [a\n":       "f.yaml:1: a bracket is not closed, or a comma is missing",

@@ -102,8 +102,12 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 		return d.entries(path, m, into)
 	case reflect.Slice, reflect.Array:
 		list, ok := n.(*ast.SequenceNode)
-		if !ok || into.Kind() == reflect.Array && len(list.Values) != into.Len() {
+		if !ok {
 			return invalid()
+		}
+		if into.Kind() == reflect.Array && len(list.Values) != into.Len() {
+			return errorAt(unresolved, fmt.Sprintf("%s takes %s, not a list of %d", displayName(path),
+				accepted(into.Type(), tag), len(list.Values)))
 		}
 		return d.elements(path, list, into, entryTag(takes))
 	}
