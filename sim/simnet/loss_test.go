@@ -189,8 +189,9 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 			largest = 0
 			go write()
 			if after := readAll(); before <= packet || during > packet != c.large || after <= packet {
-				t.Errorf("%s: largest packet before, during and after the rule = %d, %d, %d; "+
-					"want above %d: true, %t, true", c.rule.Name, before, during, after, packet, c.large)
+				t.Errorf("%s: largest segment before, during and after the rule = %d, %d, %d bytes; "+
+					"want more than one packet (%d bytes): before true, during %t, after true",
+					c.rule.Name, before, during, after, packet, c.large)
 			}
 		})
 	}
