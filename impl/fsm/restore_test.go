@@ -140,7 +140,7 @@ func TestInterruptedRestoreChangesNothing(t *testing.T) {
 			}
 		}
 		if got := target.keys(); got["old"] != 1 {
-			t.Errorf("keys after %+v = %v, want the old key", interruption, got)
+			t.Errorf("keys after %+v = %v, want the key \"old\" at index 1", interruption, got)
 		}
 	}
 }

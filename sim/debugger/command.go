@@ -20,7 +20,7 @@ type Command struct {
 	Do    func(ctx context.Context, s *Session, arg string) error
 }
 
-// commands lists all commands: for moving, for the program's state, and for its machines.
+// commands returns all commands, in the order in which help lists them.
 func (s *Session) commands() []Command {
 	return slices.Concat(moveCommands(), s.program.Commands, machineCommands())
 }
@@ -46,7 +46,7 @@ the hits of some are not recorded.
 		{"filter", "[PREDICATE]", "make step, back and list show only matching events",
 			"Without a predicate they show all events.\n\n" + trace.PredicateHelp, filterCommand},
 		{"where", "", "show the position, and the last leader",
-			"The leader comes from the result of the run; the command nodes queries the nodes themselves.",
+			`The leader is taken from the result of the run. Use "nodes" to query the nodes.`,
 			whereCommand},
 		{"faults", "", "list the active faults", "", faultsCommand},
 	}

@@ -31,8 +31,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// MaxHits is the number of hits to record per trigger and node. It is large enough for all hits of any run
-// that one would step through.
+// MaxHits is the maximum number of hits to record per trigger and node in a run that is to be debugged.
 const MaxHits = 1 << 16
 
 // Deprecated: Use [MaxHits].

@@ -1,9 +1,8 @@
 // Package worker lets a program run the cases of a campaign (docs/campaigns.md).
 //
 // A campaign is a search that can be resumed, and run on many machines. The program simctl-campaign stores and
-// distributes its work, and does not depend on the simulator: it treats a case as the text of a file. It
-// starts the program that runs the cases, such as simctl or a test binary, with [Variable] in its
-// environment. That program calls [Search.Serve].
+// distributes its work, and treats a case as the text of a file. It starts the program that runs the cases, such as
+// simctl or a test binary, with [Variable] in its environment. That program calls [Search.Serve].
 //
 // The two exchange lines of JSON. The started program writes a [Hello] to file descriptor 4. It then reads values of
 // [Request] from descriptor 3, works on them concurrently, and writes a [Response] for each one except an Add. When

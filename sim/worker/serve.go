@@ -153,8 +153,7 @@ func (s Search[C]) run(ctx context.Context, number uint64, corpus []entry[C]) (*
 	return &result, nil
 }
 
-// shrink reports errors only in Shrunk.Description: a retry on another worker would fail too, and the finding is
-// valid without a smaller case.
+// shrink reports errors only in Shrunk.Description, since the finding is valid without a smaller case.
 func (s Search[C]) shrink(ctx context.Context, r Shrink) *Shrunk {
 	c, err := s.Parse([]byte(r.Failure.Case))
 	var description string

@@ -62,8 +62,7 @@ func missing(file string, err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || serr == nil && info.IsDir()
 }
 
-// namedScenarios lists the files of all scenarios that can be run by name: those in scenarioDir, and the
-// shipped scenarios that no file there overrides.
+// namedScenarios lists the scenario files in scenarioDir, and the shipped scenarios that no file there overrides.
 func namedScenarios() []string {
 	files, _ := filepath.Glob(filepath.Join(scenarioDir, "*"+scenarioExt)) // the pattern is well formed
 	shipped, _ := fs.Glob(scenarios.Shipped(), "*"+scenarioExt)
