@@ -231,9 +231,9 @@ var failedPackage = regexp.MustCompile(`(?m)^# (\S+)|(?:contain|provides|providi
 
 // unpinSuspects unpins the modules that may have kept the test's own packages from building, and reports whether it
 // unpinned any. The harness also imports a few libraries, and may need features that an old version lacks.
-func (v *versions) unpinSuspects(failure string, test []listedPackage) bool {
+func (v *versions) unpinSuspects(failure string, testPackages []listedPackage) bool {
 	byPath := map[string]listedPackage{}
-	for _, p := range test {
+	for _, p := range testPackages {
 		byPath[p.ImportPath] = p
 	}
 	before := len(v.pins)
@@ -259,7 +259,7 @@ func (t *tool) pinned(v *versions, dir string) (*tool, error) {
 	args := slices.Concat([]string{"mod", "edit", "-print"}, v.edits)
 	for _, path := range slices.Sorted(maps.Keys(v.pins)) {
 		m := v.pins[path]
-		if m.Version != "" { // for a folder, the go command generates a placeholder version
+		if m.Version != "" { // a main module has no version: the go command generates a placeholder
 			args = append(args, "-require="+m.String())
 		}
 		args = append(args, fmt.Sprintf("-replace=%s=%v", path, m.source()))
@@ -311,8 +311,8 @@ func (t *tool) withVersions(ctx context.Context, o Options, flags []string) (str
 		if ctx.Err() != nil {
 			return "", failure
 		}
-		test, err := t.listPackages(slices.Concat(flags, []string{fmt.Sprint("-test=", o.Test), o.Package})...)
-		if err != nil || !v.unpinSuspects(failure.Error(), test) {
+		testPackages, err := t.listPackages(slices.Concat(flags, []string{fmt.Sprint("-test=", o.Test), o.Package})...)
+		if err != nil || !v.unpinSuspects(failure.Error(), testPackages) {
 			return "", failure
 		}
 	}

@@ -17,7 +17,7 @@ NODE is the event's node, "-" for the world itself. KIND and DETAILS:
                       checksum, time in transit
   open close reset    a TCP connection: the other node; for a reset, "sent", or
                       "lost" if it ended the connection
-  write sync          a disk: file, bytes, checksum
+  write sync          a disk: file, bytes, and for a write the checksum
   meta diskfail       a disk: a name or a length changed; an operation failed
   fault               a fault began or ended, or the run branched
   life                node lifecycle: start, stop, signal, exit, kill, pause,

@@ -14,7 +14,8 @@ import (
 // PredicateHelp explains the language of ParsePredicate.
 const PredicateHelp = `A predicate selects events. Its terms:
   kind=fault  node=s2  peer=s3     equal; also !=; node=- is the world itself
-  text~"snapshot|install"          matches a regular expression; also node, peer and kind
+  text~"snapshot|install"          matches a regular expression; also node,
+                                   peer and kind
   text="exit"                      the whole text
   at>12s  at<=1m30s                the virtual time; also = and !=
   size>1000  number>=500           bytes; the event's number
