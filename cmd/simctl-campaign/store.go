@@ -23,7 +23,7 @@ import (
 //	stream simctl_NAME_corpus    simctl.NAME.corpus              a worker.Entry
 //	bucket simctl_NAME           plan, state, finding.ID
 //
-// Workers write only results. A store is safe for concurrent use, except for open, which sets its handles.
+// Workers write only results. The method open sets the handles, so it must not run concurrently with other methods.
 type store struct {
 	conn *nats.Conn
 	js   jetstream.JetStream

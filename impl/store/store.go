@@ -215,7 +215,8 @@ func (t *Txn) SetIndex(name string, index uint64) error {
 }
 
 // Derive returns the result of compute, which must read only data whose changes advance the named index.
-// Until the index advances, read transactions may share one result, so they must not change it unsynchronized.
+// Until the index advances, read transactions may share one cached result. So all calls with one name must
+// compute the same thing, and must not change the result without synchronization.
 func Derive[Result any](t *Txn, name string, compute func() (Result, error)) (Result, error) {
 	_, found, err := t.First(indexTable, "id", name)
 	if err != nil {

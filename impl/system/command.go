@@ -24,8 +24,8 @@ type Command struct {
 	// Hurry, when closed, ends the grace period early, so that the command is killed at once. It may be nil.
 	Hurry <-chan struct{}
 	// Terminal attaches the command to this process's controlling terminal, if any: the command can read
-	// from it, and receives its signals (Ctrl-C, Ctrl-Z). Otherwise the command gets neither, and stops
-	// forever if it reads from the terminal. Terminal is ignored on Windows.
+	// from it, and receives its signals (Ctrl-C, Ctrl-Z). Otherwise it does not receive them, and is
+	// suspended by SIGTTIN if it reads from the terminal. Terminal is ignored on Windows.
 	Terminal bool
 }
 

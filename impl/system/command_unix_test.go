@@ -21,16 +21,16 @@ import (
 func sh(script string) system.Command { return system.Command{Args: []string{"sh", "-c", script}} }
 
 func TestRunCommand(t *testing.T) {
-	var out, errs bytes.Buffer
+	var out, stderr bytes.Buffer
 	c := sh("cat; echo $NAME; echo oops >&2; exit 3")
 	c.Env = []string{"NAME=me"}
 	c.Stdin = strings.NewReader("in\n")
 	c.Stdout = &out
-	c.Stderr = &errs
+	c.Stderr = &stderr
 	status, err := system.Run(t.Context(), c)
-	if err != nil || status != 3 || out.String() != "in\nme\n" || errs.String() != "oops\n" {
+	if err != nil || status != 3 || out.String() != "in\nme\n" || stderr.String() != "oops\n" {
 		t.Errorf("Run() = %d, %v with the output %q, %q; want 3 with \"in\\nme\\n\", \"oops\\n\"",
-			status, err, out.String(), errs.String())
+			status, err, out.String(), stderr.String())
 	}
 }
 
@@ -100,12 +100,12 @@ func TestRunKillsDescendants(t *testing.T) {
 	defer cancel()
 	c := sh("(echo up; sleep 600) & wait")
 	c.Stdout = w
-	rest := make(chan error, 1)
+	readErr := make(chan error, 1)
 	go func() {
 		_, err := io.ReadFull(r, make([]byte, len("up\n")))
 		cancel()
 		_, errRest := io.ReadAll(r) // returns when no process holds the pipe open any longer
-		rest <- errors.Join(err, errRest)
+		readErr <- errors.Join(err, errRest)
 	}()
 	if _, err := system.Run(ctx, c); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled Run = %v, want %v", err, context.Canceled)
@@ -113,7 +113,7 @@ func TestRunKillsDescendants(t *testing.T) {
 	if err := errors.Join(w.Close(), r.SetReadDeadline(time.Now().Add(time.Minute))); err != nil {
 		t.Fatal(err)
 	}
-	if err := <-rest; err != nil {
+	if err := <-readErr; err != nil {
 		t.Errorf("reading the output after Run returned: %v; want EOF, since the shell's child is dead", err)
 	}
 }

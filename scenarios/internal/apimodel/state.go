@@ -153,10 +153,10 @@ type step struct {
 
 // inputs holds what the outcome of a request depends on, besides the state.
 type inputs struct {
-	index      uint64    // the log index of the write
+	index      uint64    // the index of the write, as the API reports it
 	id, secret string    // the IDs that the leader chose for a new object
 	now        time.Time // the time on the server's clock
-	asOf       uint64    // the index at which the leader checked lock-delays; one that starts later still blocks a lock
+	asOf       uint64    // the index at which the leader checked lock-delays; a later lock-delay blocks the lock
 	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
 }
 

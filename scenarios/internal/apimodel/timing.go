@@ -108,7 +108,7 @@ func (c *checker) checkLockDelays() {
 				continue
 			}
 			if lostAt := c.versions[c.versionAt(l.index)].notBefore; v.committed < lostAt+c.Clocks.earliest(l.delay) {
-				c.violate(Expiry, "%s lost its lock after %v with a lock-delay of %v, and was locked again by %v",
+				c.violate(Expiry, "%s lost its lock at %v or later with a lock-delay of %v, and was locked again by %v",
 					e.Key, lostAt, l.delay, v.committed)
 			}
 		}
