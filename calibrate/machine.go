@@ -51,7 +51,7 @@ type costMeter struct {
 	costs  Machine
 }
 
-// logSize is the length of the file to sync. Like the agent's log, it is allocated before it is
+// logSize is the length of the file to sync. Like the raft log, it is allocated before it is
 // written.
 const logSize = 4 << 20
 
@@ -88,11 +88,11 @@ func (m *costMeter) measure(ctx context.Context, address string) error {
 		return err
 	}
 	m.costs.Message = append(m.costs.Message, time.Since(started)/2)
-	const entry = 512 // typical size of a write to the log
-	if _, err := m.file.WriteAt(make([]byte, entry), m.offset); err != nil {
+	const writeSize = 512 // typical size of a write to the raft log
+	if _, err := m.file.WriteAt(make([]byte, writeSize), m.offset); err != nil {
 		return err
 	}
-	m.offset = (m.offset + entry) % logSize
+	m.offset = (m.offset + writeSize) % logSize
 	started = time.Now()
 	if err := m.file.Sync(); err != nil {
 		return fmt.Errorf("measuring fsync: %w", err)

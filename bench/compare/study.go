@@ -83,11 +83,11 @@ func (s *study) measure(ctx context.Context, sys system, servers int) (err error
 		k := key{sys.name(), servers, op, m}
 		s.results[k] = append(s.results[k], value)
 	}
-	used, err := c.usage()
+	usage, err := c.usage()
 	if err != nil {
 		return err
 	}
-	record("", memory, used.memory)
+	record("", memory, usage.memory)
 	for _, op := range s.selectedOperations() {
 		if l.clients[0].requests[op] == nil {
 			continue
@@ -100,27 +100,27 @@ func (s *study) measure(ctx context.Context, sys system, servers int) (err error
 			record(op, m, value)
 		}
 	}
-	if used, err = c.usage(); err == nil {
-		record("", peakMemory, used.peakMemory)
+	if usage, err = c.usage(); err == nil {
+		record("", peakMemory, usage.peakMemory)
 	}
 	return err
 }
 
 // measureFsyncLatency measures the median time of a small write to a preallocated file and its fsync.
 func measureFsyncLatency(dir string) (time.Duration, error) {
-	const size, entry, count = 1 << 20, 512, 200
+	const fileSize, writeSize, count = 1 << 20, 512, 200
 	f, err := os.Create(filepath.Join(dir, "fsync"))
 	if err != nil {
 		return 0, err
 	}
 	defer f.Close() // its content does not matter
-	if _, err := f.Write(make([]byte, size)); err != nil {
+	if _, err := f.Write(make([]byte, fileSize)); err != nil {
 		return 0, err
 	}
 	var durations []time.Duration
 	for i := range count {
 		started := time.Now()
-		_, err := f.WriteAt(make([]byte, entry), int64(i*entry))
+		_, err := f.WriteAt(make([]byte, writeSize), int64(i*writeSize))
 		if err := errors.Join(err, f.Sync()); err != nil {
 			return 0, err
 		}

@@ -67,4 +67,4 @@ type server struct {
 }
 
 // addr returns the server's address with the port of the given index.
-func (s server) addr(port int) string { return netip.AddrPortFrom(s.ip, s.ports[port]).String() }
+func (s server) addr(i int) string { return netip.AddrPortFrom(s.ip, s.ports[i]).String() }

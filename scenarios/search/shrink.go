@@ -26,20 +26,20 @@ var ErrStopped = errors.New("the scenario may not be minimal")
 // Shrinking configures the search for a smaller scenario.
 type Shrinking struct {
 	Binary   string // the executable for the runs, or "" for the current one
-	Parallel int    // maximum number of concurrent runs
+	Parallel int    // maximum number of concurrent runs; 0: one
 	// Tried is called with the outcome of each candidate that influenced the search; it may be nil.
 	Tried func(what string, fails bool)
 }
 
 // Shrink makes a scenario smaller as long as its run with its seed still fails in the same way. It returns the
 // smallest scenario with the result of its run. After the first run, it stops early with ErrStopped and the smallest
-// scenario so far if the context ends, if three quarters of the time until its deadline have passed, or if a run cannot
-// be executed. If the context is cancelled after the first run, the result may have only the signature of the failure.
+// scenario so far if the context ends, if three quarters of the time until its deadline have passed, or if a candidate
+// cannot be run. If the context is cancelled after the first run, the result may have only the failure's signature.
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
 	s.Storm = false
 	s.About = "" // the description may not fit the smaller scenario
-	firstCtx, cancelFirst := untilInterrupted(ctx)
+	firstCtx, cancelFirst := withoutDeadline(ctx)
 	defer cancelFirst()
 	r, err := o.run(firstCtx, s, 0)
 	if firstCtx.Err() != nil { // the run was stopped, so its result means nothing
@@ -69,20 +69,20 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 			}
 		},
 	})
-	var stopped error
+	var stopErr error
 	if shrinkCtx.Err() != nil {
-		stopped = ErrStopped
+		stopErr = ErrStopped
 	}
 	if err == nil {
 		smallest, err = o.anchor(ctx, smallest, wanted)
 	}
 	switch {
 	case ctx.Err() != nil:
-		stopped = ErrStopped
+		stopErr = ErrStopped
 	case err != nil:
-		stopped = fmt.Errorf("%w: %w", ErrStopped, err)
+		stopErr = fmt.Errorf("%w: %w", ErrStopped, err)
 	}
-	lastCtx, cancelLast := untilInterrupted(ctx)
+	lastCtx, cancelLast := withoutDeadline(ctx)
 	defer cancelLast()
 	if r, err = o.run(lastCtx, smallest, 0); lastCtx.Err() != nil {
 		r.Verdicts = []verdict.Verdict{{Check: verdict.Run, Text: "It fails with: " + formatSignature(wanted)}}
@@ -90,12 +90,12 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 		r.Verdicts = append(r.Verdicts, verdict.Verdict{Check: verdict.Run, Expected: "a result", Got: "no result",
 			Text: formatSignature(wanted)})
 	}
-	return smallest, r, stopped
+	return smallest, r, stopErr
 }
 
-// untilInterrupted returns a context that ignores the deadline of ctx, but not its cancellation. Shrink uses it for
+// withoutDeadline returns a context that ignores the deadline of ctx, but not its cancellation. Shrink uses it for
 // its first and last run, without which there would be no result.
-func untilInterrupted(ctx context.Context) (context.Context, context.CancelFunc) {
+func withoutDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	detached, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
 		if errors.Is(ctx.Err(), context.Canceled) {
@@ -105,7 +105,7 @@ func untilInterrupted(ctx context.Context) (context.Context, context.CancelFunc)
 	return detached, func() { stop(); cancel() }
 }
 
-// anchor gives the faults of a scenario triggers instead of times, if the run still fails in the same way.
+// anchor gives non-repeating faults triggers instead of times, where the run then still fails in the same way.
 func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string) (spec.Scenario, error) {
 	withFaults := func(faults []spec.Fault) spec.Scenario {
 		reduced := s
@@ -174,14 +174,14 @@ func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) 
 			}
 		},
 	})
-	failed, err := signatureOf(r, err)
+	signature, err := signatureOf(r, err)
 	switch {
 	case ctx.Err() != nil:
 		return false, nil
 	case failedEarly:
 		return true, nil
 	}
-	return err == nil && overlap(failed, wanted), err
+	return err == nil && overlap(signature, wanted), err
 }
 
 func (o Shrinking) run(ctx context.Context, s spec.Scenario, hitLimit int) (verdict.Result, error) {
