@@ -20,18 +20,18 @@ var agreeCases = map[string]struct {
 	respond func(c *harness.Client, o *linearizability.Op) error
 	problem string
 }{
-	"copies-agree": {func(*harness.Client, *linearizability.Op) error { return nil }, ""},
-	"copies-differ": {func(c *harness.Client, o *linearizability.Op) error {
+	"responses-agree": {func(*harness.Client, *linearizability.Op) error { return nil }, ""},
+	"responses-differ": {func(c *harness.Client, o *linearizability.Op) error {
 		o.Seen, o.Found = "x"+c.At, true
 		return nil
 	}, "the nodes disagree in the end: get all returns xa on a, and xb on b"},
-	"copies-missing": {func(c *harness.Client, o *linearizability.Op) error {
+	"node-b-lacks-key": {func(c *harness.Client, o *linearizability.Op) error {
 		if c.At == "a" {
 			o.Seen, o.Found = "x", true
 		}
 		return nil
 	}, "the nodes disagree in the end: get all returns x on a, and nothing on b"},
-	"long-copies-differ": {func(c *harness.Client, o *linearizability.Op) error {
+	"long-responses-differ": {func(c *harness.Client, o *linearizability.Op) error {
 		o.Seen, o.Found = strings.Repeat("x", 200)+c.At+strings.Repeat("y", 200), true
 		return nil
 	}, "the nodes disagree in the end: get all returns ..." + strings.Repeat("x", 20) + "a" + strings.Repeat("y", 79) +
@@ -42,7 +42,7 @@ var agreeCases = map[string]struct {
 		}
 		return nil
 	}, "a node does not respond in the end: get all on b: no response"},
-	"copies-need-retries": {func(c *harness.Client, _ *linearizability.Op) error {
+	"requests-need-retries": {func(c *harness.Client, _ *linearizability.Op) error {
 		if c.Operations%3 != 0 {
 			return errors.New("not yet")
 		}
@@ -128,7 +128,7 @@ func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
 	partition.At.Duration, partition.For.Duration = time.Second, time.Second
 	for system, want := range map[string]string{
 		"replica-stays-behind": "the nodes disagree after the faults: get register returns client1-",
-		"replica-catches-up":   "", // after more than one Settle
+		"replica-catches-up":   "", // in time for the repeated comparison
 	} {
 		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1, Faults: []nemesis.Fault{partition}})
 		if err != nil || !strings.HasPrefix(r.Problem, want) || want == "" && r.Problem != "" {
@@ -136,7 +136,7 @@ func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
 		}
 		for _, a := range r.Anomalies {
 			if o := r.History[a.Ops[0]]; o.ServedBy != "b" || o.Call != a.At {
-				t.Errorf("Run(%s): anomaly %+v refers to operation %+v, want the read from b", system, a, o)
+				t.Errorf("Run(%s): anomaly %+v refers to %+v, want a read from b at that time", system, a, o)
 			}
 		}
 	}

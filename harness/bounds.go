@@ -121,7 +121,7 @@ func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 	}
 }
 
-// withEnvironment returns the system with the environment of a case applied.
+// withEnvironment returns the system with the Every, Network and Sync of env applied.
 func (s System) withEnvironment(env Environment) System {
 	if env.Every.Duration > 0 {
 		s.Every = env.Every.Duration

@@ -45,7 +45,7 @@ type Clock struct {
 
 // ClockAt returns a clock that runs at the given rate relative to true time, rounded to 5 decimal places.
 func ClockAt(rate float64) Clock {
-	const unit, coarse = 100_000, 1000 // most rates are multiples of 1/coarse
+	const unit, coarse = 100_000, 1000 // denominators; coarse is used if it represents the rate exactly
 	c := Clock{Num: int64(math.Round(rate * unit)), Den: unit}
 	if c.Num%(unit/coarse) == 0 {
 		c.Num, c.Den = c.Num/(unit/coarse), coarse

@@ -95,7 +95,7 @@ func simMask(d int32)
 `,
 }, {
 	Name: "point-once",
-	Why:  "the first caller runs the function of a Once, perhaps outside the bubble, so its points must not count",
+	Why:  "a Once may already have run outside the bubble, so running it must not add scheduling points",
 	File: "sync/once.go",
 	Old: `	o.m.Lock()
 `,
@@ -105,7 +105,7 @@ func simMask(d int32)
 `,
 }, {
 	Name: "point-pool",
-	Why:  "the first user after a collection sets up a pool, perhaps outside the bubble, so its lock must not count",
+	Why:  "a pool may already have been set up outside the bubble, so setting it up must not add a scheduling point",
 	File: "sync/pool.go",
 	Old: `	allPoolsMu.Lock()
 `,

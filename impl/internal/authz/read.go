@@ -99,10 +99,10 @@ func CoordinateVisible(a *acl.Authorizer, c *api.NodeCoordinate) bool {
 	return a.Allows(acl.Node, acl.Read, c.Node)
 }
 
-// QueryVisible reports whether a token may see a prepared query in a list. Knowing the ID of an
-// unnamed query is enough to use it, so such a query is treated as a secret.
+// QueryVisible reports whether a token may see a prepared query in a list. A query that is
+// neither named nor a template is protected only by its ID, so it is treated as a secret.
 func QueryVisible(a *acl.Authorizer, q *api.PreparedQuery) bool {
-	return SecretsVisible(a) || !unnamed(q) && a.Allows(acl.Query, acl.Read, q.Name)
+	return SecretsVisible(a) || !protectedOnlyByID(q) && a.Allows(acl.Query, acl.Read, q.Name)
 }
 
 // CheckQueryRead checks the permission to see a prepared query whose ID or name the caller knows.

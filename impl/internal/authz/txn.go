@@ -53,7 +53,7 @@ func (w *catalogWrite) txnOp(op api.TxnOp) error {
 	return errors.New("no operation specified")
 }
 
-// sessionOp authorizes the destruction of a session. If the session no longer exists, it checks the node in the
+// sessionOp authorizes the destruction of a session. If the session does not exist, it checks the node in the
 // request, since a transaction that needs no permission at all would let anyone fill the raft log.
 func sessionOp(tx *store.Txn, a *acl.Authorizer, s api.Session) error {
 	stored, err := session.Find(tx, s.ID)

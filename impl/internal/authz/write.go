@@ -218,7 +218,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	if r.Op != api.QueryCreate {
 		return fmt.Errorf("%w: '%s'", query.ErrUnknown, r.Query.ID)
 	}
-	if unnamed(&r.Query) {
+	if protectedOnlyByID(&r.Query) {
 		if s, err := session.Find(tx, r.Query.Session); s == nil {
 			return cmp.Or(err, fmt.Errorf("invalid session %q", r.Query.Session))
 		}
@@ -226,15 +226,15 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	return nil
 }
 
-// onQuery checks a permission on a prepared query. An unnamed one that is no template is protected only by its ID.
+// onQuery checks a permission on a prepared query. One that is protected only by its ID needs none.
 func onQuery(a *acl.Authorizer, need acl.Level, q *api.PreparedQuery) error {
-	if unnamed(q) {
+	if protectedOnlyByID(q) {
 		return nil
 	}
 	return a.Check(acl.Query, need, q.Name)
 }
 
-func unnamed(q *api.PreparedQuery) bool { return q.Name == "" && q.Template.Type == "" }
+func protectedOnlyByID(q *api.PreparedQuery) bool { return q.Name == "" && q.Template.Type == "" }
 
 // Autopilot authorizes a change of the autopilot configuration.
 func Autopilot(_ *store.Txn, a *acl.Authorizer, _ api.AutopilotApplyRequest) error {
