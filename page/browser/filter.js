@@ -31,12 +31,12 @@ class Filter {
   // apply recomputes which items are shown.
   apply() {
     const name = (i) => (i >= 0 ? this.run.nodes[i].name : "");
-    this.found = 0; // number of visible operations
+    this.shownOpCount = 0; // number of visible operations
     this.run.ops.forEach((o) => {
       o.shown = this.outcomes.has(o.outcome) && (!this.key || o.key === this.key) &&
         (!this.node || name(o.node) === this.node || name(o.server) === this.node) &&
         this.matches(o.what, o.answer, o.error, o.outcome, name(o.node), name(o.server));
-      this.found += o.shown;
+      this.shownOpCount += o.shown;
     });
     // If no fault matches the search, the search hides none of them, since they give context.
     const anyMatch = this.run.faults.some((f) => this.matches(f.text, f.kind));

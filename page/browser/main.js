@@ -47,12 +47,12 @@ class App {
   }
 
   draw() {
-    this.drawn = this.scene; // kept for hit testing
-    drawChart(this.drawn);
-    drawOverview(this.overview.getContext("2d"), this.drawn, 54);
+    this.lastScene = this.scene; // kept for hit testing
+    drawChart(this.lastScene);
+    drawOverview(this.overview.getContext("2d"), this.lastScene, 54);
     const { view } = this;
     document.getElementById("window").textContent = `${formatSeconds(view.from)} to ${formatSeconds(view.until)} (${formatDuration(Math.round(view.length))})`;
-    document.getElementById("matches").textContent = this.filter.active ? `${this.filter.found.toLocaleString("en")} of ${this.run.ops.length.toLocaleString("en")} operations` : "";
+    document.getElementById("matches").textContent = this.filter.active ? `${this.filter.shownOpCount.toLocaleString("en")} of ${this.run.ops.length.toLocaleString("en")} operations` : "";
     // The list of log lines depends on the window.
     if (this.selected && this.selected.type === "node") this.details.show(this.selected);
   }
@@ -153,7 +153,7 @@ function bindEvents(app) {
 function drag(app, down) {
   const { chart, view } = app;
   const time = view.t(down.offsetX);
-  if (down.offsetY < RULER && down.offsetX > view.left && !itemAt(app.drawn, down.offsetX, down.offsetY)) {
+  if (down.offsetY < RULER && down.offsetX > view.left && !itemAt(app.lastScene, down.offsetX, down.offsetY)) {
     return brush(app, chart, down, (x) => view.t(x));
   }
   let moved = false;
@@ -164,7 +164,7 @@ function drag(app, down) {
     view.move(time - view.t(down.offsetX + e.clientX - down.clientX));
   }, () => {
     chart.classList.remove("moving");
-    if (!moved) app.select(itemAt(app.drawn, down.offsetX, down.offsetY));
+    if (!moved) app.select(itemAt(app.lastScene, down.offsetX, down.offsetY));
   });
 }
 
@@ -193,7 +193,7 @@ function trackPointer(element, down, move, end) {
 // hover shows a short description of the item under the pointer, or else the time there.
 function hover(app, e) {
   const tip = document.getElementById("tip");
-  const item = app.drawn && itemAt(app.drawn, e.offsetX, e.offsetY);
+  const item = app.lastScene && itemAt(app.lastScene, e.offsetX, e.offsetY);
   app.chart.classList.toggle("pointing", Boolean(item));
   const time = e.offsetX > app.view.left ? formatSeconds(app.view.t(e.offsetX), 4) : "";
   tip.textContent = item ? `${describeItem(app.run, item)}` : time;

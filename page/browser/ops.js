@@ -55,7 +55,7 @@ function drawOp(scene, lane, op) {
   if (op.outcome === "done") ctx.fillRect(body.x, body.y, body.width, body.height);
   else if (op.outcome === "condition not met") ctx.strokeRect(body.x + 0.7, body.y + 0.7, Math.max(body.width - 1.4, 2), body.height - 1.4);
   else if (op.outcome === "refused") drawDiamond(ctx, x, end, middle);
-  else drawOpenEnd(ctx, x, end, middle);
+  else drawDashedOutline(ctx, x, end, middle);
   if (body.width > 40) {
     ctx.fillStyle = op.outcome === "done" ? colors.card : colors.ink;
     const from = Math.max(x, view.left);
@@ -79,7 +79,7 @@ function drawDiamond(ctx, x, end, y) {
   ctx.fill();
 }
 
-function drawOpenEnd(ctx, x, end, y) {
+function drawDashedOutline(ctx, x, end, y) {
   ctx.save();
   ctx.setLineDash([4, 3]);
   ctx.strokeRect(x, y - 3.5, end - x, 7);

@@ -163,7 +163,7 @@ func checkTimeline(b *tab) {
 	// A search filters operations.
 	b.do(chromedp.KeyEvent("0"), chromedp.SendKeys(chromedp.CSS("#search"), "put c8-5"))
 	type shown struct{ Found, All int }
-	s := evaluate[shown](b, "({ found: report.filter.found, all: report.run.ops.length })")
+	s := evaluate[shown](b, "({ found: report.filter.shownOpCount, all: report.run.ops.length })")
 	if s.Found == 0 || s.Found > 30 || s.All < 5000 || !strings.Contains(b.text("#matches"),
 		fmt.Sprintf("%d of", s.Found)) {
 		t.Errorf("search matched %d of %d operations and shows %q, want 1 to 30 of at least 5000, and that count shown",
@@ -178,7 +178,7 @@ func checkTimeline(b *tab) {
 
 	// Messages appear once there are few enough to tell apart.
 	arrows := func() int {
-		return evaluate[int](b, "report.drawn.hits.filter((h) => h.item.type === 'message').length")
+		return evaluate[int](b, "report.lastScene.hits.filter((h) => h.item.type === 'message').length")
 	}
 	evaluate[bool](b, "(document.getElementById('search').blur(), true)")
 	b.do(chromedp.KeyEvent("m"))
