@@ -222,7 +222,9 @@ func (v *versions) keepReplacements(program *tool, test goMod) error {
 func (v *versions) unpin(path, why string) {
 	v.notes = append(v.notes, fmt.Sprintf("%v is not pinned, so the test may use a newer version: %s",
 		v.pins[path].moduleVersion, why))
-	v.edits = append(v.edits, "-require="+v.pins[path].String())
+	if m := v.pins[path]; m.Version != "" { // a main module has no version
+		v.edits = append(v.edits, "-require="+m.String())
+	}
 	delete(v.pins, path)
 }
 
