@@ -22,7 +22,7 @@ func tokenCreateCommand() command {
 			f.StringVar(&token.AccessorID, "accessor", "", "`UUID` to use as the accessor; default: a random one")
 			f.StringVar(&token.SecretID, "secret", "", "`UUID` to use as the secret; default: a random one")
 			f.StringVar(&token.Description, "description", "", descriptionUsage)
-			f.BoolVar(&token.Local, "local", false, "make the token valid only in the agent's datacenter")
+			f.BoolVar(&token.Local, "local", false, "make the token valid only in the datacenter that creates it")
 			f.DurationVar(&token.ExpirationTTL, "expires-ttl", 0, "`DURATION` after which the token expires, at least 1m")
 			return withoutArguments(func() error {
 				if err := grantOptions.load(c); err != nil {

@@ -20,7 +20,7 @@ type Disk struct {
 	LastTerm      uint64   // term of the entry at LastIndex
 	SnapshotIndex uint64   // index of the last entry in the newest intact snapshot; 0 if there is none
 	Group         []Server // the latest raft group that the server knew
-	Incomplete    bool     // there is a snapshot but no log, or the end of the log is missing or damaged
+	Incomplete    bool     // there is a snapshot but no log, or the log has lost its end since a clean shutdown
 }
 
 // Inspect reads the raft directory of a stopped server without changing it. If fsm is not nil, it

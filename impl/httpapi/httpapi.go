@@ -77,8 +77,8 @@ type Settings struct {
 	MaxTxnLen    int            // largest transaction, in bytes; raised to MaxValueSize if smaller
 	QueryTimes   api.QueryTimes // wait times of blocking queries on /v1/agent/service/ID
 	Pretty       bool           // always indent JSON
-	CheckKeys    bool           // /v1/kv/ refuses to write keys with a ".." segment, or a space at either end
-	AnyCharacter bool           // accept unprintable characters in paths
+	CheckKeys    bool           // /v1/kv/ refuses keys with a ".." segment or a space at either end; see canListKey
+	AnyCharacter bool           // accept unprintable characters in all paths
 	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
 	Translated   bool           // Catalog and Query return WAN addresses for other datacenters
 	// NoCoordinates makes the endpoints below /v1/coordinate/ respond with status 401 (Consul configuration:
