@@ -6,7 +6,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Budget limits the search for a valid order by the number of operations tried. It is a
+// Budget limits the search for a valid order by the number of steps. A step tries one operation. The budget is a
 // count and not a time, so a verdict does not depend on the machine's load. A million steps take one or two seconds.
 type Budget int
 

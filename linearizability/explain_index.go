@@ -45,8 +45,8 @@ func (e evidence) between(from, to time.Duration, except string) int {
 	return e[best].op
 }
 
-// checkIndexes checks the indexes that reads returned: they never decrease, and each belongs to one
-// value. It does not report IndexWentBack for reads that are already known to be wrong, given by their IDs.
+// checkIndexes checks the indexes that reads returned: they never decrease, and they correspond one to one to
+// values. It does not report IndexWentBack for reads that are already known to be wrong, given by their IDs.
 func (e *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}

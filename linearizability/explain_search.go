@@ -86,7 +86,7 @@ func (r reduction) calledBy(at time.Duration) []int {
 	return ops
 }
 
-// anomalies returns the anomaly of a reduced set.
+// anomalies reduces the set and describes the result as one NoOrder anomaly.
 func (r reduction) anomalies(key string, limit time.Duration, describe func(i int) string) []Anomaly {
 	set, last, ok := r.reduce(limit)
 	if !ok {
@@ -188,14 +188,14 @@ func causesOfRefusals(history []Op, ops []int) map[int]bool {
 		if !refusal.refused() {
 			continue
 		}
-		overwritten := time.Duration(math.MinInt64) // writes that returned earlier were replaced before the refusal
+		cutoff := time.Duration(math.MinInt64) // writes that returned earlier were replaced before the refusal
 		for _, i := range writes {
 			if w := history[i]; w.Outcome == OK && w.Return < refusal.Call {
-				overwritten = max(overwritten, w.Call)
+				cutoff = max(cutoff, w.Call)
 			}
 		}
 		for _, i := range writes {
-			if w := history[i]; w.Call <= refusal.Return && (w.Outcome != OK || w.Return >= overwritten) {
+			if w := history[i]; w.Call <= refusal.Return && (w.Outcome != OK || w.Return >= cutoff) {
 				causes[i] = true
 			}
 		}
@@ -369,9 +369,9 @@ func lockAnomalies(history []LockOp) []Anomaly {
 			})
 		}
 	}
-	owner := map[uint64]int{}
-	endProof := map[string]int{} // by session: the first operation that proves its end
-	highest := -1                // the completed read with the highest token
+	holderRead := map[uint64]int{} // by token: the first read that saw a holder
+	endProof := map[string]int{}   // by session: the first operation that proves its end
+	highest := -1                  // the completed read with the highest token
 	order := make([]int, len(history))
 	for i := range order {
 		order[i] = i
@@ -392,8 +392,8 @@ func lockAnomalies(history []LockOp) []Anomaly {
 			if highest < 0 || history[highest].Token < o.Token {
 				highest = i
 			}
-			if j, ok := owner[o.Token]; o.Holder != "" && !ok {
-				owner[o.Token] = i
+			if j, ok := holderRead[o.Token]; o.Holder != "" && !ok {
+				holderRead[o.Token] = i
 			} else if o.Holder != "" && history[j].Holder != o.Holder {
 				add(TwoHolders, i, j, "client %d saw at %s that session %s holds the lock with token %d, "+
 					"and client %d had seen at %s that session %s does",
@@ -415,7 +415,7 @@ func lockAnomalies(history []LockOp) []Anomaly {
 
 func shortID(session string) string { return session[:min(len(session), 8)] }
 
-// Limits that keep the visualization readable.
+// Focus tries to shorten a history of more than maxVisualizedOps operations, but keeps its last visualizedWindow.
 const (
 	maxVisualizedOps = 600
 	visualizedWindow = 2 * time.Second

@@ -169,7 +169,8 @@ func applyAutopilot(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 func (f *FSM) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
 // ApplyBatch applies committed entries. Consecutive entries that were appended in the same second share a store
-// transaction, except that each TxnType or RestoreType command gets its own, since it can fail half-way.
+// transaction, except that each TxnType or RestoreType command gets its own: the former can fail half-way, and
+// the latter can replace the store's tables.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	tx := f.store.Write()

@@ -177,7 +177,7 @@ func TestSnapshotAndRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.HasPrefix(saved.String(), "tribune state 1\n") {
-			t.Fatalf("the snapshot begins with %q, want \"tribune state 1\"", saved.Bytes()[:16])
+			t.Fatalf("the snapshot begins with %q, want \"tribune state 1\\n\"", saved.Bytes()[:16])
 		}
 		restored := newFSM(t)
 		if err := restored.Restore(io.NopCloser(&saved)); err != nil {

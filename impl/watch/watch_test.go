@@ -40,7 +40,7 @@ type fakeAgent struct {
 	changed   chan struct{}
 	responses map[string]string // responses by path
 	index     map[string]uint64
-	requests  []string // path, query and token of each distinct request
+	requests  []string // path, query (without the index) and token of each distinct request
 	down      bool
 	ran       []string // command, indexes and input of each handler run
 	onRun     func(ctx context.Context) (int, error)
@@ -363,7 +363,7 @@ func TestEventIsHandledOnce(t *testing.T) {
 	withFakeAgent(t, func(a *fakeAgent) {
 		ids := []string{"aaaaaaaa-0000-0000-0000-000000000001", "aaaaaaaa-0000-0000-0000-000000000002",
 			"aaaaaaaa-0000-0000-0000-000000000003"}
-		fire := func(from, to int) { // sets the agent's list of events
+		setEvents := func(from, to int) {
 			var l []string
 			for i := from; i < to; i++ {
 				l = append(l, fmt.Sprintf(`{"ID":%q,"Name":"e%d"}`, ids[i], i))
@@ -392,28 +392,28 @@ func TestEventIsHandledOnce(t *testing.T) {
 			return all
 		}
 		definition := `type = "event", name = "e", args = ["h"]`
-		step := func(what, want string) {
+		checkHandled := func(what, want string) {
 			a.Helper()
 			if got := handledEvents(); got != want {
 				a.Errorf("%s: handled events = %q, want %q", what, got, want)
 			}
 		}
-		fire(0, 0)
+		setEvents(0, 0)
 		e := a.engine(a.parse(definition))
-		step("before any event", "[]")
-		fire(0, 1)
-		step("after the first event", "[e0]")
-		fire(0, 2)
-		step("after the second event", "[e1]")
+		checkHandled("before any event", "[]")
+		setEvents(0, 1)
+		checkHandled("after the first event", "[e0]")
+		setEvents(0, 2)
+		checkHandled("after the second event", "[e1]")
 		e.Close()
 		e = a.engine(a.parse(definition))
-		step("after a restart of the watch", "")
-		fire(0, 3)
-		step("after the third event", "[e2]")
+		checkHandled("after a restart of the watch", "")
+		setEvents(0, 3)
+		checkHandled("after the third event", "[e2]")
 		e.Close()
-		fire(0, 0)
+		setEvents(0, 0)
 		e = a.engine(a.parse(definition))
-		step("after a restart of the agent", "")
+		checkHandled("after a restart of the agent", "")
 		e.Close()
 	})
 }
