@@ -27,7 +27,7 @@ func (f *FSM) applyTxn(index uint64, body []byte) any {
 }
 
 // ReadTxn serves a read-only transaction. It rejects write operations up front, because tx rejects only those that
-// change a row. Locking a key again may change none, but writes to delayChanges, which would race with Apply.
+// change a row. A repeated lock may change no row, yet it appends to delayChanges, which would race with Apply.
 func (f *FSM) ReadTxn(tx *store.Txn, ops []api.TxnOp) api.TxnResponse {
 	var refused []api.TxnError
 	for i, op := range ops {

@@ -125,7 +125,7 @@ func All() []Mutant {
 	}, wanMutants(), backupMutants(), aclMutants(), apiMutants(), auditMutants())
 }
 
-// Escaped returns the mutants that no scenario catches within reasonable time.
+// Escaped returns the mutants that their scenarios do not catch within a reasonable time.
 func Escaped() []Mutant {
 	return []Mutant{
 		oldLeaveIntent(),

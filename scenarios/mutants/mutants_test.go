@@ -58,8 +58,8 @@ func TestMutantsFit(t *testing.T) {
 	}
 }
 
-// TestLongMutantsCompile compiles the patched packages. Mutants of different files share a build.
-// It does not check that the scenarios catch them; `simctl mutants` does.
+// TestLongMutantsCompile compiles the patched packages. Mutants that patch different files may share a build.
+// The test does not check that the scenarios catch the mutants; `simctl mutants` does.
 func TestLongMutantsCompile(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")

@@ -9,8 +9,8 @@
 //	  msgpack      record
 //
 // Structs are maps with the Go field names as keys; the types of package api have Consul's names.
-// Consul refuses unknown record types but ignores unknown keys, so whatever only Tribune has is
-// stored under additional keys.
+// Consul refuses unknown record types but ignores unknown keys, so Tribune adds its own data
+// under additional keys.
 package snapshot
 
 import (

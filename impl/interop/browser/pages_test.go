@@ -197,9 +197,9 @@ func TestMarkupIsEscaped(t *testing.T) {
 			Links          []string
 		}](b, `({text: document.documentElement.textContent, injected: !!document.querySelector('.planted'),
 			wide: document.documentElement.scrollWidth > innerWidth, links: [...document.links].map((a) => a.href)})`)
-		if raw := strings.ContainsAny(page.Text, "\u202e\x1b"); raw || page.Injected || page.Wide {
+		if hasControls := strings.ContainsAny(page.Text, "\u202e\x1b"); hasControls || page.Injected || page.Wide {
 			t.Errorf("%s: control characters %t, injected element %t, too wide %t; want none",
-				queue[i], raw, page.Injected, page.Wide)
+				queue[i], hasControls, page.Injected, page.Wide)
 		}
 		if strings.Contains(page.Text, markup) {
 			withMarkup++
