@@ -34,12 +34,12 @@ func auditGrace(a *auditor) {
 	a.put("s1", "/v1/snapshot", string(consulSnapshot))
 	a.header, a.restorePending = nil, false
 	deleted := func(key string) func() bool {
-		return func() bool { return a.try("s1", "GET /v1/kv/"+importedPrefix+key, nil).status == http.StatusNotFound }
+		return func() bool { return a.try("s1", "GET /v1/kv/"+consulKeyPrefix+key, nil).status == http.StatusNotFound }
 	}
 	a.await(start,
 		expectation{"a restored session expired", grace + ttl, latestEnd + 2*ttl + 3*time.Second, deleted("ttl")},
 		expectation{"a restored node failed", grace + absence, latestEnd + resyncLimit + absence, deleted("node")})
-	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+importedPrefix+"plain", nil)
+	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+consulKeyPrefix+"plain", nil)
 }
 
 var restoredLocksAudit = Audit{

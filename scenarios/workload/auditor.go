@@ -137,14 +137,14 @@ type expectation struct {
 // start, which must not be later than the action that causes the events.
 func (a *auditor) await(start time.Duration, pending ...expectation) {
 	for a.err == nil {
-		pending = slices.DeleteFunc(pending, func(d expectation) bool {
-			called := a.World.Now() - start
-			happened := d.happened()
-			switch returned := a.World.Now() - start; {
-			case happened && returned < d.earliest:
-				a.failf("%s after %v, want at least %v", d.what, returned, d.earliest)
-			case !happened && called > d.latest:
-				a.failf("still waiting after %v, want within %v: %s", called, d.latest, d.what)
+		pending = slices.DeleteFunc(pending, func(e expectation) bool {
+			callTime := a.World.Now() - start
+			happened := e.happened()
+			switch returnTime := a.World.Now() - start; {
+			case happened && returnTime < e.earliest:
+				a.failf("%s after %v, want at least %v", e.what, returnTime, e.earliest)
+			case !happened && callTime > e.latest:
+				a.failf("still waiting after %v, want within %v: %s", callTime, e.latest, e.what)
 			}
 			return happened
 		})

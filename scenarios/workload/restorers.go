@@ -50,8 +50,8 @@ var consulSnapshot []byte
 
 const (
 	consulSnapshotIndex = 1011
-	importedPrefix      = "imported/"
-	importedKeys        = 3
+	consulKeyPrefix     = "imported/" // prefix of the keys in consulSnapshot
+	consulKeyCount      = 3           // number of those keys
 
 	restoreInterval  = 2 * time.Second
 	restoreLockDelay = 3 * time.Second

@@ -84,7 +84,7 @@ func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
 		}
 		l.lockIndexes[e.Key] = e.LockIndex
 	}
-	if countImported(state) < countImported(l.versions[len(l.versions)-1].state) {
+	if countConsulKeys(state) < countConsulKeys(l.versions[len(l.versions)-1].state) {
 		l.world.Violate("imported keys", "the write at index %d deleted an imported key", index)
 	}
 	l.versions = append(l.versions, stateVersion{index, state})
@@ -96,7 +96,7 @@ func (l *restoreLog) checkRestore(index uint64, state *fsm.State, snapshotIndex 
 		l.world.Violate("indexes after a restore",
 			"the indexes continue at %d, but %d was already assigned", index, highest)
 	}
-	same := countImported(state) == importedKeys
+	same := countConsulKeys(state) == consulKeyCount
 	if snapshotIndex != consulSnapshotIndex {
 		after := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > snapshotIndex })
 		same = reflect.DeepEqual(userData(state), userData(l.versions[after-1].state))
@@ -140,10 +140,10 @@ func withoutFuzzerRows[Row any](rows []Row, name func(Row) string) (kept []Row) 
 	return kept
 }
 
-// countImported returns the number of keys that come from consulSnapshot.
-func countImported(s *fsm.State) (n int) {
+// countConsulKeys returns the number of keys that come from consulSnapshot.
+func countConsulKeys(s *fsm.State) (n int) {
 	for _, e := range s.KV.Entries {
-		if strings.HasPrefix(e.Key, importedPrefix) {
+		if strings.HasPrefix(e.Key, consulKeyPrefix) {
 			n++
 		}
 	}
