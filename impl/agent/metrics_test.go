@@ -131,7 +131,7 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed := regexp.MustCompile("(?m)^\\| `consul_.*$").FindAllString(string(b), -1)
+	docRows := regexp.MustCompile("(?m)^\\| `consul_.*$").FindAllString(string(b), -1)
 	inWorld(t, func(w world) {
 		var rows []string
 		rolesByRow := map[string]string{}
@@ -156,8 +156,8 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 			rows = append(rows, row+" | "+role+" |")
 		}
 		slices.Sort(rows)
-		if !slices.Equal(rows, listed) {
-			w.Errorf("docs/metrics.md lists:\n%s\nwant:\n%s", strings.Join(listed, "\n"), strings.Join(rows, "\n"))
+		if !slices.Equal(rows, docRows) {
+			w.Errorf("docs/metrics.md lists:\n%s\nwant:\n%s", strings.Join(docRows, "\n"), strings.Join(rows, "\n"))
 		}
 	})
 }

@@ -50,7 +50,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 		m.registerWeb(a, "n2", "192.0.2.2", "warning", 9, "v2")
 		m.registerWeb(a, "n3", "192.0.2.3", "passing", 4, "v2", "old")
 		m.registerWeb(a, "n4", "10.0.0.1", "critical", 2)
-		time.Sleep(6 * time.Second)
+		time.Sleep(6 * time.Second) // the leader writes coordinates every 5 s
 		c := m.client(a).PreparedQuery()
 		session, _, err := m.client(a).Session().Create(nil, nil)
 		if err != nil {
@@ -64,12 +64,13 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 		}
 		if list, meta, err := c.List(nil); err != nil || len(list) != 1 || list[0].Name != "the-web" ||
 			list[0].Session != session || list[0].Service.Failover.NearestN != 2 || meta.LastIndex < 2 {
-			w.Errorf("List() = %+v, %+v, %v; want the created query", list, meta, err)
+			w.Errorf("List() = %+v, %+v, %v; want the created query and a LastIndex of at least 2", list, meta, err)
 		}
 		r, _, err := c.Execute("the-WEB", nil)
 		if err != nil || nodesOf(r) != "n1 n3 n2" || r.Service != "web" || r.Datacenter != "dc1" ||
 			r.DNS.TTL != "7s" || r.Failovers != 0 || r.Nodes[0].Service.Port != 80 || r.Nodes[0].Checks[0].Status != "passing" {
-			w.Errorf("Execute() by name = %+v, %v; want n1 n3 n2 of web in dc1, with TTL 7s", r, err)
+			w.Errorf("Execute() by name = %+v, %v; want n1 (port 80, passing), n3 and n2 of web in dc1, "+
+				"with TTL 7s and no failovers", r, err)
 		}
 		if r, _, err := c.Execute(q.ID, &capi.QueryOptions{Near: "n2"}); err != nil || nodesOf(r) != "n2 n3 n1" {
 			w.Errorf("Execute() by ID near n2 = %+v, %v; want n2 n3 n1", r, err)
@@ -137,7 +138,7 @@ func TestPreparedQueryResponses(t *testing.T) {
 			return strings.Split(response, `"`)[3]
 		}
 		id := create(`{"name": "q", "service": {"service": "consul", "near": "_agent", "tags": ["!x"]}}`)
-		template := create(`{"Template": {"Type": "name_prefix_match"}, "Service": {"Service": "${name.full}"}}`)
+		templateID := create(`{"Template": {"Type": "name_prefix_match"}, "Service": {"Service": "${name.full}"}}`)
 		for _, c := range []struct {
 			method, path, body string
 			status             int
@@ -160,14 +161,14 @@ func TestPreparedQueryResponses(t *testing.T) {
 			{"DELETE", "/v1/query/none", "", 500, "Cannot modify non-existent prepared query: 'none'"},
 			{"GET", "/v1/query/none", "", 404, "Query not found"},
 			{"GET", "/v1/query/", "", 400, "Missing query ID"},
-			{"GET", "/v1/query/" + template + "/execute", "", 500,
+			{"GET", "/v1/query/" + templateID + "/execute", "", 500,
 				"prepared query templates can only be resolved up by name, not by ID"},
 			{"GET", "/v1/query/q/execute?limit=x", "", 500, `Bad limit: strconv.Atoi: parsing "x": invalid syntax`},
 			{"GET", "/v1/query/q/execute?connect=x", "", 500,
 				`Error parsing 'connect' value: strconv.ParseBool: parsing "x": invalid syntax`},
 			{"GET", "/v1/query/q/execute?connect=true", "", 200, `{"Service":"consul",` + noInstances},
 			{"GET", "/v1/query/none/execute", "", 200, `{"Service":"none",` + noInstances},
-			{"DELETE", "/v1/query/" + template, "", 200, ""},
+			{"DELETE", "/v1/query/" + templateID, "", 200, ""},
 			{"GET", "/v1/query/none/execute", "", 404, "Query not found"},
 			{"GET", "/v1/query/none/explain", "", 404, "Query not found"},
 			{"GET", "/v1/query/q/explain/execute", "", 404, "Query not found"},

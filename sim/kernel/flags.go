@@ -27,7 +27,7 @@ type support uint8
 const (
 	simulated   support = iota
 	noEffect            // accepted without an effect; getsockopt still returns an option's value
-	unavailable         // the call fails as on a Linux kernel that lacks the feature
+	unavailable         // the call fails as on a Linux system that lacks the feature
 	refused             // not simulated: the run ends with an error
 )
 
@@ -98,7 +98,7 @@ var (
 		{"FALLOC_FL_ZERO_RANGE", unix.FALLOC_FL_ZERO_RANGE, unavailable},
 	}
 	watchFlags = []flag{
-		{"IN_ALL_EVENTS", reportedEvents, simulated},
+		{"IN_ALL_EVENTS", simulatedEvents, simulated},
 		{"IN_DONT_FOLLOW", unix.IN_DONT_FOLLOW, simulated},
 		{"IN_MASK_ADD", unix.IN_MASK_ADD, simulated},
 		{"IN_MASK_CREATE", unix.IN_MASK_CREATE, simulated},

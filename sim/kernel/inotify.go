@@ -33,13 +33,13 @@ type watch struct {
 	mask uint32
 }
 
-// reportedEvents lists the selectable events that are simulated: all but IN_ACCESS, IN_OPEN and IN_CLOSE_NOWRITE.
-const reportedEvents = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CLOSE_WRITE | unix.IN_DELETE |
+// simulatedEvents lists the selectable events that are simulated: all but IN_ACCESS, IN_OPEN and IN_CLOSE_NOWRITE.
+const simulatedEvents = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CLOSE_WRITE | unix.IN_DELETE |
 	unix.IN_DELETE_SELF | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_MOVE_SELF
 
 func inotifyInit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	n := &inotify{process: p}
-	dirs := map[string]bool{} // the operations in progress on a directory; a slow disk interleaves operations
+	dirOps := map[string]bool{} // the operations in progress on a directory; a slow disk interleaves operations
 	p.Disk.Observe(func(o simdisk.Operation) <-chan struct{} {
 		name := path.Join("/", o.Name)
 		changed := name
@@ -51,13 +51,13 @@ func inotifyInit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		case n.closed:
 		case !o.After:
 			if info := p.view.Peek(changed); info != nil && info.IsDir() {
-				dirs[key] = true
+				dirOps[key] = true
 			}
 		default:
 			if o.Err == nil {
-				n.reportOperation(o.Op, name, path.Join("/", o.From), dirs[key])
+				n.reportOperation(o.Op, name, path.Join("/", o.From), dirOps[key])
 			}
-			delete(dirs, key)
+			delete(dirOps, key)
 		}
 		return nil
 	})
@@ -224,18 +224,18 @@ func (n *inotify) enqueue(w *watch, mask, cookie uint32, name string) {
 }
 
 // read returns complete events.
-func (n *inotify) read(b []byte) (done int, err syscall.Errno) {
+func (n *inotify) read(b []byte) (size int, err syscall.Errno) {
 	if len(n.events) == 0 {
 		return 0, unix.EAGAIN
 	}
-	for len(n.events) > 0 && len(n.events[0]) <= len(b)-done {
-		done += copy(b[done:], n.events[0])
+	for len(n.events) > 0 && len(n.events[0]) <= len(b)-size {
+		size += copy(b[size:], n.events[0])
 		n.events = n.events[1:]
 	}
-	if done == 0 {
+	if size == 0 {
 		return 0, unix.EINVAL
 	}
-	return done, 0
+	return size, 0
 }
 
 func (n *inotify) ready(write bool) <-chan struct{} {

@@ -262,8 +262,8 @@ func (p *Process) setCwd(info fileStat, dir *simdisk.File, err syscall.Errno) sy
 }
 
 func getcwd(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	name, named := p.dir.Path()
-	if !named {
+	name, hasPath := p.dir.Path()
+	if !hasPath {
 		return 0, unix.ENOENT
 	}
 	b := append([]byte(name), 0)

@@ -138,7 +138,7 @@ func (i *receiver) peek(b []byte) (n int) {
 	return n
 }
 
-// finished reports whether both ends have closed their sending halves, and this end's data is acknowledged.
+// finished reports whether the other end's FIN has arrived and this end's FIN is acknowledged.
 func (c *conn) finished() bool { return c.in.finReceived && c.out.fin && c.out.una > c.out.finAt }
 
 // close closes a socket that no program holds any more. Unless the stream is already removed, it sends a reset if

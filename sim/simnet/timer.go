@@ -60,8 +60,8 @@ func (o *sender) mayFireEarly() bool {
 
 // deadline returns the sender's deadline, or the expiry of the user timeout if that is earlier.
 func (c *conn) deadline() time.Duration {
-	if limit := c.options.UserTimeout; limit > 0 {
-		return min(c.out.deadline(), c.out.waitingSince+limit)
+	if userTimeout := c.options.UserTimeout; userTimeout > 0 {
+		return min(c.out.deadline(), c.out.waitingSince+userTimeout)
 	}
 	return c.out.deadline()
 }
@@ -91,9 +91,9 @@ func (o *sender) deadline() time.Duration {
 func (c *conn) onTimeout() {
 	o := &c.out
 	now := c.stack.net.sched.Now()
-	limit := c.options.UserTimeout
+	userTimeout := c.options.UserTimeout
 	switch {
-	case limit > 0 && now >= o.waitingSince+limit:
+	case userTimeout > 0 && now >= o.waitingSince+userTimeout:
 		c.fail(syscall.ETIMEDOUT)
 		return
 	case o.scoreboard.lossCheckAt > 0 && now >= o.scoreboard.lossCheckAt:
@@ -108,7 +108,7 @@ func (c *conn) onTimeout() {
 		c.sendProbe()
 		return
 	}
-	if o.retries++; o.retries > maxRetries && limit == 0 {
+	if o.retries++; o.retries > maxRetries && userTimeout == 0 {
 		c.fail(syscall.ETIMEDOUT)
 		return
 	}
@@ -132,8 +132,8 @@ type probe struct {
 	retransmitted bool   // the probe repeats old data
 }
 
-// shouldProbe reports whether to send a tail loss probe instead of retransmitting everything: there is no known
-// loss and no outstanding probe.
+// shouldProbe reports whether a tail loss probe may be sent: a segment is in flight, the round-trip time is known, and
+// there is no gap in the acknowledged data, no loss recovery and no outstanding probe.
 func (o *sender) shouldProbe() bool {
 	b := &o.scoreboard
 	return o.nxt > o.una && b.probe.end == 0 && b.sackedBytes == 0 && o.una >= o.recover && o.rtt.srtt > 0
