@@ -41,9 +41,9 @@ const typeAlias = "alias"
 // alias mirrors the checks of a service and its node, or of a node alone. It has the worst of their
 // statuses. It skips node-level alias checks, which could form a cycle with it.
 type alias struct {
-	config   Config
-	d        api.CheckDefinition
-	reported result
+	config     Config
+	d          api.CheckDefinition
+	lastResult result
 }
 
 func (c Config) newAlias(d api.CheckDefinition) *alias { return &alias{config: c, d: d} }
@@ -168,8 +168,8 @@ func (a *alias) notFoundOutput() string {
 
 // report sends a result to the Sink only if it has changed, since a report may itself trigger another read.
 func (a *alias) report(res result) {
-	if res != a.reported {
-		a.reported = res
+	if res != a.lastResult {
+		a.lastResult = res
 		a.config.report(a.d.CheckID, res)
 	}
 }

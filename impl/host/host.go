@@ -84,8 +84,8 @@ type Network interface {
 type Owner = system.Owner
 
 // FS is a file system. Paths are slash separated, as package path joins them. Errors satisfy
-// errors.Is with fs.ErrNotExist, fs.ErrExist, fs.ErrPermission and syscall.ENOSPC, syscall.EIO if
-// these are the cause.
+// errors.Is with fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, syscall.ENOSPC or syscall.EIO if
+// that is the cause.
 type FS interface {
 	// OpenFile opens name with the flags of package os (O_RDONLY, O_WRONLY, O_RDWR,
 	// O_CREATE, O_EXCL, O_TRUNC, O_APPEND).

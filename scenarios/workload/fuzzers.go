@@ -26,8 +26,8 @@ var fuzzersGroup = Group{
 }
 
 const (
-	fuzzEvery        = 300 * time.Millisecond // mean pause between a client's bursts
-	watchEvery       = time.Second            // mean pause between its series of blocking queries
+	burstPause       = 300 * time.Millisecond // mean pause between a client's bursts
+	watchPause       = time.Second            // mean pause between its series of blocking queries
 	fuzzTimeout      = 3 * time.Second        // request timeout, added to twice the wait of a blocking query
 	maxInFlight      = 3
 	finalReadTimeout = 30 * time.Second
@@ -59,8 +59,8 @@ func (w *fuzzers) Start() []*sim.Node {
 	for _, n := range w.nodes {
 		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) {
 			defer f.wg.Wait()
-			f.wg.Go(func() { f.repeat(ctx, watchEvery, f.watch) })
-			f.repeat(ctx, fuzzEvery, f.burst)
+			f.wg.Go(func() { f.repeat(ctx, watchPause, f.watch) })
+			f.repeat(ctx, burstPause, f.burst)
 		})
 	}
 	return w.nodes

@@ -27,8 +27,8 @@ const (
 	coarseMinRTT = .05
 	coarseEvery  = 4
 
-	gravity   = 150   // serf's GravityRho: the larger it is, the weaker the pull to the origin
-	heightMin = 10e-6 // as in serf
+	gravityRho = 150   // as in serf: the larger it is, the weaker the pull to the origin
+	heightMin  = 10e-6 // as in serf
 
 	// After this many residuals in a row with the same sign and a large median, older probes are dropped,
 	// because this member's network paths have probably changed.
@@ -43,7 +43,7 @@ type fit struct {
 	offset    float64 // serf's height and adjustment together
 	peers     []peer
 	probes    int       // number of probes so far
-	recent    []float64 // the last relative residuals, signed; at most shiftWindow
+	residuals []float64 // the last relative residuals, signed; at most shiftWindow
 	meanError float64   // mean absolute relative residual over the peers, each capped at errorMax
 }
 
@@ -115,19 +115,19 @@ func (f *fit) detectShift(residual float64) {
 	if f.probes <= warmUp {
 		return
 	}
-	f.recent = append(f.recent, residual)
-	if len(f.recent) > shiftWindow {
-		f.recent = slices.Delete(f.recent, 0, 1)
+	f.residuals = append(f.residuals, residual)
+	if len(f.residuals) > shiftWindow {
+		f.residuals = slices.Delete(f.residuals, 0, 1)
 	}
-	if len(f.recent) < shiftWindow {
+	if len(f.residuals) < shiftWindow {
 		return
 	}
-	sorted := slices.Sorted(slices.Values(f.recent))
+	sorted := slices.Sorted(slices.Values(f.residuals))
 	mixed := sorted[0] < 0 && sorted[shiftWindow-1] > 0
 	if mixed || math.Abs(sorted[shiftWindow/2]) < max(.05, 1.5*f.meanError) {
 		return
 	}
-	f.recent = f.recent[:0]
+	f.residuals = f.residuals[:0]
 	f.peers = slices.DeleteFunc(f.peers, func(p peer) bool { return p.lastProbe+shiftWindow <= f.probes })
 	for i := range f.peers {
 		f.peers[i].count = 1
@@ -174,7 +174,7 @@ func (f *fit) step() {
 		f.vec[x] += stepSize * b[x]
 		squaredNorm += f.vec[x] * f.vec[x]
 	}
-	pull := min(math.Sqrt(squaredNorm)/(gravity*gravity), .1)
+	pull := min(math.Sqrt(squaredNorm)/(gravityRho*gravityRho), .1)
 	for x := range f.vec {
 		f.vec[x] *= 1 - pull
 	}

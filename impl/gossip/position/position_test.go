@@ -102,13 +102,13 @@ func table(n int, rtt func(i, j int) float64) network {
 
 // probe runs probe cycles. In each, every member picks a random member and probes it, unless it picked itself.
 // The mean jitter is 0.1 ms.
-func (n network) probe(all []estimator, cycles int, advertised func(member int) position.Advertisement) {
+func (n network) probe(all []estimator, cycles int, advertisementOf func(member int) position.Advertisement) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range cycles {
 		for i := range all {
 			if j := r.IntN(len(all)); j != i {
 				rtt := time.Duration((n[i][j] + r.ExpFloat64()*.0001) * float64(time.Second))
-				_ = all[i].Update(fmt.Sprint(j), advertised(j), rtt) // implausible coordinates are rejected
+				_ = all[i].Update(fmt.Sprint(j), advertisementOf(j), rtt) // implausible coordinates are rejected
 			}
 		}
 	}
@@ -239,13 +239,13 @@ func TestStepChange(t *testing.T) {
 		all = append(all, newClient(t))
 	}
 	coord := func(i int) *coordinate.Coordinate { return all[i].Coordinate() }
-	advertised := func(i int) position.Advertisement { return all[i].Advertisement() }
-	truth.probe(all, 400, advertised)
+	advertisementOf := func(i int) position.Advertisement { return all[i].Advertisement() }
+	truth.probe(all, 400, advertisementOf)
 	for i := 1; i < n; i++ {
 		truth[0][i] += .05
 		truth[i][0] += .05
 	}
-	truth.probe(all, 60, advertised)
+	truth.probe(all, 60, advertisementOf)
 	mean := 0.0
 	for i := 1; i < n; i++ {
 		mean += math.Abs(coord(0).DistanceTo(coord(i)).Seconds()-truth[0][i]) / truth[0][i] / (n - 1)
@@ -271,16 +271,16 @@ func TestWireFormat(t *testing.T) {
 	}
 	fitted := c.Clone()
 	fitted.Vec[0] = .5
-	for _, advertised := range []position.Advertisement{{Coordinate: *c}, {Coordinate: *c, Fitted: fitted}} {
+	for _, ad := range []position.Advertisement{{Coordinate: *c}, {Coordinate: *c, Fitted: fitted}} {
 		var serfCoord coordinate.Coordinate
-		roundTrip(advertised, &serfCoord)
+		roundTrip(ad, &serfCoord)
 		if !reflect.DeepEqual(serfCoord, *c) {
 			t.Errorf("Advertisement decoded by serf = %+v, want %+v", serfCoord, *c)
 		}
 		var decoded position.Advertisement
-		roundTrip(advertised, &decoded)
-		if !reflect.DeepEqual(decoded, advertised) {
-			t.Errorf("round trip of an Advertisement = %+v, want %+v", decoded, advertised)
+		roundTrip(ad, &decoded)
+		if !reflect.DeepEqual(decoded, ad) {
+			t.Errorf("round trip of an Advertisement = %+v, want %+v", decoded, ad)
 		}
 	}
 	var decoded position.Advertisement

@@ -103,7 +103,7 @@ func (r *Router) Join(ctx context.Context, addresses []string) (warnings []strin
 	return warnings, nil
 }
 
-// diagnoseTimeout leaves the other datacenter time to discover this one, and for a round of probes.
+// diagnoseTimeout allows time for the other datacenter to discover this one, and for a round of probes.
 const diagnoseTimeout = probeInterval + probeTimeout
 
 // diagnose checks whether the link works both ways, retrying for diagnoseTimeout. It returns "" once it does,
