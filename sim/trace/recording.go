@@ -142,7 +142,11 @@ func NewReader(r io.Reader) *Reader { return &Reader{in: bufio.NewReaderSize(r, 
 func (r *Reader) Next() (Event, error) {
 	if !r.started {
 		head := make([]byte, len(magic))
-		if _, err := io.ReadFull(r.in, head); err != nil || string(head) != magic {
+		_, err := io.ReadFull(r.in, head)
+		if err != nil && err != io.EOF && err != io.ErrUnexpectedEOF {
+			return Event{}, fmt.Errorf("read a trace: %w", err)
+		}
+		if string(head) != magic {
 			return Event{}, fmt.Errorf("%w: its first line is not %q", ErrFormat, magic)
 		}
 		r.started = true
