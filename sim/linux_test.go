@@ -25,8 +25,8 @@ func programs() map[string]func() {
 		"files": files, "directories": directories, "descriptors": descriptors, "locks": fileLocks,
 		"memory": memoryMappings, "tcp": tcp, "tcp errors": tcpErrors, "udp": udp, "http": httpServer,
 		"interfaces": interfaces, "unix sockets": unixSockets, "unix datagrams": unixDatagrams, "links": links,
-		"ipv6": dualStack, "inotify": inotifyEvents, "identities": directSyscalls, "pipes": pipes, "snapshots": snapshots,
-		"signals": selfSignals, "commands": subprocesses, "environment": environment,
+		"ipv6": dualStack, "inotify": inotifyEvents, "direct syscalls": directSyscalls, "pipes": pipes,
+		"snapshots": snapshots, "signals": selfSignals, "commands": subprocesses, "environment": environment,
 	}
 }
 

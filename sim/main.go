@@ -59,8 +59,8 @@ type SignalError struct{ Signal syscall.Signal }
 func (e *SignalError) Error() string { return "signal: " + e.Signal.String() }
 
 // Exec runs an ordinary program in a new process on the node's disk. Each line of its output becomes a log line at
-// level Info; see Options.LogLevel. Exec panics if the node already runs a process, or if one of Files cannot be
-// written, for example because its name refers to a directory.
+// level Info; see Options.LogLevel. Exec panics if Options.Mains is not set, if m.Package is not linked into this
+// binary, if the node already runs a process, or if one of m.Files cannot be written.
 func (n *Node) Exec(m Main) {
 	if !n.world.options.Mains {
 		panic("sim: Options.Mains is not set, so all nodes would share their package-level variables")

@@ -43,7 +43,7 @@ type Node struct {
 
 	mu          sync.Mutex
 	state       State
-	lastContact time.Time // last contact with the other node; initially the start of Run
+	lastContact time.Time // when replicate last succeeded or merge last adopted a state; initially the start of Run
 }
 
 // Run runs a node on a host until ctx ends. other is the name of its peer, and primary that of the initial primary.

@@ -31,11 +31,11 @@ const dataDir = "/data"
 // world is a group of servers in a lab.
 type world struct {
 	*testing.T
-	lab      *lab.Lab
-	machines map[int]*lab.Machine
-	expect   int
-	mu       sync.Mutex // guards machines and servers; the test's own goroutine may read servers without it
-	servers  map[int]*server.Server
+	lab             *lab.Lab
+	machines        map[int]*lab.Machine
+	bootstrapExpect int
+	mu              sync.Mutex // guards machines and servers; the test's own goroutine may read servers without it
+	servers         map[int]*server.Server
 }
 
 // server returns a running server. The calling goroutine continues on that server's machine.
@@ -65,10 +65,11 @@ func (w *world) setServer(i int, s *server.Server) {
 	}
 }
 
-// inWorld runs a test in a lab and closes the remaining servers. expect is the servers' bootstrap_expect.
-func inWorld(t *testing.T, expect int, f func(w *world)) {
+// inWorld runs a test in a lab and closes the remaining servers.
+func inWorld(t *testing.T, bootstrapExpect int, f func(w *world)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		w := &world{T: t, lab: l, machines: map[int]*lab.Machine{}, expect: expect, servers: map[int]*server.Server{}}
+		w := &world{T: t, lab: l, machines: map[int]*lab.Machine{}, bootstrapExpect: bootstrapExpect,
+			servers: map[int]*server.Server{}}
 		f(w)
 		for i := range 10 {
 			if w.servers[i] != nil {
@@ -96,7 +97,7 @@ func (w *world) config(i int) server.Config {
 	return server.Config{
 		Logger: log, NodeName: fmt.Sprintf("s%d", i), NodeID: id(i), Datacenter: "dc1",
 		Raft:    server.RaftConfig{NewID: errors.Is(err, fs.ErrNotExist)},
-		DataDir: dataDir, Build: "1.2.3", BootstrapExpect: w.expect,
+		DataDir: dataDir, Build: "1.2.3", BootstrapExpect: w.bootstrapExpect,
 		RPC: server.Addresses{Bind: rpc.String(), Advertise: rpc},
 		LAN: server.Addresses{Bind: lan.String(), Advertise: lan},
 	}

@@ -50,7 +50,7 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 		w.startCluster(3)
 		index := w.mustPut(1, "key", "0")
 		var mu sync.Mutex
-		won := 0
+		succeeded := 0
 		var wg sync.WaitGroup
 		for i := 1; i <= 3; i++ {
 			wg.Go(func() {
@@ -63,13 +63,13 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 				mu.Lock()
 				defer mu.Unlock()
 				if resp.OK {
-					won++
+					succeeded++
 				}
 			})
 		}
 		wg.Wait()
-		if won != 1 {
-			w.Errorf("%d of 3 writes succeeded, want 1", won)
+		if succeeded != 1 {
+			w.Errorf("%d of 3 writes succeeded, want 1", succeeded)
 		}
 	})
 }
@@ -92,7 +92,7 @@ func TestWriteOfIsolatedLeaderHasUnknownOutcome(t *testing.T) {
 	})
 }
 
-func TestForwardedWriteToLostLeader(t *testing.T) {
+func TestForwardedWriteToIsolatedLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
 		leader := w.leader()
@@ -233,7 +233,7 @@ func TestTombstoneReapingWritesOneLogEntry(t *testing.T) {
 			Entry: api.DirEntry{Key: "key"}}); err != nil {
 			w.Fatal(err)
 		}
-		time.Sleep(time.Second) // server 1 may be a follower
+		time.Sleep(time.Second) // lets the deletion reach server 1, which may be a follower
 		index := w.server(1).Raft().Status().Last
 		time.Sleep(14 * time.Minute)
 		if last := w.server(1).Raft().Status().Last; last != index {
