@@ -46,8 +46,8 @@ func snapshotInspectCommand() command {
 	return command{
 		usage:    "[options] FILE",
 		synopsis: "Displays information about a snapshot file",
-		about: "Shows the size of a snapshot by record type. FILE is an archive, whose checksums are\n" +
-			"verified, or a state.bin beside its meta.json, whose checksum is verified if it has one.",
+		about: "Shows the size of a snapshot by record type. FILE is an archive, or a\n" +
+			"state.bin beside its meta.json. Its checksums, if any, are verified.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o inspectOptions

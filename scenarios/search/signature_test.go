@@ -70,6 +70,6 @@ func TestRunThatCannotStartIsAnError(t *testing.T) {
 		t.Errorf("Run() with a missing binary = %q, %v; want fs.ErrNotExist", got.Failure, err)
 	}
 	if _, _, err := (search.Shrinking{Binary: missingBinary}).Shrink(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("Shrink() without a binary = %v, want fs.ErrNotExist", err)
+		t.Errorf("Shrink() with a missing binary = %v, want fs.ErrNotExist", err)
 	}
 }

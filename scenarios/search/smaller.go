@@ -27,7 +27,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l.faults(nemesis.FewerKinds(s.Faults))
 	l.Shorter(minDuration, func(s *spec.Scenario) *time.Duration { return &s.Duration.Duration })
 	l.withoutParts()
-	l.Seeds = largeStepSeeds // even with few faults: a fault may only shift the timing, as another seed can
+	l.Seeds = largeStepSeeds // even with few faults: another seed may reproduce the timing that a fault caused
 	l.faults(s.FaultTopology().Fewer(s.Faults, s.Seed, s.Duration.Duration))
 	l.Seeds = 1
 	l.fewerNodes()

@@ -270,8 +270,8 @@ func TestWorkloadFieldsShrinkIndependently(t *testing.T) {
 	}
 }
 
-// With many faults, removing half of them is tried with several seeds, starting with the scenario's seed, while
-// removing a single fault is tried only with the scenario's seed. With few faults, each removal gets several seeds.
+// With 16 faults, removing half of them is tried with several seeds, starting with the scenario's seed, while
+// removing a single fault is tried only with the scenario's seed. With 3 faults, each removal gets several seeds.
 func TestSeedsOfLargeSteps(t *testing.T) {
 	seeds := func(faults, remaining int) (all []uint64) {
 		s := defaultScenario(t)

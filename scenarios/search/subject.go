@@ -74,7 +74,8 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 const numParts = 4
 
 // replacePart copies a part of another scenario into c: the topology and workload, the KV workload, the environment
-// (network, agent settings, disks and clocks), or the schedule. The checks that depend on the part are copied too.
+// (network, agent settings, disks and clocks), or the goroutine schedule. The checks that depend on the part are
+// copied too.
 func replacePart(part int, c *spec.Scenario, from spec.Scenario) {
 	switch part {
 	case 0:
@@ -145,11 +146,11 @@ func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, err
 	if s.Judged != nil && err == nil {
 		s.Judged(c, r)
 	}
-	failed, err := signatureOf(r, err)
+	signature, err := signatureOf(r, err)
 	if err != nil {
 		return explore.Outcome{}, err
 	}
-	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: formatSignature(failed),
+	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: formatSignature(signature),
 		Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows,
 		Moments: append(nemesis.Moments(r.Passages, r.Faults), r.Blocks...), Cutoff: c.End()}, nil
 }

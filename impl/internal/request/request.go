@@ -44,7 +44,8 @@ type Spec struct {
 // Writes reports whether the request is of kind Write or IdempotentWrite.
 func (s Spec) Writes() bool { return s.Kind == Write || s.Kind == IdempotentWrite }
 
-// Retryable reports whether the request may be sent to another server after the error err.
+// Retryable reports whether a client agent may send the request to another server after the error err. A server
+// that forwards it to the leader also retries after fault.NoLeader and fault.NotLeader.
 func (s Spec) Retryable(err error) bool {
 	kind := fault.Of(err)
 	return kind == fault.Unavailable || kind == fault.Unknown && s.Kind != Write
