@@ -162,11 +162,17 @@ func (n *Node) signal(p *process, s syscall.Signal) (fatal bool) {
 		p.runtime.Signal(s)
 		return false
 	}
-	return s != syscall.SIGCHLD && s != syscall.SIGURG && s != syscall.SIGWINCH && s != syscall.SIGCONT
+	switch s { // see "Default behavior of signals in Go programs" in package os/signal
+	case syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT, syscall.SIGILL, syscall.SIGTRAP,
+		syscall.SIGABRT, syscall.SIGSTKFLT, syscall.SIGSYS, syscall.SIGBUS, syscall.SIGFPE, syscall.SIGSEGV:
+		return true
+	}
+	return false
 }
 
-// Signal sends a signal to the node's process. An unhandled signal ends the process, except SIGCHLD, SIGURG, SIGWINCH
-// and SIGCONT. SIGSTOP pauses the process, as Pause does, until SIGCONT.
+// Signal sends a signal to the node's process. An unhandled signal ends the process if it ends a Go program on Linux,
+// as SIGTERM does and SIGUSR1 does not. SIGSTOP pauses the process, as Pause does, until SIGCONT; an unhandled
+// SIGTSTP, SIGTTIN or SIGTTOU does not.
 func (n *Node) Signal(s syscall.Signal) {
 	p := n.running()
 	if p == nil {

@@ -299,6 +299,7 @@ func pipes() {
 func selfSignals() {
 	c := make(chan os.Signal, 1)
 	signal.Notify(c, syscall.SIGUSR1)
+	check("unhandled signal", syscall.Kill(os.Getpid(), syscall.SIGUSR2))
 	check("kill", syscall.Kill(os.Getpid(), syscall.SIGUSR1))
 	fmt.Println(<-c)
 	p, err := os.FindProcess(os.Getpid())
