@@ -145,6 +145,9 @@ func (n *inotify) reportOperation(op, name, from string, dir bool) {
 		n.reportRemoval(name, dir)
 		n.report(name, unix.IN_DELETE, 0, dir)
 	case "rename":
+		if name == from {
+			return
+		}
 		n.lastCookie++
 		n.report(from, unix.IN_MOVED_FROM, n.lastCookie, dir)
 		n.report(name, unix.IN_MOVED_TO, n.lastCookie, dir)
