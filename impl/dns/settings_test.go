@@ -97,25 +97,26 @@ func ttls(pairs ...any) map[string]time.Duration {
 }
 
 func TestOnlyPassingLeavesOutWarnings(t *testing.T) {
-	for only, want := range map[bool]string{
+	for onlyPassing, want := range map[bool]string{
 		false: "web.service.consul. 0 A 10.0.0.1\nweb.service.consul. 0 A 10.1.0.2", true: "web.service.consul. 0 A 10.0.0.1",
 	} {
-		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.OnlyPassing = only }, func(w *world) {
+		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.OnlyPassing = onlyPassing }, func(w *world) {
 			if got := text(w.lookup("web.service.consul", miekg.TypeA).Answer); got != want {
-				t.Errorf("only_passing %v: answer = %s, want %s", only, got, want)
+				t.Errorf("only_passing %v: answer = %s, want %s", onlyPassing, got, want)
 			}
 		})
 	}
 }
 
 func TestNodeMetaTXTAffectsOnlyAdditionalSection(t *testing.T) {
-	for on, want := range map[bool]int{true: 2, false: 0} {
-		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.NodeMetaTXT = on }, func(w *world) {
+	for enabled, want := range map[bool]int{true: 2, false: 0} {
+		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.NodeMetaTXT = enabled }, func(w *world) {
 			if m := w.lookup("n1.node.consul", miekg.TypeA); len(m.Extra) != want {
-				t.Errorf("enable_additional_node_meta_txt %v: A response = %v, want %d additional records", on, m, want)
+				t.Errorf("enable_additional_node_meta_txt %v: A response = %v, want %d additional records",
+					enabled, m, want)
 			}
 			if m := w.lookup("n1.node.consul", miekg.TypeTXT); len(m.Answer) != 2 {
-				t.Errorf("enable_additional_node_meta_txt %v: TXT response = %v, want 2 answers", on, m)
+				t.Errorf("enable_additional_node_meta_txt %v: TXT response = %v, want 2 answers", enabled, m)
 			}
 		})
 	}

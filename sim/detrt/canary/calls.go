@@ -174,7 +174,7 @@ func signals(out io.Writer) {
 
 // limits has a node try to change settings of the runtime, which all nodes share.
 func limits(out io.Writer) {
-	var before, after debug.GCStats // read outside the node, which gets no statistics
+	var before, after debug.GCStats // read outside the node, since a node reads zeros
 	debug.ReadGCStats(&before)
 	detrt.NewNode("n", 1).Go(func() {
 		fmt.Fprintln(out, runtime.GOMAXPROCS(2), runtime.GOMAXPROCS(1))
@@ -193,10 +193,10 @@ func statistics(out io.Writer) {
 	detrt.NewNode("n", 1).Go(func() {
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
-		var collections debug.GCStats
-		debug.ReadGCStats(&collections)
+		var gcStats debug.GCStats
+		debug.ReadGCStats(&gcStats)
 		threads, _ := runtime.ThreadCreateProfile(nil)
-		fmt.Fprintln(out, m.HeapAlloc, m.GCCPUFraction, collections.NumGC, collections.PauseTotal, threads)
+		fmt.Fprintln(out, m.HeapAlloc, m.GCCPUFraction, gcStats.NumGC, gcStats.PauseTotal, threads)
 		samples := make([]metrics.Sample, len(metrics.All()))
 		for i, d := range metrics.All() {
 			samples[i].Name = d.Name

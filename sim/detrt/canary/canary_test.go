@@ -45,7 +45,7 @@ var perturbations = []struct {
 	{"environment", launch.Perturb{EnvBytes: 64 << 10}},
 	{"ticker", launch.Perturb{Ticker: time.Millisecond}},
 	{"ballast", launch.Perturb{Ballast: 8 << 20}},
-	{"collections", launch.Perturb{ExtraGC: 1}},
+	{"extra GC", launch.Perturb{ExtraGC: 1}},
 	{"hash", launch.Perturb{Hash: true}},
 	{"everything", launch.Perturb{EnvBytes: 4096, Ticker: 100 * time.Microsecond, Ballast: 3 << 20, ExtraGC: 2,
 		Hash: true}},
@@ -60,7 +60,7 @@ func runPerturbed(t *testing.T, binary, name string, seed uint64, schedule detrt
 	outcomes := map[string][]string{}
 	for _, p := range perturbations {
 		if name == "addresses" && (p.Ticker > 0 || p.ExtraGC > 0) {
-			continue // these change addresses: the ticker allocates memory, and a collection reorders free memory
+			continue // these change addresses: the ticker allocates memory, and a GC cycle reorders free memory
 		}
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{
@@ -182,7 +182,7 @@ func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
 	}
 	time.Sleep(hangTimeout / 3)
 	stopErr := child.Signal(syscall.SIGSTOP)
-	ran := time.Since(begin)
+	runningTime := time.Since(begin)
 	time.Sleep(hangTimeout)
 	resumed := time.Now()
 	if err := errors.Join(stopErr, child.Signal(syscall.SIGCONT)); err != nil {
@@ -190,8 +190,8 @@ func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
 	}
 	_ = child.Wait() // the watchdog ends it
 	// A slow machine can only lengthen this time.
-	if ran += time.Since(resumed); ran < hangTimeout {
-		t.Errorf("the watchdog ended a run that had run for %v, want at least %v:\n%s", ran, hangTimeout,
+	if runningTime += time.Since(resumed); runningTime < hangTimeout {
+		t.Errorf("the watchdog ended a run that had run for %v, want at least %v:\n%s", runningTime, hangTimeout,
 			stderr.String())
 	}
 }
