@@ -23,7 +23,7 @@ func silentCheck() Mutant {
 	return Mutant{
 		Name:     "silent-check",
 		Area:     "anti-entropy",
-		Bug:      "a check's new status reaches the catalog only with the next full sync",
+		Bug:      "a check's new status does not start a sync, so it reaches the catalog late",
 		Scenario: "service-dies.yaml",
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{

@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// apiMutants returns small bugs in rarely used parts of the API. The reference model catches most of them.
+// apiMutants returns small bugs in corner cases of the API. The reference model catches most of them.
 func apiMutants() []Mutant {
 	return fromEdits([]edit{
 		{
@@ -17,7 +17,7 @@ func apiMutants() []Mutant {
 		},
 		{
 			"only-keys-consistent", "consistent reads", "api-deposed-leader.yaml",
-			"the leader confirms its leadership only for consistent reads of the KV store",
+			"the leader confirms its leadership for consistent reads of keys, but not of the catalog",
 			"server/read.go", "(tooOld || opts.RequireConsistent)", "(tooOld || opts.RequireConsistent && c.Name == api.MethodKVGet)",
 		},
 		{

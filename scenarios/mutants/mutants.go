@@ -16,7 +16,7 @@
 //   - wan.go: requests between datacenters.
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - acl.go: access control.
-//   - api.go: rarely used parts of the API.
+//   - api.go: corner cases of the API.
 //   - audits.go: bugs that audits catch.
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.

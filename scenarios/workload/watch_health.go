@@ -20,11 +20,11 @@ var healthWatchersGroup = Group{
 // healthWatcher watches the health check of a client agent's service "job" (machine.Job), with a filter.
 type healthWatcher struct {
 	*client
-	agent    string
-	started  time.Duration
-	index    uint64
-	critical bool // whether the job's check was critical in the last response
-	known    bool // a query has succeeded
+	agent       string
+	started     time.Duration
+	index       uint64
+	critical    bool // whether the job's check was critical in the last response
+	hasResponse bool // whether a query has succeeded
 }
 
 // healthWait is the time for which the blocking queries of health watchers wait.
@@ -68,17 +68,18 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 		return err
 	}
 	h.critical = len(checks) > 0
-	h.known = true
+	h.hasResponse = true
 	h.index = meta.LastIndex
 	h.lastResponse = h.World.Now()
-	h.World.Recordf(trace.Op, h.name, "", "the service job on %s is critical at %d: %t", h.agent, meta.LastIndex, h.critical)
+	h.World.Recordf(trace.Op, h.name, "", "the service job on %s has critical=%t at index %d", h.agent, h.critical,
+		meta.LastIndex)
 	return nil
 }
 
 // mismatch describes how the watcher's view is wrong, or returns "". It is wrong if no query has succeeded, or if the
 // agent is running and the view does not reflect a change of the job that is more than maxLag old.
 func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
-	if !h.known {
+	if !h.hasResponse {
 		return fmt.Sprintf("%s has watched the service job on %s since %v without a successful response",
 			h.name, h.agent, h.started)
 	}
@@ -87,15 +88,15 @@ func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 	if m.Stopped > 0 || changed == 0 || now-changed <= maxLag || h.critical != m.JobUp {
 		return ""
 	}
-	return fmt.Sprintf("%s sees the service job on %s with critical=%t, but since %v up=%t", h.name, h.agent,
-		h.critical, changed, m.JobUp)
+	return fmt.Sprintf("%s sees the service job on %s with critical=%t, but it has had up=%t since %v", h.name,
+		h.agent, h.critical, m.JobUp, changed)
 }
 
 // checkTimely reports watchers that did not see a change in time. For its first successful query a watcher gets an
 // extra client timeout, since the first server that it tries may be unresponsive.
 func (w *healthWatchers) checkTimely(now time.Duration) {
 	for _, h := range w.all {
-		if !h.known && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {
+		if !h.hasResponse && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {
 			continue
 		}
 		if reason := h.mismatch(now, machine.Detection+watchSlack); reason != "" {

@@ -77,7 +77,8 @@ func (k *keyWatcher) iterate(ctx context.Context) error {
 func (k *keyWatcher) observe(index uint64, value string) {
 	k.World.Recordf(trace.Op, k.name, "", "watch %s: %q at %d", k.key, value, index)
 	if index == k.index && value != k.value {
-		k.World.Violate("one result per index", "%s: at %d %s was %q and is %q", k.name, index, k.key, k.value, value)
+		k.World.Violate("one result per index", "%s: two values of %s at index %d: %q, then %q", k.name, k.key, index,
+			k.value, value)
 	}
 	if index < k.index {
 		index = 0 // reset the index, as Consul's documentation advises

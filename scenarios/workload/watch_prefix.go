@@ -111,8 +111,8 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 	return nil
 }
 
-// observe compares a response with the last one: the index must not decrease, and the same index must have the same
-// result, or a client that waits for a higher index would miss the change.
+// observe compares a response with the last one, if their source is known: the index must not decrease, and the same
+// index must have the same result, or a client that waits for a higher index would miss the change.
 func (p *prefixWatcher) observe(index uint64, list string) {
 	p.World.Recordf(trace.Op, p.name, "", "watch %s*: at %d %s", watchedPrefix, index, list)
 	switch {
@@ -121,8 +121,8 @@ func (p *prefixWatcher) observe(index uint64, list string) {
 		p.World.Violate("monotonic index", "%s (%s): X-Consul-Index of %s* went from %d to %d", p.name, p.lastSource,
 			watchedPrefix, p.index, index)
 	case index == p.index && list != p.list:
-		p.World.Violate("one result per index", "%s (%s): at %d %s* was %s and is %s", p.name, p.lastSource, index,
-			watchedPrefix, p.list, list)
+		p.World.Violate("one result per index", "%s (%s): two results for %s* at index %d: %q, then %q", p.name,
+			p.lastSource, watchedPrefix, index, p.list, list)
 	}
 	p.index = index
 	p.list = list

@@ -53,7 +53,7 @@ func (s *shared) clientTimeout(wait time.Duration) time.Duration {
 // called later, certainly changed a watched key, and was acknowledged long enough before the query could end. (The
 // query may seem to end later if its response was delayed.) classify reports whether a key is watched, and whether
 // the response contains it. Queries during which a server was paused are exempt.
-func (c *client) checkWakeUp(start time.Duration, watching string, classify func(key string) (watched, exists bool)) {
+func (c *client) checkWakeUp(start time.Duration, keyPattern string, classify func(key string) (watched, exists bool)) {
 	now := c.World.Now()
 	end := min(start+c.Plan.Scenario.Earliest(c.wait), now) - watchSlack
 	for i := len(c.history) - 1; i >= 0 && c.history[i].Return > start; i-- {
@@ -66,7 +66,7 @@ func (c *client) checkWakeUp(start time.Duration, watching string, classify func
 		// with its old state before it notices that another server leads.
 		if !c.Injected("pause", start, c.Plan.ServerNames()...) {
 			c.World.Violate("wake-up", "%s waited from %v to %v for %s, although a %s of %s completed at %v", c.name,
-				start, now, watching, o.Kind, o.Key, o.Return)
+				start, now, keyPattern, o.Kind, o.Key, o.Return)
 		}
 		return
 	}

@@ -60,7 +60,7 @@ func watchCanaries() map[string]func(*run) {
 			m := r.machines.ByAgent["a1"]
 			m.JobUp = false
 			m.Changed[machine.Job] = r.World.Now() - longAgo
-			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", known: true}}
+			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", hasResponse: true}}
 			r.watches.health.checkTimely(r.World.Now())
 		},
 		"watch of checks, without a response": func(r *run) {

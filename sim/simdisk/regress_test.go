@@ -245,7 +245,7 @@ func TestReleasedLockCannotReleaseNextOne(t *testing.T) {
 	}
 }
 
-func TestInvalidOperations(t *testing.T) {
+func TestInvalidOperationsAndEmptyReads(t *testing.T) {
 	d := newDisk(1)
 	must(t, d.MkdirAll("a/b", 0o700))
 	open(t, d, "f", os.O_RDWR|os.O_CREATE)
