@@ -8,8 +8,7 @@ import (
 	"tribune/impl/kv"
 )
 
-// tombstoneTTL is the time for which tombstones and lock-delay records are kept (Consul's default). A server
-// that loads such a record from a snapshot restarts its lock-delay.
+// tombstoneTTL is the age after which the leader removes tombstones and lock-delay records (Consul's default).
 const tombstoneTTL = 15 * time.Minute
 
 // tombstones removes old tombstones and lock-delay records from the KV store. They have an index but no

@@ -39,7 +39,7 @@ type cachedCert struct {
 	due  time.Time // time of the next renewal
 }
 
-// New returns an empty collection.
+// New returns an empty cache of certificates.
 func New(a Authority, times api.QueryTimes) *Certificates {
 	return &Certificates{authority: a, times: times, certs: map[cacheKey]*cachedCert{}}
 }
@@ -49,7 +49,7 @@ const retryDelay = time.Second
 
 // Leaf returns the certificate of a service, which need not be registered. If o.MinQueryIndex is the
 // index of the current certificate, Leaf blocks until that certificate is renewed, because it is due or
-// the active root has changed, or until the wait time ends. If a renewal fails, it returns the
+// the active root has changed, or until the wait time or ctx ends. If a renewal fails, it returns the
 // cached certificate until that expires. The authority of o.Datacenter signs the certificate.
 func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOptions) (api.CALeaf, error) {
 	key := cacheKey{service: service}
@@ -100,7 +100,8 @@ func (c *Certificates) entry(key cacheKey) *cachedCert {
 }
 
 // current returns the certificate and the time of its next renewal. It renews the certificate if
-// that time has come or the active root has changed.
+// that time has come or the active root has changed. A failed renewal is an error only if no unexpired
+// certificate is cached.
 func (cc *cachedCert) current(ctx context.Context, a Authority, service, root string,
 	o api.QueryOptions) (api.CALeaf, time.Time, error) {
 	cc.mu.Lock()

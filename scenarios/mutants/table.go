@@ -134,7 +134,7 @@ func area(mutant string) string {
 	return ""
 }
 
-// link returns a Markdown link to an issue.
+// link returns a Markdown link to an issue, or "" if there is no origin.
 func link(origin string) string {
 	repository, number, found := strings.Cut(origin, "#")
 	if !found {

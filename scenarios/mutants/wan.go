@@ -30,7 +30,7 @@ func wanMutants() []Mutant {
 				New:  "if !retryable(err) && fault.Of(err) != fault.Unknown || ctx.Err() != nil {",
 			}),
 		mutant("lock-held-across-wan", "wan-partition.yaml",
-			"a server holds a mutex that local reads need while it waits for another datacenter", overlay.Patch{
+			"a server holds a mutex that consistent reads need while it waits for another datacenter", overlay.Patch{
 				File: "tribune/impl/server/wan.go",
 				Old:  forward,
 				New:  forward + "	s.quorum.mu.Lock()\n	defer s.quorum.mu.Unlock()\n",

@@ -83,7 +83,7 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 	}
 	names := canary.Checks(calls)
 	if len(names) < 10 {
-		t.Errorf("Calls() found %d verdicts, want at least 10: %q", len(names), names)
+		t.Errorf("Calls() found %d checks, want at least 10: %q", len(names), names)
 	}
 	rejected := map[string]bool{}
 	for name, r := range canaries() {
@@ -145,7 +145,7 @@ func TestRecoveryNeedsEachPart(t *testing.T) {
 	}
 }
 
-func TestTransactionsAreCheckedIfThereAreBankClients(t *testing.T) {
+func TestTransactionsAreCheckedUnlessNil(t *testing.T) {
 	checked := func(r Result) bool {
 		r.Check(spec.Defaults().Checks)
 		return slices.ContainsFunc(r.Verdicts, func(v Verdict) bool { return v.Check == "transactions" })

@@ -69,9 +69,9 @@ func auditAntiEntropy(a *auditor) {
 	a.equal("overridden tags in the catalog", services["overridden"].Tags, []string{"other"})
 }
 
-// tamper changes an agent's node directly in the catalog, and returns the repairs that anti-entropy must make.
-// latest is the deadline of each repair.
-func (a *auditor) tamper(latest time.Duration) []expectation {
+// tamper changes an agent's node directly in the catalog, and returns the repairs that anti-entropy must make
+// by the deadline.
+func (a *auditor) tamper(deadline time.Duration) []expectation {
 	node := func() api.Node { return fetch[struct{ Node api.Node }](a, "s1", "/v1/catalog/node/"+auditedAgent).Node }
 	n := node()
 	register := func(r api.CatalogRegistration) {
@@ -95,7 +95,7 @@ func (a *auditor) tamper(latest time.Duration) []expectation {
 
 	status := func(id string) string { return a.catalogCheck(auditedAgent, id).Status }
 	repair := func(what string, happened func() bool) expectation {
-		return expectation{"anti-entropy " + what, 0, latest, happened}
+		return expectation{"anti-entropy " + what, 0, deadline, happened}
 	}
 	return []expectation{
 		repair("restored the node", func() bool { return maps.Equal(node().Meta, n.Meta) }),

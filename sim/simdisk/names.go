@@ -21,7 +21,7 @@ func splitPath(name string) []string {
 	return strings.FieldsFunc(path.Clean("/"+name), func(r rune) bool { return r == '/' })
 }
 
-// walk returns the inode of a name, or nil, and the directory that does or would contain it.
+// walk returns the inode of a name, or nil, and the directory that does or would contain it (nil for the root).
 func (t *tree) walk(name string) (parent, found *inode, err error) {
 	elems := splitPath(name)
 	if len(elems) == 0 {

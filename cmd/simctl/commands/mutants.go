@@ -46,8 +46,8 @@ reached. The agent without the bug runs the same seeds and must pass. Without a
 NAME, mutants that are known to escape detection are only listed.
 
 With -generate, the bugs are a random sample of mechanical changes to the agent,
-and each is tried with the runs of scenarios and storms that it affects, up to
--bound.`)
+and each is tried with the runs of scenarios and storms that it can affect, up
+to -bound.`)
 	f.StringVar(&o.dir, "scenarios", scenarioDir, "`DIR` of the scenario files")
 	f.BoolVar(&o.list, "list", false, "print all mutants, or each NAME, as Markdown, with the measurements of "+
 		"this release or of -rates, and run nothing")
