@@ -11,7 +11,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// raftState holds the server's raft node and related state. While the disk is full, the node is closed: the
+// raftState holds the server's raft node and related state. If the node fails on a full disk, it is closed: the
 // server refuses all requests that need a leader, and stale reads return the last state. The node is reopened
 // once there is free space.
 type raftState struct {

@@ -31,7 +31,7 @@ type run struct {
 	result  verdict.Result
 }
 
-// A run with more than manyAgents client agents may use memoryPerAgent bytes for each, instead of the usual 3 GiB.
+// A run's memory limit is 3 GiB or, with more than manyAgents client agents, memoryPerAgent bytes times their number.
 const (
 	manyAgents     = 200
 	memoryPerAgent = 16 << 20

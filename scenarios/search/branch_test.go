@@ -77,7 +77,7 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 	}
 }
 
-func TestBranchesAndVariationsOfStormsAndSeedsAreValid(t *testing.T) {
+func TestBranchesAndVariationsAreValid(t *testing.T) {
 	related, err := search.Seeds(scenarios.Shipped(), 1)
 	if err != nil {
 		t.Fatal(err)

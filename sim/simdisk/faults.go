@@ -23,8 +23,8 @@ type faults struct {
 	stalls  int            // number of current stalls
 }
 
-// Limit sets the capacity, which must be positive, until undo is called. Among several limits the lowest applies.
-// Stored data stays, even above the limit.
+// Limit caps the capacity at bytes, which must be positive, until undo is called. Among several limits the lowest
+// applies. Stored data stays, even above the limit.
 func (f *faults) Limit(bytes int64) (undo func()) {
 	return f.alter(func(o *Options) {
 		if o.Capacity == 0 || bytes < o.Capacity {
