@@ -31,7 +31,7 @@ func TestValidate(t *testing.T) {
 		{good, 0, "Configuration is valid!\n"},
 		{"-quiet " + good, 0, ""},
 		{noInterval, 1, `Error! config validation failed: service "web": Invalid check: Interval must be > 0`},
-		{write("none.hcl", "bogus = 1"), 1, `none.hcl: line 1: unknown key "bogus"`},
+		{write("unknown-key.hcl", "bogus = 1"), 1, `unknown-key.hcl: line 1: unknown key "bogus"`},
 		{good + " " + write("id.hcl", `check { id = "c", ttl = "1s", service_id = "web" }`), 0, "is valid"},
 		{good + " " + write("anonymous.hcl", `check { ttl = "1s" }`), 1, "neither a name nor an id"},
 		{good + " " + write("orphan.hcl", `check { id = "c", ttl = "1s", service_id = "db" }`), 1,
@@ -43,7 +43,7 @@ func TestValidate(t *testing.T) {
 		status := cli.Run(cli.Env{Stdout: &out, Stderr: &out}, append([]string{"validate"},
 			strings.Fields(c.args)...))
 		if status != c.status || !strings.Contains(out.String(), c.out) || c.out == "" && out.Len() > 0 {
-			t.Errorf("tribune validate %s: status %d, output %q; want %d and output with %q",
+			t.Errorf("tribune validate %s: status %d, output %q; want %d and output with %q (if empty: no output)",
 				c.args, status, out.String(), c.status, c.out)
 		}
 	}

@@ -145,7 +145,7 @@ func (e *Explorer[C]) Explore(ctx context.Context) error {
 	for number := e.options.First; ctx.Err() == nil && (e.options.Last == 0 || number <= e.options.Last); {
 		round := e.generate(number)
 		number += uint64(len(round))
-		if finished, err := e.runAll(ctx, round); finished || err != nil {
+		if stop, err := e.runAll(ctx, round); stop || err != nil {
 			return err
 		}
 	}
@@ -215,7 +215,7 @@ func (e *Explorer[C]) choose(rng *rand.Rand) C {
 
 // runAll runs the cases of a round in parallel, and processes each result once all earlier ones are
 // processed. It reports whether the exploration must stop early; then it interrupts the remaining runs.
-func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (finished bool, err error) {
+func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (stop bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make([]chan error, len(round))
 	for i := range done {

@@ -138,6 +138,7 @@ func readSymbols(f *elf.File, perProcess func(string) bool) (
 
 // packageOf returns the import path of a symbol's package, with %2e for dots in its last element. It is "" for
 // a name without a dot, like that of a C global, and for one with a colon, like the linker's go:buildinfo.
+// Type arguments in the name are ignored.
 func packageOf(name string) string {
 	name, _, _ = strings.Cut(name, "[")
 	slash := strings.LastIndexByte(name, '/') + 1

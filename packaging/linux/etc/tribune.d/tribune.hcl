@@ -12,8 +12,8 @@ data_dir = "/var/lib/tribune"
 #bind_addr = "10.0.0.1"
 #bind_addr = "{{ GetInterfaceIP \"eth0\" }}"
 
-# Addresses of the HTTP API (port 8500) and of DNS (port 8600). Everyone who reaches the
-# API can change the cluster's data.
+# Addresses of the HTTP API (port 8500) and of DNS (port 8600). Without ACLs, everyone who
+# reaches the API can change the cluster's data.
 #client_addr = "127.0.0.1"
 
 # A server keeps the state of the cluster. Three or five servers survive the loss of one
