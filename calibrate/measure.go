@@ -165,19 +165,19 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 	if err := p.controller.Kill(old); err != nil {
 		return 0, err
 	}
-	limited, cancel := context.WithTimeout(ctx, settleTimeout)
+	waitCtx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	elected := make(chan time.Duration)
 	for _, n := range nodes() {
 		if n.server && n.name != old {
-			go p.awaitLeadership(limited, n, started, elected)
+			go p.awaitLeadership(waitCtx, n, started, elected)
 		}
 	}
-	var took time.Duration
+	var elapsed time.Duration
 	var err error
 	select {
-	case took = <-elected:
-	case <-limited.Done():
+	case elapsed = <-elected:
+	case <-waitCtx.Done():
 		err = errors.New("no new leader was observed")
 	}
 	cancel()
@@ -187,7 +187,7 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 	if err == nil {
 		*leader, err = p.awaitSettled(ctx)
 	}
-	return took, err
+	return elapsed, err
 }
 
 // awaitLeadership polls a server until it claims to lead, and then sends the time since started to elected.
@@ -209,10 +209,10 @@ func (p *probe) awaitLeadership(ctx context.Context, n node, started time.Time, 
 // it restarts the agent.
 func (p *probe) detection(ctx context.Context, leader, client string) (time.Duration, error) {
 	p.pause(time.Second, 2*time.Second)
-	limited, cancel := context.WithTimeout(ctx, settleTimeout)
+	waitCtx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	health := p.clients[leader].Health()
-	_, meta, err := health.Node(client, (&api.QueryOptions{}).WithContext(limited))
+	_, meta, err := health.Node(client, (&api.QueryOptions{}).WithContext(waitCtx))
 	if err != nil {
 		return 0, err
 	}
@@ -222,30 +222,30 @@ func (p *probe) detection(ctx context.Context, leader, client string) (time.Dura
 	}
 	var checks api.HealthChecks
 	for index := meta.LastIndex; err == nil && checks.AggregatedStatus() != api.HealthCritical; {
-		checks, meta, err = health.Node(client, (&api.QueryOptions{WaitIndex: index}).WithContext(limited))
+		checks, meta, err = health.Node(client, (&api.QueryOptions{WaitIndex: index}).WithContext(waitCtx))
 		if err == nil {
 			index = meta.LastIndex
 		}
 	}
-	took := time.Since(started)
+	elapsed := time.Since(started)
 	if err := errors.Join(err, p.controller.Start(client)); err != nil {
 		return 0, err
 	}
 	_, err = p.awaitSettled(ctx)
-	return took, err
+	return elapsed, err
 }
 
 // awaitSettled waits until all servers agree on a leader, and that leader sees all nodes as healthy. It
 // returns the leader.
 func (p *probe) awaitSettled(ctx context.Context) (string, error) {
-	limited, cancel := context.WithTimeout(ctx, settleTimeout)
+	waitCtx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for {
-		leader, err := p.checkSettled(limited)
+		leader, err := p.checkSettled(waitCtx)
 		switch {
 		case err == nil:
 			return leader, nil
-		case limited.Err() != nil:
+		case waitCtx.Err() != nil:
 			return "", fmt.Errorf("the cluster did not settle: %w", err)
 		}
 		time.Sleep(10 * pollInterval)
@@ -256,7 +256,7 @@ func (p *probe) awaitSettled(ctx context.Context) (string, error) {
 func (p *probe) checkSettled(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	agreed := ""
+	agreedLeader := ""
 	for _, n := range nodes() {
 		if !n.server {
 			continue
@@ -266,16 +266,16 @@ func (p *probe) checkSettled(ctx context.Context) (string, error) {
 			return "", err
 		}
 		name := nameOf(leader)
-		if name == "" || agreed != "" && name != agreed {
+		if name == "" || agreedLeader != "" && name != agreedLeader {
 			return "", fmt.Errorf("%s reports the leader %q", n.name, leader)
 		}
-		agreed = name
+		agreedLeader = name
 	}
-	checks, _, err := p.clients[agreed].Health().State(api.HealthPassing, (&api.QueryOptions{}).WithContext(ctx))
+	checks, _, err := p.clients[agreedLeader].Health().State(api.HealthPassing, (&api.QueryOptions{}).WithContext(ctx))
 	if err == nil && len(checks) != len(nodes()) {
 		err = fmt.Errorf("%d of %d nodes are healthy", len(checks), len(nodes()))
 	}
-	return agreed, err
+	return agreedLeader, err
 }
 
 // nameOf returns the name of the node at an address "IP:PORT"; "" for none.

@@ -31,7 +31,7 @@ type options struct {
 
 func main() {
 	var o options
-	flag.StringVar(&o.report, "report", "bench-report", "`DIR` to write the page to")
+	flag.StringVar(&o.report, "report", "bench-report", "`DIR` to write the HTML report to")
 	flag.StringVar(&o.dir, "dir", "",
 		"`DIR` for the servers' data, on the disk to measure (default: the temporary directory)")
 	flag.IntVar(&o.rounds, "rounds", 6,
@@ -56,7 +56,7 @@ func main() {
 	}
 }
 
-// compare measures the installed systems and writes the page.
+// compare measures the installed systems and writes the report.
 func compare(ctx context.Context, o options) (err error) {
 	dir, err := os.MkdirTemp(o.dir, "tribune-compare-")
 	if err != nil {

@@ -46,7 +46,7 @@ type protection struct {
 	tls    *tls.Config // for clients
 }
 
-// newProtection writes a CA and a certificate for all servers to dir.
+// newProtection writes a CA certificate to dir, and a certificate and key that all servers share.
 func newProtection(dir string) (*protection, error) {
 	ca, err := pki.NewCA(pki.CAOptions{}, time.Now(), 48*time.Hour)
 	if err != nil {

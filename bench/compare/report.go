@@ -61,8 +61,8 @@ func serverCount(servers int) string {
 	return fmt.Sprintf("%d servers", servers)
 }
 
-// summary lists the operations in which Tribune's throughput is clearly lower or higher, and the systems that
-// were not measured.
+// summary lists the operations in which Tribune's throughput is clearly lower or higher (the ratio's confidence
+// interval excludes 1), and the systems that were not measured.
 func (s *study) summary() (sentences []string) {
 	for _, other := range s.competitors() {
 		var slower, faster []string
@@ -156,7 +156,7 @@ func (s *study) values(servers int) paper.Section {
 			"operation", "system", "requests / s", "processor time (µs)",
 			"latency: 50 %", "90 %", "99 % (ms)", "with 16 clients: 50 %", "99 % (ms)",
 		},
-		Note: "Throughput and processor time are those of 16 clients, latencies those of one client, unless stated. " +
+		Note: "Throughput and processor time are measured with 16 clients, latencies with one unless stated. " +
 			"The processor time is that of all servers, per request.",
 	}
 	for _, op := range s.selectedOperations() {
@@ -214,11 +214,11 @@ func (s *study) method() paper.Section {
 	return paper.Section{
 		Name: "method", Title: "Method",
 		Method: []string{
-			"Each system runs alone, as processes on loopback addresses with new data on the same disk. A round measures one " +
-				"cluster of each system and size in turn; a ratio compares the values of one round. Each server " +
-				"syncs a log entry to disk before it acknowledges the entry.",
-			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client has one "+
-				"connection and sends its next request after the response. The clients are spread evenly over the "+
+			"Each system runs alone, as processes on loopback addresses with new data directories on the same disk. " +
+				"A round measures one cluster of each system and size in turn; a ratio compares the values of one round. " +
+				"Each server syncs a log entry to disk before it acknowledges the entry.",
+			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client uses one "+
+				"connection and sends its next request after the response. The clients are assigned round-robin to the "+
 				"servers, so that followers forward some of the requests.", s.duration),
 			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a " +
 				"key with a lease, which takes two writes, and a service query reads the keys of a service. Tribune and " +

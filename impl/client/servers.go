@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// rebalanceInterval is the minimum time after which a client shuffles its list of servers, so that clients
-// spread evenly over the servers again after an outage.
+// rebalanceInterval is the minimum time between two shuffles of the list of servers. Shuffling spreads the
+// clients evenly over the servers again after an outage.
 const rebalanceInterval = 2 * time.Minute
 
 // servers is the list of usable servers; the first is the current one.
