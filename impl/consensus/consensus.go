@@ -150,7 +150,7 @@ func (n *Node) start(c Config) error {
 	if err := n.recover(c, n.settings(c), newest, group); err != nil {
 		return err
 	}
-	if err := n.log.unseal(); err != nil {
+	if err := n.log.clearEnd(); err != nil {
 		return err
 	}
 	logger := logging.HCLog(c.Logger)
@@ -245,7 +245,7 @@ func (n *Node) Close() error {
 	err = errors.Join(err, n.raft.Shutdown().Error())
 	n.transport.CloseStreams() // transport.Close leaves the outgoing connections open
 	n.serial.close()
-	return errors.Join(err, n.log.seal(), n.log.Close())
+	return errors.Join(err, n.log.recordEnd(), n.log.Close())
 }
 
 // Closed reports whether Close has been called. The server's term and vote may then

@@ -102,11 +102,11 @@ func (m *metaStore) recoverTail(dir string) error {
 	if err != nil {
 		return err
 	}
-	if contents.index == 0 {
+	if contents.indexStart == 0 {
 		return nil
 	}
 	tail.SealTime = time.Now()
-	tail.IndexStart = contents.index
+	tail.IndexStart = contents.indexStart
 	tail.MaxIndex = tail.BaseIndex + contents.entries - 1
 	s.Segments = append(s.Segments, types.SegmentInfo{
 		ID: s.NextSegmentID, BaseIndex: tail.MaxIndex + 1, MinIndex: tail.MaxIndex + 1,

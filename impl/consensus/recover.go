@@ -59,7 +59,7 @@ func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotM
 	return errors.Join(os.Remove(file), system.SyncDir(c.Dir))
 }
 
-// checkComplete returns an error if there is a snapshot but no log, or if checkSealedEnd fails.
+// checkComplete returns an error if there is a snapshot but no log, or if checkRecordedEnd fails.
 // A stored term of 0 means that there is no log, since the term is stored with it.
 func (s *storage) checkComplete(dir string, newest raft.SnapshotMeta) error {
 	term, err := s.log.GetUint64([]byte(termKey))
@@ -67,7 +67,7 @@ func (s *storage) checkComplete(dir string, newest raft.SnapshotMeta) error {
 		return err
 	}
 	if term > 0 || newest.Index == 0 {
-		return s.checkSealedEnd(dir, newest)
+		return s.checkRecordedEnd(dir, newest)
 	}
 	return fmt.Errorf("%s has a snapshot up to entry %d and no log: what was written after it is missing, and so "+
 		"are the server's votes. "+

@@ -16,8 +16,8 @@ import (
 // cleanly, or had an empty or failed log.
 const endKey = "LastEntry"
 
-// seal records the end of the log, unless a write has failed.
-func (g *guard) seal() error {
+// recordEnd records the end of the log, unless a write has failed.
+func (g *guard) recordEnd() error {
 	if g.firstErr() != nil {
 		return nil // the content of the disk is unknown
 	}
@@ -28,8 +28,8 @@ func (g *guard) seal() error {
 	return g.WAL.SetUint64([]byte(endKey), last)
 }
 
-// unseal clears the index that seal recorded, since the log may now change.
-func (g *guard) unseal() error {
+// clearEnd clears the index that recordEnd stored, since the log may now change.
+func (g *guard) clearEnd() error {
 	end, err := g.GetUint64([]byte(endKey))
 	if err != nil || end == 0 {
 		return err
@@ -37,8 +37,8 @@ func (g *guard) unseal() error {
 	return g.SetUint64([]byte(endKey), 0)
 }
 
-// checkSealedEnd returns an error if the log and the snapshot both end before the index that seal recorded.
-func (s *storage) checkSealedEnd(dir string, newest raft.SnapshotMeta) error {
+// checkRecordedEnd returns an error if the log and the snapshot both end before the index that recordEnd stored.
+func (s *storage) checkRecordedEnd(dir string, newest raft.SnapshotMeta) error {
 	end, err := s.log.GetUint64([]byte(endKey))
 	if err != nil {
 		return err

@@ -115,9 +115,9 @@ const (
 
 // batch is a sequence of frames that ends with a commit frame. scan merges consecutive batches into one.
 type batch struct {
-	end     int    // offset of the first byte after the batch
-	entries uint64 // number of entry frames
-	index   uint64 // start of the segment's index if it is sealed, else 0
+	end        int    // offset of the first byte after the batch
+	entries    uint64 // number of entry frames
+	indexStart uint64 // start of the segment's index if it is sealed, else 0
 }
 
 // readBatch reads the batch whose frames begin at offset; its checksum includes the bytes from
@@ -130,7 +130,7 @@ func readBatch(b []byte, start, offset int) (batch, bool) {
 		case entryFrame:
 			found.entries++
 		case indexFrame:
-			found.index = uint64(offset + frameHeader)
+			found.indexStart = uint64(offset + frameHeader)
 		case commitFrame:
 			found.end = offset + frameHeader
 			return found, crc32.Checksum(b[start:offset], castagnoli()) == uint32(size)
@@ -153,7 +153,7 @@ func scan(b []byte) (batch, error) {
 		if !ok {
 			break
 		}
-		complete = batch{next.end, complete.entries + next.entries, next.index}
+		complete = batch{next.end, complete.entries + next.entries, next.indexStart}
 	}
 	for offset := max(complete.end, segmentHeader); offset+frameHeader <= len(b); offset += frameHeader {
 		if later, ok := readBatch(b, offset, offset); ok && later.entries > 0 {

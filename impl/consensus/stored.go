@@ -97,7 +97,7 @@ func (s *storage) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) 
 	if err := s.log.DeleteRange(first, last); err != nil {
 		return err
 	}
-	return s.log.unseal()
+	return s.log.clearEnd()
 }
 
 // undoBootstrap removes an interrupted bootstrap. raft writes term 1 first and then the group, as

@@ -44,7 +44,7 @@ const (
 	isolatedTimeout = 20 * time.Millisecond // while no server is alive
 )
 
-// reverse answers a PTR query with the node at address a, or else with a service that has an instance at a, or
+// reverse answers a reverse query with the node at address a, or else with a service that has an instance at a, or
 // else with NXDOMAIN. If reading the catalog fails, it returns the result of errorReply.
 func (r *request) reverse(a netip.Addr) reply {
 	r.domain = r.domains[0]

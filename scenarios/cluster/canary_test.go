@@ -107,7 +107,7 @@ func canaries(w *sim.World) map[string]func() {
 			m.checkDeposed(verdict.Leader{Term: 2, Server: "s2"})
 		},
 		"size of the raft group": func() {
-			newMonitor().checkQuorum(raftsafety.Observation{Server: "s1", Leader: true, Voters: []string{"id1"}})
+			newMonitor().checkGroupSize(raftsafety.Observation{Server: "s1", Leader: true, Voters: []string{"id1"}})
 		},
 		"coordinates": func() {
 			newMonitor().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)})

@@ -27,17 +27,17 @@ const CheckInterval = time.Second / 5
 
 // Monitor checks the invariants of a cluster from outside during the run.
 type Monitor struct {
-	cluster        *Cluster
-	servers        []string   // the servers of the monitored raft group
-	remote         []*Monitor // one for the raft group of each other datacenter
-	raft           *raftsafety.Monitor
-	leaders        []verdict.Leader
-	members        *members
-	replicas       []*replicas // one for each raft group
-	levels         *levels.Watch
-	commits        Commits
-	replica        *fsm.FSM // the state after all committed entries; set by replay, dropped by MeasureMemory
-	quorumViolated bool     // checkQuorum has reported a violation
+	cluster      *Cluster
+	servers      []string   // the servers of the monitored raft group
+	remote       []*Monitor // one for the raft group of each other datacenter
+	raft         *raftsafety.Monitor
+	leaders      []verdict.Leader
+	members      *members
+	replicas     []*replicas // one for each raft group
+	levels       *levels.Watch
+	commits      Commits
+	replica      *fsm.FSM // the state after all committed entries; set by replay, dropped by MeasureMemory
+	sizeViolated bool     // checkGroupSize has reported a violation
 
 	connected   bool          // the servers of all datacenters have seen each other once
 	federatedAt time.Duration // see FederatedAt
@@ -169,7 +169,7 @@ func (m *Monitor) checkRaft() {
 		hasLeader = hasLeader || o.Leader
 		committed = max(committed, o.Committed)
 		m.extendTerm(o)
-		m.checkQuorum(o)
+		m.checkGroupSize(o)
 	}
 	m.recordLeadership(hasLeader)
 	if now := c.World.Now(); committed > m.commits.By(now) {
@@ -352,12 +352,12 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 	}
 }
 
-// checkQuorum reports a raft group that is smaller than a majority of its original servers: two such groups
+// checkGroupSize reports a raft group that is smaller than a majority of its original servers: two such groups
 // could exist without a common server.
-func (m *Monitor) checkQuorum(o raftsafety.Observation) {
+func (m *Monitor) checkGroupSize(o raftsafety.Observation) {
 	voters, size := len(o.Voters), len(m.servers)
-	if voters > 0 && voters < size/2+1 && !m.quorumViolated {
-		m.quorumViolated = true
+	if voters > 0 && voters < size/2+1 && !m.sizeViolated {
+		m.sizeViolated = true
 		m.cluster.World.Violate("size of the raft group", "%s leads a group that began with %d voters and now has %d",
 			o.Server, size, voters)
 	}

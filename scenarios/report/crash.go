@@ -56,7 +56,7 @@ func headAndTail(text string) string {
 	lines := strings.Split(text, "\n")
 	if omitted := len(lines) - firstLines - lastLines; omitted > 0 {
 		lines = slices.Concat(lines[:firstLines],
-			[]string{"", fmt.Sprintf("... %d lines omitted; see %s ...", omitted, DeathFile),
+			[]string{"", fmt.Sprintf("... lines omitted: %d; see %s ...", omitted, DeathFile),
 				""}, lines[len(lines)-lastLines:])
 	}
 	return strings.Join(lines, "\n")
