@@ -31,7 +31,7 @@ func (o *output) await(t *testing.T, text string) {
 	})
 }
 
-// Each script prints "up" when it is ready. Those that handle SIGTERM then print "terminated" and exit;
+// Each script prints "up" when it is ready. On SIGTERM, trapsTerm and trapsOnce print "terminated" and exit;
 // trapsOnce ignores any further SIGTERM.
 const (
 	trapsTerm   = `trap 'echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`

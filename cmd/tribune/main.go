@@ -26,8 +26,8 @@ func main() {
 	os.Exit(cli.Run(env, os.Args[1:]))
 }
 
-// signals returns a context that is canceled by the first SIGINT or SIGTERM. A second signal
-// is not caught, so it normally kills the process.
+// signals returns a context that is canceled by the first SIGINT or SIGTERM, and a function that
+// reports which one arrived. A second signal is not caught, so it normally kills the process.
 func signals(parent context.Context) (context.Context, func() cli.Signal) {
 	ctx, cancel := context.WithCancel(parent)
 	caught := make(chan os.Signal, 1)
@@ -47,7 +47,8 @@ func signals(parent context.Context) (context.Context, func() cli.Signal) {
 }
 
 // stops returns two contexts: one is canceled by the first termination signal and the other by the
-// second. SIGHUP and SIGINT stay ignored if they were when the process started (nohup).
+// second. release stops catching the signals. SIGHUP and SIGINT stay ignored if the process was started
+// with them ignored, as by nohup.
 func stops(parent context.Context) (stopCtx, forceCtx context.Context, release func()) {
 	stopCtx, stop := context.WithCancel(parent)
 	forceCtx, force := context.WithCancel(parent)

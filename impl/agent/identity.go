@@ -53,7 +53,7 @@ func (a *Agent) resolveNodeID() (generated bool, err error) {
 }
 
 // advertiseAddr returns the address to advertise to other agents: advertise_addr, else bind_addr, else the
-// only result of advertiseCandidates. A wildcard counts as unset, but selects the address family.
+// only result of advertiseCandidates. A wildcard bind_addr counts as unset, but selects the address family.
 func (a *Agent) advertiseAddr() (netip.Addr, error) {
 	ipv6 := false
 	for _, text := range []string{a.config.AdvertiseAddr, a.config.BindAddr} {

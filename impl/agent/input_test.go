@@ -12,8 +12,8 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// badRequest is a request that is invalid or names an unknown object, with the expected status and a part
-// of the expected body.
+// badRequest is a request that is invalid, names an unknown object or needs something that the agent lacks, such as
+// ACLs. It includes the expected status and a part of the expected body.
 type badRequest struct {
 	request, body string // request is "METHOD TARGET"
 	status        int

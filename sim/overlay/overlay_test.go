@@ -160,14 +160,14 @@ func TestWriteRejectsPatchThatDoesNotApply(t *testing.T) {
 		{
 			Patch{"p", "because", "runtime/proc.go", "func z() {}", "x", 0},
 			`patch "p" of runtime/proc.go does not apply with go1.99: ` +
-				`the text to be replaced occurs 0 times, not 1: "func z() {}"`,
+				`occurrences of the text to be replaced: 0, want 1: "func z() {}"`,
 		},
 		{
 			Patch{"p", "because", "runtime/proc.go", "func ", "x", 0},
 			`patch "p" of runtime/proc.go does not apply with go1.99: ` +
-				`the text to be replaced occurs 2 times, not 1: "func"`,
+				`occurrences of the text to be replaced: 2, want 1: "func"`,
 		},
-		{Patch{"p", "because", "runtime/proc.go", "func ", "x", 3}, "the text to be replaced occurs 2 times, not 3"},
+		{Patch{"p", "because", "runtime/proc.go", "func ", "x", 3}, "occurrences of the text to be replaced: 2, want 3"},
 		{Patch{"p", "because", "runtime/proc.go", "", "x", 0}, "the file to be added exists"},
 		{
 			Patch{"p", "because", "runtime/none.go", "x", "y", 0},

@@ -44,9 +44,9 @@ type Result struct {
 }
 
 // Write applies patches to the sources in roots. It writes the patched files and the overlay
-// description into the directory dir, which it creates. It fails without a Result if a patch does not
-// apply. Several processes may write the same patches into one directory, and build from it, at the same
-// time.
+// description into the directory dir, which it creates; copies of libraries go to roots.Copies if that is set.
+// If a patch does not apply, it fails and writes nothing. Several processes may write the same patches into one
+// directory, and build from it, at the same time.
 func Write(dir string, roots Roots, patches []Patch) (Result, error) {
 	w := writer{dir: dir, roots: roots, text: map[string]string{}, libraries: map[string]string{}}
 	if err := w.applyAll(patches); err != nil {
@@ -68,9 +68,9 @@ type writer struct {
 	libraries map[string]string // root directories of patched libraries in the module cache, by module
 }
 
-func (w *writer) copies() string { return filepath.Join(cmp.Or(w.roots.Copies, w.dir), "modules") }
+func (w *writer) copiesDir() string { return filepath.Join(cmp.Or(w.roots.Copies, w.dir), "modules") }
 
-// locate returns the path of a patch's file.
+// locate returns the path of a patch's file. If the file is in the module cache, it adds its module to w.libraries.
 func (w *writer) locate(p Patch) (string, error) {
 	pkg, file := path.Split(p.File)
 	pkg = strings.TrimSuffix(pkg, "/")
@@ -142,14 +142,14 @@ func (w *writer) apply(p Patch) error {
 		return w.patchError(p, "the file to be added exists")
 	}
 	if n, want := strings.Count(text, p.Old), max(p.Times, 1); n != want {
-		return w.patchError(p, fmt.Sprintf("the text to be replaced occurs %d times, not %d: %q",
-			n, want, firstLine(p.Old)))
+		return w.patchError(p, fmt.Sprintf("occurrences of the text to be replaced: %d, want %d: %q",
+			n, want, firstNonBlankLine(p.Old)))
 	}
 	w.text[file] = strings.ReplaceAll(text, p.Old, p.New)
 	return nil
 }
 
-func firstLine(s string) string {
+func firstNonBlankLine(s string) string {
 	for line := range strings.Lines(s) {
 		if strings.TrimSpace(line) != "" {
 			return strings.TrimSpace(line)
@@ -161,7 +161,7 @@ func firstLine(s string) string {
 func (w *writer) write() (Result, error) {
 	copies := map[string]string{} // module root -> its copy
 	for module, root := range w.libraries {
-		to := filepath.Join(w.copies(), filepath.FromSlash(module))
+		to := filepath.Join(w.copiesDir(), filepath.FromSlash(module))
 		if err := w.copyModule(to, root); err != nil {
 			return Result{}, fmt.Errorf("copying module %s: %w", module, err)
 		}
@@ -184,7 +184,7 @@ func (w *writer) write() (Result, error) {
 		if err := writeFile(out, text); err != nil {
 			return Result{}, err
 		}
-		if !strings.HasPrefix(out, w.copies()+string(filepath.Separator)) {
+		if !strings.HasPrefix(out, w.copiesDir()+string(filepath.Separator)) {
 			replace[file] = out
 		}
 	}
@@ -198,14 +198,14 @@ func (w *writer) write() (Result, error) {
 	}
 	if len(copies) > 0 {
 		r.Modfile = filepath.Join(w.dir, "go.mod")
-		err = w.modfile(r.Modfile)
+		err = w.writeModfile(r.Modfile)
 	}
 	return r, err
 }
 
-// modfile writes a copy of the module's go.mod that replaces each copied library, and its go.sum
+// writeModfile writes a copy of the module's go.mod that replaces each copied library, and its go.sum
 // beside it, as the go tool expects.
-func (w *writer) modfile(file string) error {
+func (w *writer) writeModfile(file string) error {
 	original := cmp.Or(w.roots.Modfile, filepath.Join(w.roots.Dir, "go.mod"))
 	mod, err := os.ReadFile(original)
 	if err != nil {
@@ -218,9 +218,10 @@ func (w *writer) modfile(file string) error {
 	text := string(mod)
 	for _, module := range sortedKeys(w.libraries) {
 		// Remove any existing replace directive: the copy was made from its target, and duplicates are an error.
-		replaced := regexp.MustCompile(`(?m)^[ \t]*(replace[ \t]+)?"?` + regexp.QuoteMeta(module) + `"?([ \t]+v\S+)?[ \t]+=>.*$`)
-		text = replaced.ReplaceAllString(text, "")
-		text += fmt.Sprintf("\nreplace %s => %s\n", module, filepath.Join(w.copies(), filepath.FromSlash(module)))
+		directive := regexp.MustCompile(`(?m)^[ \t]*(replace[ \t]+)?"?` + regexp.QuoteMeta(module) +
+			`"?([ \t]+v\S+)?[ \t]+=>.*$`)
+		text = directive.ReplaceAllString(text, "")
+		text += fmt.Sprintf("\nreplace %s => %s\n", module, filepath.Join(w.copiesDir(), filepath.FromSlash(module)))
 	}
 	if err := writeFile(file, text); err != nil {
 		return err
@@ -237,8 +238,8 @@ func sortedKeys(m map[string]string) []string {
 	return keys
 }
 
-// copyModule copies a module without its tests. It also skips patched files, since a concurrent build that reads the
-// copy must never see a file without its patch.
+// copyModule copies the regular files of a module, except *_test.go. It also skips patched files, since a concurrent
+// build that reads the copy must never see a file without its patch.
 func (w *writer) copyModule(to, from string) error {
 	return filepath.WalkDir(from, func(name string, d fs.DirEntry, err error) error {
 		if err != nil {

@@ -20,7 +20,7 @@ type Problem struct {
 	Address   string
 	Status    string    // for an instance, this includes the checks of its node
 	Since     time.Time // when the first of the checks that determine Status got that status; zero if unknown
-	Checks    []Check   // the checks that are not passing, the worst first
+	Checks    []Check   // its own checks that are not passing, the worst first
 	// Affected are the services with an instance that depends on the checks, with the health of all
 	// their instances that the request selects. Those with the fewest passing instances come first.
 	Affected []Service

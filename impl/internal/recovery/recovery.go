@@ -121,14 +121,15 @@ func Choose(survivors []Survivor) (Plan, error) {
 	if from.LastIndex == 0 {
 		return Plan{}, errors.New("there is no data to recover: restore a snapshot to a new cluster instead")
 	}
-	shared := func(m consensus.Server) bool {
+	inChosenGroup := func(m consensus.Server) bool {
 		_, ok := from.member(m.ID)
 		return ok
 	}
 	complete := map[string]bool{}
 	for _, s := range survivors {
-		if len(s.Group) > 0 && !slices.ContainsFunc(s.Group, shared) {
-			return Plan{}, fmt.Errorf("%s and %s belong to different clusters", from.Dir, s.Dir)
+		if len(s.Group) > 0 && !slices.ContainsFunc(s.Group, inChosenGroup) {
+			return Plan{}, fmt.Errorf("%s and %s seem to belong to different clusters: "+
+				"their raft groups have no server in common", from.Dir, s.Dir)
 		}
 		complete[s.ID] = !s.Incomplete
 	}

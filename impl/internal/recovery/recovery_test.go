@@ -20,8 +20,8 @@ func survivor(id, group string, term, index uint64) recovery.Survivor {
 
 func TestChoose(t *testing.T) {
 	a := survivor("a", "abc", 2, 90)
-	damaged := survivor("b", "abc", 2, 80)
-	damaged.Incomplete = true
+	incomplete := survivor("b", "abc", 2, 80)
+	incomplete.Incomplete = true
 	for _, tt := range []struct {
 		name      string
 		survivors []recovery.Survivor
@@ -31,9 +31,10 @@ func TestChoose(t *testing.T) {
 		{"longer log", []recovery.Survivor{a, survivor("b", "abc", 2, 91)}, "from b, lossless true"},
 		{"later term", []recovery.Survivor{a, survivor("b", "abc", 3, 50)}, "from b, lossless true"},
 		{"same server twice", []recovery.Survivor{a, a}, "from a, lossless false"},
-		{"damaged log", []recovery.Survivor{a, damaged}, "from a, lossless false"},
+		{"incomplete log", []recovery.Survivor{a, incomplete}, "from a, lossless false"},
 		{"half of the voters", []recovery.Survivor{a, survivor("b", "abcd", 2, 91)}, "from b, lossless false"},
-		{"two clusters", []recovery.Survivor{a, survivor("x", "xyz", 2, 1)}, "a and x belong to different clusters"},
+		{"two clusters", []recovery.Survivor{a, survivor("x", "xyz", 2, 1)},
+			"a and x seem to belong to different clusters"},
 		{"empty", []recovery.Survivor{survivor("a", "", 0, 0)}, "there is no data to recover"},
 	} {
 		p, err := recovery.Choose(tt.survivors)
