@@ -201,7 +201,7 @@ func TestRevocationEndsBlockingRequests(t *testing.T) {
 func TestStaleReadsDoNotGoBackAfterANewToken(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		leader := w.server(1)
-		follower := w.server(2, joinsFirst)
+		follower := w.server(2, joinServer1)
 		time.Sleep(30 * time.Second)
 		for range 5 {
 			token := leader.admin("PUT /v1/acl/token {}")
@@ -303,7 +303,7 @@ func TestACLsWaitForAllServers(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		const disabled = "acl { enabled = false }"
 		aclsOff := w.server(1, disabled)
-		aclsOn := w.server(2, joinsFirst)
+		aclsOn := w.server(2, joinServer1)
 		aclsOn.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "would ignore them: upgrade m1")
 		aclsOn.expect(anonymous, "PUT /v1/kv/a", 500, "would ignore them: upgrade m1")
 		snapshotWithoutACLs := aclsOff.expect(anonymous, "GET /v1/snapshot", 200, "").body
@@ -314,7 +314,7 @@ func TestACLsWaitForAllServers(t *testing.T) {
 		aclsOn.admin("PUT /v1/kv/a")
 		aclsOn.expectDenied(anonymous, "PUT /v1/kv/a", "'key:write'")
 
-		w.server(3, joinsFirst, disabled)
+		w.server(3, joinServer1, disabled)
 		time.Sleep(time.Minute)
 		first.expect(anonymous, "GET /v1/status/peers", 200, `["10.0.0.1:8300","10.0.0.2:8300"]`)
 

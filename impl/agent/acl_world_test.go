@@ -61,12 +61,12 @@ func (w *aclWorld) server(i int, settings ...string) aclAgent {
 	return aclAgent{m, a}
 }
 
-const joinsFirst = `bootstrap_expect = 0 retry_join = ["10.0.0.1"]`
+const joinServer1 = `bootstrap_expect = 0 retry_join = ["10.0.0.1"]`
 
 // client starts a client agent on machine i that joins the server on machine 1.
 func (w *aclWorld) client(i int, settings ...string) aclAgent {
 	w.Helper()
-	return w.server(i, append(settings, joinsFirst, "server = false")...)
+	return w.server(i, append(settings, joinServer1, "server = false")...)
 }
 
 type aclResponse struct {

@@ -84,7 +84,7 @@ func txnStatus(resp api.TxnResponse) int {
 }
 
 // fillEmpty adds the empty values that Consul encodes: [] for the results of a successful transaction, and
-// the mesh objects of each service.
+// the Proxy and Connect objects of each service.
 func fillEmpty(resp *api.TxnResponse) {
 	if len(resp.Errors) == 0 {
 		resp.Results = nonNil(resp.Results)

@@ -21,8 +21,8 @@ type object interface {
 
 // waiter is an object with reads and writes that may have to wait.
 type waiter interface {
-	// ready returns nil if a read or a write would not wait. Otherwise it returns a channel that
-	// is closed when the call should be retried.
+	// ready returns nil if a write or, if write is false, a read would not wait. Otherwise it returns a channel
+	// that is closed when the call should be retried.
 	ready(write bool) <-chan struct{}
 }
 
