@@ -25,7 +25,7 @@ const (
 // announcement: it was too low, since the agent had not yet received its own leave message.
 const (
 	firstReannounce  = 15 * time.Second
-	reannouncePeriod = 5 * time.Minute
+	reannounceWindow = 5 * time.Minute
 )
 
 // largePool is the number of members above which a pool is large, as in memberlist's pushPullScale. If many
@@ -51,7 +51,7 @@ func (p *Pool) maintain(ctx context.Context, missing []string) {
 	defer retry.Stop()
 	reannounce := time.NewTimer(firstReannounce)
 	defer reannounce.Stop()
-	var save <-chan time.Time // fires when a large pool's delayed write of the peers file is due; nil if none is
+	var save <-chan time.Time // fires when a delayed write of the peers file is due; nil if none is pending
 	for {
 		select {
 		case <-ctx.Done():
@@ -77,7 +77,7 @@ func (p *Pool) maintain(ctx context.Context, missing []string) {
 			if repeat || wasMember {
 				p.announce()
 			}
-			if age := time.Since(start); repeat && age < reannouncePeriod {
+			if age := time.Since(start); repeat && age < reannounceWindow {
 				reannounce.Reset(age)
 			}
 		}

@@ -90,27 +90,27 @@ const maxCallers = 4
 // callers finds the caller of the system call in a dump of goroutines; the first goroutine made the
 // call. If that is a goroutine of the standard library, such as one that dials for an http.Client,
 // callers searches the goroutine that started it.
-func callers(dump string, modules []string) (through string, program []Frame) {
+func callers(dump string, modules []string) (stdlibFunc string, callSites []Frame) {
 	_, dump, _ = strings.Cut(dump, "\nsyscall.simSyscall") // skips the simulator's own functions
 	goroutine, _, _ := strings.Cut(dump, "\n\n")
 	_, stdlibDir, _ := strings.Cut(goroutine, "\n\t")
 	stdlibDir, _, _ = strings.Cut(stdlibDir, "syscall/") // the directory of the standard library, if the dump has it
-	for len(program) == 0 && goroutine != "" {
+	for len(callSites) == 0 && goroutine != "" {
 		for _, f := range frames(goroutine) {
 			f.restoreInlinedName(stdlibDir, modules)
 			switch pkg := packageOf(f.Function); {
 			case isStandard(pkg, modules):
-				if len(program) == 0 {
-					through = f.Function
+				if len(callSites) == 0 {
+					stdlibFunc = f.Function
 				}
 			case pkg == "tribune/sim" || strings.HasPrefix(pkg, "tribune/sim/") || pkg == "tribune/harness":
-			case len(program) < maxCallers:
-				program = append(program, Frame{strings.ReplaceAll(f.Function, escapedDot, "."), f.Place})
+			case len(callSites) < maxCallers:
+				callSites = append(callSites, Frame{strings.ReplaceAll(f.Function, escapedDot, "."), f.Place})
 			}
 		}
 		goroutine = creatorStack(dump, goroutine)
 	}
-	return through, program
+	return stdlibFunc, callSites
 }
 
 // isStandard reports whether a package belongs to the standard library: the first element of its path
@@ -169,7 +169,7 @@ func packageOf(function string) string {
 	return dir + strings.ReplaceAll(name, escapedDot, ".")
 }
 
-// inModule reports whether a package has the path root, is below it, or is its test.
-func inModule(pkg, root string) bool {
-	return pkg == root || pkg == root+"_test" || strings.HasPrefix(pkg, root+"/")
+// inModule reports whether pkg is the module's root package, its external test package, or below the root.
+func inModule(pkg, module string) bool {
+	return pkg == module || pkg == module+"_test" || strings.HasPrefix(pkg, module+"/")
 }

@@ -124,7 +124,7 @@ func accept(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if s, ok := accepted.(*inet); ok { // TCP streams inherit the options of their listener
 		a.settings = d.settings
 		a.settings.values = slices.Clone(d.settings.values)
-		peer = s.encode(s.Status().Peer) // Remote is invalid if the connection was reset in the accept queue
+		peer = s.encode(s.Status().Peer) // peer() is nil if the connection was reset in the accept queue
 	}
 	writeAddress(c, 1, 2, peer)
 	return uintptr(p.descriptors.add(a)), 0

@@ -15,14 +15,14 @@ type fileStat struct {
 	size       int64
 	space      int64 // bytes on the disk
 	inode      uint64
-	extraLinks int // number of additional names; -1 for a removed file
+	extraLinks int // number of hard links minus one; -1 for a removed file
 
 	modified, changed, accessed time.Time
 }
 
 func (f fileStat) isDir() bool { return f.mode&unix.S_IFMT == unix.S_IFDIR }
 
-// specialBits pairs the bits of a mode above the permissions with those of package fs.
+// specialBits pairs the setuid, setgid and sticky bits of Linux with those of package fs.
 var specialBits = [...]struct {
 	linux uint32
 	fs    fs.FileMode
