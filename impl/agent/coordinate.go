@@ -9,8 +9,8 @@ import (
 	"tribune/impl/api"
 )
 
-// Agents send their coordinates at a rate that depends on the size of the cluster: at most coordinateRate per
-// second for all agents together, and at most one per coordinateInterval for each agent (Consul:
+// Agents send their coordinates at a rate that depends on the size of the cluster: on average at most
+// coordinateRate per second for all agents together, and at most one per coordinateInterval for each agent (Consul:
 // sync_coordinate_rate_target, sync_coordinate_interval_min).
 const (
 	coordinateRate     = 64

@@ -25,7 +25,7 @@ const (
 	TraceFile   = "trace.bin"
 	PictureFile = page.PictureFile // porcupine's visualization, only if it is too large for the page
 	DeathFile   = "died.txt"       // output of the process, only after a crash
-	TurnsFile   = "turns.json"     // scheduler coverage, which is large and not meant for reading
+	TurnsFile   = "turns.json"     // the interleavings that the run covered (sim.Turns); large
 )
 
 // files lists the names of all files of a report.
@@ -57,8 +57,8 @@ func NoReport(dir, name string) error {
 // wrote it.
 var ErrOtherVersion = errors.New("it is corrupt or was made by another version of this program")
 
-// Read returns the inputs and the result of a report's run. The result lacks Picture and the scheduler coverage. After
-// a crash it was reconstructed from the trace, and has no fingerprint.
+// Read returns the inputs and the result of a report's run. The result lacks Picture, and the Pairs and Windows of
+// Figures.Turns. After a crash it was reconstructed from the trace, and has no fingerprint.
 func Read(dir string) (Made, verdict.Result, error) {
 	var m Made
 	var r verdict.Result

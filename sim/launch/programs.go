@@ -45,11 +45,11 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 		if err != nil {
 			return nil, nil, err
 		}
-		public, bridges, err := t.bridge(program, i)
+		public, wrappers, err := t.importablePath(program, i)
 		if err != nil {
 			return nil, nil, err
 		}
-		patches = slices.Concat(patches, exports, bridges)
+		patches = slices.Concat(patches, exports, wrappers)
 		all, err := t.packages(program, false, flags)
 		if err != nil {
 			return nil, nil, err
@@ -138,9 +138,9 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 	return patches, nil
 }
 
-// bridge returns an import path by which package sim reaches the i-th program. For a program in a folder named
-// internal, that is a package beside this folder, which the patches add.
-func (t *tool) bridge(program string, i int) (public string, patches []overlay.Patch, err error) {
+// importablePath returns an import path by which package sim reaches the i-th program. For a program below a folder
+// named internal, that is a wrapper package outside this folder, which the patches add.
+func (t *tool) importablePath(program string, i int) (public string, patches []overlay.Patch, err error) {
 	for public = program; ; {
 		pos := strings.LastIndex(public+"/", "/internal/")
 		if pos < 0 {
