@@ -45,7 +45,7 @@ type viewers struct {
 	*shared
 	noResults
 	nodes   []*sim.Node
-	updated map[string]bool // the clients whose open page has shown their write
+	updated map[string]bool // the clients whose open page has shown their write; Settle clears it
 }
 
 func newViewers(s *shared) Workload {

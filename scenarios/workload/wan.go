@@ -29,7 +29,7 @@ var wanInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "dead link fails fast",
-		Means: "a request across a link that has been dead for 10 s fails within 5 s",
+		Means: "a request from a healthy datacenter across a link that has been dead for 10 s returns within 5 s",
 	},
 	{
 		Names: "healed link works",
@@ -62,15 +62,15 @@ type wan struct {
 	*shared
 	noResults
 	routes       []route
-	lastOK       map[route]time.Duration // start time of the last successful operation
+	lastOK       map[route]time.Duration // start time of the last successful operation on the key k0
 	lastVerified map[int]time.Duration   // start time of the last successful check of the write-once keys, by datacenter
-	prepared     map[int]time.Duration   // when a datacenter got its services and queries
+	setUpAt      map[int]time.Duration   // when a datacenter got its failover services and queries
 }
 
 func newWAN(s *shared) Workload {
 	w := &wan{
 		shared: s,
-		lastOK: map[route]time.Duration{}, lastVerified: map[int]time.Duration{}, prepared: map[int]time.Duration{},
+		lastOK: map[route]time.Duration{}, lastVerified: map[int]time.Duration{}, setUpAt: map[int]time.Duration{},
 	}
 	for from := range s.Plan.Scenario.Datacenters {
 		for to := range s.Plan.Scenario.Datacenters {

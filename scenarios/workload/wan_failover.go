@@ -59,7 +59,7 @@ func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 			sleep(ctx, retryEvery)
 		}
 	}
-	w.prepared[home] = w.World.Now()
+	w.setUpAt[home] = w.World.Now()
 	queries = slices.DeleteFunc(queries, func(q failoverQuery) bool { return q.home != home })
 	c.repeat(ctx, retryEvery, func(ctx context.Context) {
 		q, agent := queries[c.rng.IntN(len(queries))], c.agents[c.rng.IntN(len(c.agents))]
@@ -103,7 +103,7 @@ func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) err
 // checkFailover requires a response from the nearest datacenter that certainly works, or from a nearer
 // one that may. To allow for jitter, a round-trip time up to 20% plus 5 ms longer counts as equally near.
 func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, response string) {
-	ready := func(dc int) bool { return w.prepared[dc] > 0 && w.prepared[dc]+localLimit < call }
+	ready := func(dc int) bool { return w.setUpAt[dc] > 0 && w.setUpAt[dc]+localLimit < call }
 	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.healthy(route{q.home, dc}, call) })
 	if i < 0 || !ready(q.home) {
 		return

@@ -40,7 +40,7 @@ func (l faultLog) startupTime() time.Duration {
 // federationTime returns the time by which requests between datacenters work. A fault or a lost message can delay the
 // datacenters' first contact, and the only bound on that delay is the scenario's recovery.members.
 func (l faultLog) federationTime() time.Duration {
-	const firstProbe = 3 * time.Second
+	const firstProbe = 3 * time.Second // allowance for the first probe of a link; servers probe every 2 s
 	return max(l.startupTime(), min(l.federatedAt+firstProbe, l.scenario.Recovery.Members.Duration))
 }
 

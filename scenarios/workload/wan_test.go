@@ -34,7 +34,7 @@ func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
 
 func failoverTo(log faultLog, response string) func(*run) {
 	return func(r *run) {
-		w := &wan{shared: r.shared, prepared: map[int]time.Duration{0: second, 1: second, 2: second}}
+		w := &wan{shared: r.shared, setUpAt: map[int]time.Duration{0: second, 1: second, 2: second}}
 		w.checkFailover(log, failoverQueries(log.scenario)[0], minute, response)
 	}
 }
