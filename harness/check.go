@@ -105,7 +105,7 @@ func (r *Result) diagnose() string {
 	ops := r.opsAfterFaults()
 	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(ops))
 	if n := len(r.Ends); n > 0 {
-		text += fmt.Sprintf("; processes that panicked or exited with an error: %d, most recently on %s with: %s",
+		text += fmt.Sprintf("; processes that ended with an error: %d, most recently on %s with: %s",
 			n, r.Ends[n-1].Node, r.Ends[n-1].Text)
 	}
 	if r.loopback != "" {

@@ -82,7 +82,7 @@ func (d *Duties) warnExcluded(others []api.Member) {
 	alive := slices.DeleteFunc(slices.Clone(others), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
 	for _, m := range d.memberHistory.recordExcluded(alive) {
 		d.Logger.Warn("an agent has the same node ID as another, or a name that differs only in case, "+
-			"and is excluded from the catalog; give it a unique name, or if it is a copy, "+
+			"and is excluded from the catalog; give it a unique name, or if its ID is a duplicate, "+
 			"delete node-id in its data directory; then start it again",
 			"agent", m.Name, "address", m.Addr, "id", m.Tags["id"])
 	}
@@ -135,9 +135,9 @@ func (d *Duties) readCatalog() (map[string]api.Node, []api.HealthCheck, error) {
 }
 
 // resolveConflicts decides which members represent their node ID and their name in the catalog. Several
-// members may have one ID: a copied machine, or an agent before and after it was renamed. Names may
-// differ only in case. A live member wins over a dead one. Ties go to the catalog's current holder of the
-// ID, and then to the first in members. So a copy never takes a node from its live holder.
+// members may have one ID: cloned machines, or an agent before and after it was renamed. Two names also
+// conflict if they differ only in case. A live member wins over a failed one. Ties go to a member that is in
+// the catalog with its name and ID, and then to the first in members. So a live, registered member keeps its node.
 func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners, others []api.Member) {
 	rank := func(m api.Member) int {
 		rank := 0

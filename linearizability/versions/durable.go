@@ -13,8 +13,8 @@ type Durability struct {
 	Lost         []string // descriptions of lost writes
 }
 
-// Durable checks the last successful consistent read of each key: it must return the last write acknowledged before
-// it, or a later one. An older value means that the write was lost.
+// Durable checks the last successful consistent read of each key: if it returned a state that a write acknowledged
+// before the read had certainly replaced, that write was lost.
 func Durable(history []linearizability.Op) Durability {
 	var d Durability
 	last := map[string]linearizability.Op{}
