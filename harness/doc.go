@@ -2,7 +2,7 @@
 // simulated world, injects faults, checks the history of client operations, and shrinks
 // a case that fails.
 //
-// The program can be an ordinary func main that uses packages net and os: each node has a network,
+// The program can be an ordinary func main that uses packages net and os: each node has a network stack,
 // a disk, a clock and a process of its own. A [System] describes the programs of the nodes
 // and the operations of the clients. The world needs a patched Go runtime, so tests begin with
 //

@@ -27,7 +27,7 @@ func (r *Result) checkExercised(s System) {
 	}
 	if node := r.unresponsiveAfterFaults(); node != "" {
 		e.Add(exercise.Warning, allow.Weakened || slices.Contains(allow.Down, node),
-			"the check was weakened: %s did not respond when the nodes were compared after the faults", node)
+			"the check was weakened: %s did not respond successfully when the nodes were compared after the faults", node)
 	}
 	if s.Strict {
 		e.Strict()
@@ -61,7 +61,7 @@ func (r Result) summary() []string {
 }
 
 // withOptional returns a copy of c in which the missed faults, which its run did not inject, are marked optional.
-// It clears generated, since all faults of a generated case are optional.
+// It clears generated, which would make all faults optional.
 func (c Case) withOptional(missed []nemesis.Miss) Case {
 	number := 0
 	mark := func(faults []nemesis.Fault) []nemesis.Fault {

@@ -114,7 +114,7 @@ func convertNumbers(v any) any {
 	return v
 }
 
-// maxErrors limits the errors reported for one file, which may not be a configuration file at all.
+// maxErrors limits the errors reported for one file, which might not be a configuration file at all.
 const maxErrors = 100
 
 // merger applies the settings of one file.
