@@ -27,7 +27,8 @@ func (r *Result) checkExercised(s System) {
 	}
 	if node := r.unresponsiveAfterFaults(); node != "" {
 		e.Add(exercise.Warning, allow.Weakened || slices.Contains(allow.Down, node),
-			"the check was weakened: %s did not respond successfully when the nodes were compared after the faults", node)
+			"the check was weakened: %s did not respond successfully when the nodes were compared after the faults",
+			node)
 	}
 	if s.Strict {
 		e.Strict()
