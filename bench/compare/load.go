@@ -35,6 +35,7 @@ func (c *cluster) connect() (*load, error) {
 		if err != nil {
 			return nil, err
 		}
+		cl.server = i % len(c.servers)
 		l.clients = append(l.clients, cl)
 	}
 	return l, nil
@@ -86,7 +87,7 @@ func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-deadline:
-			return l.cluster.withLog(0, fmt.Errorf("%s: %w", op, err))
+			return l.cluster.withLog(c.server, fmt.Errorf("%s: %w", op, err))
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

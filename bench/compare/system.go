@@ -44,6 +44,7 @@ type request func(ctx context.Context, n int) error
 type client struct {
 	requests map[operation]request // supported operations
 	close    func() error
+	server   int // index of its server in the cluster
 }
 
 // system is a server program that can be measured.
