@@ -13,7 +13,7 @@ type WAN struct {
 	Port      int    // port for a server's WAN gossip; 0 or less: the server joins no other datacenter
 	Bind      string // empty: BindAddr
 	Join      Join
-	Reconnect time.Duration // time after which a failed server is removed from the WAN pool
+	Reconnect time.Duration // time after which a failed server is removed from the WAN pool; 0: the default
 	Gossip    Gossip
 	Translate bool // return the WAN addresses of nodes and services in other datacenters
 }

@@ -25,7 +25,7 @@ const queries = "prepared-queries"
 // row is a row of the table. Rows never change once inserted.
 type row struct {
 	api.PreparedQuery
-	re *regexp.Regexp // compiled Template.Regexp; nil if there is none
+	re *regexp.Regexp // compiled Template.Regexp; nil if that is empty, or the query is not a template
 }
 
 // Tables returns the schema of this package's table.
@@ -63,8 +63,8 @@ func (prefixIndexer) FromArgs(args ...any) ([]byte, error) {
 // PrefixFromArgs implements memdb.PrefixIndexer.
 func (k prefixIndexer) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(args...) }
 
-// Apply applies a command at an index. An error means that the command is invalid in this
-// state; nothing was changed.
+// Apply applies a command at an index. If the command is invalid in this state, it returns an
+// error and changes nothing.
 func Apply(tx *store.Txn, index uint64, r api.QueryApplyRequest) error {
 	old, err := first(tx, "id", r.Query.ID)
 	switch {

@@ -21,25 +21,25 @@ func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 	default:
 		return nil, invalidf("Bad Template.Type '%s'", q.Template.Type)
 	}
-	var match *regexp.Regexp
+	var re *regexp.Regexp
 	if q.Template.Regexp != "" {
 		var err error
-		if match, err = regexp.Compile(q.Template.Regexp); err != nil {
+		if re, err = regexp.Compile(q.Template.Regexp); err != nil {
 			return nil, invalidf("Bad Regexp: %v", err)
 		}
 	}
-	_, err := render(q, match, q.Name)
-	return match, err
+	_, err := render(q, re, q.Name)
+	return re, err
 }
 
 // render expands a template for a name: it replaces ${...} in the strings of q.Service, except for its
 // SamenessGroup, its Peer and the keys of its metadata. The template is not changed.
-func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.PreparedQuery, error) {
+func render(q api.PreparedQuery, re *regexp.Regexp, name string) (api.PreparedQuery, error) {
 	values := map[string]string{"name.full": name, "name.prefix": q.Name, "name.suffix": suffix(name, q.Name),
 		"agent.segment": ""}
 	var groups []string
-	if match != nil {
-		groups = match.FindStringSubmatch(name)
+	if re != nil {
+		groups = re.FindStringSubmatch(name)
 	}
 	var firstErr error
 	expand := func(text string) string {

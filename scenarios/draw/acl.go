@@ -1,7 +1,7 @@
 package draw
 
-// acls generates the ACL settings, which matter only if ACLs are enabled. It must run after datacenters, since
-// acl_bootstrap needs a single datacenter.
+// acls generates the ACL settings of a storm, which matter only if ACLs are enabled. In any scenario with several
+// datacenters it disables acl_bootstrap, which needs a single one, so it must run after d.datacenters.
 func (d *generator) acls() {
 	a := &d.s.Agent
 	if r := d.stream("acls"); d.s.Storm {

@@ -8,8 +8,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// datacenters generates the datacenters. They make a run expensive, so if the bounds allow both one
-// and several, three scenarios in four have only one.
+// datacenters generates the datacenters if the file has bounds for them, or is a storm that lists none. They make a
+// run expensive, so if the bounds allow both one and several, three scenarios in four have only one.
 func (d *generator) datacenters() {
 	bounds, r := d.bounds.Datacenters, d.stream("datacenters")
 	if len(bounds) != 2 || len(d.base.Datacenters) > 0 && len(d.base.Explore.Datacenters) == 0 {
@@ -45,12 +45,12 @@ func (d *generator) wanCandidates(kinds []string, round int) (all []candidate) {
 			continue
 		}
 		r := d.stream("ends of " + kind)
-		ends := r.Perm(n)
-		m.Targets = []string{spec.DatacenterName(ends[0])}
+		endpoints := r.Perm(n)
+		m.Targets = []string{spec.DatacenterName(endpoints[0])}
 		for _, c := range d.candidate(m, kind, "datacenters", round) {
 			c.Target = m.Targets[0] // a generated loss has no target
 			link := c.Fault
-			link.Shape, link.With = "", spec.DatacenterName(ends[1])
+			link.Shape, link.With = "", spec.DatacenterName(endpoints[1])
 			if r.IntN(2) == 0 && len(format.ValidFaults(d.s, []spec.Fault{link})) > 0 {
 				c.Fault = link
 			}

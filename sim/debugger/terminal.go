@@ -47,24 +47,24 @@ func (s *Session) runScript(ctx context.Context, in io.Reader) error {
 	readCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	lines, readErr := scanLines(readCtx, in)
-	var failed error
+	var commandErr error
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case err := <-readErr:
-			return errors.Join(failed, err, s.divergence())
+			return errors.Join(commandErr, err, s.divergence())
 		case line := <-lines:
 			s.Printf("%s%s\n", s.Prompt(), line)
 			err := s.Do(ctx, line)
 			switch {
 			case errors.Is(err, ErrQuit):
-				return errors.Join(failed, s.divergence())
+				return errors.Join(commandErr, s.divergence())
 			case ctx.Err() != nil:
 				return ctx.Err()
 			case err != nil:
 				s.Printf("%v\n", err)
-				failed = fmt.Errorf("%w: %q", ErrCommand, line)
+				commandErr = fmt.Errorf("%w: %q", ErrCommand, line)
 			}
 		}
 	}
