@@ -306,7 +306,7 @@ func inotifyEvents() {
 	f := os.NewFile(uintptr(fd), "inotify")
 	check("deadline", f.SetReadDeadline(time.Now().Add(shortDelay)))
 	_, err = f.Read(make([]byte, 4096))
-	fmt.Println("nothing:", errors.Is(err, os.ErrDeadlineExceeded))
+	fmt.Println("read without events times out:", errors.Is(err, os.ErrDeadlineExceeded))
 	check("deadline", f.SetReadDeadline(time.Time{}))
 	show := func(what string) {
 		fmt.Println(what)

@@ -76,13 +76,13 @@ func files() {
 	check("stat", err)
 	byName, err := os.Stat("b")
 	check("stat", err)
-	fmt.Println("the same:", os.SameFile(byFD, byName))
+	fmt.Println("same file:", os.SameFile(byFD, byName))
 	check("remove", os.Remove("b"))
 	fmt.Println(os.Remove("b"))
 	_, err = from.Seek(0, io.SeekStart)
 	check("seek", err)
 	b, err = io.ReadAll(from)
-	fmt.Printf("removed, and still %q %v\n", b, err)
+	fmt.Printf("read after removal: %q %v\n", b, err)
 }
 
 func directories() {

@@ -118,8 +118,8 @@ func Load(args []string) (*Config, error) {
 	return c, nil
 }
 
-// unreadableError means that a file could not be read or parsed at all. Load then skips validation,
-// because settings that seem to be missing may be in that file.
+// unreadableError means that a file or an -hcl fragment could not be read or parsed at all. Load then
+// skips validation, because settings that seem to be missing may be in that text.
 type unreadableError struct{ error }
 
 func (u unreadableError) Unwrap() error { return u.error }
@@ -270,7 +270,7 @@ func (l *commandLine) apply(c *Config) error {
 }
 
 // defineSetting defines a setting's flag. The flag's value is recorded in l and applied later, because
-// flags override files regardless of their order on the command line.
+// the precedence of flags and files does not depend on their order on the command line; see [commandLine.apply].
 func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 	set := func(text string) error {
 		var scratch Config
@@ -344,7 +344,8 @@ func (l *commandLine) listFiles(name string) ([]string, error) {
 // formatOf returns a file's extension in lower case, without the dot.
 func formatOf(name string) string { return strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) }
 
-// read calls fn for every readable configuration file, and joins all errors.
+// read calls fn for each configuration file, and joins all errors. It skips unreadable files, and a
+// whole directory if listFiles fails for it.
 func (l *commandLine) read(fn func(name string, text []byte) error) error {
 	var errs []error
 	for _, name := range l.files {

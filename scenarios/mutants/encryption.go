@@ -62,7 +62,7 @@ func halfReload() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "half-reload",
-			Why:  "a corrupt certificate then removes the services",
+			Why:  "a reload that fails on a corrupt certificate still replaces the services",
 			File: "tribune/impl/agent/reload.go",
 			Old:  "	if err := Validate(c); err != nil {\n",
 			New:  "	if err := errors.Join(a.local.Reload(definitions(c)), Validate(c)); err != nil {\n",

@@ -49,7 +49,7 @@ type Outcome string
 const (
 	Caught    Outcome = "caught"    // a check found an unexpected violation, or the run's process died
 	Hung      Outcome = "hung"      // caught, since a run exceeded its CPU limit or its virtual time stalled
-	Missed    Outcome = "missed"    // it changed a value or a branch in some runs; none of those tried caught it
+	Missed    Outcome = "missed"    // it could make a difference in some runs; none of those tried caught it
 	Unchanged Outcome = "unchanged" // runs reached its code, but never with values for which it makes a difference
 	Unreached Outcome = "unreached" // no run reached its code
 )
