@@ -26,7 +26,7 @@ type Scenario struct {
 	Clocks      Clocks         `yaml:"clocks"`
 	Workload    Workload       `yaml:"workload"`
 	Plain       bool           `yaml:"plain"`    // clients use package net, as the agents do
-	Schedule    Schedule       `yaml:"schedule"` // goroutine order; default shuffle, or generated in a storm
+	Schedule    Schedule       `yaml:"schedule"` // goroutine order; default shuffle, or generated (package draw)
 	Faults      []Fault        `yaml:"faults"`
 	Duration    Duration       `yaml:"duration" example:"60s"` // length of the fault phase
 	Branches    []Branch       `yaml:"branches" json:",omitempty"`

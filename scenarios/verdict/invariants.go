@@ -33,7 +33,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "monotonic vote, monotonic term",
-			Means:  "vote and term stay on a server's disk",
+			Means:  "a server's term (if above 1) and the term of its last vote never decrease, even after restarts",
 			Source: "ibid., figure 2, \"persistent state\"",
 		},
 		{

@@ -18,7 +18,8 @@ func TestDocsListEachInvariant(t *testing.T) {
 			t.Errorf("docs/checks.md lacks this line under Invariants:\n%s", row)
 		}
 	}
-	if got, want := workload.Meaning("monotonic term"), "vote and term stay on a server's disk"; got != want {
+	const want = "a server's term (if above 1) and the term of its last vote never decrease, even after restarts"
+	if got := workload.Meaning("monotonic term"); got != want {
 		t.Errorf("Meaning(\"monotonic term\") = %q, want %q", got, want)
 	}
 }
