@@ -82,7 +82,7 @@ func Count(arg string, def int) (int, error) {
 	}
 	n, err := strconv.Atoi(arg)
 	if err != nil || n < 1 {
-		return 0, fmt.Errorf("%q is not a number of 1 or more", arg)
+		return 0, fmt.Errorf("%q is not a positive integer", arg)
 	}
 	return n, nil
 }
