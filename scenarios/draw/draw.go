@@ -55,7 +55,7 @@ func storm(s spec.Scenario, seed uint64) spec.Scenario {
 	return d.generate()
 }
 
-// bounds returns the bounds of the file, completed by defaults.
+// bounds returns the bounds in s.Explore, completed by defaults.
 func bounds(s spec.Scenario) spec.Explore {
 	if s.Storm {
 		return withDefaults(s.Explore, stormBounds())
@@ -67,8 +67,8 @@ func bounds(s spec.Scenario) spec.Explore {
 	return e
 }
 
-// survivable returns the kinds of faults that a cluster survives in any number.
-func survivable() []string {
+// survivableKinds returns the kinds of faults that a cluster survives in any number.
+func survivableKinds() []string {
 	kinds := nemesis.DefaultMix().Kinds
 	for _, k := range faults.Kinds() {
 		if !k.Delicate {
@@ -80,7 +80,7 @@ func survivable() []string {
 
 // kinds returns the survivable kinds of the scenario's faults; if there are none, all survivable kinds.
 func kinds(s spec.Scenario) []string {
-	allowed := survivable()
+	allowed := survivableKinds()
 	var kinds []string
 	for _, f := range s.Faults {
 		if slices.Contains(allowed, f.Kind) && !slices.Contains(kinds, f.Kind) {
@@ -108,7 +108,7 @@ func stormBounds() spec.Explore {
 		Network: []string{"lan", "lan", "wan", "geo:aws"},
 		Sync:    durations(100*time.Microsecond, 20*time.Millisecond),
 		Skew:    durations(time.Second, 10*time.Minute),
-		Kinds:   survivable(),
+		Kinds:   survivableKinds(),
 
 		Datacenters: []int{1, 3},
 	}
@@ -168,7 +168,7 @@ func Sensitive(s spec.Scenario) bool {
 		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
 }
 
-// limitedKind reports whether a cluster survives only a few faults of a kind.
+// limitedKind reports whether kind is one of [faults.Kinds] and a cluster survives only a few such faults.
 func limitedKind(kind string) bool {
 	return slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool { return k.Name == kind && k.Delicate })
 }
@@ -388,7 +388,7 @@ type candidate struct {
 	selected bool    // decides the selection if the number of faults is not bounded
 }
 
-// candidates generates at most one fault of each kind for the servers, one for the datacenters and one for the client
+// candidates generates at most three faults of each kind: for the servers, for the datacenters and for the client
 // agents. If the number of faults is bounded, it repeats that ceil(upper bound / number of kinds) times.
 func (d *generator) candidates() []candidate {
 	var all []candidate

@@ -88,7 +88,7 @@ explore:
 	for _, g := range workload.Groups() {
 		s.Explore.Groups = s.Explore.Groups.With(g.Key, []int{0, 9})
 	}
-	delete(s.Explore.Groups, spec.Restorers) // see TestRestorersRunOnlyWithFuzzers
+	delete(s.Explore.Groups, spec.Restorers) // see TestRestorersExcludeGroupsOtherThanFuzzers
 	return *s
 }
 
@@ -154,7 +154,7 @@ func removals() map[string]func(*spec.Explore) {
 	return all
 }
 
-func TestRestorersRunOnlyWithFuzzers(t *testing.T) {
+func TestRestorersExcludeGroupsOtherThanFuzzers(t *testing.T) {
 	s := boundedScenario(t)
 	s.Explore.Groups[spec.Restorers] = []int{1, 1}
 	for seed := range uint64(20) {

@@ -136,6 +136,7 @@ func (c *Cache) Resolve(ctx context.Context, secret string) (Result, error) {
 }
 
 // lookup returns the entry of a secret, or the zero entry, and a flight unless the entry is fresh.
+// It returns an error if the cache is closed.
 func (c *Cache) lookup(secret string) (entry, *flight, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

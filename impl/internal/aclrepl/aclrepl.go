@@ -46,7 +46,7 @@ type Replicator struct {
 
 	mu        sync.Mutex
 	status    api.ACLReplicationStatus
-	roundDone chan struct{} // closed when the current round ends; nil unless the previous round succeeded
+	roundDone chan struct{} // closed when the current round is recorded; nil unless the previous round succeeded
 }
 
 // New returns a replicator that is not running yet.
