@@ -180,7 +180,7 @@ func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 	return afterFaults.anomalies("after the faults")
 }
 
-// unresponsiveAfterFaults returns a node that did not respond in the comparison after the faults, or "".
+// unresponsiveAfterFaults returns a node that did not respond successfully in the comparison after the faults, or "".
 func (r *Result) unresponsiveAfterFaults() string {
 	for _, o := range slices.Concat(r.afterFaults...) {
 		if o.Outcome != linearizability.OK {

@@ -3,6 +3,7 @@ package sim_test
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"mime"
@@ -52,7 +53,8 @@ func unsupportedPrograms() map[string]struct {
 		"exec": {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
 		"epoll": {func() { _, _ = unix.EpollCreate1(0) }, []string{"epoll_create1, by syscall.RawSyscall",
 			"in golang.org/x/sys/unix.EpollCreate1"}},
-		"unknown": {func() { _, _, _ = syscall.Syscall(unix.SYS_ACCT, 0, 0, 0) }, []string{"system call 163", "such a call"}},
+		"unknown": {func() { _, _, _ = syscall.Syscall(unix.SYS_ACCT, 0, 0, 0) },
+			[]string{fmt.Sprint("system call ", unix.SYS_ACCT), "such a call"}},
 	}
 }
 
