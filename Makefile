@@ -32,9 +32,9 @@ test-long:
 check:
 	./.ci/run
 
-# Tests real clients against real agents on loopback (docs/interop.md). As root in a
-# container it installs the missing clients. Elsewhere install them yourself, since some
-# Debian packages also start a service. Tests of missing clients are skipped.
+# Tests real clients against real agents on loopback (docs/interop.md). As root on Debian without
+# systemd, as in a container, it installs the packages in INTEROP. Elsewhere install them yourself,
+# since some also start a service. Tests of missing clients are skipped.
 INTEROP = dnsutils unbound haproxy python3-consul patroni postgresql
 interop:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s $(INTEROP) >/dev/null 2>&1; then \

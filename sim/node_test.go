@@ -104,7 +104,7 @@ func stopSignal(s *fixture) {
 	for i, signal := range []syscall.Signal{syscall.SIGCONT, syscall.SIGSTOP, syscall.SIGSTOP, syscall.SIGCONT} {
 		n.Signal(signal)
 		if want := signal == syscall.SIGSTOP; !n.Running() || n.Paused() != want {
-			s.errorf("after signal %d (%v): Running(), Paused() = %t, %t; want true, %t",
+			s.errorf("step %d, after Signal(%v): Running(), Paused() = %t, %t; want true, %t",
 				i, signal, n.Running(), n.Paused(), want)
 		}
 	}

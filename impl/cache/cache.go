@@ -38,7 +38,7 @@ type Source interface {
 	Services(context.Context, api.CatalogRequest) (api.ServicesResponse, error)
 }
 
-// Cache stores results. Requests without Cache.Use go to the source.
+// Cache stores results. Requests that do not set api.CacheOptions.Use go to the source.
 type Cache struct {
 	source     Source
 	queryTimes api.QueryTimes
@@ -58,7 +58,7 @@ type Cache struct {
 
 var _ Source = (*Cache)(nil)
 
-// New returns an empty cache; the caller must close it. t limits the wait of blocking reads.
+// New returns an empty cache; the caller must close it. t limits the wait of blocking reads of refreshed results.
 func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache {
 	c := &Cache{
 		source: s, queryTimes: t, refreshed: map[string]*refreshedResult{}, aging: map[string]*agingResult{},

@@ -77,8 +77,9 @@ func (r *replicas) compare() {
 	}
 }
 
-// confirm compares two servers by the indexes of their state machines. Raft's index is cheaper to read, but not exact:
-// it is ahead while an entry waits for the state machine, and behind after raft has restarted on a full disk.
+// confirm reports a violation if the state machines of two servers are at the same index and differ. Raft's applied
+// index, which findMismatch uses, is cheaper to read but not exact: it is ahead while an entry waits for the state
+// machine, and behind after raft has restarted on a full disk.
 func (r *replicas) confirm(first, second string) {
 	a, b := r.capture(first), r.capture(second)
 	if r.suspended = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.suspended {
