@@ -23,7 +23,8 @@ func TestLastRun(t *testing.T) {
 		}
 		if got, err := away.LastRun(dir, log); err != nil || got.IsZero() != (want == 0) ||
 			want != 0 && got.Unix() != want {
-			t.Errorf("file content %q: LastRun() = %v, %v; want Unix time %d (0: the zero Time)", content, got, err, want)
+			t.Errorf("file content %q: LastRun() = %v, %v; want Unix time %d (0: the zero Time)",
+				content, got, err, want)
 		}
 	}
 }
