@@ -193,6 +193,7 @@ func (a anomalies) name() string {
 	if a.drop {
 		what = "cut off"
 	}
+	// "open" is the pause between blocks. The text must not change, since journals store it.
 	return fmt.Sprintf("%d of %d %s %v, open %v", a.blocked, a.members, what, a.blockLength, a.pause)
 }
 

@@ -31,7 +31,8 @@ func reportElections(r *Results) paper.Section {
 	mean := func(servers string) float64 { return stat.Mean(r.Pooled(servers+" servers", "times"), nil) }
 	s := paper.Section{
 		Findings: []string{fmt.Sprintf("After the death of a leader, three servers of hashicorp/raft are without one for %.1f "+
-			"election timeouts on average, and five for %.1f. With the Raft paper's timers it would be %.1f and %.1f.",
+			"election timeouts on average, and five for %.1f. With the Raft paper's timers, the first follower would "+
+			"time out %.1f and %.1f election timeouts after the last heartbeat.",
 			mean("3"), mean("5"), 1+1./3, 1+1./5)},
 		Method: []string{
 			"The leader of a group of hashicorp/raft is killed, and the time until the next one is elected is measured, in " +
@@ -66,7 +67,7 @@ func reportElections(r *Results) paper.Section {
 			Values: r.Each(name, meanTime), Format: "%.2f T", Low: expected - margin, High: expected + margin,
 			Tolerance: "three standard errors, but at least 0.15 T",
 		}, paper.Claim{
-			Text:      "mean time without a leader by the Raft paper's timers",
+			Text:      "mean time without a leader, against the time to the first timeout with the Raft paper's timers",
 			Of:        name,
 			Source:    "D. Ongaro's dissertation, chapter 9: 1 + 1/(s+1)",
 			Published: fmt.Sprintf("%.2f T", ongaro), Values: r.Each(name, meanTime), Format: "%.2f T", Low: ongaro - margin,

@@ -90,7 +90,7 @@ func (r Result) pageVerdict() page.Verdict {
 	v := page.Verdict{
 		Check: "the system", Means: "No node panics (unless MayPanic is set), all invariants hold, operations " +
 			"succeed after the end of all faults, the history of the clients is correct, the nodes agree (if Agree " +
-			"is set), and the run exercises what it must.",
+			"is set), and the run has no gap that counts as a failure, such as a node that stays down.",
 		Expected: "holds", Got: "holds", OK: r.Problem == "",
 	}
 	if v.OK {

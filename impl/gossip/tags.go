@@ -14,7 +14,7 @@ import (
 	"tribune/impl/api"
 )
 
-// The gossip tags of agents, and the values of the role tag. All except raft_id have Consul's names.
+// The gossip tags of agents, and the values of the role tag. All of these except raft_id have Consul's names.
 const (
 	tagRole       = "role"
 	tagDatacenter = "dc"
@@ -71,8 +71,8 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 
 // Agents of Consul and of Tribune understand each other's gossip, but not each other's raft log. A
 // leader of Consul adds every server in the pool to its raft group, so neither may enter the
-// other's pool. Consul refuses members of another network segment, with a message in its log and to
-// the user who runs the join: "Member 's1' part of wrong segment 'Tribune at 10.0.0.1:8301 ...'".
+// other's pool. Consul refuses members of another network segment, and quotes the segment's name in
+// its log and to the user who runs the join.
 // All Consul agents have the segment tag; agents of Tribune 0.1.0 do not.
 const segmentPrefix = "Tribune at "
 

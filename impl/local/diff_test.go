@@ -46,7 +46,7 @@ func TestExternalCatalogChangesAreReverted(t *testing.T) {
 }
 
 // TestAgentTakesNameBack: another node takes the name, as it may while gossip sees the agent as dead. The agent
-// notices at its next write to the catalog, or at its next comparison.
+// notices at its next write to the catalog, or at its next full comparison (anti-entropy).
 func TestAgentTakesNameBack(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -82,7 +82,7 @@ func TestAgentTakesNameBack(t *testing.T) {
 	}
 }
 
-// At startup both a comparison and a push are due. The comparison must always come first, or the push would
+// At startup both a comparison with the catalog and a push are due. The comparison must come first, or the push would
 // overwrite the tags that EnableTagOverride protects.
 func TestStartComparesBeforeWriting(t *testing.T) {
 	db := api.ServiceDefinition{Name: "db", Tags: []string{"a"}, EnableTagOverride: true}

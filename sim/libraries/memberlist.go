@@ -60,13 +60,13 @@ var memberlist = []overlay.Patch{{
 	New: "",
 }, {
 	Name: "memberlist-alive",
-	Why:  "each agent would decode the same messages about all others, each a dozen times",
+	Why:  "each agent would decode the same alive messages about all others, each a dozen times",
 	File: "github.com/hashicorp/memberlist/net.go",
 	Old:  "	if err := decode(buf, &live); err != nil {\n",
 	New:  "	if err := decodeAlive(buf, &live); err != nil {\n",
 }, {
 	Name: "memberlist-repeated",
-	Why:  "nearly all messages about members are repetitions",
+	Why:  "nearly all alive messages are duplicates",
 	File: "github.com/hashicorp/memberlist/state.go",
 	Old:  "	if len(a.Vsn) >= 3 {\n",
 	New:  "	if ok && a.Node != m.config.Name && state.isDuplicate(a) {\n		return\n	}\n	if len(a.Vsn) >= 3 {\n",
@@ -78,7 +78,7 @@ var memberlist = []overlay.Patch{{
 	New:  "	a.share()\n	var updatesNode bool\n",
 }, {
 	Name: "memberlist-compound",
-	Why:  "the buffer would grow several times, and each length be written by reflection",
+	Why:  "the buffer would grow several times, and binary.Write would allocate for each length",
 	File: util,
 	Old: `	buf := bytes.NewBuffer(nil)
 
@@ -135,7 +135,7 @@ var memberlist = []overlay.Patch{{
 	Times: 2,
 }, {
 	Name: "memberlist-queue",
-	Why:  "a search in the tree would read many messages; see Queue",
+	Why:  "a B-tree lookup would dereference many messages, with cache misses; see Queue",
 	File: "github.com/hashicorp/memberlist/queue.go",
 	Old:  "	tq    *btree.BTree // stores *limitedBroadcast as btree.Item\n",
 	New:  "	tq    *sortedQueue\n",

@@ -95,7 +95,7 @@ func (n *inode) grow(off, size int64) {
 	}
 }
 
-// tear simulates a torn write: it reverts a random subset of the sectors in undo to their durable content.
+// tear simulates a torn write: it reverts a random subset of the sectors in undo to their saved content.
 func (n *inode) tear(d *Disk, undo map[int64]sector) {
 	for _, index := range sortedKeys(undo) {
 		if d.crashes.Uint64()&1 == 0 {
@@ -131,7 +131,7 @@ func (n *inode) getSector(index int64) sector {
 	return sector((*[sectorSize]byte)(slices.Clone(page[index*sectorSize%pageSize:][:sectorSize])))
 }
 
-// saveSector saves the durable content of a sector in n.undo, before a write changes it.
+// saveSector saves in n.undo the content to which a power failure may revert a sector, before a write changes it.
 func (n *inode) saveSector(index int64) {
 	if _, saved := n.undo[index]; saved {
 		return

@@ -84,7 +84,7 @@ type inode struct {
 	size        int64
 	durableSize int64            // size in stable storage, assuming that all truncations have reached it
 	lengths     []span           // sizes that the file has had since the last sync
-	undo        map[int64]sector // durable content of sectors written since the last sync
+	undo        map[int64]sector // previous content of sectors written since the last sync began
 	syncing     []*pendingSync   // oldest first
 	lost        map[int64]sector // durable content of sectors with a failed sync
 	truncations []truncation     // truncations that are not durable, oldest first
@@ -94,7 +94,7 @@ type inode struct {
 // pendingSync is a sync that has begun but not completed.
 type pendingSync struct {
 	number  int              // sequence number among the syncs of its file, from 1
-	old     map[int64]sector // durable content of the sectors that it writes
+	old     map[int64]sector // previous content of the sectors that it writes
 	size    int64            // the file's size when the sync began
 	lengths []span           // the file's lengths between the last sync and this one
 	err     error            // set if this sync, or a later one that completed first, failed and lost its data

@@ -72,7 +72,7 @@ result is a scenario file that describes the failure.`)
 	}
 	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.AllFaults()), "fault"),
 		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
-		smallest.End(), text.Count(tracker.done, "run"), summary, mutantOption(mutant), *out)
+		smallest.End(), text.Count(tracker.done, "candidate"), summary, mutantOption(mutant), *out)
 	if stopped {
 		reason := "Shrinking ended early"
 		switch {
@@ -101,10 +101,10 @@ func (a *candidateTracker) add(description string, fails bool) {
 	took := time.Since(a.started)
 	if fails {
 		a.line.Clear()
-		a.printf("  %9s, %4.0f s: still fails with %s\n", text.Count(a.done, "run"), took.Seconds(), description)
+		a.printf("  %15s, %4.0f s: still fails with %s\n", text.Count(a.done, "candidate"), took.Seconds(), description)
 	}
 	a.line.Show(func() string {
-		return fmt.Sprintf("  %s, at most %s", text.Count(a.done, "run"),
+		return fmt.Sprintf("  %s, at most %s", text.Count(a.done, "candidate"),
 			progress.Left(took, int(took/time.Millisecond), int(a.limit/time.Millisecond)))
 	})
 }
