@@ -121,7 +121,7 @@ func oneKeyOfAList() Mutant {
 		Area:     "blocking queries",
 		Bug:      "a blocking query on a prefix watches only the key with that exact name",
 		Scenario: "snapshots-and-watches.yaml",
-		MaxSeeds: 5,
+		MaxSeeds: 25,
 		Patches: []overlay.Patch{{
 			Name: "one-key-of-a-list",
 			Why:  "a change of any other key wakes no query",
