@@ -32,24 +32,24 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 		return false
 	}
 	done = true
-	known := foldedNames(listed)
+	listedNames := foldedNames(listed)
 	hasSerfCheck := map[string]bool{} // nodes with the check serfHealth, by folded name
 	for _, c := range checks {
 		if c.CheckID != api.SerfCheckID {
 			continue
 		}
 		hasSerfCheck[fold(c.Node)] = true
-		if !known[fold(c.Node)] {
+		if !listedNames[fold(c.Node)] {
 			done = d.handleAbsence(ctx, c) && done
 		}
 	}
-	winners, others := resolveConflicts(members, nodes)
-	d.warnExcluded(others)
-	taken := foldedNames(winners)
+	winners, excluded := resolveConflicts(members, nodes)
+	d.warnExcluded(excluded)
+	winnerNames := foldedNames(winners)
 	for _, m := range listed {
 		name := fold(m.Name)
 		leaving := m.Status == gossip.StatusLeft && m.Name == d.NodeName // the next leader deregisters this server
-		if taken[name] || leaving {
+		if winnerNames[name] || leaving {
 			continue
 		}
 		// A node without an agent may have the name by now.
@@ -57,11 +57,11 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 			done = d.deregister(ctx, m.Name) && done
 		}
 	}
-	due := d.filterNewcomers(winners, nodes)
-	for _, m := range due {
+	toRegister := d.filterNewcomers(winners, nodes)
+	for _, m := range toRegister {
 		done = d.register(ctx, m) && done
 	}
-	return done && len(due) == len(winners)
+	return done && len(toRegister) == len(winners)
 }
 
 // fold returns the catalog's key for a name. Gossip distinguishes names that differ only in case;
@@ -78,8 +78,8 @@ func foldedNames(members []api.Member) map[string]bool {
 }
 
 // warnExcluded logs the live agents that are newly excluded from the catalog.
-func (d *Duties) warnExcluded(others []api.Member) {
-	alive := slices.DeleteFunc(slices.Clone(others), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
+func (d *Duties) warnExcluded(excluded []api.Member) {
+	alive := slices.DeleteFunc(slices.Clone(excluded), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
 	for _, m := range d.memberHistory.recordExcluded(alive) {
 		d.Logger.Warn("an agent has the same node ID as another, or a name that differs only in case, "+
 			"and is excluded from the catalog; give it a unique name, or if its ID is a duplicate, "+
@@ -138,7 +138,7 @@ func (d *Duties) readCatalog() (map[string]api.Node, []api.HealthCheck, error) {
 // members may have one ID: cloned machines, or an agent before and after it was renamed. Two names also
 // conflict if they differ only in case. A live member wins over a failed one. Ties go to a member that is in
 // the catalog with its name and ID, and then to the first in members. So a live, registered member keeps its node.
-func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners, others []api.Member) {
+func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners, excluded []api.Member) {
 	rank := func(m api.Member) int {
 		rank := 0
 		if m.Status != gossip.StatusFailed {
@@ -165,10 +165,10 @@ func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners,
 		if won[m.Name] {
 			winners = append(winners, m)
 		} else {
-			others = append(others, m)
+			excluded = append(excluded, m)
 		}
 	}
-	return winners, others
+	return winners, excluded
 }
 
 // register registers a member, unless the catalog is up to date.

@@ -81,10 +81,10 @@ func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 					members = append(members, parseMembers(name+"="+id+state)...)
 				}
 			}
-			winners, others := resolveConflicts(members, nodes)
-			if len(winners)+len(others) != len(members) {
+			winners, excluded := resolveConflicts(members, nodes)
+			if len(winners)+len(excluded) != len(members) {
 				t.Fatalf("resolveConflicts() = %q and %q, want a partition of %q",
-					names(winners), names(others), names(members))
+					names(winners), names(excluded), names(members))
 			}
 			next := map[string]api.Node{}
 			byID := map[string]api.Member{}
