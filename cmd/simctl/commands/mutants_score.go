@@ -24,7 +24,7 @@ type scorePrinter struct {
 	equivalent map[string]string // by mutant name, the reason why it is equivalent to the original code
 	wanted     []mutate.Mutant
 	maxRuns    int // for each mutant
-	width      int // length of the longest mutant name
+	nameWidth  int // length of the longest mutant name
 
 	failed      int           // number of failures in the baseline: the runs without a mutant
 	baselineCPU time.Duration // CPU time of the baseline, including runs loaded from the journal
@@ -42,7 +42,7 @@ func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []muta
 	p := &scorePrinter{Console: c, line: progress.New(c.Err), equivalent: mutants.Equivalent(), wanted: wanted,
 		maxRuns: m.MaxRuns, unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
-		p.width = max(p.width, len(m.Name))
+		p.nameWidth = max(p.nameWidth, len(m.Name))
 	}
 	m.Ran = p.countRun
 	c.printf("%d of %d generated mutants against %s, saved in %s\n", len(wanted), len(m.All), text.Count(runs, "run"),
@@ -105,7 +105,7 @@ func (p *scorePrinter) beginMutants() {
 // printResult prints the result of a mutant.
 func (p *scorePrinter) printResult(r scoring.Result) {
 	p.line.Clear()
-	p.printf("%-9s  %-*s  %s\n", r.Outcome, p.width, r.Mutant.Name, describeResult(r))
+	p.printf("%-9s  %-*s  %s\n", r.Outcome, p.nameWidth, r.Mutant.Name, describeResult(r))
 	if !r.Outcome.Survived() {
 		if len(p.wanted) == 1 {
 			p.printf("To replay it: %s\n", replayCommand(r.By, r.Mutant.Name))

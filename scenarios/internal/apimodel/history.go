@@ -116,13 +116,15 @@ type Clocks struct {
 	Slowest, Fastest float64       // bounds on the rate of a clock; 1 is exact
 }
 
-// earliest returns the minimum true time that passes while a server measures d.
-func (c Clocks) earliest(d time.Duration) time.Duration {
+// minElapsed returns the minimum true time that passes while a server measures d.
+func (c Clocks) minElapsed(d time.Duration) time.Duration {
 	return time.Duration(float64(d)/c.Fastest) - time.Millisecond // the margin allows for rounding
 }
 
-// latest returns the maximum true time that passes while a server measures d.
-func (c Clocks) latest(d time.Duration) time.Duration { return time.Duration(float64(d) / c.Slowest) }
+// maxElapsed returns the maximum true time that passes while a server measures d.
+func (c Clocks) maxElapsed(d time.Duration) time.Duration {
+	return time.Duration(float64(d) / c.Slowest)
+}
 
 // History records the operations of one [Generator], with the log and the faults of the run.
 type History struct {

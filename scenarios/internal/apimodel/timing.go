@@ -31,7 +31,7 @@ func (c *checker) checkTimes() {
 func (c *checker) checkBlocking(o *observation) {
 	took := o.Return - o.Call
 	faultFree := c.faultFree(o.Call, o.Return)
-	if limit := c.Clocks.latest(o.wait+o.wait/16) + latency; faultFree && took > limit {
+	if limit := c.Clocks.maxElapsed(o.wait+o.wait/16) + latency; faultFree && took > limit {
 		c.violate(Blocking, "%v: took more than %v", o, limit)
 	}
 	in := inputs{now: c.Clocks.Epoch.Add(o.Call - c.Clocks.Offset)}
@@ -41,14 +41,14 @@ func (c *checker) checkBlocking(o *observation) {
 	}
 	// A follower ends a stale query when it installs a snapshot.
 	timedOut := o.Index <= o.index && o.mode != Stale && !overlaps(c.Stalled, o.Call, o.Return)
-	if timedOut && took < c.Clocks.earliest(o.wait) {
+	if timedOut && took < c.Clocks.minElapsed(o.wait) {
 		c.violate(Blocking, "%v: returned early, with the index %d", o, o.Index)
 	}
 	change := c.lastingChange(o, in, seen)
 	switch {
 	case change == nil:
 	case faultFree && o.Return > max(o.Call, change.committed)+latency,
-		timedOut && o.mode == Consistent && change.committed+latency < o.Call+c.Clocks.earliest(o.wait):
+		timedOut && o.mode == Consistent && change.committed+latency < o.Call+c.Clocks.minElapsed(o.wait):
 		c.violate(Blocking, "%v: missed the change at index %d, which was committed by %v", o, change.index,
 			change.committed)
 	}
@@ -86,13 +86,14 @@ func (c *checker) checkSession(n session, versions []version) {
 		end := versions[i]
 		if aliveAt = end.notBefore; end.expiredSession == n.ID {
 			aliveAt = end.committed - latency
-			if n.ttl() == 0 || end.committed < earliest+c.Clocks.earliest(2*n.ttl()) {
+			if n.ttl() == 0 || end.committed < earliest+c.Clocks.minElapsed(2*n.ttl()) {
 				c.violate(Expiry, "the session %s with the TTL %q was created or renewed at %v or later, and expired by %v",
 					n.ID, n.TTL, earliest, end.committed)
 			}
 		}
 	}
-	if due, found := c.faultFreeFor(latest, c.Clocks.latest(2*n.ttl()+time.Second)+latency); found && n.ttl() > 0 && aliveAt > due {
+	due, found := c.faultFreeFor(latest, c.Clocks.maxElapsed(2*n.ttl()+time.Second)+latency)
+	if found && n.ttl() > 0 && aliveAt > due {
 		c.violate(Expiry, "the session %s with the TTL %s was not renewed after %v, but still existed at %v", n.ID, n.TTL,
 			latest, aliveAt)
 	}
@@ -107,7 +108,7 @@ func (c *checker) checkLockDelays() {
 				l.index < v.restoreIndex || v.signature == "" {
 				continue
 			}
-			if lostAt := c.versions[c.versionAt(l.index)].notBefore; v.committed < lostAt+c.Clocks.earliest(l.delay) {
+			if lostAt := c.versions[c.versionAt(l.index)].notBefore; v.committed < lostAt+c.Clocks.minElapsed(l.delay) {
 				c.violate(Expiry, "%s lost its lock at %v or later with a lock-delay of %v, and was locked again by %v",
 					e.Key, lostAt, l.delay, v.committed)
 			}

@@ -63,6 +63,8 @@ func (f *fake) Mutant(_ context.Context, r Run, n int, _ time.Duration) (Trial, 
 	return f.trials[name], f.record(name)
 }
 
+// newFake returns a fake with five runs. Of those that pass, "cheap" has the fewest events, "dense" the highest sum of
+// Changed, and "jumps" a clock jump.
 func newFake() *fake {
 	reached := []uint64{1, 1, 0, 1, 1, 1}
 	return &fake{
