@@ -61,8 +61,8 @@ type Result struct {
 type Facts struct {
 	Scenario    string
 	Seed        uint64
-	Fingerprint string // hash of all events of the run
-	Virtual     time.Duration
+	Fingerprint string        // hash of all events of the run
+	Virtual     time.Duration // virtual time that the run took
 	Events      uint64        // number of events that the event queue ran
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // peak resident memory of the run's process, in bytes
@@ -164,7 +164,7 @@ type Locking struct {
 	History []linearizability.LockOp
 }
 
-// Detection is the time until the first live server saw a dead member as failed.
+// Detection summarizes the times from the death of a member until a server first saw it as failed.
 type Detection struct {
 	Time   spread.Spread `json:"time"`
 	Missed int           `json:"missed"` // members that restarted before any server detected their death
@@ -173,7 +173,7 @@ type Detection struct {
 // Figures are the metrics of a run.
 type Figures struct {
 	Staleness  map[string]versions.Staleness // the staleness of KV reads, by consistency mode
-	Outages    []outage.Outage               // the total first, then by kind of fault
+	Outages    []outage.Outage               // for all faults together, then by kind of fault
 	Detection  Detection
 	Turns      sim.Turns     // scheduler statistics: the interleavings that the run covered
 	Levels     levels.Levels // the agents' resource usage, for the "leaks" check
