@@ -254,7 +254,7 @@ func (a *Agent) retryJoin() {
 			return
 		}
 		if j.Max > 0 && attempt >= j.Max {
-			a.fail(fmt.Errorf("%w after %d attempts: %w", ErrNotJoined, attempt, err))
+			a.fail(fmt.Errorf("%w (attempts: %d): %w", ErrNotJoined, attempt, err))
 			return
 		}
 		a.log.Warn("could not join the cluster, retrying", "in", j.Interval, "error", err)

@@ -407,7 +407,7 @@ func TestRetryJoin(t *testing.T) {
 		b := m.start(retry(3))
 		start := time.Now()
 		if err := b.Run(w.Context()); !errors.Is(err, agent.ErrNotJoined) ||
-			!strings.Contains(err.Error(), "after 3 attempts") {
+			!strings.Contains(err.Error(), "(attempts: 3)") {
 			w.Errorf("Run() with no agent to join = %v, want ErrNotJoined after 3 attempts", err)
 		}
 		if took := time.Since(start); took < 20*time.Second || took > 40*time.Second {

@@ -42,8 +42,8 @@ func (c *call) validate(names []string, format string, quiet bool) error {
 		err = settings.Expand()
 	}
 	if err == nil {
-		defined := local.Definitions{Services: settings.Services, Checks: settings.Checks}
-		err = errors.Join(agent.Validate(settings), local.ValidateServiceIDs(settings.DataDir, defined))
+		definitions := local.Definitions{Services: settings.Services, Checks: settings.Checks}
+		err = errors.Join(agent.Validate(settings), local.ValidateServiceIDs(settings.DataDir, definitions))
 	}
 	if err != nil {
 		return fmt.Errorf("config validation failed: %w", err)

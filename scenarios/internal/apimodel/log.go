@@ -62,7 +62,7 @@ type command struct {
 	register
 }
 
-// A version is the state after an entry that changed it.
+// A version is the initial state, or the state after an entry that changed it.
 type version struct {
 	state
 	index                uint64
