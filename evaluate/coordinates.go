@@ -57,9 +57,9 @@ func allMembers(int) bool   { return true }
 func everyOther(i int) bool { return i%2 == 0 }
 func everyTenth(i int) bool { return i%10 == 0 }
 
-func newTrial(truth [][]float64, cycles int, tribune func(int) bool) trial {
+func newTrial(truth [][]float64, cycles int, usesTribune func(int) bool) trial {
 	t := trial{
-		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), usesTribune: tribune, malicious: noMembers,
+		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), usesTribune: usesTribune, malicious: noMembers,
 		change: func(int, trial) {}, scored: func(i, j int) bool { return true },
 	}
 	for _, cycle := range []int{10, 25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1000} {
@@ -232,10 +232,10 @@ func coordinateCases(quick bool) (cases []Case) {
 			}
 		}
 		for _, kind := range []struct {
-			name    string
-			tribune func(int) bool
+			name        string
+			usesTribune func(int) bool
 		}{{"serf", noMembers}, {"tribune", allMembers}, {"mixed", everyOther}} {
-			t := newTrial(truth, cycles, kind.tribune)
+			t := newTrial(truth, cycles, kind.usesTribune)
 			t.jitter = jitter
 			add(network+" "+kind.name, seeds, t)
 		}
@@ -245,25 +245,25 @@ func coordinateCases(quick bool) (cases []Case) {
 		seeds = 3
 	}
 	for _, kind := range []struct {
-		name    string
-		tribune func(int) bool
+		name        string
+		usesTribune func(int) bool
 	}{{"serf", noMembers}, {"tribune", allMembers}} {
-		lossy := newTrial(measuredRTTs("gcp"), 1000, kind.tribune)
+		lossy := newTrial(measuredRTTs("gcp"), 1000, kind.usesTribune)
 		lossy.loss = .25
 		add("loss "+kind.name, seeds, lossy)
 
-		attacked := newTrial(measuredRTTs("seattle"), 400, kind.tribune)
+		attacked := newTrial(measuredRTTs("seattle"), 400, kind.usesTribune)
 		attacked.malicious = func(i int) bool { return i%20 == 0 }
 		add("lies "+kind.name, seeds, attacked)
 
-		add("step "+kind.name, seeds, stepTrial(kind.tribune))
+		add("step "+kind.name, seeds, stepTrial(kind.usesTribune))
 	}
 	// The error among members with serf's estimator, alone and in a cluster that is half Tribune's.
 	for _, kind := range []struct {
-		name    string
-		tribune func(int) bool
+		name        string
+		usesTribune func(int) bool
 	}{{"serf", noMembers}, {"mixed", everyOther}} {
-		noisy := newTrial(measuredRTTs("seattle"), 1000, kind.tribune)
+		noisy := newTrial(measuredRTTs("seattle"), 1000, kind.usesTribune)
 		noisy.noisy = true
 		noisy.scored = func(i, j int) bool { return !everyOther(i) && !everyOther(j) }
 		add("unsteady "+kind.name, seeds, noisy)
@@ -283,9 +283,9 @@ func coordinateCases(quick bool) (cases []Case) {
 
 // stepTrial makes the paths between every tenth member and the others 50 ms longer after 400 cycles, and scores
 // these paths.
-func stepTrial(tribune func(int) bool) trial {
+func stepTrial(usesTribune func(int) bool) trial {
 	const stepCycle, increase = 400, .05
-	t := newTrial(measuredRTTs("seattle"), 600, tribune)
+	t := newTrial(measuredRTTs("seattle"), 600, usesTribune)
 	truth := make([][]float64, len(t.truth))
 	for i, row := range t.truth {
 		truth[i] = slices.Clone(row)

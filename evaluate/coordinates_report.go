@@ -44,7 +44,7 @@ func reportCoordinates(r *Results) paper.Section {
 	s.Claims = append(serfClaims(r), tribuneClaims(r)...)
 	s.Figures = []paper.Figure{convergenceFigure(r), tailFigure(r), stepFigure(r)}
 	t := paper.Table{Name: "coordinates-errors", Title: "Relative error at the end: median / 90th percentile",
-		Head: []string{"network", "serf", "Tribune", "half and half"}}
+		Head: []string{"network", "serf", "Tribune", "mixed cluster"}}
 	for _, network := range networks() {
 		row := []string{describe(network)}
 		for _, kind := range []string{" serf", " tribune", " mixed"} {
@@ -142,7 +142,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 		Text: "error among honest members if 5 % advertise random coordinates, relative to serf's", Kind: paper.Goal,
 		Published: "below 1",
 		Values:    ratio(r.Each("lies tribune", last("median")), r.Each("lies serf", last("median"))), High: .9,
-		Tolerance: "the fit discards outliers",
+		Tolerance: "the fit gives outliers less weight",
 	}, paper.Claim{
 		Text: "error on paths 100 cycles after they became 50 ms longer, relative to serf's", Kind: paper.Goal,
 		Published: "at most 1",
@@ -220,7 +220,7 @@ func convergenceTable(r *Results) paper.Table {
 	t := paper.Table{
 		Name:  "coordinates-times",
 		Title: "Convergence time: cycles until the median error stays below 1.25 times serf's final one",
-		Head:  []string{"network", "error", "serf", "Tribune", "half and half"},
+		Head:  []string{"network", "error", "serf", "Tribune", "mixed cluster"},
 	}
 	for _, network := range networks() {
 		threshold := 1.25 * stat.Mean(r.Each(network+" serf", last("median")), nil)

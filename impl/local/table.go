@@ -16,7 +16,7 @@ type table struct {
 	discardOutput bool     // keep no output of checks
 	services      map[string]*service
 	checks        map[string]*check
-	nodeSynced    bool          // the catalog has the current node, or denied its registration
+	nodeSynced    bool          // the catalog has the current node, or denied a write that included it
 	changed       chan struct{} // closed at the next change
 
 	// These indexes make the cost of a push independent of the size of the table.

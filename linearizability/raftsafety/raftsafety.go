@@ -207,7 +207,7 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 		for i := max(current.First, 1); i <= min(committed, current.Last); i++ {
 			if e, ok := current.Entry(i); ok && !m.matchesCommitted(i, e) {
 				m.reporter.Violate("leader completeness",
-					"%s leads in term %d and has a different entry at index %d (its term is %d, the committed one's %d)",
+					"%s led in term %d and has a different entry at index %d (its term is %d, the committed one's %d)",
 					o.Server, o.Term, i, e.Term, m.entries[i].Term)
 			}
 		}

@@ -24,17 +24,17 @@ type objects []object
 func classifyUnnamed(contents []content, sections []addrRange, symbols []symbol) (
 	shared []symbol, unknown []addrRange,
 ) {
-	found := gaps(sections, symbols)
-	pointers := found.pointers(contents)
-	found = found.split(pointers)
+	objs := gaps(sections, symbols)
+	pointers := objs.pointers(contents)
+	objs = objs.split(pointers)
 	for _, perProcess := range []bool{true, false} {
 		for _, s := range symbols {
 			if s.perProcess == perProcess {
-				found.markReachable(pointers, addrRange{s.addr, s.addr + s.size}, perProcess)
+				objs.markReachable(pointers, addrRange{s.addr, s.addr + s.size}, perProcess)
 			}
 		}
 	}
-	for _, o := range found {
+	for _, o := range objs {
 		switch {
 		case o.perProcess:
 		case o.shared:
