@@ -126,7 +126,7 @@ func (p *Process) inotify(c detrt.Call) (*inotify, syscall.Errno) {
 	return n, 0
 }
 
-// notifyWatches reports a change that disk observers do not see, such as a chmod, to all inotify instances.
+// notifyWatches reports a change that disk observers do not see, such as a chmod, to p's inotify instances.
 func (p *Process) notifyWatches(name string, mask uint32) {
 	for _, n := range p.inotifies {
 		info := p.view.Peek(name)

@@ -70,7 +70,7 @@ func (n *Nemesis) diagnose(id string, f Fault) (Cause, string) {
 		return NoTarget, fmt.Sprintf("there was no %s at %v", s.role, at)
 	}
 	if f.On == "" {
-		return TooLate, "its time is after the fault phase"
+		return TooLate, "its time is after the fault phase, or a branch cancelled it"
 	}
 	switch hits := n.triggers.hits(id); {
 	case hits == 0:
@@ -81,7 +81,7 @@ func (n *Nemesis) diagnose(id string, f Fault) (Cause, string) {
 	return NoTrigger, fmt.Sprintf("its trigger %s fired too late for the fault phase", f.On)
 }
 
-// hits returns the number of hits of a fault's trigger.
+// hits returns how many hits of its trigger have counted for a fault (see triggers.hit).
 func (t *triggers) hits(fault string) int {
 	if t == nil {
 		return 0

@@ -99,7 +99,7 @@ func (n *Nemesis) Arm(injections []Injection) {
 func (c Topology) arm(s Injection) *armedFault {
 	p, ok := c.trigger(s.On)
 	if !ok {
-		panic(fmt.Sprintf("nemesis: unknown trigger %q: the fault was not checked", s.On))
+		panic(fmt.Sprintf("nemesis: unknown trigger %q: validate faults with Topology.Check", s.On))
 	}
 	m := &armedFault{fault: s.ID, watch: NewWatch(p, s.File, s.Line)}
 	m.nodes, m.role = c.nodesOf(s.Of)
