@@ -26,7 +26,7 @@ func simNanotime() int64
 // redirectAll redirects to the simulation the functions by which libraries bypass packages syscall and time.
 //
 // Most system calls of golang.org/x/sys/unix use package syscall anyway. Calls that cannot fail, such as
-// unix.Getpid, are written in assembly in a module, which an overlay of the standard library does not
+// unix.Getpid, use the assembly functions of that module instead, which an overlay of the standard library does not
 // reach.
 //
 // Some libraries, such as ristretto, read the clock with runtime.nanotime. The runtime's own calls are
