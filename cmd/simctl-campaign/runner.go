@@ -91,7 +91,7 @@ func (w *runner) awaitPlan(ctx context.Context) error {
 			return err
 		}
 		// Skip a plan left by an earlier search: one that had already finished when this worker started or, for a
-		// local worker, one with another identity.
+		// local worker, one with another identity (build and input).
 		if first && p.Phase == finished || w.local && p.Identity != w.executor.identity() {
 			w.revision = revision
 		}

@@ -74,7 +74,7 @@ func (e *embeddedServer) awaitWorkers(ctx context.Context) {
 func (e *embeddedServer) close() {
 	e.Shutdown()
 	e.WaitForShutdown()
-	_ = e.lock.Close() // never written
+	_ = e.lock.Close() // the lock file is empty, so no data can be lost
 }
 
 // lockFolder creates a folder and locks it until the returned file is closed. NATS itself does not prevent two servers
@@ -90,7 +90,7 @@ func lockFolder(dir string) (*os.File, error) {
 	if err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
 		return lock, nil
 	}
-	_ = lock.Close() // never written
+	_ = lock.Close() // the lock file is empty, so no data can be lost
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return nil, badInput("a running campaign uses %s; give the -url that it printed, or another -data", dir)
 	}

@@ -17,7 +17,7 @@ type status struct {
 	Total         uint64        // Cases plus those of earlier identities
 	Busy, Elapsed time.Duration // see state
 	States        int
-	Growth        []growthPoint
+	Growth        []growthPoint // one for each corpus entry that reached a new state
 	Findings      []group
 
 	// The remaining fields are set only by a coordinator.
@@ -93,7 +93,7 @@ func (g group) File() string {
 	return g.campaign + "-" + g.id() + "-small.yaml"
 }
 
-// files returns the texts of FirstFile and File by their names.
+// files returns the contents of FirstFile and File, by file name.
 func (g group) files() map[string]string {
 	all := map[string]string{g.FirstFile(): g.Case}
 	if g.File() != g.FirstFile() {

@@ -209,12 +209,12 @@ func (a *auditor) compareWithCatalog() {
 func (a *auditor) auditAnonymousToken() {
 	const anonymous = "00000000-0000-0000-0000-000000000002"
 	setToken := func(kind, secret string) {
-		a.put(auditedAgent, "/v1/agent/token/"+kind+"?token="+a.management, api.AgentToken{Token: secret})
+		a.put(auditedAgent, "/v1/agent/token/"+kind+"?token="+a.managementSecret, api.AgentToken{Token: secret})
 	}
 	a.put("s1", "/v1/kv/audit/public", "1")
 	a.put("s1", "/v1/kv/audit/secret", "2")
-	setToken("agent", a.management) // this token and the next would otherwise fall back to the default token
-	setToken("config_file_service_registration", a.management)
+	setToken("agent", a.managementSecret) // this token and the next would otherwise fall back to the default token
+	setToken("config_file_service_registration", a.managementSecret)
 	setToken("default", "")
 	a.expect(http.StatusForbidden, auditedAgent, "GET /v1/kv/audit/public", nil)
 	a.expect(http.StatusForbidden, auditedAgent, "GET /v1/agent/self", nil)
@@ -232,5 +232,5 @@ func (a *auditor) auditAnonymousToken() {
 		a.failf("the anonymous token was deleted")
 	}
 	a.equal("policies of the anonymous token", len(fetch[api.ACLToken](a, "s1", "/v1/acl/token/"+anonymous).Policies), 1)
-	setToken("default", a.management)
+	setToken("default", a.managementSecret)
 }

@@ -109,9 +109,9 @@ var absentNodesAudit = Audit{
 
 func auditAbsentNodes(a *auditor) {
 	const (
-		nodes   = 60 // so many that the leader is still marking them as failed when the deregistration arrives
-		prefix  = externalNode + "-absent-"
-		absence = time.Minute
+		nodes          = 60 // so many that the leader is still marking them as failed when the deregistration arrives
+		prefix         = externalNode + "-absent-"
+		absenceTimeout = time.Minute
 	)
 	start := a.World.Now()
 	var deletions api.TxnOps
@@ -127,13 +127,13 @@ func auditAbsentNodes(a *auditor) {
 		if decode[api.HealthChecks](a, r).AggregatedStatus() == api.HealthCritical {
 			break
 		}
-		if a.World.Now()-start > resyncLimit+absence {
+		if a.World.Now()-start > resyncLimit+absenceTimeout {
 			a.failf("an absent node has not failed after %v", a.World.Now()-start)
 		}
 		index = r.header.Get("X-Consul-Index")
 	}
-	if elapsed := a.World.Now() - start; elapsed < absence {
-		a.failf("an absent node failed after %v, want at least %v", elapsed, absence)
+	if elapsed := a.World.Now() - start; elapsed < absenceTimeout {
+		a.failf("an absent node failed after %v, want at least %v", elapsed, absenceTimeout)
 	}
 	a.put("s1", "/v1/txn", deletions)
 	a.sleep(5 * time.Second)

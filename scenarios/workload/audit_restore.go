@@ -27,7 +27,7 @@ func auditGrace(a *auditor) {
 		latestEnd = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
 		ttl       = 10 * time.Second       // TTL of the restored session
 		// An absent node fails a minute after the leader's periodic check has found that it is not a member.
-		absence = time.Minute
+		absenceTimeout = time.Minute
 	)
 	start := a.World.Now()
 	a.header = http.Header{httpapi.RestoreGraceHeader: {grace.String()}}
@@ -38,7 +38,8 @@ func auditGrace(a *auditor) {
 	}
 	a.await(start,
 		expectation{"a restored session expired", grace + ttl, latestEnd + 2*ttl + 3*time.Second, deleted("ttl")},
-		expectation{"a restored node failed", grace + absence, latestEnd + resyncLimit + absence, deleted("node")})
+		expectation{"a restored node failed", grace + absenceTimeout, latestEnd + resyncLimit + absenceTimeout,
+			deleted("node")})
 	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+consulKeyPrefix+"plain", nil)
 }
 

@@ -160,7 +160,7 @@ func (c *client) operate(ctx context.Context, o linearizability.Op) linearizabil
 	o.Outcome = outcome(err)
 	if err != nil {
 		o.Error = err.Error()
-		c.failed++
+		c.failedOps++
 		if !c.Plan.Scenario.Workload.Stick {
 			c.current = c.rng.IntN(len(c.apis))
 		}

@@ -51,7 +51,7 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 				l.World.Recordf(trace.Op, name, "", "lock: %v", err)
 				c.current = c.rng.IntN(len(c.apis))
 			}
-			c.pause(ctx, retryEvery)
+			c.pause(ctx, retryDelay)
 		}
 		return nil
 	}
@@ -185,7 +185,7 @@ func (c *contender) acquire(ctx context.Context) (uint64, error) {
 			return 0, err
 		}
 		if !op.Done {
-			c.pause(ctx, retryEvery)
+			c.pause(ctx, retryDelay)
 			continue
 		}
 		holder, token, err := c.read(ctx)

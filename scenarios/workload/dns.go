@@ -138,7 +138,7 @@ func (s *resolver) createPreparedQueries(ctx context.Context, h host.Host) error
 				break
 			}
 			c.current = c.rng.IntN(len(c.apis))
-			sleep(ctx, retryEvery)
+			sleep(ctx, retryDelay)
 			if ctx.Err() != nil {
 				return nil
 			}

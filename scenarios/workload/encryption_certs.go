@@ -51,7 +51,7 @@ func (e *encryption) rotateCertificates(name string) {
 			}
 		})
 	}
-	for renewed := !expiring; !renewed && !e.Closed(); time.Sleep(retryEvery) {
+	for renewed := !expiring; !renewed && !e.Closed(); time.Sleep(retryDelay) {
 		e.inAgent(name, func(a *agent.Agent) { renewed = e.install(name, a, e.Secrets.Issue(name)) })
 	}
 }

@@ -72,8 +72,8 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 		transport := &http.Transport{DialContext: h.Network().Dial, DisableCompression: true,
 			MaxIdleConnsPerHost: maxInFlight + 1}
 		defer transport.CloseIdleConnections()
-		for w.Plan.Scenario.HasACLs() && w.management == "" && ctx.Err() == nil {
-			sleep(ctx, retryEvery) // until the ACL workload (tenants.go) has bootstrapped the management token
+		for w.Plan.Scenario.HasACLs() && w.managementSecret == "" && ctx.Err() == nil {
+			sleep(ctx, retryDelay) // until the ACL workload (tenants.go) has bootstrapped the management token
 		}
 		c := &client{shared: w.shared, name: n.Name(), agents: w.Plan.Endpoints(), rng: w.World.Stream("client " + n.Name())}
 		run(ctx, &fuzzer{client: c, group: w, transport: w.withRequestCounter(n.Name(), transport)})
@@ -91,7 +91,7 @@ func (w *fuzzers) Settle(*verdict.Recovered) {
 		defer cancel()
 		for _, r := range w.generator.FinalReads() {
 			for f.send(ctx, r).Index == 0 && ctx.Err() == nil {
-				sleep(ctx, retryEvery)
+				sleep(ctx, retryDelay)
 			}
 		}
 	})
@@ -150,7 +150,7 @@ func (f *fuzzer) send(ctx context.Context, r apimodel.Request) apimodel.Op {
 func (f *fuzzer) exchange(ctx context.Context, o *apimodel.Op) error {
 	ctx, cancel := context.WithTimeout(ctx, fuzzTimeout+2*o.Wait())
 	defer cancel()
-	request, err := o.HTTP(ctx, net.JoinHostPort(o.Agent, fmt.Sprint(httpPort)), f.management)
+	request, err := o.HTTP(ctx, net.JoinHostPort(o.Agent, fmt.Sprint(httpPort)), f.managementSecret)
 	if err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func newKeepers(s *shared) Workload {
 func (k *keepers) Start() []*sim.Node {
 	return k.start(k.nodes, 0, func(ctx context.Context, c *client) {
 		keys := 0
-		c.repeat(ctx, retryEvery, func(ctx context.Context) {
+		c.repeat(ctx, retryDelay, func(ctx context.Context) {
 			keys++
 			(&keeper{client: c, key: fmt.Sprintf("kept/%s/%d", c.name, keys)}).keep(ctx)
 		})
@@ -85,7 +85,7 @@ func (k *keeper) iterate(ctx context.Context) error {
 		if err := k.verify(ctx); err != nil {
 			return err
 		}
-		k.pause(ctx, retryEvery)
+		k.pause(ctx, retryDelay)
 		if _, _, err := k.apis[k.current].Session().Renew(k.session, write); err != nil {
 			return err
 		}

@@ -42,7 +42,7 @@ func newListers(s *shared) Workload {
 
 // Start implements Workload.
 func (l *listers) Start() []*sim.Node {
-	return l.start(l.nodes, 0, func(ctx context.Context, c *client) { c.repeat(ctx, retryEvery, newLister(c).iterate) })
+	return l.start(l.nodes, 0, func(ctx context.Context, c *client) { c.repeat(ctx, retryDelay, newLister(c).iterate) })
 }
 
 // lister knows which of its keys exist, since no other client changes them. After an unknown outcome of a write it

@@ -213,7 +213,7 @@ func (p *program) compete(ctx context.Context, s *slots, acquired *time.Duration
 		lost, err := acquire(ctx.Done())
 		if err != nil || lost == nil {
 			p.World.Recordf(trace.Op, p.name, "", "%s: %v", s.name, err)
-			sleep(ctx, retryEvery)
+			sleep(ctx, retryDelay)
 			continue
 		}
 		holding.Add(1)

@@ -144,7 +144,7 @@ func (rn *renamer) releaseName() {
 	defer cancel()
 	for err := rn.register(ctx, rn.service()); err != nil && ctx.Err() == nil; err = rn.register(ctx, rn.service()) {
 		rn.current = rn.rng.IntN(len(rn.apis))
-		sleep(ctx, retryEvery)
+		sleep(ctx, retryDelay)
 	}
 }
 

@@ -89,7 +89,8 @@ func (c *client) putNewKey(ctx context.Context) (key string, err error) {
 }
 
 func (c *client) saveSnapshot(ctx context.Context) (content []byte, index uint64, err error) {
-	body, meta, err := c.apis[c.current].Snapshot().Save((&api.QueryOptions{Token: c.management}).WithContext(ctx))
+	body, meta, err := c.apis[c.current].Snapshot().Save(
+		(&api.QueryOptions{Token: c.managementSecret}).WithContext(ctx))
 	if err != nil {
 		return nil, 0, err
 	}

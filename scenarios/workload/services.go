@@ -321,7 +321,8 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	return s.dns.resolved()
 }
 
-// quiescentTime is longer than the interval of a full anti-entropy sync, for up to 128 members.
+// quiescentTime is how long checkQuiescent watches the catalog. It is longer than the interval of a full anti-entropy
+// sync, for up to 128 members.
 const quiescentTime = 70 * time.Second
 
 // falsePositiveWindow returns the time after the end of all faults in which the failure detector may still have a

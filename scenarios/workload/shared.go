@@ -36,12 +36,12 @@ type shared struct {
 	restorers      []*sim.Node // empty once their restores can no longer undo a write
 	restorePending bool        // an audit has yet to restore a snapshot
 
-	history      []linearizability.Op  // KV operations, in the order in which they returned
-	failed       int                   // operations in the history that did not succeed
-	transactions []linearizability.Txn // the bank clients' transactions
-	operations   int                   // number of operations that have an ID
-	healed       time.Duration         // when the faults and restores ended, or 0 until then
-	management   string                // secret of the ACL management token; empty until it is known
+	history          []linearizability.Op  // KV operations, in the order in which they returned
+	failedOps        int                   // operations in the history that did not succeed
+	transactions     []linearizability.Txn // the bank clients' transactions
+	operations       int                   // number of operations that have an ID
+	healed           time.Duration         // when the faults and restores ended, or 0 until then
+	managementSecret string                // secret of the ACL management token; empty until it is known
 
 	groups   []Group
 	requests []verdict.Requests // by group
@@ -111,5 +111,5 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// retryEvery is the pause before a retry. Some clients also use it between iterations.
-const retryEvery = 500 * time.Millisecond
+// retryDelay is the pause before a retry. Some clients also use it between iterations.
+const retryDelay = 500 * time.Millisecond

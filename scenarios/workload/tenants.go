@@ -62,7 +62,7 @@ type token struct {
 }
 
 func newTenants(s *shared) Workload {
-	s.management = s.ManagementSecret()
+	s.managementSecret = s.ManagementSecret()
 	return &tenants{shared: s, nodes: s.addGroup(tenantsGroup)}
 }
 
@@ -117,7 +117,7 @@ func (t *tenant) awaitAllAgents(ctx context.Context) {
 	for agentIndex := range t.agents {
 		wg.Go(func() {
 			for ctx.Err() == nil && !t.upToDate(ctx, agentIndex) {
-				sleep(ctx, retryEvery)
+				sleep(ctx, retryDelay)
 			}
 			done[agentIndex] = true
 			if next := slices.Index(done, false); next >= 0 {

@@ -45,7 +45,7 @@ func (t *tenant) randomRules(n int) (rules aclmodel.Rules) {
 
 // retryUntilSuccess repeats a step until it succeeds, and reports whether it did before ctx ended.
 func retryUntilSuccess(ctx context.Context, step func(context.Context) error) bool {
-	for ; ctx.Err() == nil; sleep(ctx, retryEvery) {
+	for ; ctx.Err() == nil; sleep(ctx, retryDelay) {
 		if step(ctx) == nil {
 			return true
 		}
@@ -58,7 +58,7 @@ func errorContains(err error, text string) bool {
 }
 
 func (t *tenant) adminOptions(ctx context.Context) *api.WriteOptions {
-	return (&api.WriteOptions{Token: t.management}).WithContext(ctx)
+	return (&api.WriteOptions{Token: t.managementSecret}).WithContext(ctx)
 }
 
 func (t *tenant) setUp(ctx context.Context) bool {
@@ -96,7 +96,7 @@ func (t *tenant) bootstrap(ctx context.Context) error {
 // bootstrap request.
 func (t *tenant) findManagement(ctx context.Context) error {
 	w, acl := t.group, t.apis[t.agentIn(0)].ACL()
-	for _, secret := range append([]string{w.management}, w.bootstrapSecrets...) {
+	for _, secret := range append([]string{w.managementSecret}, w.bootstrapSecrets...) {
 		q := (&api.QueryOptions{Token: secret, RequireConsistent: true}).WithContext(ctx)
 		listed, _, err := acl.TokenListFiltered(api.ACLTokenFilterOptions{Policy: managementPolicyID}, q)
 		if errorContains(err, textNotFound) || errorContains(err, textDenied) {
@@ -104,7 +104,7 @@ func (t *tenant) findManagement(ctx context.Context) error {
 		}
 		if err == nil {
 			w.checkManagement(listed)
-			w.management = listed[0].SecretID
+			w.managementSecret = listed[0].SecretID
 		}
 		return err
 	}
@@ -250,7 +250,7 @@ func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, tok *token) 
 	users.Go(func() { t.useToken(ctx, tok) })
 	if t.rng.IntN(2) == 0 {
 		// Write data that the blocking query must not receive. After an error the index is 0, which means unknown.
-		q := (&api.QueryOptions{Token: t.management}).WithContext(ctx)
+		q := (&api.QueryOptions{Token: t.managementSecret}).WithContext(ctx)
 		v.Index, _ = t.setKey(t.apis[t.agentIn(tok.home)], t.watchedName(), q)
 	}
 }

@@ -48,12 +48,12 @@ var tenantsInvariants = []verdict.Invariant{
 // propagationTime is the time in which, without faults, a change reaches all servers of all datacenters.
 const propagationTime = 2 * time.Second
 
-// checkManagement checks that there is only one management token: the listed tokens, w.management and the tokens
+// checkManagement checks that there is only one management token: the listed tokens, w.managementSecret and the tokens
 // of all acknowledged bootstraps must have the same secret.
 func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 	secrets := slices.Clone(w.bootstrapped)
-	if w.management != "" {
-		secrets = append(secrets, w.management)
+	if w.managementSecret != "" {
+		secrets = append(secrets, w.managementSecret)
 	}
 	for _, token := range listed {
 		secrets = append(secrets, token.SecretID)

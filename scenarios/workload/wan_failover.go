@@ -56,12 +56,12 @@ func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 	queries := failoverQueries(w.Plan.Scenario)
 	for _, q := range queries {
 		for ctx.Err() == nil && q.setUp(ctx, c.apis[c.rng.IntN(len(c.apis))], home) != nil {
-			sleep(ctx, retryEvery)
+			sleep(ctx, retryDelay)
 		}
 	}
 	w.setUpAt[home] = w.World.Now()
 	queries = slices.DeleteFunc(queries, func(q failoverQuery) bool { return q.home != home })
-	c.repeat(ctx, retryEvery, func(ctx context.Context) {
+	c.repeat(ctx, retryDelay, func(ctx context.Context) {
 		q, agent := queries[c.rng.IntN(len(queries))], c.agents[c.rng.IntN(len(c.agents))]
 		call := w.World.Now()
 		found, err := lookup(ctx, n, agent, q.name+".query", uint16(c.rng.Uint32()))

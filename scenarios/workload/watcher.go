@@ -37,7 +37,7 @@ func (s *shared) watch(name string, wait time.Duration,
 		iterate := setUp(c)
 		for ctx.Err() == nil {
 			if err := iterate(ctx); err != nil {
-				sleep(ctx, retryEvery)
+				sleep(ctx, retryDelay)
 			}
 		}
 		return nil

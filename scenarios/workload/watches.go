@@ -101,7 +101,7 @@ func (w *watches) checkQueriesEnd() {
 	s := w.Plan.Scenario
 	since := w.World.Now()
 	for _, c := range w.clients() {
-		limit := w.clientTimeout(c.wait) + retryEvery + s.Latest(c.wait+c.wait/16) + endSlack
+		limit := w.clientTimeout(c.wait) + retryDelay + s.Latest(c.wait+c.wait/16) + endSlack
 		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
 		if !ended.OK {
 			w.World.Violate("blocking queries end",

@@ -168,7 +168,7 @@ func (s *Set) Start() {
 }
 
 // Operations returns the numbers of operations on keys so far, and of the failed ones.
-func (s *Set) Operations() (all, failed int) { return len(s.history), s.failed }
+func (s *Set) Operations() (all, failed int) { return len(s.history), s.failedOps }
 
 // Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
 // checks, it also brings up the service that they depend on.

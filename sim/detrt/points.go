@@ -2,8 +2,8 @@ package detrt
 
 import "tribune/sim/overlay"
 
-// points has the patches that add scheduling points, at which a runnable goroutine may lose its
-// turn.
+// points has the patches that add scheduling points, at which the running goroutine may lose its
+// turn even if it does not block.
 var points = []overlay.Patch{{
 	Name: "point-send",
 	Why:  "no schedule would run another goroutine before a send that does not wait",
