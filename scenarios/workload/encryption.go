@@ -55,8 +55,8 @@ const (
 	lightLoss    = 0.1 // the highest packet loss rate under which a roll-out must stay available
 )
 
-// encryption is the workload that operates an encrypted cluster. It stops when the faults end, and so may leave
-// a roll-out or a rotation half done: the cluster must recover in that state.
+// encryption is the workload that operates an encrypted cluster. A roll-out or a key rotation stops when the faults
+// end, even if it is half done: the cluster must recover in that state.
 type encryption struct {
 	*shared
 	noResults

@@ -123,7 +123,8 @@ func presentedCertificate() string {
 		return ""
 	}
 	defer conn.Close()
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: conn.ConnectionState().PeerCertificates[0].Raw}))
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE",
+		Bytes: conn.ConnectionState().PeerCertificates[0].Raw}))
 }
 
 // validityProbe records an attempt to connect to a server with a client certificate.

@@ -45,7 +45,8 @@ func nodesCommand(ctx context.Context, s *Session, _ string) error {
 		case len(n.Silent) > 0 && s.justStarted(n.Name):
 			s.Printf("%s is starting, and does not respond yet\n", n.Name)
 		case len(n.Silent) > 0:
-			s.Printf("%s does not respond to the query for %s; see goroutines %s\n", n.Name, strings.Join(n.Silent, ", "), n.Name)
+			s.Printf("%s does not respond to the query for %s; see goroutines %s\n",
+				n.Name, strings.Join(n.Silent, ", "), n.Name)
 		}
 	}
 	return nil
