@@ -15,7 +15,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// pageFile is the name of the page in the folder of a report.
+// pageFile is the name of the page in the directory of a report.
 const pageFile = "index.html"
 
 //go:embed page.html
@@ -52,26 +52,26 @@ func curve(s status) string {
 	return path.String()
 }
 
-// page is the HTTP server for the progress and the files of findings.
-type page struct {
+// pageServer is the HTTP server for the progress and the files of findings.
+type pageServer struct {
 	url     string
 	server  http.Server
 	serving sync.WaitGroup
 }
 
-func servePage(address string, r *report) (*page, error) {
+func servePage(address string, r *report) (*pageServer, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, badInput("-http: %w", err)
 	}
-	p := &page{url: "http://" + l.Addr().String() + "/"}
+	p := &pageServer{url: "http://" + l.Addr().String() + "/"}
 	p.server.Handler = pageHandler(r.latest, l.Addr().(*net.TCPAddr).IP.IsLoopback())
 	p.server.ReadHeaderTimeout = time.Minute
 	p.serving.Go(func() { _ = p.server.Serve(l) }) // the campaign continues without its page
 	return p, nil
 }
 
-func (p *page) close() {
+func (p *pageServer) close() {
 	_ = p.server.Close()
 	p.serving.Wait()
 }

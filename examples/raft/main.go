@@ -31,8 +31,8 @@ var (
 // timeout limits the wait for raft to accept a request, and the transport's I/O.
 const timeout = time.Second
 
-// running is the raft instance of this process; nil before its start.
-var running atomic.Pointer[raft.Raft]
+// raftInstance is the raft instance of this process; nil before its start.
+var raftInstance atomic.Pointer[raft.Raft]
 
 func main() {
 	flag.Parse()
@@ -41,7 +41,7 @@ func main() {
 	if s.raft, err = start(s.state); err != nil {
 		log.Fatal(err)
 	}
-	running.Store(s.raft)
+	raftInstance.Store(s.raft)
 	log.Fatal(values.Serve(s))
 }
 

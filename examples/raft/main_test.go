@@ -30,10 +30,10 @@ func systems() harness.Systems {
 	return harness.Systems{"raft": s}
 }
 
-// report returns the state of a server. It runs in the server's process, so the variable running
-// holds that server's raft instance.
+// report returns the state of a server. It runs in the server's process, so it sees that
+// server's raftInstance.
 func report(string) harness.State {
-	r := running.Load()
+	r := raftInstance.Load()
 	if r == nil {
 		return harness.State{}
 	}
