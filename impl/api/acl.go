@@ -152,7 +152,7 @@ type ACLRequest struct {
 	RoleID      string // tokens only
 	ServiceName string // tokens only
 	AuthMethod  string // tokens only
-	Relayed     bool   // forwarded by a secondary datacenter, for which local tokens do not exist
+	Relayed     bool   // forwarded by a secondary datacenter, so local tokens are omitted
 	QueryOptions
 }
 
@@ -165,7 +165,7 @@ type ACLIdentity struct {
 
 // ACLResolveRequest reads the identity of the request's own token.
 type ACLResolveRequest struct {
-	Global bool // the request comes from another datacenter, for which local tokens do not exist
+	Global bool // the request comes from another datacenter, so a local token is not found
 	QueryOptions
 }
 

@@ -74,7 +74,7 @@ func (s *step) setCoordinate(c coordinate) {
 	}
 }
 
-// coordinateRead reads the coordinate of a node, or those of all.
+// coordinateRead reads the coordinate of a node, or all coordinates if node is empty.
 type coordinateRead struct{ node string }
 
 func (r coordinateRead) encode() message {
