@@ -22,7 +22,8 @@ func TestRemoteReadTakesOneRoundTrip(t *testing.T) {
 		}
 		reads++
 		if took := o.Return - o.Call; (took - rtt).Abs() > rtt/10 {
-			t.Errorf("a consistent read of a key in dc2 by a client in dc1 took %v, want one round trip of %v", took, rtt)
+			t.Errorf("a consistent read of a key in dc2 by a client in dc1 took %v, want one round trip of %v",
+				took, rtt)
 		}
 	}
 	if reads == 0 {
