@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// upstream is a typical template for nginx.
-const upstream = `upstream web {
+// nginxTemplate is a typical template for nginx.
+const nginxTemplate = `upstream web {
 {{- range service "web" }}
   server {{ .Address }}:{{ .Port }} weight={{ .Weights.Passing }};
 {{- else }}
@@ -31,7 +31,7 @@ func TestConsulTemplateFollowsAService(t *testing.T) {
 	source := filepath.Join(dir, "web.ctmpl")
 	target := filepath.Join(dir, "web.conf")
 	c := startCluster(t, "", "")
-	must(t, os.WriteFile(source, []byte(upstream), 0o600))
+	must(t, os.WriteFile(source, []byte(nginxTemplate), 0o600))
 	start(t, binary, "-consul-addr", c.client.address(), "-template", source+":"+target, "-log-level", "info")
 	awaitOutput := func(step, servers, rest string) {
 		t.Helper()

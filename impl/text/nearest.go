@@ -42,11 +42,11 @@ func Distance(a, b string) int {
 	}
 	for i := 1; i <= len(a); i++ {
 		for j := 1; j <= len(b); j++ {
-			replaced := rows[i-1][j-1]
+			substitution := rows[i-1][j-1]
 			if a[i-1] != b[j-1] {
-				replaced++
+				substitution++
 			}
-			rows[i][j] = min(replaced, rows[i-1][j]+1, rows[i][j-1]+1)
+			rows[i][j] = min(substitution, rows[i-1][j]+1, rows[i][j-1]+1)
 			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
 				rows[i][j] = min(rows[i][j], rows[i-2][j-2]+1)
 			}

@@ -89,7 +89,7 @@ func rangeLock(p *Process, c detrt.Call, d *descriptor) syscall.Errno {
 	case isQuery:
 		request.Type = unix.F_UNLCK
 		if i := slices.IndexFunc(p.locks, l.conflicts); i >= 0 {
-			request = p.locks[i].linux()
+			request = p.locks[i].toFlockStruct()
 		}
 		put(c, 2, request)
 		return 0
@@ -130,8 +130,8 @@ func (l *lock) setRange(request unix.Flock_t, o object) syscall.Errno {
 	return 0
 }
 
-// linux returns the lock as a struct flock.
-func (l lock) linux() unix.Flock_t {
+// toFlockStruct returns the lock as a struct flock.
+func (l lock) toFlockStruct() unix.Flock_t {
 	f := unix.Flock_t{Type: unix.F_RDLCK, Start: l.from, Pid: -1}
 	if l.exclusive {
 		f.Type = unix.F_WRLCK

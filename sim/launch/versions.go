@@ -254,10 +254,10 @@ func (v *versions) unpinSuspects(failure string, testPackages []listedPackage) b
 	return len(v.pins) < before
 }
 
-// pinned returns a tool that builds with the versions. It writes a go.mod and a go.sum into dir.
-func (t *tool) pinned(v *versions, dir string) (*tool, error) {
-	pinned := t.in(t.module.dir)
-	pinned.GOWORK, pinned.env = "off", append(pinned.env, "GOWORK=off")
+// withPins returns a tool that builds with the versions. It writes a go.mod and a go.sum into dir.
+func (t *tool) withPins(v *versions, dir string) (*tool, error) {
+	pinnedTool := t.in(t.module.dir)
+	pinnedTool.GOWORK, pinnedTool.env = "off", append(pinnedTool.env, "GOWORK=off")
 	args := slices.Concat([]string{"mod", "edit", "-print"}, v.edits)
 	for _, path := range slices.Sorted(maps.Keys(v.pins)) {
 		m := v.pins[path]
@@ -266,7 +266,7 @@ func (t *tool) pinned(v *versions, dir string) (*tool, error) {
 		}
 		args = append(args, fmt.Sprintf("-replace=%s=%v", path, m.source()))
 	}
-	text, err := pinned.run(args...)
+	text, err := pinnedTool.run(args...)
 	if err != nil {
 		return nil, err
 	}
@@ -278,8 +278,8 @@ func (t *tool) pinned(v *versions, dir string) (*tool, error) {
 		}
 		sums = append(append(sums, text...), '\n')
 	}
-	pinned.modfile = filepath.Join(dir, "go.mod")
-	return pinned, errors.Join(os.WriteFile(pinned.modfile, text, 0o644),
+	pinnedTool.modfile = filepath.Join(dir, "go.mod")
+	return pinnedTool, errors.Join(os.WriteFile(pinnedTool.modfile, text, 0o644),
 		os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o644))
 }
 
@@ -299,11 +299,11 @@ func (t *tool) withVersions(ctx context.Context, o Options, flags []string) (str
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // a failure only costs space
 	for {
-		pinned, err := t.pinned(v, dir)
+		pinnedTool, err := t.withPins(v, dir)
 		if err != nil {
 			return "", err
 		}
-		binary, failure := pinned.build(ctx, o, flags)
+		binary, failure := pinnedTool.build(ctx, o, flags)
 		if failure == nil {
 			for _, line := range v.notes {
 				fmt.Fprintln(os.Stderr, line)

@@ -103,11 +103,11 @@ replace lib.test/override => lib.test/override v1.2.0
 	if err != nil || v == nil {
 		t.Fatalf("programVersions() = %v, %v; want versions to pin", v, err)
 	}
-	pinned, err := testTool.pinned(v, t.TempDir())
+	pinnedTool, err := testTool.withPins(v, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	packages, err := pinned.listPackages("app.test/v2", "app.test/v2/world")
+	packages, err := pinnedTool.listPackages("app.test/v2", "app.test/v2/world")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +131,7 @@ replace lib.test/override => lib.test/override v1.2.0
 	}
 	for _, name := range []string{"app/go.mod", "app/world/go.mod"} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(text) != files[name] {
-			t.Errorf("after pinned(), %s = %q, %v; want it unchanged: %q", name, text, err, files[name])
+			t.Errorf("after withPins(), %s = %q, %v; want it unchanged: %q", name, text, err, files[name])
 		}
 	}
 }

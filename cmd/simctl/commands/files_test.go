@@ -43,7 +43,7 @@ func TestReadScenario(t *testing.T) {
 	}
 }
 
-func TestListOfNamedScenarios(t *testing.T) {
+func TestListShowsLocalScenarios(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("scenarios", 0o755); err != nil {
 		t.Fatal(err)

@@ -89,7 +89,7 @@ func Record(ctx context.Context, config *capi.Config, dir string, o Options) err
 	}
 	r := &recorder{Options: o, client: client, dir: dir, redactor: newRedactor(append(members, self.Member))}
 	r.record(ctx)
-	return r.addJSON("index.json", map[string]any{
+	return r.appendJSON("index.json", map[string]any{
 		"Version": 1, "AgentVersion": self.Config.Version, "TribuneVersion": self.Config.TribuneVersion,
 		"Interval": o.Interval.String(), "Duration": o.Duration.String(), "Targets": o.Targets, "Failures": r.failures,
 	})
@@ -183,7 +183,7 @@ func (r *recorder) endpoint(ctx context.Context, path string) func(file string) 
 		if _, err := r.client.Raw().Query(path, &response, allowStale(ctx)); err != nil {
 			return err
 		}
-		return r.addJSON(file, r.redactor.tree(response, false))
+		return r.appendJSON(file, r.redactor.tree(response, false))
 	}
 }
 
@@ -195,7 +195,7 @@ func (r *recorder) profile(fetch func() ([]byte, error)) func(file string) error
 		if err != nil {
 			return err
 		}
-		return r.add(file, bytes.NewReader(b))
+		return r.appendFile(file, bytes.NewReader(b))
 	}
 }
 
@@ -206,7 +206,7 @@ func (r *recorder) timedProfile(ctx context.Context, name string, d time.Duratio
 			return err
 		}
 		defer body.Close()
-		return r.add(file, body)
+		return r.appendFile(file, body)
 	}
 }
 
@@ -218,7 +218,7 @@ func (r *recorder) followLog(ctx context.Context, file string) error {
 	}
 	// After the response ends, the Consul client keeps sending empty lines until stop is closed.
 	for line := <-lines; line != ""; line = <-lines {
-		err = cmp.Or(err, r.add(file, strings.NewReader(r.redactor.text(line)+"\n")))
+		err = cmp.Or(err, r.appendFile(file, strings.NewReader(r.redactor.text(line)+"\n")))
 	}
 	close(stop)
 	for range lines {
@@ -229,16 +229,16 @@ func (r *recorder) followLog(ctx context.Context, file string) error {
 	return err
 }
 
-func (r *recorder) addJSON(file string, v any) error {
+func (r *recorder) appendJSON(file string, v any) error {
 	b, err := json.MarshalIndent(v, "", "\t")
 	if err != nil {
 		return err
 	}
-	return r.add(file, bytes.NewReader(append(b, '\n')))
+	return r.appendFile(file, bytes.NewReader(append(b, '\n')))
 }
 
-// add appends to a file of the recording.
-func (r *recorder) add(file string, content io.Reader) error {
+// appendFile appends to a file of the recording.
+func (r *recorder) appendFile(file string, content io.Reader) error {
 	name := filepath.Join(r.dir, file)
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
