@@ -107,7 +107,8 @@ func Open(c Config) (*Node, error) {
 	return open(c, &Node{leadership: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }
 
-// open starts a Node that takes over the state machine, leadership channel and freshness of previous.
+// open starts a Node that takes over the state machine and the leadership channel of previous, and its results
+// of Fresh and CaughtUp.
 func open(c Config, previous *Node) (*Node, error) {
 	hc := logging.HCLog(c.Logger)
 	dir := path.Join(c.Dir, "wal")

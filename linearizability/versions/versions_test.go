@@ -186,23 +186,23 @@ func TestOrder(t *testing.T) {
 		{"deleted and written again", []op{s1("a", 5, 0, 1), s1("", 0, 2, 3), s1("b", 8, 4, 5)}, ""},
 		{"concurrent reads of no entry and a value", []op{s1("", 0, 0, 9), s1("a", 5, 0, 9), s1("a", 5, 10, 11)}, ""},
 		{
-			"consistent reads of unknown servers",
+			"consistent reads from unknown servers",
 			[]op{get("consistent", "b", 6, 0, 1), get("consistent", "a", 5, 2, 3)},
 			"went back",
 		},
 		{
-			"default reads of one server",
+			"default reads from one server",
 			[]op{servedBy("s1", 1, 0, get("default", "b", 6, 0, 1)),
 				servedBy("s1", 1, 0, get("default", "a", 5, 2, 3))},
 			"went back",
 		},
 		{
-			"default reads of a restarted server",
+			"default reads from a restarted server",
 			[]op{servedBy("s1", 1, 0, get("default", "b", 6, 0, 1)),
 				servedBy("s1", 2, 0, get("default", "a", 5, 2, 3))},
 			"",
 		},
-		{"default reads of unknown servers", []op{get("default", "b", 6, 0, 1), get("default", "a", 5, 2, 3)}, ""},
+		{"default reads from unknown servers", []op{get("default", "b", 6, 0, 1), get("default", "a", 5, 2, 3)}, ""},
 		{"one version with two values", []op{get("default", "a", 5, 0, 1), get("default", "b", 5, 0, 1)}, "had been a"},
 		{"one value with two versions", []op{get("default", "a", 5, 0, 1), get("default", "a", 6, 2, 3)}, "had version 5"},
 	} {

@@ -7,7 +7,7 @@ import (
 )
 
 // A Version is the state of a token after one change. Changes take effect in order, but one that was
-// not acknowledged may do so at any later time, or never.
+// not acknowledged may take effect late, or never.
 type Version struct {
 	Exists bool
 	Rules  Rules
@@ -60,7 +60,7 @@ type Verdict int
 // The verdicts.
 const (
 	Explained        Verdict = iota // a version that may have been in effect explains the response
-	WrongPermissions                // no version that had been requested by then explains the response
+	WrongPermissions                // no version requested by the time of the response explains it
 	Outdated                        // only a version that had already been replaced explains the response
 	Missing                         // the token was not found although it existed
 )
