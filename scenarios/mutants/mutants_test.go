@@ -15,7 +15,7 @@ import (
 	"tribune/sim/overlay"
 )
 
-// agentPackage imports all packages that mutants patch.
+// agentPackage imports, directly or indirectly, the packages that mutants patch.
 const agentPackage = "tribune/impl/cli"
 
 // TestMutantsFit checks that the lines that each mutant replaces are still in the source.
