@@ -7,17 +7,17 @@ func TestWatch(t *testing.T) {
 	self := `200 {"Config":{"NodeName":"n"}}`
 	pair := `200 [{"Key":"a","Value":"MQ==","ModifyIndex":5}]`
 	selfRequest := "GET /v1/agent/self"
-	printed := "{\n    \"Key\": \"a\",\n    \"CreateIndex\": 0,\n    \"ModifyIndex\": 5,\n    \"LockIndex\": 0,\n" +
+	pairOutput := "{\n    \"Key\": \"a\",\n    \"CreateIndex\": 0,\n    \"ModifyIndex\": 5,\n    \"LockIndex\": 0,\n" +
 		"    \"Flags\": 0,\n    \"Value\": \"MQ==\",\n    \"Session\": \"\"\n}\n"
 	handlerInput := `{"Key":"a","CreateIndex":0,"ModifyIndex":5,"LockIndex":0,"Flags":0,"Value":"MQ==","Session":""}` +
 		"\n"
 	checkAll(t, []cliCase{
 		{line: "watch -type=key -key=a", responses: []string{self, pair}, requests: []string{selfRequest, "GET /v1/kv/a"},
-			stdout: printed},
+			stdout: pairOutput},
 		{line: "watch -type key -key a", responses: []string{self, "404 "}, requests: []string{selfRequest, "GET /v1/kv/a"},
 			stdout: "null\n"},
 		{line: "watch -type key -key a -datacenter dc2 -token t -stale", responses: []string{self, pair},
-			requests: []string{selfRequest + "?dc=dc2 as t", "GET /v1/kv/a?dc=dc2&stale= as t"}, stdout: printed},
+			requests: []string{selfRequest + "?dc=dc2 as t", "GET /v1/kv/a?dc=dc2&stale= as t"}, stdout: pairOutput},
 		{line: "watch -type keyprefix -prefix a/", responses: []string{self, "404 "},
 			requests: []string{selfRequest, "GET /v1/kv/a/?recurse="}, stdout: "null\n"},
 		{line: "watch -type services", responses: []string{self, `200 {"web":["v1"]}`},

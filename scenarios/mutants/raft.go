@@ -2,8 +2,8 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// earlyAck sends the response before it stores the entries. The regular response at the end of the
-// function then has no receiver.
+// earlyAck makes raft's appendEntries respond before it stores the entries. Its regular, deferred response
+// then has no receiver.
 func earlyAck() Mutant {
 	return Mutant{
 		Name:     "early-ack",

@@ -227,12 +227,12 @@ func (r Rates) Of(mutant string) (Rate, bool) {
 func (r Rates) With(updates ...Rate) Rates {
 	var all []Rate
 	replaced := map[string]bool{}
-	for _, o := range updates {
-		replaced[o.Mutant] = true
-		if old, known := r.Of(o.Mutant); known {
-			o.Plain, o.Guided = cmp.Or(o.Plain, old.Plain), cmp.Or(o.Guided, old.Guided)
+	for _, update := range updates {
+		replaced[update.Mutant] = true
+		if old, known := r.Of(update.Mutant); known {
+			update.Plain, update.Guided = cmp.Or(update.Plain, old.Plain), cmp.Or(update.Guided, old.Guided)
 		}
-		all = append(all, o)
+		all = append(all, update)
 	}
 	for _, rate := range r.Rates {
 		if !replaced[rate.Mutant] {

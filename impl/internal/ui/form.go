@@ -96,9 +96,9 @@ func signIn(ctx context.Context, v *visit) (view, error) {
 	secret, next := strings.TrimSpace(v.field("secret")), v.field("next")
 	err := errorf(http.StatusBadRequest, "the secret is empty")
 	if secret != "" {
-		signedIn := *v
-		signedIn.api.token = secret
-		err = signedIn.get(ctx, "/v1/acl/token/self", nil, nil)
+		withSecret := *v
+		withSecret.api.token = secret
+		err = withSecret.get(ctx, "/v1/acl/token/self", nil, nil)
 	}
 	if err != nil {
 		page := signInView(next, err.Error())

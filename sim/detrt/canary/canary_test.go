@@ -104,21 +104,21 @@ func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
 	}
 }
 
-// loadCPU keeps a CPU busy while the children run.
+// loadCPU keeps a CPU busy until stop is called.
 func loadCPU() (stop func()) {
-	end, ended := make(chan bool), make(chan bool)
+	quit, done := make(chan bool), make(chan bool)
 	go func() {
-		defer close(ended)
+		defer close(done)
 		for {
 			select {
-			case <-end:
+			case <-quit:
 				return
 			default:
 				_ = burn(100)
 			}
 		}
 	}()
-	return func() { close(end); <-ended }
+	return func() { close(quit); <-done }
 }
 
 // TestSeedsExploreSchedules tests that nearly every seed gives a new order to a program that prints
