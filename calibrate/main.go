@@ -185,8 +185,8 @@ func report(rows []comparison) error {
 		return err
 	}
 	fmt.Print(legend)
-	if reason := explanations(rows); reason != "" {
-		fmt.Printf("\nDifferences:\n\n%s", reason)
+	if differences := explanations(rows); differences != "" {
+		fmt.Printf("\nDifferences:\n\n%s", differences)
 	}
 	for _, c := range rows {
 		if c.verdict == differs {

@@ -220,7 +220,7 @@ func (d *generator) generate() spec.Scenario {
 		d.number(strings.ReplaceAll(g.Key, "_", " "), e.Groups[g.Key], &n)
 		w.Groups = w.Groups.With(g.Key, n)
 	}
-	d.restores()
+	d.resolveRestorers()
 	if len(e.Rate) == 2 {
 		rate := e.Rate[0] + d.stream("rate").Float64()*(e.Rate[1]-e.Rate[0])
 		w.Rate = min(max(math.Round(rate), e.Rate[0]), e.Rate[1])

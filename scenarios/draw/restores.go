@@ -6,10 +6,10 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// restores resolves the conflict between restorers (clients that restore snapshots) and the clients whose writes they
-// would undo. Unless the file requests restorers, most scenarios have none. Those with restorers have one datacenter,
-// no client agents, and no other group except fuzzers.
-func (d *generator) restores() {
+// resolveRestorers resolves the conflict between restorers (clients that restore snapshots) and the clients whose
+// writes they would undo. Unless the file requests restorers, most scenarios have none. Those with restorers have one
+// datacenter, no client agents, and no other group except fuzzers.
+func (d *generator) resolveRestorers() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]
 	if n == 0 {

@@ -78,8 +78,8 @@ func internet(n int) network {
 	})
 }
 
-// sites returns a network whose members are in three locations, 80 to 150 ms apart.
-func sites(n int) network {
+// threeSites returns a network whose members are at three geographic sites, 80 to 150 ms apart.
+func threeSites(n int) network {
 	return table(n, func(i, j int) float64 {
 		if i%3 == j%3 {
 			return .0005
@@ -142,8 +142,8 @@ func TestErrorAgainstSerf(t *testing.T) {
 	}{
 		{"internet", internet(n), 1, .7, 0},
 		{"internet, mixed", internet(n), 2, 1, 0},
-		{"three sites", sites(n), 1, 1, .002},
-		{"three sites, mixed", sites(n), 2, 1, .002},
+		{"three sites", threeSites(n), 1, 1, .002},
+		{"three sites, mixed", threeSites(n), 2, 1, .002},
 	} {
 		var all, serfOnly []estimator
 		for i := range n {
