@@ -20,9 +20,10 @@ import (
 // "shows" a write if its Seen contains the write's Value, not followed by a letter or digit.
 //
 // A read must show the last write to the same key on the same node, unless another write to that key or to a parent or
-// child path (such as /notes and /notes/1) may have replaced it. Once a read shows several writes, the key is treated
-// as a list: its reads must show the last few writes, unless something may have been deleted since. A key is not
-// checked if none of its reads shows such a write, since the service may store its values in another form.
+// child path (such as /notes and /notes/1) may have replaced it. Once a read shows several of the last few writes on
+// its node, the key is treated as a list: each read must show the last few writes on its node, unless something may
+// have been deleted since. A key is not checked if none of its reads shows such a write, since the service may store
+// its values in another form.
 //
 // Replicas may resolve a conflict in favor of an earlier write on another node. The overwritten write counts as lost
 // only if, before accepting it, its node had already shown that earlier write or a later one from the same other node.
@@ -70,7 +71,7 @@ func (c comparison) shows() bool { return shows(c.read.Seen, c.write.Value) }
 
 // comparisons pairs each successful read with the writes that it must show.
 func comparisons(history []linearizability.Op) (all []comparison) {
-	lists := map[string]bool{} // keys with a read that shows several values, so writes append to them
+	lists := map[string]bool{} // keys whose writes are taken to append; see LostWrites
 	for _, r := range history {
 		if !isRead(r) || r.Outcome != linearizability.OK {
 			continue

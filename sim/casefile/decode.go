@@ -15,12 +15,12 @@ import (
 // decoder converts a document to a struct. The library's own decoder is not used, since its errors
 // name Go types.
 type decoder struct {
-	lines   Lines
-	anchors anchors
-	known   []string // the paths of all valid keys, such as workload.rate
-	depth   int
-	values  int             // number of values read
-	signed  map[string]bool // by path: the number is a percentage with a sign
+	lines         Lines
+	anchors       anchors
+	known         []string // the paths of all valid keys, such as workload.rate
+	depth         int
+	values        int             // number of values read
+	signedPercent map[string]bool // by path: the number is a percentage with a sign
 }
 
 // anchors resolves aliases to their values. A document may define an anchor more than once.
@@ -116,7 +116,7 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	}
 	if into.Kind() == reflect.Float64 {
 		text := nodeText(n)
-		d.signed[path] = strings.HasSuffix(text, "%") && (text[0] == '+' || text[0] == '-')
+		d.signedPercent[path] = strings.HasSuffix(text, "%") && (text[0] == '+' || text[0] == '-')
 		if takes == factor {
 			d.convertSignedPercent(path, into)
 		}
@@ -140,7 +140,7 @@ func (d *decoder) applyFactorTags(path string, v reflect.Value) {
 
 // convertSignedPercent adds 1 to a factor that was written as a signed percentage, so that +10% becomes 1.1.
 func (d *decoder) convertSignedPercent(path string, v reflect.Value) {
-	if d.signed[path] {
+	if d.signedPercent[path] {
 		v.SetFloat(1 + v.Float())
 	}
 }

@@ -55,7 +55,7 @@ func read(data []byte, into any) (Lines, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := decoder{lines: Lines{}, anchors: findAnchors(document), signed: map[string]bool{},
+	d := decoder{lines: Lines{}, anchors: findAnchors(document), signedPercent: map[string]bool{},
 		known: keys("", reflect.ValueOf(into).Elem())}
 	return d.lines, d.value("", document, reflect.ValueOf(into).Elem(), "")
 }
