@@ -265,7 +265,7 @@ func longRunData() page.Data {
 func TestPageOfALongRun(t *testing.T) {
 	d := longRunData()
 	written := renderPage(t, d)
-	// The tests of impl/interop/browser open this page, and the one that writeReport writes.
+	// The tests of impl/interop/browser open this page, and that of TestReportFromTheTraceOfACrash.
 	if err := os.WriteFile(filepath.Join(t.ArtifactDir(), report.PageFile), written, 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func (s *Session) commands() []Command {
 func moveCommands() []Command {
 	return []Command{
 		{"goto", "TIME|#N|start|end", "go to a virtual time or an event",
-			"goto 12.5s, goto +2s, goto -100ms, goto #12345, goto start, goto end.\nFor a time, the debugger " +
+			"goto 12.5s, goto +2s, goto -100ms, goto #12345, goto start, goto end.\nGiven a time, the debugger " +
 				"shows the world at exactly that time.", gotoCommand},
 		{"step", "[N]", "go N events forward", "Only events that pass the filter count.", stepCommand},
 		{"back", "[N]", "go N events back", "Only events that pass the filter count.", backCommand},

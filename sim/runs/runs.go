@@ -2,7 +2,7 @@
 //
 //   - runs.go: starts the process and receives its output.
 //   - system.go: the run itself, in its process, and the interface of the system.
-//   - message.go: the messages between both processes.
+//   - message.go: the input and output of that process.
 //
 // A run has two phases. In the first one faults are injected. Then all faults end, and the system must
 // recover. A [System] defines the programs of the nodes, the work of their clients, and the content

@@ -46,7 +46,7 @@ type visit struct {
 	watches      []call // blocking queries that return when the page is outdated
 	needsPolling bool   // the page has a part that no blocking query covers
 
-	leaderErr error // error of the request for the leader's address
+	leaderErr error // error of the request for the leader's address; nil if permission was denied
 }
 
 // load runs a pageFunc. An error becomes a view too.
