@@ -180,8 +180,8 @@ func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 		}
 		last := all[len(all)-1]
 		return []linearizability.Anomaly{{Kind: c.kind, Ops: []int{last.ID}, Text: fmt.Sprintf(
-			"none of %d %s; the last was %s %s %s, and the response was: %s", len(all), c.text, last.Kind, last.Key, last.Value,
-			last.Seen)}}
+			"rejected %s: %d; the last was %s %s %s, and the response was: %s", c.text, len(all), last.Kind, last.Key,
+			last.Value, last.Seen)}}
 	}
 	return nil
 }
