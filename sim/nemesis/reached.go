@@ -15,7 +15,7 @@ const successionWindow = 100 * time.Millisecond
 //
 //   - a fault kind or trigger occurred 1, 2, 4, 8, ... times ("elected ×2");
 //   - a trigger was hit during a fault ("elected during kill");
-//   - two different triggers were hit in quick succession ("elected, then restored").
+//   - two consecutive hits, of different triggers, came in quick succession ("elected, then restored").
 //
 // Partitions of different shapes count as different kinds.
 func Reached(hits []Hit, injected []FaultRecord) []string {

@@ -208,14 +208,14 @@ func (s *step) putNode(n node) error {
 	if !exists || !equalFields(n, old) {
 		n.indexes = s.stamp(old.indexes)
 		s.nodes[fold(n.Node)] = n
-		s.touch(n.Node, "")
+		s.raiseIndexes(n.Node, "")
 	}
 	return nil
 }
 
-// touch raises the index of a node, and the index of the service of the instance serviceID on that node. An empty
-// serviceID stands for all instances on the node.
-func (s *step) touch(name, serviceID string) {
+// raiseIndexes raises the index of a node, and the index of the service of the instance serviceID on that node. An
+// empty serviceID stands for all instances on the node.
+func (s *step) raiseIndexes(name, serviceID string) {
 	s.nodeIndex[fold(name)] = s.index
 	for key, v := range s.services {
 		if key.node == fold(name) && (serviceID == "" || key.id == fold(serviceID)) {
@@ -234,10 +234,10 @@ func (s *step) putService(name string, v service) service {
 	if v.indexes = old.indexes; equalFields(v, old) {
 		return old
 	}
-	s.touch(name, v.ID) // touch the old service too, since the instance may move to another one
+	s.raiseIndexes(name, v.ID) // for the old service too, since the instance may move to another one
 	v.indexes = s.stamp(old.indexes)
 	s.services[key] = v
-	s.touch(name, v.ID)
+	s.raiseIndexes(name, v.ID)
 	for k, c := range s.checks {
 		if keyOf(k.node, c.ServiceID) == key && (c.ServiceName != v.Service || !slices.Equal(c.ServiceTags, v.Tags)) {
 			c.ServiceName, c.ServiceTags, c.ModifyIndex = v.Service, v.Tags, s.index
@@ -260,11 +260,11 @@ func (s *step) putCheck(c check) error {
 		return nil
 	}
 	if exists {
-		s.touch(c.Node, old.ServiceID)
+		s.raiseIndexes(c.Node, old.ServiceID)
 	}
 	c.indexes = s.stamp(old.indexes)
 	s.checks[key] = c
-	s.touch(c.Node, c.ServiceID)
+	s.raiseIndexes(c.Node, c.ServiceID)
 	return nil
 }
 
@@ -288,7 +288,7 @@ func (d deregister) apply(s *step) response {
 
 func (s *step) deleteCheck(key nodeKey) {
 	if c := s.checks[key]; remove(s, s.checks, key) {
-		s.touch(key.node, c.ServiceID)
+		s.raiseIndexes(key.node, c.ServiceID)
 	}
 }
 
@@ -296,7 +296,7 @@ func (s *step) deleteService(key nodeKey) {
 	if _, found := s.services[key]; !found {
 		return
 	}
-	s.touch(key.node, key.id)
+	s.raiseIndexes(key.node, key.id)
 	remove(s, s.services, key)
 	maps.DeleteFunc(s.checks, func(k nodeKey, c check) bool { return keyOf(k.node, c.ServiceID) == key })
 }
@@ -305,7 +305,7 @@ func (s *step) deleteNode(name string) {
 	if !remove(s, s.nodes, fold(name)) {
 		return
 	}
-	s.touch(name, "")
+	s.raiseIndexes(name, "")
 	maps.DeleteFunc(s.services, func(k nodeKey, _ service) bool { return k.node == fold(name) })
 	maps.DeleteFunc(s.checks, func(k nodeKey, _ check) bool { return k.node == fold(name) })
 	delete(s.coordinates, fold(name))
