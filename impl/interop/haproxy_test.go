@@ -74,7 +74,7 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 				seen[string(body)] = true
 			}
 			if len(seen) != len(want) || !seen[want[:1]] || !seen[want[len(want)-1:]] {
-				return fmt.Errorf("6 requests through HAProxy were served by %v, want each of %q", seen, want)
+				return fmt.Errorf("6 requests through HAProxy were served by %v, want exactly %q", seen, want)
 			}
 			return nil
 		})

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// Hub is a slog.Handler that forwards lines to the next handler, subject to a minimum level that can be
+// Hub is a slog.Handler that forwards records to the next handler, subject to a minimum level that can be
 // changed, and to listeners, each with its own level.
 type Hub struct {
 	*hub
@@ -29,21 +29,21 @@ type listener struct {
 	lines chan string
 }
 
-// NewHub returns a hub that forwards lines at or above minLevel to next.
+// NewHub returns a hub that forwards records at or above minLevel to next.
 func NewHub(next slog.Handler, minLevel slog.Level) *Hub {
 	h := &Hub{hub: &hub{}, next: next}
 	h.SetLevel(minLevel)
 	return h
 }
 
-// SetLevel sets the minimum level of the lines forwarded to the next handler.
+// SetLevel sets the minimum level of the records forwarded to the next handler.
 func (h *Hub) SetLevel(minLevel slog.Level) { h.level.Set(minLevel) }
 
 // maxUnread is the number of lines buffered for each listener. Further lines are dropped, since logging
 // must never block on a listener.
 const maxUnread = 512
 
-// Listen delivers new lines at or above minLevel, formatted by the handler that format returns, until
+// Listen delivers new records at or above minLevel, formatted as lines by the handler that format returns, until
 // stop is called. Lines are dropped while the channel is full.
 func (h *Hub) Listen(format func(io.Writer, slog.Level) slog.Handler,
 	minLevel slog.Level) (lines <-chan string, stop func()) {

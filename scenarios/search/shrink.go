@@ -31,10 +31,12 @@ type Shrinking struct {
 	Tried func(what string, fails bool)
 }
 
-// Shrink makes a scenario smaller as long as its run with its seed still fails in the same way. It returns the
-// smallest scenario with the result of its run. After the first run, it stops early with ErrStopped and the smallest
-// scenario so far if the context ends, if three quarters of the time until its deadline have passed, or if a candidate
-// cannot be run. If the context is cancelled after the first run, the result may have only the failure's signature.
+// Shrink makes a scenario smaller as long as its run with its seed still fails in the same way: with a [Signature]
+// that overlaps that of the first run. It returns the smallest scenario with the result of its run.
+//
+// After the first run, it stops early with ErrStopped and the smallest scenario so far if the context ends, if three
+// quarters of the time until its deadline have passed, or if a candidate cannot be run. If the context is cancelled
+// after the first run, the result may have only the failure's signature.
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
 	s.Storm = false
