@@ -304,7 +304,7 @@ func (s *Stack) handleSyn(from *conn) {
 		c.far = from
 		c.out.timerStart = s.net.sched.Now()
 		handshake{c}.synAck()
-		handshake{c}.awaitAck()
+		handshake{c}.retransmitSynAck()
 	}
 }
 
@@ -325,8 +325,8 @@ func (h handshake) synAck() {
 	})
 }
 
-// awaitAck retransmits the SYN-ACK until it is acknowledged, at most maxSynAckRetries times.
-func (h handshake) awaitAck() {
+// retransmitSynAck retransmits the SYN-ACK until it is acknowledged, at most maxSynAckRetries times.
+func (h handshake) retransmitSynAck() {
 	n := h.stack.net
 	h.out.timer = n.sched.After(synTimeout<<h.out.retries, func() {
 		n.mu.Lock()
@@ -337,7 +337,7 @@ func (h handshake) awaitAck() {
 			return
 		}
 		h.synAck()
-		h.awaitAck()
+		h.retransmitSynAck()
 	})
 }
 
