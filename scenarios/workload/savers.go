@@ -26,7 +26,7 @@ var saversGroup = Group{
 var saversInvariants = []verdict.Invariant{
 	{
 		Names: "complete snapshots",
-		Means: "a snapshot that arrives without an error is intact, and has every write acknowledged before its request",
+		Means: "a snapshot that arrives without an error is intact, and has the key that its client had just written",
 	},
 }
 

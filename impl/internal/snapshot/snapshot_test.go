@@ -176,9 +176,9 @@ func TestKeysRoundTrip(t *testing.T) {
 type object = map[string]any
 
 // encodeState returns a state.bin with a header and one record.
-func encodeState(head object, t Type, value any) []byte {
+func encodeState(header object, t Type, value any) []byte {
 	var b bytes.Buffer
-	codec.NewEncoder(&b, newHandle()).MustEncode(head)
+	codec.NewEncoder(&b, newHandle()).MustEncode(header)
 	b.WriteByte(byte(t))
 	codec.NewEncoder(&b, newHandle()).MustEncode(value)
 	return b.Bytes()
@@ -187,7 +187,7 @@ func encodeState(head object, t Type, value any) []byte {
 func TestLoadReportsOmissionsAndErrors(t *testing.T) {
 	consul, key := object{"LastIndex": 9}, object{"Key": "k"}
 	for _, tt := range []struct {
-		head   object
+		header object
 		typ    Type
 		record any
 		want   string // in the error, or in the summary below
@@ -207,14 +207,14 @@ func TestLoadReportsOmissionsAndErrors(t *testing.T) {
 		{object{"LastIndex": uint64(math.MaxUint64)}, typeKV, key, "above the limit"},
 		{object{"LastIndex": 9, "Tribune": object{"Format": 2}}, typeKV, key, "upgrade Tribune"},
 	} {
-		s, err := Load(rawSource(encodeState(tt.head, tt.typ, tt.record)))
+		s, err := Load(rawSource(encodeState(tt.header, tt.typ, tt.record)))
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprintf("keys=%d nodes=%d omitted %s",
 				len(s.State.KV.Entries), len(s.State.Catalog.Nodes), s.Omissions())
 		}
 		if !strings.Contains(got, tt.want) {
-			t.Errorf("Load(%v, %v %v) = %s, want it to contain %s", tt.head, tt.typ, tt.record, got, tt.want)
+			t.Errorf("Load(%v, %v %v) = %s, want it to contain %s", tt.header, tt.typ, tt.record, got, tt.want)
 		}
 	}
 }
