@@ -34,7 +34,7 @@ func auditAntiEntropy(a *auditor) {
 	start := a.World.Now()
 	register("doomed", ttlCheck("1s")) // the agent raises this to the minimum timeout, one minute
 	register("revived", ttlCheck("1m"))
-	register("patient", ttlCheck("1h"))
+	register("patient", ttlCheck("1h")) // its timeout is longer than the audit
 	register("unlimited", ttlCheck(""))
 	register("alias", &api.AgentServiceCheck{AliasService: "unlimited"})
 	for _, name := range []string{"changed", "removed", "overridden", "failed"} {
@@ -123,7 +123,7 @@ func (a *auditor) catalogCheck(node, id string) api.HealthCheck {
 var agentPermissionsAudit = Audit{
 	Name: spec.AuditAgentPermissions, Needs: needsAgents, MaxDuration: 20 * time.Second, run: auditAgentPermissions,
 	Checks: "a change of an agent's registrations needs the permissions for everything that it replaces, " +
-		"and a request without a token has those of the anonymous token",
+		"and without a default token, the anonymous token applies to a request that has no token",
 }
 
 func auditAgentPermissions(a *auditor) {
