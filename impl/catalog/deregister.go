@@ -7,7 +7,8 @@ import (
 	"tribune/impl/store"
 )
 
-// Deregister applies a removal at an index. Removing a missing entry succeeds.
+// Deregister removes the service that r names, with its checks; or else the check that r names; or else the node, with
+// its services and checks. Removing a missing entry succeeds.
 func Deregister(tx *store.Txn, index uint64, r api.DeregisterRequest) error {
 	switch {
 	case r.ServiceID != "":

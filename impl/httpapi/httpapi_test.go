@@ -97,7 +97,7 @@ func do(f *fake, method, target, body string) *http.Response {
 	return w.Result()
 }
 
-// exchange is a request and its expected response. The body must contain want, or be
+// exchange is a request and its expected response. The response body must contain want, or be
 // empty if want is empty.
 type exchange struct {
 	name, method, target, body string
@@ -112,7 +112,8 @@ func checkExchanges(t *testing.T, exchanges ...exchange) {
 			r := do(&c.fake, c.method, c.target, c.body)
 			b, _ := io.ReadAll(r.Body)
 			if r.StatusCode != c.status || !strings.Contains(string(b), c.want) || c.want == "" && len(b) > 0 {
-				t.Errorf("%s %s = %d %q, want %d %q", c.method, c.target, r.StatusCode, b, c.status, c.want)
+				t.Errorf("%s %s = %d %q, want %d with %q in the body (an empty string: no body)",
+					c.method, c.target, r.StatusCode, b, c.status, c.want)
 			}
 		})
 	}

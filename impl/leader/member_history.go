@@ -14,8 +14,8 @@ import (
 type memberHistory struct {
 	mu        sync.Mutex
 	reconnect time.Duration        // time after which gossip removes a failed member
-	seen      map[string]bool      // listed since this server started (but see forget); by folded name
-	missing   map[string]time.Time // when a node that was never listed was first found missing; by folded name
+	seen      map[string]bool      // listed since this server started (but see forget); by lower-case name
+	missing   map[string]time.Time // when a node that was never listed was first found missing; by lower-case name
 	excluded  map[string]bool      // live members kept out of the catalog at the last sync; by exact name
 }
 

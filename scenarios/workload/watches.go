@@ -23,8 +23,8 @@ var watchesInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "wake-up",
-		Means: "a default query on a key, or a consistent query on a prefix, wakes within 1.5 s of an " +
-			"acknowledged write or delete. Queries during which a server was paused are exempt",
+		Means: "a query on a key (default mode) or a prefix (consistent mode) does not time out with an unchanged " +
+			"index more than 1.5 s after a change was acknowledged. Queries during which a server was paused are exempt",
 		Source: "ibid.",
 	},
 	{

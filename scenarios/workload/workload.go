@@ -48,7 +48,7 @@ type row struct {
 	groups []Group // its client groups; the KV clients belong to none
 	// invariants are those that this workload adds to verdict.Invariants; see World.Violate.
 	invariants []verdict.Invariant
-	// describe, if not nil, adds to the description of a scenario's groups.
+	// describe, if not nil, returns this workload's text for Describe.
 	describe func(spec.Scenario) string
 	// needsWriters indicates that Settle must run before the writing clients are stopped.
 	needsWriters bool
