@@ -63,12 +63,13 @@ func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
 		return err
 	}
 	differences := want.Compare(got)
-	mismatches := 0
+	mismatches, volatile := 0, 0
 	w := newTable(c.Stdout, 2)
 	fmt.Fprintln(w, "Kind\tIn source\tMissing\tDifferent\tVolatile\tAdded")
 	for _, d := range differences {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\n", d.Kind, d.Total, len(d.Missing), len(d.Different), len(d.Volatile), len(d.Added))
 		mismatches += len(d.Missing) + len(d.Different)
+		volatile += len(d.Volatile)
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -88,6 +89,9 @@ func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
 	scope := "everything"
 	if len(source.Omitted) > 0 {
 		scope = "everything else"
+	}
+	if volatile > 0 {
+		scope += ", apart from " + text.Count(volatile, "volatile item")
 	}
 	_, err = fmt.Fprintf(c.Stdout, "The cluster holds %s: 0 missing, 0 different.\n", scope)
 	return err
