@@ -83,7 +83,7 @@ func flowStyle(v, defaults reflect.Value) string {
 		return "{" + strings.Join(parts, ", ") + "}"
 	case reflect.Map:
 		for _, key := range v.MapKeys() {
-			parts = append(parts, key.String()+": "+flowStyle(v.MapIndex(key), v.MapIndex(key)))
+			parts = append(parts, key.String()+": "+flowStyle(v.MapIndex(key), reflect.Zero(v.Type().Elem())))
 		}
 		slices.Sort(parts)
 		return "{" + strings.Join(parts, ", ") + "}"
