@@ -111,7 +111,7 @@ func (a *admission) check(nodes []*memberlist.Node) error {
 	defer a.mu.Unlock()
 	if a.admitted != nil {
 		for _, n := range nodes {
-			a.admitted[n.Name] = n.Meta // no copy is needed: memberlist retains the same slice
+			a.admitted[n.Name] = n.Meta // no copy is needed: memberlist does not modify the slice
 		}
 	}
 	return nil

@@ -120,7 +120,7 @@ func markUsed(binary string) {
 	_ = os.Chtimes(binary, now, now) // if it is missing, starting it reports the error
 }
 
-// storeBinary copies the binary output to a path in dir that depends on its content, and removes the binaries in dir
+// storeBinary copies the binary at output to a path in dir that depends on its content, and removes the binaries in dir
 // that were not used for minRetention. It returns the path, and reports whether the binary is new.
 func storeBinary(dir, output string) (stored string, isNew bool, err error) {
 	hash, err := digest(output)
