@@ -162,8 +162,8 @@ func (t *tenant) createToken(ctx context.Context, agentIndex int, request *api.A
 	return tok, nil
 }
 
-// cycleToken creates a token, changes its rules unless it is local, and deletes it. Requests that race with these
-// changes run as goroutines of the wait group users.
+// cycleToken creates a token, changes its rules up to three times unless it is local, and deletes it. Requests that
+// race with these changes run as goroutines of the wait group users.
 func (t *tenant) cycleToken(ctx context.Context, users *sync.WaitGroup) {
 	if t.home > 0 {
 		if tok, err := t.createToken(ctx, t.agentIn(t.home), &api.ACLToken{Local: true}, nil); err == nil {
