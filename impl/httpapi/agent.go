@@ -131,7 +131,8 @@ func (s agentAPI) reload(w http.ResponseWriter, _ *http.Request) (any, error) {
 	return respondEmpty(w, s.Agent.Reload())
 }
 
-// monitor streams the log until the client disconnects, the token's permissions change or the agent stops.
+// monitor streams the log until the client disconnects, the agent stops, or the token's permissions change or
+// cannot be resolved.
 func (s agentAPI) monitor(w http.ResponseWriter, r *http.Request) (any, error) {
 	q := r.URL.Query()
 	asJSON, err := boolParameter(q, "logjson")

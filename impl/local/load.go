@@ -99,7 +99,7 @@ func (s *State) restoreCheck(d api.CheckDefinition) error {
 	return s.startProbe(c)
 }
 
-// loadTTLResults restores the results of TTL checks from before a restart that have not expired.
+// loadTTLResults restores the unexpired results of TTL checks from disk, and removes obsolete ones.
 func (s *State) loadTTLResults() error {
 	results, _, err := readAll[ttlResult](s.files, ttlResultsDir)
 	if err != nil {

@@ -84,7 +84,7 @@ class Details {
       make("button", { class: "level" + level, onclick: () => this.app.select(item, true) }, make("time", {}, formatSeconds(at, 4)), text))));
   }
 
-  // commands shows the command lines that print the trace of an interval, and that debug the run at its middle.
+  // commands shows the command lines for printing an interval's trace and for debugging at the interval's midpoint.
   commands(from, until) {
     const lines = this.app.run.replay.map((c) => c.line);
     const command = (name) => lines.find((line) => line.startsWith("simctl " + name));
