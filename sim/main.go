@@ -65,7 +65,7 @@ func (n *Node) Exec(m Main) {
 	if !n.world.options.Mains {
 		panic("sim: Options.Mains is not set, so all nodes would share their package-level variables")
 	}
-	main, program := m.program()
+	main, programIndex := m.program()
 	simdisk.ViewOf(n.disk).Provide(m.Dir)
 	n.provide(m)
 	n.lastLine = ""
@@ -75,7 +75,7 @@ func (n *Node) Exec(m Main) {
 	n.run(p, func() error {
 		detrt.InitProcess(environmentInits)
 		m.setEnvironment()
-		detrt.Init(program)
+		detrt.Init(programIndex)
 		main()
 		return nil
 	})

@@ -110,11 +110,11 @@ func TestClusterSurvivesKills(t *testing.T) {
 		}
 		defer s.close()
 		must(t, s.open)
-		before := f.limit()
+		previousLimit := f.limit()
 		f.set("limit", fmt.Sprint(limit))
 		eventually(t, "results", func() bool {
 			saved, _, _ := get[state](t.Context(), s, stateKey)
-			return saved.Cases > before
+			return saved.Cases > previousLimit
 		})
 	}
 	third := f.start(t, "a", workerOptions)
@@ -166,11 +166,11 @@ func writeCertificate(t *testing.T, dir string) (certFile, keyFile string) {
 	template := &x509.Certificate{NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}},
 		IsCA: true, BasicConstraintsValid: true}
 	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	private, keyErr := x509.MarshalPKCS8PrivateKey(key)
+	keyDER, keyErr := x509.MarshalPKCS8PrivateKey(key)
 	certFile, keyFile = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	if err := errors.Join(err, keyErr,
 		os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o644),
-		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600),
+		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), 0o600),
 	); err != nil {
 		t.Fatal(err)
 	}

@@ -107,7 +107,7 @@ func certCreateCommand() command {
 	return command{
 		usage:    "-server|-client|-cli [options]",
 		synopsis: "Creates a certificate",
-		about:    "Writes DC-ROLE-DOMAIN-N.pem and its key to the current directory; N is the first unused number.",
+		about:    "Writes DC-ROLE-DOMAIN-N.pem and its key to the current directory; N is the\nfirst unused number.",
 		local:    true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			k := &certCreateCall{call: c}

@@ -234,12 +234,12 @@ func TestLowestLimitApplies(t *testing.T) {
 
 func TestReleasedLockCannotReleaseNextOne(t *testing.T) {
 	d := newDisk(1)
-	one, err := d.Lock("lock")
+	firstLock, err := d.Lock("lock")
 	must(t, err)
-	must(t, one.Close())
+	must(t, firstLock.Close())
 	_, err = d.Lock("lock")
 	must(t, err)
-	_ = one.Close() // closing again must not release the new lock
+	_ = firstLock.Close() // closing again must not release the new lock
 	if _, err := d.Lock("lock"); err == nil {
 		t.Error("Lock() of a held lock = nil, want an error")
 	}
