@@ -23,14 +23,14 @@ func debugLine(name, about, text string) nemesis.Trigger {
 	return t
 }
 
-// before returns a trigger that fires just before a disk operation on a matching file.
-func before(name, about, op, file string) nemesis.Trigger {
+// beforeDiskOp returns a trigger that fires just before a disk operation on a matching file.
+func beforeDiskOp(name, about, op, file string) nemesis.Trigger {
 	return nemesis.Trigger{Name: name, About: about, Disk: nemesis.DiskMatch{Op: op, File: file}}
 }
 
-// after returns a trigger that fires just after a disk operation on a matching file.
-func after(name, about, op, file string) nemesis.Trigger {
-	t := before(name, about, op, file)
+// afterDiskOp returns a trigger that fires just after a disk operation on a matching file.
+func afterDiskOp(name, about, op, file string) nemesis.Trigger {
+	t := beforeDiskOp(name, about, op, file)
 	t.Disk.After = true
 	return t
 }
@@ -45,7 +45,7 @@ const (
 
 func electionTriggers() []nemesis.Trigger {
 	const term, vote = `"CurrentTerm": "([^"]*)"`, `"LastVoteCand": "([^"]*)"`
-	changed := func(t nemesis.Trigger, pattern, file string) nemesis.Trigger {
+	onChange := func(t nemesis.Trigger, pattern, file string) nemesis.Trigger {
 		t.Disk.Changed = pattern
 		t.Disk.In = file
 		return t
@@ -67,26 +67,26 @@ func electionTriggers() []nemesis.Trigger {
 		logLine("follower", "becomes a follower", `^INFO entering follower state`),
 		debugLine("leadership-transfer", "starts to transfer its leadership", `^DEBUG starting leadership transfer`),
 		logLine("bootstrapped", "creates the raft group", `^INFO bootstrapped the raft group`),
-		changed(before("term-write", "is about to write a new term", "write", "meta.json.tmp"), term, ""),
-		changed(after("term-persisted", "has synced a new term", "syncdir", "wal"), term, "meta.json"),
-		changed(before("vote-write", "is about to write a new vote", "write", "meta.json.tmp"), vote, ""),
-		changed(after("vote-written", "has written a new vote to a temporary file, without syncing it", "write",
+		onChange(beforeDiskOp("term-write", "is about to write a new term", "write", "meta.json.tmp"), term, ""),
+		onChange(afterDiskOp("term-persisted", "has synced a new term", "syncdir", "wal"), term, "meta.json"),
+		onChange(beforeDiskOp("vote-write", "is about to write a new vote", "write", "meta.json.tmp"), vote, ""),
+		onChange(afterDiskOp("vote-written", "has written a new vote to a temporary file, without syncing it", "write",
 			"meta.json.tmp"), vote, ""),
-		changed(after("vote-renamed", "has renamed the file with a new vote, without syncing the directory", "rename",
-			"meta.json"), vote, ""),
-		changed(after("vote-persisted", "has synced a new vote, without sending it", "syncdir", "wal"), vote,
+		onChange(afterDiskOp("vote-renamed", "has renamed the file with a new vote, without syncing the directory",
+			"rename", "meta.json"), vote, ""),
+		onChange(afterDiskOp("vote-persisted", "has synced a new vote, without sending it", "syncdir", "wal"), vote,
 			"meta.json"),
 	}
 }
 
 func raftLogTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
-		before("log-write", "is about to write entries to the raft log", "write", "*.wal"),
-		after("log-written", "has written entries to the raft log, without syncing them", "write", "*.wal"),
-		before("log-sync", "is about to sync the raft log", "sync", "*.wal"),
-		after("log-synced", "has synced the raft log, without acknowledging it", "sync", "*.wal"),
-		after("segment-created", "has created a segment of the raft log", "create", "*.wal"),
-		before("segment-remove", "is about to remove a segment of the raft log", "remove", "*.wal"),
+		beforeDiskOp("log-write", "is about to write entries to the raft log", "write", "*.wal"),
+		afterDiskOp("log-written", "has written entries to the raft log, without syncing them", "write", "*.wal"),
+		beforeDiskOp("log-sync", "is about to sync the raft log", "sync", "*.wal"),
+		afterDiskOp("log-synced", "has synced the raft log, without acknowledging it", "sync", "*.wal"),
+		afterDiskOp("segment-created", "has created a segment of the raft log", "create", "*.wal"),
+		beforeDiskOp("segment-remove", "is about to remove a segment of the raft log", "remove", "*.wal"),
 		logLine("log-conflict", "is the leader and finds that a follower's log conflicts or is behind",
 			`^WARN appendEntries rejected, sending older logs .*`+byVoter),
 		logLine("log-truncated", "deletes log entries that the leader does not have", `^WARN clearing log suffix`),
@@ -98,12 +98,13 @@ func raftLogTriggers() []nemesis.Trigger {
 func snapshotTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
 		logLine("snapshot-begins", "starts to take a snapshot", `^INFO starting snapshot up to`),
-		before("snapshot-write", "is about to write to a snapshot, its own or the leader's", "write", "*.writing"),
-		after("snapshot-written", "has synced a snapshot, its own or the leader's, without renaming it", "sync",
+		beforeDiskOp("snapshot-write", "is about to write to a snapshot, its own or the leader's", "write",
 			"*.writing"),
-		after("snapshot-renamed", "has renamed a snapshot, without syncing the directory", "rename", "*.snap"),
+		afterDiskOp("snapshot-written", "has synced a snapshot, its own or the leader's, without renaming it", "sync",
+			"*.writing"),
+		afterDiskOp("snapshot-renamed", "has renamed a snapshot, without syncing the directory", "rename", "*.snap"),
 		logLine("snapshot-taken", "has taken a snapshot", `^INFO snapshot complete up to`),
-		before("snapshot-remove", "is about to remove an old snapshot", "remove", "*.snap"),
+		beforeDiskOp("snapshot-remove", "is about to remove an old snapshot", "remove", "*.snap"),
 		logLine("snapshot-sent", "is the leader and starts to send a snapshot",
 			`^INFO installing snapshot on .*peer=`+byID),
 		logLine("snapshot-received", "has received the leader's snapshot, without restoring it",
@@ -130,10 +131,10 @@ func gossipAndAgentTriggers() []nemesis.Trigger {
 		logLine("joined", "has joined the cluster", `^INFO Join cluster completed`),
 		logLine("session-expires", "is the leader and invalidates an expired session", `^INFO session TTL expired`),
 		logLine("check-changed", "detects a new status of a check", `^INFO check changed status`),
-		after("peers-written", "has written the addresses of the members, without syncing the directory", "rename",
-			"lan-peers.json"),
-		before("service-write", "is about to write a registered service to disk", "write", "/data/services/*"),
-		after("service-written", "has renamed the file of a service, without syncing the directory", "rename",
+		afterDiskOp("peers-written", "has written the addresses of the members, without syncing the directory",
+			"rename", "lan-peers.json"),
+		beforeDiskOp("service-write", "is about to write a registered service to disk", "write", "/data/services/*"),
+		afterDiskOp("service-written", "has renamed the file of a service, without syncing the directory", "rename",
 			"/data/services/*"),
 	}
 }

@@ -27,11 +27,11 @@ func resolveGroups[V any](file, section string, values map[string]V, lines casef
 		if key == g.Key {
 			continue
 		}
-		switch line, older := lines[section+"."+key], lines[section+"."+g.Key]; {
-		case line > 0 && older > 0:
-			return fmt.Errorf("%s:%d: %q is an older name of %q; give only one of them", file, older, g.Key, key)
-		case older > 0:
-			lines[section+"."+key] = older
+		switch line, olderLine := lines[section+"."+key], lines[section+"."+g.Key]; {
+		case line > 0 && olderLine > 0:
+			return fmt.Errorf("%s:%d: %q is an older name of %q; give only one of them", file, olderLine, g.Key, key)
+		case olderLine > 0:
+			lines[section+"."+key] = olderLine
 		default:
 			values[g.Key] = values[key]
 		}

@@ -194,7 +194,7 @@ const (
 	oldAnyTrigger = "point" // the spelling of release 0.1.0
 )
 
-// seekNamed goes to the next or the previous event of a kind or of a node, or hit of a trigger.
+// seekNamed goes to the next or the previous event or hit of what arg names: a node, a trigger or a kind of event.
 func (s *Session) seekNamed(arg string, back bool) error {
 	if slices.Contains(s.nodes, arg) {
 		return s.seek(func(_ uint64, e trace.Event) bool { return e.Node == arg || e.Peer == arg }, back)
