@@ -29,7 +29,7 @@ type HealthCheckDefinition struct {
 	DeregisterCriticalServiceAfter Duration            `json:",omitempty"`
 }
 
-// Kind returns the Type of a check with this definition, as Consul shows it; "" if the definition
+// Kind returns the Type of a check with this definition, such as "http"; "" if the definition
 // does not determine it.
 func (d HealthCheckDefinition) Kind() string {
 	for _, k := range []struct {

@@ -130,10 +130,10 @@ func (w *programs) settled() (bool, string) {
 	return true, ""
 }
 
-// recordAcquire records that a program has acquired a slot for which it began to wait at since. Once s.recovered is
-// set, it reports a slot that was free for too long, and more holders than slots. Both are allowed during faults, when
-// a holder may learn late that its session has ended.
-func (w *programs) recordAcquire(s *slots, program string, since time.Duration) {
+// recordAcquire records that a program has acquired a slot for which it began to wait at waitStart. Once s.recovered
+// is set, it reports a slot that was free for too long, and more holders than slots. Both are allowed during faults,
+// when a holder may learn late that its session has ended.
+func (w *programs) recordAcquire(s *slots, program string, waitStart time.Duration) {
 	now := w.World.Now()
 	s.held++
 	w.World.Recordf(trace.Op, program, "", "%s: taken, %d held", s.name, s.held)
@@ -141,7 +141,7 @@ func (w *programs) recordAcquire(s *slots, program string, since time.Duration) 
 		w.World.Violate("slots", "%s acquired the %s, which now has %d holders, want at most %d",
 			program, s.name, s.held, s.limit)
 	}
-	if free := now - max(s.lastRelease, since); s.recovered && s.lastRelease > 0 && free > wakeLimit {
+	if free := now - max(s.lastRelease, waitStart); s.recovered && s.lastRelease > 0 && free > wakeLimit {
 		w.World.Violate("wake-up of a lock", "%s waited for the %s, which was free for %v", program, s.name, free)
 	}
 	if s.held >= s.limit {
@@ -180,13 +180,13 @@ func (p *program) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var holding sync.WaitGroup
+	var heldSlots sync.WaitGroup
 	go func() { _ = plan.RunWithClientAndHclog(p.client, hclog.NewNullLogger()) }() // it returns nil after Stop
-	go p.compete(ctx, &p.lock, &p.lockAcquired, &holding, lock.Lock, lock.Unlock)
-	go p.compete(ctx, &p.semaphore, &p.slotAcquired, &holding, semaphore.Acquire, semaphore.Release)
+	go p.compete(ctx, &p.lock, &p.lockAcquired, &heldSlots, lock.Lock, lock.Unlock)
+	go p.compete(ctx, &p.semaphore, &p.slotAcquired, &heldSlots, semaphore.Acquire, semaphore.Release)
 	p.serve(ctx)
 	plan.Stop()
-	holding.Wait() // a blocking query in flight ends with the process
+	heldSlots.Wait() // a blocking query in flight ends with the process
 	return nil
 }
 
@@ -202,23 +202,23 @@ func (p *program) handleWatch(_ uint64, result any) {
 }
 
 // compete takes a slot repeatedly, holds it for a while, and releases it. It stores the time of each acquisition in
-// acquired. holding counts the held slots, so that run can wait for their release.
-func (p *program) compete(ctx context.Context, s *slots, acquired *time.Duration, holding *sync.WaitGroup,
+// acquiredAt. heldSlots lets run wait for the release.
+func (p *program) compete(ctx context.Context, s *slots, acquiredAt *time.Duration, heldSlots *sync.WaitGroup,
 	acquire func(stop <-chan struct{}) (lost <-chan struct{}, err error), release func() error,
 ) {
 	rng := p.World.Stream(s.name + " of " + p.name)
 	jitter := func(d time.Duration) time.Duration { return d/2 + time.Duration(rng.Int64N(int64(d))) }
 	for ctx.Err() == nil {
-		since := p.World.Now()
+		waitStart := p.World.Now()
 		lost, err := acquire(ctx.Done())
 		if err != nil || lost == nil {
 			p.World.Recordf(trace.Op, p.name, "", "%s: %v", s.name, err)
 			sleep(ctx, retryDelay)
 			continue
 		}
-		holding.Add(1)
-		*acquired = p.World.Now()
-		p.recordAcquire(s, p.name, since)
+		heldSlots.Add(1)
+		*acquiredAt = p.World.Now()
+		p.recordAcquire(s, p.name, waitStart)
 		select {
 		case <-lost:
 		case <-ctx.Done():
@@ -226,7 +226,7 @@ func (p *program) compete(ctx context.Context, s *slots, acquired *time.Duration
 		}
 		s.held-- // another program may get the slot before the response to the release arrives
 		p.recordRelease(s, p.name, release())
-		holding.Done()
+		heldSlots.Done()
 		sleep(ctx, jitter(programPause))
 	}
 }

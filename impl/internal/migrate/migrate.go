@@ -110,9 +110,9 @@ func ChangedSince(consul *capi.Client, s *snapshot.Snapshot, q *capi.QueryOption
 	return meta.LastIndex > s.Meta.Index, nil
 }
 
-// RereadKeys replaces the keys of a snapshot by what the running cluster's KV API returns, so that a
-// comparison does not rely on the conversion that it is meant to check. Keys that the API does not
-// return, as when the token may not read them, stay as they are.
+// RereadKeys replaces the keys of a snapshot by what the running cluster's KV API returns, so that
+// comparing s with a Tribune cluster also reveals errors in the conversion of Consul's snapshot. Keys that
+// the API does not return, as when the token may not read them, stay as they are.
 func RereadKeys(consul *capi.Client, s *snapshot.Snapshot, q *capi.QueryOptions) error {
 	pairs, _, err := consul.KV().List("", q)
 	if err != nil {
