@@ -311,7 +311,7 @@ func TestClientWithLongTimeoutIsNotReportedAsHung(t *testing.T) {
 	}
 }
 
-// A varied case cannot be generated again from its seed, so it must be saved.
+// A mutated case cannot be generated again from its seed, so it must be saved.
 func TestCaseWithoutResultIsSaved(t *testing.T) {
 	dir := t.TempDir()
 	_, err := systems().Find(t.Context(), "execs", harness.Search{Last: 1, Folder: dir})

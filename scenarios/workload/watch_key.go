@@ -87,7 +87,7 @@ func (k *keyWatcher) observe(index uint64, value string) {
 	k.value = value
 }
 
-// settled implements watchers. All writes are over by then, and the leader has the final state.
+// settled implements watchers. It compares the last value that each watcher saw with that on the leader.
 func (w *keyWatchers) settled() (bool, string) {
 	for _, k := range w.all {
 		resp, err := cluster.Query(w.Cluster, (*server.Server).KVGet,

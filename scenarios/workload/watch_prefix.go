@@ -20,10 +20,10 @@ var prefixWatchersGroup = Group{
 	Does: "watch all keys with a prefix",
 }
 
-// watchedPrefix is the prefix that prefix watchers watch: some of the keys.
+// watchedPrefix is the prefix that prefix watchers watch. It matches the keys k1, k10, k11 and so on.
 const watchedPrefix = "k1"
 
-// prefixWatcher watches all keys with a prefix. Half of these watchers use stale reads and stay with one agent.
+// prefixWatcher watches all keys with a prefix. The first, third and so on use stale reads and stay with one agent.
 // The others use consistent reads, and pick a random agent after an error.
 type prefixWatcher struct {
 	*client

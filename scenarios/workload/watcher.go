@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	watchWait  = 4 * time.Second         // wait time of a watcher's blocking queries
+	watchWait  = 4 * time.Second         // wait time of the blocking queries of key and prefix watchers
 	watchSlack = 1500 * time.Millisecond // time within which watchers must see an acknowledged write
 )
 
