@@ -235,7 +235,7 @@ func lockCanaries() map[string]func(*run) {
 			c.validFor = lockTTL
 			c.apis = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
 			if _, err := c.acquire(context.Background()); err == nil {
-				panic("the session exists")
+				panic("acquire returned no error for an invalid session")
 			}
 		},
 		"session health": func(r *run) {

@@ -268,7 +268,8 @@ func (c *contender) checkEnded() {
 	}
 	age := time.Since(c.renewed)
 	if age < c.Plan.Scenario.Earliest(lockTTL) && !c.lock.destroyed[c.session] {
-		c.World.Violate("session TTL", "the session of %s has a TTL of %v, was renewed %v ago, but has ended: %s",
+		c.World.Violate("session TTL",
+			"the session of %s has a TTL of %v, was created or renewed %v ago, but has ended: %s",
 			c.name, lockTTL, age, c.session)
 	}
 }
