@@ -96,8 +96,8 @@ func BenchmarkAgents(b *testing.B) {
 	}
 }
 
-// BenchmarkPlain compares the processor time of the loaded cluster with clients that use the simulated network
-// directly, and with clients that use package net.
+// BenchmarkPlain compares the processor time of the scenario of BenchmarkFiveLoadedServers with clients that use the
+// simulated network directly, and with clients that use package net.
 func BenchmarkPlain(b *testing.B) {
 	seed := 0
 	direct := runner.Order{

@@ -105,8 +105,8 @@ func (p pool) introduceAll(w *sim.World) error {
 		}
 		m.transport.mu.Unlock()
 	}
-	// The world schedules garbage collections by its event count, which misses the memory that joins allocate. So count
-	// the member records transferred since the last collection, and collect explicitly.
+	// The world schedules garbage collections by events and network traffic, which underestimate the memory that joins
+	// allocate. So count the member records transferred, and collect explicitly.
 	records := 0
 	for range 2 { // in the first round a member discovers only earlier members
 		for _, m := range p[1:] {

@@ -94,7 +94,7 @@ func (c Call) Fill(arg int, b []byte) {
 	}
 }
 
-// Write copies b to the address in an argument, unless that is nil.
+// Write copies b to the address in an argument, unless the address is nil.
 func (c Call) Write(arg int, b []byte) { copy(c.memory(arg, uintptr(len(b))), b) }
 
 // Text returns the NUL-terminated string at an address.

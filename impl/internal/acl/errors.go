@@ -32,8 +32,8 @@ func CheckSecret(secret string) error {
 	return nil
 }
 
-// IsNotFound reports whether err is or wraps ErrNotFound. Unlike errors.Is it also recognizes an
-// error from another agent, which keeps only its kind and its message.
+// IsNotFound reports whether err has the kind of ErrNotFound and ends with its message. Unlike errors.Is
+// it also recognizes an error from another agent, which keeps only its kind and its message.
 func IsNotFound(err error) bool {
 	return err != nil && fault.Of(err) == fault.Denied && strings.HasSuffix(err.Error(), TextNotFound)
 }
