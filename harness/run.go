@@ -28,9 +28,9 @@ type run struct {
 	world      *sim.World
 	nemesis    *nemesis.Nemesis
 	clients    []*sim.Node
-	down       map[string]int // by node: the number of faults that keep it down, plus one if shutDown stops it
-	draining   bool           // the clients are performing their final operations
-	comparison comparisonState
+	down       map[string]int  // by node: the number of faults that keep it down, plus one if shutDown stops it
+	draining   bool            // the clients are performing their final operations
+	comparison comparisonState // for comparing the nodes' responses to System.Agree after the last fault
 	nodes      []health
 	roles      roles
 	stop       chan struct{} // closed at the end of Recover, to stop poll

@@ -62,8 +62,8 @@ func (k *keys) Start() []*sim.Node {
 // Report implements Workload.
 func (k *keys) Report(r *verdict.Result) { r.History = k.history }
 
-// work executes one operation after the other, at the rate of the scenario. It skips operations while a restore
-// could still undo them.
+// work executes one operation after the other, with pauses derived from the scenario's rate. It skips operations
+// while a restore could still undo them.
 func (k *keys) work(ctx context.Context, c *client) {
 	w := k.Plan.Scenario.Workload
 	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)
