@@ -72,7 +72,7 @@ func reportDetection(r *Results) paper.Section {
 				"removing the suspicion from outgoing probes.",
 		},
 		Limits: []string{
-			"The paper does not publish the lengths of the anomalies behind its tables, so only ratios to SWIM are compared. " +
+			"The lengths of the blocks may differ from the paper's, so only ratios to SWIM are compared. " +
 				"Here members are blocked for 8, 16 and 33 s (in a quick run only for 16 s), and unblocked for a " +
 				"quarter of a second in between.",
 		},
@@ -104,7 +104,7 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		claim := paper.Claim{
 			Text: "false positives relative to SWIM", Of: d.name, Source: lifeguardPaper,
 			Published: fmt.Sprintf("%.3f", lifeguardTable()[d.name].positives),
-			Values:    relative(d, "false"), Low: c.low, High: c.high, Tolerance: "the lengths of the anomalies " +
+			Values:    relative(d, "false"), Low: c.low, High: c.high, Tolerance: "the lengths of the blocks " +
 				"may differ from the paper's",
 		}
 		if d.suspicion {

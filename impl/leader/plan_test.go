@@ -74,7 +74,7 @@ func TestPlan(t *testing.T) {
 		{"one of four failed, without bootstrap_expect", "a b c d", "a b:failed c d", "", 0, "-b"},
 		{"two of five failed in a group that grew from one", "a b c d e", "a b:failed c:failed d e", "", 1, "-b -c"},
 		{"a non-voter that failed", "a b c d?", "a b c d:failed", "", 3, "-d"},
-		{"failed ones stay in a group that grew from one", "a b c", "a b:failed c", "", 1, ""},
+		{"one of three failed in a group that grew from one: it stays", "a b c", "a b:failed c", "", 1, ""},
 		{"a lost disk: the same address, another ID", "a b c", "a x@b c", "", 3, "-b +x@b"},
 		{"one moved to where another had been", "a b c", "a b@c c@9", "", 3, "+c@9 +b@c"},
 		{"two swapped addresses", "a b c", "a b@c c@b", "", 3, "-b +c@b +b@c"},

@@ -93,13 +93,13 @@ func (c Topology) injections(id string, f Fault, r *rand.Rand, end time.Duration
 	}
 	var all []Injection
 	for at := f.At.Duration; at <= end; at += f.Every.Duration {
-		st := Injection{Fault: f, Begin: at, For: c.duration(f), ID: id, Turn: len(all)}
-		c.pickNodes(&st, r)
+		s := Injection{Fault: f, Begin: at, For: c.duration(f), ID: id, Turn: len(all)}
+		c.pickNodes(&s, r)
 		if f.Jitter.Duration > 0 {
-			st.Begin = saturatingAdd(at, time.Duration(r.Int64N(int64(f.Jitter.Duration))))
+			s.Begin = saturatingAdd(at, time.Duration(r.Int64N(int64(f.Jitter.Duration))))
 		}
-		if st.Begin < end {
-			all = append(all, st)
+		if s.Begin < end {
+			all = append(all, s)
 		}
 		if f.Every.Duration <= 0 || f.Every.Duration > end-at { // at+Every may overflow
 			break
@@ -121,13 +121,13 @@ func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
 	f.Nth = max(f.Nth, 1)
 	f.Times = max(f.Times, 1)
 	var all []Injection
-	for turn := range f.Times {
-		st := Injection{Fault: f, Begin: f.At.Duration, For: c.duration(f), Later: f.After.Duration, ID: id, Turn: turn}
-		c.pickNodes(&st, r)
+	for i := range f.Times {
+		s := Injection{Fault: f, Begin: f.At.Duration, For: c.duration(f), Later: f.After.Duration, ID: id, Turn: i}
+		c.pickNodes(&s, r)
 		if f.Jitter.Duration > 0 {
-			st.Later = saturatingAdd(st.Later, time.Duration(r.Int64N(int64(f.Jitter.Duration))))
+			s.Later = saturatingAdd(s.Later, time.Duration(r.Int64N(int64(f.Jitter.Duration))))
 		}
-		all = append(all, st)
+		all = append(all, s)
 	}
 	return all
 }
