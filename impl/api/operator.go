@@ -62,7 +62,8 @@ type AutopilotApplyRequest struct {
 // AutopilotApplyResponse reports whether the configuration was changed.
 type AutopilotApplyResponse struct{ OK bool }
 
-// ServerHealth is the health of a server in the raft group.
+// ServerHealth is the health of a server in the raft group. For LastContact, granting a vote and stepping down
+// count as contact; without any contact since the server started, it is the largest Duration.
 type ServerHealth struct {
 	ID          string
 	Name        string

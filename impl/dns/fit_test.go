@@ -206,7 +206,7 @@ func checkAgainstModel(rt *rapid.T, w *world, catalog *fakeCatalog) {
 	}
 }
 
-// subset reports whether all elements of list are in set, without repetition.
+// subset reports whether all elements of list are in set, and list has no duplicates.
 func subset(list []string, set map[string]bool) bool {
 	seen := map[string]bool{}
 	for _, s := range list {

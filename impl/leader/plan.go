@@ -31,8 +31,8 @@ type size struct {
 	minVoters int // removing failed servers leaves at least this many voters (autopilot: min_quorum)
 }
 
-// floor returns the number of voters that must remain when dead servers are removed without a replacement.
-func (s size) floor() int { return max(s.expect/2+1, s.minVoters) }
+// minRemaining returns the number of voters that must remain when dead servers are removed without a replacement.
+func (s size) minRemaining() int { return max(s.expect/2+1, s.minVoters) }
 
 // wantedSize returns the size for a bootstrap_expect. The intended number of voters is at least
 // three, the fewest that tolerate a failure. Without CleanupDeadServers the size is zero.
@@ -105,8 +105,8 @@ func (h *serverHistory) plan(group []consensus.Server, seen []gossip.Server, sel
 			reason = "it failed before it became a voter"
 		case present && s.Status == gossip.StatusFailed && want.expect > 0 && voters > max(want.expect, want.minVoters):
 			reason = "it failed, and the group is large enough without it"
-		case slices.Contains(dead, m.ID) && voters > want.floor(): // others may have been removed meanwhile
-			reason = "it failed, and without it the group tolerates one more failure"
+		case slices.Contains(dead, m.ID) && voters > want.minRemaining(): // others may have been removed meanwhile
+			reason = "it failed, and removing two failed voters lets the group tolerate one more failure"
 		default:
 			continue
 		}
@@ -148,7 +148,7 @@ func (h *serverHistory) removableDead(group []consensus.Server, byID map[string]
 			dead = append(dead, m.ID)
 		}
 	}
-	if len(dead) < 2 || want.expect < 5 || voters-2 < want.floor() {
+	if len(dead) < 2 || want.expect < 5 || voters-2 < want.minRemaining() {
 		return nil
 	}
 	return dead[:2]
