@@ -281,7 +281,7 @@ func dataCalls(s *sequence) {
 		slot, fd := s.slot()
 		mode, offset, size := pick[uint32](s, 0, unix.FALLOC_FL_KEEP_SIZE), s.offset(), s.offset()
 		err := unix.Fallocate(fd, mode, offset, size)
-		if err == unix.EOPNOTSUPP && s.world != nil { // the real file system lacks fallocate
+		if err == unix.EOPNOTSUPP && s.simLines != nil { // the real file system lacks fallocate
 			if err = nil; mode == 0 {
 				err = unix.Ftruncate(fd, max(statOf(fd).Size, offset+size))
 			}

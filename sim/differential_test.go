@@ -50,7 +50,7 @@ type batch struct {
 	Family       string
 	First, Count uint64   // the first seed and the number of seeds
 	Dir          string   // an empty directory
-	World        []string // transcript of the simulated run, which the run on Linux must match; nil in the simulation
+	SimLines     []string // transcript of the simulated run, which the run on Linux must match; nil in the simulation
 }
 
 func compareWithLinux(t *testing.T, first, count uint64) {
@@ -112,7 +112,7 @@ func runBatch(in []byte) string {
 	var b batch
 	mustDo(json.Unmarshal(in, &b))
 	unix.Umask(0o22)
-	s := &sequence{world: b.World}
+	s := &sequence{simLines: b.SimLines}
 	for seed := b.First; seed < b.First+b.Count && !s.differs; seed++ {
 		dir := filepath.Join(b.Dir, fmt.Sprint(seed))
 		mustDo(os.Mkdir(dir, 0o700))
@@ -131,10 +131,10 @@ func runBatch(in []byte) string {
 // sequence stops at the first difference, so both systems have seen the same results.
 type sequence struct {
 	*rand.Rand
-	fds     []int // descriptors by slot, since their numbers differ between the two systems; -1: none
-	lines   []string
-	world   []string // lines of the simulated run, which the run on Linux must match; nil in the simulation
-	differs bool
+	fds      []int // descriptors by slot, since their numbers differ between the two systems; -1: none
+	lines    []string
+	simLines []string // lines of the simulated run, which the run on Linux must match; nil in the simulation
+	differs  bool
 }
 
 // repeat runs random steps, until the first difference.
@@ -173,8 +173,8 @@ func (s *sequence) payload(n int) []byte {
 	return b
 }
 
-func (s *sequence) matchesWorld(line string) bool {
-	return s.world == nil || len(s.lines) < len(s.world) && s.world[len(s.lines)] == line
+func (s *sequence) matchesSimulation(line string) bool {
+	return s.simLines == nil || len(s.lines) < len(s.simLines) && s.simLines[len(s.lines)] == line
 }
 
 // logf adds a line to the transcript, unless an earlier line differed.
@@ -185,7 +185,7 @@ func (s *sequence) logf(format string, args ...any) {
 		}
 	}
 	if line := fmt.Sprintf(format, args...); !s.differs {
-		s.differs = !s.matchesWorld(line)
+		s.differs = !s.matchesSimulation(line)
 		s.lines = append(s.lines, line)
 	}
 }
@@ -194,12 +194,12 @@ func (s *sequence) logf(format string, args ...any) {
 // Linux does not signal their arrival, so there it polls until the state equals the world's. Only a failing test
 // reaches the timeout.
 func (s *sequence) await(state func() string) {
-	if s.world == nil {
+	if s.simLines == nil {
 		time.Sleep(time.Millisecond)
 	}
 	line := state()
 	deadline := time.Now().Add(time.Minute)
-	for ; !s.differs && !s.matchesWorld(line) && time.Now().Before(deadline); line = state() {
+	for ; !s.differs && !s.matchesSimulation(line) && time.Now().Before(deadline); line = state() {
 		time.Sleep(time.Millisecond)
 	}
 	s.logf("%s", line)

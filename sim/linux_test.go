@@ -69,7 +69,7 @@ func inTheWorld(in []byte, out io.Writer) {
 	}
 }
 
-// fakeCommands simulates the commands that the program subprocesses runs.
+// fakeCommands simulates the external commands that the test program "commands" runs.
 func fakeCommands(ctx context.Context, c host.Command) (int, error) {
 	switch c.Args[0] {
 	case "cat":

@@ -23,8 +23,8 @@ func drawPlot(p *plot.Plot, c draw.Canvas) {
 	c.FillText(style, vg.Point{X: c.Min.X + height - style.FontExtents().Descent, Y: data.Center().Y}, label)
 }
 
-// steps returns the numbers by which a power of ten is multiplied to give a round tick interval.
-func steps() []float64 { return []float64{1, 2, 5, 10} }
+// multipliers returns the numbers by which a power of ten is multiplied to give a round tick interval.
+func multipliers() []float64 { return []float64{1, 2, 5, 10} }
 
 // maxIntervals is the largest number of tick intervals that the data of a linear axis may span. Extending the axis
 // to round values can add one.
@@ -36,7 +36,9 @@ func roundAxis(a *plot.Axis) {
 		a.Max = a.Min + 1
 	}
 	power := math.Pow(10, math.Floor(math.Log10((a.Max-a.Min)/maxIntervals)))
-	step := power * steps()[slices.IndexFunc(steps(), func(s float64) bool { return (a.Max-a.Min)/(s*power) <= maxIntervals })]
+	step := power * multipliers()[slices.IndexFunc(multipliers(), func(m float64) bool {
+		return (a.Max-a.Min)/(m*power) <= maxIntervals
+	})]
 	const epsilon = 1e-6 // fraction of a step that is tolerated as rounding error
 	first, last := math.Floor(a.Min/step+epsilon), math.Ceil(a.Max/step-epsilon)
 	a.Min, a.Max = first*step, last*step
@@ -61,8 +63,8 @@ func roundLogAxis(a *plot.Axis) {
 	const epsilon = 1e-6
 	var ticks plot.ConstantTicks
 	for power := math.Pow(10, math.Floor(math.Log10(a.Min)+epsilon)); ; power *= 10 {
-		for i, s := range steps()[:3] {
-			tick := plot.Tick{Value: s * power}
+		for i, m := range multipliers()[:3] {
+			tick := plot.Tick{Value: m * power}
 			if i == 0 || math.Log10(a.Max/a.Min) < labelledDecades {
 				tick.Label = strconv.FormatFloat(tick.Value, 'f', decimals(tick.Value), 64)
 			}

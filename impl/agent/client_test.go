@@ -190,8 +190,8 @@ func TestClientAgentSurvivesServerFailure(t *testing.T) {
 			}
 			machines[i].labMachine.Heal()
 			w.eventually(time.Minute, func() error {
-				if peers := servers[(i+1)%3].Members(); peers[i].Status != 1 {
-					return fmt.Errorf("Members()[%d] = %+v, want status alive", i, peers[i])
+				if members := servers[(i+1)%3].Members(); members[i].Status != 1 {
+					return fmt.Errorf("Members()[%d] = %+v, want status alive", i, members[i])
 				}
 				return nil
 			})

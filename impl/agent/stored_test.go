@@ -78,10 +78,10 @@ func checkStoredData(m machine, archive []byte, recorded map[string]any) {
 	check(server, "/v1/operator/autopilot/configuration", recorded["autopilot"])
 	check(client, "/v1/agent/services", recorded["agent_services"])
 	check(client, "/v1/agent/checks", recorded["agent_checks"], "Status") // TTL checks are reset
-	reregistered := []string{"CreateIndex", "ModifyIndex", "consul-version"}
-	check(server, "/v1/catalog/nodes", recorded["nodes"], reregistered...)
+	volatileKeys := []string{"CreateIndex", "ModifyIndex", "consul-version"}
+	check(server, "/v1/catalog/nodes", recorded["nodes"], volatileKeys...)
 	for name, want := range recorded["services"].(map[string]any) {
-		check(server, "/v1/catalog/service/"+name, want, reregistered...)
+		check(server, "/v1/catalog/service/"+name, want, volatileKeys...)
 	}
 }
 

@@ -25,18 +25,18 @@ func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	wanted, err := signatureOf(r, err)
+	signature, err := signatureOf(r, err)
 	if err != nil {
 		return nil, err
 	}
-	if len(wanted) == 0 {
+	if len(signature) == 0 {
 		return nil, ErrPasses
 	}
 	o.End = firstFinding(r, lastProgress) + time.Second
 	o.Fails = func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
 		future := s
 		future.Branches = nemesis.Reseeded(s.Branches, at, seed)
-		return Shrinking{Binary: binary}.fails(ctx, future, wanted)
+		return Shrinking{Binary: binary}.fails(ctx, future, signature)
 	}
 	return likelihood.Estimate(ctx, o)
 }
