@@ -191,8 +191,8 @@ func checkExplained(t *testing.T, cases []explainCase) {
 			a := all[0]
 			if a.Kind != c.kind || a.Text != c.text || !slices.Equal(a.Ops, ids(c.ops)) || a.Key != "x" ||
 				a.At != c.history[c.ops[0]].Call {
-				t.Errorf("Explain() = %s, operations %v, at %v:\n%s\nwant %s, %v\n%s", a.Kind, a.Ops, a.At, a.Text, c.kind,
-					ids(c.ops), c.text)
+				t.Errorf("Explain() = %s on %s, operations %v, at %v:\n%s\nwant %s on x, operations %v, at %v:\n%s",
+					a.Kind, a.Key, a.Ops, a.At, a.Text, c.kind, ids(c.ops), c.history[c.ops[0]].Call, c.text)
 			}
 		})
 	}

@@ -48,7 +48,7 @@ func (w *world) rotate(from, to string) {
 func (w *world) wantKeys(keys, primary map[string]int) {
 	w.Helper()
 	if r := w.keyring(keyring.List, ""); r.Error != "" || !maps.Equal(r.Keys, keys) || !maps.Equal(r.PrimaryKeys, primary) {
-		w.Errorf("Keyring(list) = %+v, want keys %v and primary keys %v", r, keys, primary)
+		w.Errorf("Keyring(list) = %+v, want keys %v, primary keys %v and no error", r, keys, primary)
 	}
 }
 

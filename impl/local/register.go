@@ -242,8 +242,8 @@ func (s *State) removeService(id string) error {
 	}
 	checks := s.activeChecks(id)
 	// The service's file is removed first. If that fails, the service stays, and the removal can be
-	// repeated. The files of the checks are removed last, since the service may come back until its
-	// removal is durable.
+	// repeated. The files of the checks are removed last, so that a crash cannot leave the service
+	// without its checks.
 	if err := s.files.deleteService(id); err != nil {
 		return err
 	}

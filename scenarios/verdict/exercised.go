@@ -9,7 +9,7 @@ import (
 	"tribune/sim/exercise"
 )
 
-// Exercised is the name of the check that a run tested something.
+// Exercised is the name of the check that reports what a run was meant to test and did not.
 const Exercised = "exercised"
 
 // The kinds of operations that are counted besides those of spec.Operations.

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/text"
 )
 
-// DidYouMean returns the end of an error message that suggests the nearest known word, in any
-// letter case. It returns "" if no known word is within an edit distance of 2.
+// DidYouMean returns the end of an error message that suggests the nearest known word, ignoring
+// case. It returns "" if no known word is within an edit distance of 2.
 func DidYouMean(word string, known []string) string {
 	best, distance := "", 3
 	for _, k := range known {

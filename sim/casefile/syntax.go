@@ -17,7 +17,7 @@ import (
 const (
 	maxBytes  = 256 << 10
 	maxDepth  = 50      // nested lists and maps
-	maxValues = 100_000 // including repetitions by aliases
+	maxValues = 100_000 // after aliases are expanded
 )
 
 // parse parses text, which must contain exactly one YAML document.

@@ -72,8 +72,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	args := slices.Concat([]string{"-o", output}, flags, []string{o.Package})
 	cmd := t.command(ctx, slices.Concat(subcommand, []string{logFlag}, args)...)
 	cmd.Stderr = log
-	// A terminal signals the whole process group. The build has its own group, so that this process
-	// ends it with all its compilers.
+	// The build has its own process group, so that one signal stops the go command and all its compilers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGINT}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	cmd.WaitDelay = 5 * time.Second

@@ -148,8 +148,8 @@ func (o runOptions) runJob(ctx context.Context, j job) (report.Summary, error) {
 	return o.finish(ctx, e, "")
 }
 
-// finish waits for an execution, prints its result, and closes it. It writes a report if a check failed, the
-// run's process died, or -report is given.
+// finish waits for an execution, prints its result, and closes it. It writes a report if a check failed or the
+// run's process died; with -report, also if the run passed.
 func (o runOptions) finish(ctx context.Context, e *execution, position string) (report.Summary, error) {
 	defer e.close()
 	s, seed := e.run.Plan.Scenario, e.run.Plan.Seed
