@@ -22,12 +22,16 @@ func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
 	s.probe.Start(s.probeProgram(successTime))
 	return func() verdict.Reached {
 		limit := s.Plan.Scenario.Recovery.Write.Duration
+		var at time.Duration
 		select {
-		case at := <-successTime:
-			return verdict.Reached{Asked: true, After: at - healed, OK: at-healed <= limit}
+		case at = <-successTime:
 		case <-time.After(s.remaining(limit)):
-			return verdict.Reached{Asked: true, Text: "no write of the probe succeeded"}
+			if len(successTime) == 0 { // both cases are ready if wait is called after the limit
+				return verdict.Reached{Asked: true, Text: "no write of the probe succeeded"}
+			}
+			at = <-successTime
 		}
+		return verdict.Reached{Asked: true, After: at - healed, OK: at-healed <= limit}
 	}
 }
 
