@@ -113,7 +113,7 @@ func (r *registry) NodeServices(_ context.Context, q api.CatalogRequest) (api.No
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var resp api.NodeServicesResponse
-	if q.Node == "there" {
+	if q.Node == "remote" {
 		resp.Node = &api.Node{Node: q.Node}
 	}
 	for _, s := range r.services {
@@ -136,8 +136,8 @@ func newCheck(node, id, service, status string) api.HealthCheck {
 // Aliases of a local service and of another node's service behave alike.
 func TestAliasHasWorstMirroredStatus(t *testing.T) {
 	for node, d := range map[string]api.CheckDefinition{
-		"here":  {AliasService: "db"},
-		"there": {AliasService: "db", AliasNode: "there"},
+		"local":  {AliasService: "db"},
+		"remote": {AliasService: "db", AliasNode: "remote"},
 	} {
 		t.Run(node, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -173,11 +173,11 @@ func TestAliasDoesNotMirrorItself(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
 		w.config.Local = r
-		r.set(newCheck("here", "a", "db", api.HealthCritical))
-		r.set(newCheck("here", "me", "", api.HealthCritical))
+		r.set(newCheck("local", "a", "db", api.HealthCritical))
+		r.set(newCheck("local", "me", "", api.HealthCritical))
 		k := w.start(api.CheckDefinition{CheckID: "me", AliasService: "db"})
 		w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check a" failing: status: critical`)
-		r.set(newCheck("here", "a", "db", api.HealthPassing))
+		r.set(newCheck("local", "a", "db", api.HealthPassing))
 		w.wantResult(<-w.results, api.HealthPassing, "All checks passing.")
 		w.stopPromptly(k)
 	})
@@ -185,8 +185,8 @@ func TestAliasDoesNotMirrorItself(t *testing.T) {
 
 func TestAliasIgnoresNodeLevelAliases(t *testing.T) {
 	for node, d := range map[string]api.CheckDefinition{
-		"here":  {AliasService: "db"},
-		"there": {AliasService: "db", AliasNode: "there"},
+		"local":  {AliasService: "db"},
+		"remote": {AliasService: "db", AliasNode: "remote"},
 	} {
 		inWorld(t, func(w *world) {
 			r := newRegistry("db")
@@ -207,11 +207,11 @@ func TestAliasOutputIsBounded(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Local = r
 		w.config.OutputMaxSize = 5
-		r.set(newCheck("here", "b", "db", api.HealthWarning))
+		r.set(newCheck("local", "b", "db", api.HealthWarning))
 		k := w.start(api.CheckDefinition{AliasService: "db"})
 		w.wantResult(<-w.results, api.HealthWarning,
 			`Aliased check "check b" failing: statu ... (captured 5 of 15 bytes)`)
-		other := newCheck("here", "a", "db", api.HealthCritical)
+		other := newCheck("local", "a", "db", api.HealthCritical)
 		other.Type = "alias"
 		r.set(other)
 		w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check a" failing`)
@@ -229,11 +229,11 @@ func TestNodeAliasMirrorsOnlyNodeChecks(t *testing.T) {
 		k := w.start(api.CheckDefinition{AliasNode: "elsewhere"})
 		w.wantResult(<-w.results, api.HealthCritical, "Node elsewhere could not be found")
 		k.Stop()
-		k = w.start(api.CheckDefinition{CheckID: "same", AliasNode: "there"})
+		k = w.start(api.CheckDefinition{CheckID: "same", AliasNode: "remote"})
 		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
-		r.set(newCheck("there", "a", "db", api.HealthCritical))
+		r.set(newCheck("remote", "a", "db", api.HealthCritical))
 		w.wantNoResult()
-		r.set(newCheck("there", "same", "", api.HealthWarning)) // another node's check with the same ID
+		r.set(newCheck("remote", "same", "", api.HealthWarning)) // another node's check with the same ID
 		w.wantResult(<-w.results, api.HealthWarning, `Aliased check "check same" failing: status: warning`)
 		w.stopPromptly(k)
 	})
@@ -243,7 +243,7 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
 		w.config.Catalog = r
-		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db", Token: "secret"})
+		k := w.start(api.CheckDefinition{AliasNode: "remote", AliasService: "db", Token: "secret"})
 		<-w.results
 		time.Sleep(10*time.Minute + time.Second)
 		w.lab.Quiesce()
@@ -252,7 +252,7 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 			t.Errorf("NodeChecks() was called %d times in ten minutes, want 12", len(received))
 		}
 		for i, q := range received {
-			if q.Node != "there" || q.Token != "secret" || !q.AllowStale || q.MaxStaleDuration == 0 ||
+			if q.Node != "remote" || q.Token != "secret" || !q.AllowStale || q.MaxStaleDuration == 0 ||
 				q.MaxQueryTime != time.Minute || i > 0 && q.MinQueryIndex != 10 {
 				t.Errorf("query %d = %+v, want a stale blocking query for the aliased node with the check's token",
 					i, q)
@@ -267,7 +267,7 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
 		w.config.Catalog = r
-		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
+		k := w.start(api.CheckDefinition{AliasNode: "remote", AliasService: "db"})
 		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		w.wantNoResult() // a single failure may be due to an election
@@ -286,7 +286,7 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		})
 		w.wantNoResult() // the failed read does not show that the service is gone
 		r.change(func() { r.servicesErr = nil })
-		w.wantResult(<-w.results, api.HealthCritical, "Service db could not be found on node there")
+		w.wantResult(<-w.results, api.HealthCritical, "Service db could not be found on node remote")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		time.Sleep(10 * time.Minute)
 		<-w.results
@@ -298,7 +298,7 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
 		w.config.Catalog = r
-		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
+		k := w.start(api.CheckDefinition{AliasNode: "remote", AliasService: "db"})
 		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
 		r.fail(errors.New("No cluster leader"))
 		w.wantResult(<-w.results, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
@@ -315,7 +315,7 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 func TestAliasTimesOutOnUnresponsiveServer(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.config.Catalog = unresponsiveCatalog{}
-		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
+		k := w.start(api.CheckDefinition{AliasNode: "remote", AliasService: "db"})
 		w.wantResult(<-w.results, api.HealthCritical,
 			"Failure checking aliased node or service: context deadline exceeded")
 		w.stopPromptly(k)

@@ -52,11 +52,11 @@ func inWorld(t *testing.T, f func(w *world)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		w := &world{T: t, lab: l, started: time.Now(), results: make(chan result, 1000)}
-		w.target = l.Machine("there", targetIP.String())
-		agent := l.Machine("here", agentIP.String())
+		w.target = l.Machine("remote", targetIP.String())
+		agent := l.Machine("local", agentIP.String())
 		agent.Enter()
 		w.config = check.Config{
-			Node: "here", Sink: w, Scripts: true, Logger: slog.New(slog.DiscardHandler),
+			Node: "local", Sink: w, Scripts: true, Logger: slog.New(slog.DiscardHandler),
 		}
 		f(w)
 		w.lab.Quiesce()
