@@ -1,6 +1,7 @@
 "use strict";
 
 // writeLikelihood fills in the section on how likely the failure was over time, if that was measured.
+// run.likelihood.rise, if set, is the interval in which the failure became likely.
 function writeLikelihood(app) {
   const { likelihood } = app.run;
   if (!likelihood) return;

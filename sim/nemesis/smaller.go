@@ -10,8 +10,8 @@ import (
 	"tribune/sim/shrink"
 )
 
-// Smaller lists reductions of faults, the largest first: the results of FewerKinds, Fewer, Narrower
-// and Simpler. Pass the seed and end of the run.
+// Smaller lists reductions of faults: the results of FewerKinds, Fewer, Narrower and Simpler, in that order.
+// Pass the seed and end of the run.
 func (c Topology) Smaller(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
 	return slices.Concat(FewerKinds(faults), c.Fewer(faults, seed, end), c.Narrower(faults), Simpler(faults))
 }
