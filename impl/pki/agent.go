@@ -69,7 +69,7 @@ func AgentURI(cluster, datacenter, node string) *url.URL {
 	return &url.URL{Scheme: "spiffe", Host: TrustDomain(cluster), Path: agentPath + datacenter + "/id/" + node}
 }
 
-// IsAgent reports whether a certificate of the built-in authority names an agent and not a service.
+// IsAgent reports whether a certificate has the SPIFFE ID of an agent (see AgentURI). It does not check the issuer.
 func IsAgent(c *x509.Certificate) bool {
 	return slices.ContainsFunc(c.URIs, func(u *url.URL) bool {
 		return u.Scheme == "spiffe" && strings.HasPrefix(u.Path, agentPath)

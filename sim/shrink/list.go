@@ -52,8 +52,8 @@ func Seeds(first uint64, n int) []uint64 {
 	return all
 }
 
-// Shorter returns a quarter, a half, three quarters and nine tenths of d, rounded to seconds. It omits values that
-// are below minimum or not below d.
+// Shorter returns a quarter, a half, three quarters and nine tenths of d, rounded to seconds. It omits duplicates,
+// and values that are below minimum or not below d.
 func Shorter(d, minimum time.Duration) []time.Duration {
 	var all []time.Duration
 	for _, length := range []time.Duration{d / 4, d / 2, d * 3 / 4, d * 9 / 10} {
