@@ -17,7 +17,7 @@ const (
 
 // refreshedResult is a result that a blocking query keeps up to date. It is guarded by the cache's mutex.
 type refreshedResult struct {
-	response         any // nil until the first response
+	response         any // nil until the first response, and after a server rejects a fetch
 	meta             api.QueryMeta
 	unreachableSince time.Time     // when fetches began to fail; zero after a successful one
 	stopErr          error         // the error that ended refreshing, if any

@@ -43,7 +43,7 @@ func tokenCloneCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Copies a token",
-		about:    "Creates a token with the permissions and expiration time of another, and a new secret.",
+		about:    "Creates a token with the permissions and expiration time of another, and a\nnew secret.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref := aclOutputFlags(f, c), aclRefFlags(f, tokenKind)
 			var body struct{ Description string }

@@ -18,9 +18,9 @@ import (
 	"tribune/impl/internal/snapshot"
 )
 
-const aboutSource = "SOURCE is the URL of a Consul agent, such as http://consul:8500, a snapshot file,\n" +
-	"or the data directory of a stopped Consul server. The source is never modified.\n" +
-	"-http-addr names the Tribune agent."
+const aboutSource = "SOURCE is the URL of a Consul agent, such as http://consul:8500, a snapshot\n" +
+	"file, or the data directory of a stopped Consul server. The source is never\n" +
+	"modified. -http-addr names the Tribune agent."
 
 // migrationSource is the data that a migrate command starts from.
 type migrationSource struct {

@@ -29,7 +29,7 @@ type origin[C any] struct {
 }
 
 // archive keeps, for each state, the passing run that reached it earliest, preferring runs that reached it before
-// Outcome.Cutoff: branches from that run are the cheapest, and have the most time left.
+// Outcome.Cutoff: a branch from that run has the most time left.
 type archive[K comparable, C any] struct {
 	records []stateRecord[C] // in the order of their discovery
 	index   map[K]int
