@@ -16,7 +16,7 @@ const (
 )
 
 // sample selects messages and events. If there are too many messages, it prefers the ones near findings,
-// then near elections, then near the starts and ends of faults.
+// then near the moments when a node takes a role such as leader, then near the starts and ends of faults.
 func (b *builder) sample() {
 	b.data.Sample.Messages = len(b.tables.messages)
 	b.data.Sample.AllMessages = len(b.tables.messages) <= maxMessages

@@ -247,7 +247,7 @@ func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (
 	return resp, nil
 }
 
-// health returns a server's health, given the leader's term and the last index of its log.
+// health returns a server's health, given the leader's term and last index (see consensus.Status.End).
 func (p peer) health(settings api.AutopilotConfig, term, last uint64) api.ServerHealth {
 	h := api.ServerHealth{
 		ID: p.nodeID(), Name: p.member.Name, Address: p.Address, SerfStatus: statusName(p.member.Status),
