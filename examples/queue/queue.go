@@ -52,7 +52,7 @@ func Run(ctx context.Context, h host.Host, log *slog.Logger) error {
 	if err := q.open(h.FS()); err != nil {
 		return err
 	}
-	defer func() { _ = q.disk.Close() }() // all changes are synced
+	defer func() { _ = q.disk.Close() }() // acknowledged changes are already synced
 	log.Info("opened", "jobs", len(q.jobs))
 	l, err := h.Network().Listen(ctx, "tcp", ":"+port)
 	if err != nil {

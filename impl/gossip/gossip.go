@@ -110,28 +110,28 @@ const (
 
 // Pool is the agent's membership in a gossip pool.
 type Pool struct {
-	serf        *serf.Serf
-	codec       *pack.Codec
-	admission   *admission
-	keys        *keys
-	large       atomic.Bool // set once maintain has seen more than largePool live members; never cleared
-	position    *position.Client
-	coordinates coordinateCache
-	acked       atomic.Int64  // probes acknowledged directly and in time since watchAckRatio last checked
-	reconnect   time.Duration // see Settings
-	self        string        // this agent's gossip address
-	log         *slog.Logger
-	peers       peers
-	events      chan serf.Event
-	userEvents  chan<- api.RawEvent
-	counters    map[serf.EventType]metrics.Counter // events by type
-	changed     chan struct{}                      // returned by Changed
-	servers     chan struct{}                      // returned by ServersChanged
-	wake        chan struct{}                      // wakes maintain when members change
-	stop        context.CancelFunc
-	maintainer  sync.WaitGroup // goroutines that end when stop is called
-	wg          sync.WaitGroup // goroutines that end when serf shuts down
-	shutdownMu  sync.Mutex     // serializes Leave and Close
+	serf           *serf.Serf
+	codec          *pack.Codec
+	admission      *admission
+	keys           *keys
+	large          atomic.Bool // set once maintain has seen more than largePool live members; never cleared
+	position       *position.Client
+	coordinates    coordinateCache
+	acked          atomic.Int64  // probes acknowledged directly and in time since watchAckRatio last checked
+	reconnect      time.Duration // see Settings
+	self           string        // this agent's gossip address
+	log            *slog.Logger
+	peers          peers
+	events         chan serf.Event
+	userEvents     chan<- api.RawEvent
+	counters       map[serf.EventType]metrics.Counter // events by type
+	changed        chan struct{}                      // returned by Changed
+	serversChanged chan struct{}                      // returned by ServersChanged
+	wake           chan struct{}                      // wakes maintain when members change
+	stop           context.CancelFunc
+	maintainer     sync.WaitGroup // goroutines that end when stop is called
+	wg             sync.WaitGroup // goroutines that end when serf shuts down
+	shutdownMu     sync.Mutex     // serializes Leave and Close
 }
 
 // Start opens the gossip port and starts to serve it. The pool has one member until Join, or until
@@ -153,7 +153,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		reconnect: cmp.Or(c.Reconnect, DefaultReconnect), self: c.Advertise.String(),
 		log: c.Logger, peers: peers{file: c.PeersFile},
 		events: make(chan serf.Event, eventBuffer), userEvents: c.Events, counters: counters(c),
-		changed: make(chan struct{}, 1), servers: make(chan struct{}, 1), wake: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1), serversChanged: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
 	if c.WAN {
@@ -261,7 +261,7 @@ func (p *Pool) watch() {
 				p.forget(e)
 				p.admission.moves.record(e)
 				if slices.ContainsFunc(e.Members, func(m serf.Member) bool { return m.Tags[tagRole] == roleServer }) {
-					signal(p.servers)
+					signal(p.serversChanged)
 				}
 				switch e.Type {
 				case serf.EventMemberJoin:
@@ -335,7 +335,7 @@ func (p *Pool) Fire(name string, payload []byte) error {
 func (p *Pool) Changed() <-chan struct{} { return p.changed }
 
 // ServersChanged returns a channel that receives when a server may have changed; it must have a single reader.
-func (p *Pool) ServersChanged() <-chan struct{} { return p.servers }
+func (p *Pool) ServersChanged() <-chan struct{} { return p.serversChanged }
 
 // Members lists all known members, including those that left or failed, sorted by name. The caller must not change
 // the tags.

@@ -402,8 +402,8 @@ func TestRestartOfManyAgents(t *testing.T) {
 // A recorded leave must not apply to an agent that has rejoined (serf #662), in a small and in a large pool.
 func TestManyAgentsLeaveAndRejoin(t *testing.T) {
 	for _, c := range []struct {
-		n         int
-		emptyDisk bool // the agents restart without their peers file
+		n           int
+		noPeersFile bool // the agents restart without their peers file
 	}{{20, false}, {40, false}, {40, true}} {
 		n := c.n
 		inWorld(t, func(w *world) {
@@ -429,7 +429,7 @@ func TestManyAgentsLeaveAndRejoin(t *testing.T) {
 				w.close(i)
 			}
 			for i := 1; i < n; i++ {
-				if c.emptyDisk {
+				if c.noPeersFile {
 					if err := w.machine(i).Disk().RemoveAll(peersFile); err != nil {
 						w.Fatal(err)
 					}

@@ -33,8 +33,8 @@ const (
 //
 //   - A new agent does not repeat its announcement, and a former member repeats it only once. The exception is an
 //     agent that left, according to its peers file or to a member that it joins.
-//   - Notifications of changes are coalesced over coalescePerMember times the number of members, at most a second.
-//   - The resulting writes of the peers file are coalesced over savePerMember times the number of members.
+//   - Notifications of changes are coalesced over coalescePerMember per live member, at most a second.
+//   - The resulting writes of the peers file are coalesced over savePerMember per live member.
 const (
 	largePool         = 32
 	coalescePerMember = time.Millisecond

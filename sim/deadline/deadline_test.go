@@ -19,9 +19,9 @@ func closed(c <-chan struct{}) bool {
 
 func TestDeadlineAfterAMinute(t *testing.T) {
 	for _, c := range []struct {
-		name          string
-		set           []time.Duration
-		woken, passed bool // woken: whether a channel obtained before the first call of In is closed
+		name                string
+		set                 []time.Duration
+		earlyClosed, passed bool // earlyClosed: whether a channel obtained before the first call of In is closed
 	}{
 		{"never set", nil, false, false},
 		{"in the past", []time.Duration{-1}, true, true},
@@ -40,8 +40,8 @@ func TestDeadlineAfterAMinute(t *testing.T) {
 				unawaited.In(left)
 			}
 			time.Sleep(time.Minute)
-			if closed(early) != c.woken {
-				t.Errorf("%s: earlier Wait() closed = %t, want %t", c.name, !c.woken, c.woken)
+			if closed(early) != c.earlyClosed {
+				t.Errorf("%s: earlier Wait() closed = %t, want %t", c.name, !c.earlyClosed, c.earlyClosed)
 			}
 			for _, d := range []*deadline.Deadline{&awaited, &unawaited} {
 				if passed, isClosed := d.Passed(), closed(d.Wait()); passed != c.passed || isClosed != c.passed {
