@@ -153,8 +153,8 @@ func (r *router) run(stop <-chan struct{}) error {
 		if len(r.pending) > 0 {
 			wait = min(max(time.Until(r.pending[0].due), 0), maxIdleWait)
 		}
-		limit := unix.NsecToTimespec(wait.Nanoseconds())
-		if _, err := unix.Ppoll(r.devices, &limit, nil); err != nil && !errors.Is(err, unix.EINTR) {
+		timeout := unix.NsecToTimespec(wait.Nanoseconds())
+		if _, err := unix.Ppoll(r.devices, &timeout, nil); err != nil && !errors.Is(err, unix.EINTR) {
 			return fmt.Errorf("waiting for packets: %w", err)
 		}
 		for i := range r.devices {
@@ -218,12 +218,12 @@ func (r *router) oneWayLink(from, to netip.Addr) *oneWayLink {
 // deliver writes the packets that are due.
 func (r *router) deliver() {
 	for len(r.pending) > 0 {
-		late := time.Since(r.pending[0].due)
-		if late < 0 {
+		lateness := time.Since(r.pending[0].due)
+		if lateness < 0 {
 			return
 		}
 		p := r.next()
-		r.lateness = append(r.lateness, late)
+		r.lateness = append(r.lateness, lateness)
 		// If the machine's queue is full the packet is lost, as in a real network.
 		_, _ = unix.Write(int(r.devices[p.device].Fd), p.data)
 	}

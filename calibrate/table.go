@@ -14,7 +14,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// comparison is one row of the table.
+// comparison compares the real and the simulated sample of one measurement. It is one row of the printed table.
 type comparison struct {
 	plan            Plan
 	kind            Measurement

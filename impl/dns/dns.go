@@ -11,7 +11,7 @@
 //	NAME.query.DC.DOMAIN                the result of a prepared query
 //	_NAME._tcp.query.DC.DOMAIN          the same
 //	DOMAIN                              SOA and NS: the servers
-//	...in-addr.arpa., ...ip6.arpa.      the node or the service with an address
+//	...in-addr.arpa., ...ip6.arpa.      the node or the service that has this address
 //
 // Other names outside DOMAIN go to the recursors, if there are any.
 //

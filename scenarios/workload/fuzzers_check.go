@@ -102,17 +102,17 @@ func (w *fuzzers) log() ([]apimodel.Entry, error) {
 
 // markRestores finds the entries that complete a restore, and the indexes that clients see after them.
 func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
-	last := ""
+	lastRestoreID := ""
 	_, err := cluster.Replay(entries, func(index uint64, f *fsm.FSM) error {
 		e := &log[index-1]
 		if e.Index = f.StateIndex(index); fsm.Type(e.Command[0]) != fsm.RestoreType {
 			return nil
 		}
 		state, err := fsm.Export(f.Store().Read())
-		if err != nil || state.Restore.Last.ID == last {
+		if err != nil || state.Restore.Last.ID == lastRestoreID {
 			return err
 		}
-		last = state.Restore.Last.ID
+		lastRestoreID = state.Restore.Last.ID
 		var command struct{ Index uint64 }
 		if err := codec.NewDecoderBytes(e.Command[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
 			return err

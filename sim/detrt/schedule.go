@@ -25,7 +25,7 @@ type Options struct {
 // goroutine waits or yields. A goroutine keeps running until then, so its work between two waits is
 // atomic. The exception, in every kind, is a busy loop. If the goroutines are never all blocked, every 100,000th
 // scheduling point (see below) preempts its goroutine and advances virtual time by 10 ms. After
-// 10,000 clock reads and yields, each further one preempts its goroutine and advances virtual time by 1 µs.
+// 10,000 clock reads and yields, each further one advances virtual time by 1 µs, and preempts if possible.
 //
 // In the other kinds a goroutine can lose its turn at any scheduling point: before it locks a mutex, sends,
 // receives, closes, selects or makes a simulated system call, even if it would not have to wait. Between two
@@ -35,8 +35,8 @@ type Options struct {
 // "pct" is the scheduler of Burckhardt, Kothari, Musuvathi and Nagarakatti, A Randomized Scheduler
 // with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010. Each goroutine has a random priority,
 // and the runnable one with the highest priority runs. At Depth-1 random steps, the change points, the
-// priority of the running goroutine falls below all initial ones. A bug that needs Depth steps in a
-// certain order, among n goroutines and k steps, appears with a probability of at least
+// priority of the running goroutine falls below all initial ones. A bug that needs Depth ordering
+// constraints, among n goroutines and k steps, appears with a probability of at least
 // 1/(n*k^(Depth-1)), whereas a uniform scheduler must make the right choice at each of many turns. Two things
 // differ from the paper, because servers do not terminate:
 //

@@ -75,9 +75,9 @@ func (n *Network) Streams(hosts ...string) Match {
 	existing := map[[2]end]bool{}
 	for _, name := range hosts {
 		for t, c := range n.hosts[name].conns {
-			near, far := end{name, t.local.Port()}, end{c.peer.name, t.remote.Port()}
-			existing[[2]end{near, far}] = true
-			existing[[2]end{far, near}] = true
+			local, remote := end{name, t.local.Port()}, end{c.peer.name, t.remote.Port()}
+			existing[[2]end{local, remote}] = true
+			existing[[2]end{remote, local}] = true
 		}
 	}
 	return Of(TCP, func(p *Packet) bool { return existing[[2]end{{p.From, p.FromPort}, {p.To, p.ToPort}}] })
