@@ -150,8 +150,8 @@ func (s queryAPI) execute(w http.ResponseWriter, r *http.Request, name string) (
 		return nil, err
 	}
 	resp.Nodes = nonNil(resp.Nodes)
-	for i, found := range resp.Nodes {
-		service := withMeshObjects(*found.Service)
+	for i, instance := range resp.Nodes {
+		service := withMeshObjects(*instance.Service)
 		resp.Nodes[i].Service = &service
 	}
 	return queryExecuteResponse{QueryResult: resp.QueryResult, metaInBody: bodyMeta(resp.QueryMeta)}, nil

@@ -17,8 +17,7 @@
 // 2020).
 //
 // Faults are error rules (Fail), a limited capacity, latency, a stall, and flipped bits. An
-// operation that takes time blocks its caller until an event of the world, so the disk follows the
-// world's virtual time, and not the caller's clock, which may be skewed.
+// operation's latency is measured in virtual time, not by the caller's clock, which may be skewed.
 //
 // Files are sparse: a page of 4 KiB takes space only once it has been written to, or reserved by
 // File.Allocate.

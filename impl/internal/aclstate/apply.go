@@ -72,7 +72,7 @@ func checkUnused(tx *store.Txn, t api.ACLToken) error {
 }
 
 // keepImmutable copies the immutable fields from old to t. It returns an error if old is nil, if the update
-// changes one of them, or if the CAS index is stale.
+// changes one of them other than CreateTime, or if the CAS index is stale.
 func keepImmutable(t *api.ACLToken, old *Token, cas uint64) error {
 	switch {
 	case old == nil:

@@ -37,8 +37,8 @@ type Bootstrap struct {
 	Configured bool   // the secret is from the configuration, such as acl.tokens.initial_management
 }
 
-// ResetIndex returns the index of the last bootstrap, or 0. The replication of tokens counts as a
-// bootstrap; see ApplyBatch.
+// ResetIndex returns the index of the last bootstrap, or 0. Creating an initial token counts as a
+// bootstrap, and so does replicating tokens (see ApplyBatch).
 func ResetIndex(tx *store.Txn) (uint64, error) { return tx.Index(bootstrapIndex) }
 
 // PrepareBootstrap returns the command for a client's request. If secret is empty, it generates one.
