@@ -304,9 +304,9 @@ func TestExplainTxns(t *testing.T) {
 				txn(1, 0, 10, set("a", "1"), set("b", "1")), txn(2, 20, 90, set("a", "2"), set("b", "2")),
 				txn(4, 22, 25, get("a", "1")), txn(3, 40, 50, get("a", "2"), get("b", "1")),
 			},
-			"no valid order exists for this: client 3: get a → 2 at 0, get b → 1 at 0 → done, 0.040 s to 0.050 s; with " +
-				"client 1: set " +
-				"a=1, set b=1 → done, 0.000 s to 0.010 s; client 2: set a=2, set b=2 → done, 0.020 s to 0.090 s",
+			"no valid order exists for this: client 3: get a → 2 at 0, get b → 1 at 0 → committed, " +
+				"0.040 s to 0.050 s; with client 1: set a=1, set b=1 → committed, 0.000 s to 0.010 s; " +
+				"client 2: set a=2, set b=2 → committed, 0.020 s to 0.090 s",
 			[]int{3, 0, 1},
 		},
 	} {

@@ -309,8 +309,8 @@ func (ts *txnState) resolveIndex(writer int, index uint64) {
 }
 
 // apply runs one step on the i-th key, and reports whether it can succeed and whether it can fail.
-// written indicates that the transaction already set the key.
-func (ts *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFail bool) {
+// ownWrite indicates that the transaction already set the key.
+func (ts *txnState) apply(i int, s Step, t Txn, ownWrite bool) (canSucceed, canFail bool) {
 	e := &ts.entries[i]
 	switch s.Verb {
 	case StepSet:
@@ -324,11 +324,11 @@ func (ts *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFa
 			empty := s.Verb == StepGetOrEmpty
 			return empty && (!t.Done || !s.Found), !empty
 		}
-		return !t.Done || s.Found && s.Seen == e.value && (written || ts.observeIndex(i, s.SeenAt)), false
+		return !t.Done || s.Found && s.Seen == e.value && (ownWrite || ts.observeIndex(i, s.SeenAt)), false
 	case StepCheckNotExists:
 		return !e.exists, e.exists
 	}
-	canSucceed, canFail = ts.matches(i, s, written)
+	canSucceed, canFail = ts.matches(i, s, ownWrite)
 	if canSucceed && s.Verb == StepCAS {
 		*e = keyState{entry: entry{exists: true, value: s.Value}}
 	} else if canSucceed && s.Verb == StepDeleteCAS {
@@ -339,14 +339,14 @@ func (ts *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFa
 
 // matches reports whether a step's condition on an index can hold, in which case it records the
 // index, and whether it can fail.
-func (ts *txnState) matches(i int, s Step, written bool) (canHold, canFail bool) {
+func (ts *txnState) matches(i int, s Step, ownWrite bool) (canHold, canFail bool) {
 	e := &ts.entries[i]
 	switch {
 	case s.Verb == StepDeleteCAS && !e.exists: // a missing entry counts as deleted
 		return true, false
 	case s.Verb == StepCAS && s.Index == 0:
 		return !e.exists, e.exists
-	case !e.exists || written: // a client cannot know the index of its own pending transaction
+	case !e.exists || ownWrite: // a client cannot know the index of its own pending transaction
 		return false, true
 	case s.Index == 0: // no entry has this index, but observeIndex would take it for an unknown one
 		return false, true
@@ -387,7 +387,7 @@ func describeTxn(input any) string {
 		}
 		steps = append(steps, text)
 	}
-	result := map[bool]string{true: "done", false: "refused"}[t.Done]
+	result := map[bool]string{true: "committed", false: "rolled back"}[t.Done]
 	if t.Outcome == Unknown {
 		result = "?"
 	}

@@ -208,8 +208,8 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-// commit passes delayChanges to setLockDelay and then makes the changes visible, so that a client that
-// sees a free lock is also subject to its lock-delay.
+// commit passes delayChanges to setLockDelay and then commits tx, so that a client that sees a free lock
+// is also subject to its lock-delay.
 func (f *FSM) commit(tx *store.Txn) {
 	for _, c := range f.delayChanges {
 		f.setLockDelay(c.key, c.delay)
