@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"html/template"
+	"math"
 	"net/url"
 	"strconv"
 	"strings"
@@ -24,6 +25,7 @@ func templateFuncs() template.FuncMap {
 		"clip":     clip,
 		"count":    count,
 		"duration": func(d api.Duration) time.Duration { return time.Duration(d) },
+		"isNever":  func(d api.Duration) bool { return d < 0 || d == math.MaxInt64 },
 		"isURL":    isWebURL,
 		"minus":    func(a, b int) int { return a - b },
 		"ms":       milliseconds,
