@@ -105,7 +105,7 @@ func ParseSchedule(text string) (Schedule, error) {
 		*numbers[i] = n
 	}
 	if s.Kind == "" {
-		return s, fmt.Errorf("schedule \"\" is not one of %s", strings.Join(Kinds(), ", "))
+		return s, fmt.Errorf("schedule %q is not one of %s", text, strings.Join(Kinds(), ", "))
 	}
 	return s, s.Check()
 }
