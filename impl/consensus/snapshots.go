@@ -292,7 +292,7 @@ func checkSnapshot(f *os.File) (*raft.SnapshotMeta, int64, error) {
 	length := int64(binary.BigEndian.Uint32(head[len(snapshotMagic):]))
 	start := int64(len(head)) + length
 	if string(head[:len(snapshotMagic)]) != snapshotMagic || length > maxMetadata || start > end {
-		return nil, 0, errors.New("unknown header format")
+		return nil, 0, errors.New("invalid or truncated header")
 	}
 	trailer := make([]byte, trailerSize)
 	if _, err := f.ReadAt(trailer, end); err != nil && !errors.Is(err, io.EOF) {
@@ -303,7 +303,7 @@ func checkSnapshot(f *os.File) (*raft.SnapshotMeta, int64, error) {
 		return nil, 0, err
 	}
 	if sum.Sum32() != binary.BigEndian.Uint32(trailer[8:]) || int64(binary.BigEndian.Uint64(trailer)) != end-start {
-		return nil, 0, errors.New("checksum mismatch")
+		return nil, 0, errors.New("checksum mismatch or wrong length")
 	}
 	metadata := make([]byte, length)
 	if _, err := f.ReadAt(metadata, int64(len(head))); err != nil {

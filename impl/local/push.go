@@ -15,7 +15,7 @@ import (
 
 // pushAll writes all differences to the catalog: services with their checks, then other checks, then the
 // node (which goes first with ACLs). It continues after an error of a service or check, so that one refused
-// registration does not delay the others. The comparison that follows an error finds the remaining differences.
+// registration does not delay the others. After an error, the next sync calls compare to find what remains.
 func (s *syncer) pushAll(ctx context.Context) error {
 	if s.config.Tokens != nil { // with ACLs the node goes first, since a service's token may lack node:write
 		if err := s.pushNode(ctx); err != nil {
@@ -274,7 +274,7 @@ func (s *syncer) deregister(ctx context.Context, token string, r api.DeregisterR
 }
 
 // finish calls done under mu if a write succeeded or was denied, and returns any other error. Retrying a
-// denied write is left to the next full comparison.
+// denied write is left to the next full comparison with the catalog (see compare).
 func (s *syncer) finish(err error, done func()) error {
 	denied := err != nil && fault.Of(err) == fault.Denied
 	if err != nil && !denied {

@@ -119,7 +119,8 @@ func aggregateStatus(checks []api.HealthCheck) string {
 	return rank[worst]
 }
 
-// InSync reports whether nothing is left to push. Denied writes and delayed outputs count as pushed.
+// InSync reports whether nothing is left to push to the catalog. Denied writes and delayed check outputs
+// (Config.OutputDelay) count as pushed.
 func (t *table) InSync() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
