@@ -110,7 +110,7 @@ var absentNodesAudit = Audit{
 func auditAbsentNodes(a *auditor) {
 	const (
 		nodes          = 60 // so many that the leader is still marking them as failed when the deregistration arrives
-		prefix         = externalNode + "-absent-"
+		prefix         = externalPrefix + "-absent-"
 		absenceTimeout = time.Minute
 	)
 	start := a.World.Now()
@@ -150,7 +150,7 @@ var externalServicesAudit = Audit{
 }
 
 func auditExternalServices(a *auditor) {
-	const node = externalNode + "audited"
+	const node = externalPrefix + "audited"
 	set := func(id, status string, timeout time.Duration) {
 		a.put("s1", "/v1/catalog/register", api.CatalogRegistration{
 			Node: node, Address: "192.0.2.1", Service: &api.AgentService{ID: id, Service: id},

@@ -108,7 +108,7 @@ func auditTranslation(a *auditor) {
 		{"wan_ipv4", addresses{"198.51.100.3", "198.51.100.4", 3}},
 		{"other", lan},
 	} {
-		name := externalNode + c.tag
+		name := externalPrefix + c.tag
 		a.put(remote, "/v1/catalog/register", api.CatalogRegistration{
 			Node: name, Address: lan.node, TaggedAddresses: map[string]string{c.tag: c.wan.node},
 			Service: &api.AgentService{ID: name, Service: name, Address: lan.service, Port: lan.port,

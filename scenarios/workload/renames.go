@@ -32,7 +32,7 @@ var renamesInvariants = []verdict.Invariant{
 }
 
 const (
-	externalNode   = "ext" // name prefix of nodes without an agent
+	externalPrefix = "ext" // name prefix of nodes without an agent
 	renameEvery    = time.Second
 	renamedAddress = "10.1.0.1"
 )
@@ -71,7 +71,7 @@ func (rn *renamer) id() string {
 	return fmt.Sprintf("%08x-%04x-4000-8000-000000000000", rn.ordinal, rn.incarnation)
 }
 func (rn *renamer) service() string {
-	return fmt.Sprintf("%s-%s-%d", externalNode, rn.name, rn.incarnation)
+	return fmt.Sprintf("%s-%s-%d", externalPrefix, rn.name, rn.incarnation)
 }
 
 // iterate renames the node. One time in four it tries the name of a client agent, unless the node
@@ -91,7 +91,7 @@ func (rn *renamer) rename(ctx context.Context) {
 	rn.renames++
 	name := fmt.Sprintf("%s-%d", rn.service(), rn.renames/2%3)
 	if rn.renames%2 == 1 {
-		name = externalNode + strings.ToUpper(name[len(externalNode):]) // node names are case-insensitive
+		name = externalPrefix + strings.ToUpper(name[len(externalPrefix):]) // node names are case-insensitive
 	}
 	if err := rn.register(ctx, name); err != nil || rn.mayHaveLostName() {
 		rn.abandonNode()

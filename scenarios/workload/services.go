@@ -310,7 +310,7 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	}
 	var found []string
 	for _, n := range nodes.Items {
-		if !strings.HasPrefix(n.Node, externalNode) {
+		if !strings.HasPrefix(n.Node, externalPrefix) {
 			found = append(found, n.Node)
 		}
 	}

@@ -113,7 +113,8 @@ func (t *tenant) findManagement(ctx context.Context) error {
 
 func (t *tenant) registration(service string) *api.CatalogRegistration {
 	return &api.CatalogRegistration{
-		Node: externalNode + t.name, Address: "192.0.2.1", SkipNodeUpdate: true, Service: &api.AgentService{Service: service},
+		Node: externalPrefix + t.name, Address: "192.0.2.1", SkipNodeUpdate: true,
+		Service: &api.AgentService{Service: service},
 	}
 }
 

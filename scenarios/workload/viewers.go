@@ -82,7 +82,7 @@ func (w *viewers) expectUpdates(limit time.Duration) {
 // viewer owns a node without an agent, with one service.
 type viewer struct{ *client }
 
-func (v viewer) node() string    { return externalNode + "-" + v.name }
+func (v viewer) node() string    { return externalPrefix + "-" + v.name }
 func (v viewer) service() string { return v.node() + "-service" }
 
 // iterate opens the page, changes the checks, and waits for the update.

@@ -16,7 +16,7 @@ import (
 )
 
 // failoverNode is the external node that holds a datacenter's instances of all failover services.
-const failoverNode = externalNode + "failover"
+const failoverNode = externalPrefix + "failover"
 
 // failoverAddress returns the address of failoverNode in a datacenter. It shows which datacenter served a query.
 func failoverAddress(dc int) string { return fmt.Sprint("192.0.2.", dc+1) }
