@@ -57,7 +57,7 @@ type Options struct {
 	// Refused is nil, the error goes to standard error.
 	Refused func(error)
 	// Plain gives each Program host.Real() as its host. The program then reaches the node's network
-	// and disk through packages net and os, as on a real machine. Commands are still simulated.
+	// and disk through packages net and os, as on a real machine. Host.Exec is still simulated.
 	Plain bool
 	// Mains must be set if nodes run a Main. It gives each process its own package-level variables.
 	Mains bool

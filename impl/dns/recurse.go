@@ -18,7 +18,7 @@ import (
 // maxChain limits how many CNAME records are followed within our domains.
 const maxChain = 3
 
-// recurse returns the response of a recursor: REFUSED if none is configured, SERVFAIL if all fail.
+// recurse returns the response of a recursor, or REFUSED if no recursor is configured, or SERVFAIL if all fail.
 func (r *request) recurse() *dns.Msg {
 	if len(r.recursors) == 0 {
 		return r.fit(reply{rcode: dns.RcodeRefused})

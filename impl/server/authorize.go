@@ -72,7 +72,7 @@ type principal struct {
 var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooStale)
 
 // authorize resolves the token of c in the state of tx, and checks the permission that c needs. For a blocking
-// query it adds the watch channels of everything that the permissions depend on to ws, which may be nil.
+// query it adds to ws, which may be nil, the watch channels of the stored objects that the permissions depend on.
 func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store.WatchSet) (err error) {
 	switch {
 	case !s.config.ACL.Enabled || c.endpoint.allowed == nil:
