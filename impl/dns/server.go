@@ -155,7 +155,7 @@ func (s *Server) Check(settings Settings) error {
 	return err
 }
 
-// compileSettings compiles settings, and rejects a recursor that would forward queries to s itself.
+// compileSettings compiles settings, and rejects a recursor whose address may be that of s itself.
 func (s *Server) compileSettings(settings Settings) (*compiledSettings, error) {
 	r, err := compile(settings)
 	if err != nil {

@@ -32,7 +32,7 @@ func applyCoordinates(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	return nil
 }
 
-// dropCoordinate removes the coordinate of a node that is no longer in the catalog.
+// dropCoordinate removes the coordinates of a node, unless it is still in the catalog.
 func dropCoordinate(tx *store.Txn, index uint64, node string) error {
 	n, err := catalog.Find(tx, node)
 	if err != nil || n != nil {

@@ -28,11 +28,11 @@ type transcript struct {
 func (s *transcript) fullPath(name string) string { return path.Join(s.dir, name) }
 
 // add adds a line: an operation with its result.
-func (s *transcript) add(op string, outcome any) {
-	if err, ok := outcome.(error); ok || outcome == nil {
-		outcome = errorKind(err)
+func (s *transcript) add(op string, result any) {
+	if err, ok := result.(error); ok || result == nil {
+		result = errorKind(err)
 	}
-	s.lines = append(s.lines, fmt.Sprintf("%s: %v", op, outcome))
+	s.lines = append(s.lines, fmt.Sprintf("%s: %v", op, result))
 }
 
 // errorKind names the errno or sentinel error that err matches. It returns "done" for nil,
