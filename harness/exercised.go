@@ -9,7 +9,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Allow lists what a run need not exercise: nodes that stay down, kinds of operations that never succeed, faults that
+// Allow lists the gaps that a run may have: nodes that stay down, kinds of operations that never succeed, faults that
 // are never injected, and checks that are weakened.
 type Allow = exercise.Allow
 

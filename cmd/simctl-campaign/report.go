@@ -19,7 +19,7 @@ type report struct {
 	status     atomic.Pointer[status]
 }
 
-// newReport creates the report's directory and returns a report. It checks that the page and the JUnit file are
+// newReport creates the report's directory and returns a report. It checks that the HTML page and the JUnit file are
 // writable, to detect a bad path before a long search.
 func newReport(o campaignflags.Options, out *console) (*report, error) {
 	if err := os.MkdirAll(o.Report, 0o755); err != nil {

@@ -12,7 +12,7 @@ type storage struct {
 	entries   raft.LogStore // the log, through a cache
 	snapshots *snapshotStore
 	id        string // the server's ID in the raft group
-	hadState  bool   // the disk had raft state when the server started
+	hadState  bool   // the disk had raft state when load ran
 }
 
 // load checks the stored state, cleans up after an interrupted snapshot installation or bootstrap, and determines

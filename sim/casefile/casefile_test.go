@@ -263,7 +263,7 @@ func TestLinesOfPaths(t *testing.T) {
 }
 
 // FuzzRead checks that every error is one line that begins with the file's name.
-// The fuzzer itself reports an input that takes ten seconds.
+// Go's fuzzing engine itself reports an input that takes ten seconds.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		"name: a\nwait: 5s\nmany:\n  - {kind: kill}\n", "one: {at: 5}\n", "a: &a [*a]\nmany: *a\n",

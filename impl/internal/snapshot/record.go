@@ -70,7 +70,7 @@ var typeNames = [...]string{
 	69:             "Partition",
 }
 
-// String returns the name of the type. Except for the header, it is the one that Consul's tools show.
+// String returns the name of the type, or "Unknown(N)". Except for the header's, the names are Consul's.
 func (t Type) String() string {
 	switch {
 	case t == typeHeader:
