@@ -184,7 +184,7 @@ func (c comparison) explainBySuspects() (text string, shown bool) {
 	time99 := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
 	return "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
 		"before events. In the same pool without probes, an event reaches a fraction of " + format4(fraction) +
-		fmt.Sprintf(", and 99 %% within %.2f s", time99), fraction >= fullCoverage && time99 < c.formulaTime(.99)
+		fmt.Sprintf(", and 99 %% in %.2f s", time99), fraction >= fullCoverage && time99 < c.formulaTime(.99)
 }
 
 // explainByLimit is like explainBySuspects, but explains missing events by the retransmit limit. The model with this

@@ -212,7 +212,7 @@ func (c *adapter) Help() string {
 		fmt.Fprint(&b, "\nOptions\n\n")
 		f.PrintDefaults()
 	}
-	// Drop the placeholder, such as "STRING: ", with which the usage text of a flag begins.
+	// Drop the placeholder, such as "STRING: ", with which the usage text of a flag may begin.
 	return strings.TrimRight(regexp.MustCompile(`(?m)^(    \t)[A-Z]+: `).ReplaceAllString(b.String(), "$1"), "\n")
 }
 

@@ -129,7 +129,7 @@ func (s *traceParser) fault(e trace.Event) {
 				f.Nodes = append(f.Nodes, name)
 			}
 		}
-		if f.Kind = s.kindOf(f); f.Kind != "" { // other events, such as an empty disk, have no kind
+		if f.Kind = s.kindOf(f); f.Kind != "" { // other events, such as "s2 gets an empty disk", have no kind
 			r.Faults = append(r.Faults, f)
 		}
 	}
