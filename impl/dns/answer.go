@@ -225,7 +225,7 @@ func header(name string, rrtype uint16, ttl time.Duration) dns.RR_Header {
 	return dns.RR_Header{Name: name, Rrtype: rrtype, Class: dns.ClassINET, Ttl: seconds(ttl)}
 }
 
-// addressRecord returns the A or AAAA record of ip, or nil if qtype is neither that record's type nor ANY.
+// addressRecord returns the A or AAAA record of ip, or nil if ip is invalid or qtype is neither that type nor ANY.
 func addressRecord(name string, qtype uint16, ip netip.Addr, ttl time.Duration) dns.RR {
 	switch {
 	case ip.Is4() && (qtype == dns.TypeA || qtype == dns.TypeANY):

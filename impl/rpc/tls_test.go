@@ -54,7 +54,7 @@ func serveTLS(t *testing.T, host int, store *tlsconfig.Store) (port *rpc.Port, s
 	}
 }
 
-// role returns how the server at addrPort(1) classifies a client: server, client or refused.
+// role returns how the server at addrPort(1) classifies the caller c: server, client or refused.
 func role(t *testing.T, c *rpc.Client) string {
 	t.Helper()
 	role, err := rpc.Call[string](t.Context(), c, addrPort(1).String(), "Role", struct{}{})

@@ -1,7 +1,7 @@
 "use strict";
 
 // A scene holds the state that the draw functions share; App.scene in main.js lists its fields. Drawing
-// adds the position of each clickable item to hits.
+// adds a hit box for each clickable item to hits. The window is the visible time range, view.from to view.until.
 
 const FONT = '11px system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif';
 
@@ -23,7 +23,7 @@ function drawChart(scene) {
   drawRuler(scene);
 }
 
-// clipped limits drawing to the time axis.
+// clipped calls draw with the canvas clipped to the timeline, the area to the right of the lane labels.
 function clipped(scene, draw) {
   const { ctx, view, layout } = scene;
   ctx.save();
@@ -224,7 +224,7 @@ function clockRange(run, node) {
   return node.range;
 }
 
-// drawOffsetLabel shows the offset of a server's clock in the middle of the window, below its name.
+// drawOffsetLabel draws, below a server's name, the offset that its clock has at the window's midpoint.
 function drawOffsetLabel(scene, lane) {
   const { ctx, view, colors, run } = scene;
   if (!scene.filter.kinds.has("clocks") || !clockRange(run, lane.node)) return;

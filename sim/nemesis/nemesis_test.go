@@ -353,14 +353,14 @@ func TestAnchors(t *testing.T) {
 	f.Every.Duration = time.Minute
 	f.For.Duration = 5 * time.Second
 	hits := []nemesis.Hit{
-		{At: time.Second, Point: "often", Node: "n1", Nth: 40}, {At: 1900 * ms, Point: "seldom", Node: "n2", Nth: 2},
-		{At: 1950 * ms, Point: "often", Node: "n2", Nth: 41}, {At: 2001 * ms, Point: "too late", Node: "n2", Nth: 1},
+		{At: time.Second, Point: "frequent", Node: "n1", Nth: 40}, {At: 1900 * ms, Point: "rare", Node: "n2", Nth: 2},
+		{At: 1950 * ms, Point: "frequent", Node: "n2", Nth: 41}, {At: 2001 * ms, Point: "too late", Node: "n2", Nth: 1},
 		{At: ms, Point: "too early", Node: "n2", Nth: 1},
 	}
 	want := []nemesis.Fault{
-		fault("kill", "here", "seldom", 5*time.Second, of("n2"), nth(2), delay(100*ms)),
-		fault("kill", "n2", "often", 5*time.Second, of("n1"), nth(40), delay(time.Second)),
-		fault("kill", "here", "often", 5*time.Second, of("n2"), nth(41), delay(50*ms)),
+		fault("kill", "here", "rare", 5*time.Second, of("n2"), nth(2), delay(100*ms)),
+		fault("kill", "n2", "frequent", 5*time.Second, of("n1"), nth(40), delay(time.Second)),
+		fault("kill", "here", "frequent", 5*time.Second, of("n2"), nth(41), delay(50*ms)),
 	}
 	if got := nemesis.Anchors(f, 2*time.Second, "n2", hits, time.Second); !slices.Equal(got, want) {
 		t.Errorf("Anchors() =\n%+v\nwant\n%+v", got, want)

@@ -16,7 +16,7 @@ type Options struct {
 	Keepalive    bool          // SO_KEEPALIVE
 	KeepIdle     time.Duration // TCP_KEEPIDLE: the idle time before the first probe
 	KeepInterval time.Duration // TCP_KEEPINTVL: the time between probes
-	KeepCount    int           // TCP_KEEPCNT: the number of unanswered probes that fail the stream, without UserTimeout
+	KeepCount    int           // TCP_KEEPCNT: how many unanswered probes fail the stream, if UserTimeout is 0
 	UserTimeout  time.Duration // TCP_USER_TIMEOUT: how long data may stay unacknowledged; 0: not set
 
 	SendBuffer, ReceiveBuffer int // bytes; 0: the default, which is also a stream's largest receive buffer
