@@ -239,7 +239,7 @@ func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 	})
 }
 
-func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
+func TestRulesUseSeparateRandomStreams(t *testing.T) {
 	injections := func(withRuleOne bool) (failed []int) {
 		d := newDisk(7)
 		f := open(t, d, "f", os.O_RDWR|os.O_CREATE)

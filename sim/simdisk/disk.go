@@ -83,8 +83,8 @@ type inode struct {
 	mapping     Mapping // nil: none
 	size        int64
 	durableSize int64            // size in stable storage, assuming that all truncations have reached it
-	lengths     []span           // sizes that the file has had since the last sync
-	undo        map[int64]sector // previous content of sectors written since the last sync began
+	lengths     []span           // sizes that a crash may restore and that no pending sync covers
+	undo        map[int64]sector // previous content of sectors with writes that no sync covers yet
 	syncing     []*pendingSync   // oldest first
 	lost        map[int64]sector // durable content of sectors with a failed sync
 	truncations []truncation     // truncations that are not durable, oldest first
@@ -95,8 +95,8 @@ type inode struct {
 type pendingSync struct {
 	number  int              // sequence number among the syncs of its file, from 1
 	old     map[int64]sector // previous content of the sectors that it writes
-	size    int64            // the file's size when the sync began
-	lengths []span           // the file's lengths between the last sync and this one
+	size    int64            // the file's size when the sync began, or after a later truncation
+	lengths []span           // earlier sizes that a crash may restore until this sync succeeds
 	err     error            // set if this sync, or a later one that completed first, failed and lost its data
 }
 
