@@ -16,7 +16,7 @@ import (
 func describeCheck(check string) string {
 	return map[string]string{
 		verdict.Run:    "The run completes with a result.",
-		"linearizable": "Each operation on a key, except a stale read, takes effect at one moment between its call and its return.",
+		"linearizable": "Each operation on a key, except a read in stale mode, takes effect at one moment between its call and its return.",
 		"sequential": "Reads never go backwards: stale and default reads on one process of a server, consistent " +
 			"reads everywhere.",
 		"staleness": "Consistent reads are current. A stale read is no older than the age in its response plus " +
