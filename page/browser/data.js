@@ -5,9 +5,10 @@
 function load(text) {
   const raw = JSON.parse(text);
   const lookup = (i) => (i < 0 ? "" : raw.texts[i]);
+  const outcome = (i) => (lookup(i) === "refused" ? "failed" : lookup(i)); // the data has an older name
   const run = { ...raw, end: Math.max(raw.run.virtual, 1) };
   run.nodes = raw.nodes.map((n, id) => ({ ...n, id, type: "node", states: [], terms: [], clocks: [], ops: [], events: [], faults: [] }));
-  run.ops = decodeTable(raw.ops, { kind: lookup, key: lookup, outcome: lookup, what: lookup, answer: lookup, error: lookup }, "op");
+  run.ops = decodeTable(raw.ops, { kind: lookup, key: lookup, outcome, what: lookup, answer: lookup, error: lookup }, "op");
   run.events = decodeTable(raw.events, { kind: lookup, text: lookup }, "event");
   run.messages = decodeTable(raw.messages, { protocol: lookup, fate: lookup }, "message");
   run.faults = raw.faults.map((f, id) => ({ ...f, id, type: "fault", class: faultClass(f.kind) }));

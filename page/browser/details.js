@@ -245,6 +245,6 @@ function outcomeShape(outcome) {
   const color = `var(--${outcomeColor(outcome)})`;
   if (outcome === "done") return [["rect", { x: 2, y: 3, width: 24, height: 8, fill: color }]];
   if (outcome === "condition not met") return [["rect", { x: 3, y: 3.5, width: 22, height: 7, fill: "none", stroke: color, "stroke-width": 1.4 }]];
-  if (outcome === "refused") return [["path", { d: "M2 7H22", stroke: color, "stroke-width": 1.4 }], ["path", { d: "M18 7L22 3L26 7L22 11Z", fill: color }]];
+  if (outcome === "failed") return [["path", { d: "M2 7H22", stroke: color, "stroke-width": 1.4 }], ["path", { d: "M18 7L22 3L26 7L22 11Z", fill: color }]];
   return [["rect", { x: 2, y: 4, width: 18, height: 6, fill: "none", stroke: color, "stroke-dasharray": "4 3" }], ["path", { d: "M18 4L25 11M25 4L18 11", stroke: color, "stroke-width": 2 }]];
 }

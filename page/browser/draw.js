@@ -264,7 +264,7 @@ function drawEvents(scene, lane, events) {
 
 function eventColor(colors, e) {
   if (e.kind === "diskfail") return colors.disk;
-  return [colors.refused, colors.soft, colors.unknown, colors.bad][e.level];
+  return [colors.failed, colors.soft, colors.unknown, colors.bad][e.level];
 }
 
 function drawGrid(scene) {

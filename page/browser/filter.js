@@ -1,7 +1,7 @@
 "use strict";
 
 // Outcomes of operations, and other groups of items that can be hidden.
-const OUTCOMES = ["done", "condition not met", "refused", "unknown"];
+const OUTCOMES = ["done", "condition not met", "failed", "unknown"];
 const KINDS = ["faults", "leaders", "clocks", "disk errors", "logs", "other events"];
 
 // A Filter selects the visible operations, faults and events. It stores the result in their shown field, so that

@@ -54,7 +54,7 @@ function drawOp(scene, lane, op) {
   const body = { x, y: middle - height / 2, width: end - x, height };
   if (op.outcome === "done") ctx.fillRect(body.x, body.y, body.width, body.height);
   else if (op.outcome === "condition not met") ctx.strokeRect(body.x + 0.7, body.y + 0.7, Math.max(body.width - 1.4, 2), body.height - 1.4);
-  else if (op.outcome === "refused") drawDiamond(ctx, x, end, middle);
+  else if (op.outcome === "failed") drawDiamond(ctx, x, end, middle);
   else drawDashedOutline(ctx, x, end, middle);
   if (body.width > 40) {
     ctx.fillStyle = op.outcome === "done" ? colors.card : colors.ink;

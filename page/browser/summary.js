@@ -19,7 +19,7 @@ function writeSummary(app) {
     ["real time", formatSeconds(r.took, 1)],
     ["speed", r.took > 0 ? `${(r.virtual / r.took).toFixed(0)} × real time` : ""],
     ["operations done", r.done.toLocaleString("en")],
-    ["refused", r.refused.toLocaleString("en")],
+    ["failed", r.refused.toLocaleString("en")],
     ["outcome unknown", r.unknown.toLocaleString("en")],
     ["faults", String(run.faults.length)],
     ["elections", String(run.terms.filter((r) => r.role === "leader" && r.term > 0).length || "")],

@@ -9,7 +9,7 @@ function applyTheme(choice) {
   document.documentElement.dataset.theme = dark ? "dark" : "light";
   const style = getComputedStyle(document.documentElement);
   const colors = {};
-  for (const name of ["page", "card", "line", "grid", "ink", "soft", "accent", "good", "bad", "done", "unmet", "refused", "unknown", "leader", "leader-ink",
+  for (const name of ["page", "card", "line", "grid", "ink", "soft", "accent", "good", "bad", "done", "unmet", "failed", "unknown", "leader", "leader-ink",
     "up", "paused", "down", "network", "process", "disk", "clock", "other", "tcp", "udp", "select"]) {
     colors[name] = style.getPropertyValue("--" + name).trim();
   }

@@ -46,7 +46,7 @@ func (o runOptions) printResult(run report.Run) {
 		o.printRow(label, outcome)
 		o.printFindings(report.Findings(r, v))
 	}
-	o.printf("  operations   %d done, %d refused, %d with unknown outcome; %s, %s\n",
+	o.printf("  operations   %d done, %d failed, %d with unknown outcome; %s, %s\n",
 		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown,
 		text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
 	took, turns := run.Took.Seconds(), r.Figures.Turns
