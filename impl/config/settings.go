@@ -318,8 +318,8 @@ func raftSettings() []setting {
 			"time for which a new server must stay caught up before it votes, once the group has bootstrap_expect voters",
 			func(c *Config) any { return &c.Autopilot.Stabilization }},
 		{"server_rejoin_age_max", "",
-			"downtime after which a server refuses to start if it reaches a server that was up more than 2h " +
-				"after this one stopped; 6h or more",
+			"downtime after which a server refuses to start if it finds that another server kept running; " +
+				"6h or more",
 			func(c *Config) any { return &c.RejoinAge }},
 		{"performance.raft_multiplier", "",
 			"scales raft's timeouts, 1 to 10; lower values detect a failed leader sooner",

@@ -46,7 +46,7 @@ func TestExternalCatalogChangesAreReverted(t *testing.T) {
 }
 
 // TestAgentTakesNameBack: another node takes the name, as it may while gossip sees the agent as dead. The agent
-// notices at its next write to the catalog, or at its next full comparison (anti-entropy).
+// notices at its next write to the catalog, or at its next full sync (anti-entropy).
 func TestAgentTakesNameBack(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -56,7 +56,7 @@ func TestAgentTakesNameBack(t *testing.T) {
 	}{
 		{"write", func(a *agent) { a.must(a.Touch("alive", api.HealthPassing, "")) }, 2 * time.Second,
 			"register alive passing, register db, register web1 with alive passing"},
-		{"comparison", func(*agent) {}, 2 * time.Minute, "register db, register web1 with alive critical"},
+		{"full sync", func(*agent) {}, 2 * time.Minute, "register db, register web1 with alive critical"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withAgent(t, func(a *agent) {
@@ -82,7 +82,7 @@ func TestAgentTakesNameBack(t *testing.T) {
 	}
 }
 
-// At startup both a comparison with the catalog and a push are due. The comparison must come first, or the push would
+// At startup both a full sync and a push are due. The full sync must come first, or the push would
 // overwrite the tags that EnableTagOverride protects.
 func TestStartComparesBeforeWriting(t *testing.T) {
 	db := api.ServiceDefinition{Name: "db", Tags: []string{"a"}, EnableTagOverride: true}

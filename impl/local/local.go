@@ -155,7 +155,7 @@ func (s *State) SetDiscardOutput(discard bool) {
 	s.discardOutput = discard
 }
 
-// Sync schedules a full comparison with the catalog, which Consul calls a full sync.
+// Sync schedules a full sync: a comparison with the catalog, and a push of the differences.
 func (s *State) Sync() { trigger(s.sync.compareNow) }
 
 // Flush waits until all changes except delayed outputs (Config.OutputDelay) have been pushed to the catalog, or

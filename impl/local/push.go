@@ -274,7 +274,7 @@ func (s *syncer) deregister(ctx context.Context, token string, r api.DeregisterR
 }
 
 // finish calls done under mu if a write succeeded or was denied, and returns any other error. Retrying a
-// denied write is left to the next full comparison with the catalog (see compare).
+// denied write is left to the next full sync with the catalog (see compare).
 func (s *syncer) finish(err error, done func()) error {
 	denied := err != nil && fault.Of(err) == fault.Denied
 	if err != nil && !denied {

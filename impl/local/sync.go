@@ -14,7 +14,7 @@ import (
 
 // Intervals and timeouts of anti-entropy (Consul documentation: Anti-Entropy).
 const (
-	// syncInterval is the time between full comparisons with the catalog in a cluster of up to
+	// syncInterval is the time between full syncs in a cluster of up to
 	// scaleThreshold agents. Each doubling of the cluster adds an interval.
 	syncInterval   = time.Minute
 	scaleThreshold = 128
@@ -73,7 +73,7 @@ func (s *syncer) pendingFlushes() (all []chan struct{}) {
 	}
 }
 
-// scaledInterval returns the time between full comparisons for a cluster of the given size.
+// scaledInterval returns the time between full syncs for a cluster of the given size.
 func scaledInterval(members int) time.Duration {
 	if members <= scaleThreshold {
 		return syncInterval
@@ -93,7 +93,7 @@ func (s *syncer) run(ctx context.Context) {
 	outputTimer := time.NewTimer(time.Hour)
 	defer outputTimer.Stop()
 	retryDelay := minRetryDelay
-	compared := false // if false, the next sync begins with a full comparison
+	compared := false // if false, the next sync is a full sync
 	for {
 		var waiting []chan struct{}
 		select {

@@ -150,7 +150,7 @@ func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
 	})
 }
 
-func TestDeniedRegistrationIsRetriedAtNextComparison(t *testing.T) {
+func TestDeniedRegistrationIsRetriedAtNextFullSync(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		a.catalog.fail(fault.New(fault.Denied, "Permission denied"))
 		a.must(a.AddService(web(), false))
@@ -370,7 +370,7 @@ func (m model) apply(a *agent, s step) error {
 	return nil
 }
 
-// maxSyncTime is the longest time until the next full comparison, with a margin for its writes.
+// maxSyncTime is the longest time until the next full sync, with a margin for its writes.
 const maxSyncTime = time.Minute + time.Minute/16 + 2*time.Second
 
 // TestAntiEntropyConverges compares anti-entropy with a model: after any operations on the agent and

@@ -63,7 +63,7 @@ func boundedScenario(t *testing.T) spec.Scenario {
 	t.Helper()
 	s, err := format.Parse("bounded.yaml", []byte(`
 topology: {servers: 5, agents: 2, clients: 4}
-workload: {watchers: 1, tellers: 2, contenders: 1}
+workload: {watchers: 1, bank_clients: 2, contenders: 1}
 faults:
   - {kind: kill, target: leader, at: 8s}
 explore:
@@ -175,9 +175,9 @@ func TestWithoutAgentsIsValid(t *testing.T) {
 
 func TestGeneratedScenarioDropsChecksOfAbsentGroups(t *testing.T) {
 	s, err := format.Parse("x.yaml", []byte(`
-workload: {contenders: 1, tellers: 1, reads: default}
+workload: {contenders: 1, bank_clients: 1, reads: default}
 checks: {exclusive: violated, locks: violated, transactions: violated, behind: 1s}
-explore: {contenders: [0, 0], tellers: [0, 0], reads: [stale]}
+explore: {contenders: [0, 0], bank_clients: [0, 0], reads: [stale]}
 `))
 	if err != nil {
 		t.Fatal(err)

@@ -14,8 +14,8 @@ import (
 func TestPlanNamesClientsAndChecks(t *testing.T) {
 	s, err := format.Parse("x.yaml", []byte(`
 topology: {servers: 3, agents: 2}
-workload: {reads: default, stick: true, timeout: 1234ms, health_watchers: 7, contenders: 1, tellers: 1}
-checks: {outage: 25s, behind: 3s, bounds: holds, reigns: holds, transactions: violated, locks: violated}
+workload: {reads: default, stick: true, timeout: 1234ms, health_watchers: 7, contenders: 1, bank_clients: 1}
+checks: {outage: 25s, behind: 3s, bounds: holds, stable_leader: holds, transactions: violated, locks: violated}
 `))
 	if err != nil {
 		t.Fatal(err)

@@ -39,10 +39,10 @@ type ProbeRequest struct{ From string }
 type ProbeResponse struct {
 	Datacenter string
 	HasLeader  bool
-	// Returns and ReturnError describe the return path. Returns is set if the server can reach the
-	// datacenter that sent the probe, and ReturnError if it cannot. Neither is set while that is unknown.
-	Returns     bool
-	ReturnError string
+	// ReverseReachable is set if the server can reach the datacenter that sent the probe, and ReverseError if it
+	// cannot. Neither is set while that is unknown.
+	ReverseReachable bool   `codec:"Returns"`
+	ReverseError     string `codec:"ReturnError"`
 }
 
 // WANProbe checks that a server of another datacenter responds.

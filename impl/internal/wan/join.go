@@ -121,10 +121,10 @@ func (l *link) diagnose(ctx context.Context) (problem string) {
 			continue
 		}
 		switch p := l.probe(s.server); {
-		case p.Returns:
+		case p.ReverseReachable:
 			return ""
-		case p.ReturnError != "":
-			problem = l.describeOneWay(p.ReturnError)
+		case p.ReverseError != "":
+			problem = l.describeOneWay(p.ReverseError)
 		}
 	}
 	return problem
@@ -141,9 +141,9 @@ func (r *Router) HandleProbe(req request.ProbeRequest, hasLeader bool) request.P
 	resp := request.ProbeResponse{Datacenter: r.config.Datacenter, HasLeader: hasLeader}
 	if l := r.link(req.From); l != nil {
 		s := l.current()
-		resp.Returns = s.server != ""
+		resp.ReverseReachable = s.server != ""
 		if s.err != nil {
-			resp.ReturnError = s.err.Error()
+			resp.ReverseError = s.err.Error()
 		}
 	}
 	return resp

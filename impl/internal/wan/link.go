@@ -181,10 +181,10 @@ func (l *link) use(p probeResult) {
 	l.rtts = append(l.rtts, p.rtt)
 	l.rtts = l.rtts[max(0, len(l.rtts)-rttSamples):]
 	l.set(state{server: p.address, rtt: slices.Min(l.rtts)})
-	if p.ReturnError == "" {
+	if p.ReverseError == "" {
 		l.oneWay = 0
 	} else if l.oneWay++; l.oneWay == oneWayProbes {
-		l.log.Warn(l.describeOneWay(p.ReturnError))
+		l.log.Warn(l.describeOneWay(p.ReverseError))
 	}
 }
 
