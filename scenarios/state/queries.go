@@ -57,7 +57,7 @@ func query[T any](part string, get func() T) look.Query {
 	return look.Query{Part: part, Ask: func(respond func(any)) { respond(get()) }}
 }
 
-// nonNil wraps f so that it returns an empty list instead of nil: in JSON, null means that there was no response.
+// nonNil wraps f so that an empty list is encoded in JSON as [] instead of null.
 func nonNil[T any](f func() []T) func() []T {
 	return func() []T { return append([]T{}, f()...) }
 }

@@ -154,7 +154,7 @@ func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 		return wholeRun, wholeRun // the encryption workload restarts or reloads agents
 	}
 	disturbed = []apimodel.Span{{To: faults.startupTime()}}
-	if !hasWANBounds(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {
+	if !hasTimingGuarantees(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {
 		disturbed = wholeRun
 	}
 	nonStalling := []string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "kill", "power"}

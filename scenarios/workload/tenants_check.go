@@ -159,10 +159,10 @@ func (l faultLog) leasesHold() bool {
 }
 
 // quiet reports whether, between two times, all datacenters had started and recovered from all faults. It is
-// always false unless hasWANBounds and replicaReady hold and the encryption workload causes no outages.
+// always false unless hasTimingGuarantees and replicaReady hold and the encryption workload causes no outages.
 func (l faultLog) quiet(from, to time.Duration) bool {
 	s := l.scenario
-	return hasWANBounds(s) && !l.hasEncryptionOutages() && from >= l.federationTime() && l.replicaReady() &&
+	return hasTimingGuarantees(s) && !l.hasEncryptionOutages() && from >= l.federationTime() && l.replicaReady() &&
 		!slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 			return f.At <= to && lastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
 		})

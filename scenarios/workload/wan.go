@@ -90,7 +90,7 @@ func describeWAN(s spec.Scenario) string {
 	}
 	b.WriteString("Clients in each datacenter use the keys of all datacenters, " +
 		"and resolve prepared queries that fail over.")
-	if !hasWANBounds(s) {
+	if !hasTimingGuarantees(s) {
 		b.WriteString("\nTheir response times are not checked: that needs the network \"lan\" without overrides, " +
 			"fast disks, nearly accurate clocks and a client timeout of at least " + failFastLimit.String() + ".")
 	}

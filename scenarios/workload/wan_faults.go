@@ -11,8 +11,8 @@ import (
 // linkSettleTime is the time that agents have to notice that a link has died or healed.
 const linkSettleTime = 10 * time.Second
 
-// hasWANBounds reports whether a datacenter without faults is fast enough for timing guarantees.
-func hasWANBounds(s spec.Scenario) bool {
+// hasTimingGuarantees reports whether a datacenter without faults is fast enough for timing guarantees.
+func hasTimingGuarantees(s spec.Scenario) bool {
 	return s.Network == spec.Network{Model: "lan"} &&
 		s.Disk.Sync.Duration+s.Disk.Write.Duration <= 25*time.Millisecond &&
 		s.Latest(time.Second) <= 1100*time.Millisecond && s.Workload.Timeout.Duration >= failFastLimit
@@ -45,13 +45,13 @@ func (l faultLog) federationTime() time.Duration {
 }
 
 // datacenterHealthy reports whether a datacenter has started, and has had time to recover from the faults inside it.
-// It is always false in a scenario without timing guarantees (see hasWANBounds).
+// It is always false in a scenario without timing guarantees (see hasTimingGuarantees).
 func (l faultLog) datacenterHealthy(dc int, call time.Duration) bool {
 	started := call >= l.startupTime()
 	if dc > 0 && l.scenario.HasACLs() {
 		started = call >= l.federationTime() && l.replicaReady()
 	}
-	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
+	return hasTimingGuarantees(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		targeted := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
 		global := f.Kind == "loss" // assume that packet loss affects all datacenters, as it does without a target
 		return !f.BetweenSites() && (targeted || global) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)
