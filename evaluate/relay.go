@@ -92,7 +92,7 @@ func (d dissemination) relayPool(w *sim.World, received *arrivals) (pool, error)
 		return err
 	})
 	if err == nil {
-		p.fillMemberLists(w.Stream("acquaint"))
+		p.fillMemberLists(w.Stream("acquaint")) // another name would give other random numbers
 	}
 	return p, err
 }

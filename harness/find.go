@@ -29,7 +29,7 @@ import (
 type Search struct {
 	First, Last uint64        // range of case numbers; a case generated from scratch has its number as its seed
 	Shrink      time.Duration // real-time limit for shrinking; negative: do not shrink
-	Parallel    int           // number of parallel runs; 0: one for each processor
+	Parallel    int           // number of parallel runs, at most 16 while searching; 0: one for each processor
 	// Folder is the directory in which the failing case is saved, at once and again after each reduction.
 	// A file of an earlier search is replaced only if its case still fails in the same way. If Folder is
 	// empty, no file is written.
@@ -218,10 +218,11 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 		Parallel:   o.Parallel,
 		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.recordAttempt(c.Case, c.What, fails) },
 	})
+	stopped := shrinking.Err() != nil // its deadline may also pass during the next step, which does not use it
 	if err == nil {
 		err = sh.replaceTimesWithTriggers(limited, smallest)
 	}
-	f.Stopped = shrinking.Err() != nil || limited.Err() != nil
+	f.Stopped = stopped || limited.Err() != nil
 	return err
 }
 
