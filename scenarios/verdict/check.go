@@ -116,7 +116,7 @@ func (r *Result) leaks(expected string) {
 
 // exclusive checks that no write of a lock's holder arrived after one of a later holder.
 func (r *Result) exclusive(expected string) {
-	got, text := spec.Holds, fmt.Sprintf("%d writes under %d tokens", r.Lock.Writes, r.Lock.Tokens)
+	got, text := spec.Holds, fmt.Sprintf("%d writes with %d fencing tokens", r.Lock.Writes, r.Lock.Tokens)
 	if late := r.Lock.Late; len(late) > 0 {
 		got = spec.Violated
 		text += fmt.Sprintf("; late writes: %d, the first: %s", len(late), late[0])

@@ -31,7 +31,7 @@ type shared struct {
 	probe    *sim.Node
 	reader   *sim.Node
 	machines *machine.Set
-	records  map[string]*record // by client agent
+	records  map[string]*record // what clients have done to each client agent, by its name
 
 	restorers      []*sim.Node // empty once their restores can no longer undo a write
 	restorePending bool        // an audit has yet to restore a snapshot

@@ -57,6 +57,6 @@ func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.C
 // suggestLikelihood prints a hint about -likelihood, which estimates when a failed run went wrong.
 func (o runOptions) suggestLikelihood() {
 	const futures = likelihood.DefaultFutures
-	o.printf("  likelihood   -likelihood %d shows when the run went wrong, using up to %d more runs\n", futures,
+	o.printf("  likelihood   -likelihood %d shows when the run went wrong, using up to %d futures\n", futures,
 		futures*likelihood.MaxMoments)
 }

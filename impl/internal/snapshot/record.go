@@ -93,8 +93,8 @@ const extrasFormat = 1
 // extras holds the data that only Tribune reads.
 type extras struct {
 	Format    int
-	Freed     []kv.Freed // lock-delay records
-	LockMarks []kv.LockMark
+	Freed     []kv.Freed    // lock-delay records
+	LockMarks []kv.LockMark // highest LockIndex of each key before a restore lowered it
 	Authority authority.Dump
 	ACLSeeds  []string // digests of the secrets of the initial tokens that were created
 }
