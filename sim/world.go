@@ -267,7 +267,7 @@ func (w *World) tick() {
 	w.loop.After(cmp.Or(w.options.Pulse, tickInterval), w.tick)
 }
 
-// afterEvent runs after every event. It ends panicked processes, and regularly collects garbage.
+// afterEvent runs after every event in the event queue. It ends panicked processes, and regularly collects garbage.
 func (w *World) afterEvent() {
 	w.Reap()
 	if w.sinceGC.Add(1); w.gcDue() && !w.inspecting.Load() {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	auditTimeout = 15 * time.Second // request timeout; longer than an agent waits for its sync with the catalog
+	auditTimeout = 15 * time.Second // request timeout; longer than an agent waits in local.State.Flush
 	auditPoll    = 500 * time.Millisecond
 	// resyncLimit is the longest wait for a task that runs once a minute, jitter included. Such tasks are the
 	// leader's repair of the catalog and, with up to 128 agents, anti-entropy.

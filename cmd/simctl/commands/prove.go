@@ -26,7 +26,7 @@ func perturbations() []perturbation {
 	return []perturbation{
 		{name: "plain"},
 		{name: "CPU load from four goroutines", hogs: 4},
-		{name: "64 KB more environment", perturb: launch.Perturb{EnvBytes: 64 << 10}},
+		{name: "64 KiB more environment", perturb: launch.Perturb{EnvBytes: 64 << 10}},
 		{name: "a real-time ticker", perturb: launch.Perturb{Ticker: time.Millisecond}},
 		{name: "heap ballast", perturb: launch.Perturb{Ballast: 8 << 20}},
 		{name: "twice as many GC cycles", perturb: launch.Perturb{ExtraGC: 1}},
