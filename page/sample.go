@@ -61,12 +61,12 @@ func (b *builder) candidates() []Window {
 			for _, op := range f.Ops[:min(len(f.Ops), 2)] {
 				row := b.data.Ops.Rows[op]
 				add(time.Duration(row[4])-margin/2, time.Duration(row[4]+row[5])+margin/2,
-					"an operation of that finding")
+					"an operation of a finding")
 			}
 		}
 	}
 	for _, l := range b.run.Reigns {
-		add(l.At-2*margin, l.At+margin/2, "an election")
+		add(l.At-2*margin, l.At+margin/2, "a node takes a role")
 	}
 	for _, f := range b.run.Faults {
 		add(f.At-margin/5, f.At+margin, "a fault begins")

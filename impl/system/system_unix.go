@@ -86,7 +86,7 @@ func hasTerminal() bool {
 	return true
 }
 
-// Rename moves a file or directory, and replaces an existing file with the new name.
+// Rename moves a file or directory, replacing any file that is already named newName.
 func Rename(oldName, newName string) error { return os.Rename(oldName, newName) }
 
 // SyncDir makes the entries of a directory durable.

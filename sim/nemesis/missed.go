@@ -22,7 +22,7 @@ type Cause string
 const (
 	NoTarget  Cause = "no target"  // no node had the role, or both ends of the link were one node
 	TooEarly  Cause = "too early"  // it targets a role at 0s only, before any node has that role
-	NoTrigger Cause = "no trigger" // its trigger was hit too rarely or too late
+	NoTrigger Cause = "no trigger" // too few hits of its trigger counted, or it was due after the fault phase
 	TooLate   Cause = "too late"   // its time is after the fault phase, or a branch cancelled it
 )
 

@@ -78,7 +78,8 @@ func Load(s Settings) (*Bundle, error) {
 		s.ServesHTTPS && s.HTTPS.VerifyIncoming && b.https.pool == nil:
 		return nil, errors.New("verify_incoming needs ca_file or ca_path")
 	case s.Server && (s.RPC.VerifyIncoming || s.RPC.VerifyOutgoing) && b.rpc.cert == nil:
-		return nil, errors.New("a server with verify_incoming or verify_outgoing needs cert_file and key_file")
+		return nil, errors.New(
+			"a server with verify_incoming, verify_outgoing or verify_server_hostname needs cert_file and key_file")
 	case s.ServesHTTPS && b.https.cert == nil && !s.AutoEncrypt:
 		return nil, errors.New("ports.https needs cert_file and key_file")
 	}
