@@ -1,6 +1,6 @@
 about: >
-  Bits flip on the disks of servers that also lose power. A server that detects the corruption at its next
-  start refuses to start, and gets an empty disk.
+  Bits flip on the disks of servers that also lose power. A server that refuses to start from its
+  damaged disk gets an empty one.
 seed: 2
 agent: {raft_snapshot_threshold: 300, raft_trailing_logs: 100}
 workload: {rate: 60}

@@ -97,8 +97,8 @@ func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest
 	return api.List[api.Session]{Items: []api.Session{*found}}, nil
 }
 
-// lockDelays holds the keys under a lock-delay: the session that had locked them ended, and its holder
-// may not know yet.
+// lockDelays holds the keys under a lock-delay: their holders lost the lock when a session ended or a
+// snapshot was restored, and may not know yet.
 type lockDelays struct {
 	mu    sync.Mutex
 	until map[string]time.Time
