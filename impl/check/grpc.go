@@ -16,8 +16,8 @@ import (
 )
 
 // grpc queries a server by the gRPC health checking protocol, for the whole server or one service.
-// Every run has its own connection: a shared one that failed would delay the next run by its
-// back-off.
+// Each call of the probe has its own connection: after a failure, a shared one would reject calls until its
+// reconnect back-off ends, even if the server is back.
 func (c Config) grpc(d api.CheckDefinition) probe {
 	server, service, _ := strings.Cut(d.GRPC, "/")
 	creds := insecure.NewCredentials()

@@ -84,7 +84,7 @@ func (t *transport) receive() {
 			return
 		}
 		if err != nil {
-			t.pause() // for example an ICMP error of an earlier packet; gossip tolerates loss
+			t.pause() // gossip tolerates the loss of a packet
 			continue
 		}
 		if n == 0 {
