@@ -33,7 +33,7 @@ import (
 type Config struct {
 	// ID is the ID of the server's node. The server's ID in the raft group may differ: see initID.
 	ID string
-	// NewID is set if the ID was created at this start, so no group can know it.
+	// NewID is set if the ID was randomly generated at this start, so no group can know it.
 	NewID bool
 	// Dir holds the log and the snapshots; Open creates it if needed.
 	Dir string
@@ -66,7 +66,7 @@ type Config struct {
 var (
 	// ErrNotLeader is returned by a server that is not the leader, or is transferring leadership; nothing was done.
 	ErrNotLeader = errors.New("node is not the leader")
-	// ErrUnknownOutcome is returned if the server loses leadership, stops or restores a snapshot while a command
+	// ErrUnknownOutcome is returned if the server loses leadership or stops while a command
 	// is being committed. The command may or may not take effect.
 	ErrUnknownOutcome = errors.New("leadership lost while committing log: the write may or may not have happened")
 )

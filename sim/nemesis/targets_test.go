@@ -88,7 +88,7 @@ func TestMinority(t *testing.T) {
 	for servers, want := range map[int]int{3: 1, 4: 1, 5: 2, 7: 3} {
 		c := nemesis.Topology{Servers: []string{"a", "b", "c", "d", "e", "f", "g"}[:servers]}
 		if got := c.Draw([]nemesis.Fault{{Kind: "kill", Target: "minority"}}, 1, time.Second)[0].Hits; len(got) != want {
-			t.Errorf("Draw(kill minority) with %d servers: Hits = %q, want %d nodes", servers, got, want)
+			t.Errorf("Draw(kill minority) with %d servers: Hits = %q, want length %d", servers, got, want)
 		}
 	}
 	if err := (nemesis.Topology{Servers: []string{"a", "b"}}).Check(nemesis.Fault{Kind: "kill", Target: "minority"}, 1); err == nil {
