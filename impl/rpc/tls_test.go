@@ -177,7 +177,7 @@ func TestUnfinishedHandshakeTimesOut(t *testing.T) {
 		conn.SetDeadline(time.Now().Add(6 * time.Second))
 		conn.Write([]byte{0x16, 3, 1})
 		if _, err := io.ReadAll(conn); err != nil {
-			t.Errorf("ReadAll() after a partial ClientHello = %v, want the server to close the connection", err)
+			t.Errorf("ReadAll() after a partial TLS record = %v, want the server to close the connection", err)
 		}
 	})
 }
