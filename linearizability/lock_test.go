@@ -103,11 +103,11 @@ func TestLockVerdicts(t *testing.T) {
 func lockHistory(t *rapid.T) []lockOp {
 	holder := ""
 	token := uint64(0)
-	delayed := false
+	inLockDelay := false
 	ended := map[string]bool{}
 	end := func(s string) {
 		if ended[s] = true; holder == s {
-			holder, delayed = "", true
+			holder, inLockDelay = "", true
 		}
 	}
 	var all []lockOp
@@ -132,13 +132,13 @@ func lockHistory(t *rapid.T) []lockOp {
 			if o.Gone = ended[s]; o.Gone {
 				break
 			}
-			free := holder == "" && !(delayed && rapid.Bool().Draw(t, "delay"))
+			free := holder == "" && !(inLockDelay && rapid.Bool().Draw(t, "delay"))
 			if o.Done = holder == s || free; free {
-				holder, token, delayed = s, token+1, false
+				holder, token, inLockDelay = s, token+1, false
 			}
 		case linearizability.LockRelease:
 			if o.Done = holder == s; o.Done {
-				holder, delayed = "", false
+				holder, inLockDelay = "", false
 			}
 		case linearizability.LockRead:
 			o.Session, o.Holder, o.Token = "", holder, token

@@ -22,34 +22,34 @@ const (
 // (skip_leave_on_interrupt), as in Consul.
 func serve[R any](env cli.Env, args []string, requests <-chan R, translate func(R) request,
 	onStop func()) int {
-	stopped, stop := context.WithCancel(context.Background())
+	stopCtx, stop := context.WithCancel(context.Background())
 	defer stop()
 	reloads := make(chan struct{}, 1)
 	env.Hangups = func() <-chan struct{} { return reloads }
 	env.Signals = func(context.Context) (context.Context, func() cli.Signal) {
-		return stopped, func() cli.Signal {
-			if stopped.Err() == nil {
+		return stopCtx, func() cli.Signal {
+			if stopCtx.Err() == nil {
 				return cli.None
 			}
 			return cli.Interrupt
 		}
 	}
 	env.Stops = func(ctx context.Context) (context.Context, context.Context, func()) {
-		return stopped, ctx, func() {} // the manager sends no second request to stop
+		return stopCtx, ctx, func() {} // the manager sends no second request to stop
 	}
 	done := make(chan int, 1)
 	go func() { done <- cli.Run(env, args) }()
 	for {
 		select {
 		case status := <-done:
-			if stopped.Err() != nil {
+			if stopCtx.Err() != nil {
 				return 0
 			}
 			return status
 		case r := <-requests:
 			switch translate(r) {
 			case requestStop:
-				if stopped.Err() == nil {
+				if stopCtx.Err() == nil {
 					onStop()
 					stop()
 				}

@@ -71,7 +71,7 @@ func fromWire(err error, sent bool) error {
 	kind := fault.Unavailable
 	switch {
 	case s.Code() == codes.ResourceExhausted:
-		kind = fault.TooLarge // a message over the limit: gRPC's only use of that code here
+		kind = fault.TooLarge // a message over the size limit
 	case s.Code() == codes.Unimplemented:
 		kind = fault.Invalid // a server of an older version
 	case sent:

@@ -20,7 +20,7 @@ func TestSpreadTakesTheExpectedRounds(t *testing.T) {
 			}
 			got, want := float64(sum)/runs, epidemic.Rounds(n, d)
 			if got < want-.3 || got > want+2 {
-				t.Errorf("%v, n=%d: Spread() took %.1f rounds, want about %.1f", d, n, got, want)
+				t.Errorf("%v, n=%d: Spread() took %.1f rounds on average, want about %.1f", d, n, got, want)
 			}
 		}
 	}
@@ -54,7 +54,8 @@ func TestLossSlowsSpreading(t *testing.T) {
 	}
 }
 
-// TestRumours compares residue and traffic with the tables of Demers et al. for 1,000 members.
+// TestRumours compares the residue (the fraction of members that stay uninformed) and the traffic (updates sent per
+// member) with the tables of Demers et al. for 1,000 members.
 func TestRumours(t *testing.T) {
 	const n, runs = 1000, 60
 	blind := func(k int) epidemic.Rumour { return epidemic.Rumour{Direction: epidemic.Push, Coin: true, K: k} }

@@ -27,7 +27,7 @@
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and recovery from
 //     a loss of quorum.
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
-//   - audits.go: scripted checks of single features (audit_*.go) in an undisturbed cluster; auditor.go: their client.
+//   - audits.go: scripted tests of single features (audit_*.go); auditor.go: their client.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -167,7 +167,7 @@ func (s *Set) Start() {
 	}
 }
 
-// Operations returns the numbers of operations on keys so far, and of the failed ones.
+// Operations returns the numbers of operations on keys so far, and of those that did not succeed.
 func (s *Set) Operations() (all, failed int) { return len(s.history), s.failedOps }
 
 // Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
