@@ -67,7 +67,7 @@ func isNameByte(c byte) bool {
 // valueStart lists what a value can begin with, exactly as Consul's error message does.
 const valueStart = `"-", "0", "\"", "` + "`" + `", [ \t\r\n], [1-9] or [a-zA-Z]`
 
-// name reads an identifier or an integer.
+// name reads one or more letters, digits, underscores, slashes or hyphens.
 func (s *scanner) name() string {
 	if rest := s.rest(); rest == "" || !isNameByte(rest[0]) {
 		s.expected("a name")
@@ -75,7 +75,7 @@ func (s *scanner) name() string {
 	return s.word()
 }
 
-// word is like name, but its result may be empty.
+// word is like name, but an empty result is not an error.
 func (s *scanner) word() string {
 	rest := s.rest()
 	n := 0

@@ -20,7 +20,7 @@ type Txn interface {
 type txnAPI struct {
 	Txn          Txn
 	MaxValueSize int
-	MaxLen       int // bytes
+	MaxLen       int // largest request body, in bytes
 }
 
 // maxTxnOps limits the operations of a transaction.

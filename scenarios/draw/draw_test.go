@@ -173,7 +173,7 @@ func TestWithoutAgentsIsValid(t *testing.T) {
 	}
 }
 
-func TestGeneratedScenarioDropsChecksOfAbsentGroups(t *testing.T) {
+func TestGeneratedScenarioResetsChecksOfAbsentGroups(t *testing.T) {
 	s, err := format.Parse("x.yaml", []byte(`
 workload: {contenders: 1, bank_clients: 1, reads: default}
 checks: {exclusive: violated, locks: violated, transactions: violated, behind: 1s}

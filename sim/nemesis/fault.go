@@ -17,9 +17,9 @@ type Fault struct {
 	// For is the duration. If it is 0, the fault lasts until the fault phase ends, unless its kind is Instant or
 	// Restarts (see Kind).
 	For    Duration `yaml:"for" takes:"positive" example:"5s" hint:"duration,until,end,length"`
-	Every  Duration `yaml:"every" hint:"interval,repeat"` // time between injections; 0: one injection
+	Every  Duration `yaml:"every" hint:"interval,repeat"` // time between injections; 0: no periodic repetition
 	Jitter Duration `yaml:"jitter"`                       // maximum random delay of each injection
-	// Optional states that a run is valid even if the fault is never injected, for lack of a target or a trigger.
+	// Optional states that a run is valid even if the fault is never injected, such as for lack of a target.
 	Optional bool `yaml:"optional"`
 	// Target is a node, "random", "minority", "majority" or "all", or a role or other name that the Topology defines.
 	// With a trigger it may also be "here", the node that hit the trigger, or "peer", the other node of that event.
