@@ -147,8 +147,8 @@ func (r *run) Questions(n *sim.Node) []look.Query {
 	}}}
 }
 
-// encoded returns s with Details as JSON. Unless the node is paused, it runs in the node's process, since Details
-// may refer to memory that only that process can read.
+// encoded returns s with Details replaced by its JSON encoding, or by the encoding error as a JSON string. Unless the
+// node is paused, it runs in the node's process, since Details may refer to memory that only that process can read.
 func (s State) encoded() State {
 	text, err := json.Marshal(s.Details)
 	if err != nil {

@@ -45,7 +45,7 @@ func (s eventAPI) eventFire(_ http.ResponseWriter, r *http.Request) (any, error)
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {
 		return nil, fault.New(fault.Internal, "Request body too large, max size: %d bytes",
-			maxEventPayload) // status 500, as in Consul
+			maxEventPayload) // status 500, as in Consul 1.21
 	}
 	if err != nil {
 		return nil, err
