@@ -15,7 +15,7 @@ type status struct {
 	Name, Build   string
 	Cases         uint64        // cases run with the current identity (build and input)
 	Total         uint64        // Cases plus those of earlier identities
-	Busy, Elapsed time.Duration // see state
+	Busy, Elapsed time.Duration // as in the type state
 	States        int
 	Growth        []growthPoint // one for each corpus entry that reached a new state
 	Findings      []group
@@ -32,7 +32,7 @@ type status struct {
 type workerStatus struct {
 	Name  string
 	Cases uint64
-	Last  time.Time // when its last result was recorded
+	Last  time.Time // when its last case was counted
 }
 
 // startMessage describes whether the campaign is new or resumed.
@@ -65,7 +65,7 @@ func (s status) line() string {
 	return text
 }
 
-// Active returns the number of workers with a result in the last minute.
+// Active returns the number of workers for which a case was counted in the last minute.
 func (s status) Active() (n int) {
 	for _, w := range s.Workers {
 		if time.Since(w.Last) < time.Minute {

@@ -86,7 +86,7 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 	r.Gauge("rpc.queries_blocking", "blocking queries that wait on this server", nil, func() float64 {
 		return float64(sm.blocking.Load())
 	})
-	r.Gauge("state.watched", "watch channels on which blocking queries wait (not in Consul)", nil, func() float64 {
+	r.Gauge("state.watched", "watch channels in use, counted once per waiter (not in Consul)", nil, func() float64 {
 		return float64(s.Watched())
 	})
 	r.Gauge("session_ttl.active", "sessions whose TTL this server tracks as the leader", nil, func() float64 {

@@ -44,6 +44,7 @@ const (
 )
 
 func electionTriggers() []nemesis.Trigger {
+	// A vote counts as new only if its candidate differs from that of the previous vote.
 	const term, vote = `"CurrentTerm": "([^"]*)"`, `"LastVoteCand": "([^"]*)"`
 	onChange := func(t nemesis.Trigger, pattern, file string) nemesis.Trigger {
 		t.Disk.Changed = pattern

@@ -53,7 +53,7 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 	}
 	if r.Figures.Unreplayed != "" {
 		// This is only a note, since a snapshot may remove entries before the monitor has seen them.
-		e.Add(exercise.Note, true, "not checked: invariants that need the whole log, such as exactly-once application")
+		e.Add(exercise.Note, true, "not checked: at least one property that needs the whole committed log")
 	}
 	if r.ModelSkipped != "" {
 		e.Add(exercise.Warning, s.Allow.Weakened, "not checked: reference model: %s", r.ModelSkipped)
