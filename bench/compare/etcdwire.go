@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// etcdAPI makes the three calls that the load needs. Their messages are those of etcd's rpc.proto. The
+// etcdAPI makes the three calls that the benchmark needs. Their messages are those of etcd's rpc.proto. The
 // generated client would make etcd's API a requirement of every module that uses Tribune.
 type etcdAPI struct{ conn grpc.ClientConnInterface }
 
@@ -64,7 +64,7 @@ func (e etcdAPI) call(ctx context.Context, method string, request message, field
 	return nil
 }
 
-// message is an encoded protocol buffer. Its methods add a field, unless the value is the zero value.
+// message is an encoded protocol buffer. The methods bytes and varint add a field, unless it is empty or 0.
 type message []byte
 
 func (m message) bytes(field protowire.Number, value []byte) message {

@@ -46,7 +46,7 @@ func watchCommand() command {
 				"passingonly": f.String("passingonly", "", "`true` to watch only instances whose checks pass, for -type=service"),
 				"state":       f.String("state", "", "`STATE` of the checks to watch, for -type=checks"),
 				"name":        f.String("name", "", "`NAME` of the events to watch, for -type=event"),
-				"filter":      f.String("filter", "", "`EXPRESSION` that filters the watched result"),
+				"filter":      f.String("filter", "", "filter `EXPRESSION`, for -type=services, nodes, service or checks"),
 			}
 			var tags stringList
 			f.Var(&tags, "tag", "`TAG` that instances must have, for -type=service; may be repeated")

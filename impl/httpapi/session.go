@@ -50,7 +50,7 @@ func (d *lockDelay) UnmarshalJSON(b []byte) error {
 		return nil
 	}
 	var value time.Duration
-	var number float64 // like all numbers in JSON: 1e9 and 2.5 are valid
+	var number float64 // not an integer type, so that 1e9 and 2.5 are accepted
 	if json.Unmarshal(b, &number) == nil {
 		value = time.Duration(max(0, min(number, float64(maxDelay))))
 	} else {
@@ -70,7 +70,7 @@ func (d *lockDelay) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// maxDelay caps a numeric delay so that it cannot overflow a time.Duration. It is far above any valid lock delay.
+// maxDelay caps a numeric delay so that it cannot overflow a time.Duration. Servers apply a lower cap.
 const maxDelay = 24 * time.Hour
 
 // sessionBody is the body of a request to create a session.
