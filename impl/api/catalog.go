@@ -113,7 +113,7 @@ type HealthCheck struct {
 }
 
 // RegisterRequest registers a node, and with it a service and checks. The node's other services and
-// checks stay unchanged.
+// checks are kept, unless the request renames or replaces the node.
 type RegisterRequest struct {
 	ID              string
 	Node            string
@@ -191,7 +191,7 @@ type CheckServiceNode struct {
 	JSON *atomic.Pointer[[]byte] `bexpr:"-" codec:"-" json:"-"`
 }
 
-// CatalogRequest reads from the catalog. Fields that a read does not need are empty.
+// CatalogRequest reads from the catalog. Each method uses only some of the fields.
 type CatalogRequest struct {
 	Node     string
 	Service  string
@@ -242,7 +242,8 @@ type ServicesResponse struct {
 // Rows returns the number of services.
 func (r ServicesResponse) Rows() int { return len(r.Services) }
 
-// NodeServicesResponse has a node and its services; Node is nil if it does not exist.
+// NodeServicesResponse has a node and its services; Node is nil if it does not exist, or if the token
+// may not read it.
 type NodeServicesResponse struct {
 	Node     *Node
 	Services []NodeService

@@ -11,9 +11,10 @@ import (
 	"tribune/sim/explore"
 )
 
-// A Timeline records when each block of the running program first ran. It ignores execution counts: a new count is
-// rarely of interest, and would divert a search from new code. It reads the counters in memory, since package
-// runtime/coverage encodes all of them at each call, which is too slow to do ten times per second of virtual time.
+// A Timeline records when each instrumented basic block of the running program first ran. It ignores execution
+// counts: a new count is rarely of interest, and would divert a search from new code. It reads the counters in memory,
+// since package runtime/coverage encodes all of them at each call, which is too slow to do ten times per second of
+// virtual time.
 type Timeline struct {
 	counters []uint32
 	seen     []bool // for each counter, whether its block is recorded

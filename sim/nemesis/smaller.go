@@ -42,14 +42,14 @@ func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
 	return s.all
 }
 
-// Fewer lists variations with fewer faults, and variations that split a repeated fault into single
+// Fewer lists variations with fewer faults, and variations that split a periodic fault into single
 // ones, each of which can be removed later.
 func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
 	s := reductions{faults: faults}
 	for _, rest := range shrink.Without(faults) {
 		s.add(fmt.Sprintf("%d of %d faults", len(rest), len(faults)), rest)
 	}
-	s.splitRepeated(c.Draw(faults, seed, end))
+	s.splitPeriodic(c.Draw(faults, seed, end))
 	return s.all
 }
 
@@ -81,8 +81,8 @@ func (s *reductions) change(i int, f Fault, what string) {
 	s.add(f.Kind+" "+what, faults)
 }
 
-// splitRepeated adds, for each repeated fault, a variation that has one fault per injection instead.
-func (s *reductions) splitRepeated(injections []Injection) {
+// splitPeriodic adds, for each periodic fault, a variation that has one fault per injection instead.
+func (s *reductions) splitPeriodic(injections []Injection) {
 	for i, id := range IDs(s.faults) {
 		if s.faults[i].Every.Duration <= 0 {
 			continue
@@ -98,7 +98,7 @@ func (s *reductions) splitRepeated(injections []Injection) {
 	}
 }
 
-// Once returns a fault that repeats this timed injection alone: at the same time, with the same target, in the
+// Once returns a fault that reproduces this timed injection alone: at the same time, with the same target, in the
 // same direction. Other random choices may differ, such as the follower, the members of a majority or of a
 // partition's halves, and the lost packets.
 func (s Injection) Once() Fault {
@@ -174,7 +174,7 @@ func (s *reductions) moveEarlier() {
 	}
 }
 
-// roundDown rounds numbers down.
+// roundDown adds variations in which At, For, By or Rate of a fault is rounded toward zero.
 func (s *reductions) roundDown() {
 	for i, f := range s.faults {
 		for _, unit := range []time.Duration{
