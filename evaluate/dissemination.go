@@ -21,7 +21,7 @@ type dissemination struct {
 	failed     float64 // fraction of members that are killed just before the events
 	relayed    bool    // events are relayed by memberlist, without serf
 	noProbes   bool    // without a failure detector, and so without suspect messages; only if relayed
-	doubleMult bool    // RetransmitMult is doubled; ignored if relayed
+	doubleMult bool    // RetransmitMult is doubled; only if not relayed
 }
 
 func (d dissemination) name() string {

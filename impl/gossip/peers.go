@@ -15,23 +15,23 @@ import (
 // peers persists the addresses of the other members as a JSON list. When the agent leaves, the list moves
 // to a file with leftSuffix, which is loaded only with Settings.Rejoin. The type is not safe for concurrent use.
 type peers struct {
-	file string // "": no file
-	last []byte // the file's content; nil if it does not exist, or is unreadable or corrupt
-	left bool   // the file held an empty list at the start: this agent had left, or no peer remained
+	file         string // "": no file
+	content      []byte // nil if the file does not exist, or is unreadable or corrupt
+	startedEmpty bool   // the file held an empty list: this agent had left, or no peer remained
 }
 
 func (p *peers) save(addresses []string) error {
-	if p.file == "" || p.last == nil && len(addresses) == 0 {
+	if p.file == "" || p.content == nil && len(addresses) == 0 {
 		return nil
 	}
 	b, err := json.Marshal(addresses)
-	if err != nil || bytes.Equal(b, p.last) {
+	if err != nil || bytes.Equal(b, p.content) {
 		return err
 	}
 	if err := system.ReplaceFile(p.file, b); err != nil {
 		return err
 	}
-	p.last = b
+	p.content = b
 	return nil
 }
 
@@ -47,8 +47,8 @@ func (p *peers) load(rejoin bool) (addresses []string, err error) {
 	if p.file == "" {
 		return nil, nil
 	}
-	addresses, p.last, err = p.read(p.file)
-	p.left = addresses != nil && len(addresses) == 0
+	addresses, p.content, err = p.read(p.file)
+	p.startedEmpty = addresses != nil && len(addresses) == 0
 	if err != nil || len(addresses) > 0 || !rejoin {
 		return addresses, err
 	}
@@ -87,8 +87,8 @@ func parsePeers(b []byte) ([]string, error) {
 
 // forget moves the addresses, if any, to the file with leftSuffix, and leaves an empty list in their place.
 func (p *peers) forget() error {
-	if p.last != nil && string(p.last) != noPeers {
-		if err := system.ReplaceFile(p.file+leftSuffix, p.last); err != nil {
+	if p.content != nil && string(p.content) != noPeers {
+		if err := system.ReplaceFile(p.file+leftSuffix, p.content); err != nil {
 			return err
 		}
 	}

@@ -73,7 +73,7 @@ func (p *Pool) maintain(ctx context.Context, missing []string) {
 			backoff = min(2*backoff, maxRejoinBackoff)
 		case <-reannounce.C:
 			small := p.serf.Memberlist().NumMembers() <= largePool
-			repeat := small || p.peers.left || p.admission.listedAsLeft.Load()
+			repeat := small || p.peers.startedEmpty || p.admission.listedAsLeft.Load()
 			if repeat || wasMember {
 				p.announce()
 			}

@@ -22,6 +22,7 @@ const replayLimit = 5 * time.Second
 // Replay checks that each committed command was applied exactly once: after any snapshots and
 // restarts all servers have the state of a state machine that applies the committed entries one by
 // one. (Comparing the servers with each other does not show an error that they all share.)
+// If the monitor has not seen all committed entries, Replay skips the check and notes that in r.
 func (m *Monitor) Replay(r *verdict.Result) {
 	if gap := m.replay(m.commonState); gap != nil {
 		r.Figures.Unreplayed = gap.Error()

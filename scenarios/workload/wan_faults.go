@@ -11,7 +11,7 @@ import (
 // linkSettleTime is the time that agents have to notice that a link has died or healed.
 const linkSettleTime = 10 * time.Second
 
-// hasTimingGuarantees reports whether a datacenter without faults is fast enough for timing guarantees.
+// hasTimingGuarantees reports whether the network, disks, clocks and client timeout of s allow timing guarantees.
 func hasTimingGuarantees(s spec.Scenario) bool {
 	return s.Network == spec.Network{Model: "lan"} &&
 		s.Disk.Sync.Duration+s.Disk.Write.Duration <= 25*time.Millisecond &&
@@ -45,7 +45,7 @@ func (l faultLog) federationTime() time.Duration {
 }
 
 // datacenterHealthy reports whether a datacenter has started, and has had time to recover from the faults inside it.
-// It is always false in a scenario without timing guarantees (see hasTimingGuarantees).
+// It reports false unless hasTimingGuarantees holds and, for a secondary datacenter, replicaReady.
 func (l faultLog) datacenterHealthy(dc int, call time.Duration) bool {
 	started := call >= l.startupTime()
 	if dc > 0 && l.scenario.HasACLs() {
