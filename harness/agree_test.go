@@ -128,7 +128,7 @@ func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
 	partition.At.Duration, partition.For.Duration = time.Second, time.Second
 	for system, want := range map[string]string{
 		"replica-stays-behind": "the nodes disagree after the faults: get register returns client1-",
-		"replica-catches-up":   "", // in time for the repeated comparison
+		"replica-catches-up":   "", // the nodes differ at first, and agree when they are queried again
 	} {
 		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1, Faults: []nemesis.Fault{partition}})
 		if err != nil || !strings.HasPrefix(r.Problem, want) || want == "" && r.Problem != "" {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestRemoteReadTakesOneRoundTrip(t *testing.T) {
-	const warmUp = 10 * time.Second // by then each server has sent its first request
+	const warmUp = 10 * time.Second // excludes the first requests, which must open connections
 	s := load(t, "wan-flapping.yaml")
 	s.Topology.Servers, s.Faults, s.Duration.Duration = 1, nil, 2*warmUp
 	rtt := s.Cloud().RoundTrip(s.Datacenters[0].Region, s.Datacenters[1].Region)

@@ -43,7 +43,8 @@ func TestSignalsTerminateChild(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real process")
 	}
-	// The tests may have been started with some signals ignored, which child processes inherit.
+	// The tests may have been started with some signals ignored, which child processes inherit. A signal that is
+	// handled here has its default action in them.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT)
 	defer signal.Stop(caught)

@@ -45,7 +45,7 @@ type CacheOptions struct {
 	Use            bool
 	MaxAge         time.Duration // 0: any age
 	MustRevalidate bool          // ask the servers even if a result is cached
-	StaleIfError   time.Duration // maximum age of a cached result to return if no server responds
+	StaleIfError   time.Duration // maximum age of a cached result to return if no server can serve the read
 	Permissions    uint64        // version of the token's permissions; part of the cache key
 }
 
@@ -77,15 +77,16 @@ func (t QueryTimes) Wait(requested time.Duration) time.Duration {
 	return min(requested, cmp.Or(t.Max, MaxWait))
 }
 
-// QueryMeta is the metadata of a response, returned in the X-Consul-* response headers.
+// QueryMeta is the metadata of a response, which the HTTP API returns in headers.
 type QueryMeta struct {
 	Index       uint64        // X-Consul-Index
 	LastContact time.Duration // X-Consul-LastContact, which is in milliseconds
 	KnownLeader bool          // X-Consul-KnownLeader
 	// ConsistencyLevel is "leader", "stale" or "consistent"
-	// (X-Consul-Effective-Consistency).
+	// (X-Consul-Effective-Consistency). If it is empty, the header is omitted.
 	ConsistencyLevel string
 	// ResultsFilteredByACLs means that a part of the result was omitted because the token may not read it.
+	// It is not set for anonymous callers.
 	ResultsFilteredByACLs bool `codec:",omitempty" json:",omitempty"`
 
 	Cache CacheMeta `codec:"-"`

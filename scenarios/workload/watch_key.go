@@ -52,7 +52,7 @@ func (w *keyWatchers) clients() (all []*client) {
 	return all
 }
 
-// iterate waits for the key to change.
+// iterate sends one blocking query for the key, and checks the response.
 func (k *keyWatcher) iterate(ctx context.Context) error {
 	start := k.World.Now()
 	q := &capi.QueryOptions{WaitIndex: k.index, WaitTime: k.wait}

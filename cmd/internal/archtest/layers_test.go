@@ -42,7 +42,7 @@ func TestLayerDependencies(t *testing.T) {
 	_, packages := parseModule(t)
 	for pkg, files := range packages {
 		if strings.Contains(files[0].Doc.Text(), "\nDeprecated: ") {
-			continue // a deprecated package only forwards to its new location, which may be in any layer
+			continue // a deprecated package may forward to its replacement, which can be in any layer
 		}
 		if moduleLayers.layer(pkg) < 0 {
 			t.Errorf("package %s is in no layer, want it listed in moduleLayers", pkg)

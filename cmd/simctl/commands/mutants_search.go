@@ -134,7 +134,7 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 			})
 		})
 		for i, s := range subject.Related {
-			e.Seed(stormCase{first + 2*uint64(i) + 1, s}) // seeded cases alternate with generated ones
+			e.Seed(stormCase{first + 2*uint64(i) + 1, s}) // the explorer runs these as every second case
 		}
 		err = errors.Join(e.Explore(ctx), ctx.Err())
 		return cases, found, err

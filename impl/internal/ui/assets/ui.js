@@ -8,7 +8,7 @@ const retryInterval = 5_000;
 const clockOffset = freshness.dataset.now - Date.now(); // ages are measured with the agent's clock
 let confirmedAt = Date.now(); // when the content was last known to be current
 let openedAt = 0; // when the stream was last opened
-let stream = null;
+let stream = null; // the EventSource that delivers updates of the page
 
 // patch updates node to equal next. It does not touch unchanged parts, so that the scroll position, the
 // focus, the selection and open confirmation dialogs survive an update.
