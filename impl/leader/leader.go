@@ -42,7 +42,7 @@ type Server interface {
 
 	// Group lists the raft group.
 	Group() ([]consensus.Server, error)
-	// SetServer adds a server to the raft group, or changes its address or vote.
+	// SetServer adds a server to the raft group, changes its address, or promotes it. It does not demote a voter.
 	SetServer(consensus.Server) error
 	// RemoveServer removes a server from the raft group.
 	RemoveServer(id string) error

@@ -10,9 +10,9 @@ import (
 
 func TestDecode(t *testing.T) {
 	const want = "{\"node_name\": \"käse 🧀\"}\r\n"
-	utf16 := func(order binary.AppendByteOrder, mark bool) []byte {
+	utf16 := func(order binary.AppendByteOrder, withBOM bool) []byte {
 		var b []byte
-		if mark {
+		if withBOM {
 			b = order.AppendUint16(b, 0xFEFF)
 		}
 		for _, unit := range utf16.Encode([]rune(want)) {

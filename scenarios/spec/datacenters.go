@@ -47,6 +47,7 @@ func (p *Plan) RemoteServers() (names []string) {
 	return names
 }
 
+// sites returns the datacenters as named groups of nodes that faults can target.
 func (s Scenario) sites() (all []nemesis.Site) {
 	for dc := range s.Datacenters {
 		site := nemesis.Site{Name: DatacenterName(dc), Nodes: s.ServersOf(dc)}

@@ -224,9 +224,9 @@ func lockCanaries() map[string]func(*run) {
 		},
 		"lock-delay": func(r *run) { r.handOver(14 * second) },
 		"lock-delay, after a renewal": func(r *run) {
-			renewed := linearizability.LockOp{Kind: linearizability.LockRenew, Session: "s", Done: true,
+			renewal := linearizability.LockOp{Kind: linearizability.LockRenew, Session: "s", Done: true,
 				Outcome: linearizability.OK, Call: minute + 3*second}
-			r.handOver(17*second, renewed)
+			r.handOver(17*second, renewal)
 		},
 		"lock-delay, after the TTL expired": func(r *run) { r.handOverAfterTTL(lockTTL + 14*second) },
 		"session TTL":                       func(r *run) { r.contender(lockTTL / 2).checkEnded() },
@@ -294,9 +294,9 @@ func lockControls() map[string]func(*run) {
 		},
 		// The last holder learned that its session had ended.
 		"renewal that was refused": func(r *run) {
-			gone := linearizability.LockOp{Kind: linearizability.LockRenew, Session: "s", Outcome: linearizability.OK,
+			renewal := linearizability.LockOp{Kind: linearizability.LockRenew, Session: "s", Outcome: linearizability.OK,
 				Call: minute + 14*second}
-			r.handOver(16*second, gone)
+			r.handOver(16*second, renewal)
 		},
 		// A server whose clock runs at twice the true rate may end a lock-delay or a session in half the time.
 		"fast clock of a server": func(r *run) {
@@ -376,24 +376,24 @@ func serviceCanaries() map[string]func(*run) {
 
 func dnsCanaries() map[string]func(*run) {
 	web := question{"web.service", machine.Web}
-	now := func(r *run) resolution { return resolution{r.World.Now(), r.World.Now(), []string{"10.0.5.1"}} }
+	resolveNow := func(r *run) resolution { return resolution{r.World.Now(), r.World.Now(), []string{"10.0.5.1"}} }
 	return map[string]func(*run){
 		"age of DNS answers": func(r *run) {
 			r.Plan.Scenario.Workload.MaxStale.Duration = second
-			r.services.dns.answers = []answer{{"a1", web, now(r)}}
+			r.services.dns.answers = []answer{{"a1", web, resolveNow(r)}}
 			if err := r.services.dns.checkAge([]raftsafety.Entry{}, nil); err != nil {
 				panic(err)
 			}
 		},
 		"DNS": func(r *run) {
 			r.machines.ByAgent["a1"].Stopped = r.World.Now() - longAgo
-			r.services.dns.checkTimely("a1", web, now(r))
+			r.services.dns.checkTimely("a1", web, resolveNow(r))
 		},
 		"DNS, service is down": func(r *run) {
 			m := r.machines.ByAgent["a1"]
 			m.WebUp = false
 			m.Changed[machine.Web] = r.World.Now() - longAgo
-			r.services.dns.checkTimely("a1", web, now(r))
+			r.services.dns.checkTimely("a1", web, resolveNow(r))
 		},
 	}
 }

@@ -144,7 +144,7 @@ type exploration struct {
 
 // exploreStats holds the counters in the status line of an exploration.
 type exploreStats struct {
-	runs             int
+	runs             int // completed cases; a second run to check determinism does not count
 	kept             int // passing cases that reached new states or blocks of code
 	reached          int // distinct states reached that the loaded corpus did not have
 	blocks           int // distinct blocks of code reached
@@ -233,7 +233,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.newInterleavings = r.Novel
 	if r.Kept {
 		x.kept++
-		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip an initial case that reached only new blocks
+		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip a case from Seed that reached only new blocks
 			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
 		}
 	}
@@ -268,7 +268,7 @@ func (x *exploration) fail(r explore.Run[spec.Scenario], cause, command string) 
 	return file
 }
 
-// writeUnique writes a text to the file NAME.yaml of a folder. If that file exists with different content, such as an
+// writeUnique writes text to the file NAME.yaml in dir. If that file exists with different content, such as an
 // earlier failure, it writes to NAME-2.yaml, and so on. It returns the name of the file even on an error.
 func writeUnique(dir, name string, text []byte) (file string, err error) {
 	file = filepath.Join(dir, name+".yaml")
