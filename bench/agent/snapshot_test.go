@@ -26,9 +26,9 @@ func BenchmarkSnapshot(b *testing.B) {
 			server.fill(b, keys)
 			file := filepath.Join(b.TempDir(), "snap")
 			live := liveHeap()
-			before := allocated()
+			before := allocatedBytes()
 			server.save(b, file)
-			allocatedFraction := float64(allocated()-before) / float64(live)
+			allocatedFraction := float64(allocatedBytes()-before) / float64(live)
 
 			b.Run("save", func(b *testing.B) {
 				defer reportCPU(b, cpuTime(b))
@@ -108,8 +108,8 @@ func (m *member) keepWriting(b *testing.B) (stop func() time.Duration) {
 	}
 }
 
-// allocated returns the number of bytes that the process has ever allocated.
-func allocated() uint64 {
+// allocatedBytes returns the number of bytes that the process has ever allocated.
+func allocatedBytes() uint64 {
 	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	metrics.Read(sample)
 	return sample[0].Value.Uint64()

@@ -18,7 +18,7 @@ func rttCommand() command {
 		usage:    "[options] NODE [NODE]",
 		synopsis: "Estimates the network round trip time between nodes",
 		about: "Estimates the round trip time between two nodes from their network coordinates;\n" +
-			"nothing is sent to them. The second node defaults to the agent's. With -wan the\n" +
+			"it does not probe them. The second node defaults to the agent's. With -wan the\n" +
 			"names are those of servers, followed by a dot and the datacenter.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			wan := f.Bool("wan", false, "use the coordinates of the servers of all datacenters")

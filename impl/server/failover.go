@@ -33,7 +33,7 @@ func (s *Server) queryFailover(ctx context.Context, c *call,
 	r request.FailoverRequest) (api.List[api.CheckServiceNode], error) {
 	var resp api.List[api.CheckServiceNode]
 	err := s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
-		// There is no source to sort by: LAN coordinates of two datacenters are not comparable.
+		// Do not sort by distance: LAN coordinates of two datacenters are not comparable.
 		resp.Items, err = matchingInstances(tx, c.permissions, &resp.QueryMeta, r, api.Source{})
 		return 0, true, err
 	})

@@ -18,8 +18,8 @@ const explainLimit = 10 * time.Second
 // Run is the check name under which a run that ended without a result is reported.
 const Run = "the run"
 
-// Check adds all verdicts except that of CheckExercised. It runs in the parent process, since the search for a
-// linearization takes real time and memory.
+// Check evaluates the checks of a run, other than that of CheckExercised, and adds their verdicts. It runs in the
+// parent process, since the search for a linearization takes real time and memory.
 func (r *Result) Check(c spec.Checks) {
 	for _, o := range r.History {
 		r.Ops.Add(o.Outcome)
