@@ -295,8 +295,9 @@ func (x *exploration) locateDivergence(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p := proof{Console: x.Console, binary: binary, perturbations: []perturbation{{name: "first run"}, {name: "second run"}},
-		line: x.line, started: time.Now(), runs: 2}
+	p := proof{Console: x.Console, binary: binary,
+		perturbations: []perturbation{{name: "first run"}, {name: "second run"}},
+		line:          x.line, started: time.Now(), runs: 2}
 	equal, _, err := p.checkSeed(ctx, *x.divergent, x.divergent.Seed)
 	if equal && err == nil {
 		x.println("  two more runs were identical; simctl prove adds perturbations")
