@@ -13,7 +13,7 @@ const membersResponse = `200 [
 {"Name":"s3","Addr":"10.0.0.3","Port":8301,"Status":3,"Tags":{"role":"consul","dc":"dc1","build":"0.1.0",
 "vsn":"2","id":"c"}}]`
 
-func TestMembersAreListedServersFirst(t *testing.T) {
+func TestMembersAreListedAndFiltered(t *testing.T) {
 	responses := []string{membersResponse}
 	requests := []string{"GET /v1/agent/members?segment=_all"}
 	checkAll(t, []cliCase{

@@ -12,7 +12,7 @@ type storage struct {
 	entries   raft.LogStore // the log, through a cache
 	snapshots *snapshotStore
 	id        string // the server's ID in the raft group
-	hadState  bool   // the disk had raft state when load ran
+	hadState  bool   // load found raft state; an interrupted bootstrap does not count
 }
 
 // load checks the stored state, cleans up after an interrupted snapshot installation or bootstrap, and determines
@@ -27,8 +27,7 @@ func (s *storage) load(c Config) (newest raft.SnapshotMeta, group []raft.Server,
 		return newest, nil, err
 	}
 	if err := s.dropDivergedLog(contents.first, contents.last, newest); err != nil {
-		return newest, nil,
-			fmt.Errorf("the raft log in %s does not continue from the snapshot, and cannot be dropped: %w", c.Dir, err)
+		return newest, nil, fmt.Errorf("the raft log in %s cannot be reconciled with the snapshot: %w", c.Dir, err)
 	}
 	if err := s.undoBootstrap(); err != nil {
 		return newest, nil, err
@@ -79,7 +78,7 @@ func (s *storage) checkLog(dir string) (contents logContents, err error) {
 	return contents, nil
 }
 
-// dropDivergedLog drops the log, with the entries from first to last, if it does not continue the newest
+// dropDivergedLog drops the log, with the entries from first to last, if it does not continue from the newest
 // snapshot: if it ends earlier, or holds another entry at the snapshot's last index (section
 // 7 of the Raft paper, steps 6 and 7 in figure 13). This happens if the process ended after a leader's
 // snapshot was renamed into place and before the log was dropped. raft 1.8 does not check for it, and would

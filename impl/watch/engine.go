@@ -148,7 +148,7 @@ func (e *Engine) start(id string, w *Watch) {
 	}()
 }
 
-// tokenTransport sends requests to the agent itself, with the watch's token if any. Consul's client takes
+// tokenTransport sends requests to the agent itself, with the given token, if any. Consul's client takes
 // settings from the environment: a namespace, a scheme, a token or a token file. That suits interactive
 // commands, but the watches of an agent depend on its configuration alone.
 type tokenTransport struct {

@@ -2,7 +2,7 @@ package request
 
 import "tribune/impl/api"
 
-// CoordinateUpdate queues the coordinate of a node for a later commit, or drops it if the queue is full.
+// CoordinateUpdate queues the coordinate of a node for a later commit. It may be dropped if the queue is full.
 func CoordinateUpdate() Method[api.CoordinateUpdate, api.WriteResponse] {
 	return Method[api.CoordinateUpdate, api.WriteResponse]{
 		Name: api.MethodCoordinateUpdate, Kind: Write, AnyServer: true,
