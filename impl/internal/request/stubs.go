@@ -123,7 +123,7 @@ func (s Stubs) QueryExplain(ctx context.Context, r api.QueryExecuteRequest) (api
 	return QueryExplain().Do(ctx, s.backend, r)
 }
 
-// CoordinateUpdate queues the coordinate of a node for a later commit, or drops it if the queue is full.
+// CoordinateUpdate queues the coordinate of a node for a later commit. It may be dropped if the queue is full.
 func (s Stubs) CoordinateUpdate(ctx context.Context, r api.CoordinateUpdate) (api.WriteResponse, error) {
 	return CoordinateUpdate().Do(ctx, s.backend, r)
 }
