@@ -19,7 +19,7 @@ type state uint8
 const (
 	synSent     state = iota // a SYN was sent
 	synReceived              // a SYN-ACK was sent and is not yet acknowledged
-	established              // includes the closing states, which separate flags distinguish
+	established              // includes the closing states, which are tracked by flags
 	removed                  // removed from the kernel's table
 )
 

@@ -92,8 +92,8 @@ func (r coordinateRead) apply(s *step) response {
 	return ok(found).withIndex(0)
 }
 
-// stateless is a request whose response does not depend on the model's state: it is invalid, or it concerns the
-// cluster itself.
+// stateless is a request whose expected response does not depend on the model's state: an invalid request, or a read
+// of which only the status is compared.
 type stateless struct {
 	method, target, body string
 	status               int
