@@ -44,8 +44,8 @@ type state struct {
 	Identity    identity
 	Coordinator string // ID of the coordinator that last claimed the campaign
 
-	Last        uint64 // the highest number that was issued
-	Outstanding ranges // the numbers that were issued and not yet counted
+	Last        uint64 // the highest case number that was issued
+	Outstanding ranges // the case numbers that were issued and not yet counted
 
 	Cases   uint64
 	Busy    time.Duration // the sum of the cases' wall-clock times

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Tested returns the first test file in dir that imports package harness. It returns "" if there is none,
-// or if dir does not exist.
+// Tested returns the path of the first test file in dir that contains the quoted import path of package harness.
+// It returns "" if there is none, or if dir does not exist.
 func Tested(dir string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

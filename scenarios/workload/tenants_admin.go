@@ -66,10 +66,10 @@ func (t *tenant) setUp(ctx context.Context) bool {
 		aclmodel.Rule{Resource: "node", Prefix: true, Level: aclmodel.Read},
 		aclmodel.Rule{Resource: "key", Name: t.watchedName(), Level: aclmodel.Read},
 		aclmodel.Rule{Resource: "service", Name: t.watchedName(), Level: aclmodel.Read})
-	// The data are created before the tokens, so any state of the primary datacenter that has a token, however
-	// stale, has all the data.
-	return retryUntilSuccess(ctx, t.bootstrap) && retryUntilSuccess(ctx, t.findManagement) &&
-		retryUntilSuccess(ctx, t.createData) && retryUntilSuccess(ctx, t.createPermanent)
+	// The data are created before the tenant's tokens, so any state of the primary datacenter that has one of
+	// those, however stale, has all the data.
+	return retryUntilSuccess(ctx, t.bootstrap) && retryUntilSuccess(ctx, t.findManagementSecret) &&
+		retryUntilSuccess(ctx, t.createData) && retryUntilSuccess(ctx, t.createPermanentToken)
 }
 
 // bootstrap requests the first management token. It returns nil if the response shows that the token exists,
@@ -92,9 +92,9 @@ func (t *tenant) bootstrap(ctx context.Context) error {
 	return nil
 }
 
-// findManagement finds the secret of the management token, by trying the known secret, if any, and that of each
-// bootstrap request.
-func (t *tenant) findManagement(ctx context.Context) error {
+// findManagementSecret finds the secret of the management token, by trying the known secret, if any, and that of
+// each bootstrap request.
+func (t *tenant) findManagementSecret(ctx context.Context) error {
 	w, acl := t.group, t.apis[t.agentIn(0)].ACL()
 	for _, secret := range append([]string{w.managementSecret}, w.bootstrapSecrets...) {
 		q := (&api.QueryOptions{Token: secret, RequireConsistent: true}).WithContext(ctx)
@@ -108,7 +108,7 @@ func (t *tenant) findManagement(ctx context.Context) error {
 		}
 		return err
 	}
-	return errors.New("no management token exists")
+	return errors.New("no known secret is that of a management token")
 }
 
 func (t *tenant) registration(service string) *api.CatalogRegistration {
@@ -131,7 +131,7 @@ func (t *tenant) createData(ctx context.Context) error {
 	return nil
 }
 
-func (t *tenant) createPermanent(ctx context.Context) error {
+func (t *tenant) createPermanentToken(ctx context.Context) error {
 	agentIndex := t.agentIn(0)
 	policy, _, err := t.apis[agentIndex].ACL().PolicyCreate(
 		&api.ACLPolicy{Name: t.newValue(), Rules: t.baseRules.String()}, t.adminOptions(ctx))

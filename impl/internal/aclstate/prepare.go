@@ -103,7 +103,7 @@ func preparePolicy(tx *store.Txn, p *api.ACLPolicy, op api.ACLOp) error {
 		return invalid("Invalid Policy: no Name is set")
 	case len(p.Name) > maxPolicyName:
 		return invalid("Invalid Policy: invalid Name. Length must be at most %d", maxPolicyName)
-	case !isWord(first) || slash && !isWord(second):
+	case !isValidName(first) || slash && !isValidName(second):
 		return invalid("Invalid Policy: invalid Name. Only alphanumeric characters, a single '/', '-' and '_' are allowed")
 	case slash && first == "builtin" && p.Name != old.Name:
 		return invalid("Invalid Policy: invalid Name. Names cannot be prefixed with 'builtin/'")
@@ -125,7 +125,7 @@ func prepareRole(r *api.ACLRole, op api.ACLOp) error {
 		return invalid("Invalid Role: no Name is set")
 	case len(r.Name) > maxRoleName:
 		return invalid("Invalid Role: invalid Name. Length must be at most %d", maxRoleName)
-	case !isWord(r.Name):
+	case !isValidName(r.Name):
 		return invalid("Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed")
 	}
 	if err := prepareGrants(&r.ACLGrants, "role", false); err != nil || op == api.ACLUpdate {
@@ -134,7 +134,7 @@ func prepareRole(r *api.ACLRole, op api.ACLOp) error {
 	return prepareID(&r.ID, "Role: ID")
 }
 
-func isWord(s string) bool {
+func isValidName(s string) bool {
 	return s != "" && strings.Trim(s, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_") == ""
 }
 
