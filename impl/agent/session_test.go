@@ -48,7 +48,7 @@ func TestSessionsWithOfficialClient(t *testing.T) {
 	})
 }
 
-// TestLockWithOfficialClient has two clients contend for a lock. The second one waits until the first
+// TestLockWithOfficialClient has two goroutines contend for a lock. The second one waits until the first
 // unlocks, and then loses the lock when its session is destroyed.
 func TestLockWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {

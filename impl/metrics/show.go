@@ -49,9 +49,9 @@ type Gauge struct {
 	Labels map[string]string
 }
 
-// Sample summarizes a counter, or durations in milliseconds. For the agent's own durations, Min, Max and
-// Stddev are estimated from the histogram's buckets: Min and Max are the bounds of the
-// outermost buckets in use.
+// Sample summarizes a counter, or observed values such as message sizes or durations in milliseconds. For the
+// agent's own durations, Min, Max and Stddev are estimated from the histogram's buckets: Min and Max are the bounds
+// of the outermost buckets in use.
 type Sample struct {
 	Name   string
 	Count  int64

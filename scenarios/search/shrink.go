@@ -95,8 +95,8 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	return smallest, r, stopErr
 }
 
-// withoutDeadline returns a context that ignores the deadline of ctx, but not its cancellation. Shrink uses it for
-// its first and last run, without which there would be no result.
+// withoutDeadline returns a context that ends if ctx is cancelled before its deadline, but not at the deadline.
+// Shrink uses it for its first and last run, without which there would be no result.
 func withoutDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	detached, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
@@ -107,7 +107,7 @@ func withoutDeadline(ctx context.Context) (context.Context, context.CancelFunc) 
 	return detached, func() { stop(); cancel() }
 }
 
-// anchor gives non-repeating faults triggers instead of times, where the run then still fails in the same way.
+// anchor replaces the times of non-repeating faults by triggers, where the run then still fails in the same way.
 func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string) (spec.Scenario, error) {
 	withFaults := func(faults []spec.Fault) spec.Scenario {
 		reduced := s

@@ -53,9 +53,9 @@ func ParseSchedule(text string) (Schedule, error) { return sim.ParseSchedule(tex
 
 // Topology holds the number of nodes of each kind.
 type Topology struct {
-	Servers int `yaml:"servers" example:"5"`
-	Agents  int `yaml:"agents"` // client agents, each with services
-	Clients int `yaml:"clients" example:"5"`
+	Servers int `yaml:"servers" example:"5"` // in the first datacenter
+	Agents  int `yaml:"agents"`              // client agents, each with services
+	Clients int `yaml:"clients" example:"5"` // KV clients
 }
 
 // Explore holds the bounds from which `simctl explore` and storms generate scenarios. A pair is the minimum

@@ -76,7 +76,7 @@ func checksWithLimits(maxOutage, maxReadAge time.Duration) spec.Checks {
 	return c
 }
 
-func TestEachVerdictRejectsItsCanary(t *testing.T) {
+func TestEachCheckRejectsItsCanary(t *testing.T) {
 	calls, err := canary.Calls([]string{"."}, "verdict", "problems", "object", "within")
 	if err != nil {
 		t.Fatal(err)
