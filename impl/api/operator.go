@@ -29,13 +29,14 @@ type RaftPeerRequest struct {
 
 // AutopilotConfig configures the leader's management of the raft group (Consul API: Operator,
 // Autopilot). The three fields before RaftIndex belong to Consul Enterprise:
-// they are stored but have no effect.
+// they are stored but have no effect. ServerStabilizationTime applies only once the group has at least
+// bootstrap_expect voters.
 type AutopilotConfig struct {
-	CleanupDeadServers      bool     // remove failed servers from the group, if it keeps its quorum
+	CleanupDeadServers      bool     // allow the leader to remove failed servers from the group
 	LastContactThreshold    Duration // longest time that a healthy server may be out of contact
 	MaxTrailingLogs         uint64   // maximum number of log entries by which a healthy server may lag
 	MinQuorum               uint     // removing failed servers leaves at least this many voters
-	ServerStabilizationTime Duration // how long a new server must be healthy to become a voter
+	ServerStabilizationTime Duration // how long a new server must stay caught up to become a voter
 	RedundancyZoneTag       string
 	DisableUpgradeMigration bool
 	UpgradeVersionTag       string

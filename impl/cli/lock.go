@@ -120,9 +120,9 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	queryCtx, abort := context.WithCancel(context.Background())
 	defer abort()
 	config.HttpClient.Transport = abortableQueries{queryCtx, config.HttpClient.Transport}
-	stopped, forceCtx, restoreSignals := c.Stops(context.Background())
+	stopCtx, forceCtx, restoreSignals := c.Stops(context.Background())
 	defer restoreSignals()
-	stopWatching := context.AfterFunc(stopped, func() {
+	stopWatching := context.AfterFunc(stopCtx, func() {
 		restoreSignals() // no child is running yet, so let a second signal kill the process
 		abort()
 	})
@@ -137,8 +137,8 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 		return fmt.Errorf("lock setup failed: %w", err)
 	}
 	c.verbosef(o.verbose, "Attempting lock acquisition")
-	lost, err := l.acquire(stopped.Done())
-	if err != nil && stopped.Err() == nil {
+	lost, err := l.acquire(stopCtx.Done())
+	if err != nil && stopCtx.Err() == nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
 	if lost == nil {
@@ -147,8 +147,8 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	var failed bool
 	ran := stopWatching()
 	if ran {
-		failed = c.runChild(stopped, forceCtx, lost, child, o)
-		context.AfterFunc(stopped, restoreSignals) // the child has exited, so let a second signal kill the process
+		failed = c.runChild(stopCtx, forceCtx, lost, child, o)
+		context.AfterFunc(stopCtx, restoreSignals) // the child has exited, so let a second signal kill the process
 	}
 	if err := l.release(); err != nil {
 		return fmt.Errorf("lock release failed: %w", err)
@@ -197,7 +197,7 @@ func sessionBehavior(limit int) string {
 // runChild runs the child until it ends on its own, or until the lock is lost or the process receives a
 // termination signal. It reports whether the child failed; a child that runChild stopped because of
 // that signal does not count as failed.
-func (c *call) runChild(stopped, forceCtx context.Context, lost <-chan struct{}, child []string,
+func (c *call) runChild(stopCtx, forceCtx context.Context, lost <-chan struct{}, child []string,
 	o lockOptions) (failed bool) {
 	childCtx, stopChild := context.WithCancel(context.Background())
 	defer stopChild()
@@ -227,7 +227,7 @@ func (c *call) runChild(stopped, forceCtx context.Context, lost <-chan struct{},
 		return failed
 	case <-lost:
 		fmt.Fprintln(c.Stderr, "Lock lost, stopping child")
-	case <-stopped.Done():
+	case <-stopCtx.Done():
 		c.verbosef(o.verbose, "Shutdown triggered, stopping child")
 		stopChild()
 		<-exited

@@ -1,5 +1,5 @@
 // Package report writes the result of a run, in human-readable and machine-readable forms: a page for the browser
-// (report.html), a text, JSON, JUnit XML, and the data for a replay.
+// (report.html), plain text, JSON, JUnit XML, and the data for a replay.
 //
 //   - report.go: writing a report; folder.go: its files, and reading them; run.go: the run that it describes.
 //   - text.go: the text; describe.go: verdicts and operations in words.

@@ -101,7 +101,7 @@ func (s state) checkSessionExists(id string) error {
 	return nil
 }
 
-// endSession removes a session with its queries, and releases or deletes the keys that it holds.
+// endSession removes a session with its prepared queries, and releases or deletes the keys that it holds.
 func (s *step) endSession(id string) {
 	n := s.sessions[fold(id)]
 	if !remove(s, s.sessions, n.ID) {
