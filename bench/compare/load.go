@@ -15,7 +15,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// throughputClients is the number of clients that measure throughput. Latency is measured with one.
+// throughputClients is the number of clients that measure throughput, and latency under load.
 const throughputClients = 16
 
 // retryTimeout is how long load.retry repeats a failing request.
@@ -25,7 +25,7 @@ const retryTimeout = 5 * time.Minute
 type load struct {
 	cluster *cluster
 	clients []client
-	next    atomic.Int64 // number of the next request
+	next    atomic.Int64 // number of the next request that repeat sends
 }
 
 func (c *cluster) connect() (*load, error) {

@@ -155,10 +155,10 @@ func (c *contact) recordBarrier(term uint64) {
 	c.barrierTerm = max(c.barrierTerm, term)
 }
 
-// confirmed returns the latest moment at which a majority of voters is known to have been in a term. It is zero
+// majorityTime returns the latest moment at which a majority of voters is known to have been in a term. It is zero
 // if unknown, or if entries committed by earlier terms are not applied yet. The servers in present
 // count as being in the term now.
-func (c *contact) confirmed(term uint64, voters []raft.ServerID, now time.Time, present ...raft.ServerID) time.Time {
+func (c *contact) majorityTime(term uint64, voters []raft.ServerID, now time.Time, present ...raft.ServerID) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.barrierTerm != term || len(voters) == 0 {

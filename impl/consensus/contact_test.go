@@ -108,8 +108,8 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 		c := newTestContact(new(uint64))
 		check := func(name string, want time.Time, present ...raft.ServerID) {
 			t.Helper()
-			if got := c.confirmed(3, voters, at(time.Second), present...); !got.Equal(want) {
-				t.Errorf("%s: confirmed() = %v, want %v", name, got, want)
+			if got := c.majorityTime(3, voters, at(time.Second), present...); !got.Equal(want) {
+				t.Errorf("%s: majorityTime() = %v, want %v", name, got, want)
 			}
 		}
 		number := func(id raft.ServerID) uint64 {

@@ -131,7 +131,7 @@ func (n *Node) majorityContact(term uint64, now time.Time, present ...raft.Serve
 			voters = append(voters, s.ID)
 		}
 	}
-	moment := n.contact.confirmed(term, voters, now, present...)
+	moment := n.contact.majorityTime(term, voters, now, present...)
 	if n.raft.CurrentTerm() != term {
 		return time.Time{}
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 var eventSendersGroup = Group{
-	Key: "heralds", Nodes: "e", Most: 2,
+	Key: "heralds", Nodes: "e", Most: 2, // "heralds" is the old name of event_senders; see spec.FileKey
 	Does: "fire user events on any agent",
 }
 
@@ -83,7 +83,7 @@ func (e *events) Settle(r *verdict.Recovered) {
 // Report implements Workload.
 func (e *events) Report(*verdict.Result) { e.CheckRunning("listener") }
 
-// send is a program that sends events, each through a random agent.
+// send returns a program that sends events, each through a random agent.
 func (e *events) send(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		members := e.Plan.MemberNames()

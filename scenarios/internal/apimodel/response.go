@@ -167,7 +167,7 @@ func (c *checker) indexMismatch(o *observation, ver int, in inputs, r response) 
 	case !r.indexed:
 		return ""
 	case o.Index == 0:
-		return "the response has no X-Consul-Index"
+		return "X-Consul-Index is missing or 0"
 	case c.versionAt(o.Index) > ver:
 		return fmt.Sprintf("X-Consul-Index is %d, which belongs to a later state", o.Index)
 	case r.index != 0:
