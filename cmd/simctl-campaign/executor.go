@@ -66,7 +66,8 @@ func startExecutor(ctx context.Context, program []string, output io.Writer) (*ex
 			"%s speaks version %d of the protocol and simctl-campaign version %d; install both from the same release",
 			program[0], s.hello.Version, worker.Version)
 	case <-s.done:
-		err = badInput("%w before it began to search; a test must exist and call Systems.Find", s.err)
+		err = badInput("%w before it began to search; if it runs a Go test, that test must exist and call Systems.Find",
+			s.err)
 	case <-ctx.Done():
 		_ = cmd.Process.Signal(syscall.SIGTERM) // the executor is not yet reading requests, so it would miss their EOF
 		err = ctx.Err()

@@ -16,9 +16,9 @@ import (
 // file in place and responds without syncing it. With KeyManager, a crash could lose every key, or an
 // acknowledged key that the other members go on to use.
 const (
-	keyQueryName   = "tribune:keyring"
-	keyQueryRounds = 4  // maximum attempts per query, since queries and responses travel over UDP
-	keyQueryBuffer = 16 // a dropped query is repeated by its sender
+	keyQueryName     = "tribune:keyring"
+	keyQueryAttempts = 4  // maximum attempts per query, since queries and responses travel over UDP
+	keyQueryBuffer   = 16 // a dropped query is repeated by its sender
 )
 
 const textNoKeyring = "Keyring is empty (encryption not enabled)"
@@ -149,7 +149,7 @@ func (p *Pool) Keyring(ctx context.Context, r keyring.Request) keyring.Response 
 	return p.queryKeys(ctx, keyQuery{Op: r.Op, Key: key}, r.RelayFactor)
 }
 
-// queryKeys sends a query up to keyQueryRounds times, until all live members have responded or ctx ends.
+// queryKeys sends a query up to keyQueryAttempts times, until all live members have responded or ctx ends.
 func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8) keyring.Response {
 	payload, err := p.codec.Encode(query)
 	if err != nil {
@@ -164,7 +164,7 @@ func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8)
 	}
 	replies := map[string]keyReply{}
 	params := &serf.QueryParam{RelayFactor: relayFactor, Timeout: p.serf.DefaultQueryTimeout() / 2}
-	for round := 0; round < keyQueryRounds && len(pending) > 0 && ctx.Err() == nil; round++ {
+	for attempt := 0; attempt < keyQueryAttempts && len(pending) > 0 && ctx.Err() == nil; attempt++ {
 		p.keys.queryMu.Lock()
 		q, err := p.serf.Query(keyQueryName, payload, params)
 		p.keys.queryMu.Unlock()

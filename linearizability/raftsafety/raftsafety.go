@@ -3,8 +3,8 @@
 // and against conditions of their proof, such as that votes and terms are persisted.
 //
 // Its input is the visible state of all running servers at one moment, sampled repeatedly. It misses a
-// state that begins and ends between two observations. Votes and entries are rarely missed: a vote
-// stays visible until the next vote, and an entry until it is compacted.
+// state that begins and ends between two observations. Votes and committed entries are rarely missed: a vote
+// stays visible until the next vote, and a committed entry until it is compacted.
 package raftsafety
 
 import (

@@ -132,7 +132,7 @@ func TestRecoveryConditionsRejectTheirCanaries(t *testing.T) {
 	delete(found, "nothing")
 	missing := map[string]bool{}
 	for field := range reflect.TypeFor[verdict.Recovered]().Fields() {
-		missing[field.Name] = field.Name != "Write" // the probe measures it
+		missing[field.Name] = field.Name != "Write" // the method Probe measures Write
 	}
 	for name, reason := range found {
 		if reason == "" {

@@ -27,8 +27,8 @@ func Unbranched(injections []Injection, end time.Duration) []Fault {
 	return faults
 }
 
-// SmallerBranches lists reductions of the branches of a case, for each branch its removal first. Each leaves the
-// run as it is up to the branch that it changes, so later branches come first.
+// SmallerBranches lists reductions of the branches of a case. A reduction does not change the run before its
+// branch, so those of later branches come first. A branch's removal comes before its other reductions.
 func SmallerBranches(branches []Branch, duration time.Duration) []shrink.Candidate[[]Branch] {
 	var all []shrink.Candidate[[]Branch]
 	add := func(what string, changed []Branch) {

@@ -30,8 +30,8 @@ func fileContents(t *rapid.T, d *simdisk.Disk) map[string]string {
 	return all
 }
 
-// Changes of a name become durable in order: after a crash the name refers to one of the files that
-// it referred to since its directory was synced. A renamed file never has both names.
+// Changes of a name become durable in order: after a crash a name refers to a file, or to none, as it did at some
+// time since its directory was synced. A renamed file never has both names.
 func TestNamesAfterCrash(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := newDisk(rapid.Uint64().Draw(t, "seed"))
@@ -40,7 +40,7 @@ func TestNamesAfterCrash(t *testing.T) {
 		must(t, d.SyncDir("/"))
 		allNames := []string{"a/x", "a/y", "b/x", "b/y"}
 		live := map[string]string{}
-		history := map[string][]string{} // all files that each name referred to
+		history := map[string][]string{} // all files that each name referred to; "": none
 		durable := map[string]int{}      // index in history of the oldest file that a crash may restore
 		addToHistory := func(names ...string) {
 			for _, name := range names {

@@ -64,7 +64,7 @@ func (w queryWrite) apply(s *step) response {
 	case q.Name == "" && q.Session == "":
 		return refuse("Must be bound to a session")
 	case w.verb == "update" && !exists && q.Session != "" && s.checkSessionExists(q.Session) != nil:
-		return refuse("") // both the query and the session are missing, so accept either error
+		return refuse("") // both the query and the session are missing, so accept any error text
 	case w.verb == "update" && !exists:
 		return notFound
 	case q.Session != "" && s.checkSessionExists(q.Session) != nil:
