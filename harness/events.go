@@ -125,7 +125,7 @@ func (r Result) problemTime() (at time.Duration, known bool) {
 	return at, at > 0
 }
 
-// maxLineLength is the length in bytes at which a printed event is cut. The trace has the whole text.
+// maxLineLength is the length in bytes at which a printed event is cut. The trace keeps up to 1 MiB of its text.
 const maxLineLength = 600
 
 // shorten cuts a line that is too long to read, such as one with the whole response of a service.

@@ -59,10 +59,10 @@ func (s *shared) changeService(registrar string, round int, clients map[string]*
 	id := fmt.Sprintf("%s-%s-%d", dynamicService, registrar, rng.IntN(3))
 	services := s.records[a].registered
 	agent := clients[a].Agent()
-	known := services[id]
-	if known == nil {
-		known = &registration{}
-		services[id] = known
+	reg := services[id]
+	if reg == nil {
+		reg = &registration{}
+		services[id] = reg
 	}
 	var action string
 	var err error
@@ -76,20 +76,20 @@ func (s *shared) changeService(registrar string, round int, clients map[string]*
 			Weights: &api.AgentWeights{Passing: round + 1, Warning: round % 3},
 			Check:   &api.AgentServiceCheck{TTL: "24h", Status: api.HealthPassing},
 		})
-		known.recordPort(round+1, err)
+		reg.recordPort(round+1, err)
 	case 3, 4:
 		action = "deregister"
 		err = ignoreUnknownService(agent.ServiceDeregister(id))
-		known.recordPort(0, err)
+		reg.recordPort(0, err)
 	default:
-		on := known.port > 0 && !known.maintenance
+		on := reg.port > 0 && !reg.maintenance
 		action = fmt.Sprintf("maintenance %t", on)
 		if on {
 			err = agent.EnableServiceMaintenance(id, "")
 		} else {
 			err = ignoreUnknownService(agent.DisableServiceMaintenance(id))
 		}
-		known.recordMaintenance(on, err)
+		reg.recordMaintenance(on, err)
 	}
 	s.World.Recordf(trace.Op, registrar, a, "%s %s: %v", id, action, err)
 }

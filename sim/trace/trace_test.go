@@ -189,8 +189,9 @@ func TestFilter(t *testing.T) {
 	worldEvent := e
 	worldEvent.Node, worldEvent.Peer = "", ""
 	if !world.Match(worldEvent) || world.Match(e) || (trace.Filter{Node: "s1"}).Match(worldEvent) {
-		t.Errorf("Match() of - with a world event, - with an event of s1, s1 with a world event = %t, %t, %t; "+
-			"want true, false, false", world.Match(worldEvent), world.Match(e), trace.Filter{Node: "s1"}.Match(worldEvent))
+		t.Errorf("Filter{Node: -} matches an event without a node: %t, an event of s1: %t; "+
+			"Filter{Node: s1} matches an event without a node: %t; want true, false, false",
+			world.Match(worldEvent), world.Match(e), trace.Filter{Node: "s1"}.Match(worldEvent))
 	}
 }
 
