@@ -54,9 +54,12 @@ const (
 
 // measure starts all nodes of a cluster and takes the measurements of a plan. It leaves the cluster
 // running.
-func measure(ctx context.Context, plan Plan, network host.Network, m nodeController,
+func measure(ctx context.Context, plan Plan, network host.Network, controller nodeController,
 	logf func(string, ...any)) (Samples, error) {
-	p := &probe{plan: plan, controller: m, clients: map[string]*api.Client{}, rng: rand.New(rand.NewPCG(1, 1)), logf: logf}
+	p := &probe{
+		plan: plan, controller: controller, clients: map[string]*api.Client{},
+		rng: rand.New(rand.NewPCG(1, 1)), logf: logf,
+	}
 	for _, n := range nodes() {
 		transport := &http.Transport{DialContext: network.Dial, MaxIdleConnsPerHost: 4}
 		c, err := api.NewClient(&api.Config{
@@ -68,7 +71,7 @@ func measure(ctx context.Context, plan Plan, network host.Network, m nodeControl
 			return nil, err
 		}
 		p.clients[n.name] = c
-		if err := m.Start(n.name); err != nil {
+		if err := controller.Start(n.name); err != nil {
 			return nil, err
 		}
 	}

@@ -1,6 +1,6 @@
 about: >
   Gossip encryption and TLS are turned on in three rolling restarts under packet loss, and agents lose
-  power while they first write their keys. No member is lost, and writes pause for at most 20 seconds.
+  power while they write keyring files. No member is lost, and writes pause for at most 20 seconds.
 topology: {servers: 3, agents: 2, clients: 3}
 agent: {encryption: rollout}
 disk: {sync: 2ms}

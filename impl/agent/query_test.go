@@ -173,7 +173,8 @@ func TestPreparedQueryResponses(t *testing.T) {
 			{"GET", "/v1/query/none/explain", "", 404, "Query not found"},
 			{"GET", "/v1/query/q/explain/execute", "", 404, "Query not found"},
 		} {
-			if status, response, err := m.request(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
+			status, response, err := m.request(a, c.method, c.path, c.body)
+			if err != nil || status != c.status || response != c.want {
 				w.Errorf("%s %s %s = %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
 			}
 		}
