@@ -88,7 +88,7 @@ func (b *builder) text(s string) int64 {
 	return int64(i)
 }
 
-// node returns the index of a node in Data.Nodes; -1 if it has no lane, as for events of the world.
+// node returns the index of a node in Data.Nodes; -1 if it is not there, as for events of the world.
 func (b *builder) node(name string) int {
 	if i, ok := b.nodes[name]; ok {
 		return i
@@ -106,8 +106,8 @@ func (b *builder) indexesOf(names []string) []int {
 	return indexes
 }
 
-// sortLanes fills in Data.Nodes in display order: by group, then servers, client agents, clients and all others,
-// with s2 before s10.
+// sortLanes fills in Data.Nodes, the lanes of the timeline, in display order: by group, then servers, client agents,
+// clients and all others, with s2 before s10.
 func (b *builder) sortLanes(seen map[string]bool) {
 	rank := map[string]int{"server": 0, "agent": 1, "client": 2, "other": 3}
 	for name := range seen {

@@ -102,7 +102,7 @@ func (s *server) stop() {
 	}
 }
 
-// awaitLeadership waits until the server is the leader. It returns false if its disk fails first or five
+// awaitLeadership waits until the server is the leader. It returns false if the process ends first or five
 // minutes pass.
 func (s *server) awaitLeadership() bool {
 	select {

@@ -21,7 +21,7 @@ const (
 	// The delay after a failure starts at minRetryDelay and doubles up to maxRetryDelay.
 	minRetryDelay = time.Second
 	maxRetryDelay = 15 * time.Second
-	// syncTimeout bounds one sync: the comparison and all pushes that follow it.
+	// syncTimeout bounds one sync, including its reads of the catalog and all its pushes.
 	syncTimeout = 30 * time.Second
 	// flushTimeout bounds the wait for a change to reach the catalog. It exceeds the time for which
 	// a request waits for a leader election.
@@ -34,7 +34,7 @@ type syncer struct {
 	config     Config
 	log        *slog.Logger
 	pushNow    chan struct{} // push pending changes now
-	compareNow chan struct{} // compare with the catalog
+	compareNow chan struct{} // run a full sync now
 	// flushes receives channels that run closes after the next sync, whether or not it succeeds.
 	flushes chan chan struct{}
 	done    chan struct{} // closed when run has ended
@@ -84,7 +84,7 @@ func scaledInterval(members int) time.Duration {
 // withJitter adds a random jitter of up to d/16, so that agents that started together spread out.
 func withJitter(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
 
-// run compares with the catalog at once, at intervals, and some time after a failure. It pushes
+// run performs a full sync at startup, at intervals, on request and after a failure. In between, it pushes
 // changes as they happen.
 func (s *syncer) run(ctx context.Context) {
 	defer close(s.done)
@@ -129,7 +129,7 @@ func (s *syncer) run(ctx context.Context) {
 	}
 }
 
-// sync pushes all differences; if compare is set, it first compares with the catalog.
+// sync pushes the pending changes. If compare is set, it is a full sync: it first compares the table with the catalog.
 func (s *syncer) sync(ctx context.Context, compare bool) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()

@@ -8,8 +8,8 @@ import (
 	"tribune/linearizability/spread"
 )
 
-// Staleness summarizes the age of reads. The age is the time from the acknowledgement of the
-// write that replaced the returned value to the call of the read; zero for a current value.
+// Staleness summarizes the age of reads. The age is the time from the first acknowledgement of a write
+// that is certainly newer than the returned value to the call of the read; zero if there was none before the call.
 type Staleness struct {
 	Reads int           `json:"reads"` // successful reads
 	Fresh int           `json:"fresh"` // reads with age zero
@@ -52,7 +52,7 @@ func Measure(history []linearizability.Op) map[string]Staleness {
 	return byMode
 }
 
-// age returns the age of a read and, unless that is zero, the write that replaced the returned value.
+// age returns the age of a read and, unless that is zero, the newer write from which it is measured.
 func (k *keyHistory) age(read linearizability.Op) (time.Duration, linearizability.Op) {
 	c := k.firstOverwrite(read)
 	if c.ackedAt >= read.Call {
