@@ -46,8 +46,8 @@ func (a wanAgent) expect(method, path, body string, status int, substr string) {
 	}
 }
 
-// inFederation runs f with a client agent of dc1 that translates addresses, and the servers of dc1 (one)
-// and dc2 (two).
+// inFederation runs f with three agents: client is a client agent of dc1 that translates addresses, one is the
+// server of dc1, and two is the server of dc2.
 func inFederation(t *testing.T, f func(client, one, two wanAgent)) {
 	inWorld(t, func(w world) {
 		one := w.startWANAgent(1)

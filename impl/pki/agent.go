@@ -114,7 +114,8 @@ func Issue(ca Pair, id Identity, now time.Time, ttl time.Duration) (Pair, error)
 	return newPair(func(key crypto.Signer) (string, error) { return certify(ca, key.Public(), id, now, ttl) })
 }
 
-// IssueFor is like Issue, but certifies the key in a certificate request. The rest of the request is ignored.
+// IssueFor is like Issue, but certifies the key in a certificate request, whose signature it verifies. The names and
+// extensions in the request are ignored.
 func IssueFor(ca Pair, csr []byte, id Identity, now time.Time, ttl time.Duration) (string, error) {
 	request, err := parseRequest(csr)
 	if err != nil {

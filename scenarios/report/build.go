@@ -84,7 +84,7 @@ func commands(r Run, dir string) []page.Command {
 	return all
 }
 
-// rerunCommand returns the command that repeats the run, if the file is unchanged.
+// rerunCommand returns the command that repeats the run, provided that the scenario file has not changed.
 func (r Run) rerunCommand(extra ...string) string {
 	words := []string{"run"}
 	if r.Mutant != "" {
