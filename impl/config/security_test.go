@@ -41,10 +41,11 @@ func TestInvalidSecuritySettings(t *testing.T) {
 		`acl { tokens = "PLANTED" }`:                 "acl.tokens: the value has the wrong type",
 		`acl { tokens { initial_dns = "PLANTED" } }`: "need acl.tokens.initial_management",
 		`acl { tokens { initial_management = "m" initial_agents { n = "PLANTED" } } }`: "must be a UUID",
-		`server = true auto_encrypt { tls = true }`:                                    "auto_encrypt.tls is for client agents",
-		`auto_encrypt { allow_tls = true }`:                                            "auto_encrypt.allow_tls is for servers",
-		`auto_encrypt { ip_san = ["host"] }`:                                           "not an IP address",
-		`http_config { allow_write_origins = ["page.test"] }`:                          "scheme is required",
+
+		`server = true auto_encrypt { tls = true }`:           "auto_encrypt.tls is for client agents",
+		`auto_encrypt { allow_tls = true }`:                   "auto_encrypt.allow_tls is for servers",
+		`auto_encrypt { ip_san = ["host"] }`:                  "not an IP address",
+		`http_config { allow_write_origins = ["page.test"] }`: "scheme is required",
 	} {
 		_, err := config.Load([]string{"-data-dir", "/d", "-hcl", hcl})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "PLANTED") {

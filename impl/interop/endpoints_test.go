@@ -49,7 +49,8 @@ func endpoints(t *testing.T) []string {
 	var all []string
 	for _, file := range files {
 		// The client's own suite covers ACLs and the keyring. The client has no methods for the UI's overviews.
-		if strings.HasSuffix(file, "_test.go") || slices.Contains([]string{"acl.go", "keyring.go", "overview.go"}, filepath.Base(file)) {
+		if strings.HasSuffix(file, "_test.go") ||
+			slices.Contains([]string{"acl.go", "keyring.go", "overview.go"}, filepath.Base(file)) {
 			continue
 		}
 		text, err := os.ReadFile(file)
@@ -65,7 +66,8 @@ func endpoints(t *testing.T) []string {
 		}
 	}
 	if len(all) < 60 {
-		t.Fatalf("found %d endpoints in impl/httpapi, want at least 60; has the form of its tables changed? %q", len(all), all)
+		t.Fatalf("found %d endpoints in impl/httpapi, want at least 60; has the form of its tables changed? %q",
+			len(all), all)
 	}
 	return all
 }

@@ -71,7 +71,8 @@ func TestUnbranched(t *testing.T) {
 	branches := []nemesis.Branch{{At: seconds(7), For: seconds(5), Replace: true, Faults: []nemesis.Fault{
 		{Kind: "pause", Target: node, At: seconds(1), Every: seconds(10)},
 	}}}
-	got := nemesis.Unbranched(topology().DrawBranched(faults, 1, time.Minute, branches), nemesis.End(time.Minute, branches))
+	got := nemesis.Unbranched(topology().DrawBranched(faults, 1, time.Minute, branches),
+		nemesis.End(time.Minute, branches))
 	want := []nemesis.Fault{
 		{Kind: "kill", Target: node, At: seconds(2)},
 		{Kind: "kill", Target: node, At: seconds(6)},

@@ -19,7 +19,7 @@ type FaultRecord struct {
 	Kind      string        // the fault's kind
 	Shape     string        `json:",omitempty"` // the shape of a partition
 	Nodes     []string      // the target nodes or a link's ends; for a bridge, the node that reaches both halves
-	Sites     []string      `json:",omitempty"` // the targets, or both ends of the link, if all of them are sites
+	Sites     []string      `json:",omitempty"` // the targets or a link's ends, if each is a Site (a group of nodes)
 	Protocol  string        `json:",omitempty"` // the protocol to which the fault is limited
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
@@ -132,7 +132,7 @@ func (n *Nemesis) announce(s Injection, text string) {
 	}
 }
 
-// targets returns the nodes of an injection. It returns none if both ends of a link are the same node and
+// targets returns the nodes or sites of an injection. It returns none if both ends of a link are the same node and
 // there is no Injection.Spare, or if it finds no node for a targeted role; vacantRole is then that role.
 func (n *Nemesis) targets(s Injection) (targets []string, vacantRole string) {
 	targets = slices.Clone(s.Hits)
@@ -158,7 +158,8 @@ func (n *Nemesis) targets(s Injection) (targets []string, vacantRole string) {
 	return targets, ""
 }
 
-// holder returns the node with a role, or the first running candidate that has a shared role; "" for none.
+// holder returns the node with a role; "" for none. For a role that several nodes share (Role.ComplementOf), it
+// returns the first running candidate that has it.
 func (n *Nemesis) holder(role Role, candidates []string) string {
 	if role.ComplementOf == "" {
 		return n.cluster.Who(role.Name)

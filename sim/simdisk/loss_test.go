@@ -151,9 +151,10 @@ func TestLossesMatchChanges(t *testing.T) {
 		d := newDisk(rapid.Uint64().Draw(t, "seed"))
 		must(t, d.MkdirAll("/d", 0o700))
 		names := rapid.SampledFrom([]string{"/a", "/b", "/d/a", "/d/b"})
+		ops := rapid.SampledFrom([]string{"write", "sync", "truncate", "rename", "link", "remove", "syncdir"})
 		for i := range rapid.IntRange(0, 12).Draw(t, "changes") {
 			name, other := names.Draw(t, "name"), names.Draw(t, "other")
-			switch rapid.SampledFrom([]string{"write", "sync", "truncate", "rename", "link", "remove", "syncdir"}).Draw(t, "op") {
+			switch ops.Draw(t, "op") {
 			case "write":
 				write(t, d, name, strings.Repeat(fmt.Sprint(i), rapid.IntRange(0, 1500).Draw(t, "size")))
 			case "sync":
