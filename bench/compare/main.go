@@ -24,7 +24,7 @@ type options struct {
 	report   string        // output directory of the report
 	dir      string        // parent directory of the servers' data
 	rounds   int           // how many times each system is measured
-	duration time.Duration // how long an operation is measured with one client, and again with all
+	duration time.Duration // how long an operation is measured with one client, and again with 16
 	only     string        // selects operations by a substring of their names
 	protect  bool          // ACLs, TLS and gossip encryption
 }

@@ -16,7 +16,8 @@ import (
 	"tribune/sim/worker"
 )
 
-// pollInterval is the interval at which a worker looks for a new plan, new corpus entries and findings to shrink.
+// pollInterval is the interval at which a worker looks for a new plan (the coordinator's instructions), new corpus
+// entries and findings to shrink.
 const pollInterval = time.Second
 
 // errFinished ends a worker whose campaign has finished.

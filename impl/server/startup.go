@@ -76,12 +76,12 @@ func (s *Server) checkCopy(ctx context.Context) error {
 	defer cancel()
 	other, err := rpc.Call[identity](ctx, s.client, group[i].Address, methodIdentity, self)
 	if err != nil || other.ID != self.ID || other == self {
-		return nil // this server has moved, or now has another address as well
+		return nil // assume that this server has moved, or has a second address
 	}
 	return errDuplicateID(self.ID, other.Address, self.Address)
 }
 
-// handleIdentity returns this server's identity to a starting server whose raft group lists it at this address.
+// handleIdentity returns this server's identity to a starting server that runs checkCopy.
 func (s *Server) handleIdentity(_ context.Context, _ *call, other identity) (identity, error) {
 	self := identity{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	if other.ID == self.ID && other.Address != self.Address {

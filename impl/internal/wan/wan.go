@@ -1,8 +1,8 @@
 // Package wan connects a server with the servers of other datacenters.
 //
 // The servers of all datacenters form one gossip pool, in which each is named NODE.DATACENTER.
-// Gossip reports which servers exist, but takes most of a minute to detect a link's failure, and can be slow
-// to detect its recovery. So a Router also keeps a link to each other datacenter, which it probes over
+// Gossip reports which servers exist, but takes most of a minute to detect a network outage, and can be slow
+// to detect its end. So a Router also keeps a link to each other datacenter, which it probes over
 // the path that requests take.
 package wan
 
