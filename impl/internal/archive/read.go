@@ -25,7 +25,7 @@ import (
 // A corrupt archive is reported in preference to an error from consume, since corruption may have caused that error.
 type Source func(consume func(state io.Reader) error) (Meta, error)
 
-// Stream returns the Source for the archive in r. It can be called once.
+// Stream returns the Source for the archive in r. The Source can be called only once.
 func Stream(r io.Reader) Source {
 	return func(consume func(io.Reader) error) (Meta, error) {
 		zr, err := gzip.NewReader(r)
