@@ -39,7 +39,8 @@ func reportElections(r *Results) paper.Section {
 				"units of the election timeout T (1 s by default; Consul's default is 5 s). Messages take about a quarter " +
 				"of a millisecond, and the log is in memory.",
 			"In the Raft paper each heartbeat restarts a follower's timer, so that the first of s followers becomes a " +
-				"candidate after T (1 + 1/(s+1)) on average. In hashicorp/raft the timer fires every T to 2T regardless of " +
+				"candidate T (1 + 1/(s+1)) after the last heartbeat, on average. " +
+				"In hashicorp/raft the timer fires every T to 2T regardless of " +
 				"heartbeats, and a follower that still has a leader refuses its vote. So the group waits until a " +
 				"majority has timed out. The model samples this time.",
 		},

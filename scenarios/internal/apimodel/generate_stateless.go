@@ -2,7 +2,8 @@ package apimodel
 
 import "strings"
 
-// stateless returns an invalid request, or one about the cluster. It cycles through them, to cover them evenly.
+// stateless returns an invalid request, or a read of which only the status is compared. It cycles through them, to
+// cover them evenly.
 func (g *Generator) stateless() request {
 	const key = "/v1/kv/" + KeyPrefix + "a"
 	const node = `"Node":"` + NodePrefix + `a"`
