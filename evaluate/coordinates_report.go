@@ -101,8 +101,8 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 		if network == "planetlab" {
 			high, reason, published = .7, "the goal", "at most 0.70"
 		}
-		for _, kind := range []struct{ name, text string }{{" tribune", "all members Tribune's"},
-			{" mixed", "half of the members Tribune's"}} {
+		for _, kind := range []struct{ name, text string }{{" tribune", "all use Tribune's estimator"},
+			{" mixed", "half use Tribune's estimator"}} {
 			c := paper.Claim{
 				Text: "median error relative to serf's", Of: describe(network) + ", " + kind.text, Kind: paper.Goal,
 				Published: published,
@@ -189,8 +189,8 @@ func convergenceFigure(r *Results) paper.Figure {
 	return paper.Figure{
 		Name: "coordinates-convergence", Title: "Median relative error over time", X: "cycles (seconds)",
 		Y: "median relative error", LogX: true, LogY: true, Lines: errorLines(r, "median"),
-		Caption: "Bands are 95 % confidence intervals over the seeds. Tribune's members diverge from serf's curve after " +
-			"100 probes.",
+		Caption: "Bands are 95 % confidence intervals over the seeds. Tribune's members use serf's coordinate " +
+			"until at least their 120th probe.",
 	}
 }
 
@@ -220,7 +220,7 @@ func convergenceTable(r *Results) paper.Table {
 	t := paper.Table{
 		Name:  "coordinates-times",
 		Title: "Convergence time: cycles until the median error stays below 1.25 times serf's final one",
-		Head:  []string{"network", "error", "serf", "Tribune", "mixed cluster"},
+		Head:  []string{"network", "threshold", "serf", "Tribune", "mixed cluster"},
 	}
 	for _, network := range networks() {
 		threshold := 1.25 * stat.Mean(r.Each(network+" serf", last("median")), nil)
@@ -251,7 +251,7 @@ func settlingTime(l paper.Line, value float64) string {
 func stepFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "coordinates-step", Title: "After a change of paths", X: "cycle (second)", Y: "median relative error",
-		Caption: "At cycle 400 the paths between every tenth member of the Seattle network and the others become " +
+		Caption: "After cycle 400 the paths between every tenth member of the Seattle network and the others become " +
 			"50 ms longer. The error is measured on these paths only.",
 	}
 	for i, kind := range []string{"serf", "tribune"} {

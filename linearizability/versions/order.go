@@ -61,17 +61,17 @@ type lowerBound struct {
 // checkMonotonic visits reads in the order of their calls, and compares each with the reads that had
 // ended before it.
 func checkMonotonic(name string, reads []linearizability.Op) []string {
-	started := slices.Clone(reads)
-	ended := slices.Clone(reads)
-	slices.SortStableFunc(started, func(a, b linearizability.Op) int { return cmp.Compare(a.Call, b.Call) })
-	slices.SortStableFunc(ended, func(a, b linearizability.Op) int { return cmp.Compare(a.Return, b.Return) })
+	byCall := slices.Clone(reads)
+	byReturn := slices.Clone(reads)
+	slices.SortStableFunc(byCall, func(a, b linearizability.Op) int { return cmp.Compare(a.Call, b.Call) })
+	slices.SortStableFunc(byReturn, func(a, b linearizability.Op) int { return cmp.Compare(a.Return, b.Return) })
 	var violations []string
 	bound := lowerBound{}
 	next := 0
 	boundAtCall := map[linearizability.Op]uint64{} // for each read that found no entry
-	for _, o := range started {
-		for ; next < len(ended) && ended[next].Return < o.Call; next++ {
-			bound = bound.advance(ended[next], boundAtCall)
+	for _, o := range byCall {
+		for ; next < len(byReturn) && byReturn[next].Return < o.Call; next++ {
+			bound = bound.advance(byReturn[next], boundAtCall)
 		}
 		switch {
 		case !o.Found:

@@ -1,5 +1,5 @@
 // Package epidemic holds mathematical models of gossip among n members. Each member can reach every
-// other one. Except in Gossip, time passes in synchronous rounds: a member starts to forward an update in the
+// other one. In Spread and Rumour, time passes in synchronous rounds: a member starts to forward an update in the
 // round after it received it.
 //
 //   - Spread: push, pull and push-pull, until all members are informed (Pittel 1987; Karp et al. 2000).
@@ -18,8 +18,8 @@ type Direction uint8
 
 // The directions.
 const (
-	Push     Direction = 1 << iota // the caller sends the update
-	Pull                           // the caller requests the update
+	Push     Direction = 1 << iota // the member that makes the contact sends the update
+	Pull                           // the member that makes the contact requests the update
 	PushPull = Push | Pull
 )
 

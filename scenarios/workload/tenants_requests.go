@@ -35,7 +35,7 @@ const (
 	modeCached     tokenMode = "cached" // a result that the agent has cached
 )
 
-// A tokenRequest is a kind of request that users send.
+// A tokenRequest is a kind of request that a tenant's users send.
 type tokenRequest struct {
 	name      string
 	resource  string
