@@ -21,9 +21,9 @@ type embeddedServer struct {
 	lock *os.File
 }
 
-// startServer starts a server on loopback with its data in a folder. Port 0 selects a free port.
+// startServer starts a server on loopback with its data in dir. Port 0 selects a free port.
 func startServer(ctx context.Context, dir string, port int, out *console) (*embeddedServer, error) {
-	lock, err := lockFolder(dir)
+	lock, err := lockDir(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -77,9 +77,9 @@ func (e *embeddedServer) close() {
 	_ = e.lock.Close() // the lock file is empty, so no data can be lost
 }
 
-// lockFolder creates a folder and locks it until the returned file is closed. NATS itself does not prevent two servers
-// from using the same folder.
-func lockFolder(dir string) (*os.File, error) {
+// lockDir creates a directory and locks it until the returned file is closed. NATS itself does not prevent two
+// servers from using the same directory.
+func lockDir(dir string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, badInput("-data: %w", err)
 	}

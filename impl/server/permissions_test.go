@@ -15,7 +15,8 @@ func TestOnlyListedRequestsArePublic(t *testing.T) {
 	for _, e := range new(Server).table() {
 		switch listed := slices.Contains(noToken, e.Name) || slices.Contains(betweenServers, e.Name) && e.ServersOnly; {
 		case e.allowed == nil && !listed:
-			t.Errorf("table() declares %s as public, want it declared with handle and an ACL check", e.Name)
+			t.Errorf("table() declares %s as public, want an ACL check or, if it is in betweenServers, ServersOnly",
+				e.Name)
 		case e.allowed != nil && listed:
 			t.Errorf("table() declares %s with an ACL check, want it public", e.Name)
 		}

@@ -91,8 +91,8 @@ func writeGenerated(b *strings.Builder, score *Score) {
 		"scenarios and *storms* (scenarios whose seed chooses the cluster, workload and faults). It runs no unit tests.\n" +
 		"It prints the diff of each *survivor* (a mutant that was not caught) and the mutation score.\n\n")
 	if score != nil {
-		fmt.Fprintf(b, "    %s\n\nOn %s, this sampled %d of %d mutants and had %d runs to choose from.\n\n%s\n", score.Command,
-			score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
+		fmt.Fprintf(b, "    %s\n\nOn %s, this sampled %d of %d mutants; %d runs were available to test them.\n\n%s\n",
+			score.Command, score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
 	}
 	codeSpans := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
 	b.WriteString(strings.NewReplacer("REPLICATED", codeSpans(statePackages),

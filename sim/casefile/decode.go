@@ -109,7 +109,7 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 			return errorAt(unresolved, fmt.Sprintf("%s takes %s, not a list of %d", displayName(path),
 				accepted(into.Type(), tag), len(list.Values)))
 		}
-		return d.elements(path, list, into, entryTag(takes))
+		return d.elements(path, list, into, elementTag(takes))
 	}
 	if !scalar(n, into, takes) || takes == positive && !isPositive(into) {
 		return invalid()
@@ -197,7 +197,7 @@ func (d *decoder) resolve(n ast.Node) (ast.Node, error) {
 			return n, nil
 		}
 	}
-	return nil, errorAt(n, "an alias refers to itself")
+	return nil, errorAt(n, "an alias refers to itself, or a chain of aliases is too long")
 }
 
 // fields reads a map into a struct. The map's own keys override merged ones (<<).
@@ -316,8 +316,8 @@ func (d *decoder) entries(path string, m ast.MapNode, into reflect.Value) error 
 	return nil
 }
 
-// entryTag returns the tag for the entries of a list. It has only the list's "takes".
-func entryTag(takes string) reflect.StructTag {
+// elementTag returns the tag for the elements of a list. It has only the list's "takes".
+func elementTag(takes string) reflect.StructTag {
 	return reflect.StructTag(fmt.Sprintf("takes:%q", takes))
 }
 

@@ -71,6 +71,6 @@ type Shrink struct {
 
 // Shrunk is the result of shrinking.
 type Shrunk struct {
-	Case        string `json:",omitempty"` // empty if shrinking failed
-	Description string // what goes wrong in the case, or why shrinking failed
+	Case        string `json:",omitempty"` // empty if the case was not shrunk
+	Description string // what goes wrong in the case, or why it was not shrunk
 }
