@@ -73,8 +73,8 @@ func (r *run) inspectNodes() {
 }
 
 // checkRecovery adds a gap for each node that did not recover from the faults. Only a node whose processes keep
-// failing, either at startup or without having served an operation, is certain to be broken. The other symptoms are
-// warnings, since a node may be slow, or unresponsive by design while it is not the leader.
+// failing, either at startup or without having served an operation since the faults ended, is certain to be broken.
+// The other symptoms are warnings, since a node may be slow, or unresponsive by design while it is not the leader.
 func (r *Result) checkRecovery(s System, allow exercise.Allow) {
 	for _, h := range r.health {
 		served, timeouts := false, 0

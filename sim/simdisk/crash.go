@@ -86,8 +86,8 @@ func addSpan(spans []span, added span) []span {
 	return append(all, added)
 }
 
-// grow sets the length after a write that began at off. The growth may reach stable storage in
-// parts.
+// grow extends the file to size, if it is shorter, after a write that began at off. The growth may reach stable
+// storage in parts.
 func (n *inode) grow(off, size int64) {
 	if size > n.size {
 		n.lengths = addSpan(n.lengths, span{max(off, n.size), size})

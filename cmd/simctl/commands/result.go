@@ -97,7 +97,7 @@ func (o runOptions) printPass(r verdict.Result) {
 // findingIndent begins the lines below a check.
 const findingIndent = "           "
 
-// printFindings prints the first few findings; the report lists them all.
+// printFindings prints the first few findings; the HTML report lists them all.
 func (o runOptions) printFindings(all []page.Finding) {
 	const maxFindings = 3
 	for _, f := range all[:min(len(all), maxFindings)] {
