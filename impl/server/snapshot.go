@@ -37,8 +37,8 @@ const restoreChunkSize = 128 << 10
 // maxBackupLag is how far a server may be behind the leader for WriteSnapshot.
 const maxBackupLag = 30 * time.Second
 
-// capture returns the index of the current state, and a function that writes its archive. Writes continue
-// in the meantime.
+// capture returns the index of the current state, and a function that writes an archive of that state without
+// blocking later changes.
 func (s *Server) capture() (index uint64, write func(io.Writer) error) {
 	var tx *store.Txn
 	s.Raft().Capture(func(applied uint64) { tx, index = s.fsm.Store().Read(), s.fsm.StateIndex(applied) })

@@ -194,7 +194,7 @@ func (e *Explorer[C]) origins() sampler[C] {
 	return e.features.sampler(false)
 }
 
-// choose picks a case of the corpus. Rare features make it more likely.
+// choose picks a random case of the corpus, favoring those with rare features.
 func (e *Explorer[C]) choose(rng *rand.Rand) C {
 	weights := make([]float64, len(e.corpus))
 	var total float64
