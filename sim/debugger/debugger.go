@@ -69,7 +69,7 @@ type Session struct {
 	run     Run
 	program Program
 	out     io.Writer
-	notes   io.Writer // for notes about replays, which diff does not capture
+	notes   io.Writer // for notes about replays, which the command diff does not compare
 	nodes   []string
 	// triggers are the names of all triggers.
 	triggers []string
@@ -137,7 +137,7 @@ func (s *Session) Table(header string, rows ...string) {
 	_ = w.Flush() // fails only if the output is closed
 }
 
-// Row is a row of a Table. An empty cell shows as a hyphen.
+// Row formats a row of a Table. An empty cell shows as a hyphen.
 func Row(cells ...any) string {
 	texts := make([]string, len(cells))
 	for i, c := range cells {

@@ -71,8 +71,9 @@ const (
 	fioasync = 0x5452
 )
 
-// ioctl handles FIONBIO, FIOCLEX, FIONCLEX, FIONREAD and, for TCP and UDP, SIOCOUTQ. It reports FIOASYNC and
-// other socket requests on a socket as unsupported. The rest, such as requests for terminals, fail with ENOTTY.
+// ioctl handles FIONBIO, FIOCLEX, FIONCLEX, FIONREAD and, for TCP and UDP, SIOCOUTQ. It reports FIOASYNC as
+// unsupported, and on a socket also SIOC requests that it does not handle. The rest, such as requests for terminals,
+// fail with ENOTTY.
 func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const socketRequests = 0x89
 	d, err := p.find(c, 0)
