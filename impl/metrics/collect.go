@@ -100,8 +100,9 @@ func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 	return families, err
 }
 
-// defines reports whether the agent has its own metric with the given Prometheus name.
+// defines reports whether the agent has its own metric with the given name, in Consul's or Prometheus's format.
 func (r *Registry) defines(name string) bool {
+	name = Definition{Name: name}.Prometheus()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_, ok := r.definitions[name]
@@ -120,9 +121,8 @@ func (r *Registry) addLibraries(s *Summary) error {
 		return fmt.Errorf("gathering library metrics: %w", err)
 	}
 	summary := display.(gometrics.MetricsSummary)
-	defined := func(name string) bool { return r.defines(Definition{Name: name}.Prometheus()) }
 	for _, g := range summary.Gauges {
-		if !defined(g.Name) {
+		if !r.defines(g.Name) {
 			s.Gauges = append(s.Gauges, Gauge{g.Name, float64(g.Value), g.DisplayLabels})
 		}
 	}
@@ -136,7 +136,7 @@ func (r *Registry) addLibraries(s *Summary) error {
 		&s.Counters: summary.Counters, &s.Samples: summary.Samples,
 	} {
 		for _, v := range src {
-			if !defined(v.Name) {
+			if !r.defines(v.Name) {
 				*dst = append(*dst, Sample{v.Name, int64(v.Count), v.Rate, v.Sum, v.Min, v.Max, v.Mean, v.Stddev,
 					v.DisplayLabels})
 			}

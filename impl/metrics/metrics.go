@@ -54,7 +54,7 @@ type Definition struct {
 
 // Prometheus returns the name in Prometheus format, such as "consul_api_http".
 func (d Definition) Prometheus() string {
-	return strings.NewReplacer(".", "_", "-", "_").Replace(d.Name)
+	return strings.ReplaceAll(strings.ReplaceAll(d.Name, ".", "_"), "-", "_")
 }
 
 // Labels distinguish metrics of one name.

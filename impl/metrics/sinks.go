@@ -59,7 +59,7 @@ func byPeer(peers, others gometrics.MetricSink) router {
 // are not counted twice.
 func (r *Registry) withoutAgentMetrics(sink gometrics.MetricSink) router {
 	return func(key []string, _ []gometrics.Label) gometrics.MetricSink {
-		if r.defines(Definition{Name: strings.Join(key, ".")}.Prometheus()) {
+		if r.defines(strings.Join(key, ".")) {
 			return &gometrics.BlackholeSink{}
 		}
 		return sink
