@@ -224,12 +224,12 @@ func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (
 	if err != nil {
 		return api.GroupHealth{}, err
 	}
-	leader := s.Raft().Status()
+	term, last := s.leaderPosition(all)
 	resp := api.GroupHealth{Healthy: true}
 	voters := 0
 	healthyVoters := 0
 	for _, p := range all {
-		h := p.health(settings, leader.Term, leader.End)
+		h := p.health(settings, term, last)
 		h.StableSince = s.raft.health.record(p.ID, h.Healthy)
 		if _, node, _, err := catalog.Node(s.fsm.Store().Read(), nil, p.member.Name); err == nil && node != nil {
 			h.Meta = node.Meta
@@ -245,6 +245,18 @@ func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (
 	}
 	resp.FailureTolerance = max(healthyVoters-(voters/2+1), 0)
 	return resp, nil
+}
+
+// leaderPosition returns the term and last index that the leader reported. A follower that serves a stale read
+// may lag itself, so it uses its own only if no leader responded.
+func (s *Server) leaderPosition(peers []peer) (term, last uint64) {
+	for _, p := range peers {
+		if p.isLeader && p.progress.ID != "" {
+			return p.progress.Term, p.progress.Last
+		}
+	}
+	status := s.Raft().Status()
+	return status.Term, status.End
 }
 
 // health returns a server's health, given the leader's term and last index (see consensus.Status.End).

@@ -132,3 +132,27 @@ func TestQuota(t *testing.T) {
 		w.mustPut(1, "a", "e")
 	})
 }
+
+// A follower that serves a stale read compares the logs with the leader's, even if its own lags.
+func TestStaleHealthOnLaggingFollower(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.startCluster(3)
+		leader, follower := w.leader(), w.follower()
+		resume := w.stallSyncs(follower, "")
+		defer resume()
+		settings, err := w.server(leader).Operator().Autopilot(w.Context(), api.QueryOptions{})
+		w.must(err)
+		for range settings.MaxTrailingLogs + 10 {
+			w.mustPut(leader, "key", "value")
+		}
+		health, err := w.server(follower).Operator().Health(w.Context(), stale())
+		if err != nil || len(health.Servers) != 3 {
+			w.Fatalf("Health() = %+v, %v; want three servers", health, err)
+		}
+		for _, s := range health.Servers {
+			if want := s.ID != id(follower); s.Healthy != want {
+				w.Errorf("Health() lists %+v, want Healthy = %t", s, want)
+			}
+		}
+	})
+}

@@ -96,7 +96,7 @@ type Times struct {
 
 // RaftConfig holds raft's settings; zero means the default of consensus.Config.
 type RaftConfig struct {
-	NewID      bool // NodeID was created at this start
+	NewID      bool // NodeID was randomly generated at this start
 	Multiplier int  // scales raft's timeouts
 	Alone      bool // the server is meant to run without peers, so it uses much shorter timeouts
 	Compaction Compaction
