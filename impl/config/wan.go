@@ -1,9 +1,11 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 )
@@ -109,10 +111,11 @@ func (c *Config) checkWAN() error {
 			return fmt.Errorf("serf_wan_allowed_cidrs: %q is not a network such as 10.0.0.0/8", n)
 		}
 	}
+	conflicts := func(l listener) bool { return l.port == w.Port && overlap(l.addresses, cmp.Or(w.Bind, c.BindAddr)) }
 	switch t := w.Gossip.Timing; {
 	case w.Port > 65535:
 		return fmt.Errorf("ports.serf_wan: %d is not a port", w.Port)
-	case w.Port == c.Ports.SerfLAN || w.Port == c.Ports.DNS:
+	case w.Port == c.Ports.SerfLAN || w.Port == c.Ports.DNS || slices.ContainsFunc(c.listeners(), conflicts):
 		return fmt.Errorf("ports.serf_wan: %d is already used by this agent", w.Port)
 	case w.Reconnect != 0 && w.Reconnect < 8*time.Hour:
 		return fmt.Errorf("reconnect_timeout_wan: %v is less than 8h", w.Reconnect)
