@@ -61,7 +61,8 @@ func (r *reloader) reload() error {
 	if err := r.checkScriptsAllowed(c); err != nil {
 		return err
 	}
-	if a.handlers.watches == nil && len(c.Watches) > 0 {
+	// An agent that started with watches but no HTTP address has warned about them, and can still reload.
+	if a.handlers.watches == nil && len(c.Watches) > 0 && len(r.initial.Watches) == 0 {
 		return errors.New("watches require the HTTP API, but the agent was started without it")
 	}
 	if a.dns != nil {

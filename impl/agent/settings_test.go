@@ -57,6 +57,18 @@ func testSeveralAddresses(t *testing.T) {
 	}
 }
 
+func TestReloadWithWatchesButNoHTTPAddress(t *testing.T) {
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		m.writeEtcFile("/etc/a.hcl", "client_addr = \"\"\n"+keyWatch)
+		a := m.startFrom("/etc/a.hcl")
+		if err := a.Reload(); err != nil || a.HTTPAddr() != "" {
+			w.Errorf("Reload() = %v, HTTPAddr() = %q; want no error and no address", err, a.HTTPAddr())
+		}
+		w.close(a)
+	})
+}
+
 func TestWithoutHTTPAPI(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
