@@ -157,6 +157,7 @@ func TestInvalidFiles(t *testing.T) {
 		"name: *a\n": "f.yaml:1: no anchor is called &a",
 		"- name\n": "f.yaml:1: a file takes keys and values, such as {name: word, wait: 10s}, not " +
 			"a list",
+		strings.Repeat("-\n", 99): "f.yaml:1: a file takes keys and values, such as {name: word, wait: 10s}, not a list",
 		"just words\n": `f.yaml:1: a file takes keys and values, such as {name: word, wait: 10s}, not ` +
 			`"just words"`,
 		"# nothing but this\n":         "f.yaml: there are only comments or document markers in it",

@@ -68,7 +68,9 @@ func checkNesting(tokens token.Tokens) error {
 		case token.SequenceEndType, token.MappingEndType:
 			brackets--
 		case token.SequenceEntryType, token.MappingKeyType, token.AnchorType, token.TagType:
-			markers++
+			if !followsEmptyEntry(t) {
+				markers++
+			}
 		default:
 			if t.Prev == nil || t.Prev.Type != token.AnchorType { // an anchor's name is not a value
 				markers = 0
@@ -79,6 +81,12 @@ func checkNesting(tokens token.Tokens) error {
 		}
 	}
 	return nil
+}
+
+// followsEmptyEntry reports whether t begins a list entry that follows an empty one, and is not nested in it.
+func followsEmptyEntry(t *token.Token) bool {
+	return t.Type == token.SequenceEntryType && t.Prev != nil && t.Prev.Type == token.SequenceEntryType &&
+		t.Position.Column <= t.Prev.Position.Column
 }
 
 // syntaxError explains a syntax error in plain words.
