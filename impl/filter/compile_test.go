@@ -52,6 +52,7 @@ func TestLargeAndUnusualExpressions(t *testing.T) {
 		{nested("not ", "", 1001), "nested more than 1000 deep"},
 		{nested("any Items as i {", "}", 4), "nested more than 3 deep"},
 		{"Name matches `" + strings.Repeat("a{1000}", 400) + "`", "expand to more than"},
+		{"Items['a'] == x", "no match found"},
 		{"Name ==", `1:8 (7): no match found, expected: "-", "0", `},
 		{"(Name == a\n b", `2:2 (12): no match found, expected: ")"`},
 	} {

@@ -89,7 +89,7 @@ func (s *scanner) word() string {
 // quoted reads a string in back quotes, or in double quotes with Go's escapes.
 func (s *scanner) quoted() string {
 	literal, err := strconv.QuotedPrefix(s.rest())
-	if err != nil {
+	if err != nil || literal[0] == '\'' { // QuotedPrefix also accepts a rune literal
 		s.expected("a terminated string with valid escapes; backslashes are literal between back quotes")
 		return ""
 	}
