@@ -140,6 +140,22 @@ func TestSeedsExploreSchedules(t *testing.T) {
 	}
 }
 
+func TestTimersFollowRateChanges(t *testing.T) {
+	out, err := launch.Output(t.Context(), launch.Spec{Binary: build(t), Main: "rate-change",
+		Input: input(1, detrt.Schedule{})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The node's clock runs at rate 1 until 10 s of true time, at 5/4 until 14 s, and then at 1/2.
+	for localTime, trueTime := range map[string]string{
+		"tick 12s": "00:11.6", "tick 16s": "00:16", "slept 20s": "00:24", "idle 22s": "00:28", "idle 44s": "01:12",
+	} {
+		if want := localTime + " 2000-01-01 00:" + trueTime + " "; !strings.Contains(string(out), want) {
+			t.Errorf("output of rate-change:\n%s\nwant it to contain %q", out, want)
+		}
+	}
+}
+
 // TestWatchdogNamesStuckNode tests that an endless computation is reported with its stack and its
 // node.
 func TestWatchdogNamesStuckNode(t *testing.T) {
@@ -257,6 +273,7 @@ var neededBy = map[string]string{
 	"sleep":                       "clocks",
 	"new-timer":                   "clocks",
 	"reset-timer":                 "clocks",
+	"idle-timer":                  "rate-change",
 	"node-inherit":                "clocks",
 	"node-header":                 "stuck",
 	"panic":                       "panic",

@@ -79,14 +79,19 @@ func rateChange(out io.Writer) {
 			}
 		}()
 		t0 := time.Now()
+		idle := time.NewTicker(22 * time.Second) // no goroutine waits for it while the rate changes
 		time.Sleep(20 * time.Second)
 		fmt.Fprintln(out, "slept", time.Since(t0).Round(time.Microsecond), detrt.Now())
+		for range 2 {
+			<-idle.C
+			fmt.Fprintln(out, "idle", time.Since(t0).Round(time.Microsecond), detrt.Now())
+		}
 	})
 	time.Sleep(10 * time.Second)
 	n.SetRate(5, 4)
 	time.Sleep(4 * time.Second)
 	n.SetRate(1, 2)
-	time.Sleep(time.Minute)
+	time.Sleep(2 * time.Minute)
 }
 
 // monotonic shows that a jump of the wall clock does not change measured durations, and prints
