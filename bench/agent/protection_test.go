@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -170,7 +171,8 @@ func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.Cert
 			return err
 		}
 	}
-	put := send(c.leader, "PUT", "/v1/kv/k", "value")
+	var writes atomic.Int64 // each write has a new value, since the state machine skips one that changes nothing
+	put := func(i int) error { return send(c.leader, "PUT", "/v1/kv/k", fmt.Sprint(writes.Add(1)))(i) }
 	await(b, func() error { return put(0) })
 	register := send(c.leader, "PUT", "/v1/agent/service/register", `{"Name":"app-0","Check":{"TTL":"1m"}}`)
 	deregister := send(c.leader, "PUT", "/v1/agent/service/deregister/app-0", "")

@@ -17,7 +17,7 @@ func BenchmarkKVPut(b *testing.B) {
 			for _, clients := range []int{1, 16, 64} {
 				b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) {
 					c.measureConcurrent(b, clients, func(i int) error {
-						return c.leader.put(fmt.Sprintf("k%d", i%100), []byte("value"))
+						return c.leader.put(fmt.Sprintf("k%d", i%100), fmt.Append(nil, i))
 					})
 				})
 			}

@@ -96,12 +96,11 @@ func (c consul) connect(srv server) (client, error) {
 			return err
 		}
 	}
-	value := bytes.Repeat([]byte("v"), valueSize)
 	return client{
 		requests: map[operation]request{
 			preparation: setUp,
 			kvWrite: func(ctx context.Context, n int) error {
-				_, err := h.do(ctx, http.MethodPut, key(n), value)
+				_, err := h.do(ctx, http.MethodPut, key(n), value(n))
 				return err
 			},
 			kvRead:        read(""),

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os/exec"
@@ -63,11 +62,10 @@ func (etcd) connect(srv server) (client, error) {
 			return err
 		}
 	}
-	value := bytes.Repeat([]byte("v"), valueSize)
 	return client{
 		requests: map[operation]request{
 			kvWrite: func(ctx context.Context, n int) error {
-				return api.put(ctx, key(n), value, 0)
+				return api.put(ctx, key(n), value(n), 0)
 			},
 			kvStale:      read(true),
 			kvConsistent: read(false),

@@ -228,8 +228,6 @@ func (s *study) method() paper.Section {
 		},
 		Tables: []paper.Table{t},
 		Limits: []string{
-			"A KV write repeats the stored value. Tribune commits it to the log but then skips the update, while " +
-				"etcd stores a new revision.",
 			"Clients and servers share the processor, so throughput also depends on the cost of the clients. The " +
 				"processor time of the servers does not. Where other programs use much of the machine, latencies and " +
 				"throughput suffer, and only the ratios are meaningful.",

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 )
 
@@ -36,6 +37,10 @@ const (
 	services  = 50
 	instances = 10 // instances per service
 )
+
+// value returns the value that request n writes. It depends on n, since Tribune skips the update
+// when a write repeats the stored value.
+func value(n int) []byte { return fmt.Appendf(nil, "%0*d", valueSize, n) }
 
 // request sends the request with number n and checks the response.
 type request func(ctx context.Context, n int) error
