@@ -103,7 +103,7 @@ func TestCommandOutputAndExitStatus(t *testing.T) {
 		{"members -detailed", "", 0, "role=consul"},
 		{"info", "", 0, "raft:"},
 		{"version", "", 0, "Tribune v"},
-		{"join 127.0.0.1:1", "", 1, "Failed to join any nodes"},
+		{"join 127.0.0.1:0", "", 1, "Failed to join any nodes"},
 		{"force-leave unknown", "", 1, "No node found with name 'unknown'"},
 		{"kv get -nosuchflag x", "", 1, "nosuchflag"},
 		{"leave", "", 0, "=Graceful leave complete"},
