@@ -24,7 +24,8 @@ func SetWAN(tags map[string]string) { tags[tagPool] = poolWAN }
 func OnlyWAN(m api.Member) error {
 	if m.Tags[tagPool] != poolWAN || m.Tags[tagRole] != roleServer || !strings.HasSuffix(m.Name,
 		"."+m.Tags[tagDatacenter]) {
-		return fmt.Errorf("member '%s' belongs to a LAN pool: join the WAN port of a server (ports.serf_wan)", m.Name)
+		return fmt.Errorf("member '%s' belongs to a LAN pool or is not a Tribune server: "+
+			"join the WAN port of a server (ports.serf_wan)", m.Name)
 	}
 	return nil
 }

@@ -28,9 +28,9 @@ function writeSummary(app) {
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],
   ];
   document.getElementById("facts").append(...pairs.filter(([, v]) => v !== "").map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));
-  const notable = run.verdicts.filter((v) => !v.ok || run.findings.some((f) => f.check === v.check));
-  const passed = run.verdicts.filter((v) => !notable.includes(v));
-  document.getElementById("verdicts").append(...notable.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, notable.length === 0));
+  const withProblems = run.verdicts.filter((v) => !v.ok || run.findings.some((f) => f.check === v.check));
+  const passed = run.verdicts.filter((v) => !withProblems.includes(v));
+  document.getElementById("verdicts").append(...withProblems.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, withProblems.length === 0));
 }
 
 // passedVerdicts shows the number and names of the passed checks, with their verdicts in a collapsible section.

@@ -356,7 +356,7 @@ func (c *checker) explore() {
 		{"reads", e.Reads, readModes()},
 		{"kinds", e.Kinds, topology.KindNames()},
 		{"targets", e.Targets, c.targets()},
-		{"on", e.On, topology.NotableTriggers()},
+		{"on", e.On, topology.SelectableTriggers()},
 	} {
 		for _, value := range list.values {
 			c.oneOf("explore."+list.key, value, list.known)

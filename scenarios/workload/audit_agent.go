@@ -32,9 +32,9 @@ func auditAntiEntropy(a *auditor) {
 		}
 	}
 	start := a.World.Now()
-	register("doomed", ttlCheck("1s")) // the agent raises this to the minimum timeout, one minute
-	register("revived", ttlCheck("1m"))
-	register("patient", ttlCheck("1h")) // its timeout is longer than the audit
+	register("expiring", ttlCheck("1s")) // the agent raises this to the minimum timeout, one minute
+	register("recovering", ttlCheck("1m"))
+	register("long-timeout", ttlCheck("1h")) // its timeout is longer than the audit
 	register("unlimited", ttlCheck(""))
 	register("alias", &api.AgentServiceCheck{AliasService: "unlimited"})
 	for _, name := range []string{"changed", "removed", "overridden", "failed"} {
@@ -51,16 +51,16 @@ func auditAntiEntropy(a *auditor) {
 	// A service that passes for a moment restarts its deregistration timer.
 	a.World.Go(func() {
 		time.Sleep(timeout * 3 / 4)
-		a.put(auditedAgent, "/v1/agent/check/pass/service:revived", nil)
+		a.put(auditedAgent, "/v1/agent/check/pass/service:recovering", nil)
 	})
 	a.await(start, append(a.tamper(a.World.Now()-start+resyncLimit), expectation{
 		"a critical service was deregistered", ttl + timeout, ttl + timeout + reapInterval + time.Second,
-		func() bool { return a.catalogServices(auditedAgent)["doomed"].ID == "" },
+		func() bool { return a.catalogServices(auditedAgent)["expiring"].ID == "" },
 	})...)
 
 	a.sleep(start + ttl + timeout + reapInterval + time.Second - a.World.Now())
 	services := a.catalogServices(auditedAgent)
-	for _, id := range []string{"revived", "patient", "unlimited"} {
+	for _, id := range []string{"recovering", "long-timeout", "unlimited"} {
 		if services[id].ID == "" {
 			a.failf("the service %s is missing from the catalog, want it to remain", id)
 		}

@@ -160,15 +160,15 @@ func auditExternalServices(a *auditor) {
 	}
 	start := a.World.Now()
 	set("brief", api.HealthCritical, time.Second) // the leader raises this to the minimum timeout, one minute
-	set("doomed", api.HealthCritical, 80*time.Second)
-	set("revived", api.HealthCritical, time.Minute)
+	set("expiring", api.HealthCritical, 80*time.Second)
+	set("recovering", api.HealthCritical, time.Minute)
 	set("unlimited", api.HealthCritical, 0)
 	set("warning", api.HealthWarning, time.Minute)
 
 	a.sleep(50 * time.Second)
-	set("doomed", api.HealthCritical, 80*time.Second) // new output does not restart the timer
-	set("revived", api.HealthPassing, time.Minute)
-	set("revived", api.HealthCritical, time.Minute)
+	set("expiring", api.HealthCritical, 80*time.Second) // new output does not restart the timer
+	set("recovering", api.HealthPassing, time.Minute)
+	set("recovering", api.HealthCritical, time.Minute)
 	a.transferLeadership()
 
 	removal := func(id string, timeout time.Duration) expectation {
@@ -178,10 +178,10 @@ func auditExternalServices(a *auditor) {
 			return a.catalogServices(node)[id].ID == ""
 		}}
 	}
-	a.await(start, removal("brief", time.Minute), removal("doomed", 80*time.Second))
+	a.await(start, removal("brief", time.Minute), removal("expiring", 80*time.Second))
 	services := a.catalogServices(node)
-	for _, id := range []string{"revived", "unlimited", "warning"} {
-		if services[id].ID == "" && (id != "revived" || a.World.Now() < start+110*time.Second) {
+	for _, id := range []string{"recovering", "unlimited", "warning"} {
+		if services[id].ID == "" && (id != "recovering" || a.World.Now() < start+110*time.Second) {
 			a.failf("the service %s is missing from the catalog, want it to remain", id)
 		}
 	}

@@ -28,8 +28,8 @@ func Points() []Trigger { return Triggers() }
 // Deprecated: Use [Topology.AllTriggers].
 func (c Topology) AllPoints() []Trigger { return c.AllTriggers() }
 
-// Deprecated: Use [Topology.NotableTriggers].
-func (c Topology) NotablePoints() []string { return c.NotableTriggers() }
+// Deprecated: Use [Topology.SelectableTriggers].
+func (c Topology) NotablePoints() []string { return c.SelectableTriggers() }
 
 // Deprecated: Use [Topology.CheckTriggers].
 func (c Topology) CheckPoints() error { return c.CheckTriggers() }

@@ -74,7 +74,7 @@ func (n *Nemesis) diagnose(id string, f Fault) (Cause, string) {
 	}
 	switch hits := n.triggers.hits(id); {
 	case hits == 0:
-		return NoTrigger, fmt.Sprintf("its trigger %s never fired", f.On)
+		return NoTrigger, fmt.Sprintf("its trigger %s never fired at a time and place that match the fault", f.On)
 	case hits < f.Nth:
 		return NoTrigger, fmt.Sprintf("its trigger %s fired %d of %d times", f.On, hits, f.Nth)
 	}

@@ -22,7 +22,7 @@ type Mix struct {
 
 	// Triggered is the percentage of faults that wait for a trigger instead of a time.
 	Triggered int
-	// Triggers are the triggers to choose from. Only notable ones are used; see [Topology.NotableTriggers].
+	// Triggers are the triggers to choose from. Only selectable ones are used; see [Topology.SelectableTriggers].
 	Triggers []Trigger
 	// Together is the percentage of the remaining faults that fire within 2 s after another one begins. In reality,
 	// faults with a common cause, such as a broken switch, happen together.
@@ -123,12 +123,12 @@ func Clock(seed uint64, node string, skew time.Duration, rates []float64) (offse
 	return offset, rate
 }
 
-func (m Mix) notable() []Trigger {
+func (m Mix) selectable() []Trigger {
 	triggers := m.Triggers
 	if triggers == nil {
 		triggers = m.Points
 	}
-	return slices.DeleteFunc(slices.Clone(triggers), func(p Trigger) bool { return !p.notable() })
+	return slices.DeleteFunc(slices.Clone(triggers), func(p Trigger) bool { return !p.selectable() })
 }
 
 // maybeCorrelate makes f fire within 2 s after another fault begins, with the probability Mix.Together.
@@ -155,7 +155,7 @@ func (f *Fault) maybeCorrelate(m Mix, r *rand.Rand) {
 // maybeAddTrigger gives f a trigger, with the probability Mix.Triggered. It then fires at most three times,
 // since its injections may follow each other closely.
 func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
-	candidates := m.notable()
+	candidates := m.selectable()
 	if len(candidates) == 0 {
 		return
 	}

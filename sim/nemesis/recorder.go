@@ -32,13 +32,13 @@ type Recorder struct {
 	hits   []Hit
 }
 
-// NewRecorder returns a recorder for the topology's notable triggers (Topology.NotableTriggers). It records
+// NewRecorder returns a recorder for the topology's selectable triggers (Topology.SelectableTriggers). It records
 // the first limit hits of each trigger and node. Create it before the world, so that it does not
 // change the run.
 func NewRecorder(c Topology, limit int) *Recorder {
 	r := &Recorder{nodes: c.members(), limit: limit}
 	for _, p := range c.AllTriggers() {
-		if p.notable() {
+		if p.selectable() {
 			r.watches = append(r.watches, NewWatch(p, "", ""))
 			r.counts = append(r.counts, make([]int, len(r.nodes)))
 		}

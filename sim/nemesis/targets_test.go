@@ -55,7 +55,7 @@ func targetCases() map[string]testCase {
 				"3, no target: there was no first at 3.5s",
 				"4, no target: both ends of its link were the same node at 2s",
 				"5, too late: its time is after the fault phase, or a branch cancelled it",
-				"6, no trigger: its trigger logged never fired",
+				"6, no trigger: its trigger logged never fired at a time and place that match the fault",
 				"7, no trigger: its trigger greets fired 6 of 1000 times",
 				"8, no trigger: its trigger greets fired too late for the fault phase",
 			}; !slices.Equal(got, want) {

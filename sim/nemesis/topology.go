@@ -110,12 +110,12 @@ func (c Topology) triggerNames() []string {
 	return names
 }
 
-// NotableTriggers lists the names of the triggers that belong to a node, take no file or line, and are not the
+// SelectableTriggers lists the names of the triggers that belong to a node, take no file or line, and are not the
 // arrival or loss of a packet. Only these are recorded (Recorder), or chosen from Mix.Triggers.
-func (c Topology) NotableTriggers() []string {
+func (c Topology) SelectableTriggers() []string {
 	var names []string
 	for _, p := range c.AllTriggers() {
-		if p.notable() {
+		if p.selectable() {
 			names = append(names, p.Name)
 		}
 	}

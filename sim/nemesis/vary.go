@@ -72,7 +72,7 @@ func (f Fault) altered(r *rand.Rand, end time.Duration, m Mix) Fault {
 func (f Fault) alterTrigger(r *rand.Rand, m Mix) Fault {
 	switch r.IntN(4) {
 	case 0:
-		if candidates := m.notable(); len(candidates) > 0 {
+		if candidates := m.selectable(); len(candidates) > 0 {
 			f.setTrigger(candidates[r.IntN(len(candidates))])
 		}
 	case 1:

@@ -101,9 +101,9 @@ func (c Topology) AllTriggers() []Trigger {
 	return all
 }
 
-// notable reports whether the trigger belongs to a node, takes no file or line, and is not the arrival or loss of a
+// selectable reports whether the trigger belongs to a node, takes no file or line, and is not the arrival or loss of a
 // packet. Only such triggers are recorded (Recorder), or chosen from Mix.Triggers.
-func (p Trigger) notable() bool {
+func (p Trigger) selectable() bool {
 	return !p.World && p.Takes == "" && p.Event.Kind != trace.NetDeliver && p.Event.Kind != trace.NetDrop
 }
 
