@@ -468,9 +468,9 @@ func (p *Pool) Leave() error {
 }
 
 // Remove moves a failed member to "left"; with prune it removes the member. A live member refutes
-// the leave and stays. It is never pruned, because memberlist reports a join only for a member that it
-// considered dead, so serf would not list it again. It is an error if the name is unknown, or if it
-// belongs to a live member and nobody but that member and this agent is alive.
+// the leave and stays. Remove ignores prune for a member listed as alive, because memberlist reports a join only
+// for a member that it considered dead, so serf would not list it again. It is an error if the name is unknown,
+// or if it belongs to a live member and nobody but that member and this agent is alive.
 func (p *Pool) Remove(name string, prune bool) error {
 	status, othersAlive := 0, 0
 	for _, m := range p.serf.Members() {

@@ -69,7 +69,7 @@ func (r *redactor) text(s string) string {
 	})
 }
 
-// tree redacts decoded JSON in place. It hides all non-empty strings under a field whose name
+// tree redacts decoded JSON in place. It hides all non-empty string values under a field whose name
 // suggests a secret.
 func (r *redactor) tree(v any, secret bool) any {
 	switch v := v.(type) {
