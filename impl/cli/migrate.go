@@ -123,7 +123,8 @@ func (c *call) describeSource(s migrationSource) error {
 	printCounts(c.Stdout, items)
 	printOmissions(c.Stdout, s.Snapshot)
 	if n := migrate.EphemeralKeys(s.State); n > 0 {
-		fmt.Fprintf(c.Stdout, "Ephemeral keys, deleted unless their session's owner moves to Tribune within the grace period: %d\n", n)
+		fmt.Fprintf(c.Stdout, "Ephemeral keys, deleted unless their session's owner moves to Tribune "+
+			"within the grace period: %d\n", n)
 	}
 	if !s.State.ACL.Empty() {
 		fmt.Fprintln(c.Stdout, "Consul's tokens, policies and roles replace those of the Tribune cluster.")
@@ -138,7 +139,7 @@ func migrateLoadCommand() command {
 	return command{
 		usage:    "[options] SOURCE",
 		synopsis: "Loads Consul's data into an empty Tribune cluster",
-		about:    "Keys keep their flags, indexes and locks, and sessions and tokens their IDs.\n\n" + aboutSource,
+		about:    "Keys keep their flags, indexes and locks. Sessions and tokens keep their IDs.\n\n" + aboutSource,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			grace := f.Duration("grace", 10*time.Minute, graceUsage)
 			force := f.Bool("force", false, "load even if ACL protection or data (as from a trial migration) would be lost")

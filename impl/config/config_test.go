@@ -181,9 +181,9 @@ func TestSymlinksInConfigDir(t *testing.T) {
 			t.Errorf("load(%s) = %+v, %v; want node name x", args, c, err)
 		}
 	}
-	link("lost.json", "..data/none")
-	if _, err := load(t, "-config-dir", dir); err == nil || !strings.Contains(err.Error(), "lost.json") {
-		t.Errorf("load(-config-dir) = %v, want an error that names lost.json", err)
+	link("dangling.json", "..data/none")
+	if _, err := load(t, "-config-dir", dir); err == nil || !strings.Contains(err.Error(), "dangling.json") {
+		t.Errorf("load(-config-dir) = %v, want an error that names dangling.json", err)
 	}
 }
 

@@ -30,10 +30,10 @@ func TestKeyValidation(t *testing.T) {
 				w := httptest.NewRecorder()
 				h.ServeHTTP(w, httptest.NewRequest(method, "/v1/kv/"+key+"?recurse", nil))
 				refused := w.Code == 500 && strings.HasPrefix(w.Body.String(), "invalid key name ")
-				if want := check && i >= len(good); refused != want || want && (f.get.Recurse || f.applied.Op != "") {
+				if want := check && i >= len(good); refused != want || want && (f.get.Recurse || f.apply.Op != "") {
 					t.Errorf("%s %s with CheckKeys = %t: response = %d %s, read %+v, write %+v; "+
 						"want refused without a read or write: %t",
-						method, key, check, w.Code, w.Body, f.get, f.applied, want)
+						method, key, check, w.Code, w.Body, f.get, f.apply, want)
 				}
 			}
 		}
@@ -61,8 +61,8 @@ func TestRefusedPutDoesNotReachStore(t *testing.T) {
 	for _, query := range []string{"?cas", "?cas=x", "?flags=", "?cas=1&release=x", "?stale&consistent"} {
 		var f fake
 		do(&f, "PUT", "/v1/kv/a"+query, "v")
-		if f.applied.Op != "" {
-			t.Errorf("PUT /v1/kv/a%s applied %+v, want no write", query, f.applied)
+		if f.apply.Op != "" {
+			t.Errorf("PUT /v1/kv/a%s applied %+v, want no write", query, f.apply)
 		}
 	}
 }

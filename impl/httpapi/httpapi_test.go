@@ -20,7 +20,7 @@ import (
 type fake struct {
 	get      api.KVRequest      // the last request to KVGet
 	keys     api.KVKeysRequest  // the last request to KVKeys
-	applied  api.KVApplyRequest // the last request to KVApply
+	apply    api.KVApplyRequest // the last request to KVApply
 	entries  []api.DirEntry
 	meta     *api.QueryMeta // returned by KVGet; if nil, the package variable meta is used
 	err      error
@@ -54,7 +54,7 @@ func (f *fake) KVKeys(_ context.Context, r api.KVKeysRequest) (api.KVKeysRespons
 }
 
 func (f *fake) KVApply(_ context.Context, r api.KVApplyRequest) (api.KVApplyResponse, error) {
-	f.applied = r
+	f.apply = r
 	return api.KVApplyResponse{OK: !f.casFails}, f.err
 }
 
@@ -283,17 +283,17 @@ func TestParametersOfKV(t *testing.T) {
 		t.Errorf("keys request = %+v, want prefix p, separator / and at most 2s of staleness", k)
 	}
 	do(&f, "PUT", "/v1/kv/p?flags=5&cas=0", "v")
-	if a := f.applied; a.Op != api.KVCAS || a.Entry.Flags != 5 || string(a.Entry.Value) != "v" ||
+	if a := f.apply; a.Op != api.KVCAS || a.Entry.Flags != 5 || string(a.Entry.Value) != "v" ||
 		a.Entry.ModifyIndex != 0 {
 		t.Errorf("write request = %+v, want a CAS at index 0 with value v and flags 5", a)
 	}
 	do(&f, "DELETE", "/v1/kv/p?recurse", "")
-	if f.applied.Op != api.KVDeleteTree || f.applied.Entry.Key != "p" {
-		t.Errorf("DELETE ?recurse: request = %+v, want a tree deletion of p", f.applied)
+	if f.apply.Op != api.KVDeleteTree || f.apply.Entry.Key != "p" {
+		t.Errorf("DELETE ?recurse: request = %+v, want a tree deletion of p", f.apply)
 	}
 	do(&f, "DELETE", "/v1/kv/p?cas=9", "")
-	if f.applied.Op != api.KVDeleteCAS || f.applied.Entry.ModifyIndex != 9 {
-		t.Errorf("DELETE ?cas=9: request = %+v, want a CAS deletion at index 9", f.applied)
+	if f.apply.Op != api.KVDeleteCAS || f.apply.Entry.ModifyIndex != 9 {
+		t.Errorf("DELETE ?cas=9: request = %+v, want a CAS deletion at index 9", f.apply)
 	}
 }
 
@@ -311,7 +311,7 @@ func TestPretty(t *testing.T) {
 	}
 }
 
-func TestSelfIsCollectedOnlyOnRequest(t *testing.T) {
+func TestOnlyAgentSelfEndpointCallsSelf(t *testing.T) {
 	for target, want := range map[string]bool{
 		"GET /v1/agent/self": true, "GET /v1/agent/version": false, "GET /v1/catalog/datacenters": false,
 		"GET /v1/catalog/nodes?near=_agent": false,
