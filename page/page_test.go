@@ -36,6 +36,7 @@ func TestEmptyRunHasEmptyLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// "lives" holds the states of processes, and "reigns" the roles of nodes.
 	for _, list := range []string{"verdicts", "nodes", "faults", "lives", "reigns", "clocks", "texts", "replay"} {
 		if !strings.Contains(string(b), `"`+list+`":[]`) {
 			t.Errorf("Build() of an empty run = %s, want %s to be []", b, list)

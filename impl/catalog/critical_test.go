@@ -15,8 +15,9 @@ import (
 
 // modelCheck is a check of a service in the model.
 type modelCheck struct {
-	critical, hasLimit bool
-	criticalTime       api.CriticalTime
+	critical     bool
+	hasLimit     bool // DeregisterCriticalServiceAfter is set
+	criticalTime api.CriticalTime
 }
 
 func recordTime(t interface{ Fatal(...any) }, s *store.Store, index uint64, n api.CriticalTimeNote) []string {

@@ -25,7 +25,7 @@ const (
 
 // sysLog writes each log line to the console and then to syslog (RFC 3164).
 type sysLog struct {
-	console  io.Writer
+	console  io.Writer // may also write to the log file
 	sockets  []string
 	facility int
 	tag      string // name of the program

@@ -59,7 +59,7 @@ type Network interface {
 	// port 0 picks a free one. The network is "tcp".
 	Listen(ctx context.Context, network, address string) (net.Listener, error)
 	// ListenUnix accepts connections on a Unix socket, a file at path. It replaces an existing socket.
-	// On a simulated machine it returns an error.
+	// The simulator's implementation returns an error.
 	ListenUnix(path string, o Owner) (net.Listener, error)
 	// ListenPacket receives datagrams on address. The network is "udp".
 	ListenPacket(ctx context.Context, network, address string) (net.PacketConn, error)
@@ -76,7 +76,8 @@ type Network interface {
 	Proxy(to *url.URL) (*url.URL, error)
 	// Expand replaces the templates in text, such as {{ GetInterfaceIP "eth0" }}, by data of
 	// the machine's interfaces, in the language of github.com/hashicorp/go-sockaddr/template.
-	// A template for a missing interface expands to the empty string. The simulator rejects templates.
+	// A template for a missing interface expands to the empty string.
+	// The simulator's implementation rejects templates.
 	Expand(text string) (string, error)
 }
 

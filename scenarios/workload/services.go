@@ -357,7 +357,7 @@ func (s *services) commitIndex() uint64 {
 }
 
 // checkNoWrites reports (de)registrations of client agents in the raft log after an index at which the catalog
-// agreed with all of them: each would wake all watchers although nothing has changed.
+// agreed with all of them.
 func (s *services) checkNoWrites(since uint64) {
 	name := s.Leader()
 	leader := s.Agents()[name]

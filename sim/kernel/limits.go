@@ -65,7 +65,7 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // checkOpenFiles returns EMFILE if a call needs more descriptors than RLIMIT_NOFILE or the descriptor table
 // leaves. The limit counts open descriptors. On Linux it bounds their numbers, but simulated numbers start at
-// detrt.FirstDescriptor or higher.
+// detrt.FirstDescriptor or higher, apart from the three standard descriptors.
 func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
 	needed := 1
 	switch c.Number {
