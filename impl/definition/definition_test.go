@@ -97,7 +97,7 @@ func TestErrorMessagesForFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := definition.Service(tree, definition.File); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Service(%s): error = %v, want %q", text, err, want)
+			t.Errorf("Service(%s): error = %v, want an error containing %q", text, err, want)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func TestUnknownFieldInBody(t *testing.T) {
 		}
 		d, err := definition.Service(tree, definition.Body)
 		if want == "" && (err != nil || d.Name != "web") || want != "" && (err == nil || err.Error() != want) {
-			t.Errorf("Service(%s) = %+v, %v; want error %q", text, d, err, want)
+			t.Errorf("Service(%s) = %+v, %v; want error %q (if empty: no error, and the name web)", text, d, err, want)
 		}
 	}
 }

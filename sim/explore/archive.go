@@ -10,6 +10,7 @@ import (
 // A Brancher is a Subject whose cases can change from a moment on, see Options.Branch.
 type Brancher[C any] interface {
 	// Branch generates a case whose run is identical to parent's until the time at, and diverges from there.
+	// If that case would be invalid, Branch may return a Fresh case instead.
 	Branch(number uint64, parent C, at time.Duration) C
 }
 
@@ -29,7 +30,7 @@ type origin[C any] struct {
 }
 
 // archive keeps, for each state, the passing run that reached it earliest, preferring runs that reached it before
-// Outcome.Cutoff: a branch from that run has the most time left.
+// Outcome.Cutoff. An early origin leaves a branch more time to reach other states.
 type archive[K comparable, C any] struct {
 	records []stateRecord[C] // in the order of their discovery
 	index   map[K]int

@@ -31,7 +31,7 @@ type option struct {
 	initial int32
 	// accept validates a value and returns the value to store. If accept is nil, any value is stored unchanged.
 	accept func(int32) (int32, bool)
-	// apply passes the value to simnet for IP sockets. It is nil if simnet does not need the value.
+	// apply stores the value in the simnet.Options of an IP socket. It is nil if they have no field for it.
 	apply func(o *simnet.Options, value int)
 }
 

@@ -134,7 +134,7 @@ func TestPatchLibraryReplacedByRelease(t *testing.T) {
 	}
 	b, err := os.ReadFile(r.Modfile)
 	if got := string(b); err != nil || strings.Contains(got, "v1.0.0") || !strings.Contains(got, kept) {
-		t.Errorf("Write() wrote the go.mod %q, %v; want only the replacement of example.com/lib removed", got, err)
+		t.Errorf("Write() wrote the go.mod %q, %v; want only the replacements of example.com/lib removed", got, err)
 	}
 }
 
