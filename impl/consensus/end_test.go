@@ -8,7 +8,7 @@ import (
 )
 
 // TestMissingEntriesAfterStop damages the last entry, which looks like an interrupted write. The
-// server starts without it only if an operator confirms that.
+// server starts without that entry only after an operator has written peers.json.
 func TestMissingEntriesAfterStop(t *testing.T) {
 	dir := dirWithCommands(t, 20, false)
 	damage(t, filepath.Join(dir, "wal/*.wal"), func(size int) int { return size - 12 })

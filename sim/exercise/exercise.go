@@ -25,7 +25,7 @@ type Count struct {
 // Gap is something that a run did not exercise or check.
 type Gap struct {
 	Severity Severity
-	Text     string // the part before the first colon, without its numbers, identifies the kind of gap
+	Text     string // package harness groups gaps by the part before the first colon, ignoring digits
 }
 
 // Severity is the effect of a gap on the verdict.
@@ -46,7 +46,7 @@ type Allow struct {
 	Failing []string `yaml:"failing" example:"[cas]"`
 	// Down are nodes that need not recover.
 	Down []string `yaml:"down" example:"[a]"`
-	// Weakened accepts a check that could be completed only in a weaker form, or not at all.
+	// Weakened accepts a check that was completed only in a weaker form, and a skipped reference model check.
 	Weakened bool `yaml:"weakened"`
 }
 
