@@ -72,7 +72,7 @@ func reportDetection(r *Results) paper.Section {
 				"removing the suspicion from outgoing probes.",
 		},
 		Limits: []string{
-			"The lengths of the blocks may differ from the paper's, so only ratios to SWIM are compared. " +
+			"The lengths of the blocked periods may differ from the paper's, so only ratios to SWIM are compared. " +
 				"Here members are blocked for 8, 16 and 33 s (in a quick run only for 16 s), and unblocked for a " +
 				"quarter of a second in between.",
 		},
@@ -104,13 +104,13 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		claim := paper.Claim{
 			Text: "false positives relative to SWIM", Of: d.name, Source: lifeguardPaper,
 			Published: fmt.Sprintf("%.3f", lifeguardTable()[d.name].positives),
-			Values:    relative(d, "false"), Low: c.low, High: c.high, Tolerance: "the lengths of the blocks " +
+			Values:    relative(d, "false"), Low: c.low, High: c.high, Tolerance: "the lengths of the blocked periods " +
 				"may differ from the paper's",
 		}
 		if d.suspicion {
 			shortRatio := ratioIn(shortPause(r.Quick), d)
-			claim.Explanation = fmt.Sprintf("The paper also has blocks with shorter pauses in between. With 16 ms instead of a quarter "+
-				"of a second, and blocks of 16 s, the ratio is %.3f", shortRatio)
+			claim.Explanation = fmt.Sprintf("The paper also has shorter pauses between the blocked periods. With 16 ms "+
+				"instead of a quarter of a second, and periods of 16 s, the ratio is %.3f", shortRatio)
 			claim.Shown = shortRatio <= c.high
 		} else if d.probe {
 			lossRatio := ratioIn(withLoss(), d)

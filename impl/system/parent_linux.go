@@ -11,7 +11,7 @@ import (
 
 // terminateWithParent makes the kernel send SIGTERM to a command when this process dies. The kernel
 // also does so when the thread that started the command ends, so the calling goroutine is locked to its
-// thread. It must call release after the command has exited. The signal can arrive more than once: the
+// thread. The caller must call release after the command has exited. The signal can arrive more than once: the
 // threads of a killed process exit one by one, and the command is reparented each time.
 func terminateWithParent(attr *syscall.SysProcAttr) (release func()) {
 	runtime.LockOSThread()

@@ -23,7 +23,7 @@ var contendersGroup = Group{
 
 const (
 	maxHold       = 8 * time.Second
-	writeEvery    = 100 * time.Millisecond // mean pause after a holder's write to the resource
+	writePause    = 100 * time.Millisecond // mean pause after a holder's write to the resource
 	maxWriteDelay = 100 * time.Millisecond // upper bound on a write's latency
 )
 
@@ -293,6 +293,6 @@ func (c *contender) hold(ctx context.Context, token uint64) {
 	for time.Now().Before(until) && c.renew(ctx) {
 		c.pause(ctx, maxWriteDelay/2)
 		c.lock.recordWrite(c.name, c.session, token)
-		c.pause(ctx, writeEvery)
+		c.pause(ctx, writePause)
 	}
 }

@@ -57,6 +57,7 @@ func (d *descriptor) writeTo(b []byte) (n int, err syscall.Errno) {
 }
 
 // writeAll writes once, or in blocking mode until all of b is written, a write fails or the timeout expires.
+// With dontWait it writes once in either mode.
 func (d *descriptor) writeAll(b []byte, dontWait bool,
 	write func([]byte) (int, syscall.Errno)) (n int, err syscall.Errno) {
 	_, canBlock := d.object.(waiter)

@@ -65,7 +65,7 @@ var memberlist = []overlay.Patch{{
 	Old:  "	if err := decode(buf, &live); err != nil {\n",
 	New:  "	if err := decodeAlive(buf, &live); err != nil {\n",
 }, {
-	Name: "memberlist-repeated",
+	Name: "memberlist-duplicate",
 	Why:  "nearly all alive messages are duplicates",
 	File: "github.com/hashicorp/memberlist/state.go",
 	Old:  "	if len(a.Vsn) >= 3 {\n",
@@ -102,7 +102,7 @@ var memberlist = []overlay.Patch{{
 	New:  "		buf.Write(binary.BigEndian.AppendUint16(buf.AvailableBuffer(), uint16(len(m))))\n",
 }, {
 	Name: "memberlist-compound-parts",
-	Why:  "the list of the parts would grow several times",
+	Why:  "the slice of the messages in a compound message would grow several times",
 	File: util,
 	Old:  "	// Split each message\n",
 	New:  "	parts = slices.Grow(parts, numParts)\n",
@@ -159,7 +159,7 @@ var memberlist = []overlay.Patch{{
 	New:  "q.tq.Delete(cur.rank())",
 }, {
 	Name: "memberlist-queue-take",
-	Why:  "each message of a packet would take three searches, and two changes of a map",
+	Why:  "each message of a packet would take up to three B-tree operations and two map updates",
 	File: "github.com/hashicorp/memberlist/queue.go",
 	Old:  "q.RetransmitMult, q.NumNodes())\n",
 	New:  "q.RetransmitMult, q.NumNodes())\n	return q.take(overhead, limit, transmitLimit)\n",
