@@ -16,7 +16,7 @@ import (
 	"tribune/impl/text"
 )
 
-// peersFile holds the new raft group of a cluster that has lost its majority for good (Consul
+// peersFile holds the new raft group of a cluster that has lost its majority permanently (Consul
 // documentation: Outage Recovery, "Manual recovery using peers.json").
 const peersFile = "peers.json"
 
@@ -109,7 +109,7 @@ func WritePeers(dir string, group []Server) (string, error) {
 	if err := system.ReplaceFile(name, append(b, '\n')); err != nil {
 		return "", err
 	}
-	// The operator is often root, and the agent is not.
+	// The operator often runs as root, and the agent's user must be able to read the file.
 	return name, os.Chmod(name, 0o644)
 }
 

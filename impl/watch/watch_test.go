@@ -42,7 +42,7 @@ type fakeAgent struct {
 	index     map[string]uint64
 	requests  []string // path, query (without the index) and token of each distinct request
 	down      bool
-	ran       []string // command, indexes and input of each handler run
+	runs      []string // command, indexes and input of each handler run
 	onRun     func(ctx context.Context) (int, error)
 }
 
@@ -148,7 +148,7 @@ func (a *fakeAgent) run(ctx context.Context, c system.Command) (int, error) {
 		env = append(env, v)
 	}
 	a.mu.Lock()
-	a.ran = append(a.ran, fmt.Sprintf("%s %s: %s", strings.Join(c.Args, " "), strings.Join(env, " after "),
+	a.runs = append(a.runs, fmt.Sprintf("%s %s: %s", strings.Join(c.Args, " "), strings.Join(env, " after "),
 		strings.TrimSpace(string(in))))
 	onRun := a.onRun
 	a.mu.Unlock()
@@ -164,10 +164,10 @@ func (a *fakeAgent) checkRuns(want ...string) {
 	a.lab.Quiesce()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !slices.Equal(a.ran, want) {
-		a.Errorf("these handlers ran:\n%s\nwant\n%s", strings.Join(a.ran, "\n"), strings.Join(want, "\n"))
+	if !slices.Equal(a.runs, want) {
+		a.Errorf("these handlers ran:\n%s\nwant\n%s", strings.Join(a.runs, "\n"), strings.Join(want, "\n"))
 	}
-	a.ran = nil
+	a.runs = nil
 }
 
 // engine starts an engine with watches, like an agent.
@@ -198,7 +198,7 @@ func (a *fakeAgent) put(value string, index uint64) {
 	a.set("/v1/kv/a", fmt.Sprintf(`[{"Key":"a","Value":%q,"ModifyIndex":%d}]`, value, index), index)
 }
 
-// keyRun returns the entry of a.ran that a handler run of the watch a.key() produces.
+// keyRun returns the entry of a.runs that a handler run of the watch a.key() produces.
 func (a *fakeAgent) keyRun(value string, index, previous, modified int) string {
 	return fmt.Sprintf(`h %d after %d: {"Key":"a","CreateIndex":0,"ModifyIndex":%d,"LockIndex":0,"Flags":0,`+
 		`"Value":%q,"Session":""}`, index, previous, modified, value)
@@ -376,7 +376,7 @@ func TestEventIsHandledOnce(t *testing.T) {
 		}
 		handledEvents := func() (all string) {
 			a.lab.Quiesce()
-			for _, line := range a.ran {
+			for _, line := range a.runs {
 				_, data, _ := strings.Cut(line, ": ")
 				var events []capi.UserEvent
 				if err := json.Unmarshal([]byte(data), &events); err != nil {
@@ -388,7 +388,7 @@ func TestEventIsHandledOnce(t *testing.T) {
 				}
 				all += "]"
 			}
-			a.ran = nil
+			a.runs = nil
 			return all
 		}
 		definition := `type = "event", name = "e", args = ["h"]`
