@@ -121,8 +121,8 @@ func (r *run) shutDown() {
 	wg.Wait()
 }
 
-// clientTimeLimit returns the time limit for a client's current and final operations. It also limits the
-// attempts to send one request of System.Agree to one node.
+// clientTimeLimit returns the time limit for a client's current and final operations. queryNodes allows
+// the same time per request of System.Agree and node.
 func (r *run) clientTimeLimit() time.Duration {
 	return (1 + finalOperations) * (2*r.system.Every + r.system.Timeout)
 }

@@ -57,8 +57,8 @@ func formerID(c Config, group []raft.Server) string {
 			"id", c.ID, "group", fmt.Sprint(group))
 		return c.ID
 	}
-	c.Logger.Warn("the file node-id was lost; this server keeps its ID in the raft group", "node", c.ID, "server",
-		string(group[i].ID))
+	c.Logger.Warn("the file node-id was presumably lost; this server keeps its ID in the raft group",
+		"node", c.ID, "server", string(group[i].ID))
 	return string(group[i].ID)
 }
 

@@ -1,5 +1,5 @@
 // Package logging connects the agent's log/slog logger with Consul's log formats and with the
-// loggers of libraries: hclog for raft, its log store and watches; package log for serf, memberlist
+// loggers of libraries: hclog for watches, raft and its log store; package log for serf, memberlist
 // and net/http.
 //
 //   - logging.go has loggers for libraries that write to the agent's logger.

@@ -40,7 +40,7 @@ func unsyncedKeyring() Mutant {
 	return Mutant{
 		Name:     "unsynced-keyring",
 		Area:     "encryption",
-		Bug:      "the keyring file is rewritten in place without an fsync, as serf's key manager does",
+		Bug:      "the keyring file is rewritten in place without an fsync, as serf does",
 		Scenario: "key-rotation.yaml",
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{

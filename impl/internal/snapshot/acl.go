@@ -41,7 +41,8 @@ func (r *reader) finishACL() {
 		return
 	}
 	// The built-in policies differ between releases and editions of Consul, so they get Tribune's rules. Those that the
-	// snapshot lacks are not added here, since they are not the source's data; the leader creates them after a restore.
+	// snapshot lacks are not added here, since they are not the source's data; the primary datacenter's leader
+	// creates them after a restore.
 	for _, builtin := range acl.BuiltinPolicies() {
 		i := slices.IndexFunc(d.Policies, func(p api.ACLPolicy) bool { return p.ID == builtin.ID })
 		if i >= 0 {
