@@ -25,7 +25,8 @@ import (
 const tlsByte = 0x16 // the record type of a handshake
 
 // errRejected means that a server has closed a connection after the TLS handshake.
-var errRejected = errors.New("the server rejected this agent's certificate, or requires one (its log has the reason)")
+var errRejected = errors.New("the server closed the connection: it probably rejected this agent's certificate, " +
+	"or requires one (its log has the reason)")
 
 // Security decides who may use a Port. The zero value admits everyone, without TLS.
 type Security struct {
