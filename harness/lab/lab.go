@@ -75,14 +75,15 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	return m
 }
 
-// Boot starts a new process on the machine, for example after Kill or Crash. If the process panics, the test binary
-// exits.
+// Boot starts a new process on the machine, for example after Kill or Crash. If the process panics, the test fails
+// at once.
 func (m *Machine) Boot() {
 	m.Node.Boot()
 	m.lab.After(0, func() { go m.watch() }) // start watch outside the machine, so that it outlives the process
 }
 
-// watch exits the test binary if the machine's current process panics. The runtime has already printed the panic.
+// watch exits the operating system process that runs this test if the machine's current process panics. The runtime
+// has already printed the panic.
 func (m *Machine) watch() {
 	m.Wait()
 	var p *sim.PanicError

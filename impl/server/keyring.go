@@ -9,8 +9,8 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// keyringTimeout is shorter than a client agent's default timeout, so that its caller learns which
-// members did not respond.
+// keyringTimeout is shorter than a client agent's default timeout for reads, so that the agent's caller
+// learns which members did not respond.
 const keyringTimeout = 13 * time.Second
 
 // keyring performs an operation in the WAN pool, the local LAN pool and the other datacenters' LAN pools,

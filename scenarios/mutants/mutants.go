@@ -1,7 +1,7 @@
 // Package mutants defines deliberate bugs, which measure the simulator's ability to find bugs. A mutant
 // is a set of source patches (package overlay) for the agent or one of its libraries, with a
-// scenario that must catch it. `simctl mutants` builds each mutant and runs its scenario until a
-// check fails. The same seeds must pass with the correct agent.
+// scenario that must catch it. `simctl mutants` builds each mutant and runs its scenario with up to
+// MaxSeeds seeds, until a check fails. The same seeds must pass with the correct agent.
 //
 // Many mutants repeat a real bug of Consul, etcd or a library, and name its public issue. The files
 // group them by area:

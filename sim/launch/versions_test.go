@@ -140,7 +140,7 @@ func TestUnpinSuspects(t *testing.T) {
 	moduleAt := func(path, version string) *listedModule {
 		return &listedModule{moduleVersion: moduleVersion{path, version}}
 	}
-	test := []listedPackage{
+	testPackages := []listedPackage{
 		{ImportPath: "x.test/sys/unix", Module: moduleAt("x.test/sys", "v0.9.0")},
 		{ImportPath: "x.test/net/idna", Module: moduleAt("x.test/net", "v0.9.0")},
 		{
@@ -156,7 +156,7 @@ func TestUnpinSuspects(t *testing.T) {
 		v := versions{pins: map[string]listedModule{
 			"x.test/sys": *moduleAt("x.test/sys", "v0.1.0"), "x.test/net": *moduleAt("x.test/net", "v0.1.0"),
 		}}
-		unpinned := v.unpinSuspects(c.failure, test)
+		unpinned := v.unpinSuspects(c.failure, testPackages)
 		kept := strings.Join(slices.Sorted(maps.Keys(v.pins)), " ")
 		if kept != c.kept || unpinned != (len(v.pins) < 2) || len(v.notes) != 2-len(v.pins) {
 			t.Errorf("unpinSuspects(%q) = %v, keeps %q with the notes %q; want it to keep %q, "+

@@ -35,14 +35,14 @@ func Vary(r *rand.Rand, faults, others []Fault, end time.Duration, m Mix) []Faul
 				varied = append(varied, others[r.IntN(len(others))])
 			}
 		default:
-			varied[i] = varied[i].altered(r, end, m)
+			varied[i] = varied[i].alter(r, end, m)
 		}
 	}
 	return varied
 }
 
-// altered returns the fault with at most one random change.
-func (f Fault) altered(r *rand.Rand, end time.Duration, m Mix) Fault {
+// alter returns the fault with at most one random change.
+func (f Fault) alter(r *rand.Rand, end time.Duration, m Mix) Fault {
 	if f.On != "" {
 		return f.alterTrigger(r, m)
 	}
