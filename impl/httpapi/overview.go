@@ -10,8 +10,8 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// overviewEndpoints returns the endpoints of the web UI's summaries; Consul does not have them. Each one shares
-// its path prefix with the data that it summarizes, so that http_config.block_endpoints covers both.
+// overviewEndpoints returns the endpoints of the web UI's summaries; Consul does not have them. They are under
+// /v1/health and /v1/session, so that blocking these prefixes (http_config.block_endpoints) also blocks the summaries.
 func overviewEndpoints(b request.Backend) []endpoint {
 	get := []string{"GET"}
 	return []endpoint{

@@ -13,7 +13,7 @@ type record struct {
 	registered     map[string]*registration // the registrars' services, by ID
 	nameMayBeTaken bool                     // a renamer's node may have taken the agent's name
 	forcedOut      bool                     // an audit removes the agent with force-leave
-	claimants      map[string]bool          // IDs of nodes that may have the agent's name, or may still get it
+	claimants      map[string]bool          // IDs of renamers' nodes that may have the agent's name, or may still get it
 }
 
 func newRecord() *record {
@@ -24,15 +24,15 @@ func newRecord() *record {
 // It describes the first mismatch, or returns "".
 func (r *record) mismatch(ports map[string]int, checks []api.HealthCheck) string {
 	for _, id := range slices.Sorted(maps.Keys(r.registered)) {
-		known := r.registered[id]
-		if !known.allows(ports[id]) {
+		reg := r.registered[id]
+		if !reg.allows(ports[id]) {
 			return fmt.Sprintf("%s has port %d, but port %d was acknowledged last (0: not registered)", id, ports[id],
-				known.port)
+				reg.port)
 		}
 		on := slices.ContainsFunc(checks, func(c api.HealthCheck) bool { return c.CheckID == api.ServiceMaintenance+id })
-		if on != known.maintenance && !known.maintenanceUnknown && len(known.pending) == 0 {
+		if on != reg.maintenance && !reg.maintenanceUnknown && len(reg.pending) == 0 {
 			return fmt.Sprintf("the maintenance mode of %s is %t, want %t after the acknowledged requests", id, on,
-				known.maintenance)
+				reg.maintenance)
 		}
 	}
 	return ""

@@ -28,7 +28,7 @@ const (
 // Caller is the other end of a connection to the server port.
 type Caller struct {
 	Chain     []*x509.Certificate // empty for plaintext, and for TLS without a certificate
-	Connected time.Time           // when the connection was opened; the chain is verified as of this time
+	Connected time.Time           // when the connection was first authorized; the chain is verified as of this time
 }
 
 // Trust returns what a caller may do, or the reason to refuse it. builtin lists the roots that sign
