@@ -22,8 +22,8 @@ type ReplayOptions struct {
 	// Lines receives one line per event: process events (such as start and exit), faults, log lines, calls and
 	// returns of operations, violations and disk errors.
 	Lines io.Writer
-	// Brief omits from Lines the operations and log lines that are unrelated to the problem, and routine or repeated
-	// process and disk events.
+	// Brief limits Lines to faults, violations, the first process events and disk errors of each node, and a few
+	// operations and log lines around the problem.
 	Brief bool
 	// Every receives the whole trace, including packets and disk writes, in the format of
 	// trace.NewReader and simctl trace.
@@ -166,7 +166,7 @@ func passText(warnings int) string {
 // maxAnomalies is the maximum number of anomalies that are printed.
 const maxAnomalies = 3
 
-// Describe describes the problem, with the first few anomalies of the history; "" if there is none.
+// Describe describes the problem, with the first few anomalies of the history; "" if there is no problem.
 func (r Result) Describe() string {
 	if r.Problem == "" {
 		return ""

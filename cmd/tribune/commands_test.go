@@ -33,15 +33,15 @@ func startServer(t *testing.T) commandRunner {
 	binary := build(t)
 	dir := t.TempDir()
 	ports := freePorts(t, 3)
-	fast := filepath.Join(dir, "fast.hcl")
-	if err := os.WriteFile(fast, []byte("performance { raft_multiplier = 1 }\n"), 0o600); err != nil {
+	configFile := filepath.Join(dir, "fast.hcl")
+	if err := os.WriteFile(configFile, []byte("performance { raft_multiplier = 1 }\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	agent := exec.Command(binary, "agent", "-server", "-bootstrap-expect", "1", "-node", "solo", "-data-dir",
 		filepath.Join(dir, "data"),
 		"-bind", "127.0.0.1", "-http-port", fmt.Sprint(ports[0]), "-server-port", fmt.Sprint(ports[1]),
 		"-serf-lan-port", fmt.Sprint(ports[2]), "-dns-port=-1",
-		"-config-file", fast)
+		"-config-file", configFile)
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}

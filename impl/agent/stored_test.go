@@ -77,7 +77,7 @@ func checkStoredData(m machine, archive []byte, recorded map[string]any) {
 	check(server, "/v1/connect/ca/roots", recorded["roots"])
 	check(server, "/v1/operator/autopilot/configuration", recorded["autopilot"])
 	check(client, "/v1/agent/services", recorded["agent_services"])
-	check(client, "/v1/agent/checks", recorded["agent_checks"], "Status") // TTL checks are reset
+	check(client, "/v1/agent/checks", recorded["agent_checks"], "Status") // the archives hold no TTL results
 	volatileKeys := []string{"CreateIndex", "ModifyIndex", "consul-version"}
 	check(server, "/v1/catalog/nodes", recorded["nodes"], volatileKeys...)
 	for name, want := range recorded["services"].(map[string]any) {

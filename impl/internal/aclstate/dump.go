@@ -8,20 +8,20 @@ import (
 	"tribune/impl/store"
 )
 
-// Dump is the content of the tables, sorted by ID.
+// Dump is the content of the tables.
 type Dump struct {
 	Tokens         []api.ACLToken
 	Policies       []api.ACLPolicy
 	Roles          []api.ACLRole
 	Seeds          []string // digests of the secrets of the initial tokens that were created
 	BootstrapIndex uint64   // the reset index; 0 before the first bootstrap
-	Index          uint64   // index of the last change
+	Index          uint64   // index of the last change, or of the snapshot archive that the Dump was read from
 }
 
 // Empty reports whether d has no tokens, policies or roles.
 func (d Dump) Empty() bool { return len(d.Tokens)+len(d.Policies)+len(d.Roles) == 0 }
 
-// Export returns the content of the tables.
+// Export returns the content of the tables, each sorted by its primary key.
 func Export(tx *store.Txn) (d Dump, err error) {
 	for row := range tokens.scan(tx, "id") {
 		d.Tokens = append(d.Tokens, row.ACLToken)
