@@ -13,7 +13,7 @@ func wanMutants() []Mutant {
 	}
 	return []Mutant{
 		mutant("local-fallback", "wan-partition.yaml",
-			"a server handles a request itself if the target datacenter is unreachable", overlay.Patch{
+			"a leader handles a request itself if the target datacenter is unreachable", overlay.Patch{
 				File: "tribune/impl/server/wan.go",
 				Old:  forward,
 				New: forward + `	for _, dc := range s.otherDatacenters() {

@@ -21,7 +21,7 @@ import (
 var fuzzersInvariants = []verdict.Invariant{
 	{
 		Names:  "reference model",
-		Means:  "every response, including its indexes, matches the reference model in a linearizable order",
+		Means:  "responses and their indexes match the reference model; writes and consistent reads are linearizable",
 		Source: "Consul's API documentation; Herlihy and Wing 1990",
 	},
 	{

@@ -146,7 +146,7 @@ func (f *finder) droppable(s ast.Stmt, ancestors []ast.Node) bool {
 		if parent.Comm == s {
 			return false
 		}
-	default: // in the header of a control structure, or after a label
+	default: // not directly in a statement list, such as the init statement of an if
 		return false
 	}
 	switch s := s.(type) {
