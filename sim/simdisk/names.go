@@ -268,27 +268,27 @@ func (d *Disk) rename(oldName, newName string, replaceDir bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	from, n, err := d.walk(oldName)
-	to, old, newErr := d.walk(newName)
+	to, replaced, newErr := d.walk(newName)
 	switch { // in the order of the checks by package os and the kernel
 	case err != nil:
 	case newErr != nil:
 		err = newErr
 	case n == nil || n == d.root:
 		err = syscall.ENOENT
-	case old != nil && old.isDir && !replaceDir:
+	case replaced != nil && replaced.isDir && !replaceDir:
 		err = syscall.EEXIST
-	case old == n:
+	case replaced == n:
 		return nil
 	case within(newName, oldName):
 		err = syscall.EINVAL
-	case old == nil:
+	case replaced == nil:
 	case within(oldName, newName):
 		err = syscall.ENOTEMPTY
-	case n.isDir && !old.isDir:
+	case n.isDir && !replaced.isDir:
 		err = syscall.ENOTDIR
-	case old.isDir && !n.isDir:
+	case replaced.isDir && !n.isDir:
 		err = syscall.EISDIR
-	case len(old.live) > 0:
+	case len(replaced.live) > 0:
 		err = syscall.ENOTEMPTY
 	}
 	if err != nil {

@@ -108,7 +108,8 @@ func (s Stubs) QueryApply(ctx context.Context, r api.QueryApplyRequest) (api.Que
 	return QueryApply().Do(ctx, s.backend, r)
 }
 
-// QueryRead lists prepared queries. An unknown ID is an error of kind fault.NotFound.
+// QueryRead lists prepared queries, or returns the one with the request's ID. An unknown ID is an error of kind
+// fault.NotFound.
 func (s Stubs) QueryRead(ctx context.Context, r api.QueryRequest) (api.List[api.PreparedQuery], error) {
 	return QueryRead().Do(ctx, s.backend, r)
 }
