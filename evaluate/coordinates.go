@@ -215,6 +215,8 @@ func roundTripsOf(network string) (truth [][]float64, jitter float64) {
 	return measuredRTTs(network), 0
 }
 
+// coordinateCases returns the cases that evaluate network coordinates. In their names, "sites" is a cluster in three
+// regions, "lies" stands for malicious members, and "unsteady" for noisy measurements.
 func coordinateCases(quick bool) (cases []Case) {
 	add := func(name string, seeds int, t trial) {
 		cases = append(cases, Case{Name: name, Seeds: seeds, Usual: timePerMember * time.Duration(len(t.truth)), Run: t.run})
@@ -268,7 +270,8 @@ func coordinateCases(quick bool) (cases []Case) {
 		noisy.scored = func(i, j int) bool { return !everyOther(i) && !everyOther(j) }
 		add("unsteady "+kind.name, seeds, noisy)
 	}
-	// Vivaldi as published by Dabek et al.: two dimensions and a height, without serf's adjustment and latency filter.
+	// Close to Vivaldi as published by Dabek et al.: two dimensions and a height, without serf's adjustment and
+	// latency filter, but with its gravity (a pull towards the origin).
 	dabek := newTrial(measuredRTTs("planetlab"), 400, noMembers)
 	dabek.serf.Dimensionality, dabek.serf.AdjustmentWindowSize, dabek.serf.LatencyFilterSize = 2, 0, 1
 	add("dabek", seeds, dabek)

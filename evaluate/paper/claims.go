@@ -36,8 +36,8 @@ func (r Report) claimsByKind() []claimSet {
 // Column returns the heading of the expected values.
 func (s claimSet) Column() string { return s.Kind.column() }
 
-// statements groups the claims by their text, in order of first appearance.
-func (s Section) statements() (groups [][]Claim) {
+// groupByText groups the claims by their text, in order of first appearance.
+func (s Section) groupByText() (groups [][]Claim) {
 	for _, c := range s.Claims {
 		i := slices.IndexFunc(groups, func(g []Claim) bool { return g[0].Text == c.Text })
 		if i < 0 {
@@ -58,7 +58,7 @@ type row struct {
 
 // Rows returns the lines of the set's table.
 func (s claimSet) Rows() (rows []row) {
-	for _, group := range s.statements() {
+	for _, group := range s.groupByText() {
 		first := group[0]
 		if len(group) == 1 {
 			rows = append(rows, row{Text: first.Name(), Source: first.Source, Reason: first.Reason(), Claim: first})
@@ -96,7 +96,7 @@ func (s Section) claimTable() Table {
 		Name: s.Name + "-claims",
 		Head: []string{"claim", "source", "published", "here", "accepted", "verdict", "reason", "kind"},
 	}
-	for _, c := range slices.Concat(s.statements()...) {
+	for _, c := range slices.Concat(s.groupByText()...) {
 		t.Rows = append(t.Rows, []string{
 			c.Name(), c.Source, c.Published, c.Measured(), c.Accepted(), string(c.Verdict()), c.Reason(), c.Kind.column(),
 		})
@@ -111,7 +111,7 @@ func (r Report) PrintClaims(to io.Writer) error {
 		fmt.Fprintf(w, "%s\n", s.Title)
 		for _, set := range byKind(s.Claims) {
 			fmt.Fprintf(w, "  \t%s\t%s\tmeasured [95 %%]\taccepted\n", set.Kind, set.Column())
-			for _, c := range slices.Concat(set.statements()...) {
+			for _, c := range slices.Concat(set.groupByText()...) {
 				fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\n", c.Verdict(), c.Name(), c.Published, c.Measured(), c.Accepted())
 			}
 		}

@@ -106,11 +106,11 @@ func readAt(f *os.File, b []byte, offset int64) error {
 // ends a batch; in place of a length it holds the CRC-32C of all data since the previous commit
 // frame.
 const (
-	segmentHeader = 32 // size in bytes
-	frameHeader   = 8  // size in bytes
-	entryFrame    = 1
-	indexFrame    = 2
-	commitFrame   = 3
+	segmentHeaderSize = 32 // bytes
+	frameHeaderSize   = 8  // bytes
+	entryFrame        = 1
+	indexFrame        = 2
+	commitFrame       = 3
 )
 
 // batch is a sequence of frames that ends with a commit frame. scan merges consecutive batches into one.
@@ -124,20 +124,20 @@ type batch struct {
 // start on. It returns false if the batch is incomplete or its checksum does not match.
 func readBatch(b []byte, start, offset int) (batch, bool) {
 	var found batch
-	for offset+frameHeader <= len(b) {
+	for offset+frameHeaderSize <= len(b) {
 		size := int(binary.LittleEndian.Uint32(b[offset+4:]))
 		switch b[offset] {
 		case entryFrame:
 			found.entries++
 		case indexFrame:
-			found.indexStart = uint64(offset + frameHeader)
+			found.indexStart = uint64(offset + frameHeaderSize)
 		case commitFrame:
-			found.end = offset + frameHeader
+			found.end = offset + frameHeaderSize
 			return found, crc32.Checksum(b[start:offset], castagnoli()) == uint32(size)
 		default:
 			return batch{}, false
 		}
-		offset += frameHeader + (size+frameHeader-1)/frameHeader*frameHeader
+		offset += frameHeaderSize + (size+frameHeaderSize-1)/frameHeaderSize*frameHeaderSize
 	}
 	return batch{}, false
 }
@@ -147,15 +147,15 @@ func readBatch(b []byte, start, offset int) (batch, bool) {
 // reports corruption. Corruption of the last batch looks the same as a crash.
 func scan(b []byte) (batch, error) {
 	var complete batch
-	b = b[:min(len(b), len(bytes.TrimRight(b, "\x00"))+frameHeader)] // a checksum may end in zeros
-	for offset := segmentHeader; ; offset = complete.end {
+	b = b[:min(len(b), len(bytes.TrimRight(b, "\x00"))+frameHeaderSize)] // a checksum may end in zeros
+	for offset := segmentHeaderSize; ; offset = complete.end {
 		next, ok := readBatch(b, complete.end, offset)
 		if !ok {
 			break
 		}
 		complete = batch{next.end, complete.entries + next.entries, next.indexStart}
 	}
-	for offset := max(complete.end, segmentHeader); offset+frameHeader <= len(b); offset += frameHeader {
+	for offset := max(complete.end, segmentHeaderSize); offset+frameHeaderSize <= len(b); offset += frameHeaderSize {
 		if later, ok := readBatch(b, offset, offset); ok && later.entries > 0 {
 			return batch{}, fmt.Errorf("unreadable data at byte %d, with valid data after it that ends at byte %d",
 				complete.end, later.end)

@@ -193,7 +193,7 @@ func TestInvalidPayloadsAreDropped(t *testing.T) {
 			{Name: "consul:new-leader", Payload: encode(good)},
 			{Name: "consul:event:x", Payload: []byte("no msgpack")},
 			{Name: "consul:event:x"},
-			// Consul's client would panic on an ID that is not a UUID.
+			// Consul's client would panic on this ID, which is not a UUID.
 			{Name: "consul:event:x", Payload: encode(api.UserEvent{ID: "short", Name: "x", Version: 1})},
 			{Name: "consul:event:x", Payload: encode(api.UserEvent{ID: id, Version: 1})},
 			{Name: "consul:event:x", Payload: encode(api.UserEvent{ID: id, Name: "x", NodeFilter: "(", Version: 1})},
@@ -335,7 +335,7 @@ func TestBlockingQuery(t *testing.T) {
 			t.Errorf("EventList() with an outdated index = %s events after %v, want 2 at once", n, took)
 		}
 		if n, took := wait(t.Context(), "none", 1); n != "0" || took < time.Minute || took > 64*time.Second {
-			t.Errorf("EventList() blocking without a new event = %s events after %v, want 0 after a minute", n, took)
+			t.Errorf("EventList() blocking without a new event = %s events after %v, want 0 after 60s to 64s", n, took)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()

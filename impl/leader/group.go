@@ -8,19 +8,21 @@ import (
 	"tribune/impl/consensus"
 )
 
-// group syncs the raft group with the servers in gossip: it adds live ones, gives them a vote, and
+// groupSyncer syncs the raft group with the servers in gossip: it adds live ones, gives them a vote, and
 // removes former and dead ones.
-type group struct {
+type groupSyncer struct {
 	*Duties
 	serverHistory
 }
 
-func newGroup(d *Duties) *group { return &group{Duties: d, serverHistory: newServerHistory()} }
+func newGroupSyncer(d *Duties) *groupSyncer {
+	return &groupSyncer{Duties: d, serverHistory: newServerHistory()}
+}
 
 // sync makes the changes that are possible now. It returns false, so that it soon runs again, if more may
 // follow: after an error or a planned change, while the group has a non-voter, and while two or more voters
 // have failed.
-func (g *group) sync(ctx context.Context) (done bool) {
+func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {
 		return false
@@ -48,7 +50,7 @@ func (g *group) sync(ctx context.Context) (done bool) {
 	return allVoters && len(plan) == 0 && len(g.failed) < 2
 }
 
-func (g *group) apply(c change) error {
+func (g *groupSyncer) apply(c change) error {
 	if c.remove {
 		g.Logger.Info("removing a server from the raft group", "server", c.name, "id", c.server.ID, "address",
 			c.server.Address, "why", c.reason)
@@ -62,7 +64,7 @@ func (g *group) apply(c change) error {
 // admissible reports whether a server may be added, or its address changed. Unless the server is the leader
 // itself, admissible asks it for its raft group, and returns false if the request fails or the groups are disjoint.
 // In the latter case the server belongs to another cluster, and would lose its data here.
-func (g *group) admissible(ctx context.Context, members []consensus.Server, c change) bool {
+func (g *groupSyncer) admissible(ctx context.Context, members []consensus.Server, c change) bool {
 	if c.server.ID == g.RaftID {
 		return true
 	}
@@ -83,7 +85,7 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 // promote makes a non-voter a voter once it has caught up (see Server.CaughtUp; Ongaro's thesis, section 4.2.1).
 // If the group has at least Expect voters, a non-voter must also stay caught up for the stabilization period.
 // promote reports whether the group had no non-voters.
-func (g *group) promote(ctx context.Context, stabilization time.Duration) (done bool) {
+func (g *groupSyncer) promote(ctx context.Context, stabilization time.Duration) (allVoters bool) {
 	members, err := g.Server.Group()
 	if err != nil {
 		return false
@@ -94,13 +96,13 @@ func (g *group) promote(ctx context.Context, stabilization time.Duration) (done 
 			voters++
 		}
 	}
-	done = true
+	allVoters = true
 	for _, m := range members {
 		if m.Voter {
 			delete(g.caughtUp, m.ID)
 			continue
 		}
-		done = false
+		allVoters = false
 		if !g.Server.CaughtUp(ctx, m) {
 			delete(g.caughtUp, m.ID)
 			continue
@@ -119,5 +121,5 @@ func (g *group) promote(ctx context.Context, stabilization time.Duration) (done 
 		}
 		voters++
 	}
-	return done
+	return allVoters
 }

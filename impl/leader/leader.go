@@ -109,7 +109,7 @@ const retryPause = 2 * time.Second
 // of the raft group, but not the end of a session.
 func (d *Duties) table() []duty {
 	all := []duty{
-		{run: newGroup(d).sync, interval: time.Minute, due: d.groupDue},
+		{run: newGroupSyncer(d).sync, interval: time.Minute, due: d.groupDue},
 		{run: d.syncCatalog, interval: time.Minute, due: d.catalogDue},
 		{run: d.expireSessions, interval: time.Second},
 		{run: newTombstones(d).remove, interval: 30 * time.Second},

@@ -1,10 +1,10 @@
-// Package store is the MVCC tree with the agent's state: tables on hashicorp/go-memdb, read through
-// immutable snapshots, written by one transaction at a time, watched through sets of channels. The
+// Package store is the in-memory MVCC store for a server's replicated state: tables on hashicorp/go-memdb, read
+// through immutable snapshots, written by one transaction at a time, watched through sets of channels. The
 // store is independent of the domain packages (kv, catalog, session, ...), which define their
-// tables and the rules over a transaction.
+// tables and operate on them through a [Txn].
 //
 // The store has one table of its own, "index". It holds the index of the last change under a
-// name, which stands for a table, a part of one or several tables. Blocking queries wait on these.
+// name, which stands for a table, part of a table, or several tables. Blocking queries wait on these indexes.
 package store
 
 import (

@@ -16,8 +16,8 @@ var go126 = release{language: "go1.26", newest: "go1.26.8", patches: []overlay.P
 `,
 }, {
 	Name: "identity-hash",
-	Why: "maps keyed by pointers, channels and interfaces hash by address, which depends on all earlier allocations " +
-		"and garbage collections",
+	Why: "maps hash pointers and channels, also inside interfaces, by address, which depends on all earlier " +
+		"allocations and garbage collections",
 	File: "runtime/hash64.go",
 	Old: `	a := r8(p)
 	return mix(m5^8`,

@@ -13,8 +13,8 @@ var go127 = release{language: "go1.27", newest: "go1.27.5", patches: []overlay.P
 `,
 }, {
 	Name: "identity-hash",
-	Why: "maps keyed by pointers, channels and interfaces hash by address, which depends on all earlier allocations " +
-		"and garbage collections",
+	Why: "maps hash pointers and channels, also inside interfaces, by address, which depends on all earlier " +
+		"allocations and garbage collections",
 	File: "internal/runtime/maps/runtime_hash64.go",
 	Old: `func memHash64Fallback(k uint64, seed uintptr) uintptr {
 	a := uintptr(k)

@@ -50,14 +50,14 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 			return nil, nil, err
 		}
 		patches = slices.Concat(patches, exports, wrappers)
-		all, err := t.packages(program, false, flags)
+		isStandard, err := t.packages(program, false, flags)
 		if err != nil {
 			return nil, nil, err
 		}
 		var names, exclusive []string
-		for _, pkg := range slices.Sorted(maps.Keys(all)) {
+		for _, pkg := range slices.Sorted(maps.Keys(isStandard)) {
 			names = append(names, pkg)
-			if _, shared := mainDeps[pkg]; !shared && !all[pkg] {
+			if _, shared := mainDeps[pkg]; !shared && !isStandard[pkg] {
 				exclusive = append(exclusive, pkg)
 				deferred[pkg] = true
 			}
@@ -89,14 +89,14 @@ func (t *tool) packages(pkg string, test bool, flags []string) (map[string]bool,
 	if err != nil {
 		return nil, err
 	}
-	all := map[string]bool{}
+	isStandard := map[string]bool{}
 	for line := range strings.Lines(string(out)) {
 		name, standard, _ := strings.Cut(strings.TrimSpace(line), "\t")
 		name, _, _ = strings.Cut(name, " ") // drop the test variant, such as " [x.test]"
 		slash := strings.LastIndexByte(name, '/') + 1
-		all[name[:slash]+strings.ReplaceAll(name[slash:], ".", "%2e")] = standard == "true"
+		isStandard[name[:slash]+strings.ReplaceAll(name[slash:], ".", "%2e")] = standard == "true"
 	}
-	return all, nil
+	return isStandard, nil
 }
 
 // export returns patches that let other packages import a package main.
