@@ -150,8 +150,16 @@ func TestTooOld(t *testing.T) {
 		{"age within LastContact plus lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 149, 150))), 0},
 		{"age beyond LastContact plus lag", history(servedBy("s1", 1, 40, get("stale", "a", 5, 151, 152))), 1},
 		{"from a server without a leader", history(get("stale", "a", 5, 999, 1000)), 1},
-		{"within max_stale", history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 139, 140)))), 0},
-		{"beyond max_stale", history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 141, 142)))), 1},
+		{
+			"within max_stale plus lag",
+			history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 139, 140)))),
+			0,
+		},
+		{
+			"beyond max_stale plus lag",
+			history(withMaxStale(30, servedBy("s1", 1, 40, get("stale", "a", 5, 141, 142)))),
+			1,
+		},
 		{
 			"within max_stale and beyond LastContact plus lag",
 			history(withMaxStale(60, servedBy("s1", 1, 40, get("stale", "a", 5, 151, 152)))),
