@@ -57,7 +57,7 @@ func (s System) validate() error {
 	}
 	for role, holder := range s.Roles {
 		if role == "" || holder == nil && s.State == nil {
-			return fmt.Errorf("role %q needs a name and a function, or a State that reports it", role)
+			return fmt.Errorf("role %q needs a name and a function; the function may be nil if State is set", role)
 		}
 	}
 	if err := sim.CheckStart(s.Start); err != nil {

@@ -58,8 +58,8 @@ func (a httpAgent) Identity() api.AgentConfig {
 	}
 }
 
-// metricsRetention is reported as the retention time of metrics, which never expire. Without a retention time,
-// tools assume that the agent serves no Prometheus metrics.
+// metricsRetention is reported as the retention time of metrics: the agent's own never expire. Without a retention
+// time, tools assume that the agent serves no Prometheus metrics.
 const metricsRetention = 100 * 365 * 24 * time.Hour
 
 // debugConfig returns the startup configuration under Consul's internal names, which some tools

@@ -160,7 +160,7 @@ func List(tx *store.Txn, ws store.WatchSet, prefix string) (uint64, []*api.DirEn
 	if err != nil || prefix == "" {
 		return tableIndex, found, err
 	}
-	deleted, err := deletedUnder(tx, prefix)
+	deleted, err := highestTombstoneIndex(tx, prefix)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -170,8 +170,8 @@ func List(tx *store.Txn, ws store.WatchSet, prefix string) (uint64, []*api.DirEn
 	return tableIndex, found, nil
 }
 
-// deletedUnder returns the highest index of the tombstones under a prefix, or 0 if there are none.
-func deletedUnder(tx *store.Txn, prefix string) (uint64, error) {
+// highestTombstoneIndex returns the highest index of the tombstones under a prefix, or 0 if there are none.
+func highestTombstoneIndex(tx *store.Txn, prefix string) (uint64, error) {
 	rows, err := tx.Get(tombstones, "id_prefix", prefix)
 	if err != nil {
 		return 0, fmt.Errorf("kv: tombstones of %q: %w", prefix, err)

@@ -39,7 +39,7 @@ func reap(tx *store.Txn, table string, expired func(row any) bool) error {
 // LastReapable returns the index of the latest tombstone or lock-delay record, zero if there is
 // none.
 func LastReapable(tx *store.Txn) (uint64, error) {
-	last, err := deletedUnder(tx, "")
+	last, err := highestTombstoneIndex(tx, "")
 	if err != nil {
 		return 0, err
 	}

@@ -126,7 +126,7 @@ func (c *Cluster) program(name string) sim.Program {
 			select {
 			case <-ctx.Done():
 			case <-leaving:
-				_ = a.Leave(ctx) // it logs errors, and the process ends anyway
+				_ = a.Leave(ctx) // the process ends even after an error
 			}
 		}()
 		return a.Run(ctx)
