@@ -24,7 +24,7 @@ type CoordinateRequest struct {
 	QueryOptions
 }
 
-// WANArea is the ID of the area with the servers of all datacenters.
+// WANArea is the area ID of the WAN gossip pool. An area is Consul's term for a gossip pool that links datacenters.
 const WANArea = "wan"
 
 // DatacenterCoordinates are the coordinates of the servers of a datacenter. Distances are defined

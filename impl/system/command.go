@@ -17,9 +17,9 @@ type Command struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer // may be the same; nil: discarded
 	// Grace is the time that the command gets to end on its own once the context has ended: it
-	// receives SIGTERM (on Windows, Ctrl-Break) first, and is killed after the grace period. If Grace is 0,
-	// it is killed at once. If Grace is positive and this process is killed, the command receives SIGTERM
-	// on Linux, though its children may not, and is killed on Windows.
+	// receives SIGTERM (on Windows, Ctrl-Break) first, and is killed after the grace period. If Grace is 0
+	// or the signal cannot be sent, it is killed at once. If Grace is positive and this process is killed, the
+	// command receives SIGTERM on Linux, though its children may not, and is killed on Windows.
 	Grace time.Duration
 	// Hurry, when closed, ends the grace period early, so that the command is killed at once. It may be nil.
 	Hurry <-chan struct{}

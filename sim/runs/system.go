@@ -25,7 +25,7 @@ type System interface {
 	Start()
 	// Calm is a hook that is called at the end of the fault phase, just before the faults end.
 	Calm()
-	// Recover runs the phase after all faults have ended. It returns when the clients are done.
+	// Recover runs the recovery phase to its end; healed is the virtual time at which the faults ended.
 	Recover(healed time.Duration)
 	// Result returns the system's part of the result, which is sent as JSON. The run is over then.
 	Result() any
