@@ -50,7 +50,7 @@ func LAN() Model {
 	return Uniform{"lan", Link{Latency: LogNormal(250*time.Microsecond, 0.4), Bandwidth: 10e9}}
 }
 
-// WAN is a network between sites on one continent: the median one-way latency is 40 ms,
+// WAN is a network between datacenters on one continent: the median one-way latency is 40 ms,
 // and one packet in a thousand is lost.
 func WAN() Model {
 	return Uniform{"wan", Link{Latency: LogNormal(40*time.Millisecond, 0.15), Loss: Bernoulli(0.001), Bandwidth: 1e9}}

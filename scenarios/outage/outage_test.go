@@ -18,8 +18,8 @@ func TestOutageByKind(t *testing.T) {
 	}
 	leaderless := []outage.Span{{From: 0, To: 2 * s}, {From: 11 * s, To: 16 * s}, {From: 33 * s, To: 34 * s},
 		{From: 80 * s, To: 99 * s}}
-	writes := outage.Between([]time.Duration{29 * s, 36 * s, 1 * s, 9 * s, 17 * s, 51 * s, 49 * s}, 55*s)
-	got := outage.ByKind(injections, leaderless, writes)
+	writeless := outage.Between([]time.Duration{29 * s, 36 * s, 1 * s, 9 * s, 17 * s, 51 * s, 49 * s}, 55*s)
+	got := outage.ByKind(injections, leaderless, writeless)
 	if len(got) != 3 || got[0].Kind != outage.All || got[1].Kind != "kill" || got[2].Kind != "pause" {
 		t.Fatalf("ByKind() = %+v, want the total, kill and pause", got)
 	}
@@ -33,7 +33,7 @@ func TestOutageByKind(t *testing.T) {
 				i, o, want.count, want.leader, want.write)
 		}
 	}
-	if got := outage.ByKind(nil, leaderless, writes); got != nil {
+	if got := outage.ByKind(nil, leaderless, writeless); got != nil {
 		t.Errorf("ByKind() without injections = %+v, want nil", got)
 	}
 }

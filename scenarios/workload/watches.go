@@ -29,8 +29,8 @@ var watchesInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "blocking queries end",
-		Means: "after the faults, a blocking query returns at most 3 s after its wait time plus a " +
-			"sixteenth, by the slowest clock; one earlier query may fail",
+		Means: "after the faults, a query of each watcher succeeds within the time for one failed query, plus " +
+			"the wait time and a sixteenth (by the slowest clock), plus 3 s",
 		Source: "ibid.",
 	},
 }
@@ -95,8 +95,8 @@ func (w *watches) clients() []*client {
 	return slices.Concat(w.keys.clients(), w.prefixes.clients(), w.health.clients())
 }
 
-// checkQueriesEnd reports blocking queries that do not end, although the faults and all writes have ended. The
-// queries in flight may still fail.
+// checkQueriesEnd reports each watcher that has no successful query in time, although the faults and all writes have
+// ended. The time limit allows for the query in flight to fail.
 func (w *watches) checkQueriesEnd() {
 	s := w.Plan.Scenario
 	since := w.World.Now()

@@ -152,8 +152,8 @@ func (f *Fault) maybeCorrelate(m Mix, r *rand.Rand) {
 	}
 }
 
-// maybeAddTrigger gives f a trigger, with the probability Mix.Triggered. It then fires at most three times,
-// since its injections may follow each other closely.
+// maybeAddTrigger gives f a trigger, with the probability Mix.Triggered, if the mix has a selectable one. The fault
+// then fires at most three times, since its injections may follow each other closely.
 func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 	candidates := m.selectable()
 	if len(candidates) == 0 {
