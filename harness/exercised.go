@@ -62,7 +62,7 @@ func (r Result) summary() []string {
 }
 
 // withOptional returns a copy of c in which the missed faults, which its run did not inject, are marked optional.
-// It clears generated, which would make all faults optional.
+// It clears Case.generated, since that flag makes all faults optional.
 func (c Case) withOptional(missed []nemesis.Miss) Case {
 	number := 0
 	mark := func(faults []nemesis.Fault) []nemesis.Fault {

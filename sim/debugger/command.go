@@ -205,7 +205,7 @@ func diffCommand(ctx context.Context, s *Session, arg string) error {
 		return err
 	}
 	if !strings.HasPrefix(strings.TrimPrefix(c.Args, "["), "NODE") {
-		return fmt.Errorf("diff cannot compare the output of %s, which takes no node", c.Name)
+		return fmt.Errorf("diff cannot compare the output of %s, whose first argument is not NODE", c.Name)
 	}
 	var lines [2][]string
 	for i, node := range words[1:] {

@@ -81,7 +81,7 @@ func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (T
 	switch {
 	case err == nil:
 		t.Passed = result.OK()
-		// Whether a fault is injected can depend on the schedule, which even a harmless mutant may change.
+		// Whether a fault is injected can depend on goroutine scheduling, which even a harmless mutant may change.
 		noneInjected := len(result.Faults) == 0 && len(result.Missed) > 0
 		for _, v := range result.Verdicts {
 			if !v.OK && v.Got == spec.Violated && !(noneInjected && v.Check == verdict.Exercised) {
