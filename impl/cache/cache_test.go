@@ -187,14 +187,13 @@ func TestRefreshedResult(t *testing.T) {
 	})
 }
 
-// TestReadersShareJSON checks that the JSON of an instance, once encoded for one reader, is reused by all later
-// readers until the result changes.
+// TestReadersShareJSON checks that readers get the same pointer for an instance's JSON until the result changes.
 func TestReadersShareJSON(t *testing.T) {
 	withFixture(t, func(fx fixture) {
 		read := func() *atomic.Pointer[[]byte] {
 			resp, err := fx.cache.HealthOfService(fx.Context(), cachedRequest())
 			if err != nil || len(resp.Items) != 1 || resp.Items[0].JSON == nil {
-				fx.Fatalf("HealthOfService() = %+v, %v; want one item with its JSON", resp.Items, err)
+				fx.Fatalf("HealthOfService() = %+v, %v; want one item with a JSON pointer", resp.Items, err)
 			}
 			return resp.Items[0].JSON
 		}

@@ -69,12 +69,12 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		return *parsed
 	}
 	original := roundTrip(*found, "")
-	tries := 0
-	smallest, r, err := search.Shrinking{Parallel: 2, Tried: func(string, bool) { tries++ }}.Shrink(ctx, original)
+	candidates := 0
+	smallest, r, err := search.Shrinking{Parallel: 2, Tried: func(string, bool) { candidates++ }}.Shrink(ctx, original)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d faults became %d after %d candidates", len(original.Faults), len(smallest.Faults), tries)
+	t.Logf("%d faults became %d after %d candidates", len(original.Faults), len(smallest.Faults), candidates)
 	if !slices.ContainsFunc(smallest.Faults, func(f spec.Fault) bool { return f.Kind == "expel" }) {
 		t.Errorf("Shrink() =\n%swant it to keep the expel fault", format.Write(smallest, ""))
 	}
