@@ -47,7 +47,8 @@ func (s *shrinker) recordAttempt(c Case, what string, fails bool) {
 	s.search.Logf("%s: still fails with %s", c.System, what)
 }
 
-// replaceTimesWithTriggers replaces the times of the smallest case's faults by triggers, as long as it still fails.
+// replaceTimesWithTriggers replaces the times of the smallest case's faults by triggers, where it finds triggers
+// with which the case still fails. Repeating faults stay as they are.
 func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) error {
 	withFaults := func(faults []nemesis.Fault) Case {
 		c := smallest

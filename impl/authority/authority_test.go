@@ -49,7 +49,7 @@ func TestLastInstalledRootIsActive(t *testing.T) {
 	}
 	install(t, s, 70000, 300, "b")
 	if all, index := read(t, s); len(all) != 2 || authority.Active(all).Cert != "b" || index != 70000 {
-		t.Errorf("Read() after the second root = %v at index %d, want a and b at 70000", all, index)
+		t.Errorf("Read() after the second root = %v at index %d, want 2 roots, the last one b, at 70000", all, index)
 	}
 }
 

@@ -16,7 +16,7 @@ func TestLastRun(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
 	for content, want := range map[string]int64{"": 0, `{"last_seen_unix":1734632000}`: 1734632000, `{"last_se`: 0, `{}`: 0} {
 		dir := t.TempDir()
-		if content != "" {
+		if content != "" { // "" stands for a missing file
 			if err := os.WriteFile(filepath.Join(dir, "server_metadata.json"), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
 			}

@@ -19,7 +19,7 @@ func Signature(r verdict.Result) []string {
 		switch {
 		case v.OK:
 		case v.Check == verdict.Exercised && len(parts) > 0:
-			// Omitted, or shrinking could accept a run that tests too little in place of one that shows the bug.
+			// Omitted: otherwise shrinking could accept a run that tests too little in place of one that shows the bug.
 		case v.Check == "invariants" && len(r.Violations) > 0:
 			for _, violation := range r.Violations {
 				parts = append(parts, violation.Invariant)

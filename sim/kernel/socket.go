@@ -32,7 +32,7 @@ type socketObject interface {
 
 // receiveResult describes the data that a socket has received.
 type receiveResult struct {
-	size int        // bytes received; for a UDP or Unix datagram, its full size even if it was truncated
+	size int        // bytes received; for UDP and non-stream Unix sockets, the message's size before truncation
 	from []byte     // nil: unknown
 	to   netip.Addr // destination address, for UDP only
 }
@@ -80,7 +80,7 @@ func (p *Process) socketObject(c detrt.Call) (socketObject, *descriptor, syscall
 }
 
 // writeAddress copies the socket address a to the buffer at c.Args[arg], truncated to the capacity at c.Args[length],
-// and replaces that capacity with the full size of a.
+// and replaces that capacity with the full size of a. It does nothing if either pointer is null.
 func writeAddress(c detrt.Call, arg, length int, a []byte) {
 	if c.Args[arg] == 0 || c.Args[length] == 0 {
 		return

@@ -51,7 +51,8 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 }
 
 // lateFaults lists the faults that cannot fire, because they are due at or after the end of the fault phase. It lists
-// none for a storm, which generates faults to fit the phase.
+// none for a storm, which generates faults to fit the phase. It ignores branches, which may add faults or shorten
+// the phase.
 func lateFaults(s spec.Scenario) []spec.Fault {
 	if s.Storm {
 		return nil
