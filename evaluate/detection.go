@@ -17,7 +17,7 @@ type detector struct {
 	probe     bool // a member that misses responses probes less often (LHA-Probe)
 	suspicion bool // a suspicion lasts longer until more members confirm it (LHA-Suspicion)
 	buddy     bool // a probe of a suspect carries the suspicion (Buddy System)
-	alpha     int  // shortest suspicion timeout: alpha log10(n) seconds
+	alpha     int  // shortest suspicion timeout: alpha * log10(number of members) seconds
 }
 
 func detectors() []detector {

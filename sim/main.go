@@ -19,7 +19,8 @@ import (
 
 // Main is an ordinary program: a func main() that uses packages net and os, and has no code for the
 // simulation. Each of its processes has its own package-level variables, whose initializers see Args,
-// Env, Dir and Files. Options.Mains must be set.
+// Env, Dir and Files. The exceptions are most of the standard library and some packages that the simulator
+// itself uses: their variables are shared. Options.Mains must be set.
 type Main struct {
 	Func func() // such as func main of the package under test
 	// Package names another program by its import path, such as "example.com/cmd/server", in place
@@ -41,7 +42,7 @@ type Main struct {
 // ExitError is the error of a process that exited with a non-zero status.
 type ExitError struct {
 	Status int
-	Said   string // last line that the process printed
+	Said   string // last line that the process printed, if it ran a Main
 }
 
 // Error implements error.

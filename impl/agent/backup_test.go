@@ -60,7 +60,7 @@ func TestSnapshotThroughEveryAgent(t *testing.T) {
 		machines = append(machines, w.machine(9))
 		agents = append(agents, machines[3].start(joinServers(3, false)))
 		machines[3].waitReady(agents[3])
-		large := make([]byte, 300<<10) // spans several RPC messages and raft log entries
+		large := make([]byte, 300<<10) // makes a snapshot span several RPC messages and raft log entries
 		rand.Read(large)
 		machines[0].wantBody(agents[0], "PUT", "/v1/kv/large", string(large), "true")
 		time.Sleep(5 * time.Second)

@@ -30,8 +30,8 @@ func displayName(path string) string {
 	return path
 }
 
-// accepted describes the valid values of a field for an error message.
-func accepted(t reflect.Type, tag reflect.StructTag) string {
+// describeValid describes the valid values of a field for an error message.
+func describeValid(t reflect.Type, tag reflect.StructTag) string {
 	takes := tag.Get("takes")
 	what := "a string"
 	switch {

@@ -75,7 +75,7 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	}
 	invalid := func() error {
 		return errorAt(unresolved,
-			fmt.Sprintf("%s takes %s, not %s", displayName(path), accepted(into.Type(), tag), describeNode(n)))
+			fmt.Sprintf("%s takes %s, not %s", displayName(path), describeValid(into.Type(), tag), describeNode(n)))
 	}
 	if custom, ok := into.Addr().Interface().(yaml.NodeUnmarshaler); ok {
 		if custom.UnmarshalYAML(n) != nil || takes == positive && !isPositive(into) {
@@ -107,7 +107,7 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 		}
 		if into.Kind() == reflect.Array && len(list.Values) != into.Len() {
 			return errorAt(unresolved, fmt.Sprintf("%s takes %s, not a list of %d", displayName(path),
-				accepted(into.Type(), tag), len(list.Values)))
+				describeValid(into.Type(), tag), len(list.Values)))
 		}
 		return d.elements(path, list, into, elementTag(takes))
 	}

@@ -14,7 +14,7 @@ const Legend = `Each line is one event:
 TIME is the virtual time in seconds since the run began, without clock skew.
 NODE is the event's node, "-" for the world itself. KIND and DETAILS:
   deliver drop        a packet: sender, protocol (or the drop reason), bytes,
-                      checksum, time in transit
+                      checksum, and for a delivery the time in transit
   open close reset    a TCP connection: the other node; for a reset, "sent", or
                       "lost" if it ended the connection
   write sync          a disk: file, bytes, and for a write the checksum

@@ -30,7 +30,7 @@ func mustCompile(t rapid.TB, defaultAllow bool, policies ...string) *Authorizer 
 }
 
 // TestRecordedDecisions compares with the decisions of Consul 1.21.4 on random rule sets. The first
-// line of a file lists the authorization requests; each other line has a rule set and one digit per request.
+// line of a file lists the authorization requests; each later line has a rule set and one digit per request.
 func TestRecordedDecisions(t *testing.T) {
 	sets := 0
 	for _, policy := range []string{"allow", "deny"} {
