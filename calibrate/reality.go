@@ -111,7 +111,7 @@ func unsupportedReason() string {
 		return "the ip command is missing (apt-get install iproute2)"
 	}
 	if _, err := os.Stat("/dev/net/tun"); err != nil {
-		return "the kernel has no TUN devices: " + err.Error()
+		return "TUN devices are unavailable: " + err.Error()
 	}
 	name := namePrefix + strconv.Itoa(os.Getpid()) + "-try"
 	if err := ip("netns", "add", name); err != nil {

@@ -101,7 +101,8 @@ func (f *file) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// writeAt writes b at off, even in append mode. The caller holds Disk.mu.
+// writeAt writes b at off, even in append mode; with an injected error, it writes only the first half. The caller
+// holds Disk.mu.
 func (f *file) writeAt(b []byte, off int64) (int, error) {
 	if err := f.checkAccess("write", f.writable, off); err != nil {
 		return 0, err
