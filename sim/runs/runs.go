@@ -30,12 +30,12 @@ type Order = Spec
 
 // Spec is the specification of a run.
 type Spec struct {
-	Name string // the system's name, for error messages
+	Name string // name of the system or scenario, for error messages
 	Seed uint64 // for error messages only
 
 	Binary  string // the program that executes the run; "": the running program
 	Child   string // the key in the binary's table for launch.ChildMain; see func Child
-	Input   any    // the input of that function, sent as JSON
+	Input   any    // sent as JSON to the plan function of func Child
 	Perturb launch.Perturb
 	Watch   time.Duration // maximum real time without progress of virtual time; 0: a minute
 
@@ -73,7 +73,7 @@ type Death = ExitError
 // ExitError is the error of a run whose process ended without a result, for example after a panic, for
 // lack of memory, because its virtual time did not advance, or by a signal.
 type ExitError struct {
-	Name   string // the system's name
+	Name   string // Spec.Name
 	Seed   uint64
 	Err    error  // such as the exit error of the process, or a system call that is not simulated
 	Output string // the process's standard error, such as a panic with the stacks of goroutines

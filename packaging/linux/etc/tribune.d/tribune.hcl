@@ -1,5 +1,5 @@
 # Configuration of the Tribune agent. The agent reads all .hcl and .json files in this
-# folder, in the order of their names. After a change:
+# directory, in the order of their names. After a change:
 #
 #   tribune validate /etc/tribune.d && systemctl restart tribune
 #
