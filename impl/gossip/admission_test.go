@@ -22,7 +22,7 @@ func node(t *testing.T, name string, tags map[string]string) *memberlist.Node {
 	return &memberlist.Node{Name: name, Addr: net.IP{10, 0, 0, 1}, Port: 8301, Meta: b.Bytes()}
 }
 
-// TestAdmissionOfLargePool checks that Admit is not called again for a member until its tags change.
+// TestAdmissionOfLargePool checks that a large pool does not call Admit again for a member until its tags change.
 func TestAdmissionOfLargePool(t *testing.T) {
 	calls := 0
 	a := gossip.NewAdmission(func(m api.Member) error {

@@ -36,7 +36,7 @@ func backupMutants() []Mutant {
 		},
 		{
 			"restore-reuses-lock-index", "restores.yaml",
-			"a restore resets a lock's `LockIndex` to the snapshot's value, so fencing tokens can repeat",
+			"after a restore, `LockIndex` continues from the snapshot's value, so fencing tokens can repeat",
 			"kv/restore.go", "	e.LockIndex = max(e.LockIndex, m.LockIndex+1)\n", "",
 		},
 		{
