@@ -212,8 +212,8 @@ func (h *healthHistory) record(id string, healthy bool) time.Time {
 	return h.byID[id].since
 }
 
-// groupHealth returns the health of the servers in the raft group, by the rules of Consul's autopilot: a
-// healthy server is alive, has recent contact with the leader, is in its term, and its log lags by
+// groupHealth returns the health of the servers in the raft group, much like Consul's autopilot: a healthy
+// server is alive, has had recent contact with the leader, is in the leader's term, and its log lags by
 // at most MaxTrailingLogs entries.
 func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (api.GroupHealth, error) {
 	all, err := s.peers(ctx)
@@ -247,8 +247,8 @@ func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (
 	return resp, nil
 }
 
-// leaderPosition returns the term and last index that the leader reported. A follower that serves a stale read
-// may lag itself, so it uses its own only if no leader responded.
+// leaderPosition returns the term and last index that the leader reported, or this server's if no leader
+// responded. The leader's are preferred because a follower that serves a stale read may be behind.
 func (s *Server) leaderPosition(peers []peer) (term, last uint64) {
 	for _, p := range peers {
 		if p.isLeader && p.progress.ID != "" {

@@ -25,7 +25,7 @@ const maxPacketSize = 1 << 16 // bytes
 
 // matchers holds the ways in which a network fault can select the packets that it affects.
 type matchers struct {
-	links      simnet.Match // packets on the target's links, or on the fault's single link
+	links      simnet.Match // packets between the target and the topology's nodes, or on the fault's single link
 	linksOrAll simnet.Match // like links, but all packets if the target is empty or "all"
 	cut        simnet.Match // packets that a partition blocks
 }
