@@ -26,7 +26,7 @@ import (
 
 // server is the only server of a raft group. Another server is in its gossip pool, and does not respond.
 type server struct {
-	mu    sync.Mutex // guards state and index
+	mu    sync.Mutex // serializes Commit
 	state *fsm.FSM
 	index uint64
 }

@@ -126,7 +126,7 @@ func (r *Registry) Gauge(name, help string, labels Labels, read func() float64) 
 }
 
 // bucketBounds returns the upper bounds of the histogram buckets, in milliseconds. The last
-// two are for blocking queries, which wait for up to ten minutes.
+// two are for blocking queries, whose wait time is limited to ten minutes by default.
 func bucketBounds() []float64 {
 	return []float64{0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000, 60000, 600000}
 }

@@ -20,7 +20,7 @@ type corpus struct{ file *os.File }
 // corpusEntry is a line of a corpus.
 type corpusEntry struct {
 	Case    string   // in the format of a scenario file
-	Reached []string // the states that the case reached
+	Reached []string // the states that the case reached, except basic blocks
 	Of      string   `json:",omitempty"` // the scenario that was explored, if the case has another name
 }
 
