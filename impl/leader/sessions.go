@@ -60,8 +60,8 @@ type leases struct {
 	due map[string]time.Time // by session ID, which is in lower case; zero: the session is being destroyed
 }
 
-// lease returns the time for which a session lasts without a renewal; 0: no limit.
-func lease(s api.Session) time.Duration {
+// leaseDuration returns the time for which a session lasts without a renewal; 0: no limit.
+func leaseDuration(s api.Session) time.Duration {
 	ttl, _ := time.ParseDuration(s.TTL) // validated at its creation
 	return 2 * ttl
 }
@@ -79,7 +79,7 @@ func (l *leases) renew(id string, find func() (*api.Session, error), now time.Ti
 	if err != nil || s == nil {
 		return nil, err
 	}
-	if d := lease(*s); d > 0 {
+	if d := leaseDuration(*s); d > 0 {
 		l.due[id] = now.Add(d)
 	}
 	return s, nil
@@ -126,7 +126,7 @@ func (l *leases) expired(all []api.Session, now time.Time) []string {
 	var ids []string
 	known := map[string]time.Time{}
 	for _, s := range all {
-		d := lease(s)
+		d := leaseDuration(s)
 		if d == 0 {
 			continue
 		}

@@ -132,7 +132,7 @@ func TestRequestWithoutLeader(t *testing.T) {
 		start := time.Now()
 		_, err := w.put(w.Context(), 1, "key", "v")
 		if fault.Of(err) != fault.NoLeader || !strings.HasPrefix(err.Error(), "No cluster leader") {
-			w.Errorf("put() = %v: %v; want fault.NoLeader", fault.Of(err), err)
+			w.Errorf("put() = %v: %v; want fault.NoLeader with the prefix \"No cluster leader\"", fault.Of(err), err)
 		}
 		if took := time.Since(start); took < 5*time.Second || took > 7*time.Second {
 			w.Errorf("the request was held for %v, want 5s to 7s", took)

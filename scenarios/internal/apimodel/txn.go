@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// txn holds the operations of a transaction. Unless it is part of a txnWrite, it only reads.
+// txn holds the operations of a transaction. As a request, it only reads; one that writes is a txnWrite.
 type txn []txnOp
 
 // txnWrite is a transaction that writes. Its first operation names a unique key, which identifies it in the log.
