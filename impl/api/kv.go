@@ -5,7 +5,7 @@ type DirEntry struct {
 	LockIndex uint64
 	Key       string
 	Flags     uint64
-	Value     []byte // base64 in JSON, null when empty
+	Value     []byte // base64 in JSON; /v1/kv returns an empty value as null
 	Session   string `json:",omitempty"`
 	RaftIndex
 }
@@ -13,15 +13,15 @@ type DirEntry struct {
 // KVOp is the operation of a KV write.
 type KVOp string
 
-// The writes of the key/value store.
+// The writes of the key/value store. Entry is the field of KVApplyRequest.
 const (
 	KVSet        KVOp = "set"
-	KVCAS        KVOp = "cas"         // set if ModifyIndex equals DirEntry.ModifyIndex; 0: only if absent
+	KVCAS        KVOp = "cas"         // set, if the key's ModifyIndex equals Entry.ModifyIndex; 0: only if absent
 	KVDelete     KVOp = "delete"      // one key
-	KVDeleteCAS  KVOp = "delete-cas"  // one key, if its ModifyIndex equals DirEntry.ModifyIndex; succeeds if absent
+	KVDeleteCAS  KVOp = "delete-cas"  // one key, if its ModifyIndex equals Entry.ModifyIndex; succeeds if absent
 	KVDeleteTree KVOp = "delete-tree" // every key under a prefix
-	KVLock       KVOp = "lock"        // set, if DirEntry.Session can lock the key
-	KVUnlock     KVOp = "unlock"      // set, if DirEntry.Session has locked the key, and unlock it
+	KVLock       KVOp = "lock"        // set, if Entry.Session can lock the key
+	KVUnlock     KVOp = "unlock"      // set, if Entry.Session has locked the key, and unlock it
 )
 
 // KVApplyRequest is one write to the key/value store.

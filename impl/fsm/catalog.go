@@ -13,9 +13,9 @@ func register(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	if err := f.decode(body, &r); err != nil {
 		return fmt.Errorf("decode a registration: %w", err)
 	}
-	touched, err := catalog.Register(tx, index, r)
+	affected, err := catalog.Register(tx, index, r)
 	if err == nil {
-		err = f.endSessionsOf(tx, index, touched...)
+		err = f.endSessionsOf(tx, index, affected...)
 	}
 	if err != nil {
 		return err
@@ -43,9 +43,9 @@ func applyCriticalTimes(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	if err := f.decode(body, &r); err != nil {
 		return fmt.Errorf("decode updates of critical checks: %w", err)
 	}
-	touched, err := catalog.RecordCriticalTimes(tx, index, r.Notes)
+	affected, err := catalog.RecordCriticalTimes(tx, index, r.Notes)
 	if err == nil {
-		err = f.endSessionsOf(tx, index, touched...)
+		err = f.endSessionsOf(tx, index, affected...)
 	}
 	if err != nil {
 		return err

@@ -38,7 +38,7 @@ func (p *pendingAcks) drop() {
 func (c *conn) acknowledge() {
 	i := &c.in
 	n := c.stack.net
-	duplicate := i.nxt == i.acked
+	duplicateAck := i.nxt == i.acked
 	i.acked = i.nxt
 	i.offered = uint64(max(c.receiveBuffer()-i.size, 0))
 	i.serial++
@@ -56,7 +56,7 @@ func (c *conn) acknowledge() {
 	a.at = n.sched.Now() + d.delay
 	// A duplicate acknowledgement or one with SACK blocks may signal a loss or a window update, so it cannot be
 	// processed lazily: it needs an event at its arrival.
-	if duplicate || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.awaitsAck() {
+	if duplicateAck || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.awaitsAck() {
 		p, a := p, a // copies, so that only this branch allocates
 		n.sched.After(d.delay, func() {
 			n.mu.Lock()
