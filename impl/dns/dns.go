@@ -15,9 +15,9 @@
 //
 // Other names outside DOMAIN go to the recursors, if there are any.
 //
-// A question passes through four stages: question.go parses the name; lookup.go reads the catalog;
-// answer.go builds the records; fit.go builds a message within the client's limits. settings.go has the
-// settings that they use, and chooses the TTL.
+// A question about a service or a node passes through four stages: question.go parses the name; lookup.go
+// reads the catalog; answer.go builds the records; fit.go builds a message within the client's limits.
+// settings.go has the settings that they use, and chooses the TTL.
 //
 // docs/consul-differences.md lists the intended differences from Consul.
 package dns

@@ -8,7 +8,7 @@ import (
 	"tribune/sim"
 )
 
-// Timeout returns the time after which a client abandons an operation.
+// Timeout returns the workload's operation timeout.
 func (c *Cluster) Timeout() time.Duration { return c.Plan.Scenario.Workload.Timeout.Duration }
 
 // CheckRunning reports whether the node exists and its client is running. It records a violation if the client has

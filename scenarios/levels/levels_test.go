@@ -42,7 +42,7 @@ func TestAllowedGrowthOfLevels(t *testing.T) {
 	}
 }
 
-func TestLevelsAreCheckedWithoutAnInitialSample(t *testing.T) {
+func TestLevelsAreMeasuredWithoutAnInitialSample(t *testing.T) {
 	var l levels.Levels
 	if ok, text := levels.New(3).Released(&l); !ok || !l.Asked {
 		t.Errorf("Released() = %t, %q with Asked = %t; want true with Asked = true", ok, text, l.Asked)

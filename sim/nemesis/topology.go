@@ -12,7 +12,7 @@ type Topology struct {
 	Servers []string // the nodes that "random", "minority", "majority" and "all" refer to
 	Others  []string // further nodes that communicate with each other and the servers
 	Other   string   // the target that stands for a random node of Others, such as "agent"
-	Sites   []Site
+	Sites   []Site   // groups of nodes, such as datacenters
 	Roles   []Role
 	Kinds   []Kind    // custom kinds of faults, which Cluster.Begin injects
 	Points  []Trigger // custom triggers
@@ -40,13 +40,13 @@ type Cluster interface {
 	// EventMatch); "" for none. It may be called from goroutines of nodes, with locks of the
 	// world held, so it must not use the network or disks.
 	Who(name string) string
-	// Down calls end, which ends the node's process and may take some time. It prevents a start
-	// of the node until Up was called as often as Down.
+	// Down calls end, which ends the node's process and may take some time. The node must not
+	// start again until Up has been called as often as Down.
 	Down(node string, end func())
 	// Up undoes one call of Down.
 	Up(node string)
-	// Repair repairs permanent damage to a node's disk (bit-rot) as an operator would, after the
-	// fault. It may take some time, with other faults in progress.
+	// Repair is called when a bit-rot fault ends. It may repair the node's disk as an operator
+	// would, and may take some time, with other faults in progress.
 	Repair(node *sim.Node)
 	// Begin starts a fault of a custom kind (Topology.Kinds), and returns a function that ends it.
 	Begin(s Injection, targets []string) (end func())

@@ -70,9 +70,9 @@ func TestSchedulesFindRaces(t *testing.T) {
 	}
 }
 
-// TestPreemptionAtEveryPoint tests that a goroutine can be preempted at each kind of scheduling
-// point under walk and pct, but not under shuffle.
-func TestPreemptionAtEveryPoint(t *testing.T) {
+// TestPreemptionAtSchedulingPoints tests that a goroutine can be preempted at the scheduling points of
+// pointCanaries under walk and pct, but not under shuffle.
+func TestPreemptionAtSchedulingPoints(t *testing.T) {
 	binary := build(t)
 	for _, c := range pointCanaries() {
 		for _, kind := range []string{"shuffle", "walk", "pct"} {
