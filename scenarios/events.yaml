@@ -1,7 +1,7 @@
 about: >
   Clients fire user events on any agent during packet loss, crashes and partitions. No agent process lists
-  an event twice, or drops one before its list is full. The first three events fired successfully after the
-  faults must reach every agent.
+  an event twice, or drops one before its list is full. Three final events, fired after the faults, must
+  reach every agent.
 topology: {servers: 3, agents: 4, clients: 1}
 workload: {rate: 2, event_senders: 3}
 duration: 80s

@@ -375,7 +375,7 @@ a.hcl: line 1: unknown key "servr" (did you mean "server"?)
 a.hcl: line 3: ports.http: "x" is not a whole number
 a.hcl: line 10: service "b": check "down": ttl: 5 is not a duration such as 30s or 5m
 data_dir cannot be empty: set it, or start the agent with -data-dir DIR
-datacenter: "a b" may contain only letters, 0-9, _ and -, and must not be empty
+datacenter: "a b" may contain only ASCII letters, 0-9, _ and -, and must not be empty
 service "mail": Missing service name
 encrypt: illegal base64 data at input byte 0; create a key with: tribune keygen`
 	if diff := cmp.Diff(want, got); diff != "" {

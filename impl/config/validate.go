@@ -44,7 +44,7 @@ func (c *Config) Validate() error {
 	check(!isDomain(c.Domain), "domain: %q is not a domain name", c.Domain)
 	check(!isDomain(c.AltDomain), "alt_domain: %q is not a domain name", c.AltDomain)
 	check(!regexp.MustCompile(`^[a-z0-9_-]+$`).MatchString(c.Datacenter),
-		"datacenter: %q may contain only letters, 0-9, _ and -, and must not be empty", rawDatacenter)
+		"datacenter: %q may contain only ASCII letters, 0-9, _ and -, and must not be empty", rawDatacenter)
 	check(strings.ContainsAny(c.NodeName, "\"'`\t\r\n\x00"),
 		"node_name: %q must not contain quotation marks, tabs, line breaks or zero bytes", c.NodeName)
 	check(c.Syslog.FacilityNumber() < 0, "syslog_facility: %q is not a facility such as DAEMON or LOCAL0",

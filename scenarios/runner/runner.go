@@ -1,7 +1,7 @@
 // Package runner runs scenarios: real agents in a simulated world, each run in a process of its own. It adapts
 // the agents to package runs, which implements the phases of a run and manages its process.
 //
-//   - runner.go: the specification of a run (Order), and its result with the verdicts.
+//   - runner.go: the specification of a run (Order), and Run, which executes it and computes the verdicts.
 //   - run.go: the agents and clients of a run, in its process.
 package runner
 

@@ -18,7 +18,7 @@ func Faster() []overlay.Patch { return faster }
 // that its goroutine is not preempted.
 var faster = []overlay.Patch{{
 	Name: "runtime-faster",
-	Why:  "the functions that the other patches of this list call",
+	Why:  "the function that timer-move calls",
 	File: "runtime/tribune_faster.go",
 	New:  runtimeFaster,
 }, {
@@ -42,7 +42,7 @@ var faster = []overlay.Patch{{
 	New:   "lockSingleP(&bubble.mu)",
 	Times: 10,
 }, {
-	Name:  "lock-timers", // locks of a timer, of its channel, and of all timers
+	Name:  "lock-timers", // locks of a timer, of sends on its channel, and of a timer heap
 	Why:   "no other thread runs, and atomic operations take time",
 	File:  "runtime/time.go",
 	Old:   "lock(&t",
