@@ -31,7 +31,7 @@ const (
 // Anomaly is a contradiction in a history, described in a sentence.
 type Anomaly struct {
 	Kind AnomalyKind   `json:"kind"`
-	Key  string        `json:"key"`  // a key, a transaction's group of keys joined by "+", or "lock"
+	Key  string        `json:"key"`  // a key, "lock", or a transaction's group of keys joined by "+"; may be empty
 	At   time.Duration `json:"at"`   // the call time of Ops[0]
 	Text string        `json:"text"` // a sentence, without the full stop
 	// Ops are the IDs of the operations involved. The first one is the operation with the
@@ -190,7 +190,7 @@ func (e *explainer) anomaly(kind AnomalyKind, ops []int, format string, args ...
 }
 
 // checkValue checks a read that returned a value, against writes or against other reads.
-func (e *explainer) checkValue(i int, against evidence) *Anomaly {
+func (e *explainer) checkValue(i int, observations evidence) *Anomaly {
 	o := e.history[i]
 	w, written := e.writers[o.Seen]
 	if !written {
@@ -210,7 +210,7 @@ func (e *explainer) checkValue(i int, against evidence) *Anomaly {
 		if e.history[witness].Outcome != OK {
 			continue
 		}
-		if x := against.between(e.history[witness].Return, o.Call, contentAfter(o)); x >= 0 {
+		if x := observations.between(e.history[witness].Return, o.Call, contentAfter(o)); x >= 0 {
 			return e.staleRead(i, witness, x)
 		}
 	}
@@ -244,7 +244,7 @@ func (e *explainer) staleRead(i, witness, x int) *Anomaly {
 }
 
 // checkNotFound checks a read that found no entry. It is wrong if there is an earlier value and no delete since.
-func (e *explainer) checkNotFound(i int, against evidence) *Anomaly {
+func (e *explainer) checkNotFound(i int, observations evidence) *Anomaly {
 	o := e.history[i]
 	var lastDelete time.Duration = -1 // the return of the last delete that may have taken effect
 	for _, d := range e.deletes {
@@ -257,7 +257,7 @@ func (e *explainer) checkNotFound(i int, against evidence) *Anomaly {
 		}
 		lastDelete = max(lastDelete, del.Return)
 	}
-	x := against.between(lastDelete, o.Call, "")
+	x := observations.between(lastDelete, o.Call, "")
 	if x < 0 {
 		return nil
 	}

@@ -166,7 +166,7 @@ func Missing(calls []Call, found map[string][]string) []string {
 	return missing
 }
 
-// matches reports whether text matches format, in which each verb stands for any text.
+// matches reports whether text matches format, in which each lowercase verb stands for any text.
 func matches(format, text string) bool {
 	parts := regexp.MustCompile(`%[-+#0-9.]*[a-z]`).Split(format, -1)
 	for i, p := range parts {

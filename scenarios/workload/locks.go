@@ -115,7 +115,7 @@ type lock struct {
 	destroy      chan string   // sessions for the operator to destroy
 	holder       string        // the last client to acquire the lock, until it stops holding it
 	acquisitions []acquisition // in the order of their return
-	freeSince    time.Duration // when checkHandover found the lock free or last reported it; 0 once it is held
+	freeSince    time.Duration // when checkHandover first saw the lock free or last reported it; 0 once it is held
 	resource     resource
 
 	history   []linearizability.LockOp

@@ -1,6 +1,7 @@
 package simdisk
 
-// Operation is an operation of a program that changes a disk.
+// Operation is a call by which a program changes or syncs a disk. Writes to memory mappings and changes of attributes
+// do not count.
 type Operation struct {
 	Disk  string // the disk's name
 	Op    string // "create", "write", "sync", "truncate", "rename", "remove", "mkdir" or "syncdir"
