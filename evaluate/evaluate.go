@@ -114,7 +114,8 @@ const abstract template.HTML = `<p>Papers and libraries state how fast gossip sp
 declared dead, how well network coordinates predict round-trip times, and how long a group is without a leader. This
 report compares each statement with a measurement of the real libraries (hashicorp/serf, memberlist and raft) in
 Tribune's simulated world, or in a few cases with an abstract model. Predictions of our own models and goals of Tribune
-are listed and counted separately from published results. Values are means with the 95 % confidence interval of a
-bootstrap. A claim <span class="holds">holds</span> if the mean lies in the accepted range; it is <span
+are listed and counted separately from published results. A claim's measured value is a mean; brackets give its 95 %
+bootstrap confidence interval.
+A claim <span class="holds">holds</span> if the mean lies in the accepted range; it is <span
 class="explained">explained</span> if it does not, and the study's results confirm an explanation of the
 difference. The same command gives the same numbers:</p>`
