@@ -12,7 +12,7 @@ type sentSegment struct {
 	order         uint64        // index of the last transmission among all transmissions of the stream
 	retransmitted bool          // it was retransmitted
 	sacked        bool          // selectively acknowledged
-	lost          bool          // considered lost, and not yet retransmitted
+	lost          bool          // considered lost, and not retransmitted since
 }
 
 func (seg *sentSegment) size() uint64 { return seg.end - seg.seq }
@@ -43,7 +43,7 @@ type scoreboard struct {
 type sackBlock struct{ seq, end uint64 }
 
 // sackBlocks returns the ranges received beyond gaps, in order. Real acknowledgements contain only the
-// three latest ranges, but together convey the same.
+// latest three or four ranges, but together convey the same information.
 func (i *receiver) sackBlocks() []sackBlock {
 	var all []sackBlock
 	for _, seg := range i.outOfOrder {

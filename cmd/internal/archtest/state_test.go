@@ -9,9 +9,9 @@ import (
 )
 
 // TestNoMutablePackageState guards against mutable package-level state, which all simulated agents of a process would
-// share. The packages of the agent and the simulator, except sim/detrt/canary, must have no init functions, and must
-// initialize their package-level variables in the declaration (or by go:embed) and never assign to them. Changes made
-// through calls or pointers are not detected.
+// share. The non-test code of the packages selected below must have no init functions, and must initialize its
+// package-level variables in the declaration (or by go:embed) and never assign to them. Changes made through calls or
+// pointers, or from other packages, are not detected.
 func TestNoMutablePackageState(t *testing.T) {
 	fset, packages := parseModule(t)
 	for pkg, files := range packages {

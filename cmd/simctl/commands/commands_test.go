@@ -79,7 +79,7 @@ func TestHelpSpellings(t *testing.T) {
 	want := mustRun(t, []string{"run", "-h"})
 	for _, args := range [][]string{{"help", "run"}, {"run", "-help"}, {"run", "--help"}, {"run", "x.yaml", "-h"}} {
 		if got := mustRun(t, args); got != want || !strings.HasPrefix(got, "Usage: simctl run ") {
-			t.Errorf("simctl %v printed\n%s\nwant\n%s", args, got, want)
+			t.Errorf("simctl %v printed\n%s\nwant the usage of run, as from simctl run -h:\n%s", args, got, want)
 		}
 	}
 }

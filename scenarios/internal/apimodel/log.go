@@ -160,7 +160,7 @@ func (cmd *command) identify(kind byte, in *inputs) string {
 	case sessionCommand:
 		if in.id = cmd.Session.ID; cmd.Op == "create" {
 			return sessionCreate{Name: cmd.Session.Name}.signature()
-		} else if cmd.Datacenter != "" {
+		} else if cmd.Datacenter != "" { // the leader's own command for an expired session has no datacenter
 			return sessionDestroy{in.id}.signature()
 		}
 	case queryCommand:
