@@ -24,7 +24,7 @@ type Case struct {
 	System       string           `yaml:"system"`
 	Seed         uint64           `yaml:"seed"`
 	Clients      int              `yaml:"clients"`
-	Duration     nemesis.Duration `yaml:"duration"` // length of the fault phase
+	Duration     nemesis.Duration `yaml:"duration"` // length of the fault phase, unless a branch changes it
 	Faults       []nemesis.Fault  `yaml:"faults"`
 	Surroundings `yaml:",inline"`
 	// Branches change the random numbers and the faults from given moments on.

@@ -1,6 +1,6 @@
 about: >
-  A Consul snapshot is restored with a grace period. Its session expires and its node fails only after
-  that period, although the clock jumps forward.
+  A Consul snapshot is restored with a grace period. A restored session expires and a restored node fails
+  only after that period, although the clock jumps forward.
 topology: {servers: 1, clients: 1}
 workload: {rate: 0.5, keys: 1, audits: [grace]}
 duration: 180s

@@ -1,5 +1,5 @@
 about: >
-  The leader is cut off from the other nodes, but clients still reach it. Without a majority it must
+  The leader is cut off from the other servers, but clients still reach it. Without a majority it must
   not acknowledge new writes or serve consistent reads.
 duration: 60s
 faults:

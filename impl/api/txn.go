@@ -1,6 +1,6 @@
 package api
 
-// TxnOp is one operation of a transaction: exactly one field is set (Consul API: Transactions).
+// TxnOp is one operation of a transaction: exactly one field should be set (Consul API: Transactions).
 type TxnOp struct {
 	KV      *TxnKVOp
 	Node    *TxnNodeOp

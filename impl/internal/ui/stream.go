@@ -12,7 +12,7 @@ import (
 const (
 	updateInterval = time.Second      // minimum time between two updates of a page
 	pollInterval   = 5 * time.Second  // wait before each heartbeat, or before reloading a page that needs polling
-	writeTimeout   = 30 * time.Second // a browser that stops reading is disconnected after this time
+	writeTimeout   = 30 * time.Second // for writing one event; disconnects a browser that has stopped reading
 )
 
 // stream sends a page as a server-sent event, and, unless it is static, again whenever it may have changed.
