@@ -37,9 +37,9 @@ var bankInvariants = []verdict.Invariant{
 }
 
 const (
-	accounts      = 3 // accounts per bank; transfers stay within a bank
-	banks         = 4
-	transferEvery = 250 * time.Millisecond
+	accountsPerBank = 3 // transfers stay within a bank
+	banks           = 4
+	transferEvery   = 250 * time.Millisecond
 )
 
 // bank is the workload of clients that transfer money with transactions.
@@ -81,11 +81,11 @@ type account struct {
 
 // bankAccounts returns the keys of a bank, in random order.
 func bankAccounts(bank int, rng *rand.Rand) []string {
-	keys := make([]string, accounts)
+	keys := make([]string, accountsPerBank)
 	for i := range keys {
 		keys[i] = fmt.Sprintf("bank%d/%c", bank, 'a'+i)
 	}
-	rng.Shuffle(accounts, func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
+	rng.Shuffle(accountsPerBank, func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
 	return keys
 }
 

@@ -29,7 +29,7 @@ type Options struct {
 	Write    netmodel.Dist // duration of a write; nil: none
 	Read     netmodel.Dist // duration of a read; nil: none
 	// Ordered makes the disk behave like ext4: changes of directory entries become durable in order, and
-	// a sync of any file or directory makes all earlier ones durable. POSIX promises less: an entry is
+	// a sync of any file or directory makes all earlier such changes durable. POSIX promises less: an entry is
 	// durable only after a sync of its directory.
 	Ordered bool
 }

@@ -32,7 +32,7 @@ type scorePrinter struct {
 	mu          sync.Mutex // guards the fields below, which describe the current phase
 	unit        string     // what done and total count
 	done, total int
-	resumed     int // items that were done before the first executed run; excluded from the estimate
+	doneAtStart int // value of done when the first executed run ended; excluded from the estimate
 	runs        int // runs executed, excluding those loaded from the journal
 	started     time.Time
 }
@@ -59,7 +59,7 @@ func (p *scorePrinter) countRun() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.runs++; p.runs == 1 {
-		p.resumed, p.started = p.done, time.Now()
+		p.doneAtStart, p.started = p.done, time.Now()
 	}
 	p.show()
 }
@@ -77,7 +77,7 @@ func (p *scorePrinter) show() {
 	}
 	p.line.Show(func() string {
 		// The first item began before p.started, so the estimate leaves it out.
-		left := progress.Left(time.Since(p.started), p.done-p.resumed-1, p.total-p.resumed-1)
+		left := progress.Left(time.Since(p.started), p.done-p.doneAtStart-1, p.total-p.doneAtStart-1)
 		return fmt.Sprintf("  %d of %d %s done, %s executed; %s", p.done, p.total, p.unit, text.Count(p.runs, "run"),
 			cmp.Or(left, "no estimate yet"))
 	})
