@@ -218,7 +218,7 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 		Parallel:   o.Parallel,
 		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.recordAttempt(c.Case, c.What, fails) },
 	})
-	stopped := shrinking.Err() != nil // its deadline may also pass during the next step, which does not use it
+	stopped := shrinking.Err() != nil // checked now, since its deadline does not apply to the next step
 	if err == nil {
 		err = sh.replaceTimesWithTriggers(limited, smallest)
 	}
@@ -348,7 +348,7 @@ func (f *Finding) String() string {
 	if len(f.Smallest.Faults) == 0 {
 		fmt.Fprintln(&b, "no fault is needed")
 	}
-	fmt.Fprintf(&b, "\nfound after %s, shrunk in %s", text.Count(f.Cases, "case"), text.Count(f.Tries, "run"))
+	fmt.Fprintf(&b, "\nfound after %s, shrunk in %s", text.Count(f.Cases, "case"), text.Count(f.Tries, "attempt"))
 	if f.Stopped {
 		fmt.Fprint(&b, " until it timed out or was canceled: it may shrink further")
 	}

@@ -62,7 +62,7 @@ type Op struct {
 	Life     int    `json:"life,omitempty"`      // for a get, ServedBy's incarnation; 0 if not recorded
 
 	// The staleness of a get: the server reports Contact and KnownLeader, and the client chooses MaxStale.
-	Contact     time.Duration `json:"contact,omitempty"`   // time since the server's last contact with the leader
+	Contact     time.Duration `json:"contact,omitempty"`   // the age of the data, from X-Consul-LastContact
 	MaxStale    time.Duration `json:"max_stale,omitempty"` // the age that a stale read accepts; 0: no limit
 	KnownLeader bool          `json:"known_leader,omitempty"`
 }
