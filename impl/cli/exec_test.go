@@ -41,7 +41,8 @@ func TestExec(t *testing.T) {
 			"exec -":                          "    m1: [/bin/sh]\n" + finished,
 		} {
 			if status, out, stderr := a.run(line, 0); status != 2 || out != want || stderr != "" {
-				a.Errorf("tribune %s: status %d, stdout %q, stderr %q; want 2 and %q", line, status, out, stderr, want)
+				a.Errorf("tribune %s: status %d, stdout %q, stderr %q; want 2, %q and no stderr",
+					line, status, out, stderr, want)
 			}
 			if keys := a.keys(""); len(keys) > 0 || a.sessionCount() > 0 {
 				a.Errorf("%s left the keys %q and %d sessions, want none", line, keys, a.sessionCount())
@@ -70,14 +71,15 @@ func TestExecStatus(t *testing.T) {
 		} {
 			status, out, stderr := a.run(line, 0)
 			if got := fmt.Sprint(status, " ", out); got != want || stderr != "" {
-				a.Errorf("%s: status and stdout = %q, stderr = %q; want %q", line, got, stderr, want)
+				a.Errorf("%s: status and stdout = %q, stderr = %q; want %q and no stderr", line, got, stderr, want)
 			}
 		}
 		status, out, _ := a.run("exec -verbose hang", time.Minute)
 		if status != 1 || !strings.HasPrefix(out,
 			"Uploaded remote execution spec\nFired remote execution event: ") ||
 			!strings.Contains(out, "==> m1: acknowledged\n    m1: heartbeat received\n") {
-			a.Errorf("interrupted exec = status %d, %q; want 1, an acknowledgement and a heartbeat", status, out)
+			a.Errorf("interrupted exec = status %d, %q; want 1 and the upload, event, acknowledgement and heartbeat",
+				status, out)
 		}
 		if keys := a.keys(""); len(keys) > 0 || a.sessionCount() > 0 {
 			a.Errorf("interrupted exec left the keys %q and %d sessions, want none", keys, a.sessionCount())
@@ -85,7 +87,8 @@ func TestExecStatus(t *testing.T) {
 		time.Sleep(time.Minute) // the agent notices the end of the session
 		if status, out, _ := a.run("exec -shell=false /none/true", 0); status != 2 ||
 			!strings.Contains(out, "no such file") || !strings.Contains(out, "finished with exit code 255\n") {
-			a.Errorf("exec of a missing program = status %d, %q; want 2 and exit code 255", status, out)
+			a.Errorf("exec of a missing program = status %d, %q; want 2, \"no such file\" and exit code 255",
+				status, out)
 		}
 		if events, _, err := a.client().Event().List("", &capi.QueryOptions{}); err != nil || len(events) > 0 {
 			a.Errorf("List() = %+v, %v; want no events, since those of exec are internal", events, err)
@@ -101,7 +104,7 @@ func TestExecIsDisabledByDefault(t *testing.T) {
 		}
 		if status, out, stderr := a.run("exec true", 0); status != 0 ||
 			out != "0 / 0 node(s) completed / acknowledged\n" || stderr != "" {
-			a.Errorf("tribune exec true: status %d, stdout %q, stderr %q; want 0, and no node that acknowledged",
+			a.Errorf("tribune exec true: status %d, stdout %q, stderr %q; want 0, no acknowledgement and no stderr",
 				status, out, stderr)
 		}
 	})

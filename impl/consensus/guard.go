@@ -133,8 +133,8 @@ func (g *guard) LastIndex() (uint64, error) {
 	return g.WAL.LastIndex()
 }
 
-// GetLog implements raft.LogStore. A truncated entry is not found; raft-wal would still read it
-// while its segment exists.
+// GetLog implements raft.LogStore. An entry before the first index is not found; raft-wal would still
+// read it if it is in the last segment.
 func (g *guard) GetLog(index uint64, l *raft.Log) error {
 	g.readMu.RLock()
 	defer g.readMu.RUnlock()
@@ -159,9 +159,8 @@ func (g *guard) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// checksum returns the CRC-32C of an entry's content. It is stored after the entry's extensions. raft-wal does
-// not check entries once they are written, and a leader sends the entries that it reads to the
-// followers.
+// checksum returns the CRC-32C of an entry's content. It is stored after the entry's extensions. raft-wal's
+// GetLog verifies no checksum, and a leader sends the entries that it reads to the followers.
 func checksum(l *raft.Log) uint32 {
 	head := binary.BigEndian.AppendUint64(nil, l.Index)
 	head = binary.BigEndian.AppendUint64(head, l.Term)
@@ -183,8 +182,8 @@ func (g *guard) DeleteRange(first, last uint64) error {
 
 // awaitRotation waits for a pending segment rotation. raft-wal rotates in the background, and seals the
 // wrong segment if the log is truncated meanwhile. Only its StoreLogs waits for a rotation, so
-// awaitRotation stores an entry with index 0, which raft-wal refuses after the wait. An empty log would
-// accept that entry, but it has no rotation pending and is skipped.
+// awaitRotation stores an entry with index 0, which raft-wal refuses after the wait. An empty log is
+// skipped: it has no rotation pending, and raft-wal would replace its segment before refusing the entry.
 func (g *guard) awaitRotation() error {
 	last, err := g.LastIndex()
 	if err != nil {

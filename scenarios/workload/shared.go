@@ -37,7 +37,7 @@ type shared struct {
 	restorePending bool        // an audit has yet to restore a snapshot
 
 	history          []linearizability.Op  // KV operations, in the order in which they returned
-	failedOps        int                   // operations in the history that did not succeed
+	failedOps        int                   // operations in the history that returned an error
 	transactions     []linearizability.Txn // the bank clients' transactions
 	operations       int                   // number of operations that have an ID
 	healed           time.Duration         // when the faults and restores ended, or 0 until then
