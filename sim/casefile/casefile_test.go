@@ -126,6 +126,8 @@ func TestInvalidFiles(t *testing.T) {
 		"wait: [1s]\n": `f.yaml:1: wait takes a duration with a unit, such as 300ms, 10s or 5m, not a list`,
 		"limit: 0s\n": `f.yaml:1: limit takes a positive duration with a unit, such as ` +
 			`300ms, 10s or 5m, not "0s"`,
+		"name: a\n---\n---\nname: b\n": "f.yaml:3: a second document begins here; a file has one",
+		"---\n# none\n---\nname: b\n":  "f.yaml:3: a second document begins here; a file has one",
 		"name: a\n---\nname: b\n":      "f.yaml:2: a second document begins here; a file has one",
 		"name: a\n...\nname: b\n":      "f.yaml:3: a second document begins here; a file has one",
 		"name: a\nseed: -3\n":          `f.yaml:2: seed takes a non-negative whole number, such as 3, not "-3"`,
@@ -204,6 +206,8 @@ func TestRead(t *testing.T) {
 			Replace(plain),
 		"other spellings": strings.NewReplacer("10s", "10 S", "true", "Yes", "0.05", "5%", "{get: 1}", `{get: "1"}`).
 			Replace(plain),
+		"a directive":      "%YAML 1.2\n---\n" + plain,
+		"empty documents":  plain + "---\n---\n",
 		"document markers": "---\n" + plain + "...\n# the end\n",
 		"anchors and merge keys": "one: &one {kind: kill}\n" +
 			strings.Replace(plain, "one: {kind: kill}\n", "many: [{<<: *one, at: 1s}]\n", 1),

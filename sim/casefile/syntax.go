@@ -1,9 +1,11 @@
 package casefile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml"
@@ -26,7 +28,7 @@ func parse(text string) (ast.Node, error) {
 		return nil, &lineError{0, fmt.Sprintf("it has %d bytes; the limit is %d", len(text), maxBytes)}
 	}
 	tokens := lexer.Tokenize(text)
-	if err := checkNesting(tokens); err != nil {
+	if err := cmp.Or(checkNesting(tokens), checkRepeatedHeaders(tokens)); err != nil {
 		return nil, err
 	}
 	tree, err := parser.Parse(tokens, 0)
@@ -34,7 +36,9 @@ func parse(text string) (ast.Node, error) {
 		return nil, syntaxError(err, text)
 	}
 	var document ast.Node
-	for i, d := range tree.Docs {
+	// The parser returns a directive, such as %YAML 1.2, as a document of its own.
+	isDirective := func(d *ast.DocumentNode) bool { return d.Body != nil && d.Body.Type() == ast.DirectiveType }
+	for i, d := range slices.DeleteFunc(tree.Docs, isDirective) {
 		switch {
 		case d.Body == nil:
 		case i > 0:
@@ -42,7 +46,7 @@ func parse(text string) (ast.Node, error) {
 			if d.Start != nil {
 				start = d.Start
 			}
-			return nil, &lineError{start.Position.Line, "a second document begins here; a file has one"}
+			return nil, secondDocument(start)
 		default:
 			document = d.Body
 		}
@@ -54,6 +58,28 @@ func parse(text string) (ast.Node, error) {
 		return nil, &lineError{0, "there are only comments or document markers in it"}
 	}
 	return document, nil
+}
+
+func secondDocument(start *token.Token) error {
+	return &lineError{start.Position.Line, "a second document begins here; a file has one"}
+}
+
+// checkRepeatedHeaders returns an error if content follows two consecutive "---". The parser would silently drop it.
+func checkRepeatedHeaders(tokens token.Tokens) error {
+	var repeated *token.Token
+	afterHeader := false
+	for _, t := range tokens {
+		switch {
+		case t.Type == token.CommentType:
+			continue
+		case t.Type == token.DocumentHeaderType && afterHeader:
+			repeated = t
+		case t.Type != token.DocumentHeaderType && t.Type != token.DocumentEndType && repeated != nil:
+			return secondDocument(repeated)
+		}
+		afterHeader = t.Type == token.DocumentHeaderType
+	}
+	return nil
 }
 
 // checkNesting limits the depth of brackets and markers (-, ?, anchors and tags), since the parser is recursive and
