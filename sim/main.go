@@ -69,7 +69,6 @@ func (n *Node) Exec(m Main) {
 	main, programIndex := m.program()
 	simdisk.ViewOf(n.disk).Provide(m.Dir)
 	n.provide(m)
-	n.lastLine = ""
 	p := n.begin(func(line string) { n.print(line) })
 	p.isMain = true
 	p.kernel.Enter(m.Dir, m.name())

@@ -1,11 +1,13 @@
 package sim_test
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -16,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"tribune/impl/host"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -128,6 +131,13 @@ func processExits(s *fixture) {
 			s.errorf("Err() = %q, want %q", got, want)
 		}
 	}
+	s.run(n, func() { fmt.Println("a line of an earlier process") })
+	n.Start(func(context.Context, host.Host, *slog.Logger) error {
+		os.Exit(1)
+		return nil
+	})
+	n.Wait()
+	expect(s, "the error of a program that prints nothing", fmt.Sprint(n.Err()), "exit status 1")
 }
 
 // syncedFile tests that a file synced through package os survives a power failure.
