@@ -302,6 +302,8 @@ func TestLateFaultsWarnOrFail(t *testing.T) {
 		{text, "30s", "", ""},
 		{text, "11s", "pause at 20s, kill at 12s", ""},
 		{text, "10s", "", "none of its faults fires"},
+		{"faults: [{kind: kill, target: s1, at: 50s}]\nbranches: [{at: 5s, faults: [{kind: kill, target: s2, at: 1s}]}]\n",
+			"20s", "kill at 50s", ""},
 		{"storm: true\n", "1s", "", ""},
 		{"seeds: 1\n", "1s", "", ""},
 	} {

@@ -40,7 +40,7 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 			if err := nemesis.CheckBranches(s.Branches, duration); err != nil {
 				return nil, fmt.Errorf("%w: %s: with -duration %v: %w", errInput, file, duration, err)
 			}
-			if late := lateFaults(*s); len(late) > 0 && len(late) == len(s.Faults) {
+			if late := lateFaults(*s); len(late) > 0 && len(late) == len(nemesis.AllFaults(s.Faults, s.Branches)) {
 				return nil, fmt.Errorf("%w: %s: within %v none of its faults fires: %s; give a longer -duration",
 					errInput, file, duration, describeFaults(late))
 			}
