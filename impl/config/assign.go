@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -22,7 +23,7 @@ func assign(target any, text string) (err error) {
 	case *int:
 		*t, err = strconv.Atoi(text)
 		if err != nil {
-			return fmt.Errorf("%q is not a whole number", text)
+			return numberError(text, "a whole number", err)
 		}
 	case *uint32:
 		var n uint64
@@ -34,7 +35,7 @@ func assign(target any, text string) (err error) {
 	case *float64:
 		*t, err = strconv.ParseFloat(text, 64)
 		if err != nil || math.IsNaN(*t) {
-			return fmt.Errorf("%q is not a number", text)
+			return numberError(text, "a number", err)
 		}
 	case *time.Duration:
 		*t, err = time.ParseDuration(text)
@@ -51,6 +52,14 @@ func assign(target any, text string) (err error) {
 		put(t, key, value)
 	}
 	return nil
+}
+
+// numberError explains why text could not be parsed as a number of the given kind.
+func numberError(text, kind string, err error) error {
+	if errors.Is(err, strconv.ErrRange) {
+		return fmt.Errorf("%q is out of range", text)
+	}
+	return fmt.Errorf("%q is not %s", text, kind)
 }
 
 func put[Value any](m *map[string]Value, key string, value Value) {

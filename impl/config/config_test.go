@@ -101,6 +101,8 @@ dns_config {
 	for text, want := range map[string]string{
 		`dns_config { service_ttl { web = "soon" } }`:    `line 1: dns_config.service_ttl: web: "soon" is not a duration`,
 		`dns_config { service_ttl = 5 }`:                 "dns_config.service_ttl: 5 is not an object",
+		`retry_max = "99999999999999999999"`:             `retry_max: "99999999999999999999" is out of range`,
+		`limits { rpc_rate = "1e999" }`:                  `limits.rpc_rate: "1e999" is out of range`,
 		`dns_config { soa { min_ttl = -1 } }`:            `dns_config.soa.min_ttl: "-1" is not a whole number`,
 		`dns_config { recursor_strategy = "sometimes" }`: `dns_config: recursor_strategy: "sometimes" is neither`,
 		`recursors = ["10.0.0.300"]`:                     `recursors: "10.0.0.300" is neither an IP`,
