@@ -10,8 +10,8 @@ import (
 	"tribune/impl/gossip"
 )
 
-// newcomerWait is how long a new member has to register itself before the leader does so without
-// its metadata.
+// newcomerWait is how long the leader waits for a new member to register itself. Then the leader registers it
+// without its metadata.
 const newcomerWait = retryPause
 
 // newcomers are live members, other than this server, that the last sync did not find in the catalog. A node should

@@ -58,7 +58,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "leader completeness",
-			Means:  "a new leader has all committed entries",
+			Means:  "a new leader has all entries committed in earlier terms",
 			Source: "ibid., figure 3",
 		},
 		{

@@ -90,7 +90,7 @@ func (loc location) verb(singular, plural string) string {
 	return plural
 }
 
-// Describe describes an injection on the given nodes.
+// Describe describes an injection on the given targets.
 func (c Topology) Describe(s Injection, targets []string) string {
 	if s.Groups != "" {
 		return c.describeSides(s.Groups) + s.protocolSuffix()
