@@ -138,7 +138,8 @@ func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map
 	return sent
 }
 
-// markSynced records which checks are now up to date in the catalog. The caller holds mu.
+// markSynced marks the sent checks as synced, or as dirty if they were changed or removed meanwhile. The caller
+// holds mu.
 func (s *syncer) markSynced(sent map[*check]api.HealthCheck) {
 	for c, sentCheck := range sent {
 		if c.synced = !c.deleted && sameCheck(c.HealthCheck, sentCheck, false); c.synced {

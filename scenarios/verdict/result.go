@@ -167,7 +167,7 @@ type Locking struct {
 // Detection summarizes the times from the death of a member until a server first saw it as failed.
 type Detection struct {
 	Time   spread.Spread `json:"time"`
-	Missed int           `json:"missed"` // members that restarted before any server detected their death
+	Missed int           `json:"missed"` // deaths that no server detected before the member restarted
 }
 
 // Figures are the metrics of a run.
@@ -206,7 +206,7 @@ func (f Figures) Text() string {
 	fmt.Fprintf(&b, "\nTime to detect a dead member (%d detected): %v; %d restarted before detection\n",
 		f.Detection.Time.Count, f.Detection.Time, f.Detection.Missed)
 	if len(f.Memory.Held) > 0 {
-		fmt.Fprintf(&b, "Memory at the end, without buffers: %v\n", f.Memory)
+		fmt.Fprintf(&b, "Memory at the end, without large objects: %v\n", f.Memory)
 	}
 	if f.Unreplayed != "" {
 		fmt.Fprintf(&b, "A check that needs the committed log was skipped: %s\n", f.Unreplayed)

@@ -50,7 +50,7 @@ and each is tried with the runs of scenarios and storms that it can affect, up
 to -bound.`)
 	f.StringVar(&o.dir, "scenarios", scenarioDir, "`DIR` of the scenario files")
 	f.BoolVar(&o.list, "list", false, "print all mutants, or each NAME, as Markdown, with the measurements of "+
-		"this release or of -rates, and run nothing")
+		"this release or of -rates, and run nothing; with -generate, print the selected mutants as diffs")
 	f.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "`N` parallel runs")
 	f.IntVar(&o.rate, "rate", 0, "run `N` seeds for each mutant, and report how many of them catch it")
 	f.StringVar(&o.rates, "rates", "",

@@ -31,7 +31,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "One more failed server stops all writes in {{ $labels.job }}."
+          summary: "One more failed voter stops all writes in {{ $labels.job }}."
           description: Repair or replace any failed servers, or add a server. Do not restart the others.
 
       - alert: TribuneFrequentElections
@@ -64,7 +64,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than a tenth of the requests of {{ $labels.instance }} to servers fail."
-          description: The agent's log has the errors.
+          description: Check the servers and the network, and search the agent's log for errors.
 
       - alert: TribuneConnectionsRefused
         expr: rate(consul_http_connections_refused[5m]) > 0
