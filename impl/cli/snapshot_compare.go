@@ -14,7 +14,8 @@ import (
 const (
 	aboutCompare = "Compares keys, sessions, prepared queries, the catalog and ACLs. The exit\n" +
 		"status is 2 if an item is missing or different. An item is volatile instead if\n" +
-		"it may have expired, or if in the target it can expire or an agent updates it."
+		"it is an expired token, depends on a session's TTL, or is a registration that\n" +
+		"an agent updates in the cluster."
 	allUsage = "list all items that differ, not only the first ten of each list"
 )
 

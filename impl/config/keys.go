@@ -66,7 +66,7 @@ func unsupportedKeys() []unsupportedKey {
 			"there is no service mesh"},
 		{"autopilot.disable_upgrade_migration autopilot.redundancy_zone_tag autopilot.upgrade_version_tag audit.* " +
 			"cloud.* dns_config.prefer_namespace non_voting_server read_replica partition segment segments " +
-			"snapshot_agent.*", noEffect, "belongs to Consul Enterprise"},
+			"snapshot_agent.*", noEffect, "belongs to Consul Enterprise or HashiCorp Cloud Platform"},
 		{"license_path reporting.*", accepted, "belongs to Consul Enterprise"},
 	}
 }

@@ -59,8 +59,8 @@ func (s *Server) maintainACLs(ctx context.Context) {
 	}
 }
 
-// activateACLs creates the built-in objects if they are missing, and the configured initial tokens once. It does
-// nothing if ACLs are disabled, or in a secondary datacenter.
+// activateACLs creates the missing built-in objects. If the configured initial management token was never created, it
+// creates that and the other initial tokens. It does nothing if ACLs are disabled, or in a secondary datacenter.
 func (s *Server) activateACLs(ctx context.Context) error {
 	if !s.config.ACL.Enabled || s.secondary() {
 		return nil
