@@ -1,6 +1,6 @@
 about: >
-  Clients watch a prefix with blocking queries while servers restore raft snapshots. In stale reads from one
-  server process, and in consistent reads, no index may decrease or have two different results. In the end
+  Clients watch a prefix with blocking queries while servers restore raft snapshots. In a client's stale reads from
+  one server process, and in its consistent reads, no index may decrease or have two different results. In the end
   every watcher must have seen the final state.
 agent: {raft_snapshot_threshold: 60, raft_trailing_logs: 10}
 workload: {rate: 40, keys: 20, watchers: 4, prefix_watchers: 10, mix: {get: 20, put: 40, cas: 10, delete: 30}}

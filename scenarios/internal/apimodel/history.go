@@ -112,7 +112,7 @@ type Span struct{ From, To time.Duration }
 // Clocks bounds the errors of the servers' clocks.
 type Clocks struct {
 	Epoch            time.Time     // the true wall-clock time at time 0
-	Offset           time.Duration // the largest error of a wall clock
+	Offset           time.Duration // bound on the error of a wall clock
 	Slowest, Fastest float64       // bounds on the rate of a clock; 1 is exact
 }
 
