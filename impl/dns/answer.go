@@ -110,8 +110,7 @@ func (r *request) addressRecords(instances []api.CheckServiceNode, ttl time.Dura
 	return entries
 }
 
-// alias returns a CNAME record from the queried name to name, with the records of name if it can be
-// resolved.
+// alias returns a CNAME record from the queried name to name, followed by the records that resolve finds for name.
 func (r *request) alias(name string, ttl time.Duration) entry {
 	cname := &dns.CNAME{Hdr: header(r.q.Name, dns.TypeCNAME, ttl), Target: name}
 	return entry{answer: append([]dns.RR{cname}, r.resolve(name, ttl)...)}

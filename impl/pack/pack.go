@@ -37,7 +37,7 @@ func (c *Codec) Encode(v any) ([]byte, error) {
 	return slices.Clone(e.message), nil
 }
 
-// Decode decodes the msgpack data b into v, which must be a pointer. It keeps no reference to b. After an
+// Decode decodes the msgpack data b into v, which must be a pointer. v keeps no reference to b. After an
 // error, v may have been changed.
 func (c *Codec) Decode(b []byte, v any) error {
 	if b == nil {

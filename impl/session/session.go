@@ -53,7 +53,8 @@ func Find(tx *store.Txn, id string) (*api.Session, error) {
 	return s, nil
 }
 
-// Index returns the table's index, which rises when a session is created or ended, or a snapshot is restored.
+// Index returns the table's index, which rises when a session is created or ended, or an operator restores
+// a snapshot.
 func Index(tx *store.Txn) (uint64, error) { return tx.Index(sessions) }
 
 // OfNode lists the sessions of a node, sorted by ID.

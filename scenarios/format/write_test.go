@@ -40,7 +40,7 @@ func TestWriteAndParse(t *testing.T) {
 	for seed := range uint64(50) {
 		s := draw.Plan(storm, seed).Scenario
 		s.Storm = false
-		if seed%10 == 0 { // the default lag depends on the raft multiplier, so Write must keep an explicit 600ms
+		if seed%10 == 0 { // 600ms is the default lag only with raft multiplier 1; otherwise Write must not omit it
 			s.Checks.Lag.Duration = 600 * time.Millisecond
 			s.Agent.RaftMultiplier = 1 + int(seed/10)
 		}
