@@ -191,7 +191,7 @@ func (c *call) putValue(args []string, encoded bool) ([]byte, error) {
 	if text.HasBOM(b) {
 		fmt.Fprintln(c.Stderr, "Note: the value begins with a byte order mark, which is stored with it")
 	}
-	if _, err := os.Stat(args[0]); err == nil && args[0] != "-" && !strings.HasPrefix(args[0], "@") {
+	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() && args[0] != "-" && !strings.HasPrefix(args[0], "@") {
 		fmt.Fprintf(c.Stderr, "Note: the value is the text %q; for the content of that file write @%s\n", args[0], args[0])
 	}
 	return b, nil

@@ -74,7 +74,7 @@ func Behind(history []linearizability.Op, mode string, limit time.Duration) []st
 }
 
 // TooOld reports reads that were too old. A consistent read must be fresh. A stale read may be as old as
-// the time since the server's last contact with the leader (X-Consul-LastContact), capped by
+// the age that the server reported (X-Consul-LastContact), capped by
 // max_stale if that is set, plus lag. Default reads have no limit.
 func TooOld(history []linearizability.Op, lag time.Duration) []string {
 	return checkAges(history, func(o linearizability.Op) time.Duration {

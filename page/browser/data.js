@@ -54,7 +54,7 @@ function faultClass(kind) {
   if (kind.startsWith("disk") || kind === "bit-rot") return "disk";
   if (kind.startsWith("clock")) return "clock";
   if (["kill", "power", "restart", "pause", "leave"].includes(kind)) return "process";
-  if (["partition", "flap", "loss", "slow-link", "gray", "reset"].includes(kind)) return "network";
+  if (["partition", "flap", "loss", "slow-link", "throttle", "gray", "reset", "forget"].includes(kind)) return "network";
   return "other";
 }
 
