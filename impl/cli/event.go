@@ -14,7 +14,8 @@ func eventCommand() command {
 		usage:    "[options] -name NAME [PAYLOAD]",
 		synopsis: "Fires a new event",
 		about: "Fires an event on all agents of the datacenter, or on those that match the\n" +
-			"filters. Name, payload and filters together are limited to about 400 bytes.",
+			"filters. Name, payload and filters together are limited to about 400 bytes;\n" +
+			"the name counts twice.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var ev capi.UserEvent
 			f.StringVar(&ev.Name, "name", "", "`NAME` of the event")

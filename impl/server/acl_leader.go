@@ -65,8 +65,8 @@ func (s *Server) activateACLs(ctx context.Context) error {
 	if !s.config.ACL.Enabled || s.secondary() {
 		return nil
 	}
-	s.acl.activating.Lock() // a concurrent call could create the anonymous token again, undoing changes to it
-	defer s.acl.activating.Unlock()
+	s.acl.activateMu.Lock() // a concurrent call could create the anonymous token again, undoing changes to it
+	defer s.acl.activateMu.Unlock()
 	tx := s.fsm.Store().Read()
 	if err := s.commitACLBatch(ctx, aclstate.MissingBuiltins(tx, time.Now())); err != nil {
 		return err

@@ -39,7 +39,7 @@ type accessControl struct {
 	unrestricted *acl.Authorizer
 	// nonEnforcing holds the names of the live servers that ignore ACLs, by address.
 	nonEnforcing atomic.Pointer[map[string]string]
-	activating   sync.Mutex
+	activateMu   sync.Mutex // serializes activateACLs
 
 	// In a secondary datacenter:
 	cache      *aclcache.Cache

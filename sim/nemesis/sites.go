@@ -3,8 +3,8 @@ package nemesis
 import "slices"
 
 // Site is a group of nodes in one place, such as a datacenter. Its name can be the target of a
-// fault, or an end of a link. A fault of links affects only the packets that enter or leave
-// the site; any other fault affects each of its nodes.
+// fault, or an end of a link. A link fault, such as a partition or packet loss, affects only the
+// packets that enter or leave the site; any other fault affects each of its nodes.
 type Site struct {
 	Name  string
 	Nodes []string // may include nodes that are in neither Topology.Servers nor Topology.Others
@@ -34,7 +34,7 @@ func (c Topology) onlySites(names []string) []string {
 	return names
 }
 
-// BetweenSites reports whether the fault is a fault of links whose targets are all sites.
+// BetweenSites reports whether this is a link fault (see Site) whose targets are all sites.
 func (s FaultRecord) BetweenSites() bool {
 	return len(s.Sites) > 0 && slices.Contains(linkKinds(), s.Kind)
 }
