@@ -50,7 +50,7 @@ func options(r *http.Request) (api.QueryOptions, error) {
 	return o, nil
 }
 
-// datacenter returns the datacenter of a request, empty for the agent's own.
+// datacenter returns the datacenter that a request names, or "" if it names none.
 func datacenter(q url.Values) string { return cmp.Or(q.Get("dc"), q.Get("datacenter")) }
 
 // parseCacheControl reads a Cache-Control header (Consul API: Agent Caching), with directives separated by

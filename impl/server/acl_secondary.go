@@ -48,8 +48,8 @@ func (s *Server) openReplication() {
 	})
 }
 
-// replicatesTokens reports whether copies of global tokens are kept up to date. Otherwise they are
-// ignored, since nothing would revoke them.
+// replicatesTokens reports whether token replication is enabled and a replication token is set. Otherwise
+// copies of global tokens are ignored, since nothing would revoke them.
 func (s *Server) replicatesTokens() bool {
 	return s.config.ACL.TokenReplication && s.config.ACL.Tokens.Get(agenttoken.Replication) != ""
 }
@@ -140,8 +140,8 @@ func (s *Server) relayReadUnless(replicated func(*store.Txn) bool) relay {
 	}
 }
 
-// relayWrite relays all ACL writes except writes of local tokens. It waits up to replicaWait for the write to be
-// replicated to this datacenter, so that the client can read it here.
+// relayWrite relays an ACLApply request unless it writes a local token. It waits up to replicaWait for the write
+// to be replicated to this datacenter, so that the client can read it here.
 func (s *Server) relayWrite(ctx context.Context, c *call) (bool, error) {
 	r := *c.Request.(*api.ACLApplyRequest)
 	if r.Relayed {

@@ -25,7 +25,7 @@ func TestInvalidSearchOptions(t *testing.T) {
 	}
 }
 
-func TestComparisonHasARatioOnlyIfBothMediansAreKnown(t *testing.T) {
+func TestCostSummaryHasARatioOnlyIfBothMediansAreKnown(t *testing.T) {
 	plain := explore.Costs{{Cases: 40, Time: 8 * time.Second, Found: true}}
 	for _, found := range []bool{true, false} {
 		got := summarizeCosts(plain, explore.Costs{{Cases: 9, Time: 2 * time.Second, Found: found}})
