@@ -17,7 +17,7 @@ const (
 	gossipNodes    = 3
 	gossipInterval = .2 // seconds
 	retransmitMult = 4
-	probeInterval  = 1.
+	probeInterval  = 1. // seconds
 	indirectChecks = 3
 )
 
@@ -145,7 +145,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 			Text: "fraction of members that an event reaches", Of: c.name(),
 			Source: "SWIM (A. Das et al., DSN 2002): all, with high probability", Published: "1",
 			Values: c.results.Each(c.name(), last("reached")), Format: "%.4f", Low: fullCoverage, High: 1,
-			Tolerance:   "the model with its limited number of messages reaches " + format4(c.model["reached"][0]),
+			Tolerance:   "with the retransmit limit, the model predicts " + format4(c.model["reached"][0]),
 			Explanation: cause, Shown: shown,
 		})
 	}
@@ -162,7 +162,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 	return claims
 }
 
-// reached returns the mean fraction of the members that an event reached in a case.
+// reached returns the mean fraction of the live members that an event reached in a case.
 func (c comparison) reached(d dissemination) float64 {
 	return stat.Mean(c.results.Each(d.name(), last("reached")), nil)
 }
@@ -333,6 +333,8 @@ func epidemicClaims() (claims []paper.Claim) {
 			Tolerance: "the formula leaves out a bounded term",
 		})
 	}
+	// Demers's terms: a member stops spreading a rumour with probability 1/k per contact (coin) or when a counter
+	// reaches k. Either all contacts count (blind), or only those with informed members (feedback).
 	blind := epidemic.Rumour{Direction: epidemic.Push, Coin: true}
 	pull := epidemic.Rumour{Direction: epidemic.Pull, Feedback: true}
 	for _, c := range []struct {

@@ -27,11 +27,11 @@ func Deregister(tx *store.Txn, index uint64, r api.DeregisterRequest) error {
 	return removeNode(tx, index, r.Node)
 }
 
-func deleteRow(tx *store.Txn, index uint64, table string, row any, bumped ...string) error {
+func deleteRow(tx *store.Txn, index uint64, table string, row any, indexNames ...string) error {
 	if err := tx.Delete(table, row); err != nil {
 		return fmt.Errorf("catalog: remove from %s: %w", table, err)
 	}
-	return bumpIndexes(tx, index, append(bumped, table)...)
+	return bumpIndexes(tx, index, append(indexNames, table)...)
 }
 
 func removeCheck(tx *store.Txn, index uint64, c *api.HealthCheck) error {

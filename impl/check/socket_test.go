@@ -34,10 +34,10 @@ func TestTCPTimeout(t *testing.T) {
 		w.target.Cut()
 		defer w.target.Heal()
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
-		last := <-w.results
-		w.wantResult(last, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.results; next.elapsed-last.elapsed != 6*time.Second {
-			t.Errorf("time between results = %v, want 6s", next.elapsed-last.elapsed)
+		first := <-w.results
+		w.wantResult(first, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")
+		if next := <-w.results; next.elapsed-first.elapsed != 6*time.Second {
+			t.Errorf("time between results = %v, want 6s", next.elapsed-first.elapsed)
 		}
 		time.Sleep(2 * time.Second)
 		w.stopPromptly(k)
@@ -108,10 +108,10 @@ func TestH2PINGTimeout(t *testing.T) {
 		w.serveSilently(":1000")
 		k := w.start(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &useTLS, Interval: time.Second,
 			Timeout: 5 * time.Second})
-		last := <-w.results
-		w.wantResult(last, api.HealthCritical, "HTTP2 ping failed: read tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.results; next.elapsed-last.elapsed != 6*time.Second {
-			t.Errorf("time between results = %v, want 6s", next.elapsed-last.elapsed)
+		first := <-w.results
+		w.wantResult(first, api.HealthCritical, "HTTP2 ping failed: read tcp 10.0.0.2:1000: i/o timeout")
+		if next := <-w.results; next.elapsed-first.elapsed != 6*time.Second {
+			t.Errorf("time between results = %v, want 6s", next.elapsed-first.elapsed)
 		}
 		time.Sleep(2 * time.Second)
 		w.stopPromptly(k)

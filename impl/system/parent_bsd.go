@@ -12,7 +12,7 @@ import (
 // terminateWithParent does nothing: the parent-death signal is used only on Linux.
 func terminateWithParent(*syscall.SysProcAttr) (release func()) { return func() {} }
 
-// parents maps each process of the machine to its parent, as listed by ps(1) on every POSIX system.
+// parents maps each process of the machine to its parent, as listed by ps(1).
 func parents() map[int]int {
 	parents := map[int]int{}
 	// If ps fails, the map is empty and only the command itself is signalled.

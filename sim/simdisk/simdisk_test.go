@@ -61,8 +61,8 @@ type model struct {
 const sector = 512
 
 // checkPossible returns an error if content is impossible after a crash. Each sector has one of its
-// contents since the last sync. The length is one of the lengths since then, or lies
-// between two of them during a write.
+// contents since the last sync, possibly cut by a later truncation. The file has one of
+// its lengths since then, or ends within the bytes by which a write extended it.
 func (m *model) checkPossible(content []byte) error {
 	n := len(content)
 	isOldLength := slices.ContainsFunc(m.versions, func(w []byte) bool { return len(w) == n })

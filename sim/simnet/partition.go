@@ -28,7 +28,7 @@ func Groups(groups ...[]string) Match {
 }
 
 // Bridge splits each set of hosts in half, and matches packets between all first and all second halves. The host
-// bridge is in no group, so it reaches all hosts.
+// bridge is in no half, so it reaches all hosts.
 func Bridge(bridge string, sets ...[]string) Match {
 	var first, second []string
 	for _, hosts := range sets {
@@ -40,8 +40,8 @@ func Bridge(bridge string, sets ...[]string) Match {
 }
 
 // Ring arranges hosts in a ring and matches packets between hosts that are too far apart in it. Each host reaches
-// just enough of its nearest neighbours on both sides to form a majority, and no two hosts reach the same majority.
-// With fewer than four hosts, no packet matches.
+// equally many neighbours on each side, the fewest with which it forms a majority. With four or more hosts, no two
+// reach the same majority; with fewer, no packet matches.
 func Ring(hosts []string) Match {
 	position := map[string]int{}
 	for i, h := range hosts {

@@ -24,7 +24,7 @@ type DownPolicy string
 // The down policies.
 const (
 	ExtendCache DownPolicy = "extend-cache" // cached permissions however old, otherwise the default policy
-	AsyncCache  DownPolicy = "async-cache"  // the same, without ever waiting for a refresh
+	AsyncCache  DownPolicy = "async-cache"  // the same, but Cache.Resolve does not wait for a refresh
 	Deny        DownPolicy = "deny"
 	Allow       DownPolicy = "allow"
 )

@@ -24,7 +24,7 @@ func QueryExecute() Method[api.QueryExecuteRequest, api.QueryExecuteResponse] {
 	}
 }
 
-// QueryExplain returns the prepared query that a name resolves to.
+// QueryExplain returns the prepared query that a name or ID resolves to.
 func QueryExplain() Method[api.QueryExecuteRequest, api.QueryExplainResponse] {
 	return Method[api.QueryExecuteRequest, api.QueryExplainResponse]{
 		Name: api.MethodQueryExplain, Kind: Read,
