@@ -58,8 +58,12 @@ func (r *redactor) text(s string) string {
 		}
 		return run
 	})
-	// A UUID that is not a node ID may be a token, or the ID that gives access to a prepared query.
-	// Replacing it with a short hash still shows which lines mention the same UUID.
+	return r.uuids(s)
+}
+
+// uuids redacts the UUIDs in s, other than node IDs. Such a UUID may be a token, or the ID that gives access to a
+// prepared query. Replacing it with a short hash still shows which lines mention the same UUID.
+func (r *redactor) uuids(s string) string {
 	return r.uuid.ReplaceAllStringFunc(s, func(id string) string {
 		if r.nodeIDs[id] {
 			return id
@@ -69,14 +73,17 @@ func (r *redactor) text(s string) string {
 	})
 }
 
-// tree redacts decoded JSON in place. It hides all non-empty string values under a field whose name
-// suggests a secret.
+// tree returns decoded JSON in redacted form, and may modify v. It hides all non-empty string values under a field
+// whose name suggests a secret.
 func (r *redactor) tree(v any, secret bool) any {
 	switch v := v.(type) {
 	case map[string]any:
+		redacted := make(map[string]any, len(v))
 		for name, field := range v {
-			v[name] = r.tree(field, secret || r.secretName.MatchString(name))
+			// Users choose some names, such as the keys of metadata.
+			redacted[r.uuids(name)] = r.tree(field, secret || r.secretName.MatchString(name))
 		}
+		return redacted
 	case []any:
 		for i, element := range v {
 			v[i] = r.tree(element, secret)

@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"fmt"
 	"regexp"
 	"testing"
 
@@ -30,5 +31,13 @@ func TestRedactText(t *testing.T) {
 	in := "/v1/query/aaaaaaaa-2222-3333-4444-555555555555/execute"
 	if got := r.text(in); !regexp.MustCompile(`^/v1/query/hidden-\w{8}/execute$`).MatchString(got) {
 		t.Errorf("text(%q) = %q, want the ID replaced by a hash", in, got)
+	}
+}
+
+func TestRedactUUIDInFieldName(t *testing.T) {
+	in := map[string]any{"Meta": map[string]any{"aaaaaaaa-2222-3333-4444-555555555555": "x"}}
+	got := fmt.Sprint(newRedactor(nil).tree(in, false))
+	if !regexp.MustCompile(`^map\[Meta:map\[hidden-\w{8}:x]]$`).MatchString(got) {
+		t.Errorf("tree(%v) = %s, want the UUID replaced by a hash", in, got)
 	}
 }
