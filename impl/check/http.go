@@ -17,8 +17,8 @@ import (
 // userAgent is the default User-Agent of HTTP checks.
 const userAgent = "Consul Health Check"
 
-// http requests a URL: status 2xx is passing, 429 (too many requests) a warning, any other status
-// critical. Every run has its own connection.
+// http returns a probe that requests a URL: status 2xx is passing, 429 (too many requests) a warning, any other
+// status critical. Connections are not kept alive.
 func (c Config) http(d api.CheckDefinition) probe {
 	transport := &http.Transport{
 		Proxy:       system.Proxy,

@@ -15,7 +15,7 @@ import (
 // goroutine is a goroutine in a dump.
 type goroutine struct {
 	node   string        // "-" if it belongs to no node
-	state  string        // its wait reason, such as "select"
+	state  string        // its wait reason, such as "select", or else its status, such as "runnable"
 	since  time.Duration // the start of its wait
 	frames []frame       // innermost first; the last is the go statement that created the goroutine
 }

@@ -41,8 +41,8 @@ func between(low, high int32) func(int32) (int32, bool) {
 	return func(v int32) (int32, bool) { return v, low <= v && v <= high }
 }
 
-// defaultBuffer is the default size of a socket buffer, and the maximum that a program may request
-// (net.core.rmem_default, rmem_max).
+// defaultBuffer is the default buffer size that getsockopt reports, and the maximum that a program may request
+// (net.core.rmem_default, rmem_max). TCP in simnet uses a larger default.
 const defaultBuffer = 208 << 10
 
 // buffer returns the accept function of a buffer size. Like Linux, it caps the size, doubles it and applies a minimum.
