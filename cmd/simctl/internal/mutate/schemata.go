@@ -28,7 +28,7 @@ const (
 // [Select]. Line numbers are preserved.
 func Schemata(mutants []Mutant) []overlay.Patch { return patches(mutants, -1) }
 
-// Patches returns the patches for a binary that always has this mutant.
+// Patches returns the patches for a binary that contains only this mutant, selected by default.
 func (m Mutant) Patches() []overlay.Patch { return patches([]Mutant{m}, 0) }
 
 func patches(mutants []Mutant, selected int) []overlay.Patch {
