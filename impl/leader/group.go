@@ -84,7 +84,7 @@ func (g *groupSyncer) admissible(ctx context.Context, members []consensus.Server
 
 // promote makes a non-voter a voter once it has caught up (see Server.CaughtUp; Ongaro's thesis, section 4.2.1).
 // If the group has at least Expect voters, a non-voter must also stay caught up for the stabilization period.
-// promote reports whether the group had no non-voters.
+// promote reports whether the group had no non-voters; it returns false after an error.
 func (g *groupSyncer) promote(ctx context.Context, stabilization time.Duration) (allVoters bool) {
 	members, err := g.Server.Group()
 	if err != nil {

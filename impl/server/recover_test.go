@@ -94,7 +94,7 @@ func TestSnapshotWithoutItsLogIsRefused(t *testing.T) {
 }
 
 // TestRejoinAge starts a server after a long absence. It must not rejoin if another server ran in the
-// meantime, but must not be refused for that reason after an outage of the whole group.
+// meantime, but it must rejoin after an outage of the whole group.
 func TestRejoinAge(t *testing.T) {
 	for _, otherRan := range []bool{true, false} {
 		inWorld(t, 3, func(w *world) {

@@ -13,7 +13,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// linearizable checks writes and reads, except stale reads, which need not be linearizable.
+// linearizable checks writes and reads, except reads in stale mode, which need not be linearizable.
 func (r *Result) linearizable(expected string) {
 	checked := slices.DeleteFunc(slices.Clone(r.History), func(o linearizability.Op) bool {
 		return o.Kind == linearizability.Get && o.Mode == "stale"

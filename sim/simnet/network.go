@@ -130,7 +130,7 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *ti
 	}
 	l := n.link(from, to)
 	now := n.sched.Now()
-	// Sample the link's latency and loss before applying rules, so that they do not depend on the rules.
+	// Sample the link's latency and loss even if a rule drops the packet, so that the samples do not depend on rules.
 	latency := l.Latency.Draw(&l.rng)
 	dropReason := ""
 	for range p.wirePackets() {
