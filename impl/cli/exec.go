@@ -203,7 +203,8 @@ func exitLast(key string) int {
 	return 0
 }
 
-// printKey prints the content of a key: NODE/ack, NODE/exit or NODE/out/NUMBER.
+// printKey prints the response in a key: NODE/ack, NODE/exit or NODE/out/NUMBER. It also counts acks and exits.
+// Acks and heartbeats are printed only with -verbose.
 func (r *results) printKey(key string) error {
 	node, subkey, ok := strings.Cut(strings.TrimPrefix(key, r.dir), "/")
 	if !ok {

@@ -85,7 +85,7 @@ func TestEachCheckRejectsItsCanary(t *testing.T) {
 	if len(names) < 10 {
 		t.Errorf("Calls() found %d checks, want at least 10: %q", len(names), names)
 	}
-	rejected := map[string]bool{}
+	hasCanary := map[string]bool{}
 	for name, r := range canaries() {
 		r.Check(checksWithLimits(30*second, second))
 		r.CheckExercised(spec.Defaults())
@@ -94,10 +94,10 @@ func TestEachCheckRejectsItsCanary(t *testing.T) {
 		if i < 0 || r.Verdicts[i].Got != spec.Violated {
 			t.Errorf("Check() of the canary %q: verdicts = %+v, want %s violated", name, r.Verdicts, check)
 		}
-		rejected[check] = true
+		hasCanary[check] = true
 	}
 	for _, name := range names {
-		if !rejected[name] {
+		if !hasCanary[name] {
 			t.Errorf("the check %q has no canary; add one to canaries()", name)
 		}
 	}
@@ -129,18 +129,18 @@ func passingRun() Result {
 	}
 }
 
-func TestRecoveryNeedsEachPart(t *testing.T) {
-	parts := reflect.TypeFor[Recovered]()
-	if n := parts.NumField(); n != len(Recovered{}.Parts()) {
+func TestRecoveryNeedsEachCondition(t *testing.T) {
+	conditions := reflect.TypeFor[Recovered]()
+	if n := conditions.NumField(); n != len(Recovered{}.Parts()) {
 		t.Errorf("Parts() has %d entries, want %d, one per field", len(Recovered{}.Parts()), n)
 	}
-	for i := range parts.NumField() {
+	for i := range conditions.NumField() {
 		var r Result
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(Reached{Asked: true, Text: "not there"}))
 		r.recovery(spec.Holds)
 		if v := r.Verdicts[0]; v.OK || !strings.Contains(v.Text, "not there") {
 			t.Errorf("recovery() with %s not reached = %s (%s), want a violation with the reason",
-				parts.Field(i).Name, v.Got, v.Text)
+				conditions.Field(i).Name, v.Got, v.Text)
 		}
 	}
 }

@@ -113,7 +113,7 @@ const (
 type lock struct {
 	*shared
 	destroy      chan string   // sessions for the operator to destroy
-	holder       string        // the last client to acquire the lock, until it stops holding it
+	holder       string        // the last client to acquire the lock, while it believes that it holds it
 	acquisitions []acquisition // in the order of their return
 	freeSince    time.Duration // when checkHandover first saw the lock free or last reported it; 0 once it is held
 	resource     resource
@@ -141,7 +141,7 @@ func (l *lock) Holder() string { return l.holder }
 func (l *lock) DestroySession() {
 	select {
 	case l.destroy <- l.resource.session:
-	default: // the operator is busy with another one
+	default: // an earlier request is still queued
 	}
 }
 
@@ -184,7 +184,7 @@ func (l *lock) record(c *client, kind linearizability.LockKind, session string,
 // acquisition is one acquisition of the lock.
 type acquisition struct {
 	token    uint64
-	returned time.Duration
+	returned time.Duration // when the read of the token returned
 }
 
 // recordAcquisition records an acquisition that began at started, and checks its token, which must be higher than those

@@ -31,7 +31,7 @@ func canaries() []canary {
 		{"addresses", addresses},
 		{"order", order},
 		{"yield", yield},
-		{"outside", outside},
+		{"outside", runQueue},
 		{"many-goroutines", manyGoroutines},
 		{"no-preemption", compute},
 		{"one-cpu", func(out io.Writer) { fmt.Fprintln(out, runtime.NumCPU()) }},
@@ -233,9 +233,9 @@ func yield(out io.Writer) {
 	fmt.Fprintln(out, turns)
 }
 
-// outside uses package-level state (the pools of package fmt) that goroutines outside the run's synctest bubble
-// also use. Its output is deterministic only if those goroutines stay out of the bubble's run queue.
-func outside(out io.Writer) {
+// runQueue prints the order in which goroutines run. The order is deterministic only if goroutines outside the run's
+// synctest bubble stay out of the bubble's run queue.
+func runQueue(out io.Writer) {
 	results := make(chan string)
 	for i := range 20 {
 		go func() {
