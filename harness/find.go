@@ -204,25 +204,25 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	if o.Shrink < 0 {
 		return nil
 	}
-	limited, cancel := context.WithTimeout(ctx, o.Shrink)
+	timeoutCtx, cancel := context.WithTimeout(ctx, o.Shrink)
 	defer cancel()
-	shrinking, stop := nemesis.WithoutAnchoring(limited)
+	shrinkCtx, stop := nemesis.WithoutAnchoring(timeoutCtx)
 	defer stop()
 	// shrinker avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
 	// linker would use its uninstrumented instances of generic code throughout the program.
 	sh := &shrinker{all: all, search: o, finding: f, wantSignature: f.Smallest.Problem, failing: map[string]Result{}}
-	smallest, err := shrink.Smallest(shrinking, f.Found, shrink.Options[Case]{
+	smallest, err := shrink.Smallest(shrinkCtx, f.Found, shrink.Options[Case]{
 		Candidates: func(c Case) []shrink.Candidate[Case] { return smallerCases(s, c) },
 		Fails:      sh.fails,
 		Key:        oneLine,
 		Parallel:   o.Parallel,
 		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.recordAttempt(c.Case, c.What, fails) },
 	})
-	stopped := shrinking.Err() != nil // checked now, since its deadline does not apply to the next step
+	stopped := shrinkCtx.Err() != nil // checked now, since its deadline does not apply to the next step
 	if err == nil {
-		err = sh.replaceTimesWithTriggers(limited, smallest)
+		err = sh.replaceTimesWithTriggers(timeoutCtx, smallest)
 	}
-	f.Stopped = stopped || limited.Err() != nil
+	f.Stopped = stopped || timeoutCtx.Err() != nil
 	return err
 }
 

@@ -66,7 +66,7 @@ func FuzzDescribe(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if text := fsm.Describe(b); text == "" {
-			t.Errorf("Describe(%x) is empty, want a line", b)
+			t.Errorf("Describe(%x) is empty, want a description", b)
 		}
 	})
 }

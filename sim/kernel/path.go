@@ -77,8 +77,8 @@ func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) 
 	}
 	l := location{name: "/", slash: strings.HasSuffix(name, "/")}
 	if !path.IsAbs(name) {
-		var named bool
-		if l.name, named = base.Path(); !named {
+		var hasPath bool
+		if l.name, hasPath = base.Path(); !hasPath {
 			l.name = removedDir
 		}
 	}
