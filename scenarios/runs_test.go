@@ -47,6 +47,25 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	}
 }
 
+// TestZeroLockDelay checks that the sessions do not get the agent's default, which would delay the lock's handover.
+func TestZeroLockDelay(t *testing.T) {
+	t.Parallel()
+	s, err := format.Parse("zero.yaml", []byte(`
+topology: {servers: 3, agents: 3, clients: 1}
+workload: {rate: 1, contenders: 3, sessions: health, lock_delay: 0s}
+duration: 120s
+checks: {bounds: holds, exclusive: violated} # without a lock-delay, a former holder may still write
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range run(t, *s, 1, launch.Perturb{}).Verdicts {
+		if !v.OK {
+			t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
+		}
+	}
+}
+
 // TestEarlyRestartIsNotALeak checks that the leak check takes no baseline from servers that are down.
 func TestEarlyRestartIsNotALeak(t *testing.T) {
 	t.Parallel()

@@ -143,7 +143,8 @@ func (c *contender) endSession(ctx context.Context) error {
 // create creates a session with a TTL or with health checks, and returns its ID.
 func (c *contender) create(ctx context.Context) (string, error) {
 	options := (&api.WriteOptions{}).WithContext(ctx)
-	entry := &api.SessionEntry{LockDelay: c.Plan.Scenario.Workload.LockDelay.Duration}
+	// Consul's client omits a LockDelay of 0, and the agent would then use its default.
+	entry := &api.SessionEntry{LockDelay: max(c.Plan.Scenario.Workload.LockDelay.Duration, time.Millisecond)}
 	var id string
 	var err error
 	if c.machine == nil {
