@@ -49,6 +49,6 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, set, err := autopilot.Read(s.Read()); err != nil || !set || got != saved {
-		t.Errorf("Read() after Import() = %+v, %v; want %+v", got, err, saved)
+		t.Errorf("Read() after Import() = %+v, %t, %v; want %+v, true, nil", got, set, err, saved)
 	}
 }

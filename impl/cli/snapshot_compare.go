@@ -41,7 +41,7 @@ func snapshotCompareCommand() command {
 	}
 }
 
-// clusterState returns the state of the cluster that the flags and the environment name.
+// clusterState returns the state of the cluster selected by the flags and the environment.
 func (c *call) clusterState() (*snapshot.Snapshot, error) {
 	client, err := c.client()
 	if err != nil {

@@ -44,7 +44,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	d.used += n.allocatedPages() * pageSize
 }
 
-// loseSectors undoes an arbitrary part of the writes since the last sync, and all that a failed sync lost.
+// loseSectors undoes an arbitrary part of the unsynced writes, and all that a failed sync lost.
 func (n *inode) loseSectors(d *Disk) {
 	// From the latest to the earliest: a pending sync writes older data than the writes after its start.
 	n.tear(d, n.undo)
@@ -56,8 +56,8 @@ func (n *inode) loseSectors(d *Disk) {
 	}
 }
 
-// pickLength randomly picks the file's length after a crash. Any length since the last sync is possible, because a file
-// system may persist a change of the length at any time.
+// pickLength randomly picks the file's length after a crash, from its lengths since the last successful sync or
+// surviving truncation. A file system may persist a change of the length at any time.
 func (n *inode) pickLength(rng *rand.Rand) int64 {
 	possible := []int64{n.durableSize, n.size}
 	spans := n.lengths

@@ -44,10 +44,10 @@ func (s *testFS) fullPath(name string) string { return path.Join(s.root, name) }
 
 // call is an operation with its arguments. Both file systems run the same calls.
 type call struct {
-	op, name, other string
-	flag, handle    int
-	offset          int64
-	data            []byte
+	op, name, newName string
+	flag, handle      int
+	offset            int64
+	data              []byte
 }
 
 func genCall(t *rapid.T) call {
@@ -70,7 +70,7 @@ func genCall(t *rapid.T) call {
 			"open", "open", "open", "read", "write", "write", "readat", "writeat", "seek", "truncate", "fstat", "close",
 			"mkdir", "list", "stat", "rename", "rename", "remove", "removeall",
 		}).Draw(t, "op"),
-		name: names.Draw(t, "name"), other: names.Draw(t, "other"), flag: flag,
+		name: names.Draw(t, "name"), newName: names.Draw(t, "other"), flag: flag,
 		handle: rapid.IntRange(0, 3).Draw(t, "handle"), offset: rapid.Int64Range(-1, 9000).Draw(t, "at"),
 		data: rapid.SliceOfN(rapid.Byte(), 1, 50).Draw(t, "data"),
 	}
@@ -91,7 +91,7 @@ func (s *testFS) do(c call) string {
 	case "mkdir":
 		return errorClass(s.fs.MkdirAll(s.fullPath(c.name), 0o700))
 	case "rename":
-		return errorClass(s.fs.Rename(s.fullPath(c.name), s.fullPath(c.other)))
+		return errorClass(s.fs.Rename(s.fullPath(c.name), s.fullPath(c.newName)))
 	case "remove":
 		return errorClass(s.fs.Remove(s.fullPath(c.name)))
 	case "removeall":

@@ -61,7 +61,7 @@ func (r Request) HTTP(ctx context.Context, address, token string) (*http.Request
 	return req, err
 }
 
-// String returns the method, the target and the body.
+// String returns the method, the target and the abbreviated body.
 func (r Request) String() string {
 	m, u := r.encode()
 	if len(m.body) == 0 {
@@ -99,11 +99,11 @@ func (o Op) String() string {
 
 // Entry is a committed entry of the raft log.
 type Entry struct {
-	Index     uint64 // the index as the API reports it
+	Index     uint64 // for a command, the index as the API reports it
 	Term      uint64
 	Command   []byte        // nil for raft's own entries
 	Committed time.Duration // a time by which it was committed
-	Restored  *uint64       // if the entry completes a restore: the index of the restored state; 0: the empty one
+	Restored  *uint64       // set if the entry completes a restore: the restored state's index, or 0 if it is empty
 }
 
 // Span is a period of true time, that is, the simulation's time and not that of a server's clock.
@@ -207,10 +207,10 @@ func overlaps(spans []Span, from, to time.Duration) bool {
 func (c *checker) faultFree(from, to time.Duration) bool { return !overlaps(c.Disturbed, from, to) }
 
 // faultFreeFor returns the end of the first fault-free period of length d after a time, if the history has one.
-func (c *checker) faultFreeFor(after, d time.Duration) (end time.Duration, found bool) {
-	starts := []time.Duration{after}
+func (c *checker) faultFreeFor(earliest, d time.Duration) (end time.Duration, found bool) {
+	starts := []time.Duration{earliest}
 	for _, s := range c.Disturbed {
-		if s.To >= after && s.To < c.End {
+		if s.To >= earliest && s.To < c.End {
 			starts = append(starts, s.To+1)
 		}
 	}
