@@ -63,7 +63,7 @@ type check struct {
 	api.HealthCheck
 	definition    api.CheckDefinition
 	fromConfig    bool
-	probe         Probe     // nil for a check without a probe, such as maintenance
+	probe         Probe     // nil before its start, after removal, and if the check needs none (maintenance)
 	criticalSince time.Time // start of the critical status; zero: not critical
 	due           time.Time // time to push a delayed output to the catalog; zero: no output is delayed
 	syncState

@@ -26,7 +26,7 @@ func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
 		select {
 		case at = <-successTime:
 		case <-time.After(s.remaining(limit)):
-			if len(successTime) == 0 { // both cases are ready if wait is called after the limit
+			if len(successTime) == 0 { // both cases may be ready if wait is called after the limit
 				return verdict.Reached{Asked: true, Text: "no write of the probe succeeded"}
 			}
 			at = <-successTime

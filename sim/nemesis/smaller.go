@@ -11,7 +11,7 @@ import (
 )
 
 // Smaller lists reductions of faults: the results of FewerKinds, Fewer, Narrower and Simpler, in that order.
-// Pass the seed and end of the run.
+// Pass the seed of the run and the end of its fault phase.
 func (c Topology) Smaller(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
 	return slices.Concat(FewerKinds(faults), c.Fewer(faults, seed, end), c.Narrower(faults), Simpler(faults))
 }

@@ -24,7 +24,7 @@ type Roots struct {
 	Module, Dir string
 	// Modfile is the go.mod of the build, with its go.sum beside it; "": the one in Dir.
 	Modfile string
-	// Cache is the directory of the module cache. The go tool replaces no files in it. "": all libraries
+	// Cache is the directory of the module cache, whose files -overlay cannot replace. "": assume that all libraries
 	// are in it.
 	Cache string
 	// Copies is the directory for the copies of patched libraries; "": the one given to Write. Builds
