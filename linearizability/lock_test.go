@@ -147,7 +147,7 @@ func lockHistory(t *rapid.T) []lockOp {
 		case linearizability.LockDestroy:
 			end(s)
 		}
-		if o.Kind != linearizability.LockRead && rapid.IntRange(0, 9).Draw(t, "lost") == 0 {
+		if o.Kind != linearizability.LockRead && rapid.IntRange(0, 9).Draw(t, "response lost") == 0 {
 			o.Outcome, o.Done, o.Gone = unknown, false, false
 		}
 		all = append(all, o)
@@ -178,9 +178,9 @@ func TestCheckLockStaysInBudgetWithManyUnknownOutcomes(t *testing.T) {
 	}
 	history := []linearizability.LockOp{acquire(1, "first", 0, 1), read("first", 1, 2, 3)}
 	for i := range 20 {
-		lost := acquire(10+i, fmt.Sprint("lost", i), 4, 5)
-		lost.Done, lost.Outcome = false, unknown
-		history = append(history, lost)
+		attempt := acquire(10+i, fmt.Sprint("lost-response", i), 4, 5)
+		attempt.Done, attempt.Outcome = false, unknown
+		history = append(history, attempt)
 	}
 	// One of the acquisitions with an unknown outcome got token 2; the history does not show which.
 	history = append(history, acquire(1, "last", 10, 11), read("last", 3, 12, 13))
@@ -208,7 +208,7 @@ func TestCheckLockStaysInBudgetWithLiveHolder(t *testing.T) {
 		return o
 	}
 	for i := range 20 {
-		op(linearizability.LockAcquire, fmt.Sprint("lost", i), unknown, time.Duration(i))
+		op(linearizability.LockAcquire, fmt.Sprint("lost-response", i), unknown, time.Duration(i))
 	}
 	op(linearizability.LockAcquire, "held", ok, 30)
 	op(linearizability.LockRead, "held", ok, 32)

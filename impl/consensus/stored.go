@@ -64,7 +64,7 @@ func (s *storage) checkLog(dir string) (contents logContents, err error) {
 	for i := contents.first; i <= contents.last && i > 0; i++ {
 		var entry raft.Log
 		if err := s.log.GetLog(i, &entry); err != nil {
-			return contents, fmt.Errorf("the raft log in %s is corrupt at entry %d (of %d to %d): %w",
+			return contents, fmt.Errorf("the raft log in %s is corrupt or unreadable at entry %d (of %d to %d): %w",
 				dir, i, contents.first, contents.last, err)
 		}
 		if entry.Index != i {

@@ -17,7 +17,7 @@ import (
 type tool struct {
 	path       string
 	env        []string // additions to this process's environment
-	module     module   // the go command runs in its root
+	module     module   // the go command runs in module.dir
 	Version    string   `json:"GOVERSION"`
 	GOROOT     string
 	GOMODCACHE string
@@ -53,7 +53,7 @@ func findTool(m module) (*tool, error) {
 	return t, nil
 }
 
-// command returns a go command that runs in the module.
+// command returns a go command that runs in t.module.dir.
 func (t *tool) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, t.path, args...)
 	cmd.Dir = t.module.dir

@@ -6,7 +6,7 @@ import "net/netip"
 type Socket struct {
 	Protocol string // "tcp" or "udp"
 	// State is "listen", "connecting", "answered" (SYN-RECEIVED), "established", "closed" (by its program) or
-	// "broken" (reset or timed out) for TCP, and "open" for UDP.
+	// "broken" (by an error, such as a reset or a timeout) for TCP, and "open" for UDP.
 	State  string
 	Local  string // "IP:PORT"
 	Remote string // "IP:PORT" of the other end, if there is one
