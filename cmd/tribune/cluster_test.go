@@ -165,7 +165,7 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 			}
 		})
 	}
-	acked := func(n int) func() error {
+	checkAckCount := func(n int) func() error {
 		return func() error {
 			mu.Lock()
 			defer mu.Unlock()
@@ -175,14 +175,14 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 			return nil
 		}
 	}
-	eventually(t, "writes before the leader is killed", acked(200))
-	killed := leader(t, all)
-	killed.kill()
+	eventually(t, "writes before the leader is killed", checkAckCount(200))
+	oldLeader := leader(t, all)
+	oldLeader.kill()
 	mu.Lock()
 	before := len(acknowledged)
 	mu.Unlock()
-	eventually(t, "writes after the leader was killed", acked(before+200))
-	killed.start(t)
+	eventually(t, "writes after the leader was killed", checkAckCount(before+200))
+	oldLeader.start(t)
 	stop()
 	writers.Wait()
 	for _, p := range all { // crash the whole cluster
@@ -208,12 +208,12 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 func TestFailedStartPrintsOneLineAndExitsWith1(t *testing.T) {
 	binary := build(t)
 	dir := t.TempDir()
-	occupied, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = occupied.Close() }()
-	port := fmt.Sprint(occupied.Addr().(*net.TCPAddr).Port)
+	defer func() { _ = listener.Close() }()
+	port := fmt.Sprint(listener.Addr().(*net.TCPAddr).Port)
 	file := filepath.Join(dir, "file")
 	bad := filepath.Join(dir, "bad.json")
 	corrupt := filepath.Join(dir, "corrupt")

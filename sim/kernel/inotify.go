@@ -14,8 +14,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// inotify reports changes on the disk to a program, see inotify(7). This includes changes that the
-// simulation makes from outside the process.
+// inotify reports changes on the disk to a program, see inotify(7). This includes changes by a simdisk.Operation that
+// the simulation runs from outside the process.
 type inotify struct {
 	process    *Process
 	watches    []*watch
