@@ -141,7 +141,8 @@ func (r *run) Questions(n *sim.Node) []look.Query {
 	return []look.Query{{Part: statePart, Ask: func(respond func(any)) {
 		if !n.Paused() || r.system.Main == nil {
 			respond(r.system.State(n.Name()).encoded())
-		} else if last := r.roles.reports[n.Name()]; last != nil { // a paused process's variables cannot be read
+		} else if last := r.roles.reports[n.Name()]; last != nil {
+			// The package-level variables of a paused process cannot be read.
 			respond(last.state.encoded())
 		}
 	}}}

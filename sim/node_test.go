@@ -269,8 +269,9 @@ func pause(s *fixture) {
 	if n.Kill(); n.Running() {
 		s.errorf("Running() = true after Kill() of a paused process, want false")
 	}
-	n.Pause()
-	n.Start(secondsCounter(&count)) // the pause belonged to the killed process
+	n.Pause() // has no effect without a process
+	// The next process does not inherit the pause of the killed one.
+	n.Start(secondsCounter(&count))
 	count = 0
 	time.Sleep(5*time.Second + time.Millisecond)
 	if count != 5 {

@@ -16,7 +16,7 @@ import (
 type Layout string
 
 // The layouts. With the zero value, a test gets a module of its own if adding Tribune to go.mod could
-// change how the program is built.
+// raise the program's language version or the versions of its dependencies.
 const (
 	// OwnModule leaves the program's go.mod as it is.
 	OwnModule Layout = "module"
@@ -70,7 +70,7 @@ func readModule(dir string) (module, error) {
 }
 
 // layout returns the default layout for the module. It selects OwnModule where requiring Tribune could raise
-// the Go version or the dependency versions of the module or its workspace.
+// the language version or the dependency versions of the module or its workspace.
 func (m module) layout() Layout {
 	if m.Module.Path == "tribune" || slices.Contains(m.Require, requirement{"tribune"}) {
 		return SameModule
