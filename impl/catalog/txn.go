@@ -11,7 +11,7 @@ import (
 // target is the subject of a transaction's operation: a row that may exist, with functions to write
 // and remove it.
 type target struct {
-	description string // "node", "service" or "check", with its name
+	description string // identifies the row in errors, such as `node "n1"`
 	exists      bool
 	modifyIndex uint64
 	set         func() ([]string, error)

@@ -10,7 +10,7 @@ const (
 	minute = time.Minute
 )
 
-// Defaults returns the scenario of a file that sets nothing.
+// Defaults returns the scenario of a file that sets nothing, with an empty Name.
 func Defaults() Scenario {
 	s := Scenario{
 		Topology: Topology{Servers: 5, Clients: 5},
