@@ -102,8 +102,8 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 			}
 			t.Log(took)
 			slices.Sort(took)
-			// Allow for delays: with CONFIG_HZ=250 the kernel's timers fire up to 4 ms late, or up to 32 ms for timeouts
-			// above 256 ms. Taking the lower quartile discards the runs in which the machine was busy.
+			// Allow for delays: with CONFIG_HZ=250 the kernel's timers fire up to 4 ms late, or up to 32 ms for
+			// timeouts above 256 ms. Taking the lower quartile discards the runs in which the machine was busy.
 			if d := took[len(took)/4]; d < c.want-time.Millisecond || d > c.want+15*time.Millisecond+c.want/16 {
 				t.Errorf("timeLossyTransfer() = %v (lower quartile), want about %v", d, c.want)
 			}
