@@ -159,8 +159,8 @@ func TestKVDelete(t *testing.T) {
 }
 
 func TestKVImportReadsKVExport(t *testing.T) {
-	exported := filepath.Join("testdata", "export.json")
-	b, err := os.ReadFile(exported)
+	exportFile := filepath.Join("testdata", "export.json")
+	b, err := os.ReadFile(exportFile)
 	if err != nil && !*rewrite {
 		t.Fatal(err)
 	}
@@ -188,7 +188,7 @@ func TestKVImportReadsKVExport(t *testing.T) {
 		{line: "kv export none", responses: []string{"404 "}, requests: []string{"GET /v1/kv/none?recurse="},
 			stdout: "[]\n"},
 		{line: "kv export a b", status: 1, stderr: "Error! Too many arguments (expected 1, got 2)\n"},
-		{line: "kv import @" + exported, responses: responses, requests: requests, stdout: imported},
+		{line: "kv import @" + exportFile, responses: responses, requests: requests, stdout: imported},
 		{line: "kv import -", stdin: string(b), responses: responses, requests: requests, stdout: imported},
 		{line: "kv import -", stdin: "\uFEFF" + strings.ReplaceAll(string(b), "\n", "\r\n"), responses: responses,
 			requests: requests, stdout: imported},

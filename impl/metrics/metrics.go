@@ -155,6 +155,7 @@ func (r *Registry) TimesBy(name, help string, labels ...string) func(values ...s
 		Buckets: bucketBounds()}, labels)
 	r.registry.MustRegister(v)
 	return func(values ...string) Times {
-		return Times{v.WithLabelValues(values...), sender{registry: r, name: name, labels: labels, values: values}}
+		return Times{v.WithLabelValues(values...),
+			sender{registry: r, name: name, labelNames: labels, labelValues: values}}
 	}
 }

@@ -56,16 +56,16 @@ func (p Push) sinks(dogstatsd *dogStatsd) ([]gometrics.MetricSink, error) {
 
 // sender sends the values of one metric, if the registry has sinks.
 type sender struct {
-	registry *Registry
-	name     string
-	labels   []string // label names
-	values   []string // label values, in the same order
+	registry    *Registry
+	name        string
+	labelNames  []string
+	labelValues []string // in the order of labelNames
 }
 
 func (r *Registry) sender(name string, labels Labels) sender {
-	s := sender{registry: r, name: name, labels: slices.Sorted(maps.Keys(labels))}
-	for _, label := range s.labels {
-		s.values = append(s.values, labels[label])
+	s := sender{registry: r, name: name, labelNames: slices.Sorted(maps.Keys(labels))}
+	for _, label := range s.labelNames {
+		s.labelValues = append(s.labelValues, labels[label])
 	}
 	return s
 }
@@ -76,8 +76,8 @@ func (s sender) send(emit func(m *gometrics.Metrics, key []string, labels []gome
 		return
 	}
 	var labels []gometrics.Label
-	for i, name := range s.labels {
-		labels = append(labels, gometrics.Label{Name: name, Value: s.values[i]})
+	for i, name := range s.labelNames {
+		labels = append(labels, gometrics.Label{Name: name, Value: s.labelValues[i]})
 	}
 	emit(pusher, strings.Split(s.name, "."), labels)
 }

@@ -199,9 +199,9 @@ func (a *fakeAgent) put(value string, index uint64) {
 }
 
 // keyRun returns the entry of a.runs that a handler run of the watch a.key() produces.
-func (a *fakeAgent) keyRun(value string, index, previous, modified int) string {
+func (a *fakeAgent) keyRun(value string, index, previous, modifyIndex int) string {
 	return fmt.Sprintf(`h %d after %d: {"Key":"a","CreateIndex":0,"ModifyIndex":%d,"LockIndex":0,"Flags":0,`+
-		`"Value":%q,"Session":""}`, index, previous, modified, value)
+		`"Value":%q,"Session":""}`, index, previous, modifyIndex, value)
 }
 
 // TestHandlerRunsAtStartAndAtChanges checks that configured handlers behave like those of the watch
