@@ -108,7 +108,7 @@ type snapshotSink struct {
 	store *snapshotStore
 	id    string
 	index uint64
-	local *localSnapshot // nil: sent by a leader, or written by recover
+	local *localSnapshot // nil: sent by a leader, or written by storage.recover
 	file  *os.File       // nil once renamed or canceled
 	sum   hash.Hash32
 	out   *bufio.Writer

@@ -40,8 +40,8 @@ func mapLeaves(key string, tree any, f func(key string, leaf any) any) any {
 	return tree
 }
 
-// unknownFields calls report for every field that is set in a tree but would be dropped by decoding
-// the tree into a value of type t. It does not descend into fields of map type.
+// unknownFields calls report for every non-empty field of a tree that type t lacks. It matches fields by their Go
+// names, ignoring struct tags, and does not descend into fields of map type.
 func unknownFields(parent string, tree any, t reflect.Type, report func(parent, name string, value any)) {
 	switch t.Kind() {
 	case reflect.Pointer:
