@@ -88,7 +88,7 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 	return resp, err
 }
 
-// querySecret returns the token with which a prepared query is executed: the query's if set, else the caller's.
+// querySecret returns the token secret with which a prepared query is executed: the query's if set, else the caller's.
 func querySecret(tx *store.Txn, c *call) string {
 	q, _ := query.Resolve(tx, c.Request.(*api.QueryExecuteRequest).QueryIDOrName) // queryExecute reports errors
 	if q != nil && q.Token != "" {

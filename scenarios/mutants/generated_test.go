@@ -15,6 +15,7 @@ func TestSummaryLeavesOutOnlyEquivalentSurvivors(t *testing.T) {
 		{Name: "d", Operator: "clock", Outcome: mutants.Unchanged},
 		{Name: "e", Operator: "clock", Outcome: mutants.Unreached},
 	}}
+	// Of the three names listed as equivalent, only d counts: a was caught, and z is not in the score.
 	got := strings.Join(strings.Fields(score.Summary(map[string]string{"a": "wrong", "d": "right", "z": "stale"})), " ")
 	for _, want := range []string{
 		"| clock | 2 | 0 | 0 | 0 | 1 | 1 | 1 | | drop | 3 | 1 | 1 | 1 | 0 | 0 | 0 | | all | 5 | 1 | 1 | 1 | 1 | 1 | 1 |",

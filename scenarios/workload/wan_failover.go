@@ -50,7 +50,8 @@ func failoverQueries(s spec.Scenario) (all []failoverQuery) {
 	return all
 }
 
-// resolveFailovers sets up the client's datacenter, and then resolves its queries repeatedly.
+// resolveFailovers sets up the failover services and queries in the client's datacenter, and then resolves that
+// datacenter's queries repeatedly through DNS.
 func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 	home := spec.DatacenterOf(c.name)
 	queries := failoverQueries(w.Plan.Scenario)
@@ -100,8 +101,9 @@ func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) err
 	return err
 }
 
-// checkFailover requires a response from the nearest datacenter that certainly works, or from a nearer
-// one that may. To allow for jitter, a round-trip time up to 20% plus 5 ms longer counts as equally near.
+// checkFailover finds the nearest datacenter of q.healthy that is set up and must be reachable, if any. It requires
+// a response from that one, or from another of q.healthy that is at least as near. To allow for jitter, a round-trip
+// time up to 20% plus 5 ms longer counts as equally near.
 func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, response string) {
 	ready := func(dc int) bool { return w.setUpAt[dc] > 0 && w.setUpAt[dc]+localLimit < call }
 	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.healthy(route{q.home, dc}, call) })
@@ -111,7 +113,7 @@ func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration
 	want := q.healthy[i]
 	limit := q.rtt[want] + q.rtt[want]/5 + 5*time.Millisecond
 	if !slices.ContainsFunc(q.healthy, func(dc int) bool { return q.rtt[dc] <= limit && response == failoverAddress(dc) }) {
-		w.World.Violate("nearest failover", "%s.query.consul gave %q, want %s of %s", q.name, response,
-			failoverAddress(want), spec.DatacenterName(want))
+		w.World.Violate("nearest failover", "%s.query.consul gave %q, want %s of %s or a passing instance at least as near",
+			q.name, response, failoverAddress(want), spec.DatacenterName(want))
 	}
 }

@@ -17,7 +17,7 @@ var selects = []overlay.Patch{{
 `,
 }, {
 	Name: "unlock-select",
-	Why:  "no other thread runs, so a single call of lockSingleP replaces the locks of all channels",
+	Why:  "lock-select locks no channel, so a single call of unlockSingleP undoes it",
 	File: "runtime/select.go",
 	Old: `func selunlock(scases []scase, lockorder []uint16) {
 `,
@@ -29,7 +29,7 @@ var selects = []overlay.Patch{{
 `,
 }, {
 	Name: "unlock-select-park",
-	Why:  "no other thread runs, so a single call of lockSingleP replaces the locks of all channels",
+	Why:  "lock-select locks no channel, so a single call of unlockSingleP undoes it",
 	File: "runtime/select.go",
 	Old: `	var lastc *hchan
 	for sg := gp.waiting; sg != nil; sg = sg.waitlink {
