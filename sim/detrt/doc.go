@@ -11,9 +11,8 @@
 //
 // The patches also add a concept that Go does not have: a node. A Node is a tag that goroutines and
 // timers inherit from the goroutine that starts them. It has a clock with an offset and a rate, so
-// time.Now, Sleep, timers and tickers of all its code are skewed and drift together. It has a
-// stream of random numbers, so the random choices of one node never change those of another. And it can be
-// paused or killed.
+// time.Now, Sleep, timers and tickers of all its code are skewed and drift together. It has its own
+// stream of random numbers, which other nodes do not advance. And it can be paused or killed.
 //
 // A Schedule decides the order in which the goroutines of a node run; its documentation describes
 // the kinds. TurnStats summarizes the interleavings of a run.

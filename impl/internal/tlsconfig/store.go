@@ -98,7 +98,7 @@ func (s *Store) HTTPS() *tls.Config {
 		}
 		c := e.config()
 		c.Certificates = []tls.Certificate{*cert}
-		if e.suites == nil { // HTTP/2 forbids some of the suites that can be chosen
+		if e.suites == nil { // HTTP/2 forbids some of the suites that tls_cipher_suites accepts
 			c.NextProtos = []string{"h2", "http/1.1"}
 		}
 		if e.VerifyIncoming {
