@@ -113,7 +113,8 @@ func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration
 	want := q.healthy[i]
 	limit := q.rtt[want] + q.rtt[want]/5 + 5*time.Millisecond
 	if !slices.ContainsFunc(q.healthy, func(dc int) bool { return q.rtt[dc] <= limit && response == failoverAddress(dc) }) {
-		w.World.Violate("nearest failover", "%s.query.consul gave %q, want %s of %s or a passing instance at least as near",
+		w.World.Violate("nearest failover",
+			"%s.query.consul gave %q, want %s of %s or a passing instance at least as near",
 			q.name, response, failoverAddress(want), spec.DatacenterName(want))
 	}
 }
