@@ -1,5 +1,5 @@
 about: >
-  First the disk of one server is full, then that of the leader.
+  The disk of a random server is full, then that of the leader; this repeats every 25 s.
 duration: 70s
 agent: {raft_snapshot_threshold: 200, raft_trailing_logs: 50}
 faults:

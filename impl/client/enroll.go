@@ -8,7 +8,7 @@ import (
 )
 
 // Enroll asks a server for this agent's certificate, and returns it in PEM. After an error, it moves
-// that server to the end of the list.
+// that server to the end of the list of known servers.
 func (k *Client) Enroll(ctx context.Context, e rpc.Enrollment) (string, error) {
 	address := k.servers.pick()
 	if address == "" {

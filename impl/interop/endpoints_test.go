@@ -48,7 +48,8 @@ func endpoints(t *testing.T) []string {
 	must(t, err)
 	var all []string
 	for _, file := range files {
-		// The client's own suite covers ACLs and the keyring. The client has no methods for the UI's overviews.
+		// The official Go client's own tests cover ACLs and the keyring. That client has no methods for the
+		// UI's overviews.
 		if strings.HasSuffix(file, "_test.go") ||
 			slices.Contains([]string{"acl.go", "keyring.go", "overview.go"}, filepath.Base(file)) {
 			continue

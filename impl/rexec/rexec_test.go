@@ -243,10 +243,10 @@ func TestStatusOfFailedStart(t *testing.T) {
 		s.checkWrites(s.deliver(validCall), "ack ", "out/00000 the job has no command", "exit 255")
 	})
 	withStore(t, rexec.Job{Script: []byte("x")}, func(s *store) {
-		heal := s.disk.Fail(simdisk.FailRule{Op: "write"})
+		removeRule := s.disk.Fail(simdisk.FailRule{Op: "write"})
 		s.checkWrites(s.deliver(validCall), "ack ", "out/00000 write /data/rexec-"+session+": input/output error",
 			"exit 255")
-		heal()
+		removeRule()
 		if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
 			s.Errorf("ReadDir(/data) after the job = %v, %v; want no script left, only the file x", left, err)
 		}
@@ -260,7 +260,7 @@ func TestInvalidCallOrJobIsIgnored(t *testing.T) {
 	}
 	withStore(t, rexec.Job{Command: "x"}, func(s *store) {
 		for k, e := range s.entries {
-			e.Session = "" // any client may have written it
+			e.Session = "" // an unlocked job, which any client may have written
 			s.entries[k] = e
 		}
 		s.checkWrites(s.deliver(validCall))

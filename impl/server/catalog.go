@@ -26,7 +26,7 @@ const textNoCheckID = "Must provide a check ID or a name"
 const textUnspecifiedAddress = "Invalid service address"
 
 // prepareRegister validates a registration and sets its defaults. Its errors are of kind
-// fault.Internal, since Consul responds to them with status 500.
+// fault.Internal, since Consul responds to an invalid registration with status 500.
 func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	switch {
 	case r.Node == "":

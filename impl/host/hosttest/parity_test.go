@@ -405,8 +405,8 @@ func TestMakeDirSurvivesPowerFailure(t *testing.T) {
 	withPowerFailures(t,
 		func(d *hosttest.Disk) error { return host.MakeDir(d, "/parent", 0o700) },
 		func(d *hosttest.Disk) error { return host.MakeDir(d, "/parent/a/b", 0o700) },
-		func(d *hosttest.Disk, done bool) {
-			if _, err := d.Stat("/parent/a/b"); done && err != nil {
+		func(d *hosttest.Disk, succeeded bool) {
+			if _, err := d.Stat("/parent/a/b"); succeeded && err != nil {
 				t.Fatalf("Stat() after a completed MakeDir() and a power failure = %v, want nil", err)
 			}
 			if err := host.MakeDir(d, "/parent/a/b", 0o700); err != nil {
