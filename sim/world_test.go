@@ -180,10 +180,10 @@ func manyRestarts(s *fixture) {
 	const starts, size = 100, 8 << 20
 	for range starts {
 		n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
-			held := make([]byte, size)
+			buffer := make([]byte, size)
 			go func() {
 				<-ctx.Done()
-				runtime.KeepAlive(held)
+				runtime.KeepAlive(buffer)
 			}()
 			time.Sleep(time.Hour)
 			return nil
@@ -207,11 +207,11 @@ func manyRestarts(s *fixture) {
 // goroutines or timers still refer to it.
 func memoryReleased(s *fixture) {
 	const size, objects = 1 << 10, 2000
-	allocate := func() (held [][]byte) {
+	allocate := func() (buffers [][]byte) {
 		for range objects {
-			held = append(held, make([]byte, size))
+			buffers = append(buffers, make([]byte, size))
 		}
-		return held
+		return buffers
 	}
 	n := s.node("n")
 	n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
@@ -315,12 +315,12 @@ func randomProgram(names []string) sim.Program {
 				if err != nil {
 					return err
 				}
-				to, err := h.Network().Dial(ctx, "udp", addrs[0]+":7")
+				peerConn, err := h.Network().Dial(ctx, "udp", addrs[0]+":7")
 				if err != nil {
 					return err
 				}
-				_, err = to.Write([]byte(text))
-				if err := errors.Join(err, to.Close()); err != nil {
+				_, err = peerConn.Write([]byte(text))
+				if err := errors.Join(err, peerConn.Close()); err != nil {
 					log.Error("not sent", "error", err)
 				}
 				time.Sleep(mathrand.N(40 * time.Millisecond))

@@ -133,7 +133,7 @@ func TestOlderThan(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := versions.OlderThan(append(overwritten, c.read), "default", 10); len(got) != c.want {
-				t.Errorf("OlderThan() = %q, want %d violations", got, c.want)
+				t.Errorf("OlderThan() = %q, want length %d", got, c.want)
 			}
 		})
 	}
@@ -170,7 +170,7 @@ func TestTooOld(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := versions.TooOld(c.history, 10); len(got) != c.want {
-				t.Errorf("TooOld() = %q, want %d violations", got, c.want)
+				t.Errorf("TooOld() = %q, want length %d", got, c.want)
 			}
 		})
 	}
