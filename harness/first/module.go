@@ -2,7 +2,6 @@ package first
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"go/version"
@@ -37,8 +36,11 @@ func (l *Layout) Set(name string) error {
 	return nil
 }
 
-// goVersion is the language version that Tribune requires.
-const goVersion = "1.26"
+// The language version and the oldest release of Go that Tribune requires.
+const (
+	goVersion = "1.26"
+	goRelease = "1.26.7"
+)
 
 // module describes the module of a program.
 type module struct {
@@ -94,9 +96,6 @@ func (m module) testModule(path, dir string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	langVersion := slices.MaxFunc([]string{goVersion, cmp.Or(m.Go, goVersion)}, func(a, b string) int {
-		return version.Compare("go"+a, "go"+b)
-	})
 	files := map[string]string{}
 	files["go.mod"] = fmt.Sprintf(`// The test has a module of its own, so that the program does not depend on Tribune.
 module %s
@@ -105,10 +104,19 @@ go %s
 
 // The harness builds the program with the versions in the program's own go.mod.
 replace %s => %s/
-`, path, langVersion, m.Module.Path, filepath.ToSlash(root))
+`, path, m.goAtLeast(goVersion), m.Module.Path, filepath.ToSlash(root))
 	if m.inWorkspace() {
+		// go mod tidy raises the version in go.mod to goRelease, and that in go.work must not be lower.
 		files["go.work"] = fmt.Sprintf("// Keeps the test out of the program's workspace.\ngo %s\n\nuse .\n",
-			langVersion)
+			m.goAtLeast(goRelease))
 	}
 	return files, nil
+}
+
+// goAtLeast returns the module's Go version, or minimum if that is higher.
+func (m module) goAtLeast(minimum string) string {
+	if version.Compare("go"+m.Go, "go"+minimum) > 0 {
+		return m.Go
+	}
+	return minimum
 }

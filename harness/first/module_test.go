@@ -20,7 +20,8 @@ func TestLayouts(t *testing.T) {
 		{"older Go", map[string]string{"go.mod": "module example.com/c\ngo 1.21\n"}, "", map[string]string{
 			"cmd/world/world_test.go": "package world", "cmd/world/go.mod": "module example.com/c/cmd/world\n\ngo 1.26\n"}},
 		{"workspace", map[string]string{"go.mod": "module example.com/c\ngo 1.26\n", "go.work": "go 1.26\nuse .\n"}, "",
-			map[string]string{"cmd/world/world_test.go": "", "cmd/world/go.mod": "", "cmd/world/go.work": "use .\n"}},
+			map[string]string{"cmd/world/world_test.go": "", "cmd/world/go.mod": "",
+				"cmd/world/go.work": "go " + goRelease + "\n\nuse .\n"}},
 		{"folder world exists", map[string]string{"go.mod": library, "cmd/world/world.go": "package world"}, "",
 			map[string]string{"cmd/worldtest/world_test.go": "", "cmd/worldtest/go.mod": "/cmd/worldtest\n"}},
 		{"no libraries and current Go", map[string]string{"go.mod": "module example.com/c\ngo 1.26\n"}, "",
@@ -73,7 +74,7 @@ func TestLayouts(t *testing.T) {
 
 func TestGoVersionMatchesGoMod(t *testing.T) {
 	m, err := readModule(".")
-	if err != nil || !strings.HasPrefix(m.Go+".", goVersion+".") {
-		t.Errorf("go.mod has go %s, %v; want goVersion %s to be its language version", m.Go, err, goVersion)
+	if err != nil || m.Go != goRelease || !strings.HasPrefix(m.Go+".", goVersion+".") {
+		t.Errorf("go.mod has go %s, %v; want %s, of language version %s", m.Go, err, goRelease, goVersion)
 	}
 }

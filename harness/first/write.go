@@ -21,10 +21,10 @@ const File = "world_test.go"
 // About is the help text of a command that calls Write.
 const About = `Writes a first test for the command in a folder: it runs the command on two
 nodes of a simulated world, under faults, with clients that use the HTTP routes
-in its source. If the command's module has dependencies, an older Go version or
-a workspace, and does not require Tribune yet, the test by default gets a module
-of its own in the command's subfolder world (or worldtest if that is taken), and
-the command's go.mod stays as it is.`
+in its source. If the command's module has dependencies, an older language
+version or a workspace, and does not require Tribune yet, the test by default
+gets a module of its own in the command's subfolder world (or worldtest if that
+is taken), and the command's go.mod stays as it is.`
 
 // Options configure the test to write.
 type Options struct {
