@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tribune/scenarios/format"
+	"tribune/scenarios/levels"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"
@@ -63,6 +64,24 @@ checks: {bounds: holds, exclusive: violated} # without a lock-delay, a former ho
 		if !v.OK {
 			t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
 		}
+	}
+}
+
+// TestMemoryAfterLeaderChange checks that the leak check measures a server's memory even if stopped timers refer to it.
+func TestMemoryAfterLeaderChange(t *testing.T) {
+	t.Parallel()
+	s, err := format.Parse("change.yaml", []byte(`
+topology: {servers: 3, clients: 1}
+workload: {listers: 1}
+duration: 20s
+faults: [{kind: partition, shape: isolate, target: leader, at: 10s, for: 5s}]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := run(t, *s, 1, launch.Perturb{}).Figures.Memory
+	if m.State == 0 || m.Held[levels.Server] < 2*m.State {
+		t.Errorf("Run(): memory = %v, want a server to hold at least twice the size of the state", m)
 	}
 }
 
