@@ -44,7 +44,11 @@ func BenchmarkBlockingQueries(b *testing.B) {
 				}
 				if o.WaitIndex > 0 {
 					responses.Add(1)
-					woken <- i
+					select {
+					case woken <- i:
+					case <-ctx.Done():
+						return
+					}
 				}
 				o.WaitIndex = meta.LastIndex
 				markReady()

@@ -116,7 +116,7 @@ func (g *groupSyncer) promote(ctx context.Context, stabilization time.Duration) 
 		g.Logger.Info("promoting a server to voter: it has caught up", "id", m.ID, "address", m.Address)
 		m.Voter = true
 		if err := g.Server.SetServer(m); err != nil {
-			g.Logger.Error("could not change the raft group", "server", m.ID, "error", err)
+			g.Logger.Error("could not change the raft group", "id", m.ID, "error", err)
 			return false
 		}
 		voters++

@@ -201,7 +201,7 @@ function drawClock(scene, lane) {
   const range = clockRange(scene.run, lane.node);
   if (!range) return;
   const bottom = lane.y + lane.height - 12;
-  const top = lane.y + 25;
+  const top = Math.min(lane.y + 25, bottom - 9); // a client agent's lane is less tall than a server's
   const y = (offset) => bottom - ((offset - range.low) / (range.high - range.low)) * (bottom - top);
   const points = [view.from, ...lane.node.clocks.flatMap((c) => [c.at - 1, c.at]).filter((t) => t > view.from && t < view.until), view.until];
   ctx.strokeStyle = colors.clock;

@@ -49,7 +49,7 @@ type Cluster struct {
 type Lock interface {
 	// Holder returns the node of the client that believes that it holds the lock, or "".
 	Holder() string
-	// DestroySession asks a simulated operator to destroy the session that holds the lock.
+	// DestroySession asks a simulated operator to destroy the session of the last write under the lock.
 	DestroySession()
 }
 

@@ -58,7 +58,7 @@ func TestRunOutput(t *testing.T) {
 		{"../leader.yaml", exitFailed, `\n  FAILED exercised    violated: .* failure: fault 1 \(kill\) was never ` +
 			`injected: there is no leader at 0s`},
 		{"../trigger.yaml", exitOK, `warning: fault 2 \(kill\) was never injected: ` +
-			`its trigger snapshot-sent never fired at a time and place that match the fault\n.*\nPASS: [^\n]*, with 1 warning`},
+			`its trigger snapshot-sent never fired at a\s+time and place that match the fault\n.*\nPASS: [^\n]*, with 1 warning`},
 		{"canary", exitFailed, `\n  FAILED linearizable .*\n  likelihood   -likelihood 12 shows .*` +
 			`\nFAIL: 1 run failed\n[^\n]* runs/canary-1/report.html\n$`},
 	} {
