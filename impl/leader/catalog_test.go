@@ -37,7 +37,7 @@ func TestResolveConflicts(t *testing.T) {
 
 // parseMembers parses "a=1 b=2:failed": members with their node IDs.
 func parseMembers(text string) []api.Member {
-	var found []api.Member
+	var members []api.Member
 	for _, f := range strings.Fields(text) {
 		f, failed := strings.CutSuffix(f, ":failed")
 		name, id, _ := strings.Cut(f, "=")
@@ -45,9 +45,9 @@ func parseMembers(text string) []api.Member {
 		if failed {
 			m.Status = gossip.StatusFailed
 		}
-		found = append(found, m)
+		members = append(members, m)
 	}
-	return found
+	return members
 }
 
 // parseNodes parses "a=1 b=2": nodes of the catalog with their IDs.

@@ -50,11 +50,11 @@ func Table(measured Rates) string {
 
 // Rows returns Markdown tables of the given mutants: one for the caught ones, then one for the missed ones.
 func Rows(measured Rates, list []Mutant) string {
-	var caught, escaped strings.Builder
+	var caught, missed strings.Builder
 	for _, m := range list {
 		b := &caught
 		if m.Escapes != "" {
-			b = &escaped
+			b = &missed
 		}
 		fmt.Fprintf(b, "| `%s` | %s | %s | %s | %s", m.Name, m.Area, m.Bug, link(m.Origin),
 			strings.TrimSuffix(m.Scenario, ".yaml"))
@@ -74,9 +74,9 @@ func Rows(measured Rates, list []Mutant) string {
 			"| mutant | area | bug | origin | scenario | caught by | seeds | time |\n|---|---|---|---|---|---|---|---|\n"+
 				caught.String())
 	}
-	if escaped.Len() > 0 {
+	if missed.Len() > 0 {
 		tables = append(tables,
-			"| mutant | area | bug | origin | tried | reason |\n|---|---|---|---|---|---|\n"+escaped.String())
+			"| mutant | area | bug | origin | tried | reason |\n|---|---|---|---|---|---|\n"+missed.String())
 	}
 	return strings.Join(tables, "\n")
 }
