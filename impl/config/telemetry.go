@@ -10,12 +10,12 @@ type Telemetry struct {
 
 func telemetrySettings() []setting {
 	return []setting{
-		{"telemetry.statsd_address", "", "HOST:PORT of a statsd server that gets all metrics, over UDP",
+		{"telemetry.statsd_address", "", "HOST:PORT of a statsd server that receives metrics, over UDP",
 			func(c *Config) any { return &c.Telemetry.Statsd }},
-		{"telemetry.statsite_address", "", "HOST:PORT of a statsite server that gets all metrics, over TCP",
+		{"telemetry.statsite_address", "", "HOST:PORT of a statsite server that receives metrics, over TCP",
 			func(c *Config) any { return &c.Telemetry.Statsite }},
 		{"telemetry.dogstatsd_addr", "",
-			"HOST:PORT of a DogStatsD server that gets all metrics, with their labels as tags",
+			"HOST:PORT of a DogStatsD server that receives metrics, with their labels as tags",
 			func(c *Config) any { return &c.Telemetry.DogStatsd }},
 		{"telemetry.dogstatsd_tags", "", "additional tags for metrics sent to DogStatsD",
 			func(c *Config) any { return &c.Telemetry.Tags }},
