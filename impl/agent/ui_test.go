@@ -141,7 +141,7 @@ func TestUIProblemsAndSearch(t *testing.T) {
 	})
 }
 
-// TestUIBookmarks opens URLs of Consul's UI, which must redirect to the corresponding pages.
+// TestUIBookmarks opens URLs of Consul's UI, which must lead to the corresponding pages.
 func TestUIBookmarks(t *testing.T) {
 	withBrowser(t, func(b *browser) {
 		b.setCheck("web", "passing", "")
@@ -161,7 +161,7 @@ func TestUIBookmarks(t *testing.T) {
 			"/dc1/kv/a/edit/edit":                               "key/a/edit",
 		} {
 			if got, want := b.open("/my/ui"+from).Request.URL.Path, "/my/ui/dc1/"+to; got != want {
-				b.Errorf("GET /my/ui%s redirects to %s, want %s", from, got, want)
+				b.Errorf("GET /my/ui%s leads to %s, want %s", from, got, want)
 			}
 		}
 		b.open("/my/ui/dc1/services/web", `href="https://example.com/dc1?s=web"`)
