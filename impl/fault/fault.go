@@ -14,8 +14,8 @@ type Kind uint8
 // The kinds. The numbers are sent between servers.
 const (
 	Internal    Kind = 0 // the default; also for invalid requests to which Consul responds with HTTP 500
-	NoLeader    Kind = 1 // no leader is known, or the server has not caught up with one; nothing was done
-	NotLeader   Kind = 2 // the server is not the leader, or is shutting down; nothing was done
+	NoLeader    Kind = 1 // no leader was found, or the server has not caught up with one; nothing was done
+	NotLeader   Kind = 2 // the server is not the leader, or is stepping down or shutting down; nothing was done
 	Invalid     Kind = 3 // the request is invalid
 	NotFound    Kind = 4
 	Denied      Kind = 5

@@ -26,7 +26,8 @@ type region struct {
 	cache  *pageCache   // nil: anonymous memory
 	file   *description // keeps the file open
 	offset int64        // file offset of the address from
-	shared bool
+
+	shared bool // MAP_SHARED
 }
 
 // intersect returns the part of the region that lies in a range. If there is none, the result has
