@@ -21,8 +21,8 @@ function writeLikelihood(app) {
     make("h2", {}, "How likely the failure was"),
     make("p", {}, likelihood.summary + " ", rise ? make("button", { class: "link", onclick: show }, "Show it on the timeline") : ""),
     make("div", { class: "plots" }, ...plots),
-    make("p", { class: "help" }, `At each moment the run was branched ${points[0].runs} times, ` +
-      "each with a different seed. " +
+    make("p", { class: "help" }, `Futures per moment: ${points[0].runs}. ` +
+      "Each is a branch of the run with a different seed. " +
       "A point is the fraction of these futures that failed in the same way, with its 95 % confidence interval. The bars below are faults."));
 }
 

@@ -90,20 +90,20 @@ func (a *archive[K, C]) sampler(includeLate bool) sampler[C] {
 	total := 0.0
 	for _, o := range s.origins {
 		total += 1 / float64(rarest[o]) / float64(rarest[o])
-		s.sums = append(s.sums, total)
+		s.cumulativeWeights = append(s.cumulativeWeights, total)
 	}
 	return s
 }
 
 // sampler chooses origins by their weights.
 type sampler[C any] struct {
-	origins []*origin[C]
-	sums    []float64 // cumulative weights
+	origins           []*origin[C]
+	cumulativeWeights []float64
 }
 
 func (s sampler[C]) empty() bool { return len(s.origins) == 0 }
 
 func (s sampler[C]) sample(rng *rand.Rand) *origin[C] {
-	i, _ := slices.BinarySearch(s.sums, rng.Float64()*s.sums[len(s.sums)-1])
+	i, _ := slices.BinarySearch(s.cumulativeWeights, rng.Float64()*s.cumulativeWeights[len(s.cumulativeWeights)-1])
 	return s.origins[i]
 }
