@@ -261,7 +261,7 @@ func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observati
 	})
 }
 
-// checkMajority reports a violation if too many voters did not vote for a leader. A voter that is down or
+// checkMajority reports a violation if too many voters did not vote for a leader. A voter that is not observed or
 // has voted in a later term may have voted for it.
 func (m *Monitor) checkMajority(o Observation, all []Observation) {
 	if len(o.Voters) == 0 {

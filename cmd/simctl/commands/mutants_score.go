@@ -170,6 +170,6 @@ func (p *scorePrinter) printSummary(score mutants.Score, results []scoring.Resul
 	p.printf("\n%s\nProcessor time of the runs: %v without mutants, %v in %s with them.\n", score.Summary(p.equivalent),
 		p.baselineCPU.Round(time.Second), cpu.Round(time.Second), text.Count(runs, "run"))
 	if i := slices.IndexFunc(results, func(r scoring.Result) bool { return r.Outcome == mutants.Caught }); i >= 0 {
-		p.printf("To replay a catch: %s\n", replayCommand(results[i].By, results[i].Mutant.Name))
+		p.printf("To replay a caught mutant: %s\n", replayCommand(results[i].By, results[i].Mutant.Name))
 	}
 }
