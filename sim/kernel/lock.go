@@ -107,7 +107,7 @@ func (l *lock) setRange(request unix.Flock_t, o object) syscall.Errno {
 	case io.SeekStart:
 	case io.SeekCurrent:
 		if s, ok := o.(seeker); ok {
-			base, _ = s.seek(0, io.SeekCurrent) // never fails
+			base, _ = s.seek(0, io.SeekCurrent) // fails only if the file is closed or the process has ended
 		}
 	case io.SeekEnd:
 		base = o.stat().size
