@@ -25,8 +25,9 @@ var fuzzersInvariants = []verdict.Invariant{
 		Source: "Consul's API documentation; Herlihy and Wing 1990",
 	},
 	{
-		Names:  "wait of a blocking query",
-		Means:  "a blocking query returns when its result changes, and otherwise neither before nor long after its wait",
+		Names: "wait of a blocking query",
+		Means: "without faults, a blocking query returns soon after its result changes or its wait ends, " +
+			"and earlier only with a higher index or in stale mode",
 		Source: "Consul, \"Blocking queries\"",
 	},
 	{

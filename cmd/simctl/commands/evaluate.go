@@ -71,7 +71,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 	return nil
 }
 
-// measure executes the runs of the studies. If dir is not empty, finished runs are saved in a journal there.
+// measure executes the runs of the studies. If dir is set, finished runs are saved in a journal there.
 func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, dir string, resume bool) (
 	[]paper.Section, error) {
 	if dir != "" {
