@@ -127,7 +127,7 @@ func isDisabled(value any) bool {
 	return value == nil || slices.Contains([]string{"", "false", "0", "-1", "0s", "[]", "map[]"}, fmt.Sprint(value))
 }
 
-// unsupportedFlags maps Consul's flags that Tribune does not have to their keys. An appended "=" marks
+// unsupportedFlags returns the key of each Consul flag that Tribune does not implement. An appended "=" marks
 // a flag that takes a value.
 func unsupportedFlags() map[string]string {
 	return map[string]string{

@@ -56,17 +56,17 @@ func jsonLines(text []byte) lines {
 	line, offset := 1, int64(0)
 	var value func(path []string) bool
 	value = func(path []string) bool {
-		open, err := d.Token()
+		token, err := d.Token()
 		if err != nil {
 			return false
 		}
-		if _, nested := open.(json.Delim); !nested {
+		if _, nested := token.(json.Delim); !nested {
 			return true
 		}
 		path = slices.Grow(path, 1) // so that the appends below share one allocation
 		for i := 0; d.More(); i++ {
 			inner := append(path, strconv.Itoa(i))
-			if open == json.Delim('{') {
+			if token == json.Delim('{') {
 				name, err := d.Token()
 				if err != nil {
 					return false
