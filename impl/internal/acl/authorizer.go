@@ -12,7 +12,7 @@ import (
 // Environment holds the inputs of a decision other than the token.
 type Environment struct {
 	Datacenter   string // the datacenter that serves the request
-	DefaultAllow bool   // acl.default_policy is "allow"
+	DefaultAllow bool   // allow if no rule applies, except on the resource ACL
 }
 
 // A Grant is a set of rules with the datacenters in which it applies.
