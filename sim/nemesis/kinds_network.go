@@ -23,7 +23,8 @@ func Shapes() []string {
 
 const maxPacketSize = 1 << 16 // bytes
 
-// matchers holds the ways in which a network fault can select the packets that it affects.
+// matchers holds the ways in which a network fault can select the packets that it affects. If the target is a
+// Site, links omits the packets within it.
 type matchers struct {
 	links      simnet.Match // packets between the target and the topology's nodes, or on the fault's single link
 	linksOrAll simnet.Match // like links, but all packets if the target is empty or "all"
