@@ -122,7 +122,7 @@ func TestUnknownFieldInBody(t *testing.T) {
 	}
 }
 
-// Clients send all fields of a service, so an empty "Check" in a body is dropped. An empty check in
+// Clients may send an empty "Check" in a body to mean no check, so it is dropped. An empty check in
 // "Checks" or in a file is kept, and is rejected later by validation.
 func TestEmptyCheckInBody(t *testing.T) {
 	for _, c := range []struct {
