@@ -58,7 +58,7 @@ func (a httpAgent) Identity() api.AgentConfig {
 	}
 }
 
-// metricsRetention is reported as the retention time of metrics: the agent's own never expire. Without a retention
+// metricsRetention is reported as the retention time of metrics, and has no effect on them. Without a retention
 // time, tools assume that the agent serves no Prometheus metrics.
 const metricsRetention = 100 * 365 * 24 * time.Hour
 

@@ -127,9 +127,9 @@ const (
 	retryTimeout = 4 * time.Second // measured from the first failure
 )
 
-// Forward calls send with a server of a datacenter, and retries for up to retryTimeout while retryable
-// reports true for the error. It returns an error of kind fault.Internal after that timeout, and without
-// retrying if the datacenter is unknown or unreachable.
+// Forward calls send with a server of a datacenter, and retries while retryable reports true for the error and
+// ctx has not ended. It gives up with an error of kind fault.Internal if a retry fails after retryTimeout, or as
+// soon as the datacenter is found to be unknown or unreachable.
 func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
 	send func(client *rpc.Client, address string) error) error {
 	l := r.link(datacenter)
@@ -209,8 +209,8 @@ func (r *Router) estimateRTT(datacenter string) time.Duration {
 	return rtts[len(rtts)/2]
 }
 
-// Coordinates lists the WAN coordinates of the servers by datacenter. Servers that have left, or that
-// gossip has not probed yet, are missing.
+// Coordinates lists the WAN coordinates of the servers by datacenter. Servers that have left, or whose
+// coordinate is unknown, are missing.
 func (r *Router) Coordinates() []api.DatacenterCoordinates {
 	byDC := map[string][]api.NodeCoordinate{}
 	for _, m := range r.config.Pool.Members() {
