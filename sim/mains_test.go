@@ -184,7 +184,7 @@ func leakedConnection(s *fixture) {
 		select {}
 	}})
 	time.Sleep(time.Second)
-	s.Live()
+	s.Live() // collects garbage
 	time.Sleep(time.Second)
 	if output := s.lines(trace.Log); !strings.Contains(output, "read: EOF") {
 		s.errorf("the server printed %q, want EOF from the leaked connection", output)

@@ -169,7 +169,8 @@ func (w *runner) work(ctx context.Context) error {
 
 // runWithLease runs a task and keeps extending its lease. It ignores failed acknowledgements: the task is then
 // redelivered.
-func (w *runner) runWithLease(ctx context.Context, m jetstream.Msg, do func(context.Context, jetstream.Msg) error) error {
+func (w *runner) runWithLease(ctx context.Context, m jetstream.Msg,
+	do func(context.Context, jetstream.Msg) error) error {
 	done := make(chan struct{})
 	var heartbeat sync.WaitGroup
 	heartbeat.Go(func() {
