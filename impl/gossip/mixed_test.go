@@ -15,8 +15,8 @@ import (
 	"tribune/impl/logging"
 )
 
-// consul imitates how a Consul agent refuses members: every member
-// must be in the agent's network segment, whose name is empty (agent/consul/merge.go).
+// consul imitates a Consul agent that refuses members outside the default network segment, whose name is empty.
+// Like Consul's, its error quotes the member's segment; the wording differs between Consul's versions.
 type consul struct {
 	pool   *serf.Serf
 	reason string // why the last member was refused

@@ -6,11 +6,11 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// AddFaults counts the injected faults, and adds gaps for those that were never injected.
+// AddFaults counts the injected faults, and adds gaps for the missed faults, which were never injected.
 //
 // Whether a trigger fires, or a node has a role such as leader, may depend on the seed, so such a gap is a warning. It
 // is a failure if its cause is nemesis.TooEarly, or if it leaves the run without any fault and its cause is not
-// nemesis.TooLate. Optional faults only get a note.
+// nemesis.TooLate. Optional faults only get a note; allow.MissedFaults makes all faults optional.
 func (s *Summary) AddFaults(injected []nemesis.FaultRecord, missed []nemesis.Miss, allow Allow) {
 	for _, f := range injected {
 		s.Faults = add(s.Faults, Count{f.Kind, 1})

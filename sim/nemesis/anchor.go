@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxAnchorDelay is the longest time from a hit to the fault for which it is tried as a trigger.
+	// maxAnchorDelay limits how long a hit may precede a fault and still be tried as its trigger.
 	maxAnchorDelay = 3 * time.Second
 	// maxAnchors is the maximum number of hits that are tried for a fault.
 	maxAnchors = 6
