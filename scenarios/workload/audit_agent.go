@@ -231,6 +231,7 @@ func (a *auditor) auditAnonymousToken() {
 	if a.try("s1", "DELETE /v1/acl/token/"+anonymous, nil).status == http.StatusOK {
 		a.failf("the anonymous token was deleted")
 	}
-	a.equal("policies of the anonymous token", len(fetch[api.ACLToken](a, "s1", "/v1/acl/token/"+anonymous).Policies), 1)
+	a.equal("number of policies of the anonymous token",
+		len(fetch[api.ACLToken](a, "s1", "/v1/acl/token/"+anonymous).Policies), 1)
 	setToken("default", a.managementSecret)
 }

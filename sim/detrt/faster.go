@@ -115,7 +115,7 @@ var faster = []overlay.Patch{{
 	Times: 2,
 }, {
 	Name: "huge-pages",
-	Why:  "the kernel would clear and map the heap of a large world in pieces of 4 KB",
+	Why:  "the kernel would clear and map the heap of a large world in pages of 4 KB",
 	File: "runtime/mheap.go",
 	Old:  "	sysMap(unsafe.Pointer(v), nBase-v, &gcController.heapReleased, \"heap\")\n",
 	New: `	sysMap(unsafe.Pointer(v), nBase-v, &gcController.heapReleased, "heap")

@@ -30,7 +30,7 @@ func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 		switch {
 		case f.On != "":
 			f.Nth = 1
-		case r.IntN(2) == 0: // very soon, while the system is still in the state it had at the branch
+		case r.IntN(2) == 0: // favors short delays, after which the system has changed little since the branch
 			f.At.Duration += LogUniform(r, time.Millisecond, span/2)
 		default: // at any time in the first half of the span
 			f.At.Duration += time.Duration(r.Int64N(int64(span / 2)))
