@@ -276,7 +276,8 @@ func (c *contender) checkEnded() {
 }
 
 // checkEndedWhileHealthy reports a session that ended although its agent and the service machine.Job were healthy
-// since it was last seen. It applies only with checks.bounds.
+// from machine.Detection before the session was last seen until now, and nobody destroyed it. It applies only with
+// checks.bounds.
 func (c *contender) checkEndedWhileHealthy() {
 	m := c.machine
 	age := time.Since(c.renewed)
