@@ -208,7 +208,7 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 		c.seen[o.Key] = pair.ModifyIndex
 	}
 	if incarnation == c.World.Node(o.ServedBy).Starts() && !c.mayBeForwarded(o.Mode) &&
-		meta.LastContact < neverContacted {
+		meta.LastContact < unknownAge {
 		o.Life = incarnation
 	}
 	if o.Mode == "consistent" || o.Mode == "stale" && o.Life != 0 {
@@ -217,10 +217,10 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 	return nil
 }
 
-// neverContacted is a threshold for X-Consul-LastContact. A value this large comes from a server that has not caught
+// unknownAge is a threshold for X-Consul-LastContact. A value this large comes from a server that has not caught
 // up with a leader since it started, or since it forwarded a stale read to the leader. Its own state may be older than
 // its earlier responses.
-const neverContacted = 365 * 24 * time.Hour
+const unknownAge = 365 * 24 * time.Hour
 
 // mayBeForwarded reports whether reads in this consistency mode need not be monotonic because they may be forwarded:
 // to the leader, if the data are older than max_stale, or to whichever server a client agent picks.

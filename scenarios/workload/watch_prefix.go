@@ -93,7 +93,7 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 		return err
 	}
 	p.lastResponse = p.World.Now()
-	if p.source() != source || meta.LastContact >= neverContacted { // perhaps from another process, or from the leader
+	if p.source() != source || meta.LastContact >= unknownAge { // perhaps from another process, or from the leader
 		p.lastSource = ""
 		return nil
 	}
