@@ -42,7 +42,7 @@ func fileMode(arg uintptr) fs.FileMode {
 // statOf returns the metadata of a file on the disk.
 func statOf(file *simdisk.File) fileStat {
 	info, err := file.Stat()
-	if err != nil { // the process has ended
+	if err != nil { // the file is closed, or its process has ended
 		return fileStat{}
 	}
 	a, _ := info.Sys().(simdisk.Attributes)
