@@ -77,7 +77,7 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 }
 
 // mismatch describes how the watcher's view is wrong, or returns "". It is wrong if no query has succeeded, or if the
-// agent is running and the view does not reflect a change of the job that is more than maxLag old.
+// agent is running and the view does not reflect the job's last change, which is more than maxLag old.
 func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 	if !h.hasResponse {
 		return fmt.Sprintf("%s has watched the service job on %s since %v without a successful response",

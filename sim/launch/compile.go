@@ -165,7 +165,7 @@ func (b *buildLog) parseLine(line string) {
 		case !b.listed.Load():
 			return fmt.Sprintf(text+"%d packages so far", started)
 		case started == all:
-			return text + "linking"
+			return text + "last package, then linking"
 		case started < all/3: // the first packages wait for package runtime, and predict little about the rest
 			return fmt.Sprintf(text+"%d of %d packages", started, all)
 		}
