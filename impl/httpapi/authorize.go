@@ -153,7 +153,7 @@ func (c *ACL) permissionsUnchanged(ctx context.Context, secret string, a *acl.Au
 	return err == nil && latest.Version() == a.Version() && latest.Accessor() == a.Accessor()
 }
 
-// watchPermissions returns a context that is canceled once permissionsUnchanged, polled every recheckInterval, is false.
+// watchPermissions returns a context that ends once permissionsUnchanged, polled every recheckInterval, is false.
 func (c *ACL) watchPermissions(ctx context.Context, secret string, a *acl.Authorizer) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup

@@ -46,7 +46,8 @@ func readPage(t *testing.T, name string) string {
 
 func hasHeading(page, anchor string) bool {
 	for line := range strings.Lines(strings.ToLower(page)) {
-		if strings.HasPrefix(line, "#") && strings.Join(strings.Fields(punctuation.ReplaceAllString(line, "")), "-") == anchor {
+		if strings.HasPrefix(line, "#") &&
+			strings.Join(strings.Fields(punctuation.ReplaceAllString(line, "")), "-") == anchor {
 			return true
 		}
 	}

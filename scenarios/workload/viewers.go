@@ -105,7 +105,7 @@ func (v viewer) iterate(ctx context.Context) error {
 		return err
 	}
 	if len(found) != 1 || len(found[0].Checks) == 0 || found[0].Checks[0].Output != version {
-		return fmt.Errorf("%s was overwritten", version) // for example by a delayed write
+		return fmt.Errorf("the health response lacks version %s", version) // a delayed write may have replaced it
 	}
 	for events := bufio.NewReader(resp.Body); ; {
 		page, err := readEvent(events)
@@ -176,7 +176,8 @@ func (v viewer) compare(page string, checks api.HealthChecks) {
 		}
 	}
 	if down := strings.Contains(page, ">down<"); !maps.Equal(got, want) || down != (status == api.HealthCritical) {
-		v.World.Violate("page agrees with health", "the page shows %v, service down: %t; health has %v, instance %s",
+		v.World.Violate("page agrees with health",
+			"the page shows problems %v and service down = %t; the health response has problems %v and status %s",
 			got, down, want, status)
 	}
 }
