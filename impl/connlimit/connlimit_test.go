@@ -209,7 +209,7 @@ func TestManyConnectionsOverLimit(t *testing.T) {
 				!strings.HasSuffix(text, "or try again later.\n")) {
 				f.Fatalf("refusal = %+v %s, want Retry-After, Connection: close and advice to retry", r, text)
 			}
-			_ = c.Close() // an error means that the server has closed it
+			_ = c.Close()
 		}
 		if responses[200] != 200 || responses[429] != 1800 {
 			f.Errorf("responses by status = %v, want 200 served and 1800 refused", responses)

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// localSnapshot is a snapshot that this server takes of its own state, concurrently with all other work.
+// localSnapshot is a snapshot of this server's own state, which raft writes concurrently with its other work.
 // raft 1.8 treats it as the newest as soon as it is written, even if the leader's snapshot of a later state
 // was installed meanwhile (hashicorp/raft#248). The server would then end its log where its local snapshot
 // ends, refuse all entries of the leader, and could vote for a candidate with an older log. So

@@ -200,7 +200,7 @@ func ReadRates(file string) (Rates, error) {
 //go:embed rates.json
 var released []byte
 
-// Released returns the rates that were measured for this release.
+// Released returns the rates in rates.json, which is embedded in the program.
 func Released() (Rates, error) { return decode("rates.json", released) }
 
 func decode(file string, b []byte) (Rates, error) {

@@ -113,8 +113,8 @@ func callers(dump string, modules []string) (stdlibFunc string, callSites []Fram
 	return stdlibFunc, callSites
 }
 
-// isStandard reports whether a package belongs to the standard library: the first element of its path
-// has no dot, and no module contains it. The list of modules in a test program may be incomplete.
+// isStandard reports whether a package belongs to the standard library: it is not main, the first element of
+// its path has no dot, and no module contains it. The list of modules in a test program may be incomplete.
 func isStandard(pkg string, modules []string) bool {
 	first, _, _ := strings.Cut(pkg, "/")
 	return !strings.Contains(first, ".") && pkg != "main" &&

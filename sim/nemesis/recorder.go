@@ -98,9 +98,9 @@ func (r *Recorder) record(watch int, at time.Duration, node string) {
 }
 
 // Anchors returns variants of f that start at a trigger instead of a fixed time. at and target are the time and the
-// node of f's only injection. There is one variant for each hit that preceded the injection by at most limit.
+// target of f's only injection. There is one variant for each hit that preceded the injection by at most limit.
 // They are sorted by Hit.Nth, so that rare triggers come first, and then by closeness to the injection. If target
-// itself hit the trigger and f has a target, the variant's target is "here".
+// names the node that hit the trigger and f has a target, the variant's target is "here".
 func Anchors(f Fault, at time.Duration, target string, hits []Hit, limit time.Duration) []Fault {
 	var near []Hit
 	for _, h := range hits {

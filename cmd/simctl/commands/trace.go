@@ -34,13 +34,13 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	if len(rest) != 1 {
 		return fmt.Errorf("%w: give one trace file or report folder", errInput)
 	}
-	selected := func(_ uint64, e trace.Event) bool { return filter.Match(e) }
+	match := func(_ uint64, e trace.Event) bool { return filter.Match(e) }
 	if *where != "" {
 		predicate, err := trace.ParsePredicate(*where)
 		if err != nil {
 			return fmt.Errorf("%w: -where: %w", errInput, err)
 		}
-		selected = func(n uint64, e trace.Event) bool { return filter.Match(e) && predicate(n, e) }
+		match = func(n uint64, e trace.Event) bool { return filter.Match(e) && predicate(n, e) }
 	}
 	for name := range strings.SplitSeq(*kinds, ",") {
 		if name == "" {
@@ -65,7 +65,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	seen := map[string]bool{}
 	observe := func(n uint64, e trace.Event) bool {
 		seen[e.Node] = true // not e.Peer, which may be a file
-		return selected(n, e)
+		return match(n, e)
 	}
 	switch err := c.printTrace(ctx, trace.NewReader(in), observe, text); {
 	case ctx.Err() != nil:
@@ -83,8 +83,8 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	return nil
 }
 
-// printTrace prints the events that are selected, one per line, until the context is done.
-func (c *Console) printTrace(ctx context.Context, r *trace.Reader, selected func(n uint64, e trace.Event) bool,
+// printTrace prints the events that match, one per line, until the context is done.
+func (c *Console) printTrace(ctx context.Context, r *trace.Reader, match func(n uint64, e trace.Event) bool,
 	text func(trace.Event) ([]byte, error)) error {
 	out := bufio.NewWriter(c.Out)
 	for n := uint64(0); ; n++ {
@@ -95,7 +95,7 @@ func (c *Console) printTrace(ctx context.Context, r *trace.Reader, selected func
 		if err != nil {
 			return errors.Join(out.Flush(), err)
 		}
-		if !selected(n, e) {
+		if !match(n, e) {
 			continue
 		}
 		line, err := text(e)

@@ -32,8 +32,8 @@ func (l links) KeyLink(page, key string) string {
 	return l.Link(segments...)
 }
 
-// Browsers and routers normalize the segments "", "." and ".." away, even if they are
-// percent-encoded, and http.ServeMux treats the segment "%2F" as a trailing slash. These segments are marked
+// Browsers remove the segments "." and "..", even if they are percent-encoded. http.ServeMux removes
+// empty segments, and treats the segment "%2F" as a trailing slash. These segments are marked
 // with a leading tilde. A segment such as "~." gets another tilde, which keeps the encoding reversible.
 const mark = "~"
 

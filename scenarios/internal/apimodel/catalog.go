@@ -91,7 +91,7 @@ func sortedKeys[V any](table map[nodeKey]V) []nodeKey {
 	})
 }
 
-// equalFields reports whether two objects have the same fields. It does not distinguish nil from empty.
+// equalFields reports whether two objects print the same field values. It does not distinguish nil from empty.
 func equalFields[T any](a, b T) bool { return fmt.Sprintf("%+v", a) == fmt.Sprintf("%+v", b) }
 
 type register struct {
