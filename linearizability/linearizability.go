@@ -95,7 +95,7 @@ type searchResult struct {
 // Check checks a history, key by key: linearizability is local, so a history is linearizable if
 // each key's history is. It skips reads without a result and writes that failed, since they constrain
 // nothing. The budget is for each search. If a key's search exceeds it, Check searches again without the key's
-// refused CAS and DeleteCAS operations, if any, and lists the key in Result.Relaxed.
+// refused CAS and DeleteCAS operations (Outcome is OK and Done is false), if any, and lists the key in Result.Relaxed.
 func Check(history []Op, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
 	byKey := map[string][]Op{}

@@ -1,6 +1,6 @@
 about: >
-  Services fail and recover, and agents die, without any other fault. The catalog must show this
-  within the interval and timeout of a check plus 1 s, or the time that gossip needs to detect a dead member.
+  Services fail and recover, and agents die, without any other fault. The catalog must show a service's
+  new status within its check's interval and timeout plus 1 s, and a dead agent within gossip's detection time.
 topology: {servers: 3, agents: 6, clients: 1}
 workload: {rate: 2, health_watchers: 4}
 duration: 150s

@@ -16,8 +16,8 @@ func TestSummaryIgnoresSkippedSubtests(t *testing.T) {
 }
 
 func TestChildArgs(t *testing.T) {
-	parent := []string{"x.test", "-test.run", "TestA", "-test.v", "-test.short", "-test.count=2", "-own"}
-	want := []string{"x.test", "-test.run=^TestA$", "-test.v", "-test.short", "-own"}
+	parent := []string{"x.test", "-test.run", "TestA", "-test.v", "-test.short", "-test.count=2", "-custom"}
+	want := []string{"x.test", "-test.run=^TestA$", "-test.v", "-test.short", "-custom"}
 	if got := childArgs("TestA", parent); !slices.Equal(got, want) {
 		t.Errorf("childArgs(TestA, %q) = %q, want %q", parent, got, want)
 	}

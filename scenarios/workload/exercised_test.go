@@ -21,8 +21,9 @@ import (
 // usage records for each RPC method of the servers, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
-// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method but Raft.Claim, and fill
-// every table. Restorers get a separate run, because a restore replaces the state that the other workloads rely on.
+// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method but Raft.Claim, and add
+// a row to every table. The clients that restore snapshots get a separate run, because a restore replaces the state
+// that the other workloads rely on.
 func TestEachRequestAndTableIsExercised(t *testing.T) {
 	used := usage{}
 	for _, program := range []string{"usage", "usage with restores"} {
