@@ -21,7 +21,7 @@ type rowCounter interface{ Rows() int }
 
 const (
 	largeResponseRows = 1000             // a response with more rows needs a slot
-	slotWait          = 4 * time.Second  // maximum wait for a slot; less than the caller's default timeout
+	slotWait          = 4 * time.Second  // maximum wait for a slot; less than the timeout of a forwarded read
 	slotTimeout       = 10 * time.Second // a slow reader loses its slot after this time
 	minSlots          = 2
 )

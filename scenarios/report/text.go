@@ -35,8 +35,8 @@ func Text(run Run, d page.Data) string {
 		fmt.Fprintf(&b, "\nThe run crashed (%s). This report is from its trace.\nOutput of the process:\n\n%s\n",
 			d.Died.End, d.Died.Output)
 	}
-	fmt.Fprintf(&b, "\n%d key/value operations done, %d failed without effect, %d with unknown outcome.\n", r.Ops.OK, r.Ops.Failed,
-		r.Ops.Unknown)
+	fmt.Fprintf(&b, "\n%d key/value operations done, %d failed without effect, %d with unknown outcome.\n",
+		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown)
 	fmt.Fprintf(&b, "%v of virtual time in %v of real time.\n", r.Virtual, run.Took.Round(time.Millisecond))
 	if d.Died == nil {
 		b.WriteString(statistics(run))
@@ -68,7 +68,7 @@ func Text(run Run, d page.Data) string {
 // statistics returns the fingerprint and the metrics, which only a complete run has.
 func statistics(run Run) string {
 	r := run.Result
-	return fmt.Sprintf("Fingerprint %s\nSchedule %v: %d turns of goroutines, %d of them preempted; about %.0f "+
+	return fmt.Sprintf("Fingerprint %s\nSchedule %v: %d turns of goroutines, %d preemptions; about %.0f "+
 		"distinct pairs and %.0f\ndistinct sequences of four successive turns.\n\n%s",
 		r.Fingerprint, run.Plan.Scenario.Schedule, r.Figures.Turns.Count, r.Figures.Turns.Preempted,
 		r.Figures.Turns.Pairs.Estimate(), r.Figures.Turns.Windows.Estimate(), r.Figures.Text())

@@ -74,8 +74,8 @@ type rateReduction struct {
 	sent      uint64 // bytes sent since then
 }
 
-// enterRecovery starts loss recovery, unless it is in progress, and then sets the slow start threshold to half the
-// window, but at least two packets (RFC 5681, section 3.2).
+// enterRecovery discards the tail loss probe. Unless loss recovery is in progress, it starts one and sets the slow
+// start threshold to half the window, but at least two packets (RFC 5681, section 3.2).
 func (o *sender) enterRecovery() {
 	o.scoreboard.probe = probe{}
 	if o.una < o.recover {

@@ -52,7 +52,7 @@ func (o runOptions) printResult(run report.Run) {
 	took, turns := run.Took.Seconds(), r.Figures.Turns
 	if o.details {
 		o.printf("  outage       %s\n", r.Figures.Outage())
-		o.printf("  schedule     %v: %d turns of goroutines, %d of them preempted; "+
+		o.printf("  schedule     %v: %d turns of goroutines, %d preemptions; "+
 			"about %.0f distinct sequences of two turns and %.0f of four\n",
 			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
 	}

@@ -173,7 +173,7 @@ func (c *Client) choose() {
 	}
 }
 
-// plausible reports whether a coordinate is finite and within maxDistance of the origin, in the L1 norm.
+// plausible reports whether a coordinate is within maxDistance of the origin, in the L1 norm.
 func plausible(c *coordinate.Coordinate) bool {
 	sum := math.Abs(c.Height) + math.Abs(c.Adjustment)
 	for _, x := range c.Vec {
