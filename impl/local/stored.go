@@ -9,7 +9,7 @@ import (
 	"tribune/impl/definition"
 )
 
-// Consul's agent keeps files with the same names in the same directories, in another format. This
+// Consul's agent keeps its files in the same directories, in another format; see readAll for their names. This
 // agent reads both formats, so that it can take over Consul's data. It writes its own format when a
 // registration changes.
 

@@ -59,8 +59,9 @@ type Config struct {
 	LAN Addresses // LAN gossip port
 	WAN WANConfig
 
+	// If neither of these is set, a new server waits to be added to an existing raft group.
 	Bootstrap       bool // create a group of one, without waiting for other servers
-	BootstrapExpect int  // create the first group once there are this many servers; 0 without Bootstrap: join one
+	BootstrapExpect int  // create the first group once there are this many servers
 
 	Limits Limits
 	ACL    ACLConfig
@@ -78,7 +79,7 @@ type Config struct {
 	Gossip gossip.Settings
 
 	TLS         *tlsconfig.Store // nil: no TLS
-	AutoEncrypt bool             // issue certificates to client agents, and accept them
+	AutoEncrypt bool             // issue certificates to client agents, and trust those certificates
 }
 
 // Addresses holds the bind address and the advertised address of a port.
