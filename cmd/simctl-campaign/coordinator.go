@@ -90,7 +90,7 @@ func (c *coordinator) load(ctx context.Context) error {
 	return nil
 }
 
-// storePlan stores the plan for the workers.
+// storePlan stores the coordinator's instructions for the workers.
 func (c *coordinator) storePlan(ctx context.Context) error {
 	return put(ctx, c.store, planKey, plan{c.identity, c.phase, c.options.Lease, c.options.Shrink})
 }

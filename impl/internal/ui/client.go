@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// statusError is an error with an HTTP status: a rejection by the API, or by the UI itself.
+// statusError is an error with an HTTP status, from the API or from the UI itself.
 type statusError struct {
 	status  int
 	message string

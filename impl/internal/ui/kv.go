@@ -14,10 +14,10 @@ import (
 	"tribune/impl/api"
 )
 
-// This file reads and writes keys. The API refuses some names in a URL, such as those with a control
+// This file reads and writes keys. The API may refuse some names in a URL, such as those with a control
 // character or a trailing space, but transactions and "kv import" can store them. If the URL is refused, the
-// UI reads, changes or deletes the key in a transaction. The URL is always tried first, so that a rule that blocks
-// /v1/kv also applies to the UI.
+// UI reads, changes or deletes the key in a transaction. The URL is always tried first, so that blocking
+// /v1/kv (http_config.block_endpoints) also applies to the UI.
 
 func kvPath(key string) string { return "/v1/kv/" + url.PathEscape(key) }
 
