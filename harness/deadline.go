@@ -32,7 +32,7 @@ func withTestDeadline(ctx context.Context) (context.Context, context.CancelFunc)
 		return context.WithCancel(ctx)
 	}
 	limit, err := time.ParseDuration(f.Value.String())
-	if err != nil || limit == 0 {
+	if err != nil || limit <= 0 {
 		return context.WithCancel(ctx)
 	}
 	margin := min(limit/10, 30*time.Second)
