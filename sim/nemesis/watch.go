@@ -115,7 +115,9 @@ func (c Topology) trigger(name string) (Trigger, bool) {
 }
 
 // HasPeer reports whether the event has a node on the other side.
-func (p Trigger) HasPeer() bool { return p.Event.Peer || strings.Contains(p.Event.Text, "(?P<peer>") }
+func (p Trigger) HasPeer() bool {
+	return p.Event.Peer || strings.Contains(p.Event.Text, "(?P<peer>") || strings.Contains(p.Event.Text, "(?<peer>")
+}
 
 // Watch detects the hits of one trigger, optionally limited to some files or lines.
 type Watch struct {
