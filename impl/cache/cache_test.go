@@ -212,6 +212,7 @@ func TestReadersShareJSON(t *testing.T) {
 func TestReadersShareOneBlockingQuery(t *testing.T) {
 	withFixture(t, func(fx fixture) {
 		fx.want(fx.health(), result{name: "10"})
+		synctest.Wait()
 		fx.catalog.takeCount()
 		done := make(chan result)
 		for range 100 {
@@ -222,6 +223,7 @@ func TestReadersShareOneBlockingQuery(t *testing.T) {
 		for range 100 {
 			fx.want(<-done, result{name: "12"})
 		}
+		synctest.Wait()
 		if n := fx.catalog.takeCount(); n != 1 { // the query after the change; the previous one had already started
 			fx.Errorf("the source received %d requests, want 1", n)
 		}

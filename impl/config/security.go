@@ -130,7 +130,7 @@ func securitySettings() []setting {
 			func(c *Config) any { return &c.TLS.ForChecks }},
 		{"auto_encrypt.tls", "", "for client agents: get a certificate from the servers; implies verify_outgoing",
 			func(c *Config) any { return &c.AutoEncrypt.TLS }},
-		{"auto_encrypt.allow_tls", "", "for servers: issue certificates to client agents, and accept them",
+		{"auto_encrypt.allow_tls", "", "for servers: issue certificates to client agents, and trust those certificates",
 			func(c *Config) any { return &c.AutoEncrypt.AllowTLS }},
 		{"auto_encrypt.dns_san", "", "additional DNS names for the certificate of auto_encrypt.tls",
 			func(c *Config) any { return &c.AutoEncrypt.DNSSAN }},
