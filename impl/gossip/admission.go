@@ -23,7 +23,7 @@ type admission struct {
 	admit func(api.Member) error // may be nil
 	moves *moves
 
-	listedAsLeft atomic.Bool // set if a peer's member list says that this agent has left
+	listedAsLeft atomic.Bool // set if, during a join, a peer's member list says that this agent has left
 
 	mu       sync.Mutex
 	admitted map[string][]byte // encoded tags by member name; nil until enableCache
