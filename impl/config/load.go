@@ -225,7 +225,7 @@ func (c *Config) Fixed(other *Config) []string { return c.NeedsRestart(other) }
 func (c *Config) NeedsRestart(other *Config) []string {
 	var keys []string
 	for _, s := range settings() {
-		// start_join is an alias of retry_join, which is compared instead.
+		// start_join and start_join_wan are aliases of retry_join and retry_join_wan, which are compared instead.
 		if s.key == "data_dir" && c.Dev && other.DataDir == "" || strings.HasPrefix(s.key, "start_join") {
 			continue
 		}
