@@ -56,7 +56,7 @@ func checkKey(key string) error {
 	for _, p := range paths {
 		for segment := range strings.FieldsFuncSeq(p, func(r rune) bool { return r == '/' || r == '\\' }) {
 			if segment == ".." {
-				return fault.New(fault.Internal, "invalid key name %q: it may not contain \"..\" between slashes", key)
+				return fault.New(fault.Internal, "invalid key name %q: it may not have a \"..\" path segment", key)
 			}
 		}
 	}
@@ -158,7 +158,7 @@ func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOpt
 	return s.kvApply(r, request)
 }
 
-// textValueLimit ends the error for a value that is too large. Vault's storage backend matches on
+// textValueLimit is the end of the error for a value that is too large. Vault's storage backend matches on
 // "Value exceeds", the text of older Consul releases.
 const textValueLimit = "Value exceeds %d byte limit. See " +
 	"https://developer.hashicorp.com/docs/agent/config/config-files#kv_max_value_size."

@@ -59,7 +59,7 @@ func (e *pipeEnd) write(b []byte) (int, syscall.Errno) {
 		return 0, 0
 	case e.readers == 0:
 		return 0, unix.EPIPE
-	case n < len(b) && len(b) <= pageSize: // such writes are atomic (PIPE_BUF)
+	case n < len(b) && len(b) <= pageSize: // writes of up to PIPE_BUF bytes are atomic
 		e.blockedSize = len(b)
 		return 0, unix.EAGAIN
 	case n == 0:

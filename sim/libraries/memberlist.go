@@ -108,7 +108,7 @@ var memberlist = []overlay.Patch{{
 	New:  "	parts = slices.Grow(parts, numParts)\n",
 }, {
 	Name:  "memberlist-handoff",
-	Why:   "a linked list would allocate two objects for each received message",
+	Why:   "a linked list would allocate two objects for each queued message",
 	File:  "github.com/hashicorp/memberlist/memberlist.go",
 	Old:   "*list.List",
 	New:   "*handoffs",
