@@ -113,7 +113,7 @@ func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogR
 			return zero, err
 		}
 		r.Cache.Permissions = permissions.Version()
-		r.Cache.Use = r.Cache.Permissions != 0 // else the token was not resolved, and the servers must decide
+		r.Cache.Use = r.Cache.Permissions != 0 // 0: not those of a stored token, so the servers must decide
 	}
 	return read(ctx, r)
 }

@@ -49,8 +49,8 @@ func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {
 	_, _ = io.WriteString(w, html) // an error means that the client has disconnected
 }
 
-// render returns the document of a view. It escapes control characters other than newline and tab in the
-// whole document, so that templates need not do it individually.
+// render returns the document of a view. It applies visibleText to the whole document, so that
+// templates need not escape control characters individually.
 func (h *Handler) render(v *visit, page view) (string, error) {
 	var b strings.Builder
 	for _, name := range []string{"header", page.template, "footer"} {
