@@ -96,7 +96,7 @@ func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 var errTooStale = errors.New("the state of this server is too stale")
 
 // unknownAge is the assumed age of a state whose freshness is unknown, or that may be older than
-// the read recorded in lastLeaderRead. It exceeds any useful limit.
+// the read recorded in lastLeaderRead. It exceeds any staleness limit of less than a year.
 const unknownAge = 365 * 24 * time.Hour
 
 // age returns an upper bound on the staleness of this server's state: every write that was acknowledged longer
@@ -119,7 +119,7 @@ func (s *Server) age() time.Duration {
 // a change of the token's permissions, since c is authorized again before each execution. A higher
 // index normally does not end the wait if q keeps finding nothing.
 func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
-	opts, ended := *c.Query, c.ended
+	opts, ended := *c.Query, c.ended // closed when leadership ends; nil unless c runs as the leader
 	waitCtx := ctx
 	s.metrics.queries.Inc()
 	blocks := opts.MinQueryIndex > 0

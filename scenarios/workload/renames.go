@@ -102,8 +102,7 @@ func (rn *renamer) rename(ctx context.Context) {
 }
 
 // handleClaim handles the outcome of an attempt to claim the name of an agent. It reports a violation if the attempt
-// succeeded although the agent did not seem dead: only an agent that seemed dead may lose its name, until it is
-// registered again. After an unknown outcome the request may still take the name later.
+// succeeded although the agent did not seem dead. After an unknown outcome the request may still take the name later.
 func (rn *renamer) handleClaim(agent string, err error) {
 	r := rn.records[agent]
 	if err != nil && strings.Contains(err.Error(), "is reserved by node") {

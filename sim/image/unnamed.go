@@ -46,7 +46,7 @@ func classifyUnnamed(contents []content, sections []addrRange, symbols []symbol)
 	return shared, unknown
 }
 
-// gaps returns the ranges that no symbol covers. It omits those shorter than a word, which are padding.
+// gaps returns the ranges that no symbol covers. It assumes that those shorter than a word are padding, and omits them.
 func gaps(sections []addrRange, symbols []symbol) (list objects) {
 	for _, section := range sections {
 		from := section.from

@@ -98,7 +98,7 @@ func (c *pageCache) Scan(offset, size int64, visit func(page []byte, offset int6
 func (c *pageCache) NoSpace() { c.process.noSpace = c.file }
 
 // exitIfMmapWriteFailed ends the process if an mmap write has found the disk full. Linux raises SIGBUS at the write,
-// and a Go program then exits with status 2. Here the process exits at its next system call instead.
+// and a Go program then exits with status 2. Here the process exits at a later system call instead.
 func (p *Process) exitIfMmapWriteFailed() {
 	if p.noSpace == nil {
 		return

@@ -29,7 +29,7 @@ func races() []race {
 			checkThenAct},
 		{"lock-order", "two mutexes are locked in different orders (depth 2)", lockOrder},
 		{"missed-wakeup", "a signal is sent between the check and the wait (depth 2)", missedWakeup},
-		{"closing", "a connection is used while it is closing (depth 3)", closing},
+		{"closing", "a connection is used while it is closing (depth 3)", useWhileClosing},
 		{"aba", "the head of a list is popped and pushed again before a compare-and-swap (depth 2)", aba},
 		{"lease", "a former lock holder writes between another client's read and write (depth 3)", lease},
 	}
@@ -180,7 +180,7 @@ func missedWakeup(n *noise) bool {
 	return false
 }
 
-func closing(n *noise) bool {
+func useWhileClosing(n *noise) bool {
 	type state struct{ closing, closed bool }
 	var conn guarded[state]
 	var wg sync.WaitGroup
@@ -292,8 +292,8 @@ type trialResults struct {
 	Turns  detrt.Turns
 }
 
-// raceMain runs 200 trials of a race, each in a node of its own with a different seed. Each
-// trial repeats the race ten times, as a server repeats its work.
+// raceMain returns a program that runs 200 trials of a race, each in a node of its own with a different seed.
+// Each trial repeats the race ten times, as a server repeats its work.
 func raceMain(r race) func(io.Writer) {
 	return func(out io.Writer) {
 		const trials, rounds = 200, 10
