@@ -60,7 +60,7 @@ type restoreLog struct {
 	world       *sim.World
 	versions    []stateVersion    // sorted by index
 	restores    map[uint64]int    // number of applied restores, by snapshot index
-	lockIndexes map[string]uint64 // the highest LockIndex of each key
+	lockIndexes map[string]uint64 // the LockIndex of the latest acquisition, by key
 }
 
 type stateVersion struct {
