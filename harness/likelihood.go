@@ -13,7 +13,8 @@ import (
 	"tribune/sim/runs"
 )
 
-// likelihood estimates how likely the problem of a run was over time. It shows its progress on standard error.
+// likelihood estimates, for several moments of a run, the probability that a future from that moment fails in the
+// same way. It shows its progress on standard error.
 func (all Systems) likelihood(ctx context.Context, r Result, futures int) (likelihood.Curve, error) {
 	end := r.Virtual
 	for _, f := range r.pageVerdict().Findings {

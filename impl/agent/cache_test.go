@@ -95,7 +95,7 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 			"/v1/catalog/node-services/n1?",
 			"/v1/health/node/n2?", "/v1/health/checks/web?effective", "/v1/health/state/any?near=n2",
 		}
-		const readers = 6 // per path; half of them use the cache
+		const readers = 6 // per path; half of them add ?cached, which only some endpoints honor
 		responses := make([][readers]string, len(paths))
 		var wg sync.WaitGroup
 		for reader := range readers {
