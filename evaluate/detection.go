@@ -102,7 +102,7 @@ func (d detector) pool(w *sim.World, members int) (pool, *failureReports, error)
 // no packets for repeated periods, which the paper calls anomalies.
 type anomalies struct {
 	members, blocked   int           // size of the pool, and number of members that are blocked
-	blockLength, pause time.Duration // length of each block, and of the pause between blocks
+	blockLength, pause time.Duration // length of each blocked period, and of the pause after it
 	duration           time.Duration
 	drop               bool // packets are dropped instead of delayed
 }
@@ -145,7 +145,7 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 		"bytes": {float64(bytesSent(p) - bytesBefore)}}, nil
 }
 
-// bytesSent counts the bytes that all members have sent.
+// bytesSent counts the bytes that all members have sent in packets; it omits TCP streams.
 func bytesSent(p pool) (n int) {
 	for _, m := range p {
 		m.transport.mu.Lock()
@@ -173,7 +173,7 @@ func anomalySettings(quick bool) (all []anomalies) {
 // blockedCounts returns the numbers of blocked members in the paper's second figure.
 func blockedCounts() []int { return []int{1, 4, 8, 12, 16, 20, 24, 28, 32} }
 
-// shortPause returns a setting with a 16 ms pause between the blocks.
+// shortPause returns a setting with a 16 ms pause between the blocked periods.
 func shortPause(quick bool) anomalies {
 	a := anomalies{128, 32, 16384 * time.Millisecond, 16 * time.Millisecond, 2 * time.Minute, false}
 	if quick {
@@ -193,7 +193,7 @@ func (a anomalies) name() string {
 	if a.drop {
 		what = "cut off"
 	}
-	// "open" is the pause between blocks. The text must not change, since journals store it.
+	// "open" is the pause between blocked periods. The text must not change, since journals store it.
 	return fmt.Sprintf("%d of %d %s %v, open %v", a.blocked, a.members, what, a.blockLength, a.pause)
 }
 

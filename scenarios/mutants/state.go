@@ -121,8 +121,8 @@ func snapshotAheadOfItsIndex() Mutant {
 		Origin:   "etcd-io/etcd#13967",
 		Scenario: "locks-and-snapshots.yaml",
 		MaxSeeds: 10,
-		Escapes: "at most one batch is applied twice. This changes the state only if the batch has a failed check-and-set " +
-			"or lock attempt, followed by the deletion or release that lets it succeed the second time",
+		Escapes: "few commands are applied twice, and that rarely changes the state. It does, for example, if a failed " +
+			"lock attempt is followed by the release that lets it succeed the second time",
 		Patches: []overlay.Patch{{
 			Name: "snapshot-ahead-of-its-index",
 			Why:  "the restarted server's state differs from the other servers' state",

@@ -44,7 +44,7 @@ func (e *encryption) rotateCertificates(name string) {
 			switch {
 			case rng.IntN(2) == 0:
 				e.reloadBadFile(name, a, rng)
-			case expiring && rng.IntN(2) == 0: // peers with skewed clocks may never see it as valid
+			case expiring && rng.IntN(2) == 0: // peers with skewed clocks may never see this certificate as valid
 				e.install(name, a, e.Secrets.IssueBetween(name, time.Now().Add(-time.Second), time.Now().Add(shortValidity)))
 			default:
 				e.install(name, a, e.Secrets.Issue(name))
