@@ -79,7 +79,7 @@ func (r *replicas) compare() {
 
 // confirm reports a violation if the state machines of two servers are at the same index and differ. Raft's applied
 // index, which findMismatch uses, is cheaper to read but not exact: it is ahead while an entry waits for the state
-// machine, and behind after raft has restarted on a full disk.
+// machine, and behind when raft has restarted after a disk-full error.
 func (r *replicas) confirm(first, second string) {
 	a, b := r.capture(first), r.capture(second)
 	if r.suspended = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.suspended {

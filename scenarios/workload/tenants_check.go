@@ -131,7 +131,7 @@ func (l faultLog) cutoff(u tokenUse) time.Duration {
 	case u.replicated() || !l.leasesHold():
 		return 0
 	}
-	stepDownTime := s.Latest(2 * s.Checks.Lag.Duration) // a leader may notice an expired lease a whole lease late
+	stepDownTime := s.Latest(2 * s.Checks.Lag.Duration) // Lag is about one leader lease by default; 2 adds a margin
 	switch {
 	case u.mode == modeDefault:
 		return u.call - stepDownTime
