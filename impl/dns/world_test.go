@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 
 // fakeCatalog is an in-memory catalog. Like the real one, it ignores the case of names and tags.
 type fakeCatalog struct {
-	mu        sync.Mutex // serializes concurrent calls of recordRead
+	mu        sync.Mutex // held while recordRead appends to reads
 	nodes     []api.Node
 	instances []api.CheckServiceNode
 	err       error

@@ -18,7 +18,7 @@ import (
 // caRoots lists the root certificates. The leader creates the first root lazily, so that a cluster that
 // never uses certificates has no private key to protect.
 func (s *Server) caRoots(ctx context.Context, c *call, _ api.QueryOptions) (api.CARootsResponse, error) {
-	if c.ended != nil {
+	if c.ended != nil { // running as the leader
 		if _, err := s.signingRoot(ctx); err != nil {
 			return api.CARootsResponse{}, err
 		}

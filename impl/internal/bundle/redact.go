@@ -36,7 +36,7 @@ func newRedactor(members []api.Member) *redactor {
 			regexp.MustCompile(`(?i)(\b(?:bearer|basic|x-consul-token:|password:) )[^\s"\\]+()`),
 			regexp.MustCompile(`()(?:[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{22}==)()`), // a gossip key of 32 or 16 bytes
 		},
-		base64Run: regexp.MustCompile(`\\[nrt]|[A-Za-z0-9+/]+`), // matches \n, \r and \t separately
+		base64Run: regexp.MustCompile(`\\[nrt]|[A-Za-z0-9+/]+`), // the letter of \n, \r or \t does not start a run
 		uuid:      regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`),
 	}
 	for _, m := range members {

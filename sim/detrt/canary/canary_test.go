@@ -212,8 +212,8 @@ func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
 	}
 }
 
-// TestStoppedNodesHoldNoLocks tests that a node leaves no shared lock behind if it is paused, is
-// killed or panics, under schedules that preempt goroutines.
+// TestStoppedNodesHoldNoLocks tests that a node whose critical sections do not block leaves no shared lock
+// behind if it is paused, is killed or panics, under schedules that preempt goroutines.
 func TestStoppedNodesHoldNoLocks(t *testing.T) {
 	binary := build(t)
 	for _, schedule := range []detrt.Schedule{{Kind: "walk"}, {Kind: "pct", Depth: 2, Window: 64},
