@@ -37,7 +37,7 @@ func (s *sequence) path() string {
 
 // pathAt is a directory descriptor and a path, the arguments of calls such as openat.
 type pathAt struct {
-	slot, fd int
+	slot, fd int // slot is the index of fd in sequence.fds, or -1 for AT_FDCWD
 	path     string
 }
 
@@ -101,8 +101,8 @@ func (s *sequence) fstat() {
 	s.logf("fstat(#%d): %s, %v", slot, describeStat(st), err)
 }
 
-// nameCalls makes system calls on paths and directories.
-func nameCalls(s *sequence) {
+// pathCalls makes system calls on paths and directories.
+func pathCalls(s *sequence) {
 	root, err := os.Getwd()
 	mustDo(err)
 	open := func() {

@@ -31,7 +31,7 @@ var firstSequence = flag.Uint64("first-sequence", 1, "the seed of the first sequ
 // families returns the generators of call sequences, keyed by name.
 func families() map[string]func(*sequence) {
 	return map[string]func(*sequence){
-		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "mmap": mmapCalls,
+		"names": pathCalls, "data": dataCalls, "locks": lockCalls, "mmap": mmapCalls,
 		"tcp": tcpCalls, "udp": udpCalls, "pairs": pairCalls, "bind": bindCalls, "options": optionCalls,
 	}
 }

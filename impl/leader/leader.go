@@ -31,7 +31,7 @@ import (
 type Server interface {
 	// Commit replicates and applies a command.
 	Commit(ctx context.Context, t fsm.Type, request any) error
-	// Replaces reports whether all servers support api.RegisterRequest.Replace.
+	// Replaces reports whether all known servers support api.RegisterRequest.Replace.
 	Replaces() bool
 
 	// Members lists the members of the gossip pool.

@@ -58,7 +58,7 @@ type change struct {
 // plan returns the changes that sync the raft group with gossip. A live server is in the group
 // under its current address; one that left, or that gossip has removed during this term, is not.
 // A failed voter stays, since it may return. It is removed when another server has replaced it, that is, when the
-// group is larger than its intended size and minVoters. It is also removed together with a second one if the
+// group has more voters than both expect and minVoters. It is also removed together with a second one if the
 // others can then tolerate one more failure (see removableDead). A failed non-voter is removed at once.
 // If want is zero, no server is removed for having failed. The leader (self) is never removed.
 //

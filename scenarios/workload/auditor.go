@@ -134,7 +134,7 @@ type expectation struct {
 }
 
 // await polls until all pending events have happened or the audit has failed. Their windows are relative to
-// start, which must not be later than the action that causes the events.
+// start. If an event has a nonzero earliest time, start must not be later than the action that causes it.
 func (a *auditor) await(start time.Duration, pending ...expectation) {
 	for a.err == nil {
 		pending = slices.DeleteFunc(pending, func(e expectation) bool {

@@ -34,15 +34,15 @@ func targetCases() map[string]testCase {
 			s.checkLog("1s a partition between {n1, n3} and {n2}")
 			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n2>n3": 10, "n3>n2": 10})
 		}},
-		"targets followers": {
+		"targets a shared role": {
 			faults: []nemesis.Fault{timed("reset", "rest", time.Second, 0, every)},
 			check:  func(s *fixture) { s.checkResetNodes("n2", "n3") },
 		},
-		"targets followers that run": {
+		"targets the running nodes of a shared role": {
 			faults: []nemesis.Fault{timed("kill", "n2", ms, time.Minute), timed("reset", "rest", time.Second, 0, every)},
 			check:  func(s *fixture) { s.checkResetNodes("n3") },
 		},
-		"waits for followers": {
+		"is triggered by the nodes of a shared role": {
 			faults: []nemesis.Fault{fault("reset", "here", "file-sync-after", 0, file("count"), of("rest"), times(20))},
 			check:  func(s *fixture) { s.checkResetNodes("n2", "n3") },
 		},
