@@ -86,6 +86,7 @@ func reportElections(r *Results) paper.Section {
 		f.Lines = append(f.Lines, cdfLine("measured, "+name, i, got, false), cdfLine("model, "+name, i, want, true))
 	}
 	// The network of Ongaro's simulator AvailSim: messages take 30 to 40 ms, timeouts 300 to 600 ms.
+	// Adding T/4 to Downtime counts from the last heartbeat instead of the leader's crash.
 	const timeout, latency = 300.0, 35.0
 	s.Claims = append(s.Claims, paper.Claim{
 		Text:   "Ongaro's formula against his simulator: 5 servers, one failed, WAN",

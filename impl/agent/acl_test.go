@@ -346,7 +346,7 @@ func TestTokenReplication(t *testing.T) {
 			other.expect(local, "PUT /v1/kv/a", 403, "ACL not found")
 			issuer.expect(local, "PUT /v1/kv/a?dc="+other.agent.Config().Datacenter, 403, "anonymous token lacks")
 		}
-		for range 10 { // use each token before periodic replication copies it
+		for range 10 { // repeated, so that a request gets ahead of the rate-limited replication
 			clone := primary.admin("PUT /v1/acl/token/%s/clone", global.AccessorID)
 			secondary.expect(clone.SecretID, "PUT /v1/kv/a", 200, "true")
 		}
@@ -384,7 +384,7 @@ func TestNewTokenHasItsPoliciesInSecondary(t *testing.T) {
 		secondary := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
 		client := w.server(3, `server = false bootstrap_expect = 0 bootstrap = false datacenter = "dc2"
 			primary_datacenter = "dc1" retry_join = ["10.0.0.2"]`)
-		for i := range 10 { // use each token before periodic replication copies it
+		for i := range 10 { // repeated, so that a request gets ahead of the rate-limited replication
 			token := primary.grant(fmt.Sprint("a", i), `agent_prefix "" { policy = "read" }`)
 			client.expect(token.SecretID, "GET /v1/agent/self", 200, "dc2")
 			token = primary.grant(fmt.Sprint("b", i), "")

@@ -25,8 +25,8 @@ const (
 	textRateLimited = "RPC rate limit exceeded"
 )
 
-// Do sends a request to one server after another, as long as it may be retried, for up to holdTimeout. That time
-// is counted from the first failure, since a blocking query may have waited a long time before it failed.
+// Do sends a request to one server after another, as long as it may be retried. Retries start within holdTimeout,
+// which is counted from the first failure, since a blocking query may have waited a long time before it failed.
 func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	if !k.rate.Allow() {
 		k.exceeded.Inc()

@@ -11,7 +11,7 @@ import (
 // ParsePeers exports parsePeers to its fuzz test.
 func ParsePeers(b []byte) ([]string, error) { return parsePeers(b) }
 
-// NewAdmission returns an admission for tests.
+// NewAdmission returns the memberlist delegate that decides, with admit, which agents may be members.
 func NewAdmission(admit func(api.Member) error) interface {
 	memberlist.AliveDelegate
 	memberlist.MergeDelegate

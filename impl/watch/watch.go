@@ -1,4 +1,4 @@
-// Package watch runs a handler at each change of a key, the keys under a prefix, the nodes, the
+// Package watch runs a handler when it sees a change of a key, the keys under a prefix, the nodes, the
 // services, the instances of one service, checks, or events (Consul documentation: Watches). A
 // handler is a command, which gets the current state as JSON on its standard input, or an HTTP
 // request with the same body. For events, it gets only those that it has not handled yet.
@@ -68,7 +68,7 @@ type Change struct {
 	Data     []byte // JSON, with a newline at the end
 }
 
-// Follow calls handle with the current result, unless it equals last, and then at each change. It runs
+// Follow calls handle with the current result, unless it equals last, and then at each change it sees. It runs
 // until ctx is canceled or handle fails, and returns handle's error. Failed requests to the agent in c are
 // logged and retried, with a backoff that grows from 5 s to 3 minutes.
 func (q *Query) Follow(ctx context.Context, c capi.Config, last Seen, log *slog.Logger,

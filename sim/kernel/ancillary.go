@@ -12,7 +12,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// controlMessages returns the control messages that recvmsg reports for a datagram with destination to, see cmsg(3).
+// controlMessages returns the control messages (cmsg(3)) that recvmsg reports for a datagram sent to an address.
 func controlMessages(d *descriptor, to netip.Addr) (messages [][]byte) {
 	index := int32(2) // eth0
 	if to.IsLoopback() {

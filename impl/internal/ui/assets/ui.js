@@ -10,8 +10,8 @@ let confirmedAt = Date.now(); // when the content was last known to be current
 let openedAt = 0; // when the stream was last opened
 let stream = null; // the EventSource that delivers updates of the page
 
-// patch updates node to equal next. It does not touch unchanged parts, so that the scroll position, the
-// focus, the selection and open confirmation dialogs survive an update.
+// patch updates node to equal next, except that it keeps the attribute "open". It reuses existing nodes, so that
+// the scroll position, the focus, the selection and open confirmation dialogs survive an update.
 function patch(node, next) {
   if (node.isEqualNode(next)) return;
   if (node.nodeType !== Node.ELEMENT_NODE) {
