@@ -48,7 +48,7 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	}
 }
 
-// TestZeroLockDelay checks that the sessions do not get the agent's default, which would delay the lock's handover.
+// TestZeroLockDelay checks that with lock_delay: 0s the sessions do not get the agent's default lock-delay.
 func TestZeroLockDelay(t *testing.T) {
 	t.Parallel()
 	s, err := format.Parse("zero.yaml", []byte(`

@@ -147,7 +147,7 @@ func encode(ev api.UserEvent) ([]byte, error) {
 	return b, nil
 }
 
-// decode reads an event from another agent. Its ID must be a UUID: clients derive an index from it,
+// decode decodes and validates a received event. Its ID must be a UUID: clients derive an index from it,
 // and Consul's client may panic otherwise.
 func decode(b []byte) (ev api.UserEvent, err error) {
 	h := &codec.MsgpackHandle{}

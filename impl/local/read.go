@@ -74,7 +74,8 @@ func (t *table) listChecks(checks map[string]*check) []api.HealthCheck {
 	return list
 }
 
-// ChecksOf lists the checks of a service; found is false if there is no such service.
+// ChecksOf lists the checks of a service, or the node's checks if serviceID is empty; found is false if there is
+// no such service.
 func (t *table) ChecksOf(serviceID string) (checks []api.HealthCheck, found bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

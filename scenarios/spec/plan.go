@@ -58,7 +58,7 @@ func (s Scenario) AllFaults() []Fault { return nemesis.AllFaults(s.Faults, s.Bra
 // End returns the end of the fault phase: Duration, unless a branch ends it earlier.
 func (s Scenario) End() time.Duration { return nemesis.End(s.Duration.Duration, s.Branches) }
 
-// FaultTopology returns the nodes, roles, kinds and triggers of faults in this scenario.
+// FaultTopology returns the scenario's nodes and datacenters, with the roles, kinds and triggers of package faults.
 func (s Scenario) FaultTopology() nemesis.Topology {
 	c := nemesis.Topology{
 		Servers: serverNames(s.Topology.Servers),
@@ -84,7 +84,7 @@ func Kinds() []nemesis.Kind {
 	return all
 }
 
-// Earliest returns the shortest true time in which d can pass on the monotonic clock of a server.
+// Earliest returns a lower bound for the true time in which d passes on the monotonic clock of a server.
 func (s Scenario) Earliest(d time.Duration) time.Duration {
 	fastest := 1.0
 	if rates := s.Clocks.Rates; len(rates) == 2 {
@@ -99,7 +99,7 @@ func (s Scenario) Earliest(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * float64(c.Den) / float64(c.Num))
 }
 
-// Latest returns the true time after which d has passed on the monotonic clocks of all servers. It ignores faults
+// Latest returns a true time after which d has passed on the monotonic clocks of all servers. It ignores faults
 // that slow clocks down.
 func (s Scenario) Latest(d time.Duration) time.Duration {
 	slowest := 1.0
