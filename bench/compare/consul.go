@@ -57,7 +57,7 @@ func (c consul) command(cluster []server, i int) []string {
 		"-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
 		"-retry-join", cluster[0].addr(portGossip), "-retry-interval", "1s", "-log-level", "warn",
-		// The shortest election timeout, as recommended for production; no update check, WAN gossip or gRPC.
+		// The shortest election timeout, as recommended for production; no update check, WAN gossip or plaintext gRPC.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
 	if c.protection == nil {

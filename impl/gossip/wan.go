@@ -31,8 +31,8 @@ func OnlyWAN(m api.Member) error {
 }
 
 // CoordinateOf returns the last valid coordinate that a member of the WAN pool sent in response to a probe, or
-// nil if none is known. For this agent it returns the current coordinate. A LAN pool keeps no coordinates of other
-// members: those are in the catalog.
+// nil if none is known. For this agent it returns the current coordinate. In a LAN pool it returns nil for other
+// members: their coordinates are in the catalog.
 func (p *Pool) CoordinateOf(name string) *api.Coordinate {
 	if name == p.admission.self {
 		return p.Coordinate()

@@ -56,8 +56,8 @@ func toWire(err error) error {
 	return status.Error(codes.Code(firstCode+uint32(fault.Of(err))), err.Error())
 }
 
-// fromWire is the reverse of toWire. For a failure of gRPC itself, the kind depends on sent, which reports
-// whether the request may have reached the server.
+// fromWire is the reverse of toWire. Most failures of gRPC itself become fault.Unknown if sent is true, since
+// the request may have taken effect, and fault.Unavailable otherwise.
 func fromWire(err error, sent bool) error {
 	if err == nil {
 		return nil
