@@ -34,7 +34,7 @@ func (c Topology) Plan(injections []Injection, end time.Duration) string {
 	return text + timed.String() + triggered.String()
 }
 
-// roleAtStart returns the role that an injection needs before any node has started; "" for none.
+// roleAtStart returns the first role that an injection targets if it is timed at 0s, and otherwise "".
 func (c Topology) roleAtStart(s Injection) string {
 	for _, name := range s.Hits {
 		if _, isRole := c.role(name); isRole && s.On == "" && s.Begin == 0 {
