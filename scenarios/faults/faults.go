@@ -10,7 +10,7 @@ import "tribune/sim/nemesis"
 // Names of roles and targets in scenario files.
 const (
 	Leader = "leader"
-	Holder = "holder" // the client that holds the lock
+	Holder = "holder" // the last client to acquire the lock, while it believes that it holds it
 	Agent  = "agent"  // any client agent
 )
 
@@ -32,7 +32,7 @@ type Cluster interface {
 	// Leave makes an agent leave the cluster and keeps its process down until Return.
 	Leave(agent string)
 	Return(agent string)
-	// DestroySession makes an operator destroy the session that holds the lock.
+	// DestroySession asks an operator to destroy the session of the latest holder that wrote to the lock's resource.
 	DestroySession()
 }
 
