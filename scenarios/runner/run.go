@@ -132,7 +132,7 @@ func (r *run) Result() any {
 	return r.result
 }
 
-// recover waits for each recovery condition, up to its limit in the scenario, and records the results. It also
+// recover waits for each recovery condition, up to its time limit, and records the results. It also
 // stops the writers and makes the final reads.
 func (r *run) recover(healed time.Duration) {
 	c, limits, result := r.cluster, r.plan.Scenario.Recovery, &r.result.Recovery
