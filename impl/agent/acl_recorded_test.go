@@ -67,7 +67,7 @@ func TestRecordedACLExchanges(t *testing.T) {
 				writeResetFile(1)
 			case "bootstrap-reset-right-index":
 				writeResetFile(bootstrap.CreateIndex)
-			case "acl-read-without-right":
+			case "acl-read-without-permission":
 				s.expect(bootstrap.SecretID, fmt.Sprintf(`PUT /v1/acl/token {"AccessorID":%q,"SecretID":%q}`,
 					uuidPattern.FindString(e.Response), e.Token), 200, "")
 			}

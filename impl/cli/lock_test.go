@@ -268,7 +268,8 @@ func TestChildIsStopped(t *testing.T) {
 		status, out, stderr := a.run("lock -verbose other x", time.Minute)
 		if status != 0 || stderr != "" || !strings.Contains(out, "Shutdown triggered, stopping child\n") ||
 			a.sessionCount() > 0 {
-			a.Errorf("lock with a signal: status %d, stdout %q, stderr %q, %d sessions; want 0, a stopped child and no session",
+			a.Errorf("lock with a signal: status %d, stdout %q, stderr %q, %d sessions; "+
+				"want 0, a stopped child, no errors and no session",
 				status, out, stderr, a.sessionCount())
 		}
 	})

@@ -222,7 +222,7 @@ func TestRecursiveAnswerFitsClient(t *testing.T) {
 		w.recursor("10.0.5.1", respondWith(0, records...))
 		m, size := w.exchange(query("example.com", miekg.TypeTXT), false)
 		if size > 512 || !m.Truncated || len(m.Answer) == 0 {
-			t.Errorf("response of %d bytes = %v, want a truncated answer within 512", size, m)
+			t.Errorf("response of %d bytes = %v, want at most 512 bytes, TC and an answer record", size, m)
 		}
 		if m, _ = w.exchange(query("example.com", miekg.TypeTXT), true); m.Truncated || len(m.Answer) != 60 {
 			t.Errorf("response over TCP = %v, want 60 answers and no TC", m)

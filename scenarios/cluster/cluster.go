@@ -47,9 +47,9 @@ type Cluster struct {
 
 // Lock is a lock that clients of the run compete for.
 type Lock interface {
-	// Holder returns the node of the client that believes that it holds the lock, or "".
+	// Holder returns the node of the last client to acquire the lock, while it believes that it holds it, or "".
 	Holder() string
-	// DestroySession asks a simulated operator to destroy the session of the last write under the lock.
+	// DestroySession asks a simulated operator to destroy the session that wrote with the highest fencing token.
 	DestroySession()
 }
 

@@ -34,7 +34,7 @@ const (
 	sendEvery   = 2 * time.Second
 	listEvery   = 3 * time.Second
 	eventsKept  = 256 // how many events an agent keeps
-	finalEvents = 3   // how many events, sent during Settle, must reach every agent
+	finalEvents = 3   // how many events, sent during Settle, must reach every agent of the first datacenter
 )
 
 // events is the workload of clients that send user events through agents, and of a listener that polls the agents'
@@ -159,7 +159,7 @@ func (e *events) recordEvents(member string, incarnation int, events []*api.User
 	e.World.Recordf(trace.Op, "listener", member, "%d events", len(listed))
 }
 
-// settled reports whether the final events have been sent, and every agent has listed them.
+// settled reports whether the final events have been sent, and every agent of the first datacenter lists them.
 func (e *events) settled() (bool, string) {
 	if len(e.final) < finalEvents {
 		return false, fmt.Sprintf("only %d of the %d final events could be sent", len(e.final), finalEvents)

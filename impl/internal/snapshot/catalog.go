@@ -27,7 +27,7 @@ type registration struct {
 }
 
 // service is a service in a Register record. Tribune keeps parts of a proxy's settings as the JSON
-// that was registered, where Consul has maps, so a record carries both forms.
+// that was registered, where Consul has maps, so it writes both forms.
 type service struct {
 	api.NodeService
 	Proxy        map[string]any
