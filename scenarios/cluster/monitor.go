@@ -152,7 +152,7 @@ func (m *Monitor) checkRaft() {
 	open := seen[:0]
 	for i, n := range nodes {
 		v := n.Vote()
-		if !n.Closed() { // a vote that could not be written does not count
+		if !n.Closed() { // a closed server's term and vote may differ from those on disk
 			seen[i].VoteTerm = v.Term
 			seen[i].VotedFor = hostOf(v.For)
 			open = append(open, seen[i])
@@ -186,7 +186,7 @@ func (m *Monitor) checkCoordinates() {
 	}
 }
 
-// checkCoordinate reports an invalid coordinate. It would spread to every node that uses it.
+// checkCoordinate reports an invalid coordinate.
 func (m *Monitor) checkCoordinate(name string, c *api.Coordinate) {
 	if c != nil && coordinate.Check(c) != nil {
 		m.cluster.World.Violate("coordinates",

@@ -150,8 +150,7 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 
 // Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
 // and on the timing of its faults. That is so if it expects a violation or checks time bounds or a stable leader, if
-// it has audits or clients that rename nodes (which need faults that spare client agents), or if it has a fault that
-// a cluster survives only a few times.
+// it has audits or clients that rename nodes, or if it has a fault that a cluster survives only a few times.
 func Sensitive(s spec.Scenario) bool {
 	for _, f := range s.Faults {
 		if f.Kind == "bit-rot" || limitedKind(f.Kind) {
