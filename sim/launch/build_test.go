@@ -58,8 +58,6 @@ func TestModuleOf(t *testing.T) {
 	}
 }
 
-// TestFlagsFromSettings uses the build settings of
-// CGO_ENABLED=0 GOAMD64=v3 go test -race -tags a,b -gcflags 'all=-N -l'.
 func TestFlagsFromSettings(t *testing.T) {
 	flags, env := flagsFromSettings([]debug.BuildSetting{
 		{Key: "-buildmode", Value: "exe"}, {Key: "-compiler", Value: "gc"}, {Key: "-gcflags", Value: "all=-N -l"},
