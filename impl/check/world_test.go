@@ -105,7 +105,7 @@ func (w *world) wantResult(got result, status, output string) {
 // wantNoResult checks that no result is pending.
 func (w *world) wantNoResult() {
 	w.Helper()
-	w.lab.World.WaitIdle() // without advancing the clock: a TTL may be about to expire
+	w.lab.World.WaitIdle() // not Quiesce, which sleeps for 10 ms: a TTL may be about to expire
 	select {
 	case r := <-w.results:
 		w.Errorf("UpdateCheck() was called with %+v, want no call", r)

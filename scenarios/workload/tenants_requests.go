@@ -104,7 +104,7 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 }
 
 // pollAgent uses the permanent token on a client agent, so that the agent tries to refresh its cached permissions
-// during every outage.
+// during outages.
 func (t *tenant) pollAgent(ctx context.Context) {
 	if agents := t.Plan.AgentNames(); len(agents) > 0 {
 		agentIndex := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])

@@ -27,8 +27,8 @@ func (o runOptions) checkCover() error {
 	return checkOutputFile("-cover", o.cover)
 }
 
-// buildAgent returns the program that executes the runs, or "" for this program.
-func (o runOptions) buildAgent() (binary string, err error) {
+// buildProgram returns the program that executes the runs, or "" for this program.
+func (o runOptions) buildProgram() (binary string, err error) {
 	if o.cover == "" {
 		return buildMutant(o.mutant)
 	}

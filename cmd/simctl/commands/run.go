@@ -91,7 +91,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	}
 	ensureRuntime()
 	c.warn(files, all)
-	if o.binary, err = o.buildAgent(); err != nil {
+	if o.binary, err = o.buildProgram(); err != nil {
 		return err
 	}
 	run := o.runEach
