@@ -57,7 +57,7 @@ type Facts struct {
 	Healed      time.Duration // when the fault phase ended and all faults were healed
 	Events      uint64        // number of events that the world's queue ran
 	Carried     uint64        // bytes that the network delivered
-	PeakMemory  uint64        // peak resident memory of the run's process, or its parent's at the start if higher; bytes
+	PeakMemory  uint64        // peak RSS in bytes of the run's process, or of its parent before the run if higher
 	Faults      []nemesis.FaultRecord
 	Missed      []nemesis.Miss   // faults that were never injected
 	Passages    []nemesis.Hit    // hits of triggers
