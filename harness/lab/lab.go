@@ -37,7 +37,7 @@ import (
 type Lab struct {
 	*sim.World
 	// Commands runs the commands that programs on the machines start, and returns their exit status; nil: all fail.
-	// Command.Env holds only the variables that the program added or changed in the environment it inherited.
+	// Command.Env omits the entries that os.Environ also returns.
 	Commands func(context.Context, host.Command) (status int, err error)
 
 	t *testing.T

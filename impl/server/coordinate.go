@@ -24,7 +24,7 @@ import (
 const (
 	coordinatePeriod     = 5 * time.Second
 	coordinateBatchSize  = 128 // nodes in a command
-	maxCoordinateBatches = 5   // commands in a period; further coordinates are dropped, and their agents resend them
+	maxCoordinateBatches = 5   // commands in a period; further coordinates are dropped
 )
 
 // coordinateQueue holds the received coordinates that are not committed yet.

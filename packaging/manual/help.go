@@ -11,7 +11,7 @@ type command struct {
 	words       []string // the program, then the names of the commands: tribune kv put
 	summary     string   // from the parent's list of subcommands; for a program, from programs in main.go
 	usage       string   // rest of the usage line, after the words
-	text        string   // the description, without common indentation
+	text        string   // the description
 	options     []option
 	subcommands []command
 }

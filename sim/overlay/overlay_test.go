@@ -138,7 +138,7 @@ func TestPatchLibraryReplacedByRelease(t *testing.T) {
 	}
 }
 
-// TestPatchReplacedLibrary patches a library that go.mod replaces by a directory.
+// TestPatchReplacedLibrary patches a library outside the module cache, as when go.mod replaces it by a directory.
 func TestPatchReplacedLibrary(t *testing.T) {
 	roots, out := sources(t)
 	roots.Cache = filepath.Join(filepath.Dir(out), "cache")
