@@ -33,8 +33,8 @@ type parser struct {
 	severalTags bool // in a.b.NAME.service, a and b are two tags instead of the one tag "a.b"
 }
 
-// parse parses a lower-case name in domain. The rightmost keyword or label with a leading underscore
-// decides the kind of the name, so that a service may be called "node".
+// parse parses a lower-case name in domain. The rightmost label that is a keyword, such as "service" or "node",
+// or has a leading underscore decides the kind of the name, so that a service may be called "node".
 func (p parser) parse(name, domain string) question {
 	labels := dns.SplitDomainName(name)
 	labels = labels[:len(labels)-dns.CountLabel(domain)]

@@ -11,7 +11,7 @@ import (
 )
 
 // FuzzRequest sends requests to newHandler with one of backendErrors, and checks the response:
-// no panic, a valid status, valid JSON if the header says so, and a body with every 5xx status.
+// no panic, a valid status, an empty body or valid JSON if the Content-Type is JSON, and a body with every 5xx status.
 func FuzzRequest(f *testing.F) {
 	for _, s := range []struct{ method, target, body string }{
 		{"GET", "/v1/kv/a?recurse&keys&separator=/&index=1&wait=1s", ""},
