@@ -145,9 +145,9 @@ func findContradiction(history []Op, ops []int, key string, limit time.Duration)
 	})
 }
 
-// removableOps returns the reads, the refused changes, and the puts and deletes that no read can have observed
-// and that cannot have caused a refusal. If a conditional change may have taken effect, every write may matter, so
-// no put or delete is removable.
+// removableOps returns the reads, each refused CAS or DeleteCAS, and the puts and deletes that no read can have
+// observed and that cannot have caused a refusal. If a CAS or DeleteCAS may have taken effect, every write may
+// matter, so no put or delete is removable.
 func removableOps(history []Op, ops []int) []int {
 	var removable []int
 	seen := map[string]bool{}
@@ -177,7 +177,8 @@ func removableOps(history []Op, ops []int) []int {
 	return removable
 }
 
-// causesOfRefusals returns the puts and deletes that may have been the latest write when a change was refused.
+// causesOfRefusals returns the puts and deletes that may have been the latest write when a CAS or DeleteCAS
+// was refused.
 func causesOfRefusals(history []Op, ops []int) map[int]bool {
 	writes := slices.DeleteFunc(slices.Clone(ops), func(i int) bool {
 		return history[i].Kind != Put && history[i].Kind != Delete

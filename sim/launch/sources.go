@@ -83,8 +83,8 @@ func Sources() (string, error) {
 	return m.dir, err
 }
 
-// tribuneSources returns the sources of this program: a clone, or a folder of the module cache. The
-// compiler records their path unless -trimpath is set.
+// tribuneSources returns the Tribune module from which this program was built: a clone, or a folder of the
+// module cache. The compiler records its location unless -trimpath is set.
 func tribuneSources() (module, error) {
 	_, file, _, _ := runtime.Caller(0)
 	dir := filepath.Dir(filepath.Dir(filepath.Dir(file)))

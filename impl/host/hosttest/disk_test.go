@@ -184,8 +184,8 @@ func TestReplaceFileSurvivesPowerFailure(t *testing.T) {
 		func(d *hosttest.Disk, succeeded bool) {
 			got, err := host.ReadFile(d, "/f")
 			if err != nil || string(got) != long && (succeeded || string(got) != "old") {
-				t.Fatalf("ReplaceFile succeeded: %t; ReadFile() = %.20q, %v; want the new content (or the old, if not)",
-					succeeded, got, err)
+				t.Fatalf("ReadFile() = %.20q, %v; want the new content, or the old if ReplaceFile failed "+
+					"(succeeded: %t)", got, err, succeeded)
 			}
 			if err := host.ReplaceFile(d, "/f", []byte("next")); err != nil {
 				t.Fatalf("ReplaceFile() after the power failure = %v, want nil", err)
