@@ -60,9 +60,9 @@ func (a *Agent) executeQuery(ctx context.Context, name string, client netip.Addr
 	resp, err := a.dnsBackend().QueryExecute(ctx, api.QueryExecuteRequest{
 		QueryIDOrName: name, Source: api.Source{IP: client.String()}, Agent: a.config.NodeName, Brief: true, QueryOptions: o,
 	})
-	e := dns.QueryResult{Instances: resp.Nodes, Datacenter: resp.Datacenter, TTL: -1, QueryMeta: resp.QueryMeta}
+	result := dns.QueryResult{Instances: resp.Nodes, Datacenter: resp.Datacenter, TTL: -1, QueryMeta: resp.QueryMeta}
 	if err == nil && resp.DNS.TTL != "" {
-		e.TTL, err = time.ParseDuration(resp.DNS.TTL)
+		result.TTL, err = time.ParseDuration(resp.DNS.TTL)
 	}
-	return e, err
+	return result, err
 }

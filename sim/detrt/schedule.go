@@ -29,8 +29,8 @@ type Options struct {
 //
 // In the other kinds a goroutine can lose its turn at any scheduling point: before it locks a mutex, sends,
 // receives, closes, selects or makes a simulated system call, even if it would not have to wait. Between two
-// points or waits no other goroutine runs, so unsynchronized reads, writes and atomic operations are not
-// interleaved; the race detector checks them. With "walk" each point preempts with a probability of 1/2.
+// points or waits no other goroutine runs, so plain and atomic memory accesses are not interleaved;
+// the race detector checks the plain ones. With "walk" each point preempts with a probability of 1/2.
 //
 // "pct" is the scheduler of Burckhardt, Kothari, Musuvathi and Nagarakatti, A Randomized Scheduler
 // with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010. Each goroutine has a random priority,
