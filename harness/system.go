@@ -42,9 +42,9 @@ type System struct {
 	// that has the role now, or "" if none has it. It is called in the run's child process. If a function is
 	// nil, the role belongs to the node whose State reports it. With a "leader", faults may also target a "follower".
 	Roles map[string]func() string
-	// State returns the state of a node's program, for Roles, the run's HTML page and the debugger. While
-	// the node's process runs, State is called every 50 ms of virtual time on a goroutine of that process,
-	// where it sees the process's package-level variables. It must not change anything. It may be nil.
+	// State returns the state of a node's program, for Roles, the run's HTML page and the debugger. While the
+	// node's process runs and is not paused, State is called every 50 ms of virtual time on a goroutine of that
+	// process, where it sees the process's package-level variables. It must not change anything. It may be nil.
 	State func(node string) State
 
 	// Invariants checks the world every 50 ms of virtual time, and reports violations with
@@ -59,7 +59,7 @@ type System struct {
 	// includes Done. After an error it is unknown whether the operation has taken effect
 	// or still will, unless the error wraps ErrNotApplied.
 	Do func(ctx context.Context, c *Client, o *linearizability.Op) error
-	// Every is the mean time between two operations of a client; 0: 100 ms.
+	// Every is the mean time that a client waits before each operation; 0: 100 ms.
 	Every time.Duration
 	// Timeout is the timeout of the context that Do gets; 0: 2 s.
 	Timeout time.Duration

@@ -18,6 +18,7 @@ func (r *Registry) Process(version string) {
 		{"runtime.alloc_bytes", "bytes of allocated heap objects", "/memory/classes/heap/objects:bytes"},
 		{"runtime.sys_bytes", "bytes of memory obtained from the operating system",
 			"/memory/classes/total:bytes"},
+		// The runtime packs tiny objects into 16-byte blocks. The next three metrics count each block as one object.
 		{"runtime.heap_objects", "objects on the heap", "/gc/heap/objects:objects"},
 		{"runtime.malloc_count", "objects that were ever allocated on the heap", "/gc/heap/allocs:objects"},
 		{"runtime.free_count", "objects that were ever freed on the heap", "/gc/heap/frees:objects"},

@@ -8,7 +8,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// linkSettleTime is the time that agents have to notice that a link has died or healed.
+// linkSettleTime is the time that agents have to notice that a link has failed or recovered.
 const linkSettleTime = 10 * time.Second
 
 // hasTimingGuarantees reports whether the network, disks, clocks and client timeout of s allow timing guarantees.

@@ -48,9 +48,9 @@ type Options struct {
 }
 
 // Build builds a package with the overlay and returns the path of the binary. The package belongs
-// to the module of the working directory; Tribune's own packages can be built from any directory. A program
-// that builds itself keeps its build flags. Concurrent builds are safe: a binary's path in the
-// cache depends on its content, so a running one is never overwritten.
+// to the module of the working directory; outside a clone of Tribune, Tribune's own packages are built from the
+// source tree of the running program. A program that builds itself keeps its build flags. Concurrent builds are
+// safe: a binary's path in the cache depends on its content, so a running one is never overwritten.
 //
 // Unless the process ignores them, SIGINT, SIGTERM and SIGHUP cancel the build, and are then raised again. If the
 // process survives the signal, the error of a canceled build wraps context.Canceled.
