@@ -49,7 +49,7 @@ func TestWrittenTestCompiles(t *testing.T) {
 	}
 }
 
-func TestFindCommandPrefersTheGivenFolder(t *testing.T) {
+func TestFindCommandPrefersTheGivenDirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"cmd", "cmd/tool"} {
 		if err := os.Mkdir(dir, 0o700); err != nil {

@@ -45,7 +45,7 @@ type conn struct {
 	keepalive   *event.Event // timer; nil: none
 	out         sender
 	in          receiver
-	pendingErr  error // pending error, like SO_ERROR; cleared by the first call that returns it
+	pendingErr  error // pending error, like SO_ERROR; only one call returns it
 	broken      bool  // the stream was reset or has timed out
 	closedByApp bool  // closed by the program, or its process has ended
 	readable    deadline.Signal
