@@ -21,7 +21,7 @@ func samples(n int, draw func(r *rand.Rand) float64) []float64 {
 	return all
 }
 
-// expiryCDF returns the probability that a follower has timed out at a time after the
+// expiryCDF returns the probability that a follower has timed out within time x of the
 // last heartbeat, by renewal theory.
 func expiryCDF(x float64) float64 {
 	// The time x from a random moment to the next firing has the density min(1, 2-x)/1.5.

@@ -288,7 +288,7 @@ function writeSamplingNotice(app) {
   const { sample, messages, events, ops } = app.run;
   const parts = [];
   const fraction = (kept, all, what) => `${kept.toLocaleString("en")} of ${all.toLocaleString("en")} ${what}`;
-  if (!sample.all_messages) parts.push(fraction(messages.length, sample.messages, `messages, from ${sample.windows.length} windows, those around findings, elections and faults first`));
+  if (!sample.all_messages) parts.push(fraction(messages.length, sample.messages, `messages, from ${sample.windows.length} time windows, with a preference for those around findings, elections and faults`));
   if (!sample.all_events) parts.push(fraction(events.length, sample.events, "log lines and events, with a preference for severe ones"));
   if (ops.length < sample.ops) parts.push(fraction(ops.length, sample.ops, "operations"));
   document.getElementById("sampled").textContent = parts.length > 0 ? `To limit its size, this page includes only ${parts.join("; ")}. The trace of the run has all events.` : "";

@@ -7,7 +7,7 @@ import (
 	"tribune/sim/event"
 )
 
-// minTimeout is the margin that Linux adds to timers shorter than the retransmission timeout
+// minTimeout is the margin that Linux adds to the reordering timer and to the tail loss probe timer
 // (TCP_TIMEOUT_MIN).
 const minTimeout = 2 * time.Millisecond
 
@@ -23,7 +23,7 @@ type retransmission struct {
 
 // arm starts the timer for retransmissions and for probes of a closed window. Each acknowledgement
 // of new data restarts the timeout (RFC 6298, section 5.3). Such a restart only updates timerStart,
-// which the timer checks when it fires, so that acknowledgements need no event.
+// which the timer checks when it fires, so that the timer need not be rescheduled.
 func (c *conn) arm() {
 	o := &c.out
 	sched := c.stack.net.sched

@@ -8,7 +8,7 @@
 //	  1 byte       record type
 //	  msgpack      record
 //
-// Structs are maps with the Go field names as keys; the types of package api have Consul's names.
+// Structs are maps with the Go field names as keys; the types of package api have Consul's field names.
 // Consul refuses unknown record types but ignores unknown keys, so Tribune adds its own data
 // under additional keys.
 package snapshot
@@ -35,8 +35,8 @@ type Snapshot struct {
 
 	// FromConsul reports whether Consul wrote the snapshot.
 	FromConsul bool
-	// Omitted counts, by description, the unsupported or invalid data that Read skipped. Consul's internal
-	// metadata is not counted.
+	// Omitted counts, by description, the unsupported, invalid or incomplete data that Read skipped. Consul's
+	// internal metadata is not counted.
 	Omitted map[string]int
 }
 
