@@ -201,7 +201,7 @@ func describe(network string) string {
 	return map[string]string{
 		"planetlab": "PlanetLab, 490 hosts", "seattle": "Seattle, 99 hosts", "aws": "AWS, 19 regions",
 		"gcp":   "GCP, 20 regions",
-		"sites": "3 AWS regions, 20 members each", "lan": "one site, 60 members",
+		"sites": "3 AWS regions, 20 members each", "lan": "1 AWS region, 60 members",
 	}[network]
 }
 
