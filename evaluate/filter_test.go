@@ -62,7 +62,7 @@ func (discardTransport) WriteToAddress([]byte, memberlist.Address) (time.Time, e
 	return time.Time{}, nil
 }
 
-func TestFilterDoesNotChangeByteCount(t *testing.T) {
+func TestByteCountIncludesRemovedChecksum(t *testing.T) {
 	ping := message(pingMsg, "a")
 	for _, packet := range [][]byte{ping, append([]byte{hasCRCMsg, 1, 2, 3, 4}, ping...)} {
 		for _, noBuddy := range []bool{false, true} {

@@ -70,7 +70,7 @@ func objectID(r *http.Request, kind string) (string, error) {
 	return id, nil
 }
 
-// enterpriseFields are sent by the official client, and ignored.
+// enterpriseFields are fields of Consul Enterprise that the official client may send. They are ignored.
 type enterpriseFields struct{ Namespace, Partition string }
 
 // decodeObject decodes the body of a PUT, and returns the operation. bodyID points to the ID field

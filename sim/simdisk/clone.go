@@ -82,12 +82,12 @@ func (d *Disk) Inventory() []FileInfo {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var all []FileInfo
-	var walk func(dir string, n *inode, unnamed bool)
-	walk = func(dir string, n *inode, unnamed bool) {
+	var walk func(dir string, n *inode, volatileDir bool)
+	walk = func(dir string, n *inode, volatileDir bool) {
 		for name, child := range n.live {
-			unnamed := unnamed || n.durableEntries[name] != child
+			volatileName := volatileDir || n.durableEntries[name] != child
 			if child.isDir {
-				walk(path.Join(dir, name), child, unnamed)
+				walk(path.Join(dir, name), child, volatileName)
 				continue
 			}
 			sectors := len(child.undo) + len(child.lost)
@@ -99,7 +99,7 @@ func (d *Disk) Inventory() []FileInfo {
 				Size:     child.size,
 				Durable:  child.durableSize,
 				Unsynced: sectorSize * int64(sectors),
-				Unnamed:  unnamed,
+				Unnamed:  volatileName,
 			})
 		}
 	}
