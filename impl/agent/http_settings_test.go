@@ -65,7 +65,7 @@ func testUnixSocket(t *testing.T, tcpAddr string) {
 		t.Fatal(err)
 	}
 	if r.StatusCode != http.StatusOK || r.Body.Close() != nil {
-		t.Errorf("GET /v1/agent/members over the socket: status = %s, want 200", r.Status)
+		t.Errorf("GET /v1/agent/members over the socket: status = %s; want 200 and no error from Body.Close", r.Status)
 	}
 	for started := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(marker); err == nil {

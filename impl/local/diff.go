@@ -26,7 +26,7 @@ func (s *syncer) compare(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if n := remote.Node; n != nil && n.ID != "" && !strings.EqualFold(n.ID, s.node.ID) {
-		// Another node took the name while this agent seemed dead. Registering this node will remove that node
+		// A node with another ID has this name. If the registration of this node succeeds, it removes that node
 		// with its services and checks, so treat them as absent.
 		remote.Services, checks.Items = nil, nil
 	}
