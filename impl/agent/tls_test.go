@@ -31,7 +31,7 @@ const (
 	strictTLS  = caOnly + `cert_file = "/cert.pem" key_file = "/key.pem" verify_incoming = true` + "\n"
 )
 
-// installCerts writes the CA certificate, certificate and key that strictTLS names.
+// installCerts writes the files that strictTLS names, or only the CA certificate if pair is empty.
 func (m machine) installCerts(ca tlstest.CA, pair pki.Pair) tlsconfig.Endpoint {
 	m.labMachine.Enter()
 	return ca.Write("/", pair)

@@ -7,8 +7,8 @@ import (
 )
 
 // resolveRestorers resolves the conflict between restorers (clients that restore snapshots) and the clients whose
-// writes they would undo. Unless the file requests restorers, most scenarios have none. Those with restorers have one
-// datacenter, no client agents, and no other group except fuzzers.
+// writes they would undo. Unless the scenario file requests restorers, most generated scenarios have none. Those with
+// restorers have one datacenter, no client agents, and no other group in Workload.Groups except fuzzers.
 func (d *generator) resolveRestorers() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]

@@ -1,7 +1,8 @@
 // Program canary contains small programs that exercise the runtime patches of sim/detrt.
 // Without a patch that it needs, a program hangs or crashes, or its output is wrong or differs between runs. The
 // tests run the programs in child processes. They compare the outputs of most programs with and without
-// perturbations, and count how often each schedule finds the bug in a race.
+// perturbations of the real process, such as extra garbage collections. For the programs with a deliberate race
+// condition, they count how often each schedule exposes it.
 package main
 
 import (
