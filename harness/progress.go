@@ -24,7 +24,7 @@ type progress struct {
 	lastLog  time.Time
 
 	mu        sync.Mutex // guards the fields below, which parallel runs add to
-	runs      int        // runs, including repetitions
+	runs      int        // runs so far; a case can run more than once
 	virtual   time.Duration
 	ops       map[linearizability.Outcome]int
 	exercised exercise.Summary

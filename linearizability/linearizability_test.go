@@ -31,10 +31,10 @@ func TestVerdicts(t *testing.T) {
 			Return: ret,
 		}
 	}
-	cas := func(client int, value string, index uint64, done bool, call, ret time.Duration) op {
+	cas := func(client int, value string, index uint64, swapped bool, call, ret time.Duration) op {
 		return op{
-			Client: client, Kind: linearizability.CAS, Value: value, Index: index, Done: done, Outcome: ok, Call: call,
-			Return: ret,
+			Client: client, Kind: linearizability.CAS, Value: value, Index: index, Done: swapped, Outcome: ok,
+			Call: call, Return: ret,
 		}
 	}
 	loseResponse := func(o op) op {
@@ -142,7 +142,7 @@ func TestRegisterIsLinearizable(t *testing.T) {
 	})
 }
 
-func TestReadOfUnwrittenValueIsFound(t *testing.T) {
+func TestReadOfUnwrittenValueIsViolation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := history(t)
 		h = append(h, op{

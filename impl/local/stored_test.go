@@ -14,8 +14,8 @@ import (
 	"tribune/impl/local"
 )
 
-// TestLoadConsulRegistrations starts with the files of a Consul agent. One has the name of the empty ID, which earlier
-// releases of Tribune gave to Consul's maintenance checks.
+// TestLoadConsulRegistrations starts with the files of a Consul agent. One is named after the hash of an empty ID,
+// as earlier releases of Tribune named the files of Consul's maintenance checks.
 func TestLoadConsulRegistrations(t *testing.T) {
 	sha := func(id string) string { s := sha256.Sum256([]byte(id)); return hex.EncodeToString(s[:]) }
 	legacy := func(id string) string { s := md5.Sum([]byte(id)); return hex.EncodeToString(s[:]) } // before Consul 1.11

@@ -67,7 +67,7 @@ func TestRemovingAFaultKeepsOtherInjections(t *testing.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		full := draw.Plan(s, seed)
 		removed := rapid.IntRange(0, len(s.Faults)-1).Draw(t, "removed")
-		// Samples with the same kind and time get their IDs by position, so remove the last of them.
+		// Faults with the same kind and time get their IDs by position, so remove the last of them.
 		for i := removed + 1; i < len(s.Faults); i++ {
 			if f, o := s.Faults[i], s.Faults[removed]; f.Kind == o.Kind && f.At == o.At {
 				removed = i

@@ -50,7 +50,7 @@ func auditMembers(a *auditor) {
 		return a.catalogCheck("s1", "serfHealth").Status == api.HealthPassing
 	})
 	a.sleep(time.Second)
-	log := a.monitor.Entries() // an identical registration changes no index, so only the log shows it
+	log := a.monitor.Entries() // an identical registration changes no index, so only the raft log shows it
 	for _, e := range log[min(logStart, len(log)):] {
 		if e.Command && fsm.Type(e.Data[0]) == fsm.RegisterType && slices.Contains(servers[1:], nodeOfCommand(e.Data)) {
 			a.failf("%s was registered again although nothing had changed", nodeOfCommand(e.Data))
@@ -172,7 +172,7 @@ func auditExternalServices(a *auditor) {
 	a.transferLeadership()
 
 	removal := func(id string, timeout time.Duration) expectation {
-		const slack = 20 * time.Second // each step of the removal waits for a leader task that runs every 5 s
+		const slack = 20 * time.Second // for the change of leaders, and for the leader's polling every 5 s
 		latest := timeout + timeout/8 + slack
 		return expectation{"the critical service " + id + " was removed", timeout, latest, func() bool {
 			return a.catalogServices(node)[id].ID == ""

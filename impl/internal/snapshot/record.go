@@ -70,7 +70,7 @@ var typeNames = [...]string{
 	69:             "Partition",
 }
 
-// String returns the name of the type, or "Unknown(N)". The names of types 0 to 42 are Consul's.
+// String returns the name of the type, or "Unknown(N)". The names listed for types 0 to 42 are Consul's.
 func (t Type) String() string {
 	switch {
 	case t == typeHeader:
