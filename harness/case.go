@@ -82,7 +82,7 @@ type Result struct {
 }
 
 // End records that a node's process panicked, exited with a nonzero status or was ended by a signal that it does
-// not handle, or that its Program returned an error.
+// not handle, or that its Program returned an error. Kills and crashes are not recorded.
 type End struct {
 	At   time.Duration
 	Node string

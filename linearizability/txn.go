@@ -187,7 +187,7 @@ type txnState struct {
 type keyState struct {
 	entry
 	upperBound uint64
-	writer     int // while the index is unknown: the sequence number of the transaction that wrote the entry
+	writer     int // while the index is unknown: identifies the transaction that wrote the entry; later ones are higher
 }
 
 func txnModel(keys []string) porcupine.Model {
