@@ -35,7 +35,7 @@ func TestEventsWithOfficialClient(t *testing.T) {
 		list, meta, err := receiver.List("deploy", nil)
 		if err != nil || len(list) != 1 || list[0].ID != first || string(list[0].Payload) != "v1" ||
 			list[0].LTime == 0 || list[0].Version != 1 || meta.LastIndex != receiver.IDToIndex(first) {
-			w.Fatalf("List() = %+v, %+v, %v; want the first event, with the index of its ID", list, meta, err)
+			w.Fatalf("List() = %+v, %+v, %v; want only the first event, and IDToIndex(its ID) as index", list, meta, err)
 		}
 		if list, _, err := sender.List("deploy", nil); err != nil || len(list) != 2 {
 			w.Errorf("List(deploy) = %+v, %v; want two events", list, err)

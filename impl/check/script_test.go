@@ -74,14 +74,14 @@ func TestScriptTimeout(t *testing.T) {
 		} {
 			w.handleCommands(hangingCommand(c.output))
 			k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: time.Second, Timeout: c.timeout})
-			last := <-w.results
-			w.wantResult(last, api.HealthCritical, c.want)
+			first := <-w.results
+			w.wantResult(first, api.HealthCritical, c.want)
 			want := c.timeout
 			if want == 0 {
 				want = 30 * time.Second
 			}
-			if next := <-w.results; next.elapsed-last.elapsed != want+time.Second {
-				t.Errorf("time between results = %v, want %v", next.elapsed-last.elapsed, want+time.Second)
+			if next := <-w.results; next.elapsed-first.elapsed != want+time.Second {
+				t.Errorf("time between results = %v, want %v", next.elapsed-first.elapsed, want+time.Second)
 			}
 			w.stopPromptly(k)
 		}

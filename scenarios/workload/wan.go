@@ -37,7 +37,7 @@ var wanInvariants = []verdict.Invariant{
 	},
 	{
 		Names:  "nearest failover",
-		Means:  "DNS answers a prepared query within 2 s from the nearest datacenter with a healthy instance",
+		Means:  "DNS answers a prepared query within 2 s from the nearest reachable datacenter with a healthy instance",
 		Source: "Consul, \"Prepared Query HTTP API\"",
 	},
 }
@@ -174,11 +174,11 @@ func writeOnce(key string) api.TxnOps {
 
 // verifyWriteOnceKeys checks that no write-once key of the client's own datacenter was written twice.
 func (w *wan) verifyWriteOnceKeys(ctx context.Context, c *client, dc int) {
-	called := w.World.Now()
+	start := w.World.Now()
 	pairs, _, err := c.apis[c.current].KV().List(oncePrefix, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	if err == nil {
 		w.checkWrittenOnce(pairs)
-		w.lastVerified[dc] = called
+		w.lastVerified[dc] = start
 	}
 }
 

@@ -3,8 +3,8 @@ package detrt
 import "tribune/sim/overlay"
 
 // statistics has the patches for the statistics that a program reads about its memory, garbage collections and
-// threads. All nodes share one heap, and collections take real time, so a node reads zeros. Otherwise, programs
-// that publish these statistics would send different responses in runs with the same seed.
+// threads. All nodes share one heap, and collections take real time, so the patches give nodes zeros. Otherwise,
+// programs that publish these statistics would send different responses in runs with the same seed.
 var statistics = []overlay.Patch{{
 	Name: "statistics-memory",
 	Why:  "runtime.ReadMemStats reports the heap of all nodes, and real times",

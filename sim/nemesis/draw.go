@@ -42,8 +42,8 @@ func (c Topology) duration(f Fault) time.Duration {
 	return untilHealed
 }
 
-// cuts returns the direction that an injection of a one-way partition blocks.
-func (s Injection) cuts() string {
+// blockedDirection returns the direction that an injection of a one-way partition blocks.
+func (s Injection) blockedDirection() string {
 	switch {
 	case s.Cuts != "":
 		return s.Cuts
@@ -89,7 +89,7 @@ func IDs(faults []Fault) []string {
 
 func (c Topology) injections(id string, f Fault, r *rand.Rand, end time.Duration) []Injection {
 	if f.On != "" {
-		return c.triggered(id, f, r)
+		return c.triggeredInjections(id, f, r)
 	}
 	var all []Injection
 	for at := f.At.Duration; at <= end; at += f.Every.Duration {
@@ -116,8 +116,8 @@ func saturatingAdd(a, b time.Duration) time.Duration {
 	return a + b
 }
 
-// triggered generates the injections of a fault with a trigger.
-func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
+// triggeredInjections generates the injections of a fault with a trigger.
+func (c Topology) triggeredInjections(id string, f Fault, r *rand.Rand) []Injection {
 	f.Nth = max(f.Nth, 1)
 	f.Times = max(f.Times, 1)
 	var all []Injection

@@ -95,7 +95,7 @@ func (s Injection) cut(targets, names []string) simnet.Match {
 		return simnet.Bridge(targets[0], s.Order[:]...)
 	case "one-way":
 		// Block packets to the target and deliver packets from it, or the reverse.
-		if s.cuts() == inward {
+		if s.blockedDirection() == inward {
 			return simnet.OneWay(rest, targets)
 		}
 		return simnet.OneWay(targets, rest)
@@ -138,7 +138,7 @@ func (s Injection) describePartition(loc location) string {
 	case "bridge":
 		return "a partition into halves, bridged only by " + loc.target
 	case "one-way":
-		if s.cuts() == inward {
+		if s.blockedDirection() == inward {
 			return "a one-way partition drops packets from the other nodes to " + loc.target
 		}
 		return "a one-way partition drops packets from " + loc.target + " to the other nodes"

@@ -107,7 +107,7 @@ func (s Injection) Once() Fault {
 	f.Every.Duration = 0
 	f.Jitter.Duration = 0
 	if f.Shape == "one-way" {
-		f.Cuts = s.cuts()
+		f.Cuts = s.blockedDirection()
 	}
 	switch {
 	case f.With != "":

@@ -53,8 +53,8 @@ func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (m m
 			continue
 		}
 		n := &node{inv.Node, inv.Checks.Status, inv.Checks.All, make([]instance, 0, len(inv.Services))}
-		for _, checked := range inv.Services {
-			s, serviceChecks := checked.Service, checked.Checks
+		for _, entry := range inv.Services {
+			s, serviceChecks := entry.Service, entry.Checks
 			if !selects(r.Service, s.Service) || !selects(r.ID, s.ID) || !canRead.Service(s.Service) {
 				continue
 			}

@@ -19,7 +19,7 @@ type Stage int
 // The stages, in order.
 const (
 	Plaintext Stage = iota
-	Installed       // key and certificates are present, and nothing is verified
+	Installed       // the key and certificates are present, but encryption is not required
 	Outgoing        // outgoing traffic is encrypted and verified; plaintext is still accepted
 	Enforced        // incoming traffic is verified too
 )
