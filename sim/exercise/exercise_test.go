@@ -38,7 +38,8 @@ func TestAddOperations(t *testing.T) {
 			gap(exercise.Warning, noneSucceeded)},
 		{"stops working", slices.Concat(succeeded, failed), nil, "2 put", gap(exercise.Warning,
 			"no put succeeded while the system seemed healthy: 5 tried; the last error was: timeout")},
-		{"is always refused", refused, nil, "5 put", gap(exercise.Warning, "no put took effect: 5 were refused")},
+		{"is always refused", refused, nil, "5 put",
+			gap(exercise.Warning, "no put is known to have taken effect: 5 were refused")},
 		{"is often refused", slices.Concat(refused, succeeded), nil, "7 put", nil},
 		{"is rare, and refused", refused[:1], nil, "1 put", nil},
 	} {

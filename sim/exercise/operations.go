@@ -68,7 +68,7 @@ func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 			s.Add(Warning, allowed, "no %s succeeded while the system seemed healthy: %d tried; the last error was: %s",
 				kind, t.healthy, t.lastError)
 		case t.refused == t.succeeded && t.refused >= minConclusive:
-			s.Add(Warning, allowed, "no %s took effect: %d were refused", kind, t.refused)
+			s.Add(Warning, allowed, "no %s is known to have taken effect: %d were refused", kind, t.refused)
 		}
 	}
 }
