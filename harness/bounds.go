@@ -17,7 +17,7 @@ import (
 type Bounds struct {
 	Clients  [2]int
 	Duration [2]time.Duration // length of the fault phase
-	Every    [2]time.Duration // mean time between two operations of a client
+	Every    [2]time.Duration // mean pause before each operation of a client
 	Faults   [2]int           // number of faults; if the minimum is 0, half of the cases have none
 
 	Network  []string         // names of network models to choose from
@@ -32,7 +32,7 @@ type Surroundings = Environment
 // Environment holds a case's workload rate and world settings. For a zero field, the System's setting or the
 // default applies.
 type Environment struct {
-	Every    nemesis.Duration `yaml:"every"`    // mean time between two operations of a client
+	Every    nemesis.Duration `yaml:"every"`    // mean pause before each operation of a client
 	Network  string           `yaml:"network"`  // network model
 	Sync     nemesis.Duration `yaml:"sync"`     // median time of an fsync
 	Skew     nemesis.Duration `yaml:"skew"`     // maximum clock offset in either direction

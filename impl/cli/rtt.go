@@ -62,7 +62,7 @@ func (c *call) rtt(nodes []string, wan bool) error {
 	first := strings.ToLower(nodes[0])
 	second := strings.ToLower(nodes[1])
 	if !wan && (coordinates[first] == nil || coordinates[second] == nil) {
-		if err := coordinates.addSelf(client); err != nil {
+		if err := coordinates.addSelf(client, c.config().Datacenter); err != nil {
 			return fmt.Errorf("unable to look up agent info: %w", err)
 		}
 	}
@@ -112,14 +112,14 @@ func (c coordinates) add(node, area string, coord *coordinate.Coordinate) {
 }
 
 // addSelf adds the agent's own coordinate if the servers do not have it yet, as happens shortly
-// after the agent has started.
-func (c coordinates) addSelf(client *capi.Client) error {
+// after the agent has started. It does nothing if datacenter names another datacenter than the agent's.
+func (c coordinates) addSelf(client *capi.Client, datacenter string) error {
 	self, err := client.Agent().Self()
 	if err != nil {
 		return err
 	}
 	name := strings.ToLower(fmt.Sprint(self["Config"]["NodeName"]))
-	if c[name] != nil || self["Coord"] == nil {
+	if c[name] != nil || self["Coord"] == nil || datacenter != "" && self["Config"]["Datacenter"] != datacenter {
 		return nil
 	}
 	b, err := json.Marshal(self["Coord"])

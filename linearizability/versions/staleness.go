@@ -21,7 +21,11 @@ func (s Staleness) String() string {
 	if s.Reads == 0 {
 		return "no reads"
 	}
-	text := fmt.Sprintf("%d reads, %.1f %% fresh", s.Reads, 100*float64(s.Fresh)/float64(s.Reads))
+	noun := "reads"
+	if s.Reads == 1 {
+		noun = "read"
+	}
+	text := fmt.Sprintf("%d %s, %.1f %% fresh", s.Reads, noun, 100*float64(s.Fresh)/float64(s.Reads))
 	if s.Fresh == s.Reads {
 		return text
 	}

@@ -65,7 +65,7 @@ type Facts struct {
 	Virtual     time.Duration // virtual time that the run took
 	Events      uint64        // number of events that the event queue ran
 	Carried     uint64        // bytes that the network delivered
-	PeakMemory  uint64        // peak resident memory of the run's process, in bytes
+	PeakMemory  uint64        // see runs.Facts.PeakMemory
 	Healed      time.Duration // the end of the fault phase
 }
 
