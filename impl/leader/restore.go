@@ -39,8 +39,8 @@ func (r *restoreCleanup) run(ctx context.Context) (done bool) {
 	return err == nil
 }
 
-// graceIndex returns the index of the last restore while its grace period lasts, else 0. The grace period
-// protects the nodes and sessions that were created before that index.
+// graceIndex returns the index of the last restore while its grace period lasts, else 0. Meanwhile the leader waits
+// for the nodes created before that index to join, and ignores the TTLs of the sessions created before it.
 func (d *Duties) graceIndex() uint64 {
 	if last := d.restoreStatus().Last; last.Grace > 0 {
 		return last.Index
