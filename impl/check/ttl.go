@@ -50,7 +50,7 @@ func (t *ttl) expire() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if time.Now().Before(t.expiry) {
-		return // touched after the timer had fired
+		return // renewed after the timer had fired
 	}
 	t.config.Logger.Warn("Check missed TTL, is now critical")
 	output := "TTL expired"

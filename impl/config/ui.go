@@ -25,7 +25,8 @@ func (u UI) validate() error {
 	switch path := u.Path(); {
 	case !u.Enabled:
 	case !regexp.MustCompile(`^(/[\w-]+)+/$`).MatchString(path):
-		return fmt.Errorf("ui_config.content_path: %q may contain only letters, 0-9, _ and -, between single slashes",
+		return fmt.Errorf(
+			"ui_config.content_path: %q may contain only ASCII letters, 0-9, _ and -, between single slashes",
 			u.ContentPath)
 	case strings.HasPrefix(path, "/v1/"):
 		return fmt.Errorf("ui_config.content_path: %q would hide the HTTP API under /v1", u.ContentPath)
