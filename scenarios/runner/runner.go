@@ -36,8 +36,8 @@ type Order struct {
 // Progress is the current state of a run.
 type Progress struct {
 	At       time.Duration
-	Ops      int
-	Failed   int
+	Ops      int // number of completed operations on keys
+	Failed   int // number of those that returned an error
 	Faults   int // number of active faults
 	Leader   string
 	Violated []string // names of the invariants violated so far

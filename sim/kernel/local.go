@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	unixBufferSize = 208 << 10 // capacity of a socket's receive queue, in bytes; Linux's default
+	unixBufferSize = 208 << 10 // size in bytes at which a socket's receive queue is full; Linux's default
 	maxUnixQueue   = 4096      // maximum backlog of a listener, and maximum number of queued messages
 )
 
@@ -261,7 +261,7 @@ func (s *unixSocket) ready(write bool) <-chan struct{} {
 	return s.change.Wait()
 }
 
-// atEOF reports whether no more data can arrive.
+// atEOF reports whether no more data can arrive, or the socket needs a connection and has none.
 func (s *unixSocket) atEOF() bool {
 	return s.closed || s.readClosed || s.sockType != unix.SOCK_DGRAM && !s.listens &&
 		(s.remote == nil || s.remote.closed || s.remote.writeClosed)
