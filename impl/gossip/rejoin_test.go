@@ -159,6 +159,7 @@ func FuzzPeersFile(f *testing.F) {
 	})
 }
 
+// Agents repeat their join message after they start (see Pool.announce). That must not make them drop user events.
 func TestRepeatedAnnouncementLosesNoEvent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		got := map[int]chan api.RawEvent{}

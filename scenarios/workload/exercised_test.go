@@ -36,7 +36,7 @@ func TestEachRequestAndTableIsExercised(t *testing.T) {
 		}
 	}
 	if !used["request KV.Apply"] || !used["table kvs"] {
-		t.Fatalf("usage = %v, want at least the requests and the table of the KV store", used)
+		t.Fatalf("usage = %v, want true for \"request KV.Apply\" and \"table kvs\"", used)
 	}
 	delete(used, "request Raft.Claim") // sent only by a starting server whose address differs from the one in raft
 	for _, name := range slices.Sorted(maps.Keys(used)) {
