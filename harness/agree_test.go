@@ -115,7 +115,7 @@ func primaryBackup(repairAt time.Duration) harness.System {
 		},
 		Check: func(history []linearizability.Op) string {
 			if i := slices.IndexFunc(history, func(o linearizability.Op) bool { return o.Client == 2 }); i != len(history)-2 {
-				return "the extra client's first operation is not the second to last of the history"
+				return "the first Agree request is not the second to last operation of the history"
 			}
 			return ""
 		},

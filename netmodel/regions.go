@@ -11,10 +11,10 @@ func (m *Matrix) Regions() []string { return slices.Clone(m.regions) }
 
 // RoundTrip returns the average round-trip time between two regions.
 func (m *Matrix) RoundTrip(a, b string) time.Duration {
-	return (m.measured(a, b).average + m.measured(b, a).average) / 2
+	return (m.pairStats(a, b).average + m.pairStats(b, a).average) / 2
 }
 
-func (m *Matrix) measured(from, to string) rttStats {
+func (m *Matrix) pairStats(from, to string) rttStats {
 	if p, ok := m.pairs[[2]string{from, to}]; ok {
 		return p
 	}
@@ -24,7 +24,7 @@ func (m *Matrix) measured(from, to string) rttStats {
 // regionLink returns the link between two regions. Its latency is half of a normally distributed round trip
 // with the measured average and deviation, and at least half of the shortest measured one.
 func (m *Matrix) regionLink(from, to string) Link {
-	p := m.measured(from, to)
+	p := m.pairStats(from, to)
 	return Link{Bandwidth: 1e9, Latency: DistFunc(func(r *rand.Rand) time.Duration {
 		d := p.average + time.Duration(r.NormFloat64()*float64(p.deviation))
 		return max(d, p.shortest) / 2

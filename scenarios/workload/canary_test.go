@@ -263,7 +263,7 @@ func lockCanaries() map[string]func(*run) {
 
 // contender returns a contender with a session that was renewed some time ago.
 func (r *run) contender(sinceRenewal time.Duration) *contender {
-	return &contender{client: r.client(), lock: r.lock, session: "s", renewed: time.Now().Add(-sinceRenewal)}
+	return &contender{client: r.client(), lock: r.lock, session: "s", confirmedAt: time.Now().Add(-sinceRenewal)}
 }
 
 // handOver records two acquisitions by different sessions, gap apart and with the given operations between them,

@@ -30,13 +30,13 @@ const (
 // contender is a client that competes for the lock.
 type contender struct {
 	*client
-	lock     *lock
-	session  string
-	creator  string           // the agent that created the session, whose node owns it
-	created  time.Duration    // when the session's creation was requested
-	renewed  time.Time        // local time of the last request that confirmed the session
-	validFor time.Duration    // how long after renewed the contender trusts the session
-	machine  *machine.Machine // whose health checks its sessions depend on, or nil if they have a TTL
+	lock        *lock
+	session     string
+	creator     string           // the agent that created the session, whose node owns it
+	created     time.Duration    // when the session's creation was requested
+	confirmedAt time.Time        // local time of the last request that confirmed the session
+	validFor    time.Duration    // how long after confirmedAt the contender trusts the session
+	machine     *machine.Machine // whose health checks its sessions depend on, or nil if they have a TTL
 }
 
 // compete returns the program of a node that competes for the lock repeatedly.
@@ -218,7 +218,7 @@ func (c *contender) read(ctx context.Context) (holder string, token uint64, err 
 // instead. It reports whether the contender still trusts the session: it was not found to have ended, and was
 // confirmed less than validFor ago by the contender's clock.
 func (c *contender) renew(ctx context.Context) bool {
-	if time.Since(c.renewed) > c.validFor/3 {
+	if time.Since(c.confirmedAt) > c.validFor/3 {
 		requested := time.Now()
 		virtualTime := c.World.Now()
 		alive := false
@@ -245,13 +245,13 @@ func (c *contender) renew(ctx context.Context) bool {
 			c.recordAlive(requested, virtualTime)
 		}
 	}
-	return ctx.Err() == nil && time.Since(c.renewed) < c.validFor
+	return ctx.Err() == nil && time.Since(c.confirmedAt) < c.validFor
 }
 
 // recordAlive records that a request found the session alive and restarted its TTL, if any. requested is the time of
 // the request by the contender's clock, and virtualTime is the same moment in virtual time.
 func (c *contender) recordAlive(requested time.Time, virtualTime time.Duration) {
-	c.renewed = requested
+	c.confirmedAt = requested
 	if c.machine == nil {
 		c.lock.ttlStart[c.session] = virtualTime
 	}
@@ -267,7 +267,7 @@ func (c *contender) checkEnded() {
 		c.checkEndedWhileHealthy()
 		return
 	}
-	age := time.Since(c.renewed)
+	age := time.Since(c.confirmedAt)
 	if age < c.Plan.Scenario.Earliest(lockTTL) && !c.lock.destroyed[c.session] {
 		c.World.Violate("session TTL",
 			"the session of %s has a TTL of %v, was created or renewed %v ago, but has ended: %s",
@@ -280,7 +280,7 @@ func (c *contender) checkEnded() {
 // checks.bounds.
 func (c *contender) checkEndedWhileHealthy() {
 	m := c.machine
-	age := time.Since(c.renewed)
+	age := time.Since(c.confirmedAt)
 	bounds := c.Plan.Scenario.Checks.Bounds != ""
 	if bounds && m.Healthy(c.World.Now(), age+machine.Detection) && !c.lock.destroyed[c.session] {
 		c.World.Violate("session health", "the session of %s, last seen %v ago, has ended, although %s and its "+
