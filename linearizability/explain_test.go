@@ -170,8 +170,8 @@ func TestExplainWrongIndexes(t *testing.T) {
 				cas(2, "b", 5, false, 50, 60),
 			},
 			linearizability.NoOrder, []int{5, 2, 4},
-			"no valid order exists for this: client 2: cas b if at 5 → false, 0.050 s to 0.060 s; with client 1: put a, " +
-				"0.010 s to 0.020 s; " +
+			"no valid order exists for this: client 2: cas b if at index 5 → false, 0.050 s to 0.060 s; " +
+				"with client 1: put a, 0.010 s to 0.020 s; " +
 				"client 7: get → a at 5, 0.030 s to 0.040 s",
 		},
 	})

@@ -351,9 +351,9 @@ func describe(o Op) string {
 	case Get:
 		b.WriteString(strings.TrimSpace("get " + o.Mode))
 	case CAS:
-		fmt.Fprintf(&b, "cas %s if at %d", o.Value, o.Index)
+		fmt.Fprintf(&b, "cas %s if at index %d", o.Value, o.Index)
 	case DeleteCAS:
-		fmt.Fprintf(&b, "delete if at %d", o.Index)
+		fmt.Fprintf(&b, "delete if at index %d", o.Index)
 	default:
 		fmt.Fprintf(&b, "%s %s", o.Kind, o.Value)
 	}

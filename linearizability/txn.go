@@ -380,7 +380,7 @@ func describeTxn(input any) string {
 			text += "=" + s.Value
 		}
 		if s.Index != 0 {
-			text += fmt.Sprintf(" if at %d", s.Index)
+			text += fmt.Sprintf(" if at index %d", s.Index)
 		}
 		if s.Found {
 			text += fmt.Sprintf(" → %s at %d", s.Seen, s.SeenAt)

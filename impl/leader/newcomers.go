@@ -27,7 +27,7 @@ type newcomer struct {
 }
 
 // filterNewcomers records which members are newcomers. It returns members without the newcomers that still have
-// time to register themselves.
+// time to register themselves. There are no newcomers if d.Node is nil.
 func (d *Duties) filterNewcomers(members []api.Member, nodes map[string]api.Node) (rest []api.Member) {
 	d.newcomers.mu.Lock()
 	defer d.newcomers.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 //     an earlier version.
 //   - Default reads from one process of a server are monotonic too. The server forwards them to
 //     the leader of the latest term that it knows, and a new leader first applies all entries
-//     that an earlier leader can have read. (Consul's documentation promises less: these reads
+//     that an earlier leader may have applied. (Consul's documentation promises less: these reads
 //     may return an earlier version after a leader change.)
 //   - Consistent reads are monotonic over all servers.
 //   - In all reads, a version of a key has one value, and a value has one version.
