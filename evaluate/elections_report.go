@@ -60,7 +60,7 @@ func reportElections(r *Results) paper.Section {
 		got := slices.Sorted(slices.Values(r.Pooled(name, "times")))
 		meanTime := func(s Series) float64 { return stat.Mean(s["times"], nil) }
 		expected := stat.Mean(want, nil)
-		ongaro := 1 + 1/float64(servers)
+		firstTimeout := 1 + 1/float64(servers)
 		margin := max(.15, 3*stat.StdErr(stat.StdDev(want, nil), float64(len(got)))) // wider for a small sample
 		s.Claims = append(s.Claims, paper.Claim{
 			Text: "mean time without a leader as implemented", Of: name, Source: "model of hashicorp/raft's timers",
@@ -71,8 +71,9 @@ func reportElections(r *Results) paper.Section {
 			Text:      "mean time without a leader, against the time to the first timeout with the Raft paper's timers",
 			Of:        name,
 			Source:    "D. Ongaro's dissertation, chapter 9: 1 + 1/(s+1)",
-			Published: fmt.Sprintf("%.2f T", ongaro), Values: r.Each(name, meanTime), Format: "%.2f T", Low: ongaro - margin,
-			High:      ongaro + margin,
+			Published: fmt.Sprintf("%.2f T", firstTimeout), Values: r.Each(name, meanTime), Format: "%.2f T",
+			Low:       firstTimeout - margin,
+			High:      firstTimeout + margin,
 			Tolerance: "three standard errors, but at least 0.15 T",
 			Explanation: "hashicorp/raft's timers are not restarted by heartbeats, and a majority must have timed " +
 				"out; the model with both agrees with the measurement",

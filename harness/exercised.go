@@ -23,7 +23,7 @@ func (r *Result) checkExercised(s System) {
 	e.AddFaults(r.Faults, r.missed, Allow{MissedFaults: allow.MissedFaults || r.Case.generated})
 	if keys := r.verdict.Relaxed; len(keys) > 0 {
 		e.Add(exercise.Warning, allow.Weakened, "the check was weakened: the search for a linearization of %s reached its "+
-			"limit, and was repeated without refused operations", strings.Join(keys, ", "))
+			"limit, and was repeated without the conditional writes whose condition failed", strings.Join(keys, ", "))
 	}
 	if node := r.unresponsiveAfterFaults(); node != "" {
 		e.Add(exercise.Warning, allow.Weakened || slices.Contains(allow.Down, node),

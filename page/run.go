@@ -18,8 +18,8 @@ type Run struct {
 	Faults   []Injection
 	Reigns   []Lead // the roles of the nodes, such as leadership terms
 	Clocks   []Start
-	// Role returns the role of a node: server, agent, client or other. The lanes of a group are sorted
-	// in this order.
+	// Role returns the role of a node: server, agent, client or other. The page's timeline has a lane for each
+	// node, and sorts the lanes of a group in this order.
 	Role func(node string) string
 	// Group returns the heading, such as a datacenter, under which the lane of a node is shown. It may be nil.
 	Group func(node string) string

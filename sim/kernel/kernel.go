@@ -166,7 +166,7 @@ func handlerOf(c detrt.Call) handler {
 	return nil
 }
 
-// End ends the process: it writes changes in mapped memory to the files, and frees the memory.
+// End ends the process: it writes changes in shared memory mappings to their files, and removes all mappings.
 func (p *Process) End() {
 	for _, n := range p.inotifies {
 		n.closed = true

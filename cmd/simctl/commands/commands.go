@@ -63,7 +63,7 @@ func commands() []command {
 		{"trace", "[options] FILE", "print the trace of a reported run, or parts of it", (*Console).trace},
 		{"debug", "[options] FILE|REPORT", "step through a run, back and forth, and inspect its world",
 			(*Console).debug},
-		{"prove", "[options] FILE", "prove that runs are deterministic: the same seeds under perturbations",
+		{"prove", "[options] FILE", "test that runs are deterministic: the same seeds under perturbations",
 			(*Console).prove},
 		{"explore", "[options] FILE...", "search for runs that fail, guided by the states reached", (*Console).explore},
 		{"campaign", "[options] FILE|TEST", "run a resumable search that other machines can join",
