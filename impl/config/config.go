@@ -98,8 +98,8 @@ type Config struct {
 	// and removes it on exit.
 	Dev bool
 
-	// Warnings are messages for the author of the configuration, about settings that have no effect,
-	// or are deprecated or risky.
+	// Warnings are messages for the author of the configuration, for example about settings that have no
+	// effect, or are deprecated or risky.
 	Warnings []string
 
 	sharedTLS sharedTLS

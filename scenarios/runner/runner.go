@@ -26,7 +26,7 @@ type Order struct {
 	Unchecked bool `json:"Unjudged"` // skip the checks, for callers that need no verdicts
 	// Passages is the maximum number of hits to record per trigger and node; see nemesis.NewRecorder.
 	Passages int
-	// Blocks enables recording when each basic block first ran. The program must have coverage counters.
+	// Blocks records the time at which each basic block first ran. The program must have coverage counters.
 	Blocks bool `json:",omitempty"`
 
 	// Deprecated: Use Unchecked.

@@ -18,7 +18,7 @@ import (
 
 var eventSendersGroup = Group{
 	Key: "heralds", Nodes: "e", Most: 2, // "heralds" is the old name of event_senders; see spec.FileKey
-	Does: "fire user events on any agent",
+	Does: "fire user events on any agent of the first datacenter",
 }
 
 var eventsInvariants = []verdict.Invariant{

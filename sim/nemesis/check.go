@@ -127,8 +127,8 @@ func (c *checker) times(end time.Duration) {
 	}
 	if every := f.Every.Duration; every > 0 &&
 		(every < time.Millisecond || end < math.MaxInt64 && end/every > maxInjections) {
-		c.fail("every", "every: %v is too frequent: a fault fires at most every millisecond and %d times in a run", f.Every,
-			maxInjections)
+		c.fail("every", "every: %v is too frequent: it must be at least 1ms and at least 1/%d of the fault phase",
+			f.Every, maxInjections)
 	}
 }
 

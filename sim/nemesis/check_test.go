@@ -64,7 +64,7 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 	checkInvalid(t, []invalidFault{
 		{`for: -1s is negative`, timed("kill", "n1", 0, -time.Second)},
 		{`at: 1m0s is not before the end of the fault phase, 1m0s`, late},
-		{`every: 1µs is too frequent: a fault fires at most every millisecond and 10000 times in a run`, frequent},
+		{`every: 1µs is too frequent: it must be at least 1ms and at least 1/10000 of the fault phase`, frequent},
 		{`jitter: 2m0s is longer than the fault phase, 1m0s`, jittery},
 		{`rate: NaN is not a probability between 0 and 1`, timed("disk-error", "n1", 0, 0, rate(math.NaN()))},
 		{`rate: NaN of true time is not between 0.1 and 10`, timed("clock-drift", "n1", 0, 0, rate(math.NaN()))},
