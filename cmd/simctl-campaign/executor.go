@@ -95,7 +95,7 @@ func (s *executor) receive(responses *os.File, helloReceived chan<- struct{}) {
 			s.mu.Unlock()
 		}
 	}
-	_ = responses.Close() // only read
+	_ = responses.Close() // closing a read end loses no data
 	if errors.Is(err, io.EOF) {
 		_ = s.cmd.Wait() // ProcessState has the exit status
 		s.err = fmt.Errorf("%s ended (%v)", s.cmd.Path, s.cmd.ProcessState)

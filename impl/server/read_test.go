@@ -200,7 +200,7 @@ func TestBlockingQuerySurvivesLeaderFailure(t *testing.T) {
 			w.leader()
 			time.Sleep(5 * time.Second)
 			if r.finished() {
-				w.Fatalf("the blocking read returned %+v when the leader stopped, want it to keep waiting", r)
+				w.Fatalf("the blocking read returned %+v without a change, want it to outlast the leader's shutdown", r)
 			}
 			index = w.mustPut(follower, "key", "new")
 			time.Sleep(time.Second)

@@ -91,7 +91,7 @@ func raftLogTriggers() []nemesis.Trigger {
 		logLine("log-conflict", "is the leader and finds that a follower's log conflicts or is behind",
 			`^WARN appendEntries rejected, sending older logs .*`+byVoter),
 		logLine("log-truncated", "deletes log entries that the leader does not have", `^WARN clearing log suffix`),
-		logLine("log-compacting", "deletes log entries that a snapshot contains", `^INFO compacting logs`),
+		logLine("log-compacting", "deletes log entries after taking or restoring a snapshot", `^INFO compacting logs`),
 		logLine("log-replaced", "replaces its whole log with a snapshot", `^INFO removing all old logs from log store`),
 	}
 }
@@ -108,7 +108,7 @@ func snapshotTriggers() []nemesis.Trigger {
 		beforeDiskOp("snapshot-remove", "is about to remove an old snapshot", "remove", "*.snap"),
 		logLine("snapshot-sent", "is the leader and starts to send a snapshot",
 			`^INFO installing snapshot on .*peer=`+byID),
-		logLine("snapshot-received", "has received the leader's snapshot, without restoring it",
+		logLine("snapshot-received", "has received a snapshot from the leader or a client, without restoring it",
 			`^INFO copied to local snapshot`),
 		logLine("snapshot-installed", "has restored the leader's snapshot", `^INFO Installed remote snapshot`),
 		logLine("restored", "has started from its own snapshot", `^INFO restored from snapshot`),

@@ -19,7 +19,7 @@ const (
 	Detection = checkInterval + checkTimeout + syncTime
 )
 
-// SuspicionBound returns the longest time from the death of one of n members until the catalog shows it as dead
+// SuspicionBound returns the time allowed from the death of one of n members until the catalog shows it as dead
 // (memberlist's LAN settings: one probe per second, round-robin).
 func SuspicionBound(n int) time.Duration {
 	maxProbeDelay := time.Duration(2*n) * ProbeInterval // if it is probed first in one round and last in the next
@@ -29,9 +29,9 @@ func SuspicionBound(n int) time.Duration {
 // ProbeInterval is the interval at which a member probes another one.
 const ProbeInterval = time.Second
 
-// MaxSuspicion returns the longest time from a suspicion in a cluster of n members until the catalog
-// shows the suspected member as dead (memberlist's LAN settings: SuspicionMult 4 and SuspicionMaxTimeoutMult 6;
-// Lifeguard, Dadgar et al. 2018, section IV).
+// MaxSuspicion returns the time allowed from a suspicion in a cluster of n members until the catalog shows the
+// suspected member as dead: the maximum suspicion timeout, plus a margin of 2 s (memberlist's LAN settings:
+// SuspicionMult 4 and SuspicionMaxTimeoutMult 6; Lifeguard, Dadgar et al. 2018, section IV).
 func MaxSuspicion(n int) time.Duration {
 	const mult, maxTimeoutMult = 4, 6
 	return time.Duration(maxTimeoutMult*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeInterval)) + 2*time.Second
