@@ -11,11 +11,11 @@ import (
 	"tribune/netmodel/election"
 )
 
-func samples(n int, draw func(r *rand.Rand) float64) []float64 {
+func samples(n int, sample func(r *rand.Rand) float64) []float64 {
 	r := rand.New(rand.NewPCG(uint64(n), 1))
 	all := make([]float64, n)
 	for i := range all {
-		all[i] = draw(r)
+		all[i] = sample(r)
 	}
 	slices.Sort(all)
 	return all
@@ -24,8 +24,8 @@ func samples(n int, draw func(r *rand.Rand) float64) []float64 {
 // expiryCDF returns the probability that a follower has timed out within time x of the
 // last heartbeat, by renewal theory.
 func expiryCDF(x float64) float64 {
-	// The time x from a random moment to the next firing has the density min(1, 2-x)/1.5.
-	// The last heartbeat is a random moment; firings before 1 are followed by U(1,2).
+	// The last heartbeat arrives at a random moment, so the time x from it to the next firing of the follower's
+	// timer has the density min(1, 2-x)/1.5. A firing at x >= 1 is a timeout.
 	nextFiringCDF := func(x float64) float64 {
 		if x <= 1 {
 			return x / 1.5
@@ -56,7 +56,7 @@ func TestExpiry(t *testing.T) {
 
 // TestLeaderless compares samples with the exact distribution of the time at which a majority has timed out.
 func TestLeaderless(t *testing.T) {
-	// The age of the last heartbeat has the density (1 - P(interval < a)) / mean interval.
+	// The age a of the last heartbeat at the leader's crash has the density (1 - P(interval < a)) / mean interval.
 	timedOutCDF := func(x float64) (p float64) {
 		const steps = 2000
 		for i := range steps {

@@ -61,8 +61,8 @@ func describeValid(t reflect.Type, tag reflect.StructTag) string {
 	if takes == positive {
 		what = "a positive " + strings.TrimPrefix(what, "a ")
 	}
-	if tagged := tag.Get("example"); tagged != "" && t != reflect.TypeFor[Duration]() {
-		return what + ", such as " + tagged
+	if value := tag.Get("example"); value != "" && t != reflect.TypeFor[Duration]() {
+		return what + ", such as " + value
 	}
 	return what + ", such as " + example(t, takes)
 }
@@ -106,22 +106,22 @@ func nestedExample(t reflect.Type) string {
 	if t.Kind() != reflect.Struct {
 		return example(t, "")
 	}
-	var chosen, all []string
+	var fields, all []string
 	for f := range t.Fields() {
 		key := keyOf(f)
 		if key == "" {
 			continue
 		}
 		if value := f.Tag.Get("example"); value != "" {
-			chosen = append(chosen, key+": "+value)
+			fields = append(fields, key+": "+value)
 		}
 		all = append(all, key+": "+nestedExample(f.Type))
 	}
-	if len(chosen) == 0 {
-		chosen = all[:min(len(all), 2)]
+	if len(fields) == 0 {
+		fields = all[:min(len(all), 2)]
 	}
 	const limit = 4
-	return "{" + strings.Join(chosen[:min(len(chosen), limit)], ", ") + "}"
+	return "{" + strings.Join(fields[:min(len(fields), limit)], ", ") + "}"
 }
 
 // describeNode describes an invalid value.

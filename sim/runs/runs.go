@@ -70,7 +70,7 @@ type Facts struct {
 // Deprecated: Use [ExitError].
 type Death = ExitError
 
-// ExitError is the error of a run whose process ended without a result, for example after a panic, for
+// ExitError is the error of a run whose process failed or ended without a result, for example after a panic, for
 // lack of memory, because its virtual time did not advance, or by a signal.
 type ExitError struct {
 	Name   string // Spec.Name

@@ -22,7 +22,8 @@ type Problem struct {
 	Since     time.Time // when the first of the checks that determine Status got that status; zero if unknown
 	Checks    []Check   // its own checks that are not passing, the worst first
 	// Affected are the services with an instance that depends on the checks, with the health of all
-	// their instances that the request selects. Those with the fewest passing instances come first.
+	// their instances that the request selects, before Search and Filter are applied. Those with the fewest
+	// passing instances come first.
 	Affected []Service
 }
 
