@@ -128,8 +128,7 @@ func (t trial) probe(r *rand.Rand, all []estimator) {
 	}
 }
 
-// sampleNoise returns a random ratio of a measurement to the median of its path. The quantiles were measured
-// over time between the hosts of the data set "seattle".
+// sampleNoise returns a random ratio of a measurement to the median of its path. The distribution has a heavy tail.
 func sampleNoise(r *rand.Rand) float64 {
 	quantiles := []struct{ p, factor float64 }{{0, .5}, {.1, .67}, {.5, 1}, {.9, 4.1}, {.99, 20}, {1, 40}}
 	p := r.Float64()

@@ -20,8 +20,8 @@ type Memory struct {
 
 const (
 	// ServerMemory and AgentMemory are the limits of a process, excluding the replicated state.
-	// Measured usage is 220 to 490 KiB for a server, more with more streams, and 110
-	// to 220 KiB for a client agent, which remembers events.
+	// In the scenarios and 120 storms, a server used up to 600 KiB more than States allows, and a client agent,
+	// which remembers events, 110 to 370 KiB.
 	ServerMemory, AgentMemory = 1 << 20, 512 << 10
 	// MemberMemory is the additional limit for each member of the cluster.
 	MemberMemory = 1 << 10
