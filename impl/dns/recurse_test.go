@@ -172,7 +172,7 @@ func TestRecursorsInRandomOrder(t *testing.T) {
 			w.lookup("example.com", miekg.TypeA)
 		}
 		if len(a.received()) == 0 || len(b.received()) == 0 || len(a.received())+len(b.received()) != 100 {
-			t.Errorf("the recursors received %d and %d queries, want 100 shared by both",
+			t.Errorf("the recursors received %d and %d queries, want 100 in total and at least one each",
 				len(a.received()), len(b.received()))
 		}
 	})

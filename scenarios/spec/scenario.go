@@ -215,7 +215,7 @@ type Checks struct {
 	// See DefaultLag for the default.
 	Lag          Duration `yaml:"lag"`
 	Durable      string   `yaml:"durable" takes:"word"`      // no acknowledged write is lost
-	Leaks        string   `yaml:"leaks" takes:"word"`        // holds: processes release their resources
+	Leaks        string   `yaml:"leaks" takes:"word"`        // processes release their resources
 	Transactions string   `yaml:"transactions" takes:"word"` // transactions are linearizable
 	Locks        string   `yaml:"locks" takes:"word"`        // the lock and its sessions are linearizable
 	Invariants   string   `yaml:"invariants" takes:"word"`
