@@ -102,7 +102,7 @@ type childResult struct {
 	History []linearizability.Op
 	Roles   []RoleInterval
 	Ends    []End
-	Broken  string // why there is no result
+	Broken  string // why the run cannot be checked
 
 	AfterFaults, AtEnd responses
 	Health             []health // in the order of System.Nodes
@@ -110,7 +110,7 @@ type childResult struct {
 }
 
 // Run runs a case in a process of its own and checks it. An error means that there is no
-// result; problems of the system are in Result.Problem.
+// verdict; problems of the system are in Result.Problem.
 func (all Systems) Run(ctx context.Context, c Case) (Result, error) {
 	r, _, err := all.run(ctx, c, runs.Options{Passages: maxHits})
 	r.explain()

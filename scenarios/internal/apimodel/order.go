@@ -147,7 +147,7 @@ func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
 		c.violate(Responses, "the log contains a write more often than it was sent, at index %d: %s",
 			c.versions[ver+1].index, abbreviate(c.versions[ver+1].signature))
 	case ver+1 < len(c.versions) && stuck.signature != "" && stuck.signature == c.versions[ver+1].signature:
-		c.violate(Responses, "%v: as the write at index %d: %s", stuck, c.versions[ver+1].index,
+		c.violate(Responses, "%v: wrong response for the write at index %d: %s", stuck, c.versions[ver+1].index,
 			stuck.diff(c.versions[ver+1].response))
 	default:
 		c.violate(Responses, "%v: matches no state between its call and return; after index %d: %s",
