@@ -112,7 +112,7 @@ func (o *aclOutput) expandToken(id string) error {
 	return printACL(o, token, aclText.expandedToken)
 }
 
-// tokenUpdate is the change that "acl token update" makes to the grants of a token.
+// tokenUpdate is the change that "acl token update" makes to a token's policies, roles and identities.
 type tokenUpdate struct {
 	replace, add *grantFlags
 

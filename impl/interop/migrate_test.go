@@ -81,9 +81,11 @@ func addData(t *testing.T, c *api.Client, base, name string) migratedData {
 	})
 	// Older releases of Consul refuse some fields of the client's types.
 	var session struct{ ID string }
-	_, err := c.Raw().Write("/v1/session/create", map[string]any{"Node": name, "Checks": []string{}, "NodeChecks": []string{}}, &session, nil)
+	_, err := c.Raw().Write("/v1/session/create",
+		map[string]any{"Node": name, "Checks": []string{}, "NodeChecks": []string{}}, &session, nil)
 	must(t, err)
-	_, _, err = c.KV().Acquire(&api.KVPair{Key: name, Value: []byte{0, 0xff}, Flags: math.MaxUint64, Session: session.ID}, nil)
+	_, _, err = c.KV().Acquire(
+		&api.KVPair{Key: name, Value: []byte{0, 0xff}, Flags: math.MaxUint64, Session: session.ID}, nil)
 	must(t, err)
 	query := fmt.Sprintf(`{"Name": %q, "Service": {"Service": "web"}}`, name)
 	resp, err := http.Post(base+"/v1/query?token=root", "application/json", strings.NewReader(query))
