@@ -160,11 +160,11 @@ func List(tx *store.Txn, ws store.WatchSet, prefix string) (uint64, []*api.DirEn
 	if err != nil || prefix == "" {
 		return tableIndex, found, err
 	}
-	deleted, err := highestTombstoneIndex(tx, prefix)
+	tombstoneIndex, err := highestTombstoneIndex(tx, prefix)
 	if err != nil {
 		return 0, nil, err
 	}
-	if highest = max(highest, deleted); highest != 0 {
+	if highest = max(highest, tombstoneIndex); highest != 0 {
 		return highest, found, nil
 	}
 	return tableIndex, found, nil

@@ -25,8 +25,8 @@ func (c *call) retryable(err error) bool {
 }
 
 // forwardToLeader sends c to the leader, which may be this server. It retries after a retryable error for up
-// to holdTimeout, which restarts after a query has blocked for longer than that. It does not retry while the
-// raft node is closed, or if c came from a follower, which does the retrying itself.
+// to holdTimeout, which restarts after a query has blocked for longer than that, unless it ran into leaderTimeout.
+// It does not retry while the raft node is closed, or if c came from a follower, which does the retrying itself.
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	deadline := time.Now().Add(holdTimeout)
 	for {

@@ -14,7 +14,7 @@ import (
 type Options struct {
 	Seed     uint64
 	Schedule Schedule
-	Start    time.Time // initial virtual time; times before the year 2000 mean the start of that year
+	Start    time.Time // initial virtual time; 2000-01-01 UTC is used in place of an earlier time
 }
 
 // Schedule decides the order in which the goroutines of a node run. In every kind, the scheduler first picks one of
@@ -37,8 +37,8 @@ type Options struct {
 // and the runnable one with the highest priority runs. At Depth-1 random steps, the change points, the
 // priority of the running goroutine falls below all initial ones. A bug that needs Depth ordering
 // constraints, among n goroutines and k steps, appears with a probability of at least
-// 1/(n*k^(Depth-1)), whereas a uniform scheduler must make the right choice at each of many turns. Two things
-// differ from the paper, because servers do not terminate:
+// 1/(n*k^(Depth-1)), whereas a uniform scheduler must make the right choice at each of many turns.
+// The differences from the paper are:
 //
 //   - Each node has its own priorities, since nodes share no memory. With common priorities most change
 //     points would have no effect, and one node would starve another. A goroutine that yields

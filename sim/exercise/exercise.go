@@ -25,7 +25,7 @@ type Count struct {
 // Gap is something that a run did not exercise or check.
 type Gap struct {
 	Severity Severity
-	Text     string // package harness groups gaps by the part before the first colon, ignoring digits
+	Text     string // package harness groups warnings by the part before the first colon, ignoring digits
 }
 
 // Severity is the effect of a gap on the verdict.
@@ -44,7 +44,7 @@ type Allow struct {
 	MissedFaults bool `yaml:"missed_faults"`
 	// Failing are kinds of operations, or groups of clients, that need not succeed.
 	Failing []string `yaml:"failing" example:"[cas]"`
-	// Down are nodes that need not recover.
+	// Down are nodes that need not recover. Only package harness supports it.
 	Down []string `yaml:"down" example:"[a]"`
 	// Weakened accepts a check that was completed only in a weaker form, and a skipped reference model check.
 	Weakened bool `yaml:"weakened"`

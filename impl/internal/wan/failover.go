@@ -13,16 +13,16 @@ import (
 // by distance: first the NearestN, then the known ones that f names, without duplicates. When choosing the
 // NearestN, it prefers reachable datacenters to nearer unreachable ones.
 func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
-	var nearest, unreachable []string
+	var known, unreachable []string
 	for _, dc := range others {
 		if dc.Reachable {
-			nearest = append(nearest, dc.Name)
+			known = append(known, dc.Name)
 		} else {
 			unreachable = append(unreachable, dc.Name)
 		}
 	}
-	nearest = append(nearest, unreachable...)
-	order := slices.Clone(nearest[:min(max(f.NearestN, 0), len(nearest))])
+	known = append(known, unreachable...)
+	order := slices.Clone(known[:min(max(f.NearestN, 0), len(known))])
 	named := slices.Clone(f.Datacenters)
 	for _, t := range f.Targets {
 		if t.Peer == "" {
@@ -30,7 +30,7 @@ func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
 		}
 	}
 	for _, name := range named {
-		if slices.Contains(nearest, name) && !slices.Contains(order, name) {
+		if slices.Contains(known, name) && !slices.Contains(order, name) {
 			order = append(order, name)
 		}
 	}
