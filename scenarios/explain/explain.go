@@ -31,11 +31,11 @@ func Plan(p spec.Plan) string {
 	}
 	b.WriteString(p.Scenario.FaultTopology().Plan(p.Strikes, s.End()))
 	b.WriteString(nemesis.DescribeBranches(s.Branches))
-	fmt.Fprintf(&b, "\nThen all faults end. There must be a leader within %v, a write within %v, and equal "+
-		"state\nmachines within %v.\n",
+	fmt.Fprintf(&b, "\nThen all faults end. There must be a leader within %v, a write within %v, and then equal "+
+		"state\nmachines within another %v.\n",
 		s.Recovery.Leader, s.Recovery.Write, s.Recovery.Converge)
 	if s.Topology.Agents > 0 {
-		fmt.Fprintf(&b, "The catalog must agree with all agents, and the agents with the true state, within %v.\n",
+		fmt.Fprintf(&b, "The catalog must agree with all agents, and with the services' actual health, within %v.\n",
 			s.Recovery.Services)
 	}
 	fmt.Fprintf(&b, "Every agent must see all members of its gossip pools as alive within %v.\n", s.Recovery.Members)
