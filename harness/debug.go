@@ -69,14 +69,14 @@ func (s System) program() debugger.Program {
 	}
 	p.Columns = []any{"ROLE", "TERM"}
 	p.Cells = func(n *look.Node) []any {
-		if state := look.Part[State](n, statePart); state != nil && state.Term > 0 {
+		if state := look.Part[State](n, stateKey); state != nil && state.Term > 0 {
 			return []any{state.Role, state.Term}
 		} else if state != nil {
 			return []any{state.Role, ""}
 		}
 		return []any{"", ""}
 	}
-	p.Commands = []debugger.Command{{Name: statePart, Args: "NODE", About: "the state that a node's program reports",
+	p.Commands = []debugger.Command{{Name: stateKey, Args: "NODE", About: "the state that a node's program reports",
 		Do: stateCommand}}
 	return p
 }
@@ -85,7 +85,7 @@ func (s System) program() debugger.Program {
 type rawState struct{ Details json.RawMessage }
 
 func stateCommand(ctx context.Context, s *debugger.Session, arg string) error {
-	state, _, err := debugger.Part[rawState](ctx, s, arg, statePart)
+	state, _, err := debugger.Part[rawState](ctx, s, arg, stateKey)
 	if err != nil {
 		return err
 	}

@@ -130,15 +130,15 @@ func (r *roles) end() []RoleInterval {
 	return r.intervals
 }
 
-// statePart is the key of a node's state in the debugger.
-const statePart = "state"
+// stateKey is the key of a node's state in the debugger.
+const stateKey = "state"
 
 // Questions implements runs.System: it returns the debugger's queries for the state of a node.
 func (r *run) Questions(n *sim.Node) []look.Query {
 	if r.system.State == nil || !slices.Contains(r.system.Nodes, n.Name()) {
 		return nil
 	}
-	return []look.Query{{Part: statePart, Ask: func(respond func(any)) {
+	return []look.Query{{Part: stateKey, Ask: func(respond func(any)) {
 		if !n.Paused() || r.system.Main == nil {
 			respond(r.system.State(n.Name()).encoded())
 		} else if last := r.roles.reports[n.Name()]; last != nil {

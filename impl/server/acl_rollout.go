@@ -80,7 +80,7 @@ func (s *Server) checkACLsAvailable() error {
 // leader that would allow everything.
 func (s *Server) checkLeaderEnforces(c *call, address string) error {
 	name := (*s.acl.nonEnforcing.Load())[address]
-	if name != "" && !s.config.ACL.DefaultAllow && c.endpoint.allowed != nil {
+	if name != "" && !s.config.ACL.DefaultAllow && c.endpoint.checkACL != nil {
 		return errNonEnforcing(name)
 	}
 	return nil

@@ -75,7 +75,7 @@ var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooSta
 // query it adds to ws, which may be nil, the watch channels of the stored objects that the permissions depend on.
 func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store.WatchSet) (err error) {
 	switch {
-	case !s.config.ACL.Enabled || c.endpoint.allowed == nil:
+	case !s.config.ACL.Enabled || c.endpoint.checkACL == nil:
 		c.permissions = s.acl.unrestricted
 		return nil
 	case c.AnyServer:
@@ -91,7 +91,7 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 		}
 	}
 	if err == nil {
-		err = c.endpoint.allowed(cmp.Or(c.tokenState, tx), c)
+		err = c.endpoint.checkACL(cmp.Or(c.tokenState, tx), c)
 	}
 	// A deposed leader may not know a new token or policy, so it confirms its leadership before it denies a
 	// write or declares a token unknown.

@@ -106,9 +106,9 @@ type endpoint struct {
 	prepare           func(*call) error
 	relay             relay                          // used only in a secondary datacenter; may be nil
 	secret            func(*store.Txn, *call) string // returns the token secret that authorizes the request
-	allowed           func(*store.Txn, *call) error  // nil: no token is needed
+	checkACL          func(*store.Txn, *call) error  // nil: no token is needed
 	execute           func(context.Context, *call) error
-	expose            func(*Server, origin) rpc.Method
+	rpcMethod         func(*Server, origin) rpc.Method
 	handled           metrics.Counter
 }
 
@@ -117,13 +117,13 @@ type endpoint struct {
 // passes through, so that an invalid one does not wait for a leader.
 func handle[Req, Resp any](
 	m request.Method[Req, Resp],
-	allowed aclCheck[Req],
+	check aclCheck[Req],
 	handler func(context.Context, *call, Req) (Resp, error),
 	prepare ...func(*call, *Req) error,
 ) endpoint {
 	e := public(m, handler, prepare...)
 	e.secret = func(_ *store.Txn, c *call) string { return *c.Token }
-	e.allowed = func(tx *store.Txn, c *call) error { return allowed(tx, c.permissions, *c.Request.(*Req)) }
+	e.checkACL = func(tx *store.Txn, c *call) error { return check(tx, c.permissions, *c.Request.(*Req)) }
 	return e
 }
 
@@ -149,7 +149,7 @@ func public[Req, Resp any](
 		}
 		return err
 	}
-	e.expose = func(s *Server, from origin) rpc.Method {
+	e.rpcMethod = func(s *Server, from origin) rpc.Method {
 		return rpc.Handle(from.prefix()+m.Name, func(ctx context.Context, req Req) (Resp, error) {
 			var resp Resp
 			err := s.dispatch(ctx, m.NewCall(&req, &resp), from)
@@ -182,7 +182,7 @@ func (s *Server) serve() {
 	for _, e := range s.table() {
 		e.handled = s.metrics.handledCounter(e.Name)
 		s.endpoints[e.Name] = &e
-		methods = append(methods, e.expose(s, fromAgent), e.expose(s, fromFollower), e.expose(s, fromRemote))
+		methods = append(methods, e.rpcMethod(s, fromAgent), e.rpcMethod(s, fromFollower), e.rpcMethod(s, fromRemote))
 	}
 	s.rpc = rpc.Serve(s.port, methods...)
 }

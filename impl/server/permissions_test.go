@@ -14,10 +14,10 @@ func TestOnlyListedRequestsArePublic(t *testing.T) {
 	betweenServers := strings.Fields(`Coordinate.Batch WAN.Probe Raft.Group Raft.Term Raft.Claim Raft.Progress`)
 	for _, e := range new(Server).table() {
 		switch listed := slices.Contains(noToken, e.Name) || slices.Contains(betweenServers, e.Name) && e.ServersOnly; {
-		case e.allowed == nil && !listed:
+		case e.checkACL == nil && !listed:
 			t.Errorf("table() declares %s as public, want an ACL check or, if it is in betweenServers, ServersOnly",
 				e.Name)
-		case e.allowed != nil && listed:
+		case e.checkACL != nil && listed:
 			t.Errorf("table() declares %s with an ACL check, want it public", e.Name)
 		}
 	}

@@ -150,7 +150,7 @@ func (p *Process) release(d *description) syscall.Errno {
 	if d.refs--; d.refs > 0 {
 		return 0
 	}
-	if f, ok := d.object.(*regular); ok && d.allows(true) && len(p.inotifies) > 0 {
+	if f, ok := d.object.(*regularFile); ok && d.allows(true) && len(p.inotifies) > 0 {
 		name, _ := f.file.Path()
 		p.notifyWatches(name, unix.IN_CLOSE_WRITE)
 	}

@@ -48,7 +48,7 @@ func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 // setFlags changes the flags that can change after open. Linux ignores the others.
 func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errno {
 	const settable = unix.O_APPEND | unix.O_NONBLOCK | unix.O_DIRECT | unix.O_NOATIME
-	r, isFile := d.object.(*regular)
+	r, isFile := d.object.(*regularFile)
 	switch {
 	case flags&unix.O_ASYNC != 0:
 		return p.unsupportedFeature(c, "the flag O_ASYNC")

@@ -10,26 +10,26 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// regular is a regular file on the disk.
-type regular struct {
+// regularFile is an open regular file on the disk.
+type regularFile struct {
 	file  *simdisk.File
 	inode uint64
 	flags int // from open or F_SETFL; only O_APPEND, O_DIRECT and O_DSYNC are used
 }
 
 // position returns the file offset.
-func (r *regular) position() int64 {
+func (r *regularFile) position() int64 {
 	pos, _ := r.file.Seek(0, io.SeekCurrent) // cannot fail on an open file
 	return pos
 }
 
 // misaligned reports whether a transfer violates the rule of O_DIRECT: whole sectors only.
-func (r *regular) misaligned(size int, offset int64) bool {
+func (r *regularFile) misaligned(size int, offset int64) bool {
 	const sector = 512
 	return r.flags&unix.O_DIRECT != 0 && size > 0 && (int64(size)|offset)%sector != 0
 }
 
-func (r *regular) read(b []byte) (int, syscall.Errno) {
+func (r *regularFile) read(b []byte) (int, syscall.Errno) {
 	if r.flags&unix.O_DIRECT != 0 && r.misaligned(len(b), r.position()) {
 		return 0, unix.EINVAL
 	}
@@ -37,7 +37,7 @@ func (r *regular) read(b []byte) (int, syscall.Errno) {
 	return n, errno(err)
 }
 
-func (r *regular) readAt(b []byte, offset int64) (int, syscall.Errno) {
+func (r *regularFile) readAt(b []byte, offset int64) (int, syscall.Errno) {
 	if r.misaligned(len(b), offset) {
 		return 0, unix.EINVAL
 	}
@@ -45,7 +45,7 @@ func (r *regular) readAt(b []byte, offset int64) (int, syscall.Errno) {
 	return n, errno(err)
 }
 
-func (r *regular) write(b []byte) (int, syscall.Errno) {
+func (r *regularFile) write(b []byte) (int, syscall.Errno) {
 	if r.flags&(unix.O_DIRECT|unix.O_DSYNC) == 0 {
 		n, err := r.file.Write(b)
 		return n, errno(err)
@@ -62,7 +62,7 @@ func (r *regular) write(b []byte) (int, syscall.Errno) {
 	return n, errno(err)
 }
 
-func (r *regular) writeAt(b []byte, offset int64) (n int, _ syscall.Errno) {
+func (r *regularFile) writeAt(b []byte, offset int64) (n int, _ syscall.Errno) {
 	if r.misaligned(len(b), r.writeOffset(offset)) {
 		return 0, unix.EINVAL
 	}
@@ -80,7 +80,7 @@ func (r *regular) writeAt(b []byte, offset int64) (n int, _ syscall.Errno) {
 }
 
 // writeOffset returns the offset at which a write begins: offset, or the end of the file with O_APPEND.
-func (r *regular) writeOffset(offset int64) int64 {
+func (r *regularFile) writeOffset(offset int64) int64 {
 	if r.flags&unix.O_APPEND != 0 {
 		return r.stat().size
 	}
@@ -89,14 +89,14 @@ func (r *regular) writeOffset(offset int64) int64 {
 
 // syncWrite syncs written bytes if the file has O_SYNC or O_DSYNC. If that fails, the write fails as a whole, although
 // its bytes are in the page cache.
-func (r *regular) syncWrite(offset int64, n int) syscall.Errno {
+func (r *regularFile) syncWrite(offset int64, n int) syscall.Errno {
 	if n == 0 || r.flags&unix.O_DSYNC == 0 {
 		return 0
 	}
 	return errno(r.file.SyncRange(offset, int64(n)))
 }
 
-func (r *regular) seek(offset int64, whence int) (pos int64, _ syscall.Errno) {
+func (r *regularFile) seek(offset int64, whence int) (pos int64, _ syscall.Errno) {
 	var err error
 	if whence == unix.SEEK_DATA || whence == unix.SEEK_HOLE {
 		pos, err = r.file.SeekExtent(offset, whence == unix.SEEK_DATA)
@@ -106,22 +106,22 @@ func (r *regular) seek(offset int64, whence int) (pos int64, _ syscall.Errno) {
 	return pos, errno(err)
 }
 
-func (r *regular) unread() int          { return int(r.stat().size - r.position()) }
-func (r *regular) stat() fileStat       { return statOf(r.file) }
-func (r *regular) close() syscall.Errno { return errno(r.file.Close()) }
+func (r *regularFile) unread() int          { return int(r.stat().size - r.position()) }
+func (r *regularFile) stat() fileStat       { return statOf(r.file) }
+func (r *regularFile) close() syscall.Errno { return errno(r.file.Close()) }
 
 // seeker is an object with a position.
 type seeker interface {
 	seek(offset int64, whence int) (int64, syscall.Errno)
 }
 
-// regularFile returns the regular file to which a call refers.
-func (p *Process) regularFile(c detrt.Call) (*regular, syscall.Errno) {
+// findRegularFile returns the regular file to which a call refers.
+func (p *Process) findRegularFile(c detrt.Call) (*regularFile, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
 		return nil, err
 	}
-	r, ok := d.object.(*regular)
+	r, ok := d.object.(*regularFile)
 	if !ok {
 		return nil, unix.EINVAL
 	}
@@ -155,7 +155,7 @@ func pread(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	b := c.Buffer(1, c.Args[2])
 	var n int
 	switch o := d.object.(type) {
-	case *regular:
+	case *regularFile:
 		n, err = o.readAt(b, offset)
 	case *staticFile:
 		n, _ = o.content.ReadAt(b, offset) // fails only at the end
@@ -171,7 +171,7 @@ func pwrite(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	if r, ok := d.object.(*regular); ok {
+	if r, ok := d.object.(*regularFile); ok {
 		return writeResult(r.writeAt(c.Bytes(1, c.Args[2]), offset))
 	}
 	return writeResult(d.write(c.Bytes(1, c.Args[2])))
@@ -201,7 +201,7 @@ func fsync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	switch o := d.object.(type) {
-	case *regular:
+	case *regularFile:
 		return 0, errno(o.file.Sync())
 	case *directory:
 		return 0, errno(o.file.Sync())
@@ -213,15 +213,15 @@ func ftruncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if int64(c.Args[1]) < 0 {
 		return 0, unix.EINVAL
 	}
-	r, err := p.regularFile(c)
+	r, err := p.findRegularFile(c)
 	if err != 0 {
 		return 0, err
 	}
 	return 0, errno(r.file.Truncate(int64(c.Args[1])))
 }
 
-// hint handles fadvise, readahead and sync_file_range. None has an effect. Even on Linux, sync_file_range makes
-// nothing durable: it flushes neither the file's metadata nor the disk's write cache.
+// hint handles fadvise, readahead and sync_file_range. None has an effect. Even on Linux, sync_file_range does not
+// guarantee durability: it flushes neither the file's metadata nor the disk's write cache.
 func hint(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
@@ -239,7 +239,7 @@ func fallocate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	mode, offset, size := c.Args[1], int64(c.Args[2]), int64(c.Args[3])
-	r, ok := d.object.(*regular)
+	r, ok := d.object.(*regularFile)
 	switch {
 	case offset < 0 || size <= 0:
 		return 0, unix.EINVAL

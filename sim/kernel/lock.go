@@ -32,7 +32,7 @@ type lockedFile struct {
 func wholeFileLock(d *description, owner *description, flock bool) lock {
 	l := lock{file: lockedFile{flock: flock}, owner: owner, to: math.MaxInt64}
 	switch o := d.object.(type) {
-	case *regular:
+	case *regularFile:
 		l.file.inode = o.inode
 	case *directory:
 		l.file.inode = o.stat().inode

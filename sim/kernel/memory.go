@@ -162,7 +162,7 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // mapFile makes a new region a mapping of a file.
 func (p *Process) mapFile(r *region, d *description, protection uintptr) syscall.Errno {
-	f, ok := d.object.(*regular)
+	f, ok := d.object.(*regularFile)
 	writable := r.shared && protection&unix.PROT_WRITE != 0
 	switch {
 	case !d.allows(false), writable && !d.allows(true):
@@ -254,7 +254,7 @@ func msync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		if flags&unix.MS_SYNC == 0 || r.cache == nil || !r.shared || !r.file.allows(true) {
 			continue
 		}
-		if err := r.file.object.(*regular).file.SyncRange(r.offset, int64(r.to-r.from)); err != nil {
+		if err := r.file.object.(*regularFile).file.SyncRange(r.offset, int64(r.to-r.from)); err != nil {
 			return 0, errno(err)
 		}
 	}

@@ -71,7 +71,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if old == nil {
 		f.SetMode(fileMode(c.Args[3] &^ uintptr(p.umask)))
 	}
-	return p.add(&regular{file: f, inode: statOf(f).inode, flags: flags}, flags), 0
+	return p.add(&regularFile{file: f, inode: statOf(f).inode, flags: flags}, flags), 0
 }
 
 func (p *Process) openSynthetic(o object, flags int) (uintptr, syscall.Errno) {

@@ -22,7 +22,7 @@ type pageCache struct {
 }
 
 // cacheOf returns the pageCache of a file. A new one has no references yet.
-func (p *Process) cacheOf(r *regular) *pageCache {
+func (p *Process) cacheOf(r *regularFile) *pageCache {
 	if i := slices.IndexFunc(p.caches, func(c *pageCache) bool { return c.inode == r.inode }); i >= 0 {
 		return p.caches[i]
 	}

@@ -178,7 +178,7 @@ func (p *Process) lookupDescriptor(c detrt.Call) (fileStat, *simdisk.File, sysca
 		return fileStat{}, nil, err
 	}
 	switch o := d.object.(type) {
-	case *regular:
+	case *regularFile:
 		return o.stat(), o.file, 0
 	case *directory:
 		return o.stat(), o.file, 0
