@@ -73,7 +73,7 @@ type bankClient struct {
 	known map[string]account // each account as last read, by key
 }
 
-// account is the content of an account's KV entry. The stored value also names its writer, to make it unique.
+// account is the content of an account's KV entry. The stored value also names the transfer, to make it unique.
 type account struct {
 	balance int
 	index   uint64 // ModifyIndex, or 0 if there is no entry

@@ -34,8 +34,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// canaryProgram returns a program that runs each canary of list on fresh workloads, and returns the violations by
-// canary name.
+// canaryProgram returns a program that runs each function of list on fresh workloads, and returns the violations by
+// name. The functions are canaries, or controls: correct behaviour, which no invariant may reject.
 func canaryProgram(list func() map[string]func(*run)) func(*sim.World) map[string][]string {
 	return func(w *sim.World) map[string][]string {
 		s := spec.Defaults()

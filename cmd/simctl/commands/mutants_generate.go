@@ -43,10 +43,10 @@ const maxStorms = 10_000
 
 func (o *generateOptions) define(f *flag.FlagSet) {
 	f.BoolVar(&o.generate, "generate", false, "test a sample of mechanical mutants instead, or each NAME, with "+
-		"scenarios and storms, and print the survivors and the score; with -list, only print their diffs")
+		"scenarios and storms, and print the survivors and a sample's score; with -list, only print the mutants' diffs")
 	f.IntVar(&o.sample, "sample", 200, "`N` mutants for -generate")
 	f.Uint64Var(&o.seed, "seed", 1, "`N`: the random seed of the sample of -generate")
-	f.IntVar(&o.storms, "storms", 40, "`N` storms, from seed 1 on, among the runs of -generate")
+	f.IntVar(&o.storms, "storms", 40, "`N` runs of each storm scenario, from seed 1 on, for -generate")
 	f.StringVar(&o.only, "only", "", "`NAME,...`: the only scenarios for -generate, such as locks,storm")
 	f.StringVar(&o.results, "results", filepath.Join(reportDir, "mutants"), "`DIR` in which -generate saves each run, "+
 		"so that the same command continues after an interruption")
