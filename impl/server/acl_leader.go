@@ -15,7 +15,7 @@ const (
 	maxExpiredBatch        = 4096 // maximum number of expired tokens that one command deletes
 )
 
-// leadACLs does the leader's ACL work until ctx ends. It starts over after a restore, which may
+// leadACLs does the leader's ACL work until ctx ends, if ACLs are enabled. It starts over after a restore, which may
 // have removed built-in or replicated objects.
 func (s *Server) leadACLs(ctx context.Context) {
 	for s.config.ACL.Enabled && ctx.Err() == nil {

@@ -46,8 +46,8 @@ func FilterServiceNames(a *acl.Authorizer, meta *api.QueryMeta, services map[str
 	return services
 }
 
-// MarkFiltered records that a part of a result is hidden. The flag is not set for anonymous callers, since they
-// could otherwise probe for names.
+// MarkFiltered sets meta.ResultsFilteredByACLs, except for anonymous callers, who could otherwise probe
+// for names.
 func MarkFiltered(a *acl.Authorizer, meta *api.QueryMeta) {
 	meta.ResultsFilteredByACLs = !a.Anonymous()
 }
