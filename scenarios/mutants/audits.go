@@ -10,7 +10,7 @@ func auditMutants() []Mutant {
 		},
 		{
 			"connection-limit-off-by-one", "forwarding", "audit-servers.yaml",
-			"the server port accepts one connection more than its limit",
+			"the server port accepts one connection more than its limit per peer",
 			"rpc/port.go", "p.conns.add(c, remoteIP(c), limit)", "p.conns.add(c, remoteIP(c), limit+1)",
 		},
 		{

@@ -138,8 +138,8 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 	return patches, nil
 }
 
-// importablePath returns an import path by which package sim reaches the i-th program. For a program below a folder
-// named internal, that is a wrapper package outside this folder, which the patches add.
+// importablePath returns an import path by which package sim reaches the i-th program. For a program below a directory
+// named internal, that is a wrapper package outside that directory, which the patches add.
 func (t *tool) importablePath(program string, i int) (public string, patches []overlay.Patch, err error) {
 	for public = program; ; {
 		pos := strings.LastIndex(public+"/", "/internal/")
