@@ -95,7 +95,7 @@ func passingScenarios(t *testing.T) map[string]spec.Scenario {
 // testSeed runs a scenario's i'th seed as a parallel subtest.
 func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
 	seed := max(s.Seed, 1) + uint64(i)
-	s.Plain = i%2 == 1 // the checks must also pass when clients use packages net and os
+	s.Plain = i%2 == 1 // the checks must also pass when clients use package net
 	t.Run(fmt.Sprintf("%s/seed=%d", s.Name, seed), func(t *testing.T) {
 		t.Parallel()
 		r := run(t, s, seed, launch.Perturb{})

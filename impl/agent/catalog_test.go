@@ -13,7 +13,7 @@ import (
 	"tribune/impl/api"
 )
 
-// client returns Consul's official API client for an agent, on the agent's machine.
+// client returns Consul's official API client for an agent. It sends requests from machine m.
 func (m machine) client(a *agent.Agent) *capi.Client {
 	m.Helper()
 	c := capi.DefaultConfig()

@@ -51,7 +51,7 @@ func auditConflict(s spec.Scenario) string {
 		}
 	}
 	defaults := spec.Defaults()
-	// The clients of further datacenters expect a cluster that no audit disturbs.
+	// The clients of the other datacenters expect a cluster that no audit disturbs.
 	onlyTranslation := slices.Equal(s.Workload.Audits, []string{spec.AuditTranslation})
 	for _, part := range []struct {
 		text string

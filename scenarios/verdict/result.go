@@ -113,7 +113,7 @@ type Recovered struct {
 	Datacenters, Tokens                                                         Reached
 }
 
-// Parts lists the conditions that a healed cluster must reach.
+// Parts lists all recovery conditions, including those that do not apply to the scenario.
 func (c Recovered) Parts() []Part {
 	return []Part{
 		{"leader", c.Leader},
@@ -130,7 +130,7 @@ func (c Recovered) Parts() []Part {
 	}
 }
 
-// Part is one condition that a healed cluster must reach, such as "leader".
+// Part is a recovery condition, such as "leader".
 type Part struct {
 	Name string
 	Reached
