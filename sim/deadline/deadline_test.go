@@ -33,17 +33,17 @@ func TestDeadlineAfterAMinute(t *testing.T) {
 		{"removed too late", []time.Duration{-1, 0}, true, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var awaited, unawaited deadline.Deadline
-			early := awaited.Wait()
+			var withWaiter, withoutWaiter deadline.Deadline
+			early := withWaiter.Wait()
 			for _, left := range c.set {
-				awaited.In(left)
-				unawaited.In(left)
+				withWaiter.In(left)
+				withoutWaiter.In(left)
 			}
 			time.Sleep(time.Minute)
 			if closed(early) != c.earlyClosed {
 				t.Errorf("%s: earlier Wait() closed = %t, want %t", c.name, !c.earlyClosed, c.earlyClosed)
 			}
-			for _, d := range []*deadline.Deadline{&awaited, &unawaited} {
+			for _, d := range []*deadline.Deadline{&withWaiter, &withoutWaiter} {
 				if passed, isClosed := d.Passed(), closed(d.Wait()); passed != c.passed || isClosed != c.passed {
 					t.Errorf("%s: Passed() = %t, new Wait() closed = %t, want both %t",
 						c.name, passed, isClosed, c.passed)

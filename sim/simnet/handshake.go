@@ -175,7 +175,7 @@ func dialError(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// timeoutError is the error of a dial at its deadline. Package net returns either
+// timeoutError is the error of a dial at its deadline. The error of package net matches either
 // context.DeadlineExceeded or os.ErrDeadlineExceeded, depending on a race, so this error matches both.
 type timeoutError struct{}
 
