@@ -19,8 +19,8 @@ type Plan struct {
 // Link is the connection between any two machines in one direction: a normal distribution of the
 // delay, and independent losses.
 type Link struct {
-	Delay, Jitter time.Duration
-	Loss          float64 // probability
+	Delay, Jitter time.Duration // mean and standard deviation of the delay
+	Loss          float64       // probability
 }
 
 // model converts the link to netmodel.

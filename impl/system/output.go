@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// outputs are the pipes that carry a command's output. Package exec would close its own pipes soon
-// after the command's exit, and a background process would die of SIGPIPE at its next write.
+// outputs are the pipes that carry a command's output. Package exec would close its own pipes
+// Cmd.WaitDelay after the command's exit, and a background process would die of SIGPIPE at its next write.
 type outputs []*output
 
 type output struct {
