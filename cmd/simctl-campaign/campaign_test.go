@@ -113,7 +113,7 @@ func TestInterruptWithoutFindings(t *testing.T) {
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	p.wantExit(exitStopped, "(?s)0 findings.*interrupted")
+	p.wantExit(exitInterrupted, "(?s)0 findings.*interrupted")
 }
 
 func TestPage(t *testing.T) {

@@ -33,10 +33,10 @@ import (
 
 // Exit statuses, the same as simctl's.
 const (
-	exitOK      = 0
-	exitFailed  = 1
-	exitInput   = 2
-	exitStopped = 130
+	exitOK          = 0
+	exitFailed      = 1
+	exitInput       = 2
+	exitInterrupted = 130
 )
 
 // errFindings means that the campaign has findings, which were printed.
@@ -89,7 +89,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return exitFailed
 	case ctx.Err() != nil && errors.Is(err, context.Canceled):
 		out.warnf("interrupted")
-		return exitStopped
+		return exitInterrupted
 	}
 	out.warnf("simctl campaign: %v", err)
 	if errors.As(err, new(inputError)) {

@@ -178,7 +178,7 @@ func readLine(in *os.File, t *term.Terminal, prompt string) (string, error) {
 		return "", err
 	}
 	if width, height, err := term.GetSize(fd); err == nil && width > 0 {
-		_ = t.SetSize(width, height) // without it, lines wrap at another column
+		_ = t.SetSize(width, height) // on failure, lines may wrap at the wrong column
 	}
 	t.SetPrompt(prompt)
 	line, err := t.ReadLine()

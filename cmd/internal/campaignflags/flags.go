@@ -72,7 +72,7 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)
 func (o *Options) Check(f *flag.FlagSet) error {
 	switch {
 	case o.Name != "" && !validName.MatchString(o.Name):
-		return fmt.Errorf("-name %q: use at most 100 letters, digits, - and _", o.Name)
+		return fmt.Errorf("-name %q: use at most 100 ASCII letters, digits, - and _", o.Name)
 	case o.For < 0 || o.Shrink < 0 || o.Findings < 0:
 		return errors.New("-for, -shrink and -findings must not be negative")
 	case o.Lease < time.Second:

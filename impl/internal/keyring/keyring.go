@@ -23,7 +23,7 @@ import (
 	"tribune/impl/text"
 )
 
-// MaxKeys limits a keyring, so that its list fits into one datagram.
+// MaxKeys limits a keyring, so that a response that lists its keys fits into one datagram.
 const MaxKeys = 16
 
 // unconfirmedSuffix marks the file of a key that no other member is known to share. The configured key
