@@ -236,7 +236,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"duplicate-node":  "two nodes are called n",
 		"reserved-name":   "a node cannot be called client2",
 		"unknown-network": `no network model is called "wlan"`,
-		"unknown-fault":   `no fault is called "partitoin"`, "unknown-shape": `no partition is called "round"`,
+		"unknown-fault":   `no fault is called "partitoin"`, "unknown-shape": `no partition shape is called "round"`,
 		"unknown-target":  `there is no server "leader"`,
 		"execs":           "node n leaves the simulated world: execve /bin/ls, by syscall.Exec",
 		"invalid-utf8":    `and value "\xff`,

@@ -61,9 +61,9 @@ func (all Systems) Replay(ctx context.Context, c Case, o ReplayOptions) (Result,
 
 // options are the flags with which a test program runs a single case.
 type options struct {
-	file      string // the case to run instead of the tests
+	caseFile  string // the case to run instead of the tests
 	traceFile string // file for all events
-	page      string // file for the page
+	pageFile  string // file for the page
 	debug     string // commands for the debugger
 	all       bool   // print all operations and log lines
 
@@ -83,11 +83,11 @@ const (
 
 func defineFlags() *options {
 	var o options
-	flag.StringVar(&o.file, caseFlag, "", "`FILE`: run the case in it instead of tests, and print its events")
+	flag.StringVar(&o.caseFile, caseFlag, "", "`FILE`: run the case in it instead of tests, and print its events")
 	flag.BoolVar(&o.all, allFlag, false, "with -"+caseFlag+", print all operations and log lines, not only those around "+
 		"the problem")
 	flag.StringVar(&o.traceFile, traceFlag, "", "`FILE`: with -"+caseFlag+", write all events there, for simctl trace")
-	flag.StringVar(&o.page, pageFlag, "", "`FILE`: with -"+caseFlag+", write an HTML page there, with the "+
+	flag.StringVar(&o.pageFile, pageFlag, "", "`FILE`: with -"+caseFlag+", write an HTML page there, with the "+
 		"timeline of the run")
 	flag.StringVar(&o.debug, debugFlag, "", "`COMMANDS`: with -"+caseFlag+", inspect the run, for example with "+
 		"'goto 5s; nodes'; - takes commands from the terminal")
@@ -96,10 +96,10 @@ func defineFlags() *options {
 	return &o
 }
 
-// runCaseFile replays or debugs the case in o.file, and returns the exit status of the process: 1 for an error or
+// runCaseFile replays or debugs the case in o.caseFile, and returns the exit status of the process: 1 for an error or
 // a replay with a problem, otherwise 0.
 func (all Systems) runCaseFile(ctx context.Context, o options, w io.Writer) int {
-	c, err := Load(o.file)
+	c, err := Load(o.caseFile)
 	switch {
 	case err != nil:
 	case o.debug != "":
@@ -119,11 +119,11 @@ var errFailed = errors.New("FAIL")
 
 func (all Systems) replay(ctx context.Context, c Case, o options, w io.Writer) error {
 	var events, page bytes.Buffer
-	out := ReplayOptions{Lines: w, Brief: !o.all, File: o.file, Futures: int(o.futures)}
+	out := ReplayOptions{Lines: w, Brief: !o.all, File: o.caseFile, Futures: int(o.futures)}
 	if o.traceFile != "" {
 		out.Every = &events
 	}
-	if o.page != "" {
+	if o.pageFile != "" {
 		out.Page = &page
 	}
 	r, err := all.Replay(ctx, c, out)
@@ -138,11 +138,11 @@ func (all Systems) replay(ctx context.Context, c Case, o options, w io.Writer) e
 		}
 		fmt.Fprintf(w, "all events: simctl trace %s\n", o.traceFile)
 	}
-	if o.page != "" {
-		if err := os.WriteFile(o.page, page.Bytes(), 0o644); err != nil {
+	if o.pageFile != "" {
+		if err := os.WriteFile(o.pageFile, page.Bytes(), 0o644); err != nil {
 			return err
 		}
-		fmt.Fprintf(w, "HTML timeline: %s\n", o.page)
+		fmt.Fprintf(w, "HTML timeline: %s\n", o.pageFile)
 	}
 	if r.Problem == "" {
 		fmt.Fprintln(w, passText(len(r.Exercised.Texts(exercise.Warning))))
@@ -155,7 +155,7 @@ func (all Systems) replay(ctx context.Context, c Case, o options, w io.Writer) e
 	return errFailed
 }
 
-// passText returns the verdict of a run or search that found no problem.
+// passText returns the message for a run or search that found no problem.
 func passText(warnings int) string {
 	if warnings > 0 {
 		return "nothing is wrong, with " + text.Count(warnings, "warning")

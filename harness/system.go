@@ -231,7 +231,7 @@ func (all Systems) Main(m *testing.M) {
 	o := defineFlags()
 	defineBuildFlag()
 	flag.Parse()
-	if o.file != "" {
+	if o.caseFile != "" {
 		os.Exit(all.runCaseFile(context.Background(), *o, os.Stdout))
 	}
 	os.Exit(m.Run())

@@ -120,7 +120,7 @@ func (s System) validateMix() error {
 	}
 	for _, shape := range s.Faults.Shapes {
 		if !slices.Contains(nemesis.Shapes(), shape) {
-			return fmt.Errorf("Faults.Shapes: no partition is called %q; there are %s", shape,
+			return fmt.Errorf("Faults.Shapes: no partition shape is called %q; there are %s", shape,
 				strings.Join(nemesis.Shapes(), ", "))
 		}
 	}

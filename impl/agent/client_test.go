@@ -179,7 +179,7 @@ func TestClientAgentSurvivesServerFailure(t *testing.T) {
 		a := m.start(joinServers(3, false))
 		m.waitReady(a)
 		for i := range servers {
-			machines[i].labMachine.Cut() // drops all its packets
+			machines[i].labMachine.Cut() // partitions it from all other machines
 			start := time.Now()
 			w.eventually(time.Minute, func() error {
 				_, _, err := m.client(a).KV().Get("ready", nil)

@@ -274,8 +274,8 @@ func testFailedLog(t *testing.T, l *lab.Lab) {
 // Regression test for the scenario storm, seed 34420 with 60 s of faults.
 func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 	for name, r := range map[string]struct {
-		term uint64 // term of the snapshot, which covers entries 1 to 10
-		log  uint64 // last index of the log, whose entries all have term 2
+		snapshotTerm uint64 // term of the snapshot, which covers entries 1 to 10
+		lastIndex    uint64 // last index of the log, whose entries all have term 2
 	}{
 		"the log ends before the snapshot":    {2, 5},
 		"the log conflicts with the snapshot": {3, 12},
@@ -283,7 +283,7 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			n, _, leader := startFollowerIn(t, dir)
-			if !leader.append(2, 0, 0, 0, entries(2, 1, r.log)) {
+			if !leader.append(2, 0, 0, 0, entries(2, 1, r.lastIndex)) {
 				t.Fatal("AppendEntries() of the first entries was refused, want success")
 			}
 			stop(t, n)
@@ -292,7 +292,7 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 				t.Fatal(err)
 			}
 			n, _, leader = startFollowerIn(t, dir)
-			if !leader.install(3, 10, r.term, "one") {
+			if !leader.install(3, 10, r.snapshotTerm, "one") {
 				t.Fatal("InstallSnapshot() at index 10 was refused, want success")
 			}
 			stop(t, n)
@@ -303,7 +303,7 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 			}
 			n, f, leader := startFollowerIn(t, dir)
 			defer stop(t, n)
-			if !leader.append(3, 10, r.term, 12, entries(3, 11, 12)) {
+			if !leader.append(3, 10, r.snapshotTerm, 12, entries(3, 11, 12)) {
 				t.Fatal("AppendEntries() of the entries after the snapshot was refused, want success")
 			}
 			f.waitFor(t, "one", "11 of 3", "12 of 3")

@@ -128,7 +128,7 @@ func TestPreparedQueryGetsClientAddress(t *testing.T) {
 			}
 		}
 		if o := options[0]; !o.AllowStale || o.MaxStaleDuration != time.Minute {
-			t.Errorf("query options = %+v, want a stale read of at most 1m", o)
+			t.Errorf("query options = %+v, want AllowStale and a MaxStaleDuration of 1m", o)
 		}
 	})
 }

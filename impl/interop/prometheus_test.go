@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// prometheusConfig makes Prometheus discover the services that are tagged for it.
+// prometheusConfig makes Prometheus discover the services that have the tag "metrics".
 const prometheusConfig = `global: {scrape_interval: 1s}
 scrape_configs:
   - job_name: consul
@@ -59,7 +59,7 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 	var ports []int
 	for range 2 {
 		app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, "app_up 1\n") // Prometheus scrapes again every second
+			_, _ = io.WriteString(w, "app_up 1\n") // after a write error, the next scrape retries
 		}))
 		defer app.Close()
 		ports = append(ports, app.Listener.Addr().(*net.TCPAddr).Port)

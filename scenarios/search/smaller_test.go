@@ -265,7 +265,7 @@ func TestWorkloadFieldsShrinkIndependently(t *testing.T) {
 	check(t, audited)
 	for _, field := range workloadFields() {
 		if !generated[field.Name] {
-			t.Errorf("no scenario had %s: anyScenario must generate it", field.Name)
+			t.Errorf("no scenario had a non-default %s: anyScenario must generate one", field.Name)
 		}
 	}
 }

@@ -40,7 +40,7 @@ type client struct {
 	handler    http.Handler
 	visitor    *http.Request
 	datacenter string
-	token      string // empty unless the visitor has signed in
+	token      string // ACL token from signing in; if set, it replaces the visitor's X-Consul-Token header
 }
 
 // call is a request to the API.
