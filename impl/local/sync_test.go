@@ -195,7 +195,7 @@ func TestFirstOutputOfFailingCheckIsNotDelayed(t *testing.T) {
 	})
 }
 
-// withOutputDelay is withAgent for an agent with an OutputDelay.
+// withOutputDelay starts an agent with an OutputDelay and calls f, without waiting for the first sync.
 func withOutputDelay(t *testing.T, f func(a *agent)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {

@@ -192,7 +192,7 @@ func (s *traceParser) log(e trace.Event) {
 	}
 }
 
-// op records operations on keys. The trace has only free text about other operations.
+// op records the call or the return of an operation on a key, if clientNumber knows its client.
 func (s *traceParser) op(e trace.Event) {
 	client := s.clientNumber(e.Node)
 	if client == 0 {

@@ -18,7 +18,7 @@ import (
 // Type is the type of a record. The non-negative numbers are Consul's.
 type Type int
 
-// The record types that this package interprets.
+// The record types that this package refers to.
 const (
 	typeHeader     Type = -1 // the first value of the file, which has no type byte
 	typeRegister   Type = 0

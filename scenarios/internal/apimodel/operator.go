@@ -53,7 +53,7 @@ func (autopilotRead) apply(s *step) response {
 	}{true, "200ms", "10s", 250, s.autopilot})
 }
 
-// coordinate is the position of a node, and the request to set it. Servers commit such requests later, in batches.
+// coordinate is a node's network coordinate, and the request to set it. Servers commit such requests later, in batches.
 type coordinate struct {
 	Node  string
 	Coord struct {
