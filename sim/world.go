@@ -59,7 +59,8 @@ type Options struct {
 	// Plain gives each Program host.Real() as its host. The program then reaches the node's network
 	// and disk through packages net and os, as on a real machine. Host.Exec is still simulated.
 	Plain bool
-	// Mains must be set if nodes run a Main. It gives each process its own package-level variables.
+	// Mains must be set if nodes run a Main. It gives each process its own package-level variables, except those
+	// of most standard packages and of the packages that the world itself uses.
 	Mains bool
 	// Visits allows goroutines to enter other nodes (Node.Enter). Any goroutine can then use the open files
 	// and sockets of all processes, which a test needs if it holds objects of several machines. Mains must not be

@@ -198,7 +198,7 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 		changed := m.Changed[q.service]
 		switch {
 		case m.Stopped > 0 && listed && r.sent-m.Stopped > detectionLimit:
-			s.World.Violate("DNS", "%s resolved %s to the instance on %s at %v, although that agent died at %v",
+			s.World.Violate("DNS", "%s resolved %s to the instance on %s at %v, although the agent there stopped at %v",
 				agent, q.name, m.Agent, r.sent, m.Stopped)
 		case m.Stopped == 0 && changed > 0 && r.sent-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
 			s.World.Violate("DNS", "%s resolved %s at %v: the instance on %s has listed=%t, but has had up=%t since %v",

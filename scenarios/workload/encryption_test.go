@@ -9,7 +9,7 @@ import (
 )
 
 func encryptionCanaries() map[string]func(*run) {
-	acceptedFrom := func(offset time.Duration) func(*run) {
+	acceptCertValidFrom := func(offset time.Duration) func(*run) {
 		return func(r *run) {
 			now := time.Now()
 			(&encryption{shared: r.shared}).checkValidity(validityProbe{
@@ -18,8 +18,8 @@ func encryptionCanaries() map[string]func(*run) {
 		}
 	}
 	return map[string]func(*run){
-		"certificate validity, expired":       acceptedFrom(-2 * second),
-		"certificate validity, not yet valid": acceptedFrom(second),
+		"certificate validity, expired":       acceptCertValidFrom(-2 * second),
+		"certificate validity, not yet valid": acceptCertValidFrom(second),
 		"availability during a roll-out": func(r *run) {
 			e := &encryption{shared: r.shared}
 			e.checkRestart("s1", secrets.Outgoing, e.Until(0, e.healthy))
