@@ -59,7 +59,7 @@ var runtimeIdentity string
 // the hash of a map key. The patch identity-hash of each Go release uses it.
 var identities = []overlay.Patch{{
 	Name: "identity",
-	Why:  "the functions that the other patches of identities call",
+	Why:  "the functions that the other identity patches call",
 	File: "runtime/tribune_identity.go",
 	New:  runtimeIdentity,
 }, {
