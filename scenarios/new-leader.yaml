@@ -1,5 +1,5 @@
 about: >
-  Leaders are killed repeatedly while disks are slow and clients read. A new leader must not serve reads
+  Leaders are killed repeatedly while disks are slow and clients read. A new leader must not serve consistent reads
   before it has applied all writes that its predecessor acknowledged.
 disk: {sync: 120ms}
 topology: {servers: 3, clients: 12}

@@ -17,7 +17,8 @@ import (
 const (
 	// clientName, followed by the campaign's name, identifies a connection in NATS monitoring.
 	clientName = "simctl campaign "
-	// requestTimeout limits a request to NATS. A request sent during a leader election may get no response.
+	// requestTimeout limits a request to NATS whose context has no deadline. A request sent during a leader election
+	// may get no response.
 	requestTimeout = 5 * time.Second
 	// maxOutage is how long retry repeats an operation that keeps failing.
 	maxOutage = 5 * time.Minute

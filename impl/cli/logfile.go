@@ -93,7 +93,8 @@ func (l *logFile) needsRotation() bool {
 func (l *logFile) rotate() error {
 	var errs []error
 	if l.file != nil {
-		errs = append(errs, l.file.Close(), system.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
+		errs = append(errs, l.file.Close(),
+			system.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
 	}
 	l.file = nil
 	return errors.Join(append(errs, l.open(), l.prune())...)
