@@ -9,7 +9,7 @@
 //   - update.go handles the results of checks.
 //   - table.go holds the state; read.go serves queries about it.
 //   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them.
-//   - files.go keeps registrations across restarts; stored.go also reads Consul's.
+//   - files.go keeps registrations across restarts; stored.go decodes them, also in Consul's format.
 //
 // A running check is a Probe. The Prober that creates probes is passed in.
 package local
@@ -92,7 +92,7 @@ func New(c Config) *State {
 	return &State{
 		table: t, config: c, log: c.Logger, files: files{c.Dir, c.Logger},
 		sync: &syncer{table: t, config: c, log: c.Logger, pushNow: make(chan struct{}, 1),
-			compareNow: make(chan struct{}, 1), flushes: make(chan chan struct{}), done: make(chan struct{})},
+			fullSyncNow: make(chan struct{}, 1), flushes: make(chan chan struct{}), done: make(chan struct{})},
 	}
 }
 
@@ -110,7 +110,7 @@ func (s *State) Start(p Prober, d Definitions) error {
 }
 
 // StopSync stops anti-entropy and the deregistration of critical services, and waits for both to finish.
-// The catalog then gets no more changes from this State. Close must follow.
+// This State then sends no more changes to the catalog. Close must follow.
 func (s *State) StopSync() {
 	if s.stop != nil {
 		s.stop()
@@ -156,7 +156,7 @@ func (s *State) SetDiscardOutput(discard bool) {
 }
 
 // Sync schedules a full sync: a comparison with the catalog, and a push of the differences.
-func (s *State) Sync() { trigger(s.sync.compareNow) }
+func (s *State) Sync() { trigger(s.sync.fullSyncNow) }
 
 // Flush waits until all changes except delayed outputs (Config.OutputDelay) have been pushed to the catalog, or
 // an attempt has failed. It gives up after ten seconds, when ctx is done, or when anti-entropy stops. It lets the

@@ -31,10 +31,10 @@ const (
 // syncer keeps the catalog in sync with a table.
 type syncer struct {
 	*table
-	config     Config
-	log        *slog.Logger
-	pushNow    chan struct{} // push pending changes now
-	compareNow chan struct{} // run a full sync now
+	config      Config
+	log         *slog.Logger
+	pushNow     chan struct{} // push pending changes now
+	fullSyncNow chan struct{} // run a full sync now
 	// flushes receives channels that run closes after the next sync, whether or not it succeeds.
 	flushes chan chan struct{}
 	done    chan struct{} // closed when run has ended
@@ -88,8 +88,8 @@ func withJitter(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
 // changes as they happen.
 func (s *syncer) run(ctx context.Context) {
 	defer close(s.done)
-	compareTimer := time.NewTimer(0)
-	defer compareTimer.Stop()
+	fullSyncTimer := time.NewTimer(0)
+	defer fullSyncTimer.Stop()
 	outputTimer := time.NewTimer(time.Hour)
 	defer outputTimer.Stop()
 	retryDelay := minRetryDelay
@@ -99,9 +99,9 @@ func (s *syncer) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.compareNow:
+		case <-s.fullSyncNow:
 			compared = false
-		case <-compareTimer.C:
+		case <-fullSyncTimer.C:
 			compared = false
 		case <-outputTimer.C:
 		case <-s.pushNow:
@@ -118,22 +118,22 @@ func (s *syncer) run(ctx context.Context) {
 		switch {
 		case err != nil:
 			s.log.Warn("anti-entropy sync failed, retrying", "error", err)
-			compareTimer.Reset(withJitter(retryDelay))
+			fullSyncTimer.Reset(withJitter(retryDelay))
 			retryDelay = min(2*retryDelay, maxRetryDelay)
 			compared = false
 		case !compared:
-			compareTimer.Reset(withJitter(scaledInterval(s.config.Members())))
+			fullSyncTimer.Reset(withJitter(scaledInterval(s.config.Members())))
 			compared, retryDelay = true, minRetryDelay
 		}
 		outputTimer.Reset(s.queueDueOutputs())
 	}
 }
 
-// sync pushes the pending changes. If compare is set, it is a full sync: it first compares the table with the catalog.
-func (s *syncer) sync(ctx context.Context, compare bool) error {
+// sync pushes the pending changes. If full is set, it first compares the table with the catalog.
+func (s *syncer) sync(ctx context.Context, full bool) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	if compare {
+	if full {
 		switch err := s.compare(ctx); {
 		case fault.Of(err) == fault.Denied: // push anyway: services and checks may have their own valid tokens
 			return errors.Join(fmt.Errorf("the agent token: %w", err), s.pushAll(ctx))
@@ -145,7 +145,7 @@ func (s *syncer) sync(ctx context.Context, compare bool) error {
 }
 
 // queueDueOutputs schedules a push of the delayed outputs (Config.OutputDelay) that are due. It returns the
-// time until nextDue, or an hour if that is zero.
+// time until nextDue, or an hour if nextDue is zero.
 func (s *syncer) queueDueOutputs() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()

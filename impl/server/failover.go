@@ -17,7 +17,7 @@ func (s *Server) failOver(ctx context.Context, r request.FailoverRequest, result
 		remote.Datacenter = datacenter
 		resp, err := request.QueryFailover().Do(ctx, s, remote)
 		if err != nil {
-			s.log.Debug("a prepared query could not fail over", "datacenter", datacenter, "error", err)
+			s.log.Debug("a failover request to another datacenter failed", "datacenter", datacenter, "error", err)
 			return nil
 		}
 		return resp.Items

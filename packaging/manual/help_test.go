@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// helpTexts maps commands to their output with -h. The texts cover the formats of both tribune and simctl.
+// helpTexts maps commands to their output with -h. The text of wait has simctl's format, the others tribune's.
 var helpTexts = map[string]string{
 	"": `Usage: tool [--help] <command> [<args>]
 
