@@ -112,7 +112,7 @@ type command struct {
 	// flags defines the command's flags and returns the function that runs it with the remaining
 	// arguments. nil for a command that only groups subcommands.
 	flags    func(f *flag.FlagSet, c *call) func(args []string) error
-	local    bool // does not call an agent's HTTP API, so it has neither -stale nor the flags of clientFlags
+	local    bool // does not call an agent's HTTP API, so prepare adds neither -stale nor clientFlags
 	unparsed bool // the command receives its flags unparsed, among its arguments
 }
 
