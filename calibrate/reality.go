@@ -24,7 +24,7 @@ import (
 // realCluster runs real agents, each as a process in its own network namespace.
 type realCluster struct {
 	Program string // path of the agent
-	Dir     string // folder of the agents' data and logs
+	Dir     string // directory of the agents' data and logs
 	Prefix  string // prefix of the namespaces' names
 	Plan    Plan
 
@@ -99,7 +99,7 @@ var _ nodeController = (*realCluster)(nil)
 // namePrefix is the common prefix of all namespaces that this program creates; the process ID follows.
 const namePrefix = "tribune-calibrate-"
 
-// namespaceDir is the folder in which `ip netns` keeps namespaces.
+// namespaceDir is the directory in which `ip netns` keeps namespaces.
 const namespaceDir = "/run/netns"
 
 // unsupportedReason returns the reason if this machine cannot run the real measurements; "" if it can.

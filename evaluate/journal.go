@@ -104,9 +104,9 @@ func (j *Journal) read(text []byte, want journalHeader) error {
 	}
 	switch {
 	case header.Quick && !want.Quick:
-		return errors.New("these runs were recorded with -quick; add -quick, or choose another folder")
+		return errors.New("these runs were recorded with -quick; add -quick, or choose another directory")
 	case want.Quick && !header.Quick:
-		return errors.New("these runs were recorded without -quick; leave it out, or choose another folder")
+		return errors.New("these runs were recorded without -quick; leave it out, or choose another directory")
 	case header.Build != want.Build:
 		j.otherBuild = header.Build
 	}

@@ -36,7 +36,7 @@ func TestResumeFromJournal(t *testing.T) {
 	}
 
 	if n, err := measure(false, 1, 2); n != 0 || err != nil {
-		t.Fatalf("Run() in an empty folder: Journal.Len() = %d, error %v; want 0 and no error", n, err)
+		t.Fatalf("Run() in an empty directory: Journal.Len() = %d, error %v; want 0 and no error", n, err)
 	}
 	want, all := got, linesOf(t, file)
 	if len(all) != 1+4+1 {

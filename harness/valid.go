@@ -183,7 +183,7 @@ func (o Search) validate() error {
 		return err
 	}
 	if info, err := os.Stat(o.Folder); err == nil && !info.IsDir() {
-		return fmt.Errorf("Search.Folder: %s is a file, and not a folder", o.Folder)
+		return fmt.Errorf("Search.Folder: %s is a file, and not a directory", o.Folder)
 	}
 	return nil
 }

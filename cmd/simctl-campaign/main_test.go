@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 const asCommandEnv = "TEST_AS_COMMAND"
 
 // fake is an explore.Subject in which a case is just its number, so that a test knows what a campaign must count; see
-// wantComplete. Its behaviour is controlled by files in a folder:
+// wantComplete. Its behaviour is controlled by files in a directory:
 //
 //	limit      cases with a higher number wait until the limit is raised; without the file no case waits
 //	waiting-N  is created when a case waits; N is the process ID of the command that started the executor
@@ -202,7 +202,7 @@ func eventually(t testing.TB, what string, done func() bool) {
 	}
 }
 
-// start starts the command in the fake's folder, with a build of the fake as its executor.
+// start starts the command in the fake's directory, with a build of the fake as its executor.
 func (f fake) start(t testing.TB, build, options string) *process {
 	t.Helper()
 	self, err := os.Executable()

@@ -18,7 +18,7 @@ import (
 
 var (
 	listen = flag.String("listen", ":8080", "address to serve on")
-	folder = flag.String("folder", ".", "directory of the notes")
+	dir    = flag.String("folder", ".", "directory of the notes")
 	synced = flag.Bool("sync", false, "write each note to the disk before acknowledging it")
 )
 
@@ -30,7 +30,7 @@ func main() {
 }
 
 func read(w http.ResponseWriter, r *http.Request) {
-	note, err := os.ReadFile(filepath.Join(*folder, r.PathValue("name")))
+	note, err := os.ReadFile(filepath.Join(*dir, r.PathValue("name")))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		http.Error(w, "no such note", http.StatusNotFound)
@@ -44,7 +44,7 @@ func read(w http.ResponseWriter, r *http.Request) {
 func write(w http.ResponseWriter, r *http.Request) {
 	note, err := io.ReadAll(r.Body)
 	if err == nil {
-		err = store(filepath.Join(*folder, r.PathValue("name")), note)
+		err = store(filepath.Join(*dir, r.PathValue("name")), note)
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -53,7 +53,7 @@ func write(w http.ResponseWriter, r *http.Request) {
 
 // store replaces a note atomically, by renaming a temporary file.
 func store(name string, note []byte) error {
-	f, err := os.CreateTemp(*folder, ".new-*")
+	f, err := os.CreateTemp(*dir, ".new-*")
 	if err != nil {
 		return err
 	}
@@ -68,21 +68,21 @@ func store(name string, note []byte) error {
 		return err
 	}
 	if *synced {
-		return syncFolder()
+		return syncDir()
 	}
 	return nil
 }
 
-// syncFolder makes the folder's directory entries durable.
-func syncFolder() error {
-	d, err := os.Open(*folder)
+// syncDir makes the directory's entries durable.
+func syncDir() error {
+	d, err := os.Open(*dir)
 	if err != nil {
 		return err
 	}
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// validateName rejects names that lead out of the folder. A name can contain escaped slashes, as in /..%2Fx.
+// validateName rejects names that lead out of the directory. A name can contain escaped slashes, as in /..%2Fx.
 func validateName(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !filepath.IsLocal(r.PathValue("name")) {

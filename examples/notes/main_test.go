@@ -102,7 +102,7 @@ func TestRegression(t *testing.T) {
 	}
 }
 
-func TestNamesStayInTheFolder(t *testing.T) {
+func TestNamesStayInTheDir(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.Handle("/{name}", validateName(func(http.ResponseWriter, *http.Request) {}))
 	for path, want := range map[string]int{

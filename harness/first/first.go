@@ -24,7 +24,7 @@ type Program struct {
 	Loopback string    // a fixed address that is reachable only from the same machine; "": none
 	Requests []Request // HTTP requests for its routes
 	Tests    string    // the test file that has a TestMain already; "": none
-	// Import is the program's import path, for a test in another folder; "": the test is beside it.
+	// Import is the program's import path, for a test in another directory; "": the test is beside it.
 	Import string
 
 	flags         []string // the program's flags
@@ -69,8 +69,8 @@ type source struct {
 	ast  *ast.File
 }
 
-// Commands lists the folders in the tree of dir that have a func main, in the order of filepath.WalkDir. It skips
-// hidden folders, testdata, vendor, node_modules and packages that do not parse.
+// Commands lists the directories in the tree of dir that have a func main, in the order of filepath.WalkDir. It skips
+// hidden directories, testdata, vendor, node_modules and packages that do not parse.
 func Commands(dir string) ([]string, error) {
 	var found []string
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
@@ -84,12 +84,12 @@ func Commands(dir string) ([]string, error) {
 		if files, err := parseDir(name); err == nil && declaringFile(files, "main", false) != "" {
 			found = append(found, filepath.Clean(name)) // WalkDir passes the root as it was given
 		}
-		return nil // skip folders that do not parse
+		return nil // skip directories that do not parse
 	})
 	return found, err
 }
 
-// parseDir parses the Go files in a folder.
+// parseDir parses the Go files in a directory.
 func parseDir(dir string) ([]source, error) {
 	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
@@ -131,7 +131,7 @@ func declaringFile(files []source, name string, test bool) string {
 // Deprecated: Use [Analyze].
 func Look(dir string) (Program, error) { return Analyze(dir) }
 
-// Analyze parses the command in a folder and returns what its source reveals.
+// Analyze parses the command in a directory and returns what its source reveals.
 func Analyze(dir string) (Program, error) {
 	p := Program{Dir: dir}
 	files, err := parseDir(dir)

@@ -53,7 +53,7 @@ type module struct {
 
 type requirement struct{ Path string }
 
-// readModule returns the module that contains a folder.
+// readModule returns the module that contains a directory.
 func readModule(dir string) (module, error) {
 	var m module
 	for _, args := range [][]string{{"env", "-json", "GOMOD", "GOWORK"}, {"mod", "edit", "-json"}} {

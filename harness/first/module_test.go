@@ -22,7 +22,7 @@ func TestLayouts(t *testing.T) {
 		{"workspace", map[string]string{"go.mod": "module example.com/c\ngo 1.26\n", "go.work": "go 1.26\nuse .\n"}, "",
 			map[string]string{"cmd/world/world_test.go": "", "cmd/world/go.mod": "",
 				"cmd/world/go.work": "go " + goRelease + "\n\nuse .\n"}},
-		{"folder world exists", map[string]string{"go.mod": library, "cmd/world/world.go": "package world"}, "",
+		{"directory world exists", map[string]string{"go.mod": library, "cmd/world/world.go": "package world"}, "",
 			map[string]string{"cmd/worldtest/world_test.go": "", "cmd/worldtest/go.mod": "/cmd/worldtest\n"}},
 		{"no libraries and current Go", map[string]string{"go.mod": "module example.com/c\ngo 1.26\n"}, "",
 			map[string]string{"cmd/world_test.go": "Func: main"}},

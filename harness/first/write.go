@@ -19,12 +19,12 @@ import (
 const File = "world_test.go"
 
 // About is the help text of a command that calls Write.
-const About = `Writes a first test for the command in a folder: it runs the command on two
+const About = `Writes a first test for the command in a directory: it runs the command on two
 nodes of a simulated world, under faults, with clients that use the HTTP routes
 in its source. If the command's module has dependencies, an older language
 version or a workspace, and does not require Tribune yet, the test by default
-gets a module of its own in the command's subfolder world (or worldtest if that
-is taken), and the command's go.mod stays as it is.`
+gets a module of its own in the command's subdirectory world (or worldtest if
+that is taken), and the command's go.mod stays as it is.`
 
 // Options configure the test to write.
 type Options struct {
@@ -35,13 +35,13 @@ type Options struct {
 // LayoutUsage describes Options.Layout for the help of a command.
 const LayoutUsage = "`KIND` of test: module for a module of its own, package for one in the command's module"
 
-// folders are the candidate names for the test's folder, in order of preference.
-var folders = []string{"world", "worldtest"}
+// testDirs are the candidate names for the test's directory, in order of preference.
+var testDirs = []string{"world", "worldtest"}
 
 // Write is [Options.Write] with the given file name and the default layout.
 func Write(dir, file string, out io.Writer) error { return Options{File: file}.Write(dir, out) }
 
-// Write writes a test for the command in or beneath a folder, and prints how to run it.
+// Write writes a test for the command in or beneath a directory, and prints how to run it.
 func (o Options) Write(dir string, out io.Writer) error {
 	p, err := findCommand(dir)
 	if err != nil {
@@ -60,7 +60,7 @@ func (o Options) Write(dir string, out io.Writer) error {
 			return fmt.Errorf("%w: run go mod init first", moduleErr)
 		}
 		p.Import = path
-		if p.Dir, err = makeFolder(p.Dir); err != nil {
+		if p.Dir, err = makeTestDir(p.Dir); err != nil {
 			return err
 		}
 	}
@@ -87,18 +87,19 @@ func (o Options) Write(dir string, out io.Writer) error {
 	return err
 }
 
-// makeFolder returns an empty folder for the test of the command in dir.
-func makeFolder(dir string) (string, error) {
-	for _, name := range folders {
+// makeTestDir returns an empty directory for the test of the command in dir.
+func makeTestDir(dir string) (string, error) {
+	for _, name := range testDirs {
 		name = filepath.Join(dir, name)
 		if entries, err := os.ReadDir(name); errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 {
 			return name, os.MkdirAll(name, 0o755)
 		}
 	}
-	return "", fmt.Errorf("the test needs a folder of its own, but %s has both %s", dir, strings.Join(folders, " and "))
+	return "", fmt.Errorf("the test needs a directory of its own, but %s has both %s",
+		dir, strings.Join(testDirs, " and "))
 }
 
-// findCommand returns the command in a folder, or else the only command beneath it. The command must not have a
+// findCommand returns the command in a directory, or else the only command beneath it. The command must not have a
 // harness test yet.
 func findCommand(dir string) (Program, error) {
 	found, err := Commands(dir)
@@ -108,13 +109,14 @@ func findCommand(dir string) (Program, error) {
 	case len(found) == 0:
 		return Program{}, fmt.Errorf("found no package main that parses and has a func main in or beneath %s", dir)
 	case found[0] != filepath.Clean(dir) && len(found) > 1:
-		return Program{}, fmt.Errorf("there are several commands; give the folder of one: %s", strings.Join(found, ", "))
+		return Program{}, fmt.Errorf("there are several commands; give the directory of one: %s",
+			strings.Join(found, ", "))
 	}
 	p, err := Analyze(found[0])
 	if err != nil {
 		return p, err
 	}
-	for _, name := range append([]string{"."}, folders...) {
+	for _, name := range append([]string{"."}, testDirs...) {
 		switch test, err := Tested(filepath.Join(p.Dir, name)); {
 		case errors.Is(err, syscall.ENOTDIR): // a file with that name, such as the program's binary
 		case err != nil:

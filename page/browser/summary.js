@@ -103,12 +103,14 @@ function writeMore(app) {
   const more = document.getElementById("more");
   const addSection = (title, open, ...content) => more.append(make("details", { open }, make("summary", {}, title), ...content));
   if (run.died) addSection("Output of the crashed process", true,
-    make("p", {}, `${run.died.end}. The timeline above is from the trace, as far as it goes. died.txt, in the same folder, has the complete output.`),
+    make("p", {}, `${run.died.end}. The timeline above is from the trace, as far as it goes. ` +
+      `died.txt, in the same directory, has the complete output.`),
     make("pre", { class: "output" }, run.died.output));
   if (run.picture) addSection("Porcupine's diagram of the history that is not linearizable", false,
     make("p", {}, "Clients from top to bottom, operations in time order from left to right, and the longest valid order found. The diagram may end at an anomaly, and may omit earlier operations."),
     diagramFrame(run.picture));
-  if (run.picture_file) addSection("Porcupine's diagram", false, make("p", {}, `It is too large for this page: ${run.picture_file}, in the same folder.`));
+  if (run.picture_file) addSection("Porcupine's diagram", false,
+    make("p", {}, `It is too large for this page: ${run.picture_file}, in the same directory.`));
   addSection("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
   if (run.faults.length > 0) addSection(`Faults (${run.faults.length})`, false, faultTable(app));

@@ -1,7 +1,7 @@
 // Package report writes the result of a run, in human-readable and machine-readable forms: a page for the browser
 // (report.html), plain text, JSON, JUnit XML, and the data for a replay.
 //
-//   - report.go: writing a report; folder.go: its files, and reading them; run.go: the run that it describes.
+//   - report.go: writing a report; dir.go: its files, and reading them; run.go: the run that it describes.
 //   - text.go: the text; describe.go: verdicts and operations in words.
 //   - build.go: the data for package page.
 //   - crash.go: the result of a crashed run, from its trace.

@@ -33,7 +33,7 @@ type Summary struct {
 	Happened    uint64         `json:"happened"` // number of events that the event queue ran
 	Memory      uint64         `json:"memory"`   // peak memory, in bytes
 	Fingerprint string         `json:"fingerprint"`
-	Report      string         `json:"report,omitempty"`     // the report's folder
+	Report      string         `json:"report,omitempty"`     // the report's directory
 	Unreported  string         `json:"unreported,omitempty"` // the error if the report could not be written
 	Replay      string         `json:"replay"`               // the command that repeats the run
 }

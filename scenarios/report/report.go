@@ -13,7 +13,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// Write creates a folder and writes a report into it. It removes an earlier report there. The trace is
+// Write creates a directory and writes a report into it. It removes an earlier report there. The trace is
 // read from recording.
 func Write(dir string, r Run, recording io.Reader) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -348,7 +348,7 @@ func TestCommandsQuotePaths(t *testing.T) {
 	}
 }
 
-func TestFolderWithoutAReportIsRefused(t *testing.T) {
+func TestDirWithoutAReportIsRefused(t *testing.T) {
 	r, events := tinyRun()
 	dir := writeReport(t, r, encodeTrace(t, events).Bytes())
 	if _, _, err := report.Read(filepath.Dir(dir)); err == nil ||
@@ -356,8 +356,8 @@ func TestFolderWithoutAReportIsRefused(t *testing.T) {
 		t.Errorf("Read(parent of a report) = %v, want an error that names the report", err)
 	}
 	if _, _, err := report.Read(t.TempDir()); err == nil ||
-		!strings.Contains(err.Error(), "is not the folder of a report: it has no") {
-		t.Errorf("Read(empty folder) = %v, want \"not the folder of a report\"", err)
+		!strings.Contains(err.Error(), "is not the directory of a report: it has no") {
+		t.Errorf("Read(empty directory) = %v, want \"not the directory of a report\"", err)
 	}
 }
 
@@ -441,7 +441,7 @@ func crashedRun(t *testing.T) (r report.Run, recording []byte) {
 	return r, all[:len(all)-5]
 }
 
-// writeReport writes a report and returns its folder.
+// writeReport writes a report and returns its directory.
 func writeReport(t *testing.T, r report.Run, recording []byte) string {
 	t.Helper()
 	dir := filepath.Join(t.ArtifactDir(), "tiny-7")

@@ -53,7 +53,7 @@ func Text(run Run, d page.Data) string {
 	for _, c := range d.Replay {
 		fmt.Fprintf(&b, "  %s\n      %s\n", c.Line, c.About)
 	}
-	fmt.Fprintf(&b, "\nIn this folder: %s (open it in a browser), %s (print it with `simctl trace`), %s\n(includes "+
+	fmt.Fprintf(&b, "\nIn this directory: %s (open it in a browser), %s (print it with `simctl trace`), %s\n(includes "+
 		"the operations)", PageFile, TraceFile, ResultFile)
 	if d.Died != nil {
 		fmt.Fprintf(&b, ", %s (complete output of the process)", DeathFile)

@@ -23,7 +23,7 @@ syscall.Syscall6(...)
 		"a third-party library": {prefix + `os.OpenFile({0xc000012345, 0x4}, 0x0)
 	/go/src/os/file.go:410 +0x3e
 gopkg.in/yaml%2ev3.(*parser).read(0xc000012345, {0x1, 0x2})
-	/mod/gopkg.in/yaml.v3@v3.0.1/a folder/yaml.go:12 +0x3e
+	/mod/gopkg.in/yaml.v3@v3.0.1/a directory/yaml.go:12 +0x3e
 example.com/mine.Run.func1()
 	/home/me/mine/run.go:31 +0x3e
 tribune/sim.(*Node).Start.func1()
@@ -31,7 +31,7 @@ tribune/sim.(*Node).Start.func1()
 created by tribune/sim.(*Node).Start in goroutine 1
 	/tribune/sim/node.go:150 +0x3e
 `, "os.OpenFile", []Frame{
-			{"gopkg.in/yaml.v3.(*parser).read", "/mod/gopkg.in/yaml.v3@v3.0.1/a folder/yaml.go:12"},
+			{"gopkg.in/yaml.v3.(*parser).read", "/mod/gopkg.in/yaml.v3@v3.0.1/a directory/yaml.go:12"},
 			{"example.com/mine.Run.func1", "/home/me/mine/run.go:31"},
 		}},
 		"a goroutine of the standard library": {prefix + `net/http.(*Transport).dialConnFor(0xc0001, 0xc0002)

@@ -108,7 +108,7 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	sources := overlayDir(patches)
 	bin := filepath.Join(cache, "bin", key(t.module.dir, o.Package, o.Test, flags, t.env, sources))
 	// The go command recompiles a library and all its importers when the library's path changes. So builds that
-	// differ only in patches to this module, such as mutants, share one folder of patched library copies.
+	// differ only in patches to this module, such as mutants, share one directory of patched library copies.
 	inModule := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
 	roots := t.roots()
 	roots.Copies = overlayDir(slices.DeleteFunc(slices.Clone(patches), inModule))
@@ -199,7 +199,7 @@ func (t *tool) list(packages ...string) error {
 		return err
 	}
 	for line := range strings.Lines(string(out)) {
-		// Keep a trailing tab: the last field is empty for a vendored module, which has no folder of its own.
+		// Keep a trailing tab: the last field is empty for a vendored module, which has no directory of its own.
 		parts := strings.Split(strings.TrimRight(line, "\r\n"), "\t")
 		if len(parts) != 4 {
 			return fmt.Errorf("go list printed %q", line)

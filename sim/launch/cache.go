@@ -16,18 +16,18 @@ import (
 	"tribune/sim/progress"
 )
 
-// In the cache, overlay/ has a folder of patched sources for each set of patches, bin/ has a folder for each program
-// built with such a set, and links/ has the symbolic links of outsideModuleCache. The newest modification time in a
-// folder is its last use.
+// In the cache, overlay/ has a directory of patched sources for each set of patches, bin/ has a directory for each
+// program built with such a set, and links/ has the symbolic links of outsideModuleCache. The newest modification time
+// in a directory is its last use.
 const (
-	// maxCacheBytes is the maximum total size of the folders that have not been used for minRetention.
+	// maxCacheBytes is the maximum total size of the directories that have not been used for minRetention.
 	maxCacheBytes = 4 << 30
-	// minRetention is the minimum time a binary or folder is kept after its last use, since a process may start a
+	// minRetention is the minimum time a binary or directory is kept after its last use, since a process may start a
 	// binary long after its build.
 	minRetention = 2 * time.Hour
 )
 
-// cacheDir returns the folder of the cache.
+// cacheDir returns the directory of the cache.
 func cacheDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -36,7 +36,7 @@ func cacheDir() (string, error) {
 	return filepath.Join(dir, "tribune"), nil
 }
 
-// lockBuildDirs creates a build's folders and marks them as used. Until release is called, it prevents
+// lockBuildDirs creates a build's directories and marks them as used. Until release is called, it prevents
 // other processes from building in bin and from sweeping the cache.
 func lockBuildDirs(ctx context.Context, line *progress.Line, cache, bin string,
 	sources ...string) (release func(), err error) {
@@ -62,7 +62,7 @@ func lockBuildDirs(ctx context.Context, line *progress.Line, cache, bin string,
 	return func() { unlockBin(); unlockCache() }, nil
 }
 
-// sweep removes the least recently used folders until those that have not been used for minRetention fit into
+// sweep removes the least recently used directories until those that have not been used for minRetention fit into
 // maxCacheBytes. During another build it does nothing; the next build of a new binary sweeps again.
 func sweep(cache string) {
 	unlock, err := lock(cache, syscall.LOCK_EX|syscall.LOCK_NB)
@@ -91,7 +91,7 @@ func sweep(cache string) {
 	}
 }
 
-// usage returns the time of a folder's last use, and its size in bytes.
+// usage returns the time of a directory's last use, and its size in bytes.
 func usage(dir string) (lastUsed time.Time, bytes int64) {
 	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -191,7 +191,7 @@ func awaitLock(ctx context.Context, line *progress.Line, dir string, how int) (u
 	}
 }
 
-// lock locks a folder with flock(2) and the mode how, until unlock is called or this process ends.
+// lock locks a directory with flock(2) and the mode how, until unlock is called or this process ends.
 func lock(dir string, how int) (unlock func(), err error) {
 	f, err := os.Open(dir)
 	if err != nil {

@@ -43,7 +43,7 @@ func TestStoreBinaryRemovesOnlyUnusedBinaries(t *testing.T) {
 	}
 }
 
-// Each set of patches and each clone of the repository gets new cache folders, which may never be used again.
+// Each set of patches and each clone of the repository gets new cache directories, which may never be used again.
 func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 	cache := t.TempDir()
 	addEntry := func(name string, age time.Duration) {
@@ -87,7 +87,7 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 	}
 	sweep(cache)
 	if got := remaining(); len(got) != 4 {
-		t.Errorf("sweep() during a build left %v, want all 4 folders", got)
+		t.Errorf("sweep() during a build left %v, want all 4 directories", got)
 	}
 	endBuild()
 	sweep(cache)

@@ -37,7 +37,7 @@ func moduleOf(pkg string) (module, error) {
 	return m, nil
 }
 
-// enclosingModule returns the module that contains a folder, like the go command.
+// enclosingModule returns the module that contains a directory, like the go command.
 func enclosingModule(dir string) (module, error) {
 	for root := dir; ; root = filepath.Dir(root) {
 		text, err := os.ReadFile(filepath.Join(root, "go.mod"))
@@ -63,7 +63,7 @@ func modulePath(text string) string {
 	return ""
 }
 
-// ImportPath returns the import path of the package in a folder of a module.
+// ImportPath returns the import path of the package in a directory of a module.
 func ImportPath(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -77,13 +77,13 @@ func ImportPath(dir string) (string, error) {
 	return path.Join(m.path, filepath.ToSlash(rel)), err
 }
 
-// Sources returns the folder with the sources of Tribune from which this program was built.
+// Sources returns the directory with the sources of Tribune from which this program was built.
 func Sources() (string, error) {
 	m, err := tribuneSources()
 	return m.dir, err
 }
 
-// tribuneSources returns the Tribune module from which this program was built: a clone, or a folder of the
+// tribuneSources returns the Tribune module from which this program was built: a clone, or a directory of the
 // module cache. The compiler records its location unless -trimpath is set.
 func tribuneSources() (module, error) {
 	_, file, _, _ := runtime.Caller(0)

@@ -24,7 +24,7 @@ type tool struct {
 	GOFLAGS    string
 	GOWORK     string              // the file of a workspace; "" or "off": none
 	modfile    string              // a temporary go.mod to use, which the go command may update; "": none
-	listed     map[string][]string // by import path: the package's folder, its module's path and folder
+	listed     map[string][]string // by import path: the package's directory, its module's path and directory
 }
 
 var errNoTool = errors.New("the go command is needed to build this program with the deterministic runtime, " +

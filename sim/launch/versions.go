@@ -18,10 +18,10 @@ import (
 
 // A binary has one version of each module, and the go command selects the highest that any module requires.
 // Tribune's requirements would thus change the program under test. So if the go.mod of a test replaces
-// a program's module, by a folder or a release, the build uses a temporary go.mod, which pins the libraries
+// a program's module, by a directory or a release, the build uses a temporary go.mod, which pins the libraries
 // to the versions that the program's own module selects.
 
-// moduleVersion is a module at a version. If Version is empty, Path is a module at any version, or a folder.
+// moduleVersion is a module at a version. If Version is empty, Path is a module at any version, or a directory.
 type moduleVersion struct{ Path, Version string }
 
 func (m moduleVersion) String() string { return strings.TrimSuffix(m.Path+"@"+m.Version, "@") }
@@ -97,7 +97,7 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 			return nil, err
 		}
 		packages, err := programTool.listPackages(slices.Concat(flags, []string{program})...)
-		if err != nil { // such as a release whose go.mod names folders of its repository
+		if err != nil { // such as a release whose go.mod names directories of its repository
 			v.notes = append(v.notes, fmt.Sprintf(
 				"%s uses the test's versions of libraries, since go list fails in %v: %v", program, source, err))
 			continue
@@ -116,7 +116,7 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 
 // add pins the modules of a program's packages, except for Tribune and those that the test's go.mod replaces.
 func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
-	mainModuleDirs := map[string]bool{} // folders of the program's module, and of others in its workspace
+	mainModuleDirs := map[string]bool{} // directories of the program's module, and of others in its workspace
 	for _, p := range packages {
 		v.keepGodebug(p.DefaultGODEBUG, test)
 		m := p.Module
@@ -142,7 +142,7 @@ func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
 	return nil
 }
 
-// replacement returns the folder or release that replaces a program's module in the go.mod of the module self.
+// replacement returns the directory or release that replaces a program's module in the go.mod of the module self.
 // It ignores a replacement of Tribune.
 func (f goMod) replacement(program, self string) (source moduleVersion, ok bool) {
 	within := func(module string) bool { return strings.HasPrefix(program+"/", module+"/") }
@@ -158,7 +158,7 @@ func (f goMod) replacement(program, self string) (source moduleVersion, ok bool)
 	return source, ok
 }
 
-// inModule returns a tool that runs in the folder of a replacement. If that is a release, it downloads it.
+// inModule returns a tool that runs in the directory of a replacement. If that is a release, it downloads it.
 func (t *tool) inModule(source moduleVersion) (*tool, error) {
 	if source.Version == "" {
 		return t.in(absolute(t.module.dir, source.Path)), nil
@@ -329,7 +329,7 @@ func (t *tool) sharesWorkspace() (bool, error) {
 	return len(bytes.Fields(out)) > 1, err
 }
 
-// in returns a tool that runs in another folder.
+// in returns a tool that runs in another directory.
 func (t *tool) in(dir string) *tool {
 	other := *t
 	other.module.dir, other.env, other.listed = dir, slices.Clone(t.env), map[string][]string{}

@@ -10,7 +10,7 @@ import (
 
 func (c *Console) build(_ context.Context, args []string) error {
 	f := flags("build", "[-o FILE]", "Builds simctl itself with the deterministic runtime, ahead of time.")
-	output := f.String("o", "simctl", "`FILE` to write; its folder is created if needed")
+	output := f.String("o", "simctl", "`FILE` to write; its directory is created if needed")
 	if rest, err := parse(f, args); err != nil {
 		return err
 	} else if len(rest) > 0 {

@@ -32,7 +32,7 @@ func (c *Console) runCampaign(ctx context.Context, args []string) error {
 		`Explores a scenario in a search that can be stopped and continued, and that
 other machines can join. Failures are grouped by their cause and shrunk. The
 queue, the corpus and the findings are in NATS JetStream: by default in an
-embedded server on loopback, with its data in a folder. The same command
+embedded server on loopback, with its data in a directory. The same command
 continues the campaign. See docs/campaigns.md.`)
 	var o campaignflags.Options
 	o.Define(f)
@@ -125,8 +125,8 @@ func (c *Console) findCampaignProgram(ctx context.Context) (string, error) {
 		return program, nil
 	}
 	return "",
-		fmt.Errorf("%w: %s is neither in simctl's folder nor in PATH, and its sources are missing; install Tribune's "+
-			"package, or run go install -C cmd/%[2]s in a clone", errInput, campaignProgram)
+		fmt.Errorf("%w: %s is neither in simctl's directory nor in PATH, and its sources are missing; "+
+			"install Tribune's package, or run go install -C cmd/%[2]s in a clone", errInput, campaignProgram)
 }
 
 // buildCampaignProgram builds the program as a tool of its module, which the go command keeps in its cache.

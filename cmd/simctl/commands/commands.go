@@ -54,7 +54,7 @@ type command struct {
 func commands() []command {
 	return []command{
 		{"run", "[options] FILE...", "run scenarios and check the clients' histories", (*Console).run},
-		{"list", "[DIR...]", "list the scenarios, or those in a folder", (*Console).list},
+		{"list", "[DIR...]", "list the scenarios, or those in a directory", (*Console).list},
 		{"explain", "[options] FILE", "describe the run of a scenario in words", (*Console).explain},
 		{"kinds", "", "list the kinds of faults, with their keys", (*Console).kinds},
 		{"triggers", "", "list the triggers of faults", (*Console).triggers},

@@ -335,14 +335,14 @@ func TestLateFaultsWarnOrFail(t *testing.T) {
 	}
 }
 
-func TestReportFileIsTreatedAsItsFolder(t *testing.T) {
+func TestReportFileIsTreatedAsItsDir(t *testing.T) {
 	dir := t.TempDir()
 	for _, command := range []string{"replay", "debug", "trace"} {
 		_, want, _ := simctl(command, dir)
 		for _, file := range []string{"report.html", "trace.bin", "order.json"} {
 			_, got, status := simctl(command, filepath.Join(dir, file))
 			if got != want || status != exitInput {
-				t.Errorf("simctl %s %s: status %d and %q, want %d and %q as for the folder",
+				t.Errorf("simctl %s %s: status %d and %q, want %d and %q as for the directory",
 					command, file, status, got, exitInput, want)
 			}
 		}

@@ -29,7 +29,7 @@ func TestCoverSummary(t *testing.T) {
 
 func TestCoverRejectsBadInput(t *testing.T) {
 	for want, args := range map[string][]string{
-		"no such folder":        {"-cover", "none/cover.out"},
+		"no such directory":     {"-cover", "none/cover.out"},
 		"looks like a scenario": {"-cover", "locks.yaml"},
 		"not both":              {"-cover", filepath.Join(t.TempDir(), "cover.out"), "-mutant", "blind-cas"},
 	} {

@@ -29,9 +29,9 @@ func (c *Console) debug(ctx context.Context, args []string) error {
 	f := flags("debug", "[options] FILE|REPORT",
 		`Steps through a run event by event, forwards and backwards, and inspects its
 state at any moment: a server's raft log, replicated state, goroutines and
-files. FILE is a scenario, which is run first; REPORT is the folder of a report.
-An inspection replays the run up to that moment. Commands come from -do, or else
-from the standard input; the command help lists them.
+files. FILE is a scenario, which is run first; REPORT is the directory of a
+report. An inspection replays the run up to that moment. Commands come from -do,
+or else from the standard input; the command help lists them.
 
 `+trace.PredicateHelp)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
@@ -45,7 +45,7 @@ from the standard input; the command help lists them.
 		return err
 	}
 	if len(rest) != 1 {
-		return fmt.Errorf("%w: give one scenario file or the folder of a report", errInput)
+		return fmt.Errorf("%w: give one scenario file or the directory of a report", errInput)
 	}
 	if o.until != "" {
 		if _, err := trace.ParsePredicate(o.until); err != nil {

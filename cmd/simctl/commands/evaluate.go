@@ -25,7 +25,8 @@ func runEvaluate(ctx context.Context, args []string) error {
 	f.BoolVar(&o.Quick, "quick", false, "fewer seeds and smaller clusters: a minute instead of half an hour")
 	dir := f.String("report", "",
 		"`DIR`: write a page with plots there, the tables as CSV, and the runs as they finish")
-	resume := f.Bool("continue", false, "use the finished runs in the folder of -report, and run only the missing ones")
+	resume := f.Bool("continue", false,
+		"use the finished runs in the directory of -report, and run only the missing ones")
 	seeds := f.String("seeds", "",
 		"`A..B`: the seeds of each case (default: from 1 to a number that depends on the case)")
 	parallelVar(f, &o.Parallel)

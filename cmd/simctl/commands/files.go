@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	scenarioDir = "scenarios" // the folder in which scenarios are found by name
+	scenarioDir = "scenarios" // the directory in which scenarios are found by name
 	scenarioExt = ".yaml"
 )
 
@@ -41,7 +41,7 @@ func readScenario(name string) (file string, text []byte, err error) {
 		}
 	}
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		return "", nil, fmt.Errorf("%s is a folder, not a scenario; simctl replay replays a report",
+		return "", nil, fmt.Errorf("%s is a directory, not a scenario; simctl replay replays a report",
 			name)
 	}
 	var names []string
@@ -53,7 +53,7 @@ func readScenario(name string) (file string, text []byte, err error) {
 		casefile.DidYouMean(wanted, names))
 }
 
-// missing reports whether reading a file failed because it does not exist, or is a folder.
+// missing reports whether reading a file failed because it does not exist, or is a directory.
 func missing(file string, err error) bool {
 	if err == nil {
 		return false

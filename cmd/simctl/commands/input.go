@@ -154,7 +154,7 @@ func checkOutputFile(option, name string) error {
 	return checkCreatable(option, name)
 }
 
-// checkCreatable checks that a file can be written: it is an existing writable file, or its parent folder exists and
+// checkCreatable checks that a file can be written: it is an existing writable file, or its parent directory exists and
 // is writable. An empty name, for an option that was not given, is accepted.
 func checkCreatable(option, name string) error {
 	if name == "" {
@@ -162,7 +162,7 @@ func checkCreatable(option, name string) error {
 	}
 	if info, err := os.Stat(name); err == nil {
 		if info.IsDir() {
-			return fmt.Errorf("%w: %s %s: it is a folder", errInput, option, name)
+			return fmt.Errorf("%w: %s %s: it is a directory", errInput, option, name)
 		}
 		const writeOK = 2 // W_OK of access(2)
 		if err := syscall.Access(name, writeOK); err != nil {
@@ -172,12 +172,12 @@ func checkCreatable(option, name string) error {
 	}
 	dir := filepath.Dir(name)
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return fmt.Errorf("%w: %s %s: there is no such folder, or it is not accessible", errInput, option, name)
+		return fmt.Errorf("%w: %s %s: there is no such directory, or it is not accessible", errInput, option, name)
 	}
 	return checkWritableDir(option, dir)
 }
 
-// checkWritableDir checks that a folder exists or can be created, and is writable.
+// checkWritableDir checks that a directory exists or can be created, and is writable.
 func checkWritableDir(option, dir string) error {
 	existing := dir
 	for {

@@ -19,7 +19,7 @@ func newCommand(_ context.Context, args []string) error {
 		return err
 	}
 	if len(rest) > 1 {
-		return fmt.Errorf("%w: give one folder", errInput)
+		return fmt.Errorf("%w: give one directory", errInput)
 	}
 	if err := o.Write(append(rest, ".")[0], os.Stdout); err != nil {
 		return fmt.Errorf("%w: %w", errInput, err)

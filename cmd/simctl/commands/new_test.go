@@ -27,7 +27,7 @@ func TestNewWritesOneTest(t *testing.T) {
 			t.Errorf("simctl %v: status %d, %q; want %d, %q", args, status, stderr, exitInput, want)
 		}
 	}
-	// The test of a command that has its own TestMain lives in a subfolder; simctl new must detect it there too.
+	// The test of a command that has its own TestMain lives in a subdirectory; simctl new must detect it there too.
 	world := filepath.Join(dir, "world")
 	if err := os.Mkdir(world, 0o700); err != nil {
 		t.Fatal(err)

@@ -31,7 +31,7 @@ bug. A run that crashed must crash again, in the same way.`)
 		return err
 	}
 	if len(rest) != 1 {
-		return fmt.Errorf("%w: give the folder of a report", errInput)
+		return fmt.Errorf("%w: give the directory of a report", errInput)
 	}
 	dir := report.Folder(rest[0])
 	runInfo, recorded, err := report.Read(dir)

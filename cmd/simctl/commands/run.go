@@ -184,7 +184,7 @@ func (o runOptions) flags() []string {
 	return all
 }
 
-// reportDir is the default folder for reports.
+// reportDir is the default directory for reports.
 const reportDir = "runs"
 
 // write writes the files of -junit and -json, if they are requested.

@@ -19,7 +19,7 @@ import (
 
 func (c *Console) trace(ctx context.Context, args []string) error {
 	f := flags("trace", "[options] FILE", "Prints the trace of a run: FILE is one of the files of a report, or "+
-		"its folder.\n\n"+trace.Legend+"\nWith -json: "+trace.JSONLegend)
+		"its directory.\n\n"+trace.Legend+"\nWith -json: "+trace.JSONLegend)
 	var filter trace.Filter
 	nodes := f.String("node", "", "`NAME,...`: only events that involve these nodes; - selects events without a node")
 	kinds := f.String("kind", "", "`KIND,...`: only events of these kinds")
@@ -32,7 +32,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 		return err
 	}
 	if len(rest) != 1 {
-		return fmt.Errorf("%w: give one trace file or report folder", errInput)
+		return fmt.Errorf("%w: give one trace file or report directory", errInput)
 	}
 	match := func(_ uint64, e trace.Event) bool { return filter.Match(e) }
 	if *where != "" {

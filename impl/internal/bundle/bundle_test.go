@@ -41,8 +41,8 @@ func TestRecordTakesEachSampleOnce(t *testing.T) {
 			}
 			var got []int
 			for second := range 20 {
-				folder := start.Add(time.Duration(second) * time.Second).UTC().Format(TimeLayout)
-				profile, _ := os.ReadFile(filepath.Join(dir, folder, "heap.prof")) // most seconds have none
+				subdir := start.Add(time.Duration(second) * time.Second).UTC().Format(TimeLayout)
+				profile, _ := os.ReadFile(filepath.Join(dir, subdir, "heap.prof")) // most seconds have none
 				for range len(profile) / len("{}") {
 					got = append(got, second)
 				}

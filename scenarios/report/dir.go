@@ -31,7 +31,7 @@ const (
 // files lists the names of all files of a report.
 var files = [...]string{PageFile, TextFile, OrderFile, ResultFile, TraceFile, PictureFile, DeathFile, TurnsFile}
 
-// Folder returns the folder of a report if name is one of the report's files. Other names are returned
+// Folder returns the directory of a report if name is one of the report's files. Other names are returned
 // unchanged.
 func Folder(name string) string {
 	if slices.Contains(files[:], filepath.Base(name)) {
@@ -40,17 +40,18 @@ func Folder(name string) string {
 	return name
 }
 
-// NoReport returns the error for a folder that is not a report, since it lacks a file. The error names the
-// reports in its subfolders.
+// NoReport returns the error for a directory that is not a report, since it lacks a file. The error names the
+// reports in its subdirectories.
 func NoReport(dir, name string) error {
 	reports, _ := filepath.Glob(filepath.Join(dir, "*", OrderFile)) // an error only omits the hint
 	if len(reports) == 0 {
-		return fmt.Errorf("%s is not the folder of a report: it has no %s", dir, name)
+		return fmt.Errorf("%s is not the directory of a report: it has no %s", dir, name)
 	}
 	for i := range reports {
 		reports[i] = filepath.Dir(reports[i])
 	}
-	return fmt.Errorf("%s is not the folder of a report; use one of the reports in it: %s", dir, strings.Join(reports, " "))
+	return fmt.Errorf("%s is not the directory of a report; use one of the reports in it: %s",
+		dir, strings.Join(reports, " "))
 }
 
 // ErrOtherVersion means that a file of a report cannot be decoded, presumably because another version of this program
