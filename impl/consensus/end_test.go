@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"tribune/impl/consensus"
 )
 
 // TestMissingEntriesAfterStop damages the last entry, which looks like an interrupted write. The
@@ -33,5 +35,46 @@ func TestMissingEntriesAfterStop(t *testing.T) {
 			t.Fatal(err)
 		}
 		stop(t, n)
+	}
+}
+
+// TestLogCutBeforeSnapshot checks that missing entries are also noticed if the log now ends before the snapshot, as
+// it does after a crash during the installation of a leader's snapshot.
+func TestLogCutBeforeSnapshot(t *testing.T) {
+	dir := dirWithCommands(t, 20, false)
+	segments, err := filepath.Glob(filepath.Join(dir, "wal/*.wal"))
+	if err != nil || len(segments) != 1 {
+		t.Fatalf("segments = %v, %v; want one", segments, err)
+	}
+	shorter, err := os.ReadFile(segments[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, _, err := open(t, dir, &recordingFSM{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	waitForLeadership(t, n)
+	apply(t, n, 20, 30)
+	if err := n.Snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	apply(t, n, 30, 35)
+	stop(t, n)
+	if err := os.WriteFile(segments[0], shorter, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	if disk, err := consensus.Inspect(dir, nil); err != nil || !disk.Incomplete {
+		t.Errorf("Inspect() = %+v, %v; want Incomplete", disk, err)
+	}
+	for range 2 {
+		n, _, err := open(t, dir, &recordingFSM{})
+		if err == nil {
+			stop(t, n)
+		}
+		if err == nil || !strings.Contains(err.Error(), "(missing or damaged entries: 5)") {
+			t.Fatalf("Open() = %v, want an error about five missing entries", err)
+		}
 	}
 }

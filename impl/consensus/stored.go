@@ -96,6 +96,9 @@ func (s *storage) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) 
 	if err := s.log.DeleteRange(first, last); err != nil {
 		return err
 	}
+	if last < newest.Index {
+		return nil // keep the recorded end: if it is after the snapshot, the log was damaged
+	}
 	return s.log.clearEnd()
 }
 
