@@ -14,8 +14,8 @@ import (
 )
 
 // ACLs are enabled one server at a time. Until the last server has restarted, some servers ignore ACLs,
-// and may even run a release that would panic on an ACL command. So the log gets its first ACL
-// command, and the cluster its first token, only when all servers enforce ACLs.
+// and may even run a release that would panic on an ACL command. So the leader commits the first ACL
+// command only when all servers enforce ACLs. A restore of a snapshot can bring in tokens without this check.
 
 // The gossip tags by which a server announces its ACL support.
 const (

@@ -126,10 +126,10 @@ func TestRecoveryConditionsRejectTheirCanaries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if reason := found["nothing"]; reason != "" {
+	if reason := found["no canary"]; reason != "" {
 		t.Errorf("recovery check of a healthy cluster = %q, want no failure", reason)
 	}
-	delete(found, "nothing")
+	delete(found, "no canary")
 	missing := map[string]bool{}
 	for field := range reflect.TypeFor[verdict.Recovered]().Fields() {
 		missing[field.Name] = field.Name != "Write" // the method Probe measures Write

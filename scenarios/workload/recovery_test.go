@@ -22,14 +22,14 @@ import (
 type healedRun struct{ *run }
 
 // recoveries plants one canary after another in a healed cluster. It returns the failure that the recovery check
-// reports for each, by canary name. The key "nothing" holds any failure reported while no canary is planted.
+// reports for each, by canary name. The key "no canary" holds any failure reported while no canary is planted.
 func recoveries(w *sim.World) map[string]string {
 	h := newHealedRun(w)
-	found := map[string]string{"nothing": h.firstFailure()}
+	found := map[string]string{"no canary": h.firstFailure()}
 	for name, plant := range h.canaries() {
 		found[name] = plant()
 		if reason := h.firstFailure(); reason != "" {
-			found["nothing"] += "after removing the canary " + name + ": " + reason + "\n"
+			found["no canary"] += "after removing the canary " + name + ": " + reason + "\n"
 		}
 	}
 	h.Close()

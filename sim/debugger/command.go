@@ -232,7 +232,7 @@ func diffCommand(ctx context.Context, s *Session, arg string) error {
 		}
 	}
 	if same {
-		s.Printf("the same\n")
+		s.Printf("no differences\n")
 	}
 	return nil
 }

@@ -130,7 +130,7 @@ func TestCommandOutput(t *testing.T) {
 		{"hel qu", "quit: end the session", nil},
 		{"qu", "", ErrQuit},
 		{"diff clock s1 s2", "+ s2", nil},
-		{"diff goroutines s1 s2", "the same", nil},
+		{"diff goroutines s1 s2", "no differences", nil},
 	} {
 		var out bytes.Buffer
 		err := New(fakeRun(), Program{}, &out).Do(t.Context(), c.line)

@@ -19,7 +19,7 @@ func (c Topology) Plan(injections []Injection, end time.Duration) string {
 			text += ", " + duration
 		}
 		if role := c.roleAtStart(s); role != "" {
-			text += fmt.Sprintf(" (not injected: there is no %s at 0s)", role)
+			text += fmt.Sprintf(" (not injected if there is no %s at 0s)", role)
 		}
 		if s.On != "" {
 			fmt.Fprintf(&triggered, "  %s:\n    %s\n", c.When(s)+s.branchSuffix(), text)
