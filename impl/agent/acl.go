@@ -104,7 +104,7 @@ func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, 
 }
 
 // readCached calls read. If ACLs are enabled and r asks for the agent's cache, it resolves the token
-// first, so that a cached result is not reused after the token's permissions have changed.
+// first, so that a cached result is not reused once the agent knows that the token's permissions have changed.
 func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogRequest,
 	read func(context.Context, api.CatalogRequest) (Resp, error)) (zero Resp, _ error) {
 	if acls != nil && r.Cache.Use {
@@ -113,7 +113,7 @@ func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogR
 			return zero, err
 		}
 		r.Cache.Permissions = permissions.Version()
-		r.Cache.Use = r.Cache.Permissions != 0 // 0: not those of a stored token, so the servers must decide
+		r.Cache.Use = r.Cache.Permissions != 0 // 0: the permissions are not a stored token's; bypass the cache
 	}
 	return read(ctx, r)
 }

@@ -21,10 +21,10 @@ const maxSilence = keepaliveTime + keepaliveTimeout
 
 // connSet holds a port's connections, oldest first.
 type connSet struct {
-	mu     sync.Mutex
-	open   []*ownedConn
-	muted  bool // refuse raft connections
-	closed bool
+	mu         sync.Mutex
+	open       []*ownedConn
+	refuseRaft bool
+	closed     bool
 }
 
 // ownedConn is a connection owned by a port, which closes it unless its user does so first.
@@ -86,12 +86,12 @@ func (s *connSet) longestIdle(peer netip.Addr) (idlest *ownedConn, n int) {
 	return idlest, n
 }
 
-// addDialled registers an outgoing raft connection. If raft is muted or the port is closed, it closes c and
-// returns nil.
+// addDialled registers an outgoing raft connection. If raft connections are refused or the port is closed, it
+// closes c and returns nil.
 func (s *connSet) addDialled(c net.Conn) *ownedConn {
 	oc := &ownedConn{Conn: c, owner: s, dialled: true, raft: true}
 	s.mu.Lock()
-	ok := !s.muted && s.register(oc)
+	ok := !s.refuseRaft && s.register(oc)
 	s.mu.Unlock()
 	if !ok {
 		_ = c.Close() // not in use yet
@@ -112,18 +112,18 @@ func (s *connSet) register(oc *ownedConn) bool {
 func (s *connSet) markRaft(oc *ownedConn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	oc.raft = !s.muted
+	oc.raft = !s.refuseRaft
 	return oc.raft
 }
 
-// mute closes raft's connections and refuses new ones, until it is called with false.
-func (s *connSet) mute(muted bool) {
+// setRefuseRaft closes raft's connections and refuses new ones, until it is called with false.
+func (s *connSet) setRefuseRaft(refuse bool) {
 	s.mu.Lock()
-	s.muted = muted
-	open := slices.Clone(s.open)
-	open = slices.DeleteFunc(open, func(oc *ownedConn) bool { return !muted || !oc.raft })
+	s.refuseRaft = refuse
+	toClose := slices.Clone(s.open)
+	toClose = slices.DeleteFunc(toClose, func(oc *ownedConn) bool { return !refuse || !oc.raft })
 	s.mu.Unlock()
-	for _, oc := range open {
+	for _, oc := range toClose {
 		_ = oc.Close() // raft gets an error
 	}
 }

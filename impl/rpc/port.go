@@ -215,7 +215,7 @@ func (p *Port) logConsulAgent(from netip.Addr) {
 
 // MuteRaft closes all raft connections and refuses new ones, until it is called with false: to raft on the
 // other servers, this one seems down.
-func (p *Port) MuteRaft(muted bool) { p.conns.mute(muted) }
+func (p *Port) MuteRaft(muted bool) { p.conns.setRefuseRaft(muted) }
 
 // Raft returns the port as a stream layer for raft. If raft has closed the previous layer, it returns
 // a new one.

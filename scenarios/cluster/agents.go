@@ -41,11 +41,11 @@ func (c *Cluster) Leader() string {
 	return leader
 }
 
-// LeadingAgent returns the agent of the leader; nil if none leads.
+// LeadingAgent returns the agent of the server that Leader names, or nil.
 func (c *Cluster) LeadingAgent() *agent.Agent { return c.agents[c.Leader()] }
 
-// errNoLeader means that no server leads, or that the leader's process ended before its response.
-var errNoLeader = errors.New("no server leads, or the leader exited before it responded")
+// errNoLeader means that Leader found none, or that the leader's process ended before its response.
+var errNoLeader = errors.New("the first datacenter has no unpaused leader, or the leader exited before it responded")
 
 // Query returns the leader's response to a read request, such as (*server.Server).Nodes. The read runs in the
 // leader's process, because outside it the server would compare its own timestamps with a different clock.

@@ -59,14 +59,14 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 		all = append(all, recoveryFindings(r)...)
 	case v.Check == "exclusive" && r.Lock != nil:
 		for _, text := range r.Lock.Late {
-			at, writer, _ := strings.Cut(strings.TrimPrefix(text, "at "), " ")
+			at, description, _ := strings.Cut(strings.TrimPrefix(text, "at "), " ")
 			when, err := time.ParseDuration(at)
 			if err != nil {
-				writer = text
+				description = text
 			}
 			all = append(all, page.Finding{Kind: "late write",
 				Text: fmt.Sprintf("at %.3f s a write of %s; its writer believed that it still held the lock",
-					when.Seconds(), writer), At: int64(when)})
+					when.Seconds(), description), At: int64(when)})
 		}
 	}
 	return all

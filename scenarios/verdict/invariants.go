@@ -38,7 +38,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "monotonic commit index, monotonic applied index",
-			Means:  "the commit index and the applied index never decrease within one process",
+			Means:  "the commit index and the applied index never decrease between restarts of raft on a server",
 			Source: "ibid., figure 2",
 		},
 		{
