@@ -27,6 +27,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"time"
 
 	"tribune/cmd/internal/campaignflags"
 )
@@ -151,9 +152,11 @@ func defaultName(name string) string {
 func join(ctx context.Context, o campaignflags.Options, s *store, ex *executor, out *console) error {
 	workCtx := ctx
 	if o.For > 0 {
+		// Not a deadline: JetStream would use it in place of the timeout of each request.
 		var cancel context.CancelFunc
-		workCtx, cancel = context.WithTimeout(ctx, o.For)
+		workCtx, cancel = context.WithCancel(ctx)
 		defer cancel()
+		defer time.AfterFunc(o.For, cancel).Stop()
 	}
 	w := &runner{store: s, executor: ex, out: out, parallel: o.Parallel}
 	err := w.run(workCtx)
