@@ -29,7 +29,7 @@ type Line struct {
 	Name      string
 	X, Y      []float64
 	Low, High []float64
-	Model     bool // dashed: a model, published values or a reference line
+	Model     bool // drawn dashed, as for a model, published values or a baseline
 	Points    bool // with marks at the points
 	Colour    int  // index into the palette; related lines share a colour
 }

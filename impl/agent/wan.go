@@ -37,8 +37,8 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 	}
 }
 
-// retryJoinWAN joins the servers of retry_join_wan until the pool includes another datacenter. A
-// successful join is not enough, since the list often names the servers of this datacenter too.
+// retryJoinWAN joins the servers of retry_join_wan until a join succeeds and the pool includes another
+// datacenter. Success alone is not enough, since the list often names the servers of this datacenter too.
 // It gives up after retry_max_wan attempts, if that is set.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
