@@ -14,7 +14,7 @@ func detectionStudy() Study {
 
 // publishedRatios holds the Lifeguard paper's totals for a detector, relative to SWIM: false positives, those of them
 // that healthy members reported, and the packets and bytes sent.
-type publishedRatios struct{ positives, healthy, packets, bytes float64 }
+type publishedRatios struct{ positives, byHealthy, packets, bytes float64 }
 
 func lifeguardTable() map[string]publishedRatios {
 	return map[string]publishedRatios{
@@ -66,7 +66,7 @@ func reportDetection(r *Results) paper.Section {
 				"responses probes less often (LHA-Probe), a suspicion lasts longer until others confirm it " +
 				"(LHA-Suspicion), and a suspect learns of the suspicion with the next probe (Buddy System).",
 			"As in the paper's Interval experiment, some members are blocked for many seconds, repeatedly, for two " +
-				"minutes: they send and receive no packets and open no connections, but still serve incoming connections. " +
+				"minutes: their packets and outgoing connections are delayed, but they still serve incoming connections. " +
 				"A false positive is one member's report of the death of a member that was never " +
 				"blocked. Each detector is a configuration of memberlist; the Buddy System is disabled by " +
 				"removing the suspicion from outgoing probes.",
@@ -166,7 +166,7 @@ func detectionTable(r *Results) paper.Table {
 				text = fmt.Sprintf("%.0f", mean)
 			}
 			if known {
-				text += fmt.Sprintf(" (%.3f)", []float64{want.positives, want.healthy, want.packets, want.bytes}[i])
+				text += fmt.Sprintf(" (%.3f)", []float64{want.positives, want.byHealthy, want.packets, want.bytes}[i])
 			}
 			row = append(row, text)
 		}

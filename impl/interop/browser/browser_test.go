@@ -23,7 +23,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// timeout limits each wait. It is far above what a loaded machine needs.
+// timeout is how long a test waits for a condition or an action. It is far above what a loaded machine needs.
 const timeout = 2 * time.Minute
 
 // eventually calls f until it succeeds, and fails the test after timeout.
