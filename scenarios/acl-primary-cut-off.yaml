@@ -1,7 +1,7 @@
 about: >
-  Tokens are revoked while the primary datacenter is cut off. The secondary must keep accepting
-  replicated tokens and revoking its local ones, and must replicate the other revocations when the link
-  recovers.
+  Tokens are revoked while the primary datacenter is cut off. The secondary must not lose its
+  replicated tokens, must still revoke its local ones, and must replicate the other revocations when the
+  link recovers.
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}

@@ -185,11 +185,11 @@ func all[Row any](tx *store.Txn, table, index string, args ...any) ([]*Row, erro
 
 // put inserts or replaces a row, and advances the table's index and the named indexes to index. With index 0, none
 // advances.
-func put(tx *store.Txn, index uint64, table string, row any, bumped ...string) error {
+func put(tx *store.Txn, index uint64, table string, row any, indexNames ...string) error {
 	if err := tx.Insert(table, row); err != nil {
 		return fmt.Errorf("catalog: write %s: %w", table, err)
 	}
-	return bumpIndexes(tx, index, append(bumped, table)...)
+	return bumpIndexes(tx, index, append(indexNames, table)...)
 }
 
 func bumpIndexes(tx *store.Txn, index uint64, names ...string) error {

@@ -61,9 +61,9 @@ const (
 	Limit = 90 * time.Second
 	// Goroutines and Streams are the allowed growth of a level. PeerGoroutines and PeerStreams are added for each
 	// server (see New). The allowance covers legitimate growth: a former leader keeps up to three idle streams
-	// to each peer (raft's pool), with a goroutine each; a leader runs a few background goroutines; and a client
-	// agent keeps a gRPC connection, with six goroutines, to each server that it has used. A real leak exceeds the
-	// allowance, because it grows with each of hundreds of requests, connections or faults.
+	// to each peer (raft's pool), which serves each with a goroutine; a leader runs a few background goroutines; and a
+	// client agent keeps a gRPC connection, with six goroutines, to each server that it has used. A real leak exceeds
+	// the allowance if it grows with each of hundreds of requests, connections or faults.
 	Goroutines, Streams, PeerGoroutines, PeerStreams = 12, 4, 6, 4
 	// ClientGoroutines and ClientStreams are the additional growth of a server for each client agent. Client
 	// agents change their server every few minutes, and keep their connections to the former ones.
