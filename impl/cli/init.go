@@ -51,7 +51,7 @@ func agentsFlag(f *flag.FlagSet, agents *[]scaffold.Agent, role string) {
 		}
 		address, err := netip.ParseAddr(host)
 		if err != nil || address.Zone() != "" {
-			return fmt.Errorf("%q is not an IP address", host)
+			return fmt.Errorf("%q is not an IP address, or has an IPv6 zone", host)
 		}
 		*agents = append(*agents, scaffold.Agent{Name: name, Server: role == "server", Address: address})
 		return nil

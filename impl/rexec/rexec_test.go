@@ -36,7 +36,7 @@ type store struct {
 	*testing.T
 	mu           sync.Mutex
 	entries      map[string]api.DirEntry
-	written      []string // "KEY VALUE", under the runner's node
+	written      []string // "KEY VALUE", with KEY relative to p/SESSION/n1/
 	followersLag bool     // servers other than the leader have no data yet
 	sessionEnded bool
 	command      func(context.Context, system.Command) (int, error)

@@ -133,7 +133,7 @@ func TestQuota(t *testing.T) {
 	})
 }
 
-// A follower that serves a stale read compares the logs with the leader's, even if its own lags.
+// A follower that serves a stale Health request measures each server's lag against the leader's log, not its own.
 func TestStaleHealthOnLaggingFollower(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)

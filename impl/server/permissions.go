@@ -51,7 +51,7 @@ func (s *Server) mayList(a *acl.Authorizer, prefix string) error {
 	return a.Check(acl.Key, acl.List, prefix)
 }
 
-// deniedOps returns an error for each operation of a transaction that a token may not perform.
+// deniedOps returns the errors of authz.Txn, and one for each get-tree operation that mayList refuses.
 func (s *Server) deniedOps(tx *store.Txn, a *acl.Authorizer, ops []api.TxnOp) []api.TxnError {
 	denied := authz.Txn(tx, a, ops)
 	for i, op := range ops {
