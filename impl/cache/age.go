@@ -16,7 +16,8 @@ type agingResult struct {
 }
 
 // readAging returns the cached result if it satisfies the request's cache options and index, and otherwise
-// fetches a new one. If the servers are unreachable, it falls back to a result no older than StaleIfError.
+// fetches a new one. If no server can serve the request, it falls back to a cached result that was no older
+// than StaleIfError when the call began.
 func readAging[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
 	f fetchFunc[Response]) (Response, api.QueryMeta, error) {
 	id := key(kind, r)

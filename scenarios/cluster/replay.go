@@ -15,9 +15,9 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// replayLimit is how long the comparison with the replay is retried, since the servers may still be applying
+// replayTimeout is how long the comparison with the replay is retried, since the servers may still be applying
 // committed entries.
-const replayLimit = 5 * time.Second
+const replayTimeout = 5 * time.Second
 
 // Replay checks that each committed command was applied exactly once: after any snapshots and
 // restarts all servers have the state of a state machine that applies the committed entries one by
@@ -35,7 +35,7 @@ func (m *Monitor) Replay(r *verdict.Result) {
 // replay does the work of Replay for one raft group. commonState returns the servers' applied index and digest.
 // The result is an error if the check was skipped because the monitor has not seen all committed entries.
 func (m *Monitor) replay(commonState func() (index uint64, digest string, err error)) (gap error) {
-	done := m.cluster.Until(replayLimit, func() (bool, string) {
+	done := m.cluster.Until(replayTimeout, func() (bool, string) {
 		index, serverDigest, err := commonState()
 		if err != nil {
 			return false, fmt.Sprintf("cannot compare the servers' state with the replayed log: %v", err)
@@ -48,11 +48,11 @@ func (m *Monitor) replay(commonState func() (index uint64, digest string, err er
 		if m.replica, err = Replay(entries, nil); err != nil {
 			return false, err.Error()
 		}
-		replayed, err := m.replica.Digest()
+		replayedDigest, err := m.replica.Digest()
 		switch {
 		case err != nil:
 			return false, err.Error()
-		case replayed != serverDigest:
+		case replayedDigest != serverDigest:
 			return false, fmt.Sprintf("the state of the servers at index %d differs from the result of replaying %d entries",
 				index, len(entries))
 		}

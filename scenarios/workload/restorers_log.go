@@ -98,8 +98,8 @@ func (l *restoreLog) checkRestore(index uint64, state *fsm.State, snapshotIndex 
 	}
 	same := countConsulKeys(state) == consulKeyCount
 	if snapshotIndex != consulSnapshotIndex {
-		after := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > snapshotIndex })
-		same = reflect.DeepEqual(userData(state), userData(l.versions[after-1].state))
+		firstNewer := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > snapshotIndex })
+		same = reflect.DeepEqual(userData(state), userData(l.versions[firstNewer-1].state))
 	}
 	if !same {
 		l.world.Violate("restored state", "the state after the restore at index %d is not that of index %d",
