@@ -17,19 +17,19 @@ const DefaultBudget Budget = 5_000_000
 // search runs porcupine's search, and stops it when the budget is spent.
 func (b Budget) search(model porcupine.Model,
 	operations []porcupine.Operation) (porcupine.CheckResult, porcupine.LinearizationInfo) {
-	tried := Budget(0)
+	steps := Budget(0)
 	step := model.StepContext
 	// porcupine can only be canceled by a real-time timeout. Once every step fails, it
-	// backtracks to the start and ends. The models here have no partitions, so it uses
+	// backtracks to the start and ends. The models here set no Partition function, so it uses
 	// one goroutine.
 	model.StepContext = func(ctx context.Context, state, input, output any) (bool, any) {
-		if tried++; tried > b {
+		if steps++; steps > b {
 			return false, state
 		}
 		return step(ctx, state, input, output)
 	}
 	result, info := porcupine.CheckOperationsVerbose(model, operations, 0)
-	if tried > b && result == porcupine.Illegal {
+	if steps > b && result == porcupine.Illegal {
 		result = porcupine.Unknown
 	}
 	return result, info

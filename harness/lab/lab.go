@@ -56,7 +56,7 @@ func (l *Lab) runCommand(ctx context.Context, c host.Command) (int, error) {
 type Machine struct {
 	*sim.Node
 	lab  *Lab
-	heal func() // nil unless the machine is partitioned
+	heal func() // ends the current Cut; nil if there is none
 }
 
 // Machine adds a running machine with one or more IP addresses.

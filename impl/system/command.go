@@ -98,7 +98,7 @@ func (c Command) outcome(ctx context.Context, cmd *exec.Cmd, err error) (int, er
 	case errors.As(err, &exit) && exited(exit.ProcessState):
 		return exit.ExitCode(), nil
 	case errors.Is(err, exec.ErrWaitDelay):
-		return 0, nil // the command succeeded; a background process still holds its stdin open
+		return 0, nil // the command succeeded; only the copying to its stdin timed out
 	case err != nil && ctx.Err() != nil:
 		return 0, fmt.Errorf("%s: %w", c.Args[0], context.Cause(ctx))
 	}

@@ -38,7 +38,7 @@ func Of(all []time.Duration) Spread {
 	}
 }
 
-// String returns the median, the 90 % quantile and the maximum, rounded by Short.
+// String returns the median, the 90 % quantile and the maximum, rounded by Short, or "none" if Count is 0.
 func (s Spread) String() string {
 	if s.Count == 0 {
 		return "none"

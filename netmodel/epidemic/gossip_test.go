@@ -44,21 +44,21 @@ func TestGossipStops(t *testing.T) {
 	const members, failed, runs = 1000, 200, 50
 	for _, limit := range []int{3, 4, 6} {
 		g := epidemic.Gossip{Members: members, Fanout: 3, Limit: limit, Failed: failed}
-		r, reached, counted := newRand(6), 0.0, 0.0
+		r, fraction, countedRuns := newRand(6), 0.0, 0.0
 		for range runs {
 			if times := g.Run(r); len(times) > members/2 { // skip events that died out among the first few members
-				reached += float64(len(times)) / (members - failed)
-				counted++
+				fraction += float64(len(times)) / (members - failed)
+				countedRuns++
 			}
 		}
-		reached /= counted
+		fraction /= countedRuns
 		want := 1.0
 		for range 100 {
 			want = 1 - math.Exp(-float64(limit)*want*(members-failed)/members)
 		}
-		t.Logf("Limit %d: informed fraction %.4f, expected %.4f", limit, reached, want)
-		if math.Abs(reached-want) > .005 {
-			t.Errorf("Run() with Limit %d informed %.4f of the live members, want %.4f", limit, reached, want)
+		t.Logf("Limit %d: informed fraction %.4f, expected %.4f", limit, fraction, want)
+		if math.Abs(fraction-want) > .005 {
+			t.Errorf("Run() with Limit %d informed %.4f of the live members, want %.4f", limit, fraction, want)
 		}
 	}
 }

@@ -59,8 +59,8 @@ func auditRegistrations(a *auditor) {
 	for round := range 6 {
 		for range 40 {
 			oneOf(a, changes...)()
-			r.compare(r.inAgent, "agent")
-			r.compare(r.inCatalog, "catalog") // an acknowledged change is already in the catalog
+			r.compare(r.readAgent, "agent")
+			r.compare(r.readCatalog, "catalog") // an acknowledged change is already in the catalog
 			r.compareHealth()
 			a.sleep(50 * time.Millisecond)
 		}
@@ -218,7 +218,7 @@ func (r *registry) restartAgent(mode int) {
 		(*sim.Node).Kill,
 		powerFailure: (*sim.Node).Crash,
 	}[mode])
-	_, found := r.inAgent()
+	_, found := r.readAgent()
 	for _, id := range slices.Sorted(maps.Keys(r.checks)) {
 		c := r.checks[id]
 		c.checkResult = cmp.Or(r.updates[id], checkResult{Status: api.HealthCritical})
@@ -231,12 +231,12 @@ func (r *registry) restartAgent(mode int) {
 			r.updateCheck(id)
 		}
 	}
-	r.compare(r.inAgent, "restarted agent")
+	r.compare(r.readAgent, "restarted agent")
 	r.within(auditTimeout, "the restarted agent is in sync", func() bool {
 		agent := r.Agent(auditedAgent)
 		return agent != nil && agent.Local().InSync()
 	})
-	r.compare(r.inCatalog, "catalog after a restart")
+	r.compare(r.readCatalog, "catalog after a restart")
 }
 
 func (r *registry) compare(read func() (map[string]modelService, map[string]modelCheck), where string) {
@@ -249,13 +249,13 @@ func (r *registry) compare(read func() (map[string]modelService, map[string]mode
 	r.equal("checks in the "+where, checks, r.checks)
 }
 
-func (r *registry) inAgent() (map[string]modelService, map[string]modelCheck) {
+func (r *registry) readAgent() (map[string]modelService, map[string]modelCheck) {
 	checks := fetch[map[string]api.HealthCheck](r.auditor, auditedAgent, "/v1/agent/checks")
 	return toModel(fetch[map[string]api.AgentService](r.auditor, auditedAgent, "/v1/agent/services"),
 		slices.Collect(maps.Values(checks)))
 }
 
-func (r *registry) inCatalog() (map[string]modelService, map[string]modelCheck) {
+func (r *registry) readCatalog() (map[string]modelService, map[string]modelCheck) {
 	return toModel(r.catalogServices(auditedAgent),
 		fetch[[]api.HealthCheck](r.auditor, "s1", "/v1/health/node/"+auditedAgent))
 }

@@ -50,7 +50,7 @@ func describeEncryption(s spec.Scenario) string {
 
 const (
 	rolloutLimit = 45 * time.Second // longer than serf's reconnect interval
-	rolloutPause = 3 * time.Second  // the wait for recovery after a restart, if recovery is not required
+	rolloutPause = 3 * time.Second  // replaces rolloutLimit if recovery is not required; counts from the stop request
 	stopTimeout  = 10 * time.Second
 	lightLoss    = 0.1 // the highest packet loss rate under which a roll-out must stay available
 )
