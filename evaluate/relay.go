@@ -11,8 +11,7 @@ import (
 )
 
 // relay is a memberlist.Delegate that forwards events as serf does: a new event enters a queue, from which gossip
-// takes it a limited number of times. In large pools it replaces serf, which needs five times the memory of
-// memberlist for each member that a member knows.
+// takes it a limited number of times. In large pools it replaces serf, to save memory.
 type relay struct {
 	onEvent func(event string)
 	queue   memberlist.TransmitLimitedQueue

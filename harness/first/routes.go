@@ -27,9 +27,9 @@ func (r Request) segments() []string {
 // isProbe reports whether the path seems to query the state of a process, as /healthz and /v1/status do, but not
 // /orders/1/status.
 func (r Request) isProbe() bool {
-	parts := r.segments()
-	i := slices.IndexFunc(parts, func(s string) bool { return slices.Contains(probeWords, s) })
-	return i >= 0 && !slices.Contains(parts[:i], paramValue)
+	segments := r.segments()
+	i := slices.IndexFunc(segments, func(s string) bool { return slices.Contains(probeWords, s) })
+	return i >= 0 && !slices.Contains(segments[:i], paramValue)
 }
 
 // isInternal reports whether the name of the route suggests that it is not for clients.
@@ -86,8 +86,8 @@ func (p Program) splitRequests() (sent, omitted []Request) {
 	return sent, keep(p.Requests, func(r Request) bool { return !slices.Contains(sent, r) })
 }
 
-// dataPath returns the path of a request that reads data, if possible data that the test writes. It
-// returns "" if there is none.
+// dataPath returns the path of a GET request, other than a probe, that the test sends, or "" if there is none.
+// It prefers a path to which the test also writes.
 func (p Program) dataPath() string {
 	sent, _ := p.splitRequests()
 	path := ""

@@ -9,8 +9,8 @@ const (
 )
 
 // Session is a session (Consul API: Sessions). It ends when one of its checks turns critical or is
-// removed, when its node is removed, when it is not renewed for twice its TTL, and when it is
-// destroyed.
+// removed, when its node is removed, when it is not renewed for twice its TTL (a new leader
+// restarts this timer), and when it is destroyed.
 type Session struct {
 	ID            string
 	Name          string

@@ -101,13 +101,13 @@ func TestGRPCOverTLS(t *testing.T) {
 		w.serveGRPC(":1000", grpc.Creds(credentials.NewTLS(&tls.Config{Certificates: []tls.Certificate{certificate}})))
 		d := api.CheckDefinition{GRPC: "10.0.0.2:1000", GRPCUseTLS: true}
 		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
-			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
+			t.Errorf("result with an unknown CA = %+v, want critical with a certificate error", r)
 		}
 		w.config.TLS = &tls.Config{RootCAs: pool}
 		w.wantResult(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 		d.TLSServerName = "other.test"
 		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
-			t.Errorf("result with another server name = %+v, want an error that names it", r)
+			t.Errorf("result with another server name = %+v, want critical with an error that names it", r)
 		}
 		d.TLSSkipVerify = true
 		w.wantResult(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
