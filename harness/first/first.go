@@ -59,7 +59,7 @@ func (p Program) Body() string {
 	return "`{" + b.String() + "}`"
 }
 
-// Example returns the path of a request that reads data; "/" if there is none.
+// Example returns the path of a GET request, other than a probe, that the test sends, or "/" if there is none.
 func (p Program) Example() string { return cmp.Or(p.dataPath(), "/") }
 
 // source is a file of a package.
