@@ -85,7 +85,8 @@ func TestFirstRunIsWithinInterval(t *testing.T) {
 		}
 		for i, n := range thirds {
 			if n == 0 {
-				w.Errorf("first runs of %d checks by third of the interval = %v, want some in third %d", count, thirds, i)
+				w.Errorf("first runs of %d checks by third of the interval = %v, want some at index %d",
+					count, thirds, i)
 			}
 		}
 	})

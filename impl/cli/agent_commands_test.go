@@ -18,7 +18,7 @@ func TestEvent(t *testing.T) {
 		{line: "event -name=deploy -node=^web -service=web -tag=v1 -datacenter=dc2 -token=t payload", responses: success,
 			requests: []string{"PUT /v1/event/fire/deploy?dc=dc2&node=%5Eweb&service=web&tag=v1 as t payload"},
 			stdout:   "Event ID: an-id\n"},
-		{line: "event -name a b c", status: 1, stderr: "Error! Too many arguments (expected 1, got 2)\n"},
+		{line: "event -name a b c", status: 1, stderr: "Error! Too many arguments (expected 0 or 1, got 2)\n"},
 		{line: "event", status: 1, stderr: "Error! Event name is required\n"},
 		{line: "event -name a -node (", status: 1, stderr: "Error! Failed to compile node filter expression: "},
 		{line: "event -name a -service (", status: 1, stderr: "Error! Failed to compile service filter expression: "},

@@ -25,7 +25,7 @@ func eventCommand() command {
 				"regular `EXPRESSION`: only services with a matching tag; needs -service")
 			return func(args []string) error {
 				if len(args) > 1 {
-					return fmt.Errorf("too many arguments (expected 1, got %d)", len(args))
+					return fmt.Errorf("too many arguments (expected 0 or 1, got %d)", len(args))
 				}
 				if len(args) == 1 {
 					ev.Payload = []byte(args[0])

@@ -47,7 +47,8 @@ func (r *Registry) CollectProcess(push Push) error {
 	libraries, err := sink.NewPrometheusSinkFrom(sink.PrometheusOpts{
 		Name: "libraries", Registerer: p.registry,
 		CounterDefinitions: []sink.CounterDefinition{ // defined up front, so that alerts see the increase from 0
-			{Name: []string{Prefix, "raft", "state", "candidate"}, Help: "how often this server became a candidate"},
+			{Name: []string{Prefix, "raft", "state", "candidate"},
+				Help: "how often this server became a candidate or restarted its election"},
 			{Name: []string{Prefix, "raft", "state", "follower"}, Help: "how often this server became a follower"},
 		},
 	})

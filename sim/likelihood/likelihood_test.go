@@ -39,7 +39,8 @@ func TestEstimateFindsAStep(t *testing.T) {
 		from, to, ok := c.Rise()
 		if maxWidth := end/5/1024 + 2*time.Millisecond; err != nil || !ok ||
 			from.At >= at || to.At < at || to.At-from.At > maxWidth {
-			t.Fatalf("Rise() = %v, %v, %t (%v); want at most %v around %v", from, to, ok, err, maxWidth, at)
+			t.Fatalf("Rise() = %v, %v, %t (%v); want an interval of at most %v that contains %v",
+				from, to, ok, err, maxWidth, at)
 		}
 		for i := 1; i < len(c); i++ {
 			if c[i].At <= c[i-1].At {

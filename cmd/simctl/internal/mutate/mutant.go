@@ -1,9 +1,9 @@
 // Package mutate generates mechanical mutants of Go packages.
 //
 // [Load] finds all mutants of some packages, and [Sample] selects some at random. Building each mutant would
-// take far longer than running it, so [Schemata] compiles any number of them into one binary, each behind a switch
-// (Untch, Offutt and Harrold: Mutation analysis using mutant schemata, ISSTA 1993). The binary selects a
-// mutant at startup, and can count how often it reaches each mutant.
+// take far longer than running it, so [Schemata] returns patches that put any number of them into one binary, each
+// behind a switch (Untch, Offutt and Harrold: Mutation analysis using mutant schemata, ISSTA 1993). The binary
+// selects a mutant at startup, and can count how often it reaches each mutant.
 package mutate
 
 import (
