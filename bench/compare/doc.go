@@ -7,5 +7,6 @@
 //   - system.go: the interface of a system, and the operations; consul.go, etcd.go, etcdwire.go: the systems.
 //   - protection.go: ACLs and encryption, for -protect.
 //   - cluster.go: server processes; load.go: clients that measure them.
-//   - study.go: the rounds; results.go: ratios and their confidence intervals; report.go: the page.
+//   - study.go: the rounds, each of which measures every system.
+//   - results.go: ratios and their confidence intervals; report.go: the page.
 package main

@@ -222,8 +222,8 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 // its earlier responses.
 const unknownAge = 365 * 24 * time.Hour
 
-// mayBeForwarded reports whether reads in this consistency mode need not be monotonic because they may be forwarded:
-// to the leader, if the data are older than max_stale, or to whichever server a client agent picks.
+// mayBeForwarded reports whether max_stale may send a stale read to the leader, or a client agent may send a stale
+// or default-mode read to any server. Such reads need not be monotonic.
 func (c *client) mayBeForwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
 	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && w.Via == "agents"
