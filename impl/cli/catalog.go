@@ -76,7 +76,7 @@ func catalogNodesCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			detailed := f.Bool("detailed", false, "show full IDs, tagged addresses and metadata")
 			filter := f.String("filter", "",
-				"show only nodes that match the `EXPRESSION`; - reads it from standard input, @FILE from a file")
+				"show only nodes that match the `EXPRESSION`;\n- reads it from standard input, @FILE from a file")
 			near := f.String("near", "",
 				"sort by estimated round trip time from this `NODE`;\n_agent means the agent's node")
 			service := f.String("service", "", "show only nodes with this `SERVICE`")
