@@ -26,8 +26,8 @@ func kvImportCommand() command {
 	return command{
 		usage:    "[options] DATA",
 		synopsis: "Imports a tree stored as JSON to the KV store",
-		about: "Imports the JSON that `tribune kv export` prints. \"@FILE\" reads DATA from a file,\n" +
-			"\"-\" from standard input. If an entry is invalid, none is written.",
+		about: "Imports the JSON that `tribune kv export` prints. \"@FILE\" reads DATA from a\n" +
+			"file, \"-\" from standard input. If an entry is invalid, none is written.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			prefix := f.String("prefix", "", "`PREFIX` to put before every key, with a slash between")
 			return func(args []string) error {

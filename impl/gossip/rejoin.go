@@ -32,7 +32,7 @@ const (
 // agents start at once, the messages and the work would grow with the square of their number. So in a large pool:
 //
 //   - A new agent does not repeat its announcement, and a former member repeats it only once. The exception is an
-//     agent that left, according to its peers file or to a member that it joins.
+//     agent that may have left: its peers file held an empty list, or a member that it joins lists it as left.
 //   - Notifications of changes are coalesced over coalescePerMember per live member, at most a second.
 //   - The resulting writes of the peers file are coalesced over savePerMember per live member.
 const (

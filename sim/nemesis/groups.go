@@ -11,8 +11,8 @@ import (
 )
 
 // Groups names the sides of a partition, such as "s1, s2 | s3, s4". A file may also have them as lists:
-// [[s1, s2], [s3, s4]]. The other nodes of the topology form one more side. Groups is a string so that a Fault is
-// comparable.
+// [[s1, s2], [s3, s4]]. The name of a [Site] stands for its nodes. The other nodes of the topology, if any, form one
+// more side. Groups is a string so that a Fault is comparable.
 type Groups string
 
 // UnmarshalYAML reads a list of lists of names, or a string.

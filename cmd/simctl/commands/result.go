@@ -129,10 +129,10 @@ func (o runOptions) printWords(label string, words []string) {
 }
 
 // printCrash prints the beginning of the output of a crashed process.
-func (c *Console) printCrash(d *runner.ExitError) {
+func (c *Console) printCrash(exitErr *runner.ExitError) {
 	const limit = 12
-	c.printf("  FAILED the run ended without a result: %v\n", d.Err)
-	lines := strings.Split(d.Output, "\n")
+	c.printf("  FAILED the run ended without a result: %v\n", exitErr.Err)
+	lines := strings.Split(exitErr.Output, "\n")
 	for _, line := range lines[:min(len(lines), limit)] {
 		c.printf("    %s\n", line)
 	}
