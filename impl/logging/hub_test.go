@@ -29,7 +29,7 @@ func TestListen(t *testing.T) {
 	}
 	if len(received) != 2 || !strings.Contains(received[0], `"@message":"one","@module":"agent.raft"`) ||
 		!strings.HasSuffix(received[1], "\n") {
-		t.Errorf("the listener got %q, want two lines of JSON", received)
+		t.Errorf(`the listener got %q, want two lines of JSON, the first with "one" from agent.raft`, received)
 	}
 }
 

@@ -103,7 +103,7 @@ func (noResults) Settle(*verdict.Recovered) {}
 // Report implements Workload.
 func (noResults) Report(*verdict.Result) {}
 
-// sleep waits for d, or until the client is stopped.
+// sleep waits for d, or until ctx is done.
 func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
