@@ -41,8 +41,8 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 	return true
 }
 
-// RenewSession restarts the TTL of a session and returns the session, or nil if it has ended. If the session has
-// expired and its destruction is pending, RenewSession returns a fault.Unknown error.
+// RenewSession restarts the TTL of a session and returns the session, or nil if it has ended. While an
+// expired session is being destroyed, and briefly afterwards, it returns a fault.Unknown error instead.
 func (d *Duties) RenewSession(id string) (*api.Session, error) {
 	find := func() (*api.Session, error) { return session.Find(d.State.Read(), id) }
 	return d.leases.renew(strings.ToLower(id), find, time.Now())
@@ -57,7 +57,7 @@ func (d *Duties) Sessions() int { return d.leases.count() }
 // Sessions).
 type leases struct {
 	mu  sync.Mutex
-	due map[string]time.Time // by session ID, which is in lower case; zero: the session is being destroyed
+	due map[string]time.Time // by session ID, which is in lower case; zero: its destruction has begun
 }
 
 // leaseDuration returns the time for which a session lasts without a renewal; 0: no limit.

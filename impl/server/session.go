@@ -83,9 +83,9 @@ func (s *Server) sessionRead(ctx context.Context, c *call, r api.SessionRequest)
 }
 
 // sessionRenew restarts the TTL of a session and returns the session, or none if it has ended. While an
-// expired session is being destroyed, it returns fault.Unknown, and the request is retried. A leader that was
-// paused must not renew a session that another leader has ended, so, unlike in Consul, it confirms its
-// leadership first.
+// expired session is being destroyed, and briefly afterwards, it returns fault.Unknown, and the request is retried.
+// A leader that was paused must not renew a session that another leader has ended, so, unlike in Consul, it
+// confirms its leadership first.
 func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest) (api.List[api.Session], error) {
 	if err := s.confirm(ctx, c.ended); err != nil {
 		return api.List[api.Session]{}, err
