@@ -11,7 +11,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// The rows of a large response are shared with the server's state, but its encoded form takes memory
+// The rows of a large response are shared with the server's state, but encoding them takes memory
 // and time. A hundred clients that read 100,000 keys at once would use gigabytes, and keep a leader
 // busy until it loses its leadership. So a server encodes and sends only a few large responses at a time.
 // The others wait, and are refused after slotWait.

@@ -255,14 +255,14 @@ func TestRulesUseSeparateRandomStreams(t *testing.T) {
 		}
 		return failed
 	}
-	alone, together := injections(false), injections(true)
-	if len(alone) == 0 || len(together) == 0 || len(together) >= len(alone) {
+	baseline, withRuleOne := injections(false), injections(true)
+	if len(baseline) == 0 || len(withRuleOne) == 0 || len(withRuleOne) >= len(baseline) {
 		t.Fatalf("rule two failed %d writes alone and %d after rule one; want both nonzero, and fewer after rule one",
-			len(alone), len(together))
+			len(baseline), len(withRuleOne))
 	}
-	for _, i := range together {
-		if !slices.Contains(alone, i) {
-			t.Errorf("rule two fails WriteAt number %d only if rule one exists, want a subset of %v", i, alone)
+	for _, i := range withRuleOne {
+		if !slices.Contains(baseline, i) {
+			t.Errorf("rule two fails WriteAt number %d only if rule one exists, want a subset of %v", i, baseline)
 		}
 	}
 }

@@ -132,7 +132,7 @@ type sessionDestroy struct{ id string }
 
 func (d sessionDestroy) signature() string { return "destroy session " + d.id }
 
-// encode names the datacenter, which distinguishes this request from an expiry in the log.
+// encode names the datacenter, which distinguishes this request from an expiry in the raft log.
 func (d sessionDestroy) encode() message {
 	return message{method: http.MethodPut, path: "/v1/session/destroy/" + d.id, query: params("dc", datacenter)}
 }
