@@ -177,7 +177,7 @@ func (s *Server) aclResolve(ctx context.Context, c *call, r api.ACLResolveReques
 		case c.fetched != nil:
 			resp.ACLIdentity = *c.fetched
 		case s.secondary():
-			return fmt.Errorf("cannot resolve the token: the primary datacenter, %s, does not respond", s.config.ACL.Primary)
+			return fmt.Errorf("cannot resolve the token: the primary datacenter, %s, is unavailable", s.config.ACL.Primary)
 		default:
 			resp.Token.AccessorID = api.ACLAnonymousID
 		}
