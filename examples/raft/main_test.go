@@ -25,14 +25,14 @@ func systems() harness.Systems {
 	// raft syncs a snapshot's files and the parent of its directory, but not that directory itself.
 	// On ext4 that is enough; elsewhere a server may fail with "log not found".
 	s.Disk = simdisk.Options{Ordered: true}
-	s.State = report
+	s.State = serverState
 	s.Roles = map[string]func() string{"leader": nil} // lets faults target the leader
 	return harness.Systems{"raft": s}
 }
 
-// report returns the state of a server. It runs in the server's process, so it sees that
+// serverState returns the state of a server. It runs in the server's process, so it sees that
 // server's raftInstance.
-func report(string) harness.State {
+func serverState(string) harness.State {
 	r := raftInstance.Load()
 	if r == nil {
 		return harness.State{}

@@ -17,10 +17,10 @@ import (
 )
 
 // syncCatalog syncs the catalog's nodes with this datacenter's members in gossip. The catalog has a node for every
-// member (but see resolveConflicts), with the check serfHealth for its state, and for every server the service
-// consul. A member that left, that was renamed, or that gossip has removed (but see handleAbsence), is removed
-// from the catalog with its services and checks, unless a current member or a node without an agent has its
-// name, ignoring case. If this server itself has left, the next leader removes it.
+// member (but see resolveConflicts and filterNewcomers), with the check serfHealth for its state, and for every
+// server the service consul. A member that left, that was renamed, or that gossip has removed (but see handleAbsence),
+// is removed from the catalog with its services and checks, unless a current member or a node without an agent has
+// its name, ignoring case. If this server itself has left, the next leader removes it.
 func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	listed := d.Server.Members()
 	d.memberHistory.record(listed)
@@ -189,8 +189,8 @@ func (d *Duties) commitRegistration(ctx context.Context, r api.RegisterRequest) 
 	switch {
 	case node == nil:
 	case node.ID != "" && node.ID != r.ID:
-		// This member won the name (see resolveConflicts), so the catalog's node is obsolete. If that node is
-		// dead and r.Replace is set, the registration removes it, which is safe even if the member's agent
+		// This member won the name (see resolveConflicts), so the catalog's node is obsolete. If that node has no
+		// live agent and r.Replace is set, the registration removes it, which is safe even if the member's agent
 		// registers itself meanwhile.
 		if alive || !r.Replace {
 			if err := d.remove(ctx, r.Node); err != nil {

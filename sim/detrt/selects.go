@@ -2,7 +2,7 @@ package detrt
 
 import "tribune/sim/overlay"
 
-// selects has the patches for the channel locks of a select, and their order.
+// selects has the patches for the channel locks of a select statement, and for the lock order.
 var selects = []overlay.Patch{{
 	Name: "lock-select",
 	Why:  "no other thread runs, so a single call of lockSingleP replaces the locks of all channels",
