@@ -27,7 +27,7 @@ func (d Direction) String() string {
 	return map[Direction]string{Push: "push", Pull: "pull", PushPull: "push-pull"}[d]
 }
 
-// Spread simulates a simple epidemic: in each round every member contacts a random other member fanout times,
+// Spread simulates a simple epidemic: in each round every member makes fanout contacts, each with a random peer,
 // and no member ever stops spreading the update. It returns the number of informed members after each
 // round, beginning with 1 for the source. A contact fails with probability loss, which
 // must be below 1.
