@@ -104,7 +104,9 @@ type QueryResult struct {
 	Nodes      []CheckServiceNode
 	DNS        QueryDNS
 	Datacenter string // where the instances were found; the queried datacenter if none were
-	Failovers  int    // number of failover datacenters up to the one with the instances, or of all if none had any
+	// Failovers is the position of Datacenter in the failover order, counting from 1, or 0 without a failover.
+	// If no instances were found, it is the number of failover datacenters tried.
+	Failovers int
 }
 
 // QueryExecuteResponse is the response to an execution.

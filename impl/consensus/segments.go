@@ -69,9 +69,8 @@ func repair(name string) (found batch, err error) {
 	return found, system.SyncDir(path.Dir(name))
 }
 
-// readWritten returns the written part of a segment. A segment has its full size from the start, and is
-// mostly zeros at first. Trailing zeros are left out, in steps that are a multiple of a frame
-// header's size.
+// readWritten returns the content of a segment, which is preallocated, without the 64 KiB chunks at its end that
+// hold only zeros.
 func readWritten(f *os.File) ([]byte, error) {
 	const step = 64 << 10
 	info, err := f.Stat()

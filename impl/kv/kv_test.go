@@ -263,7 +263,7 @@ func TestCheckAndSet(t *testing.T) {
 		{"deletes at its index", api.KVDeleteCAS, true, 5, true},
 		{"does not delete at another index", api.KVDeleteCAS, true, 4, false},
 		{"does not delete with index 0", api.KVDeleteCAS, true, 0, false},
-		{"succeeds for a missing key", api.KVDeleteCAS, false, 5, true},
+		{"delete succeeds for a missing key", api.KVDeleteCAS, false, 5, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStore(t)
