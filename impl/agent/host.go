@@ -36,7 +36,7 @@ func hostInfo() api.AgentHost {
 	return info
 }
 
-// parseMeminfo parses the text of /proc/meminfo, whose values are in KiB.
+// parseMeminfo parses the text of /proc/meminfo, whose sizes are in KiB.
 func parseMeminfo(text string) *api.HostMemory {
 	var m api.HostMemory
 	for line := range strings.Lines(text) {

@@ -33,7 +33,7 @@ type keyHistory struct {
 	overwrittenBy map[string]*overwrite    // caches the result of firstOverwrite for each value
 }
 
-// overwrite is the acknowledged write that replaced a value.
+// overwrite is the first acknowledged write that is certainly newer than the result of a read.
 type overwrite struct {
 	ackedAt time.Duration // when it was acknowledged; never if there is no such write
 	write   linearizability.Op

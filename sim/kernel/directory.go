@@ -16,7 +16,7 @@ import (
 // directory is a directory on the disk.
 type directory struct {
 	file    *simdisk.File
-	entries []dirent // snapshot taken by the first read after an open or a rewind; nil until then
+	entries []dirent // snapshot taken by the first getdents after an open or a rewind; nil until then
 	next    int      // index in entries
 }
 
@@ -32,7 +32,7 @@ func (d *directory) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
 func (d *directory) close() syscall.Errno              { return 0 }
 func (d *directory) stat() fileStat                    { return statOf(d.file) }
 
-// seek moves to a position that getdents has returned. After a seek to 0, the next read sees the current entries.
+// seek moves to a position that getdents has returned. After a seek to 0, getdents reads the entries again.
 func (d *directory) seek(offset int64, whence int) (int64, syscall.Errno) {
 	if whence == io.SeekCurrent {
 		offset += int64(d.next)

@@ -66,12 +66,12 @@ func observerCases() map[string]testCase {
 		"is paused, with a recorder": {program: busyProgram, faults: pauses(), recorded: true},
 		"has a recorder": {recorded: true, check: func(s *fixture) {
 			var greeted []string
-			for _, p := range s.hits {
-				if p.Point == "greets" {
-					greeted = append(greeted, fmt.Sprint(p.At, p.Node, p.Nth))
+			for _, hit := range s.hits {
+				if hit.Point == "greets" {
+					greeted = append(greeted, fmt.Sprint(hit.At, hit.Node, hit.Nth))
 				}
-				if p.Nth > 5 || p.Point == "logged" {
-					s.errorf("Hits() has %+v, want at most 5 hits per trigger and node, and none of logged", p)
+				if hit.Nth > 5 || hit.Point == "logged" {
+					s.errorf("Hits() has %+v, want at most 5 hits per trigger and node, and none of logged", hit)
 				}
 			}
 			slices.Sort(greeted)
@@ -242,8 +242,8 @@ func linkCases() map[string]testCase {
 		}
 		s.checkDropped(map[string]int{"n1>n2": 70})
 	}
-	for _, s := range []*testCase{&both, &oneWay, &role, &noDuration} {
-		s.program = sendDatagrams
+	for _, test := range []*testCase{&both, &oneWay, &role, &noDuration} {
+		test.program = sendDatagrams
 	}
 	return map[string]testCase{
 		"both directions": both, "one direction": oneWay, "link of a role": role, "no duration": noDuration,
@@ -369,12 +369,12 @@ func TestAnchors(t *testing.T) {
 
 func TestTriggersAreUniqueAndComplete(t *testing.T) {
 	seen := map[string]bool{}
-	for _, p := range topology().AllTriggers() {
-		if seen[p.Name] || p.About == "" || (p.Event.Kind == trace.KindNone) == (p.Disk.Op == "") {
+	for _, trigger := range topology().AllTriggers() {
+		if seen[trigger.Name] || trigger.About == "" || (trigger.Event.Kind == trace.KindNone) == (trigger.Disk.Op == "") {
 			t.Errorf("AllTriggers() has %+v, want a unique name, a description, and either an event or a disk operation",
-				p)
+				trigger)
 		}
-		seen[p.Name] = true
+		seen[trigger.Name] = true
 	}
 }
 
