@@ -40,7 +40,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 
 const (
 	largeStepSeeds = 5 // number of seeds for a large step
-	manyFaults     = 4 // from this many faults on, more steps get several seeds, since any change alters the run
+	manyFaults     = 4 // minimum number of faults at which more steps get several seeds; see shrink.List.Seeds
 )
 
 // minDuration is the lower limit for shortening the fault phase. It leaves the agents time to start.
