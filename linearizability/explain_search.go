@@ -15,10 +15,10 @@ import (
 // removing operations on which no other depends. Both preserve linearizability, so if the reduced set
 // is not linearizable, neither is the original.
 type reduction struct {
-	ops  []int                             // indexes into the history
-	id   func(i int) int                   // the ID of an operation
-	call func(i int) time.Duration         // the call time of an operation
-	end  func(i int) (time.Duration, bool) // the return time; false if the outcome is unknown
+	ops        []int                             // indexes into the history
+	id         func(i int) int                   // the ID of an operation
+	callTime   func(i int) time.Duration         // the call time of an operation
+	returnTime func(i int) (time.Duration, bool) // the return time; false if the outcome is unknown
 	// check returns porcupine's result for the operations as known at a time.
 	check func(ops []int, at time.Duration, limit time.Duration) porcupine.CheckResult
 	// removable returns the operations of a set that can be removed.
@@ -28,40 +28,40 @@ type reduction struct {
 // reduce returns a small set of operations without a valid order, and the operation that
 // completes the contradiction. At the timeout it returns the smallest set so far, or false
 // if it has not found one yet.
-func (r reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
-	deadline := time.Now().Add(limit)
+func (r reduction) reduce(timeout time.Duration) (set []int, last int, ok bool) {
+	deadline := time.Now().Add(timeout)
 	impossible := func(ops []int, at time.Duration) bool {
 		remaining := time.Until(deadline)
 		return remaining > 0 && r.check(ops, at, remaining) == porcupine.Illegal
 	}
-	var ends []int
+	var completed []int
 	for _, i := range r.ops {
-		if _, returned := r.end(i); returned {
-			ends = append(ends, i)
+		if _, returned := r.returnTime(i); returned {
+			completed = append(completed, i)
 		}
 	}
-	slices.SortFunc(ends, func(a, b int) int {
-		ea, _ := r.end(a)
-		eb, _ := r.end(b)
-		return int(ea - eb)
+	slices.SortFunc(completed, func(a, b int) int {
+		ta, _ := r.returnTime(a)
+		tb, _ := r.returnTime(b)
+		return int(ta - tb)
 	})
 	// Binary search for the first return after which no order is valid.
 	low := 0
-	high := len(ends)
+	high := len(completed)
 	for low < high {
 		middle := (low + high) / 2
-		at, _ := r.end(ends[middle])
+		at, _ := r.returnTime(completed[middle])
 		if impossible(r.calledBy(at), at) {
 			high = middle
 		} else {
 			low = middle + 1
 		}
 	}
-	if low == len(ends) {
+	if low == len(completed) {
 		return nil, 0, false
 	}
-	last = ends[low]
-	at, _ := r.end(last)
+	last = completed[low]
+	at, _ := r.returnTime(last)
 	set = r.calledBy(at)
 	for _, size := range []int{len(set) / 2, len(set) / 4, len(set) / 8, len(set) / 16, len(set) / 32, 1} {
 		removable := slices.DeleteFunc(r.removable(set), func(i int) bool { return i == last })
@@ -79,7 +79,7 @@ func (r reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
 func (r reduction) calledBy(at time.Duration) []int {
 	var ops []int
 	for _, i := range r.ops {
-		if r.call(i) <= at {
+		if r.callTime(i) <= at {
 			ops = append(ops, i)
 		}
 	}
@@ -111,7 +111,7 @@ func (r reduction) anomalies(key string, limit time.Duration, describe func(i in
 	if len(texts) > 0 {
 		text += "; with " + strings.Join(texts, "; ")
 	}
-	a := Anomaly{Kind: NoOrder, Key: key, At: r.call(last), Text: text}
+	a := Anomaly{Kind: NoOrder, Key: key, At: r.callTime(last), Text: text}
 	for _, i := range ops {
 		a.Ops = append(a.Ops, r.id(i))
 	}
@@ -130,10 +130,10 @@ func describeCall(client int, what string, call, end time.Duration, outcome Outc
 func findContradiction(history []Op, ops []int, key string, limit time.Duration) []Anomaly {
 	model := registerModel()
 	p := reduction{
-		ops:  ops,
-		id:   func(i int) int { return history[i].ID },
-		call: func(i int) time.Duration { return history[i].Call },
-		end:  func(i int) (time.Duration, bool) { return history[i].Return, history[i].Outcome == OK },
+		ops:        ops,
+		id:         func(i int) int { return history[i].ID },
+		callTime:   func(i int) time.Duration { return history[i].Call },
+		returnTime: func(i int) (time.Duration, bool) { return history[i].Return, history[i].Outcome == OK },
 		check: func(ops []int, at, limit time.Duration) porcupine.CheckResult {
 			return porcupine.CheckOperationsTimeout(model, operations(prune(knownAt(history, ops, at))), limit)
 		},
@@ -280,10 +280,10 @@ func keyAnomalies(history []Txn, key string) []Anomaly {
 func reduceTxns(history []Txn, ops []int) reduction {
 	model := txnModel(keysOf(history, ops))
 	return reduction{
-		ops:  ops,
-		id:   func(i int) int { return history[i].ID },
-		call: func(i int) time.Duration { return history[i].Call },
-		end:  func(i int) (time.Duration, bool) { return history[i].Return, history[i].Outcome == OK },
+		ops:        ops,
+		id:         func(i int) int { return history[i].ID },
+		callTime:   func(i int) time.Duration { return history[i].Call },
+		returnTime: func(i int) (time.Duration, bool) { return history[i].Return, history[i].Outcome == OK },
 		check: func(ops []int, at, limit time.Duration) porcupine.CheckResult {
 			var known []Txn
 			for _, i := range ops {
@@ -322,10 +322,10 @@ func ExplainLock(history []LockOp, r Result, limit time.Duration) []Anomaly {
 		}
 	}
 	p := reduction{
-		ops:  ops,
-		id:   func(i int) int { return history[i].ID },
-		call: func(i int) time.Duration { return history[i].Call },
-		end:  func(i int) (time.Duration, bool) { return history[i].Return, history[i].Outcome == OK },
+		ops:        ops,
+		id:         func(i int) int { return history[i].ID },
+		callTime:   func(i int) time.Duration { return history[i].Call },
+		returnTime: func(i int) (time.Duration, bool) { return history[i].Return, history[i].Outcome == OK },
 		check: func(ops []int, at, limit time.Duration) porcupine.CheckResult {
 			var known []LockOp
 			for _, i := range ops {

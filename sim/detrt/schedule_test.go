@@ -15,12 +15,12 @@ func TestScheduleTextRoundTrip(t *testing.T) {
 			t.Errorf("ParseSchedule(%q) = %v, %v; want %[1]s", text, s, err)
 		}
 	}
-	for text, want := range map[string]detrt.Schedule{
+	for text, schedule := range map[string]detrt.Schedule{
 		"shuffle":   {},
 		"pct:3:100": {Kind: "pct", Window: 100},
 	} {
-		if got := want.String(); got != text {
-			t.Errorf("%#v.String() = %s, want %s", want, got, text)
+		if got := schedule.String(); got != text {
+			t.Errorf("%#v.String() = %s, want %s", schedule, got, text)
 		}
 	}
 }

@@ -258,7 +258,7 @@ func TestGeneratorIsEffective(t *testing.T) {
 			g.Learn(Op{Request: r, Status: resp.status, Body: resp.bodies[0]})
 		}
 		w, isWrite := r.request.(write)
-		if _, batched := w.(coordinate); !isWrite || batched {
+		if _, isCoordinate := w.(coordinate); !isWrite || isCoordinate {
 			continue
 		}
 		kind := reflect.TypeOf(w).Name()
