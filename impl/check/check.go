@@ -43,7 +43,7 @@ type Config struct {
 	// root CAs.
 	TLS           *tls.Config
 	Scripts       bool // script checks may run
-	OutputMaxSize int  // bytes of output that a check may keep; default: 4096
+	OutputMaxSize int  // bytes kept of a response body or a script, TTL or aliased check's output; default: 4096
 	Logger        *slog.Logger
 	// PrivateOutput keeps local aliases from repeating the output of the checks that they mirror:
 	// with ACLs, the owner of an alias may have no right to read it.
@@ -225,8 +225,8 @@ func withTimeout(timeout time.Duration, p probe) probe {
 	}
 }
 
-// outputMaxSize returns the maximum number of bytes that a check keeps of its output: the definition's
-// limit, at most the agent's.
+// outputMaxSize returns the maximum number of bytes that a check keeps of an HTTP response body, or of the output of
+// a script, a TTL update or an aliased check: the definition's limit, at most the agent's.
 func (c Config) outputMaxSize(d api.CheckDefinition) int {
 	limit := c.OutputMaxSize
 	if limit <= 0 {

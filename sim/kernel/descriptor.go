@@ -107,7 +107,7 @@ func (d *descriptors) add(x *descriptor) int {
 			return d.first + d.lastReused
 		}
 	}
-	panic(fmt.Sprintf("%d descriptors are open", maxDescriptors)) // Syscall aborts the run
+	panic(fmt.Sprintf("%d descriptors are open", maxDescriptors)) // Process.Syscall recovers and aborts the run
 }
 
 // next returns the number that follows the highest one allocated so far, or first if there is none.

@@ -61,7 +61,7 @@ type sender struct {
 	fin         bool          // the sending half is closed; a FIN follows the data
 	finAt       uint64        // sequence number of the FIN, which follows the last byte
 	finWaitSet  bool          // the finWait timer was set: see maybeFinishClose
-	lastArrival time.Duration // latest arrival time of the packets sent: see Network.decide
+	lastArrival time.Duration // latest arrival time of the packets sent, without rules' delays: see Network.decide
 	rtt         rtt
 	scoreboard  scoreboard
 	acks        pendingAcks
