@@ -18,7 +18,7 @@ func TestGeneratedTestRoutes(t *testing.T) {
 			"GET /about,GET /notes,POST /notes", "/notes"},
 		{"forwarded to the leader", "GET /kv/{k},PUT /kv/{k}", `http.NewRequest("PUT", leader+"/kv/"+key, nil)`,
 			"GET /kv/1,PUT /kv/1", "/kv/1"},
-		{"status of data", "GET /status,GET /orders/{id}/status", "", "GET /orders/1/status", "/orders/1/status"},
+		{"status of a resource", "GET /status,GET /orders/{id}/status", "", "GET /orders/1/status", "/orders/1/status"},
 		{"only probes", "/healthz,POST /admin/reset", `_ = "POST"`, "GET /healthz", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -111,7 +111,7 @@ func stalledLeader() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "stalled-leader",
-			Why:  "no other server can lead until the stalled one is restarted",
+			Why:  "no other server takes over from the stalled leader",
 			File: "tribune/impl/server/disk.go",
 			Old:  "		if s.Raft().Status().Last > lastIndex {\n",
 			New:  "		if s.Raft().Status().Last >= lastIndex {\n",
