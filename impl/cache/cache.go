@@ -97,7 +97,7 @@ func (c *Cache) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.
 			resp, err := c.source.HealthOfService(ctx, r)
 			for i := range resp.Items {
 				if resp.Items[i].JSON == nil {
-					resp.Items[i].JSON = new(atomic.Pointer[[]byte]) // shared by all readers, like the instance
+					resp.Items[i].JSON = new(atomic.Pointer[[]byte]) // caches the encoding for all readers
 				}
 			}
 			return resp, &resp.QueryMeta, err
