@@ -44,7 +44,7 @@ func (serialTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 func (t serialTransport) Consumer() <-chan raft.RPC { return t.inbox }
 
 // forward passes the messages of other servers to raft, and handles their promises. A server with a failed
-// log refuses them from then on, however long it takes to close: raft would otherwise install a
+// log refuses all messages at once, however long it takes to close: raft would otherwise install a
 // snapshot, and continue although it could not drop the entries that the snapshot replaces.
 func (t serialTransport) forward() {
 	for {
