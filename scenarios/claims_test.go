@@ -10,7 +10,7 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// TestLongClaims runs the quick version of each study of package evaluate with one seed. It catches a library
+// TestLongClaims runs the quick version of each study of package evaluate with one seed. It can catch a library
 // upgrade that makes gossip slower or coordinates less accurate.
 func TestLongClaims(t *testing.T) {
 	skipUnlessLong(t)

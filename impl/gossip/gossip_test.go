@@ -363,7 +363,7 @@ func TestAdmit(t *testing.T) {
 			!strings.Contains(err.Error(), "node 2 is not allowed") {
 			w.Errorf("Join() = %v, want the error of Admit", err)
 		}
-		w.join(3, 2) // node 2 must not enter through another member either
+		w.join(3, 2) // node 1 must also refuse node 2 when it learns of it from node 3
 		time.Sleep(10 * time.Second)
 		w.wantView(1, alive(1, 3))
 	})

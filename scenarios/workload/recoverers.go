@@ -110,7 +110,8 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 	return nil
 }
 
-// copyDisks copies the servers' raft data as a power failure would leave them.
+// copyDisks copies each server's node ID and raft data, as a power failure would leave them, to a directory under
+// /copy. It skips servers that have no raft log.
 func (r recoverer) copyDisks() (dirs []string, err error) {
 	for _, name := range r.Plan.ServerNames() {
 		disk := r.World.Node(name).Disk().Clone(r.rng.Uint64())
