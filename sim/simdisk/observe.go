@@ -50,7 +50,7 @@ func notify(observers []Observer, o Operation) {
 }
 
 // Content returns a file's content as programs see it, or nil if there is no such file. It takes no
-// time, and observers do not see it.
+// time, observers do not see it, and it does not follow symbolic links.
 func (d *Disk) Content(name string) []byte {
 	return d.content(name, func(n *inode) int64 { return n.size })
 }
