@@ -61,7 +61,7 @@ func runHelper(helper func(context.Context, realCluster) (realResults, error)) e
 	return json.NewEncoder(os.Stdout).Encode(results)
 }
 
-// niceness is the nice value of the real agents, the probe and the router. It gives them high priority, so that
+// niceness is added to the nice value of the real agents, the probe and the router. It raises their priority, so that
 // other processes on the machine affect the measurements less.
 const niceness = -15
 
@@ -131,7 +131,7 @@ func ip(args ...string) error {
 	return nil
 }
 
-// measureReal takes the measurements of a plan in reality.
+// measureReal takes the measurements of a plan on real agents.
 func measureReal(ctx context.Context, r realCluster) (results realResults, err error) {
 	rt := newRouter(r.Plan.Link.model())
 	defer rt.close()

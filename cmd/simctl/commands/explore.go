@@ -182,7 +182,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	}
 	x.printf("%s: exploring with %s in parallel\n", x.scenario.Name, text.Count(o.parallel, "run"))
 	if !x.scenario.Storm && draw.Sensitive(x.scenario) {
-		x.println("  its expected verdicts depend on its faults, so only the seed and the settings " +
+		x.println("  its expected verdicts depend on its workload or faults, so only the seed and the settings " +
 			"under \"explore\" are varied")
 	}
 	if err := x.explorer.Explore(runCtx); err != nil {
