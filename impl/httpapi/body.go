@@ -24,7 +24,7 @@ const decodeErrorPrefix = "Request decode failed: "
 // request with "Cheks" or "SeviceID" would otherwise be applied without that part.
 func decode(r *http.Request, into any) error { return decodeWith(r, into, decodeStrictly) }
 
-// decodeLoosely is decode for the bodies whose unknown keys Consul ignores.
+// decodeLoosely is like decode but ignores unknown keys.
 func decodeLoosely(r *http.Request, into any) error {
 	return decodeWith(r, into, func(raw json.RawMessage, into any) error { return json.Unmarshal(raw, into) })
 }

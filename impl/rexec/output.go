@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// As in Consul, a command's output is written once it has reached chunkSize bytes, or has been
-// buffered for flushDelay.
+// A command's output is written once it has reached chunkSize bytes, or has been buffered for flushDelay.
 const (
 	chunkSize        = 4 << 10
 	flushDelay       = 500 * time.Millisecond
@@ -31,8 +30,8 @@ func (o *output) Write(b []byte) (int, error) {
 	}
 }
 
-// forward passes the output to write until the command has ended. Whenever the command is silent for
-// the heartbeat interval, it writes an empty chunk. It stops at the first error of write.
+// forward passes the output to write, in chunks numbered from 0, until the command has ended or write fails.
+// If it has waited for the heartbeat interval with nothing to write, it writes an empty chunk.
 func (o *output) forward(heartbeat time.Duration, write func(n int, chunk []byte) error) error {
 	if heartbeat <= 0 {
 		heartbeat = defaultHeartbeat
