@@ -83,7 +83,7 @@ func TestLostWrites(t *testing.T) {
 			if got != c.want {
 				t.Errorf("LostWrites() reports %q, want %q", got, c.want)
 			}
-			for i := range c.history { // concurrent operations allow any response
+			for i := range c.history { // if all operations are concurrent, no write can count as lost
 				c.history[i].Call = 0
 				c.history[i].Return = time.Minute
 			}

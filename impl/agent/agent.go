@@ -1,5 +1,5 @@
 // Package agent is the composition root: it assembles an agent from a configuration.
-// Many agents can run in one process; they share no state.
+// Many agents can run in one process.
 //
 //   - agent.go starts and stops all components.
 //   - foreign.go refuses the data directory of a Consul server.

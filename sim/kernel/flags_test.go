@@ -8,7 +8,7 @@ import (
 )
 
 // TestDocsListWhatIsNotSimulated checks that docs/kernel.md names, in the right section, each flag in
-// flagArguments that is not simulated, and each row of options that is not refused.
+// flagArguments that is not simulated, and each socket option in options that is not refused.
 func TestDocsListWhatIsNotSimulated(t *testing.T) {
 	page, err := os.ReadFile("../../docs/kernel.md")
 	if err != nil {
