@@ -11,7 +11,7 @@ import (
 // Kind is the kind of a failure.
 type Kind uint8
 
-// The kinds. The numbers are sent between servers.
+// The kinds. The numbers are sent between agents. After retries, the kind describes only the last attempt.
 const (
 	Internal    Kind = 0 // the default; also for invalid requests to which Consul responds with HTTP 500
 	NoLeader    Kind = 1 // no leader was found, or the server has not caught up with one; nothing was done

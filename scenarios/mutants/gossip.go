@@ -89,7 +89,7 @@ func nowhere() Mutant {
 			New:  "rtt := v.Timestamp.Sub(sent).Truncate(time.Millisecond)\n",
 		}, {
 			Name: "nowhere-threshold",
-			Why:  "the error of an estimate is divided by the round trip time",
+			Why:  "the error of an estimate is divided by a round-trip time of zero",
 			File: file,
 			Old:  "	if rttSeconds < zeroThreshold {\n		rttSeconds = zeroThreshold\n	}\n",
 			New:  "",
@@ -162,7 +162,7 @@ func eventTwice() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "event-twice-serf",
-			Why:  "gossip delivers each message many times",
+			Why:  "serf passes duplicates of an event to the agent",
 			File: "github.com/hashicorp/serf/serf/serf.go",
 			Old: `		for _, previous := range seen.Events {
 			if previous.Equals(&userEvent) {
