@@ -282,7 +282,7 @@ func (d *generator) setMultiplier(multiplier int) {
 	d.s.Agent.RaftMultiplier = multiplier
 }
 
-// servers chooses the number of servers: an odd one if possible, since an even number tolerates no more failures.
+// servers chooses the number of servers: an odd one if possible, since 2n servers tolerate no more failures than 2n-1.
 func (d *generator) servers() {
 	if len(d.bounds.Servers) != 2 {
 		return

@@ -56,7 +56,7 @@ func newRecoverers(s *shared) Workload {
 // Start implements Workload.
 func (r *recoverers) Start() []*sim.Node {
 	return r.start(r.nodes, 0, func(ctx context.Context, c *client) {
-		c.repeatOnAnyAgent(ctx, recoverEvery, recoverer{c}.splitAndRecover)
+		c.repeatOnRandomAgent(ctx, recoverEvery, recoverer{c}.splitAndRecover)
 	})
 }
 

@@ -82,7 +82,7 @@ func (w *restorers) Start() []*sim.Node {
 		for _, server := range c.apis {
 			server.AddHeader(httpapi.RestoreGraceHeader, restoreGrace)
 		}
-		c.repeatOnAnyAgent(ctx, restoreInterval, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
+		c.repeatOnRandomAgent(ctx, restoreInterval, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
 	})
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 
 var saversGroup = Group{
 	Key: "savers", Nodes: "save", Most: 1,
-	Does: "save snapshots through any agent and decode them",
+	Does: "save snapshots and decode them",
 }
 
 var saversInvariants = []verdict.Invariant{
@@ -44,7 +44,7 @@ func newSavers(s *shared) Workload { return &savers{shared: s, nodes: s.addGroup
 // Start implements Workload.
 func (s *savers) Start() []*sim.Node {
 	return s.start(s.nodes, 0, func(ctx context.Context, c *client) {
-		c.repeatOnAnyAgent(ctx, saveEvery, func(ctx context.Context) error {
+		c.repeatOnRandomAgent(ctx, saveEvery, func(ctx context.Context) error {
 			key, err := c.putNewKey(ctx)
 			if err != nil {
 				return err
@@ -72,8 +72,8 @@ func (c *client) checkSaved(key, records string, err error) {
 	}
 }
 
-// repeatOnAnyAgent is like repeat, with a random agent for each iteration. It records the outcomes.
-func (c *client) repeatOnAnyAgent(ctx context.Context, interval time.Duration, iterate func(context.Context) error) {
+// repeatOnRandomAgent is like repeat, but picks one of c.agents for each iteration. It records the outcomes.
+func (c *client) repeatOnRandomAgent(ctx context.Context, interval time.Duration, iterate func(context.Context) error) {
 	c.repeat(ctx, interval, func(ctx context.Context) {
 		c.current = c.rng.IntN(len(c.apis))
 		err := iterate(ctx)

@@ -17,7 +17,7 @@ const Variable = "TRIBUNE_CAMPAIGN_WORKER"
 // Version is the version of the protocol.
 const Version = 1
 
-// Hello describes a search. Only programs with equal builds and inputs can work on the same campaign.
+// Hello describes a search. Only programs with equal builds and inputs can work together on a campaign.
 type Hello struct {
 	Version int
 	Name    string // the default name of the campaign
