@@ -134,8 +134,8 @@ type Pool struct {
 	shutdownMu     sync.Mutex     // serializes Leave and Close
 }
 
-// Start opens the gossip port and starts to serve it. The pool has one member until Join, or until
-// members from the last run are reached.
+// Start opens the gossip port and starts to serve it. The pool begins with this agent as its only member, and
+// tries in the background to reach the members from the last run.
 func Start(ctx context.Context, c Config) (*Pool, error) {
 	keys, err := newKeys(c)
 	if err != nil {
