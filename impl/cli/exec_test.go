@@ -115,7 +115,8 @@ func TestExecReportsLostSession(t *testing.T) {
 		time.AfterFunc(5*time.Second, a.endSession)
 		if status, _, stderr := a.run("exec -wait 10s true", 0); status != 1 ||
 			!strings.Contains(stderr, "session ended early") {
-			a.Errorf("exec whose session ends: status %d, stderr %q; want 1 and a message", status, stderr)
+			a.Errorf("exec whose session ends: status %d, stderr %q; want 1 and \"session ended early\"",
+				status, stderr)
 		}
 	})
 }

@@ -9,7 +9,7 @@ func CoordinateUpdate() Method[api.CoordinateUpdate, api.WriteResponse] {
 	}
 }
 
-// CoordinateNodes lists the coordinates of all nodes.
+// CoordinateNodes lists the coordinates of the nodes that the caller may read.
 func CoordinateNodes() Method[api.CoordinateRequest, api.List[api.NodeCoordinate]] {
 	return Method[api.CoordinateRequest, api.List[api.NodeCoordinate]]{
 		Name: api.MethodCoordinateNodes, Kind: BlockingRead,

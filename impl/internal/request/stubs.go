@@ -129,7 +129,7 @@ func (s Stubs) CoordinateUpdate(ctx context.Context, r api.CoordinateUpdate) (ap
 	return CoordinateUpdate().Do(ctx, s.backend, r)
 }
 
-// CoordinateNodes lists the coordinates of all nodes.
+// CoordinateNodes lists the coordinates of the nodes that the caller may read.
 func (s Stubs) CoordinateNodes(ctx context.Context, r api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
 	return CoordinateNodes().Do(ctx, s.backend, r)
 }
