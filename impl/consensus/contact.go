@@ -19,13 +19,13 @@ import (
 //     one that the follower has responded to. The promise was made after that message arrived, and the
 //     follower knows the arrival time by its own clock. So no delay, retransmission or pause can make the
 //     promise look more recent than it is.
-//   - Proof of leadership. The leader gives the time, by its own clock, since the last
+//   - Proof of leadership. The leader sends the time elapsed, by its own clock, since the last
 //     moment at which each server of a majority was in its term: the moment it sent a
 //     message that they responded to in that term. The follower, if it is a voter, counts as one of them,
 //     since it has also responded. No later leader was elected before that moment, since two majorities
 //     have a server in common.
 //   - The last acknowledged entry: the last index applied by the leader's state machine,
-//     since no write is acknowledged earlier. A leader promises nothing before it has
+//     since no write is acknowledged before it is applied. A leader promises nothing before it has
 //     applied all committed entries of earlier terms.
 //
 // Once the follower's state machine has applied that index, it has every write that was

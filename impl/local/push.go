@@ -76,7 +76,7 @@ func (s *syncer) token(kind agenttoken.Kind) string {
 }
 
 // tokenFor returns the token of a service or check. If it has none, it returns the agent's default token or, for
-// a definition of the configuration, the config_file_service_registration token.
+// one defined in the configuration, the config_file_service_registration token.
 func (s *syncer) tokenFor(explicit string, fromConfig bool) string {
 	if fromConfig {
 		return cmp.Or(explicit, s.token(agenttoken.FileRegistration))
