@@ -119,7 +119,7 @@ func (s Stubs) QueryExecute(ctx context.Context, r api.QueryExecuteRequest) (api
 	return QueryExecute().Do(ctx, s.backend, r)
 }
 
-// QueryExplain returns the prepared query that a name resolves to.
+// QueryExplain returns the prepared query that a name or ID resolves to.
 func (s Stubs) QueryExplain(ctx context.Context, r api.QueryExecuteRequest) (api.QueryExplainResponse, error) {
 	return QueryExplain().Do(ctx, s.backend, r)
 }
