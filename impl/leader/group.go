@@ -62,8 +62,8 @@ func (g *groupSyncer) apply(c change) error {
 }
 
 // admissible reports whether a server may be added, or its address changed. Unless the server is the leader
-// itself, admissible asks it for its raft group, and returns false if the request fails or the groups are disjoint.
-// In the latter case the server belongs to another cluster, and would lose its data here.
+// itself, admissible asks it for its raft group, and returns false if the request fails, or if that group is not
+// empty and has none of members. Such a group is another cluster, and the server would lose its data here.
 func (g *groupSyncer) admissible(ctx context.Context, members []consensus.Server, c change) bool {
 	if c.server.ID == g.RaftID {
 		return true

@@ -5,7 +5,7 @@
 function load(text) {
   const raw = JSON.parse(text);
   const lookup = (i) => (i < 0 ? "" : raw.texts[i]);
-  const outcome = (i) => (lookup(i) === "refused" ? "failed" : lookup(i)); // the data has an older name
+  const outcome = (i) => (lookup(i) === "refused" ? "failed" : lookup(i)); // the page shows "refused" as "failed"
   const run = { ...raw, end: Math.max(raw.run.virtual, 1) };
   run.nodes = raw.nodes.map((n, id) => ({ ...n, id, type: "node", states: [], terms: [], clocks: [], ops: [], events: [], faults: [] }));
   run.ops = decodeTable(raw.ops, { kind: lookup, key: lookup, outcome, what: lookup, answer: lookup, error: lookup }, "op");

@@ -9,8 +9,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// pointCanaries returns the canaries for the scheduling points. Under the "shuffle" schedule, no
-// goroutine is preempted at these points.
+// pointCanaries returns the canaries for the scheduling points. They detect nothing under the "shuffle"
+// schedule, which preempts only busy loops.
 func pointCanaries() []canary {
 	return []canary{
 		{"point-send", points(func() func() {
