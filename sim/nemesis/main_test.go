@@ -96,7 +96,8 @@ func (s *fixture) eventsAfter(node, text string) []trace.Event {
 	return nil
 }
 
-// checkLosses compares all losses in Nemesis.Log with the node's losses in the trace.
+// checkLosses compares the data that disks lost in power failures, according to Nemesis.Log, with the node's
+// data losses in the trace.
 func (s *fixture) checkLosses(node string) {
 	var logged, traced []string
 	for _, l := range s.nemesis.Log() {

@@ -8,14 +8,14 @@ import (
 )
 
 // minTimeout is the margin that Linux adds to the reordering timer and to the tail loss probe timer
-// (TCP_TIMEOUT_MIN).
+// (TCP_TIMEOUT_MIN_US).
 const minTimeout = 2 * time.Millisecond
 
 // retransmission is the state of the retransmission timer.
 type retransmission struct {
 	timer        *event.Event
 	timerStart   time.Duration // start of the current timeout: see arm
-	waitingSince time.Duration // time of the last progress while data is pending, for Options.UserTimeout
+	waitingSince time.Duration // start of the current user timeout (Options.UserTimeout)
 	due          time.Duration // time of the timer's event
 	rto          time.Duration // the retransmission timeout
 	retries      int           // number of retransmission timeouts without a response
