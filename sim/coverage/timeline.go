@@ -87,7 +87,7 @@ func (t *Timeline) Sample(now time.Duration) {
 // Moments returns the samples that had new blocks.
 func (t *Timeline) Moments() []explore.Moment { return t.moments }
 
-// Discard calls run, which starts runs with the given context, and removes the coverage data that they write.
+// Discard calls run with a child of ctx, and then removes the coverage data of the runs that were started with it.
 func Discard(ctx context.Context, run func(context.Context)) error {
 	c, err := NewCollector()
 	if err != nil {

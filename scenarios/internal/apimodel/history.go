@@ -103,7 +103,10 @@ type Entry struct {
 	Term      uint64
 	Command   []byte        // nil for raft's own entries
 	Committed time.Duration // a time by which it was committed
-	Restored  *uint64       // set if the entry completes a restore: the restored state's index, or 0 if it is empty
+
+	// Restored is set if the entry completes a restore. It is the index of the restored state, or 0 for a snapshot
+	// from another cluster, which has none of the model's objects.
+	Restored *uint64
 }
 
 // Span is a period of true time, that is, the simulation's time and not that of a server's clock.
