@@ -28,10 +28,10 @@ checks: {outage: 25s, behind: 3s, bounds: holds, stable_leader: holds, transacti
 	text += explain.Plan(draw.Plan(*s, 1))
 	for _, want := range []string{
 		"abandons an operation after 1.234s, and stays with one of them",
-		"Health watchers (7) each watch a client agent's service named job",
+		"Health watchers (7) each watch a client agent's service (ID job)",
 		"allow data to be 4s old",
 		"Sessions of contenders have a TTL of 10s and a lock-delay of 15s.",
-		"Sessions of contenders have the health checks of a client agent and its service named job and a lock-delay of 15s.",
+		"Sessions of contenders have the health checks of a client agent and its service (ID job) and a lock-delay of 15s.",
 		"no write outage lasts longer than 25s",
 		"default read is older than 3s",
 		"detected in time, also during faults: holds",

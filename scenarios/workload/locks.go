@@ -64,7 +64,7 @@ func describeLocks(s spec.Scenario) string {
 	}
 	sessions := fmt.Sprintf("have a TTL of %v", lockTTL)
 	if w.Sessions == spec.SessionsHealth {
-		sessions = "have the health checks of a client agent and its service named job"
+		sessions = "have the health checks of a client agent and its service (ID job)"
 	}
 	return fmt.Sprintf("Sessions of contenders %s and a lock-delay of %v.", sessions, w.LockDelay)
 }

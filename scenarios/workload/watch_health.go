@@ -14,7 +14,7 @@ import (
 
 var healthWatchersGroup = Group{
 	Key: "health_watchers", Nodes: "n", Most: 3, Agents: true,
-	Does: "each watch a client agent's service named job, with a filter",
+	Does: "each watch a client agent's service (ID job), with a filter",
 }
 
 // healthWatcher watches the health check of a client agent's service "job" (machine.Job), with a filter.
