@@ -20,6 +20,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	damages[n] = damage{}
 	n.links = 1
 	if n.isDir {
+		n.unlinked = false
 		n.live = maps.Clone(n.durableEntries)
 		for _, name := range sortedKeys(n.live) {
 			n.live[name].crash(d, damages)
