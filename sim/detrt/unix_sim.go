@@ -23,6 +23,9 @@ func nanotime() int64
 //go:linkname simNanotime runtime.simNanotime
 func simNanotime() int64
 
+// page is the only supported size of a memory page, in bytes.
+const page = 4096
+
 // redirectAll redirects to the simulation the functions by which libraries bypass packages syscall and time.
 //
 // Most system calls of golang.org/x/sys/unix use package syscall anyway. Calls that cannot fail, such as
@@ -32,6 +35,9 @@ func simNanotime() int64
 // Some libraries, such as ristretto, read the clock with runtime.nanotime. The runtime's own calls are
 // inlined, so they are not redirected, unless inlining is disabled.
 func redirectAll() error {
+	if size := syscall.Getpagesize(); size != page {
+		return fmt.Errorf("detrt: the simulation needs a kernel with pages of %d bytes; this one has %d", page, size)
+	}
 	raw, plain, replacement := unixNoError()
 	clock, virtual := reflect.ValueOf(nanotime).Pointer(), reflect.ValueOf(simNanotime).Pointer()
 	for _, f := range [][2]uintptr{{raw, replacement}, {plain, replacement}, {clock, virtual}} {
@@ -46,7 +52,7 @@ func redirectAll() error {
 // It changes a copy of the page and then replaces the page, because other threads may be executing
 // code in that page, and CPUs may have cached its instructions.
 func redirect(from, to uintptr) error {
-	const page, maxJumpSize = 4096, 8
+	const maxJumpSize = 8
 	pageStart := from &^ (page - 1)
 	size := int(from+maxJumpSize-pageStart+page-1) &^ (page - 1)
 	patched, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)

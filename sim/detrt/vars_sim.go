@@ -20,7 +20,6 @@ func simNoVariables()
 // SetVariables sets the package-level variables of which each node may have its own copy, and their initial
 // values. Call it once, before Run.
 func SetVariables(v Variables) {
-	const page = 4096
 	first := v.Pieces[0].At &^ (page - 1)
 	last := v.Pieces[len(v.Pieces)-1]
 	varBytes := make([]int, (last.At+last.Size-first)/page+1) // bytes of variables in each page
