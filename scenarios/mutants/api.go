@@ -17,7 +17,7 @@ func apiMutants() []Mutant {
 		},
 		{
 			"only-keys-consistent", "consistent reads", "api-deposed-leader.yaml",
-			"the leader confirms its leadership for consistent reads of keys, but not of the catalog",
+			"the leader confirms its leadership for consistent reads of key/value entries, but not of the catalog",
 			"server/read.go", "(tooOld || opts.RequireConsistent)", "(tooOld || opts.RequireConsistent && c.Name == api.MethodKVGet)",
 		},
 		{
@@ -35,7 +35,7 @@ func apiMutants() []Mutant {
 		},
 		{
 			"node-id-unwatched", "blocking queries", "api-model.yaml",
-			"a read of a node by its ID keeps its index when the ID changes",
+			"a blocking read of a node by its ID may keep waiting when the ID changes",
 			"catalog/read.go", "if err != nil || !mayBeID || n != nil &&", "if true || !mayBeID || n != nil &&",
 		},
 		{
