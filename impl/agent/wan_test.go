@@ -46,51 +46,51 @@ func (a wanAgent) expect(method, path, body string, status int, substr string) {
 	}
 }
 
-// inFederation runs f with three agents: client is a client agent of dc1 that translates addresses, one is the
-// server of dc1, and two is the server of dc2.
-func inFederation(t *testing.T, f func(client, one, two wanAgent)) {
+// inFederation runs f with three agents: client is a client agent of dc1 that translates addresses, server1 is the
+// server of dc1, and server2 is the server of dc2.
+func inFederation(t *testing.T, f func(client, server1, server2 wanAgent)) {
 	inWorld(t, func(w world) {
-		one := w.startWANAgent(1)
-		defer one.stop()
-		two := w.startWANAgent(2, func(c *config.Config) { c.WAN.Join.Retry = []string{"10.0.0.1"} })
-		defer two.stop()
+		server1 := w.startWANAgent(1)
+		defer server1.stop()
+		server2 := w.startWANAgent(2, func(c *config.Config) { c.WAN.Join.Retry = []string{"10.0.0.1"} })
+		defer server2.stop()
 		client := w.startWANAgent(3, func(c *config.Config) {
 			c.Datacenter, c.Server, c.BootstrapExpect = "dc1", false, 0
 			c.Join.Retry, c.WAN.Translate = []string{"10.0.0.1"}, true
 		})
 		defer client.stop()
 		time.Sleep(15 * time.Second)
-		f(client, one, two)
+		f(client, server1, server2)
 	})
 }
 
 func TestRequestsToAnotherDatacenter(t *testing.T) {
-	inFederation(t, func(client, one, two wanAgent) {
+	inFederation(t, func(client, server1, server2 wanAgent) {
 		const ok, failed = http.StatusOK, http.StatusInternalServerError
 		client.expect("GET", "/v1/catalog/datacenters?dc=dc2", "", ok, `["dc1","dc2"]`)
 		client.expect("PUT", "/v1/kv/where?dc=dc2", "two", ok, "true")
 		for _, mode := range []string{"", "&stale", "&consistent", "&index=999&wait=1m"} {
 			client.expect("GET", "/v1/kv/where?raw&datacenter=dc2"+mode, "", ok, "two")
 		}
-		one.expect("GET", "/v1/kv/where", "", http.StatusNotFound, "")
+		server1.expect("GET", "/v1/kv/where", "", http.StatusNotFound, "")
 		client.expect("GET", "/v1/kv/where?dc=dc9", "", failed, "No path to datacenter")
 		client.expect("GET", "/v1/status/leader?dc=dc2", "", ok, "10.0.0.2:8300")
 		client.expect("GET", "/v1/operator/raft/configuration?dc=dc2", "", ok, `"Node":"m2"`)
 		client.expect("GET", "/v1/operator/usage?global", "", ok, `"dc2":{`)
 		client.expect("GET", "/v1/coordinate/datacenters", "", ok, `"dc2","AreaID":"wan","Coordinates":[{"Node":"m2"`)
 		client.expect("GET", "/v1/query/none/execute?dc=dc2", "", http.StatusNotFound, "Query not found")
-		one.expect("PUT", "/v1/session/create?dc=dc2", "", failed, "Missing node registration")
+		server1.expect("PUT", "/v1/session/create?dc=dc2", "", failed, "Missing node registration")
 		client.expect("PUT", "/v1/session/create?dc=dc2", `{"Node":"m2"}`, ok, `"ID"`)
 		client.expect("PUT", "/v1/agent/join/10.0.0.2?wan=1", "", failed, "Must be a server")
 		client.expect("PUT", "/v1/event/fire/hello?dc=dc2", "hi", ok, `"Name":"hello"`)
 		time.Sleep(time.Second)
-		two.expect("GET", "/v1/event/list", "", ok, `"Payload":"aGk="`)
-		one.expect("GET", "/v1/event/list", "", ok, "[]")
+		server2.expect("GET", "/v1/event/list", "", ok, `"Payload":"aGk="`)
+		server1.expect("GET", "/v1/event/list", "", ok, "[]")
 	})
 }
 
 func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
-	inFederation(t, func(client, one, _ wanAgent) {
+	inFederation(t, func(client, server1, _ wanAgent) {
 		client.expect("PUT", "/v1/catalog/register?dc=dc2", `{"Node":"n","Address":"10.2.0.1",
 			"TaggedAddresses":{"lan_ipv4":"10.2.0.1","wan":"192.0.2.1","wan_ipv6":"2001:db8::1"},
 			"Service":{"Service":"db","Port":1,"TaggedAddresses":{"wan":{"Port":2}}}}`, http.StatusOK, "true")
@@ -101,7 +101,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			"health/service/db?dc=dc2", "health/service/db?dc=dc2&cached", "query/q/execute",
 		} {
 			client.expect("GET", "/v1/"+path, "", http.StatusOK, `"Address":"192.0.2.1"`)
-			one.expect("GET", "/v1/"+path, "", http.StatusOK, `"Address":"10.2.0.1"`)
+			server1.expect("GET", "/v1/"+path, "", http.StatusOK, `"Address":"10.2.0.1"`)
 		}
 		for _, c := range []struct {
 			via   wanAgent
@@ -109,7 +109,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			qtype uint16
 			want  string
 		}{
-			{one, "db.service.dc2", dns.TypeA, "10.2.0.1"},
+			{server1, "db.service.dc2", dns.TypeA, "10.2.0.1"},
 			{client, "db.service.DC2.dc", dns.TypeA, "192.0.2.1"},
 			{client, "n.node.dc2", dns.TypeAAAA, "2001:db8::1"},
 			{client, "q.query", dns.TypeSRV, "1 1 2 n.node.dc2.consul."},
@@ -129,18 +129,18 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 }
 
 func TestDatacenterIsRemoved(t *testing.T) {
-	for name, remove := range map[string]func(one, two wanAgent){
-		"leave": func(_, two wanAgent) { two.expect("PUT", "/v1/agent/leave", "", http.StatusOK, "") },
-		"force-leave": func(one, two wanAgent) {
-			two.stop()
+	for name, remove := range map[string]func(server1, server2 wanAgent){
+		"leave": func(_, server2 wanAgent) { server2.expect("PUT", "/v1/agent/leave", "", http.StatusOK, "") },
+		"force-leave": func(server1, server2 wanAgent) {
+			server2.stop()
 			time.Sleep(2 * time.Minute)
-			one.expect("GET", "/v1/kv/a?dc=dc2", "", http.StatusInternalServerError, "no server currently reachable")
-			one.expect("PUT", "/v1/agent/force-leave/dc2?wan=1", "", http.StatusOK, "")
+			server1.expect("GET", "/v1/kv/a?dc=dc2", "", http.StatusInternalServerError, "no server currently reachable")
+			server1.expect("PUT", "/v1/agent/force-leave/dc2?wan=1", "", http.StatusOK, "")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inFederation(t, func(client, one, two wanAgent) {
-				remove(one, two)
+			inFederation(t, func(client, server1, server2 wanAgent) {
+				remove(server1, server2)
 				client.expect("GET", "/v1/catalog/datacenters", "", http.StatusOK, `["dc1"]`)
 				client.expect("GET", "/v1/kv/a?dc=dc2", "", http.StatusInternalServerError, "No path to datacenter")
 			})
@@ -150,14 +150,14 @@ func TestDatacenterIsRemoved(t *testing.T) {
 
 func TestWANJoinErrorsAndWarningsNameTheCause(t *testing.T) {
 	inWorld(t, func(w world) {
-		one := w.startWANAgent(1)
-		defer one.stop()
+		server1 := w.startWANAgent(1)
+		defer server1.stop()
 		unreachable := w.startWANAgent(2, func(c *config.Config) { c.Tagged.WAN = "10.0.0.99" })
 		defer unreachable.stop()
 		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1:8301?wan=1", "", http.StatusInternalServerError, "a LAN pool")
 		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1:8302", "", http.StatusInternalServerError, "with -wan")
 		unreachable.expect("PUT", "/v1/agent/join/10.0.0.1?wan=1", "", http.StatusOK, "advertises 10.0.0.99:8300")
-		one.expect("PUT", "/v1/agent/join/10.0.0.2?wan=1", "", http.StatusOK, "check advertise_addr_wan")
+		server1.expect("PUT", "/v1/agent/join/10.0.0.2?wan=1", "", http.StatusOK, "check advertise_addr_wan")
 	})
 }
 

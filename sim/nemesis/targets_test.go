@@ -9,7 +9,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// targetCases are test cases for partitions with named sides, shared roles, and faults that are never injected.
+// targetCases are test cases for partitions with named sides, shared roles (see Role.ComplementOf), and faults that
+// are never injected.
 func targetCases() map[string]testCase {
 	sides := func(g nemesis.Groups) []nemesis.Fault {
 		return []nemesis.Fault{timed("partition", "", time.Second, time.Second, func(f *nemesis.Fault) { f.Groups = g })}

@@ -13,7 +13,7 @@ type ack struct {
 	next       uint64        // all bytes before it have arrived
 	window     uint64        // the receive window
 	outOfOrder []sackBlock   // data received beyond gaps (SACK, RFC 2018)
-	duplicate  bool          // the last segment received was a duplicate (D-SACK, RFC 2883)
+	duplicate  bool          // the last segment duplicated data already received in order (D-SACK, RFC 2883)
 	serial     uint64        // its number among the acknowledgements of one end, to detect reordering
 }
 

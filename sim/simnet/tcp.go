@@ -82,7 +82,7 @@ type receiver struct {
 	size         int      // number of bytes in chunks
 	nxt          uint64   // next expected byte
 	outOfOrder   []segment
-	duplicate    bool          // the last segment was a duplicate
+	duplicate    bool          // the last segment duplicated data already received in order
 	finReceived  bool          // the FIN was received
 	shutdown     bool          // the program has shut down this half
 	offered      uint64        // receive window in the last acknowledgement
