@@ -144,7 +144,7 @@ func BenchmarkFullCatalog(b *testing.B) {
 	})
 	b.Run("snapshot", func(b *testing.B) {
 		c.measure(b, func(int) error {
-			if err := c.leader.put("k", nil); err != nil { // a snapshot needs a change
+			if err := c.leader.put("k", nil); err != nil { // so that each snapshot has a new index
 				return err
 			}
 			return c.leader.Server().Raft().Snapshot()

@@ -68,7 +68,7 @@ func (u usages) sorted() []Usage {
 }
 
 // MarshalJSON encodes the record as an object with its Type and Data. Times are in RFC 3339 format. KV values
-// are in base64, as are strings that are not valid UTF-8.
+// are in base64, as are strings that are not valid UTF-8 (except in a ChunkingState record).
 func (r Record) MarshalJSON() ([]byte, error) {
 	var data any
 	if r.Type == typeChunking {
