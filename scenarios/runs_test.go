@@ -99,7 +99,7 @@ func TestEarlyRestartIsNotALeak(t *testing.T) {
 	}
 }
 
-func TestBankClientsAndPrefixWatchersUseAgents(t *testing.T) {
+func TestBankClientsAndPrefixWatchersWorkThroughAgents(t *testing.T) {
 	t.Parallel()
 	s := load(t, "transactions.yaml")
 	s.Topology.Servers = 3

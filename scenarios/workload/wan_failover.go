@@ -103,7 +103,7 @@ func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) err
 
 // checkFailover finds the nearest datacenter of q.healthy that is set up and must be reachable, if any. It requires
 // a response from that one, or from another of q.healthy that is at least as near. To allow for jitter, a round-trip
-// time up to 20% plus 5 ms longer counts as equally near.
+// time up to 20% plus 5 ms longer counts as equally near. Nothing is checked until q.home is set up.
 func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, response string) {
 	ready := func(dc int) bool { return w.setUpAt[dc] > 0 && w.setUpAt[dc]+localLimit < call }
 	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.healthy(route{q.home, dc}, call) })

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// metricsFile holds the metrics of a package. Neither it nor statements that only call into it are mutated.
+// metricsFile holds the metrics of a package. It is not mutated, nor are statements of that package that only call it.
 const metricsFile = "metrics.go"
 
 // telemetryPackages are the packages whose calls are assumed only to log or update metrics.
