@@ -165,7 +165,7 @@ func TestBriefReplay(t *testing.T) {
 	if err != nil || len(r.Anomalies) == 0 {
 		t.Fatalf("Replay() = %q, %v; want anomalies", r.Problem, err)
 	}
-	want := []string{"kill -9 of n", "start 2", "the register opens", "-harness.all prints"}
+	want := []string{"kill -9 of n", "start 2", "serving the register", "-harness.all prints"}
 	for _, id := range r.Anomalies[0].Ops {
 		o := r.History[id]
 		want = append(want, fmt.Sprintf("%.9f  client%d", o.Return.Seconds(), o.Client))

@@ -96,16 +96,16 @@ func doAfterUncontrolledDelay(ctx context.Context, c *harness.Client, o *lineari
 // failingCheck reports a problem in every history of at least 200 operations, and panics on shorter ones.
 func failingCheck(history []linearizability.Op) string {
 	if len(history) < 200 {
-		panic("cannot check so few")
+		panic("history too short")
 	}
-	return "wrong: as always"
+	return "wrong: deliberate failure"
 }
 
 // program returns a System.Program that calls run on every node.
 func program(run func(ctx context.Context, h host.Host) error) func(string) sim.Program {
 	return func(string) sim.Program {
 		return func(ctx context.Context, h host.Host, log *slog.Logger) error {
-			log.Info("the register opens")
+			log.Info("serving the register")
 			return run(ctx, h)
 		}
 	}
@@ -145,7 +145,7 @@ func systems() harness.Systems {
 	panics := program(func(ctx context.Context, h host.Host) error {
 		return serveRegister(h, func() {
 			if requests++; requests == 40 {
-				go func() { panic("forty are too many") }()
+				go func() { panic("bug at request 40") }()
 			}
 		}, ctx)
 	})
@@ -297,7 +297,7 @@ func TestPanicsAndExitsAreReported(t *testing.T) {
 			t.Errorf("Run(%s): Ends = %+v, want an exit of n", system, r.Ends)
 		}
 		description := r.Describe()
-		if system == "panics" && (!strings.Contains(description, "forty are too many") ||
+		if system == "panics" && (!strings.Contains(description, "bug at request 40") ||
 			strings.Count(description, "panics: ") > 2 || !strings.Contains(description, "harness_test.go")) {
 			t.Errorf("Describe() = %q, want the panic and its stack, with 'panics: ' at most twice", description)
 		}
@@ -436,7 +436,8 @@ func TestEachSmallerCaseIsSavedAtOnce(t *testing.T) {
 
 func TestShrinkingSkipsCasesWithoutAVerdict(t *testing.T) {
 	f, err := systems().Find(t.Context(), "check-fails", harness.Search{})
-	if err != nil || f == nil || !f.Stopped && len(f.Smallest.Case.Faults) > 0 || f.Smallest.Problem != "wrong: as always" {
+	if err != nil || f == nil || !f.Stopped && len(f.Smallest.Case.Faults) > 0 ||
+		f.Smallest.Problem != "wrong: deliberate failure" {
 		t.Fatalf("Find(check-fails) = %+v, %v; want the original problem, shrunk to no faults", f, err)
 	}
 	if rerun, err := systems().Run(t.Context(), harness.Case{System: "check-fails", Seed: f.Smallest.Case.Seed,
@@ -474,7 +475,7 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 		t.Errorf("Replay(): problem %q, fingerprint %s, %v; want %q and %s as in the original run",
 			r.Problem, r.Fingerprint, err, f.Smallest.Problem, f.Smallest.Fingerprint)
 	}
-	for _, want := range []string{"life     start 1", "the register opens", "fault    ", "op       n put register"} {
+	for _, want := range []string{"life     start 1", "serving the register", "fault    ", "op       n put register"} {
 		if !strings.Contains(events.String(), want) {
 			t.Errorf("Replay() printed\n%swant %q in it", &events, want)
 		}
