@@ -22,7 +22,7 @@ function writeSummary(app) {
     ["failed", r.refused.toLocaleString("en")],
     ["outcome unknown", r.unknown.toLocaleString("en")],
     ["faults", String(run.faults.length)],
-    ["elections", String(run.terms.filter((r) => r.role === "leader" && r.term > 0).length || "")],
+    ["elections won", String(run.terms.filter((r) => r.role === "leader" && r.term > 0).length || "")],
     ["faults ended at", r.healed > 0 ? formatSeconds(r.healed, 1) : ""],
     ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MiB` : ""],
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],

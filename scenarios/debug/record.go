@@ -45,7 +45,7 @@ func Record(ctx context.Context, binary string, o runner.Order, l runner.Listene
 
 // Open reads the run and the trace of a report.
 func Open(dir string) (Recorded, error) {
-	origin, r, err := report.Read(dir)
+	inputs, r, err := report.Read(dir)
 	if err != nil {
 		return Recorded{}, err
 	}
@@ -59,7 +59,7 @@ func Open(dir string) (Recorded, error) {
 	if err != nil {
 		return Recorded{}, fmt.Errorf("%s: %w", name, err)
 	}
-	return Recorded{Made: origin, Result: r, Events: events}, nil
+	return Recorded{Made: inputs, Result: r, Events: events}, nil
 }
 
 // New begins a session at the first event of a run. It writes to out.

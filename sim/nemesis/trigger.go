@@ -28,7 +28,7 @@ type TriggerCondition struct {
 	Of    string   `yaml:"of"`
 	Nth   int      `yaml:"nth" takes:"positive"`   // fire at the nth hit; 0 counts as 1
 	Times int      `yaml:"times" takes:"positive"` // number of injections, at consecutive hits; 0 counts as 1
-	After Duration `yaml:"after"`                  // delay after the hit, to which Fault.Jitter is added
+	After Duration `yaml:"after"`                  // delay after the hit; Fault.Jitter adds a random time to it
 	Line  string   `yaml:"line"`                   // a regular expression, for triggers that accept a line
 }
 
