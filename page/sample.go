@@ -139,10 +139,10 @@ func within(windows []Window, at time.Duration) bool {
 // events fills in Data.Events. If there are more than maxEvents, it keeps the most severe ones; being inside
 // one of the windows counts as one and a half levels of severity.
 func (b *builder) events(windows []Window) {
-	injected := b.faultTexts()
+	faultTexts := b.faultTexts()
 	var all []trace.Event
 	for _, e := range b.tables.events {
-		if b.wanted(e, injected) {
+		if b.wanted(e, faultTexts) {
 			all = append(all, e)
 		}
 	}
@@ -172,8 +172,8 @@ func (b *builder) events(windows []Window) {
 func (b *builder) faultTexts() map[string]bool {
 	texts := map[string]bool{}
 	for _, f := range b.run.Faults {
-		injected, _, _ := strings.Cut(f.Text, "; ") // the event's text omits the lost data listed after "; "
-		texts[f.Text], texts[injected] = true, true
+		eventText, _, _ := strings.Cut(f.Text, "; ") // the event's text omits the lost data listed after "; "
+		texts[f.Text], texts[eventText] = true, true
 	}
 	return texts
 }

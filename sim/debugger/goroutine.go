@@ -16,14 +16,14 @@ import (
 type goroutine struct {
 	node   string        // "-" if it belongs to no node
 	state  string        // its wait reason, such as "select", or else its status, such as "runnable"
-	since  time.Duration // the start of its wait
+	since  time.Duration // the time of its last turn, and so the start of its wait
 	frames []frame       // innermost first; the last is the go statement that created the goroutine
 }
 
 type frame struct {
 	function string // with the name of its package, but not the whole import path
 	file     string // with the name of its directory, and the line number
-	stdlib   bool   // whether the function is in the standard library
+	stdlib   bool   // whether the function is in the standard library, judging by its import path
 }
 
 // parseDump parses a dump of runtime.Stack in a run. It leaves out goroutines that run outside the simulated
