@@ -15,7 +15,7 @@ type Local interface {
 	// check.
 	Changed() <-chan struct{}
 	// ChecksOf lists the checks of a service, sorted by ID; found is false if there is no such service.
-	// The service "" stands for the node's own checks.
+	// The service "" stands for the node's own checks; found is then meaningless.
 	ChecksOf(serviceID string) (checks []api.HealthCheck, found bool)
 }
 

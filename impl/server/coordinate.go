@@ -23,7 +23,7 @@ import (
 // frequent and not urgent. The values are Consul's defaults.
 const (
 	coordinatePeriod     = 5 * time.Second
-	coordinateBatchSize  = 128 // nodes in a command
+	coordinateBatchSize  = 128 // maximum number of coordinates in a command
 	maxCoordinateBatches = 5   // commands in a period; further coordinates are dropped
 )
 
