@@ -10,8 +10,7 @@ import (
 	"tribune/impl/system"
 )
 
-// vfs implements raft-wal's types.VFS. Unlike the default implementation, it works on Windows. It syncs the
-// directory at the first sync of a new file.
+// vfs implements raft-wal's types.VFS. Unlike the default implementation, it works on Windows.
 type vfs struct{}
 
 var _ types.VFS = vfs{}
