@@ -107,23 +107,24 @@ func TestReloadRecursorTemplate(t *testing.T) {
 			_ = rw.WriteMsg(new(dns.Msg).SetRcode(q, dns.RcodeNameError))
 		})}
 		go upstream.ActivateAndServe()
-		const client = "client_addr = \"{{ GetPrivateIP }}\"\n"
-		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55"]`)
+		const clientAddr = "client_addr = \"{{ GetPrivateIP }}\"\n"
+		m.writeEtcFile("/etc/a.hcl", clientAddr+`recursors = ["{{ GetPrivateIP }}:55"]`)
 		a := m.startFrom("/etc/a.hcl")
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeServerFailure {
 			w.Errorf("response with an unreachable recursor = %v, want SERVFAIL", got)
 		}
-		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
+		m.writeEtcFile("/etc/a.hcl", clientAddr+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
 		w.must(a.Reload())
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeNameError {
 			w.Errorf("response after reloading with a reachable recursor = %v, want NXDOMAIN", got)
 		}
-		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPublicIP }}"]`)
+		m.writeEtcFile("/etc/a.hcl", clientAddr+`recursors = ["{{ GetPublicIP }}"]`)
 		if err := a.Reload(); err == nil ||
 			!strings.Contains(err.Error(), `recursors: this host has no address for the template "{{ GetPublicIP }}"`) {
 			w.Errorf("Reload() = %v, want an error about the template", err)
 		}
-		m.writeEtcFile("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:8600"]`+"\nservice { name = \"web\" }")
+		m.writeEtcFile("/etc/a.hcl",
+			clientAddr+`recursors = ["{{ GetPrivateIP }}:8600"]`+"\nservice { name = \"web\" }")
 		if err := a.Reload(); err == nil || !strings.Contains(err.Error(), "is this server itself") {
 			w.Errorf("Reload() with the agent as its own recursor = %v, want an error about that", err)
 		}

@@ -23,12 +23,12 @@ type modelCheck struct {
 func recordTime(t interface{ Fatal(...any) }, s *store.Store, index uint64, n api.CriticalTimeNote) []string {
 	tx := s.Write()
 	defer tx.Abort()
-	touched, err := catalog.RecordCriticalTimes(tx, index, []api.CriticalTimeNote{n})
+	nodes, err := catalog.RecordCriticalTimes(tx, index, []api.CriticalTimeNote{n})
 	if err != nil {
 		t.Fatal(err)
 	}
 	tx.Commit()
-	return touched
+	return nodes
 }
 
 // TestTimeInCriticalStateEqualsModel compares the checks' CriticalTime with a model, while checks
@@ -72,7 +72,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					Lasted: time.Duration(i) * time.Second,
 				}
 				before := readAll(t, s)
-				touched := recordTime(t, s, index, n)
+				nodes := recordTime(t, s, index, n)
 				current := exists && n.CriticalTime.Since != 0 && n.CriticalTime.Since == old.criticalTime.Since
 				switch {
 				case current && n.Over:
@@ -81,9 +81,9 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					old.criticalTime.Lasted = n.CriticalTime.Lasted
 					m[node] = old
 				}
-				if removed := slices.Equal(touched, []string{node}); removed != (current && n.Over) {
+				if removed := slices.Equal(nodes, []string{node}); removed != (current && n.Over) {
 					t.Fatalf("RecordCriticalTimes(%+v) = %v, want the node if and only if the update is "+
-						"current and has Over set", n, touched)
+						"current and has Over set", n, nodes)
 				}
 				if current && n.Over {
 					break

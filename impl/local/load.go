@@ -47,8 +47,8 @@ func (s *State) loadServices() (complete bool, err error) {
 			err = errors.Join(err, s.files.deleteService(r.ID))
 			continue
 		}
-		if invalid := definition.ValidateService(r); invalid != nil {
-			s.log.Error("ignoring an invalid service on disk", "service", r.ID, "error", invalid)
+		if validateErr := definition.ValidateService(r); validateErr != nil {
+			s.log.Error("ignoring an invalid service on disk", "service", r.ID, "error", validateErr)
 			complete = false
 			continue
 		}
@@ -76,15 +76,15 @@ func (s *State) loadChecks(complete bool) error {
 				c.ServiceID)
 			continue
 		}
-		var invalid error
+		var checkErr error
 		if Type(c) != maintenance { // maintenance checks have no probe
-			invalid = validateCheck(s.prober, c, false)
+			checkErr = validateCheck(s.prober, c, false)
 		}
-		if invalid == nil {
-			invalid = s.restoreCheck(c)
+		if checkErr == nil {
+			checkErr = s.restoreCheck(c)
 		}
-		if invalid != nil {
-			s.log.Error("ignoring an invalid check on disk", "check", c.CheckID, "error", invalid)
+		if checkErr != nil {
+			s.log.Error("ignoring an invalid check on disk", "check", c.CheckID, "error", checkErr)
 		}
 	}
 	return err
@@ -111,8 +111,8 @@ func (s *State) loadTTLResults() error {
 			err = errors.Join(err, s.files.remove(ttlResultsDir, r.ID))
 			continue
 		}
-		if _, invalid := c.probe.Touch(r.Status, r.Output); invalid != nil {
-			s.log.Error("ignoring an invalid check result on disk", "check", r.ID, "error", invalid)
+		if _, touchErr := c.probe.Touch(r.Status, r.Output); touchErr != nil {
+			s.log.Error("ignoring an invalid check result on disk", "check", r.ID, "error", touchErr)
 		}
 	}
 	return err

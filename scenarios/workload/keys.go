@@ -38,7 +38,8 @@ func describeKeys(s spec.Scenario) string {
 			mix = append(mix, fmt.Sprintf("%s %d", name, n))
 		}
 	}
-	fmt.Fprintf(&b, "Together the clients aim for %g operations per second on %s (%s), with %s reads, and talk to %s.\n",
+	fmt.Fprintf(&b,
+		"Together the clients aim for %g operations/s on %s (weights: %s), with %s reads, and talk to %s.\n",
 		w.Rate, text.Count(w.Keys, "key"), strings.Join(mix, ", "), w.Reads, w.Via)
 	onFailure := "switches to a random one of them after an error"
 	if w.Stick {
