@@ -39,7 +39,7 @@ func (s serfEstimator) Update(name string, other position.Advertisement, rtt tim
 // trial feeds coordinate estimators with probes from a matrix of round-trip times, without a simulated network.
 type trial struct {
 	truth [][]float64 // true round-trip times in seconds; 0: not measured
-	// In each cycle, each member probes a random member. memberlist has one cycle per second.
+	// In each cycle, each member probes a random member. memberlist's LAN default is one cycle per second.
 	cycles      int
 	serf        coordinate.Config        // configuration of the members that use serf's estimator
 	usesTribune func(member int) bool    // reports whether a member uses Tribune's estimator
