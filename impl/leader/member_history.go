@@ -32,8 +32,8 @@ const (
 	removed                  // the node was a member, or has been missing for the reconnect time: deregister it
 )
 
-// A node that does not appear counts as dead after deadAfterAbsence, which is longer than gossip
-// takes to send the member list to a new server. It is removed when gossip would remove a failed member.
+// A node that this server has never seen counts as dead after deadAfterAbsence, which is longer than gossip normally
+// takes to send the member list to a new server. The node is removed when gossip would remove a failed member.
 const deadAfterAbsence = time.Minute
 
 // record records the listed members.

@@ -59,8 +59,8 @@ func PrepareInitialToken(secret string, now time.Time) (Bootstrap, error) {
 	return Bootstrap{Token: t, Configured: true}, err
 }
 
-// InitialTokenCreated reports whether an initial token with this secret was ever created, even if it has since
-// been deleted.
+// InitialTokenCreated reports whether the state records the creation of an initial token with this secret. Deleting
+// the token does not delete the record.
 func InitialTokenCreated(tx *store.Txn, secret string) bool {
 	return initialTokens.get(tx, hexDigest(secret)) != nil
 }

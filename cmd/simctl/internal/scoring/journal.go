@@ -107,8 +107,8 @@ func (j *Journal) put(k key, t Trial) error {
 }
 
 // versionOf returns a hash of the Go version, the packages, and the sources of the agent and the simulator, without
-// tests, scenario files and package mutants. The binary's hash would change too often: it embeds the scenarios, the
-// recorded score and the list of equivalent mutants.
+// tests, Markdown, scenario files and scenarios/mutants. The binary's hash would change too often: it embeds the
+// scenarios, the recorded score and the list of equivalent mutants.
 func versionOf(sources fs.FS, packages []string) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, runtime.Version(), packages)
