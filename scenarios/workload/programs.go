@@ -131,8 +131,8 @@ func (w *programs) settled() (bool, string) {
 }
 
 // recordAcquire records that a program has acquired a slot for which it began to wait at waitStart. Once s.recovered
-// is set, it reports a slot that was free for too long, and more holders than slots. Faults can cause both: for example,
-// a holder may learn late that its session has ended.
+// is set, it reports a slot that was free for too long, and more holders than slots. Faults can cause both: for
+// example, a holder may learn late that its session has ended.
 func (w *programs) recordAcquire(s *slots, program string, waitStart time.Duration) {
 	now := w.World.Now()
 	s.held++
