@@ -25,7 +25,7 @@ func (l *lock) usesHealthChecks() bool {
 	return l.Plan.Scenario.Workload.Sessions == spec.SessionsHealth
 }
 
-// checkSessions checks the sessions and the lock in the leader's state.
+// checkSessions reads the leader's state. It checks one session of each client agent and, in the fault phase, the lock.
 func (l *lock) checkSessions() {
 	now := l.World.Now()
 	stale := api.QueryOptions{AllowStale: true}

@@ -8,7 +8,7 @@ import (
 )
 
 // Clone returns a disk with the same options and the same durable and volatile content. It has no
-// handles, mappings, locks, observers or faults, and its random streams depend on seed. Crashing many
+// handles, memory mappings, locks, observers or faults, and its random streams depend on seed. Crashing many
 // clones shows the possible results of one crash.
 func (d *Disk) Clone(seed uint64) *Disk {
 	d.mu.Lock()
@@ -77,7 +77,8 @@ type FileInfo struct {
 	Unnamed bool
 }
 
-// Inventory lists all files except directories, sorted by path.
+// Inventory lists all files except directories, sorted by path. FileInfo.Unsynced may omit writes through a memory
+// mapping.
 func (d *Disk) Inventory() []FileInfo {
 	d.mu.Lock()
 	defer d.mu.Unlock()
