@@ -16,7 +16,8 @@ type storage struct {
 }
 
 // load checks the stored state, cleans up after an interrupted snapshot installation or bootstrap, and determines
-// this server's ID. It returns the newest intact snapshot and the raft group.
+// this server's ID. It returns the newest intact snapshot, and the raft group of the log's last configuration entry
+// (even if the log is then dropped) or else of that snapshot.
 func (s *storage) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, err error) {
 	contents, err := s.checkLog(c.Dir)
 	if err != nil {
@@ -97,7 +98,7 @@ func (s *storage) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) 
 		return err
 	}
 	if last < newest.Index {
-		return nil // keep the recorded end: if it is after the snapshot, the log was damaged
+		return nil // keep the index that recordEnd stored: if it is after the snapshot, the log was damaged
 	}
 	return s.log.clearEnd()
 }

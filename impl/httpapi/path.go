@@ -27,8 +27,8 @@ func takesLocalID(path string) bool {
 
 // redirectTarget returns the correct URL for a request with repeated slashes in its route, as sent
 // by clients that join a base and a path. Slashes within the key or ID after the route are part of
-// it, except below queryPath or with MergeSlashes. A correct route followed by the ID of an existing local
-// service or check is not redirected. To address a key that begins with a slash, write that slash as %2F.
+// it, except below queryPath or with MergeSlashes. A correct route that takes the ID of a local service or check
+// is not redirected if that ID exists. To address a key that begins with a slash, write that slash as %2F.
 func (s *server) redirectTarget(u *url.URL) (to string, ok bool) {
 	if !strings.Contains(u.Path, "//") {
 		return "", false
