@@ -52,7 +52,7 @@ var points = []overlay.Patch{{
 		print("select: `,
 }, {
 	Name: "point-lock",
-	Why:  "no schedule would run another goroutine between two critical sections with a free mutex",
+	Why:  "no schedule would run another goroutine before a Lock that does not wait",
 	File: "sync/mutex.go",
 	Old: `func (m *Mutex) Lock() {
 	m.mu.Lock()
@@ -67,7 +67,7 @@ var points = []overlay.Patch{{
 `,
 }, {
 	Name: "point-rlock",
-	Why:  "no schedule would run another goroutine between two critical sections of a reader",
+	Why:  "no schedule would run another goroutine before an RLock that does not wait",
 	File: "sync/rwmutex.go",
 	Old: `func (rw *RWMutex) RLock() {
 `,

@@ -15,7 +15,7 @@ const tribuneModule = "tribune"
 
 // module is a module on disk.
 type module struct {
-	path string // its import path
+	path string // its module path
 	dir  string // its root
 }
 
