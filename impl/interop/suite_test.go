@@ -40,9 +40,8 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 
 	exceptions := readExceptions(t)
-	pending := slices.DeleteFunc(strings.Fields(output(t, source, program, "-test.list", ".")), func(name string) bool {
-		return exceptions[name].skip
-	})
+	all := strings.Fields(output(t, source, program, "-test.list", "."))
+	pending := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return exceptions[name].skip })
 	passed, failed := 0, 0
 	retried := map[string]bool{} // tests that failed once
 	for len(pending) > 0 {
@@ -72,7 +71,7 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 		}
 		pending = slices.DeleteFunc(pending, func(name string) bool { _, done := results[name]; return done })
 	}
-	t.Logf("%d tests of the official client pass, %d fail, %d are not run", passed, failed, len(exceptions)-failed)
+	t.Logf("%d tests of the official client pass, %d fail, %d are not run", passed, failed, len(all)-passed-failed)
 }
 
 // exception is the reason why a test is not expected to pass.
