@@ -55,7 +55,7 @@ func (s *storage) inspect(dir string, fsm raft.FSM) (Disk, error) {
 	if err != nil {
 		return Disk{}, err
 	}
-	if err := s.dropDivergedLog(contents.first, contents.last, newest); err != nil {
+	if err := s.dropDivergedLog(&contents, newest); err != nil {
 		return Disk{}, err
 	}
 	last, err := s.log.LastIndex()

@@ -27,7 +27,7 @@ func (s *storage) load(c Config) (newest raft.SnapshotMeta, group []raft.Server,
 	if err != nil {
 		return newest, nil, err
 	}
-	if err := s.dropDivergedLog(contents.first, contents.last, newest); err != nil {
+	if err := s.dropDivergedLog(&contents, newest); err != nil {
 		return newest, nil, fmt.Errorf("the raft log in %s cannot be reconciled with the snapshot: %w", c.Dir, err)
 	}
 	if err := s.undoBootstrap(); err != nil {
@@ -79,12 +79,13 @@ func (s *storage) checkLog(dir string) (contents logContents, err error) {
 	return contents, nil
 }
 
-// dropDivergedLog drops the log, with the entries from first to last, if it does not continue from the newest
+// dropDivergedLog drops the log, and clears contents, if the log does not continue from the newest
 // snapshot: if it ends earlier, or holds another entry at the snapshot's last index (section
 // 7 of the Raft paper, steps 6 and 7 in figure 13). This happens if the process ended after a leader's
 // snapshot was renamed into place and before the log was dropped. raft 1.8 does not check for it, and would
 // append after a gap, which raft-wal refuses.
-func (s *storage) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) error {
+func (s *storage) dropDivergedLog(contents *logContents, newest raft.SnapshotMeta) error {
+	first, last := contents.first, contents.last
 	if last == 0 || first > newest.Index {
 		return nil
 	}
@@ -97,6 +98,7 @@ func (s *storage) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) 
 	if err := s.log.DeleteRange(first, last); err != nil {
 		return err
 	}
+	*contents = logContents{}
 	if last < newest.Index {
 		return nil // keep the index that recordEnd stored: if it is after the snapshot, the log was damaged
 	}
