@@ -87,8 +87,8 @@ canaries:
 	TRIBUNE_LONG=1 TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
 
 # Checks that the patches that speed up serf and memberlist (sim/libraries) do not change the
-# fingerprints of four scenarios. Takes about three minutes. Run it after changing the patches or
-# updating these libraries.
+# fingerprints of four scenarios, given fixed hash seeds for Go's maps. Takes about three minutes. Run it
+# after changing the patches or updating these libraries.
 libraries:
 	TRIBUNE_LIBRARIES=1 go test -count 1 -timeout 30m -run LibraryPatches -v ./scenarios
 

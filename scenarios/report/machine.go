@@ -55,7 +55,10 @@ func Summarize(r Run, dir string, err error) Summary {
 		s.Error = err.Error()
 	}
 	if exitErr := (*runner.ExitError)(nil); errors.As(err, &exitErr) {
-		s.Error = fmt.Sprintf("%v: %s", exitErr.Err, exitErr.Cause())
+		s.Error = exitErr.Err.Error()
+		if cause := exitErr.Cause(); !strings.HasPrefix(s.Error, cause) {
+			s.Error += ": " + cause
+		}
 	}
 	return s
 }
