@@ -140,7 +140,7 @@ func (m *simCluster) Kill(name string) error {
 // MeasureCosts implements nodeController. It does nothing: the costs come from simInput.Machine.
 func (m *simCluster) MeasureCosts(context.Context, string) error { return nil }
 
-// program returns a node's agent, configured with the same arguments as the real one.
+// program returns a node's agent, with the same arguments as the real one except for the data directory.
 func program(name string) sim.Program {
 	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
 		for _, n := range nodes() {
