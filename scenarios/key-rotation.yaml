@@ -1,7 +1,8 @@
 about: >
   An operator rotates gossip keys and certificates, and reloads agents with damaged files. Agents lose
-  power after they write, sync or rename a keyring file. No key and no member is lost, and a reload with
-  a damaged file changes nothing.
+  power after they write, sync or rename a keyring file. The newest key that all agents have listed must stay
+  on all of them, a reload with a damaged file must change nothing, and afterwards all agents must see each
+  other as alive.
 topology: {servers: 3, agents: 2, clients: 2}
 agent: {encryption: rotating}
 disk: {sync: 3ms}
