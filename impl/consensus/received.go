@@ -57,8 +57,9 @@ func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft
 
 // trimCovered removes the entries that this server's snapshot covers from a request whose previous entry
 // is in the snapshot and not in the log. It also clears PrevLogEntry, since that entry needs no comparison: a
-// snapshot holds only committed entries, which the leader has too. raft 1.8 would look for it in the log, and
-// refuse the request. The leader would then go back until it sends its snapshot, and start over.
+// snapshot holds only committed entries, which the leader has too. Unless it is this server's last entry,
+// raft 1.8 would look for it in the log, and refuse the request. The leader would then go back until it sends its
+// snapshot, and start over.
 func (n *Node) trimCovered(req *raft.AppendEntriesRequest) {
 	if !n.log.running.Load() || req.PrevLogEntry == 0 && len(req.Entries) == 0 {
 		return

@@ -60,8 +60,8 @@ func (l faultLog) datacenterHealthy(dc int, call time.Duration) bool {
 
 // crosses reports whether f is a fault of the link that a route takes.
 func (r route) crosses(f nemesis.FaultRecord) bool {
-	return r.from != r.to && f.BetweenSites() && !slices.ContainsFunc(f.Sites, func(site string) bool {
-		return site != spec.DatacenterName(r.from) && site != spec.DatacenterName(r.to)
+	return r.from != r.to && f.BetweenSites() && !slices.ContainsFunc(f.Sites, func(dc string) bool {
+		return dc != spec.DatacenterName(r.from) && dc != spec.DatacenterName(r.to)
 	})
 }
 
