@@ -11,7 +11,7 @@ func backupCanaries() map[string]func(*run) {
 		e := &api.DirEntry{Key: key, Session: "s", LockIndex: 1, RaftIndex: api.RaftIndex{ModifyIndex: index}}
 		return &fsm.State{KV: kv.Dump{Entries: []*api.DirEntry{e}}}
 	}
-	// lockedLog returns a log whose entry 5 has locked a key of Consul's snapshot.
+	// lockedLog returns a log whose entry 5 has locked a key that starts with consulKeyPrefix.
 	lockedLog := func(r *run) *restoreLog {
 		l := newRestoreLog(r.World)
 		l.checkWrite(5, stateWithLock("imported/a", 5))

@@ -147,7 +147,7 @@ func TestInvalidFiles(t *testing.T) {
 		"pair: [1]\n":      `f.yaml:1: pair takes a list of 2, such as [0.5, 0.5], not a list of 1`,
 		"labels: {a: 1}\n": `f.yaml:1: labels takes a list, such as [word], not keys and values`,
 		"name: {a: 1}\n":   `f.yaml:1: name takes a string, such as word, not keys and values`,
-		"name: [a\n":       "f.yaml:1: a bracket is not closed, or a comma is missing",
+		"name: [a\n":       "f.yaml:1: a bracket is unmatched, or a comma is missing",
 		"name: \"a\n":      "f.yaml:1: a quotation mark is not closed",
 		"name: a: b\n": `f.yaml:1: text with a colon and a space in it needs quotation marks, such as ` +
 			`about: "first: a partition"`,

@@ -152,7 +152,7 @@ func causes() []cause {
 		{``, "^\\s*```", "``` is a Markdown code fence; remove this line"},
 		{`mapping key (".*") already defined at \[(\d+):\d+\]`, ``, "the key $1 is given twice, first in line $2"},
 		{`end character of (double|single)-quoted`, ``, "a quotation mark is not closed"},
-		{`'[\]})]'|'[\[{]'|flow map`, ``, "a bracket is not closed, or a comma is missing"},
+		{`'[\]})]'|'[\[{]'|flow map`, ``, "a bracket is unmatched, or a comma is missing"},
 		{
 			`mapping value is not allowed|pre-defined|map key-value|unexpected map key`,
 			`:.*:`,
