@@ -21,8 +21,8 @@ data_dir = "/var/lib/tribune"
 server           = true
 bootstrap_expect = 1
 
-# A client agent runs on every other machine: remove the two settings above, and list the
-# servers here.
+# The remaining machines run client agents: on those, remove the two settings above, and list
+# the servers here.
 #retry_join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
 
 #datacenter = "dc1"
