@@ -16,7 +16,7 @@ import (
 const enqueueTimeout = 30 * time.Second
 
 // commit replicates and applies a command. It returns the index that clients see and the state machine's response.
-// If that response is an error, commit returns it as its own: the command was committed, but rejected when applied.
+// If that response is an error, it is returned as the error: the command was committed, but rejected when applied.
 func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, any, error) {
 	command, err := s.fsm.Encode(t, request)
 	if err != nil {

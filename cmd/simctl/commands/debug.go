@@ -31,7 +31,7 @@ func (c *Console) debug(ctx context.Context, args []string) error {
 state at any moment: a server's raft log, replicated state, goroutines and
 files. FILE is a scenario, which is run first; REPORT is the directory of a
 report. An inspection replays the run up to that moment. Commands come from -do,
-or else from the standard input; the command help lists them.
+or else from the standard input; the command "help" lists them.
 
 `+trace.PredicateHelp)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
