@@ -37,7 +37,7 @@ type Options struct {
 	// Patches are applied in addition to the patches of sim/detrt, for example to build a mutant.
 	Patches []overlay.Patch
 	// Cover lists patterns of the packages that get coverage counters, as for go build -coverpkg. Package
-	// coverage reads them.
+	// sim/coverage reads the counters.
 	Cover []string
 	// Omit names patches of sim/detrt or sim/libraries to leave out, for tests of those patches.
 	Omit []string

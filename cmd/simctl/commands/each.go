@@ -92,9 +92,9 @@ func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
 		parallel = 1
 	}
 	// The buffer bounds the results that wait behind a slow run.
-	started := make(chan *execution, 2*(parallel-1))
+	executions := make(chan *execution, 2*(parallel-1))
 	go func() {
-		defer close(started)
+		defer close(executions)
 		slots := make(chan struct{}, parallel)
 		for _, j := range jobs {
 			slots <- struct{}{}
@@ -102,14 +102,14 @@ func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
 				return
 			}
 			e := o.newExecution(j)
-			started <- e
+			executions <- e
 			go func() {
 				e.execute(ctx, o.binary)
 				<-slots
 			}()
 		}
 	}()
-	return started
+	return executions
 }
 
 // runEach runs the jobs, and prints their results in order and then, unless ctx is done, a summary.
