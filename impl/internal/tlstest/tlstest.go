@@ -68,7 +68,7 @@ func (ca CA) Write(dir string, pair pki.Pair) tlsconfig.Endpoint {
 	}
 }
 
-// ClientConfig returns the configuration of a caller that trusts ca and presents pair, unless it is empty.
+// ClientConfig returns the configuration of a client that trusts ca and presents pair, if pair is not empty.
 func (ca CA) ClientConfig(pair pki.Pair) *tls.Config {
 	ca.t.Helper()
 	c := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "localhost"}

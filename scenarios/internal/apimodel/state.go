@@ -14,7 +14,7 @@ import (
 
 // A request is an operation of the API with its parameters.
 type request interface {
-	// encode returns the HTTP request, without the parameters for consistency and blocking.
+	// encode returns the HTTP request. Request.encode adds its consistency mode and blocking parameters.
 	encode() message
 	// apply executes the request. It changes nothing if the response is an error.
 	apply(*step) response
@@ -154,7 +154,7 @@ type step struct {
 // inputs holds what the outcome of a request depends on, besides the state.
 type inputs struct {
 	index      uint64    // the index of the write, as the API reports it
-	id, secret string    // the IDs that the leader chose for a new object
+	id, secret string    // the IDs of the object that is written; the leader may have chosen them
 	now        time.Time // the time on the server's clock
 	asOf       uint64    // the index at which the leader checked lock-delays; a later lock-delay blocks the lock
 	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
