@@ -94,7 +94,7 @@ func TestStoredCaseStillFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Different builds generate different reads, so some seeds may miss the stale value.
+	// A seed gives the same run only with the same build, and not every run reads the stale value, so try several.
 	var r harness.Result
 	for ; r.Problem == "" && c.Seed <= 10; c.Seed++ {
 		if r, err = systems().Run(t.Context(), c); err != nil {
