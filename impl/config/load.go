@@ -144,7 +144,7 @@ func (c *Config) markSet(key string) {
 
 // complete normalizes zero values and disabled ports, and sets the defaults that depend on other settings:
 // for example, a client agent leaves the cluster when it is stopped, and a server does not. It also warns
-// about deprecated keys.
+// about start_join and the deprecated ACL keys.
 func (c *Config) complete() {
 	c.replaceZeros()
 	c.completeACL()

@@ -32,7 +32,7 @@ type Settings struct {
 
 	SOA SOA
 
-	Recursors        []string // IP or IP:PORT; the default port is 53
+	Recursors        []string // IP or IP:PORT (default port 53); config.Config.Expand first resolves host names
 	RecursorTimeout  time.Duration
 	RecursorStrategy Strategy
 

@@ -216,7 +216,7 @@ func (c *contender) read(ctx context.Context) (holder string, token uint64, err 
 
 // renew renews the session once a third of validFor has passed; a session that depends on health checks is read
 // instead. It reports whether the contender still trusts the session: it was not found to have ended, and was
-// confirmed less than validFor ago by the contender's clock.
+// confirmed less than validFor ago by the contender's clock. It reports false once ctx has ended.
 func (c *contender) renew(ctx context.Context) bool {
 	if time.Since(c.confirmedAt) > c.validFor/3 {
 		requested := time.Now()
