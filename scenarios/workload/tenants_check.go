@@ -23,7 +23,7 @@ var tenantsInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "revocation takes effect",
-		Means: "a response reflects each change of its token up to its index, and each change that is older than its " +
+		Means: "a response reflects each change of its token up to its index, and is no more stale than its " +
 			"consistency mode allows",
 	},
 	{
@@ -93,7 +93,7 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 		return
 	}
 	u.Cutoff = faults.cutoff(u)
-	if u.replicated() {
+	if u.inOtherDatacenter() {
 		u.Index = 0 // the index is from a different datacenter's log, so it cannot be compared
 	}
 	switch result, possible := u.token.Check(u.Response); result {
@@ -106,12 +106,13 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 	}
 	last := u.token.Versions[len(u.token.Versions)-1]
 	if u.blocks && quiet && !last.Exists && last.Acknowledged != 0 && u.Return > last.Acknowledged+propagationTime {
-		t.World.Violate("revocation ends queries", "%v; the token was deleted by %v", u, last.Acknowledged)
+		t.World.Violate("revocation ends queries", "%v; the token's deletion was acknowledged at %v",
+			u, last.Acknowledged)
 	}
 }
 
-// replicated reports whether the request went to a datacenter other than the token's home.
-func (u tokenUse) replicated() bool { return spec.DatacenterOf(u.agent) != u.token.home }
+// inOtherDatacenter reports whether the request went to a datacenter other than the token's home.
+func (u tokenUse) inOtherDatacenter() bool { return spec.DatacenterOf(u.agent) != u.token.home }
 
 // cutoff returns the time before which all acknowledged changes must show in a response. It turns the rules of
 // docs/acl.md into time bounds, and is 0 or negative if no bound applies.
@@ -120,15 +121,15 @@ func (l faultLog) cutoff(u tokenUse) time.Duration {
 	s, quiet := l.scenario, l.quiet(u.call, u.Return)
 	current := u.NotFound || u.mode == modeConsistent // only a confirmed leader declares a token unknown
 	switch {
-	case current && !u.replicated(), u.NotFound && quiet:
+	case current && !u.inOtherDatacenter(), u.NotFound && quiet:
 		return u.call + instant
 	case quiet && (u.mode == modeAgent || u.mode == modeCached):
 		return u.call - propagationTime - s.Latest(cluster.TokenTTL)
-	case quiet && u.replicated():
+	case quiet && u.inOtherDatacenter():
 		return u.call - propagationTime
 	case current: // a secondary datacenter keeps what it had before the faults
 		return l.lastQuiet(u.call) - propagationTime
-	case u.replicated() || !l.leasesHold():
+	case u.inOtherDatacenter() || !l.leasesHold():
 		return 0
 	}
 	stepDownTime := s.Latest(2 * s.Checks.Lag.Duration) // Lag is about one leader lease by default; 2 adds a margin
