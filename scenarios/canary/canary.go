@@ -28,7 +28,7 @@ import (
 // PlantedAt is the virtual time at which Plant injects the first canary.
 const PlantedAt = 10 * time.Minute
 
-// World runs a program in a simulated world without nodes, and writes its result as JSON. It is for child
+// World runs a program in a new simulated world, and writes its result as JSON. It is for child
 // processes, and exits on an error.
 func World[T any](out io.Writer, program func(w *sim.World) T) {
 	model, err := netmodel.Named("lan")
