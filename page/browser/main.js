@@ -53,7 +53,7 @@ class App {
     const { view } = this;
     document.getElementById("window").textContent = `${formatSeconds(view.from)} to ${formatSeconds(view.until)} (${formatDuration(Math.round(view.length))})`;
     document.getElementById("matches").textContent = this.filter.active ? `${this.filter.shownOpCount.toLocaleString("en")} of ${this.run.ops.length.toLocaleString("en")} operations` : "";
-    // The list of log lines depends on the window.
+    // The list of log lines depends on the visible window of time.
     if (this.selected && this.selected.type === "node") this.details.show(this.selected);
   }
 
@@ -129,7 +129,7 @@ class App {
   }
 }
 
-// bindEvents installs the handlers for pointer and window events.
+// bindEvents installs the handlers for the pointer, resizing, printing and the system's color scheme.
 function bindEvents(app) {
   const { chart, view } = app;
   chart.addEventListener("wheel", (e) => {
@@ -204,7 +204,8 @@ function hover(app, e) {
   tip.style.top = e.offsetY + app.chart.offsetTop + 16 + "px";
 }
 
-// describeItem describes an item in one line.
+// describeItem describes an item in one line. An operation's "what" and "answer" are its request and response; a
+// message's "fate" is the reason why it was dropped, if it was.
 function describeItem(run, item) {
   const name = (i) => (i >= 0 ? run.nodes[i].name : "");
   switch (item.type) {

@@ -24,7 +24,7 @@ type Session struct {
 // Lock is a locked key.
 type Lock struct {
 	Key   []byte    // not a string, since JSON would replace invalid UTF-8
-	Since time.Time // zero if unknown
+	Since time.Time // when the lock was acquired; zero if unknown
 }
 
 // Sessions lists sessions, the newest first. A filter applies to an api.Session.
