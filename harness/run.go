@@ -151,8 +151,8 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 	}
 }
 
-// loopback describes a node that other machines cannot reach, since it listens on loopback addresses
-// only. It returns "" if there is none.
+// loopback describes a node that has TCP listeners on loopback addresses only, which other machines
+// cannot reach. It returns "" if there is none.
 func (r *run) loopback() string {
 	for _, name := range r.system.Nodes {
 		local, reachable := "", false

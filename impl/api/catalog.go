@@ -108,7 +108,7 @@ type HealthCheck struct {
 	Timeout      string
 	ExposedPort  int                   `codec:"-"` // not stored: only service mesh proxies expose checks
 	Definition   HealthCheckDefinition `bexpr:"-"`
-	CriticalTime CriticalTime          `bexpr:"-" codec:"Spell" json:"-"`
+	CriticalTime CriticalTime          `bexpr:"-" codec:"Spell" json:"-"` // encoded under its former name
 	RaftIndex
 }
 
