@@ -58,7 +58,7 @@ func electionTriggers() []nemesis.Trigger {
 		logLine("pre-vote-refused", "rejects a pre-vote because it has a leader",
 			`^WARN rejecting pre-vote request since we have a leader .*`+byOrigin),
 		logLine("candidate", "becomes a candidate", `^INFO entering candidate state`),
-		debugLine("vote-received", "receives a vote", `^DEBUG vote granted .*from=`+byID),
+		debugLine("vote-received", "receives a vote, possibly its own", `^DEBUG vote granted .*from=`+byID),
 		logLine("elected", "becomes the leader", `^INFO entering leader state`),
 		logLine("leader-ready", "learns from raft that it is the leader, before it starts its duties",
 			`^INFO cluster leadership acquired`),
@@ -82,8 +82,8 @@ func electionTriggers() []nemesis.Trigger {
 
 func raftLogTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
-		beforeDiskOp("log-write", "is about to write entries to the raft log", "write", "*.wal"),
-		afterDiskOp("log-written", "has written entries to the raft log, without syncing them", "write", "*.wal"),
+		beforeDiskOp("log-write", "is about to write to the raft log", "write", "*.wal"),
+		afterDiskOp("log-written", "has written to the raft log, without syncing it", "write", "*.wal"),
 		beforeDiskOp("log-sync", "is about to sync the raft log", "sync", "*.wal"),
 		afterDiskOp("log-synced", "has synced the raft log, without acknowledging it", "sync", "*.wal"),
 		afterDiskOp("segment-created", "has created a segment of the raft log", "create", "*.wal"),
@@ -99,9 +99,9 @@ func raftLogTriggers() []nemesis.Trigger {
 func snapshotTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
 		logLine("snapshot-begins", "starts to take a snapshot", `^INFO starting snapshot up to`),
-		beforeDiskOp("snapshot-write", "is about to write to a snapshot, its own or the leader's", "write",
+		beforeDiskOp("snapshot-write", "is about to write to a snapshot that it takes or receives", "write",
 			"*.writing"),
-		afterDiskOp("snapshot-written", "has synced a snapshot, its own or the leader's, without renaming it", "sync",
+		afterDiskOp("snapshot-written", "has synced a snapshot that it took or received, without renaming it", "sync",
 			"*.writing"),
 		afterDiskOp("snapshot-renamed", "has renamed a snapshot, without syncing the directory", "rename", "*.snap"),
 		logLine("snapshot-taken", "has taken a snapshot", `^INFO snapshot complete up to`),
@@ -111,7 +111,7 @@ func snapshotTriggers() []nemesis.Trigger {
 		logLine("snapshot-received", "has received a snapshot from the leader or a client, without restoring it",
 			`^INFO copied to local snapshot`),
 		logLine("snapshot-installed", "has restored the leader's snapshot", `^INFO Installed remote snapshot`),
-		logLine("restored", "has started from its own snapshot", `^INFO restored from snapshot`),
+		logLine("restored", "has restored a snapshot from its disk at startup", `^INFO restored from snapshot`),
 	}
 }
 

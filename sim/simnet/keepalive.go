@@ -27,7 +27,7 @@ func (c *conn) armKeepalive(after time.Duration) {
 }
 
 // probeIdle sends a keepalive probe if the stream is idle, or times the stream out if probes stay unanswered. It
-// does not probe while data is outstanding, because the retransmission timer covers that case.
+// does not probe while data is unsent or unacknowledged.
 func (c *conn) probeIdle() {
 	o := c.options
 	idle := c.stack.net.sched.Now() - c.in.lastReceived

@@ -15,8 +15,9 @@ import (
 	"tribune/impl/internal/snapshot"
 )
 
-// Conflicts describes what would be lost by loading the source state: data of the target, the protection by
-// ACLs, and source data that the target's agents would remove when they register again.
+// Conflicts describes these losses from loading the source state: the target's keys, sessions, prepared queries and
+// nodes without an agent; the protection by ACLs; and the data of source nodes that the target's agents would
+// replace, because their node IDs differ.
 func Conflicts(source, target *fsm.State) []string {
 	var conflicts []string
 	agents := agentNodes(target)
