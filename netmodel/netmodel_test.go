@@ -39,7 +39,7 @@ func TestMomentsOfDistributions(t *testing.T) {
 	} {
 		mean, deviation := stat.MeanStdDev(samples(c.dist, n), nil)
 		if math.Abs(mean-c.mean) > 0.02*c.mean || math.Abs(deviation-c.deviation) > 0.06*c.mean {
-			t.Errorf("%s: Draw() has mean %.4f, deviation %.4f; want %.4f and %.4f",
+			t.Errorf("%s: Draw() has mean %.4f, standard deviation %.4f; want %.4f and %.4f",
 				c.name, mean, deviation, c.mean, c.deviation)
 		}
 	}

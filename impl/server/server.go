@@ -131,12 +131,12 @@ type Server struct {
 	endpoints map[string]*endpoint // by the name of the request
 	started   atomic.Bool          // Server.open has succeeded
 	quota     *quota.Quota
-	listSlots chan struct{} // semaphore for concurrent reads of large lists
+	listSlots chan struct{} // semaphore for recursive KV reads and overview queries
 
 	leadership leadership
 	quorum     roundBatcher
 	// lastLeaderRead is the time of the last stale read that the leader served while this server was
-	// catching up or lacked the token; nil: this server's state is at least as new.
+	// catching up or lacked the read's ACL token; nil: none, or this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
 
 	addressBook addressBook
