@@ -41,7 +41,7 @@ type finder struct {
 	source   *source
 	function string // qualified name, such as "kv.Set"
 
-	found  []Mutant // without the hashes in their names
+	found  []Mutant // namedMutants appends a hash to each name
 	tokens []string // for each mutant, the tokens of the statement or expression that it mutates
 }
 
