@@ -16,7 +16,7 @@ type health struct {
 	Started time.Duration // start time of its last process
 	// Failures counts the processes in a row that started after the fault phase, and failed.
 	Failures      int
-	Longest, Last time.Duration // the longest and the most recent lifetime among those processes
+	Longest, Last time.Duration // if Failures > 0: the longest and the most recent lifetime among those processes
 	LastError     string
 	Listened      bool // a process had a listening socket before a fault ended it
 
@@ -69,7 +69,7 @@ func (r *run) inspectNodes() {
 		h := r.health(name)
 		h.At, h.Running, h.Listening = r.world.Now(), r.world.Node(name).Running(), r.listens(name)
 	}
-	r.result.Health = slices.Clone(r.nodes) // the end of the run kills the processes
+	r.result.Health = slices.Clone(r.nodes) // a copy, since later exits must not count
 }
 
 // checkRecovery adds a gap for each node that did not recover from the faults. Only a node whose processes keep

@@ -17,7 +17,7 @@ type storage struct {
 
 // load checks the stored state, cleans up after an interrupted snapshot installation or bootstrap, and determines
 // this server's ID. It returns the newest intact snapshot, and the raft group of the log's last configuration entry
-// (even if the log is then dropped) or else of that snapshot.
+// or, if there is none or the log is dropped, of that snapshot.
 func (s *storage) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, err error) {
 	contents, err := s.checkLog(c.Dir)
 	if err != nil {
@@ -53,7 +53,7 @@ type logContents struct {
 	group       []raft.Server // from the last configuration entry; nil: none
 }
 
-// checkLog reads the whole log once, so that a damaged segment is found at the start and not when
+// checkLog reads the whole log once, so that a damaged segment is found at startup and not when
 // raft first needs the entry.
 func (s *storage) checkLog(dir string) (contents logContents, err error) {
 	if contents.first, err = s.log.FirstIndex(); err != nil {

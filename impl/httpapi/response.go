@@ -64,7 +64,8 @@ func encodeJSON(v any, pretty bool, prefix string) ([]byte, error) {
 	return indented.Bytes(), err
 }
 
-// marshal is like json.Marshal, but encodes service instances with instanceJSON, which may cache its result.
+// marshal is like json.Marshal, but encodes service instances with instanceJSON, which replaces some nil fields
+// with empty values and may cache its result.
 func marshal(v any) ([]byte, error) {
 	switch v := v.(type) {
 	case []api.CheckServiceNode:

@@ -134,7 +134,7 @@ func (s *Session) Table(header string, rows ...string) {
 	for _, line := range append([]string{header}, rows...) {
 		_, _ = fmt.Fprintln(w, strings.TrimRight(line, "\t "))
 	}
-	_ = w.Flush() // fails only if the output is closed
+	_ = w.Flush() // as in Printf, write errors are ignored
 }
 
 // Row formats a row of a Table. An empty cell shows as a hyphen.
