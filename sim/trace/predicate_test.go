@@ -39,8 +39,8 @@ func TestPredicate(t *testing.T) {
 			t.Errorf("predicate %s = %t, want %t", text, got, want)
 		}
 	}
-	world, err := trace.ParsePredicate("node=-")
-	if err != nil || !world(0, trace.Event{}) {
+	noNode, err := trace.ParsePredicate("node=-")
+	if err != nil || !noNode(0, trace.Event{}) {
 		t.Errorf("ParsePredicate(node=-): error = %v, want a predicate that matches an event without a node", err)
 	}
 }
