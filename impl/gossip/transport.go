@@ -45,9 +45,9 @@ func Listen(ctx context.Context, bind string,
 	return listen(ctx, bind, advertise, false)
 }
 
-// listen is like Listen. If encrypted is set, the sockets reject messages with paddedVersion.
+// listen is like Listen. If encryptedOnly is set, the sockets reject messages with paddedVersion.
 func listen(ctx context.Context, bind string, advertise netip.AddrPort,
-	encrypted bool) (memberlist.NodeAwareTransport, error) {
+	encryptedOnly bool) (memberlist.NodeAwareTransport, error) {
 	streams, err := net.Listen("tcp", bind)
 	if err != nil {
 		return nil, fmt.Errorf("the gossip port %s: %w", bind, err)
@@ -56,7 +56,7 @@ func listen(ctx context.Context, bind string, advertise netip.AddrPort,
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the gossip port %s: %w", bind, err), streams.Close())
 	}
-	if encrypted {
+	if encryptedOnly {
 		return NewTransport(versionListener{streams}, versionPacketConn{packets}, versionDialer(system.Dial), advertise), nil
 	}
 	return NewTransport(streams, packets, system.Dial, advertise), nil

@@ -211,21 +211,21 @@ func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case !covered || len(parts) > 1:
 		return 0, unix.EFAULT
 	}
-	to, realFlags := addr, 0
+	newAddr, realFlags := addr, 0
 	if next, _ := p.regionsIn(addr+oldSize, size-oldSize); len(next) > 0 || !p.inAddressSpace(addr, size) {
 		var err syscall.Errno
-		if to, err = p.findFree(size); err != 0 || c.Args[3]&mremapMayMove == 0 {
+		if newAddr, err = p.findFree(size); err != 0 || c.Args[3]&mremapMayMove == 0 {
 			return 0, unix.ENOMEM
 		}
 		realFlags = mremapMayMove | mremapFixed
 	}
-	if _, _, err := syscall.Syscall6(unix.SYS_MREMAP, addr, oldSize, size, uintptr(realFlags), to, 0); err != 0 {
+	if _, _, err := syscall.Syscall6(unix.SYS_MREMAP, addr, oldSize, size, uintptr(realFlags), newAddr, 0); err != 0 {
 		return 0, err
 	}
 	r := parts[0]
-	r.from, r.to = to, to+size
+	r.from, r.to = newAddr, newAddr+size
 	p.replaceRegions(addr, oldSize, r)
-	return to, 0
+	return newAddr, 0
 }
 
 func mprotect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
