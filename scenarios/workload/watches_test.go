@@ -163,7 +163,7 @@ type idleServer struct {
 	onQuery    func()             // if not nil, is called when the query arrives
 }
 
-// client returns a client of the server, in which key does not exist if value is "", and otherwise holds "old".
+// client returns a client of the server. On the server, key holds "old", or does not exist if value is "".
 func (s idleServer) client(r *run, key, value string) *capi.Client {
 	s.run = r
 	s.key = key

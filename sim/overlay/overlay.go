@@ -14,7 +14,7 @@ package overlay
 type Patch struct {
 	// Name identifies the patch.
 	Name string
-	// Why is the reason for the patch: what goes wrong without it or, for a mutant, with it.
+	// Why is the reason for the patch, such as what goes wrong without it or, for a mutant, with it.
 	Why string
 	// File is an import path followed by a file name: "runtime/rand.go",
 	// "github.com/hashicorp/raft/raft.go".
