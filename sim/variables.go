@@ -8,7 +8,7 @@ import (
 	"tribune/sim/image"
 )
 
-// isolateVariables gives each process of a Main its own package-level variables.
+// isolateVariables gives each process of a Main its own variables of the packages that isPerProcess selects.
 func isolateVariables() error {
 	v, err := image.Variables("/proc/self/exe", isPerProcess, initSelectors(linked())...)
 	if err == nil {

@@ -78,7 +78,7 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return tool.withVersions(ctx, o, append(flags, coverFlags(o)...))
+	return tool.buildWithVersions(ctx, o, append(flags, coverFlags(o)...))
 }
 
 // build builds the package with the tool's go.mod.

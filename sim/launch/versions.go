@@ -247,7 +247,7 @@ func (v *versions) unpinSuspects(failure string, testPackages []listedPackage) b
 				continue
 			}
 			if pin, ok := v.pins[m.Path]; ok && pin.Version != "" && pin.source() != m.source() {
-				v.unpin(m.Path, failed.ImportPath+" does not build with the program's version")
+				v.unpin(m.Path, failed.ImportPath+" does not build with the pinned versions")
 			}
 		}
 	}
@@ -283,9 +283,9 @@ func (t *tool) withPins(v *versions, dir string) (*tool, error) {
 		os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o644))
 }
 
-// withVersions builds with the dependency versions that the programs' own modules select. If the test does not
+// buildWithVersions builds with the dependency versions that the programs' own modules select. If the test does not
 // compile with one of them, it retries without that pin and prints a note.
-func (t *tool) withVersions(ctx context.Context, o Options, flags []string) (string, error) {
+func (t *tool) buildWithVersions(ctx context.Context, o Options, flags []string) (string, error) {
 	v, err := t.programVersions(o, flags)
 	if err != nil {
 		return "", err

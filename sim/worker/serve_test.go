@@ -159,6 +159,6 @@ func TestHelloDependsOnInput(t *testing.T) {
 	a, a2, b := start(t, "a").hello, start(t, "a").hello, start(t, "b").hello
 	if a != a2 || a.Input == b.Input || a.Version != Version || a.Build != "b1" {
 		t.Errorf("hellos for the inputs a, a and b = %+v, %+v, %+v; "+
-			"want only the last Input to differ, with Version %d and Build b1", a, a2, b, Version)
+			"want the first two equal, with Version %d and Build b1, and another Input in the last", a, a2, b, Version)
 	}
 }
