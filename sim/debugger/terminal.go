@@ -126,7 +126,7 @@ func splitCommands(commands string) string {
 
 // interact runs commands from a terminal.
 func (s *Session) interact(ctx context.Context, in *os.File) error {
-	s.Printf("help lists the commands, quit ends; tab completes.\n%s", s.startHint())
+	s.Printf("Type help for a list of commands, or quit to exit. Tab completes a word.\n%s", s.startHint())
 	t := term.NewTerminal(struct {
 		io.Reader
 		io.Writer
