@@ -97,7 +97,7 @@ type Chain interface {
 	Lost(r *rand.Rand) bool
 }
 
-// Bernoulli loses each packet independently with probability p.
+// Bernoulli loses each packet independently; its value is the probability of loss.
 type Bernoulli float64
 
 // Start implements Loss.
