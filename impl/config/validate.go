@@ -160,7 +160,7 @@ func (c *Config) validateNetworksAndModes() error {
 	}
 	if mode := c.UnixSocket.Mode; mode != "" {
 		if _, err := strconv.ParseUint(mode, 8, 12); err != nil {
-			errs = append(errs, fmt.Errorf("unix_sockets.mode: %q is not an octal number such as 0770", mode))
+			errs = append(errs, fmt.Errorf("unix_sockets.mode: %q is not an octal number up to 7777, such as 0770", mode))
 		}
 	}
 	return errors.Join(errs...)
@@ -287,6 +287,6 @@ func (c *Config) addWarnings() {
 		c.Warnings = append(c.Warnings, "bootstrap_expect = 2: two servers cannot tolerate a failure; use 3")
 	case n > 2 && n%2 == 0:
 		c.Warnings = append(c.Warnings,
-			fmt.Sprintf("bootstrap_expect = %d: tolerates no more failures than %d servers; use an odd number", n, n-1))
+			fmt.Sprintf("bootstrap_expect = %d: tolerates no more failures than %d servers do; use an odd number", n, n-1))
 	}
 }

@@ -36,7 +36,7 @@ func wanMutants() []Mutant {
 				New:  forward + "	s.quorum.mu.Lock()\n	defer s.quorum.mu.Unlock()\n",
 			}),
 		mutant("dead-link-unnoticed", "wan-partition.yaml",
-			"requests to a dead datacenter hang until the next probe, minutes later", overlay.Patch{
+			"the probes that detect an unreachable datacenter are three minutes apart", overlay.Patch{
 				File: "tribune/impl/internal/wan/link.go",
 				Old:  "next := time.After(probeInterval)",
 				New:  "next := time.After(90 * probeInterval)",
