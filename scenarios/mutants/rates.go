@@ -40,7 +40,7 @@ type Rate struct {
 	// ToCatch is the median virtual time until the first catch (TimeToCatch), formatted like a
 	// time.Duration; empty if there was none.
 	ToCatch string `json:"to_catch,omitempty"`
-	// Plain and Guided are the results of searching with random storms and with `simctl explore`, instead
+	// Plain and Guided are the results of an unguided and of a guided search with storms, instead
 	// of the mutant's scenario; nil if not measured.
 	Plain  *Found `json:"plain,omitempty"`
 	Guided *Found `json:"guided,omitempty"`
