@@ -24,13 +24,14 @@ var watchesInvariants = []verdict.Invariant{
 	{
 		Names: "wake-up",
 		Means: "a query on a key (default mode) or a prefix (consistent mode) does not time out with an unchanged " +
-			"index more than 1.5 s after a change was acknowledged. Queries during which a server was paused are exempt",
+			"index more than 1.5 s after the acknowledgment of a change that began during the query. " +
+			"Queries during which a server was paused are exempt",
 		Source: "ibid.",
 	},
 	{
 		Names: "blocking queries end",
-		Means: "after the faults, a query of each watcher succeeds within the time for one failed query, plus " +
-			"the wait time and a sixteenth (by the slowest clock), plus 3 s",
+		Means: "after the faults and the wait for watchers to converge, a query of each watcher succeeds within " +
+			"the time for one failed query, plus the wait time and a sixteenth (by the slowest clock), plus 3 s",
 		Source: "ibid.",
 	},
 }
