@@ -41,7 +41,7 @@ func (s modelLog) equal(model modelLog) bool {
 
 const testSegmentSize = 1024
 
-// openTestLog opens the log in dir as Open does, but with small segments.
+// openTestLog opens the log in dir, with small segments.
 func openTestLog(dir string) (*guard, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -252,7 +252,8 @@ func testBitFlips(t *testing.T, l *lab.Lab) {
 			case slices.Equal(got.entries, stored.entries[:len(stored.entries)-1]):
 				likeCrash++
 			default:
-				t.Errorf("with bit %d of byte %d of %s flipped, the log holds %v, want %v or an error",
+				t.Errorf("with bit %d of byte %d of %s flipped, the log holds %v, "+
+					"want %v (possibly without its last entry) or an error",
 					offset%8, offset, name, got, stored)
 			}
 			if _, err := f.WriteAt(original, 0); err != nil {

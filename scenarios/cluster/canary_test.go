@@ -131,7 +131,7 @@ func canaries(w *sim.World) map[string]func() {
 		"no panic, at the end of the run": func() {
 			run(panickingProgram)
 			for range 100 {
-				runtime.Gosched() // until it has panicked; no event follows
+				runtime.Gosched() // yield until it has panicked; Report must notice that itself
 			}
 			newMonitor().Report(&verdict.Result{})
 		},
@@ -144,7 +144,7 @@ func canaries(w *sim.World) map[string]func() {
 			c.agents = nil // adding the agent to a nil map panics
 			c.StartAgent("s1")
 			w.Node("s1").Wait()
-			c.closed = true // it is not started again
+			c.closed = true // prevents a restart of the agent
 			time.Sleep(time.Second)
 		},
 	}

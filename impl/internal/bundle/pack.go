@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 )
 
-// Suffix is the file name extension of a packed recording.
+// Suffix is the file name extension of the archives that Pack writes.
 const Suffix = ".tar.gz"
 
 // Pack writes the files below dir to the new archive dir+Suffix, and then removes dir.
