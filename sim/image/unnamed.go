@@ -146,8 +146,8 @@ func (objs objects) markReachable(pointers []pointer, r addrRange, perProcess bo
 }
 
 // setCurrentValues sets the initial values of variables of unknown packages to their current values.
-// Package initialization has written to some of them. If it runs again in each process, it writes
-// the same values again.
+// Package initialization has written to some of them. If it runs again in a process, it overwrites
+// those values.
 func setCurrentValues(pieces []detrt.Piece, unknown []addrRange) {
 	for _, u := range unknown {
 		i, exact := slices.BinarySearchFunc(pieces, u.from, func(p detrt.Piece, addr uintptr) int {

@@ -51,7 +51,7 @@ func Roles(tx *store.Txn, r api.ACLRequest) []api.ACLRole {
 	return found
 }
 
-// Expired returns the accessors of at most limit expired tokens. If localOnly is set, it skips global tokens.
+// Expired returns the accessor IDs of at most limit expired tokens. If localOnly is set, it skips global tokens.
 func Expired(tx *store.Txn, now time.Time, localOnly bool, limit int) []string {
 	var accessors []string
 	for t := range tokens.scan(tx, "expiry") {
