@@ -45,7 +45,7 @@ type GeneratedResult struct {
 // Outcome describes whether a generated mutant was caught, and if not, how close the runs came.
 type Outcome string
 
-// The outcomes of a generated mutant.
+// The outcomes of a generated mutant. Only runs that pass without a mutant count.
 const (
 	Caught    Outcome = "caught"    // a check found an unexpected violation, or the run's process died
 	Hung      Outcome = "hung"      // caught, since a run exceeded its CPU limit or its virtual time stalled
