@@ -4,9 +4,9 @@ package page
 const Version = 1
 
 // Data is the page's data, a block of JSON in the element with the ID "data". docs/report.md
-// describes it for other programs. All times are nanoseconds of virtual time since the start of
-// the simulation, unless stated otherwise. Nodes, texts and operations are referred to by their indices
-// in Nodes, Texts and Ops.
+// describes it for other programs. Times and durations are nanoseconds of virtual time, unless stated
+// otherwise; times count from the start of the simulation. Nodes, texts and operations are referred to by
+// their indices in Nodes, Texts and Ops.
 type Data struct {
 	Version     int             `json:"version"`
 	Run         Facts           `json:"run"`

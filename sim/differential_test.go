@@ -100,7 +100,7 @@ func callsInTheWorld(in []byte, out io.Writer) {
 	_, _ = io.WriteString(out, text)
 }
 
-// mustDo panics if err is not nil, which ends the child process.
+// mustDo panics if err is not nil.
 func mustDo(err error) {
 	if err != nil {
 		panic(err)

@@ -290,7 +290,7 @@ func miscFlags(s *fixture) {
 	s.bootNode("n").Do(func() {
 		fd, err := unix.Open("f", unix.O_CREAT|unix.O_RDWR|unix.O_DIRECT, 0)
 		s.must(err)
-		expect(s, "the permissions of a file created with 0", statOf(fd).Mode&0o777, 0)
+		expect(s, "the permissions of a file created with mode 0", statOf(fd).Mode&0o777, 0)
 		_, err = unix.Pwrite(fd, make([]byte, 100), 0)
 		expectError(s, "a write of 100 bytes with O_DIRECT", err, unix.EINVAL)
 		_, err = unix.Pwrite(fd, make([]byte, 512), 8192)

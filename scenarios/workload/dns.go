@@ -108,7 +108,7 @@ func (s *resolver) query(ctx context.Context, n host.Network, agent string, id u
 		sent := s.World.Now()
 		found, err := lookup(ctx, n, agent, q.name, id)
 		if err != nil {
-			continue // the agent is down or returned an error, or a packet was lost
+			continue // the agent returned an error, or no response arrived in time
 		}
 		s.World.Recordf(trace.Op, "resolver", agent, "%s is at %v", q.name, found)
 		r := resolution{sent, s.World.Now(), found}
