@@ -31,7 +31,7 @@ func connect(o campaignflags.Options, out *console) (*store, error) {
 		nats.Timeout(30 * time.Second), // a machine whose cores are all busy is slow to complete the handshake
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(250 * time.Millisecond),
-		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { out.warn(err) }),
+		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { out.warnNATS(err) }),
 	}
 	if o.Creds != "" {
 		options = append(options, nats.UserCredentials(o.Creds))
@@ -98,7 +98,7 @@ func retry(ctx context.Context, out *console, op func() error) error {
 		case time.Since(failingSince) > maxOutage:
 			return fmt.Errorf("NATS has been failing for %v: %w", maxOutage, err)
 		}
-		out.warn(err)
+		out.warnNATS(err)
 		if err := sleep(ctx, 500*time.Millisecond); err != nil {
 			return err
 		}

@@ -9,13 +9,14 @@ import (
 	"tribune/sim/progress"
 )
 
-// console prints results to standard output, and progress and errors to standard error. It is safe for concurrent use.
+// console prints messages to standard output, and the progress line, warnings and errors to standard error. It is safe
+// for concurrent use.
 type console struct {
 	stdout, stderr io.Writer
 	line           *progress.Line
 
 	mu          sync.Mutex // serializes output, and guards lastWarning
-	lastWarning time.Time  // when warn last printed
+	lastWarning time.Time  // when warnNATS last printed
 }
 
 func newConsole(stdout, stderr io.Writer) *console {
@@ -38,8 +39,8 @@ func (c *console) progress(text func() string) {
 	c.line.Show(text)
 }
 
-// warn prints a NATS error as a warning. It is rate-limited, since several goroutines may see the same outage.
-func (c *console) warn(err error) {
+// warnNATS prints a NATS error as a warning. It is rate-limited, since several goroutines may see the same outage.
+func (c *console) warnNATS(err error) {
 	c.mu.Lock()
 	due := time.Since(c.lastWarning) >= 10*time.Second
 	if due {
@@ -47,7 +48,7 @@ func (c *console) warn(err error) {
 	}
 	c.mu.Unlock()
 	if due {
-		c.warnf("  waiting for NATS: %v", err)
+		c.warnf("  NATS error: %v", err)
 	}
 }
 

@@ -46,7 +46,7 @@ func (f files) saveService(d api.ServiceDefinition) error {
 
 func (f files) saveCheck(d api.CheckDefinition) error { return f.save(checksDir, d.CheckID, d) }
 
-// concurrentWrites is the number of files written at a time. Concurrency helps because
+// concurrentWrites is the maximum number of files that saveChecks writes at a time. Concurrency helps because
 // file systems batch concurrent fsyncs into one journal commit.
 const concurrentWrites = 32
 

@@ -16,6 +16,7 @@ const (
 )
 
 // stream sends a page as a server-sent event, and, unless it is static, again whenever it may have changed.
+// It ends without an event if the view has a handler, such as a redirect.
 // The script in the browser finds the rows that differ, so the server keeps no copy and a reconnect needs no state.
 func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func() (*visit, view)) {
 	w.Header().Set("Content-Type", "text/event-stream")
