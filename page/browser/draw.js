@@ -163,7 +163,7 @@ function drawBadge(scene, text, x, y) {
   ctx.fillText(text, x + 4, y);
 }
 
-// drawInjectedFaults colours a node during its faults, with one stripe per class at the lower edge.
+// drawInjectedFaults shades a node's lane during its faults, with one stripe per fault class at the lower edge.
 function drawInjectedFaults(scene, lane) {
   const { ctx, view, colors } = scene;
   const order = ["network", "process", "disk", "clock", "other"];

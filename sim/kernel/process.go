@@ -62,7 +62,7 @@ func tgkill(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, p.kill(c, syscall.Signal(c.Args[2]))
 }
 
-// kill sends a signal to the process itself, or cancels a command in place of a signal. A negative ID means
+// kill sends a signal to the process itself or to one of its commands (see spawn). A negative ID means
 // a process group; each process is alone in its group.
 func (p *Process) kill(c detrt.Call, s syscall.Signal) syscall.Errno {
 	to := int(int32(c.Args[0]))
