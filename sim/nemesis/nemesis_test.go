@@ -135,7 +135,7 @@ func injectionCases() map[string]testCase {
 				times(2), delay(20*ms))},
 			check: func(s *fixture) { s.checkLog("1.221s kill -9 of n3, on logged", "1.321s kill -9 of n3, on logged") },
 		},
-		"of a role, and peer": {
+		"a trigger limited to a role, and the peer as the target": {
 			faults: []nemesis.Fault{
 				fault("kill", "n1", "process-start", time.Hour, of("n1"), delay(time.Second)),
 				fault("pause", "here", "logged", 100*ms, line("counted n=15"), of("first")),
