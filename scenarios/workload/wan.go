@@ -92,7 +92,7 @@ func describeWAN(s spec.Scenario) string {
 		"and resolve prepared queries that fail over.")
 	if !hasTimingGuarantees(s) {
 		b.WriteString("\nTheir response times are not checked: that needs the network \"lan\" without overrides, " +
-			"fast disks, nearly accurate clocks and a client timeout of at least " + failFastLimit.String() + ".")
+			"fast disks, clocks at most 9 % slow, and a client timeout of at least " + failFastLimit.String() + ".")
 	}
 	return b.String()
 }
