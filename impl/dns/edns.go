@@ -7,7 +7,7 @@ import (
 )
 
 // opt returns the OPT record of the response, if the query had one (RFC 6891, 6.1.1). It echoes the EDNS
-// Client Subnet option, with a scope that says whether the answer is specific to that subnet (RFC 7871, 7.2.1).
+// Client Subnet option, with a scope that says whether the answer may depend on that subnet (RFC 7871, 7.2.1).
 func (r *request) opt(forSubnet bool) []dns.RR {
 	queryOPT := r.msg.IsEdns0()
 	if queryOPT == nil {
