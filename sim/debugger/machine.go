@@ -75,7 +75,8 @@ func clockCommand(ctx context.Context, s *Session, arg string) error {
 func goroutinesCommand(ctx context.Context, s *Session, arg string) error {
 	node, pattern, _ := strings.Cut(arg, " ")
 	if node != "" && node != "-" && !slices.Contains(s.nodes, node) {
-		return fmt.Errorf("there is no node %s; there are %s, and - is the world", node, strings.Join(s.nodes, " "))
+		return fmt.Errorf("there is no node %s; there are %s; use - for goroutines that belong to no node",
+			node, strings.Join(s.nodes, " "))
 	}
 	match, err := regexp.Compile(strings.TrimSpace(pattern))
 	if err != nil {

@@ -187,7 +187,7 @@ type content struct {
 	bytes []byte
 }
 
-// readContents returns the content of all writable sections that are stored in the file.
+// readContents returns the content of the writable sections of type SHT_PROGBITS, such as .data.
 func readContents(f *elf.File) (contents []content, err error) {
 	for _, s := range f.Sections {
 		if s.Type != elf.SHT_PROGBITS || s.Flags&elf.SHF_WRITE == 0 {
