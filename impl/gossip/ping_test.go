@@ -17,7 +17,7 @@ import (
 	"tribune/impl/gossip"
 )
 
-// startSerfMember starts a plain serf member, which computes its coordinate with serf's own client.
+// startSerfMember starts a plain serf member, which computes its coordinate with serf's coordinate.Client.
 func startSerfMember(t *testing.T, name string, transport memberlist.NodeAwareTransport) *serf.Serf {
 	t.Helper()
 	c := serf.DefaultConfig()

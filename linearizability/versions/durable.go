@@ -13,8 +13,8 @@ type Durability struct {
 	Lost         []string // descriptions of lost writes
 }
 
-// Durable checks the last successful consistent read of each key: if it returned a state that a write acknowledged
-// before the read had certainly replaced, that write was lost.
+// Durable checks the last successful consistent read of each key. A write is lost if it was acknowledged before
+// that read began, and is certainly newer than the state that the read returned.
 func Durable(history []linearizability.Op) Durability {
 	var d Durability
 	last := map[string]linearizability.Op{}

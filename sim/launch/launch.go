@@ -14,7 +14,7 @@ import (
 )
 
 // Ensure does nothing if this binary was built with the overlay. Otherwise it builds pkg (an import
-// path; with test, its test binary) with the overlay and the same flags, and replaces the process
+// path; with test, its test binary) with the overlay and the same build flags, and replaces the process
 // with that binary, with the same arguments, environment and working directory. If that fails it
 // prints the error and exits with status 2, or with 130 after SIGINT, SIGTERM or SIGHUP. The main packages
 // named by programs are linked into the binary (see sim.Main.Package). If there are any, Ensure drops the argument

@@ -25,7 +25,7 @@ import (
 const (
 	exitOK          = 0   // the command succeeded, and no check failed
 	exitFailed      = 1   // a check failed, or another error occurred
-	exitInput       = 2   // bad input, or simctl could not rebuild itself, or find or build simctl-campaign
+	exitInput       = 2   // bad input, ensureRuntime failed, or simctl-campaign could not be found or built
 	exitInterrupted = 130 // interrupted, as in shells
 )
 
@@ -188,7 +188,8 @@ Usage: simctl COMMAND [options] [arguments]
 	c.print(`
 simctl help COMMAND explains a command. Exit status: 0 all as expected,
 1 a check failed or another error occurred, 2 bad input or simctl could not
-build itself or simctl-campaign, 130 interrupted.
+switch to the deterministic runtime, or find or build simctl-campaign,
+130 interrupted.
 `)
 }
 
