@@ -69,7 +69,7 @@ type comparison struct {
 
 func (c comparison) shows() bool { return shows(c.read.Seen, c.write.Value) }
 
-// comparisons pairs each successful read with the writes that it must show.
+// comparisons pairs each read with outcome OK, even one that found nothing, with the writes that it must show.
 func comparisons(history []linearizability.Op) (all []comparison) {
 	lists := map[string]bool{} // keys whose writes are taken to append; see LostWrites
 	for _, r := range history {

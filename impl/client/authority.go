@@ -10,7 +10,7 @@ import (
 // Authority forwards requests to the servers' certificate authority.
 type Authority struct{ Client *Client }
 
-// CARoots lists the root certificates for services.
+// CARoots lists the root certificates of the CA that signs service certificates.
 func (a Authority) CARoots(ctx context.Context, r api.QueryOptions) (api.CARootsResponse, error) {
 	return request.CARoots().Do(ctx, a.Client, r)
 }

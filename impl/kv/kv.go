@@ -107,7 +107,7 @@ func removeTree(tx *store.Txn, index uint64, prefix string) error {
 	if !deleted {
 		return nil
 	}
-	// The new tombstone covers all tombstones under the prefix.
+	// The new tombstone replaces all tombstones under the prefix.
 	if _, err := tx.DeletePrefix(tombstones, prefix); err != nil {
 		return fmt.Errorf("kv: delete prefix %q: %w", prefix, err)
 	}
