@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) { systems().Main(m) }
 
-// bugs maps each bug to the function that contains its race.
+// bugs maps each bug to the function in which it omits a lock.
 var bugs = map[string]string{"values": "read", "counter": "report", "statistics": "write"}
 
 func systems() harness.Systems {
