@@ -215,7 +215,7 @@ func ExplainTxns(history []Txn, r Result, limit time.Duration) []Anomaly {
 			found = append(found, keyAnomalies(history, key)...)
 		}
 		if len(found) == 0 {
-			found = reduceTxns(history, ops).anomalies(name, limit, func(i int) string {
+			found = txnReduction(history, ops).anomalies(name, limit, func(i int) string {
 				t := history[i]
 				return describeCall(t.Client, describeTxn(t), t.Call, t.Return, t.Outcome)
 			})
@@ -277,7 +277,7 @@ func keyAnomalies(history []Txn, key string) []Anomaly {
 	return newExplainer(key, ops, all).anomalies()
 }
 
-func reduceTxns(history []Txn, ops []int) reduction {
+func txnReduction(history []Txn, ops []int) reduction {
 	model := txnModel(keysOf(history, ops))
 	return reduction{
 		ops:        ops,

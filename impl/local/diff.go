@@ -26,8 +26,8 @@ func (s *syncer) compare(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if n := remote.Node; n != nil && n.ID != "" && !strings.EqualFold(n.ID, s.node.ID) {
-		// A node with another ID has this name. If the registration of this node succeeds, it removes that node
-		// with its services and checks, so treat them as absent.
+		// A node with another ID has this name. Registering this node is meant to remove that node with its
+		// services and checks (see api.RegisterRequest.Replace), so treat them as absent.
 		remote.Services, checks.Items = nil, nil
 	}
 	s.nodeSynced = remote.Node != nil && sameNode(*remote.Node, s.node)

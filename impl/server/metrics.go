@@ -120,7 +120,7 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 		count      func(*store.Txn) (int, error)
 	}{
 		{"state.nodes", "nodes in the catalog", catalog.CountNodes},
-		{"state.services", "services in the catalog, by name", catalog.CountServices},
+		{"state.services", "distinct service names in the catalog", catalog.CountServices},
 		{"state.service_instances", "instances of services in the catalog", catalog.CountInstances},
 		{"state.kv_entries", "entries of the KV store", kv.Count},
 	} {
