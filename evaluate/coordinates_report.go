@@ -29,8 +29,8 @@ func reportCoordinates(r *Results) paper.Section {
 				"serf's estimator keeps such a coordinate for each member, with 8 dimensions, a height and an " +
 				"adjustment. Tribune's estimator runs serf's, and also fits a second coordinate to the round-trip " +
 				"times to up to 64 recently probed members. A member uses the coordinate that predicted its " +
-				"recent probes better. It advertises serf's coordinate, and also the fitted one while that is in " +
-				"use; members with serf's estimator ignore fitted coordinates.",
+				"recent probes better, with hysteresis. It advertises serf's coordinate, and also the fitted one " +
+				"while that is in use; members with serf's estimator ignore fitted coordinates.",
 			"Each member probes one random member per cycle; in memberlist a cycle is a second. Round trips come from measured " +
 				"matrices. The error of a pair is |estimate - actual| / actual; values are medians over all pairs, " +
 				"unless noted.",

@@ -68,7 +68,7 @@ func (d *Duration) UnmarshalJSON(b []byte) error {
 }
 
 // CriticalTime is the time that a check has been critical without interruption. It is recorded for
-// service checks whose Definition sets DeregisterCriticalServiceAfter.
+// checks whose Definition sets DeregisterCriticalServiceAfter; Lasted advances only for service checks.
 type CriticalTime struct {
 	Since  uint64        // index at which recording of the critical period began; 0 if none is recorded
 	Lasted time.Duration // time spent critical as of the last update, summed over successive leaders

@@ -123,7 +123,7 @@ func (c *call) describeSource(s migrationSource) error {
 	printCounts(c.Stdout, items)
 	printOmissions(c.Stdout, s.Snapshot)
 	if n := migrate.EphemeralKeys(s.State); n > 0 {
-		fmt.Fprintf(c.Stdout, "Ephemeral keys, deleted unless their session's owner moves to Tribune "+
+		fmt.Fprintf(c.Stdout, "Ephemeral keys, which may be deleted unless their session's owner moves to Tribune "+
 			"within the grace period: %d\n", n)
 	}
 	if !s.State.ACL.Empty() {

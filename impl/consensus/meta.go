@@ -20,9 +20,9 @@ import (
 	"tribune/impl/system"
 )
 
-// metaFile is the small file beside the log's segments that lists them, and holds raft's current
-// term and vote. Every change replaces the whole file atomically and durably; changes are rare (an
-// election, a new segment). The first line names the format and the CRC-32C of the rest.
+// metaFile is the small file beside the log's segments that lists them, and holds the stable store, which
+// includes raft's current term and vote. Every change replaces the whole file atomically and durably; changes are rare
+// (an election, a new segment). The first line names the format and the CRC-32C of the rest.
 const metaFile = "meta.json"
 
 const metaHeader = "tribune raft meta 1 crc32c=%08x\n"
@@ -97,7 +97,7 @@ func (m *metaStore) recoverTail(dir string) error {
 	}
 	contents, err := repair(path.Join(dir, segment.FileName(*tail)))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // the previous process ended while it created the segment
+		return nil // the previous process may have ended before it created the segment
 	}
 	if err != nil {
 		return err
