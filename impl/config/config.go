@@ -94,7 +94,7 @@ type Config struct {
 	Telemetry            Telemetry
 	AutoReload           bool // reload when a configuration file changes
 
-	// Dev selects a development server. If DataDir is empty, the caller provides a temporary data directory
+	// Dev selects development mode. If DataDir is empty, the caller provides a temporary data directory
 	// and removes it on exit.
 	Dev bool
 

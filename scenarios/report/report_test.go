@@ -62,14 +62,14 @@ func tinyRun() (report.Run, []trace.Event) {
 	plan := draw.Plan(s, 7)
 	plan.Servers[0].Skew, plan.Servers[1].Rate = 300*ms, 1.05
 	history := tinyHistory()
-	checked := linearizability.Check(history, linearizability.DefaultBudget)
+	checkResult := linearizability.Check(history, linearizability.DefaultBudget)
 	r := verdict.Result{
 		Facts: verdict.Facts{Scenario: "tiny", Seed: 7, Fingerprint: "f00d", Virtual: 2 * time.Second, Events: 99,
 			PeakMemory: 1 << 20, Healed: time.Second},
 		Ops: verdict.Counts{OK: 4, Failed: 1, Unknown: 1},
 		Verdicts: []verdict.Verdict{
 			{Check: "linearizable", Expected: "holds", Got: "violated", Text: "5 operations",
-				Anomalies: linearizability.Explain(history, checked, time.Minute)},
+				Anomalies: linearizability.Explain(history, checkResult, time.Minute)},
 			{Check: "invariants", Expected: "holds", Got: "violated", Text: "one"},
 			{Check: "recovery", Expected: "holds", Got: "violated"},
 			{Check: "exclusive", Expected: "violated", Got: "violated", OK: true, Text: "as known"},
@@ -264,12 +264,12 @@ func longRunData() page.Data {
 
 func TestPageOfALongRun(t *testing.T) {
 	d := longRunData()
-	written := renderPage(t, d)
+	document := renderPage(t, d)
 	// The tests of impl/interop/browser open this page, and that of TestReportFromTheTraceOfACrash.
-	if err := os.WriteFile(filepath.Join(t.ArtifactDir(), report.PageFile), written, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(t.ArtifactDir(), report.PageFile), document, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if size := len(written); size > 10<<20 {
+	if size := len(document); size > 10<<20 {
 		t.Errorf("the page has %d bytes, want at most 10 MiB", size)
 	}
 	if d.Sample.AllMessages || d.Sample.AllEvents || d.Sample.Messages != 270_000 || len(d.Messages.Rows) > 60_000 ||
@@ -281,14 +281,14 @@ func TestPageOfALongRun(t *testing.T) {
 		t.Errorf("the page has %d operations, want 30000", len(d.Ops.Rows))
 	}
 	f := d.Verdicts[0].Findings[0]
-	near := 0
+	nearbyMessages := 0
 	for _, m := range d.Messages.Rows {
 		if at := m[0] + m[1]; at > f.At-4e8 && at < f.At+4e8 {
-			near++
+			nearbyMessages++
 		}
 	}
-	if near < 350 {
-		t.Errorf("the page has %d of 360 messages near the finding, want at least 350", near)
+	if nearbyMessages < 350 {
+		t.Errorf("the page has %d of 360 messages near the finding, want at least 350", nearbyMessages)
 	}
 	errorLines := 0
 	for i, e := range d.Events.Rows {

@@ -26,8 +26,8 @@ var listersInvariants = []verdict.Invariant{
 	},
 }
 
-// maxListed is the largest number of keys that a lister knows to exist.
-const maxListed = 10
+// maxKnownKeys is the largest number of keys that a lister knows to exist.
+const maxKnownKeys = 10
 
 // listers is the workload of clients that write and delete keys below a prefix of their own, and list them.
 type listers struct {
@@ -60,12 +60,13 @@ func newLister(c *client) *lister {
 	return &lister{client: c, prefix: "own/" + c.name + "/", values: map[string]string{}, deleted: map[string]bool{}}
 }
 
-// iterate lists the keys half of the time. Otherwise it writes a new key or, if it has maxListed, deletes the oldest.
+// iterate lists the keys half of the time. Otherwise it writes a new key or, if it has maxKnownKeys keys, deletes the
+// oldest.
 func (l *lister) iterate(ctx context.Context) {
 	switch {
 	case l.rng.IntN(2) == 0:
 		l.list(ctx)
-	case len(l.keys) == maxListed:
+	case len(l.keys) == maxKnownKeys:
 		l.remove(ctx)
 	default:
 		l.write(ctx)
@@ -109,7 +110,7 @@ func (l *lister) record(err error, what string) bool {
 	return err == nil
 }
 
-// checkList checks that a list has all keys that exist, with their values, and no deleted one.
+// checkList checks that a list has all keys known to exist, with their values, and no deleted one.
 func (l *lister) checkList(pairs api.KVPairs) {
 	for _, key := range l.keys {
 		i := slices.IndexFunc(pairs, func(p *api.KVPair) bool { return p.Key == key })
