@@ -24,7 +24,7 @@ const (
 	ResultFile  = "result.json"
 	TraceFile   = "trace.bin"
 	PictureFile = page.PictureFile // porcupine's visualization, only if it is too large for the page
-	DeathFile   = "died.txt"       // output of the process, only after a crash
+	DeathFile   = "died.txt"       // the error and stderr of the process, only if it ended without a result
 	TurnsFile   = "turns.json"     // the interleavings that the run covered (sim.Turns); large
 )
 
@@ -59,7 +59,7 @@ func NoReport(dir, name string) error {
 var ErrOtherVersion = errors.New("it is corrupt or was made by another version of this program")
 
 // Read returns the inputs and the result of a report's run. The result lacks Picture, and the Pairs and Windows of
-// Figures.Turns. After a crash it was reconstructed from the trace, and has no fingerprint.
+// Figures.Turns. If the report has a DeathFile, the result was reconstructed from the trace, and has no fingerprint.
 func Read(dir string) (Made, verdict.Result, error) {
 	var m Made
 	var r verdict.Result

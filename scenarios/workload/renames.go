@@ -59,7 +59,7 @@ func (r *renames) Start() []*sim.Node {
 
 // renamer registers an external node (one without an agent) with a service, and keeps renaming it; the node ID stays
 // the same. No other client changes that node. However, while the node has the name of a dead agent, another renamer
-// may take that name from it.
+// may take that name from it, and so may the agent when it returns.
 type renamer struct {
 	*client
 	incarnation int    // number of nodes abandoned so far; see abandonNode
@@ -123,7 +123,7 @@ func (rn *renamer) handleClaim(agent string, err error) {
 	rn.nodeName = agent
 }
 
-// mayHaveLostName ends the node's claim to its previous name, and reports whether another node may have taken that
+// mayHaveLostName ends the node's claim to its previous name, and reports whether another renamer may have taken that
 // name from it. The catalog then keeps the services of both nodes under the name, as Consul does.
 func (rn *renamer) mayHaveLostName() bool {
 	r := rn.records[rn.nodeName]

@@ -10,8 +10,8 @@ import (
 var runtimeVars string
 
 // variables has the patches for package-level variables. Nodes are goroutines of one process, but
-// real processes share no variables. So the runtime exchanges the variables when a goroutine of
-// another node gets its turn.
+// real processes share no variables. So a node can have its own values (see InitProcess), which
+// the runtime swaps in when a goroutine of that node gets its turn.
 var variables = []overlay.Patch{{
 	Name: "variables",
 	Why:  "the functions that exchange variables",
