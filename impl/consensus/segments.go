@@ -72,15 +72,15 @@ func repair(name string) (found batch, err error) {
 // readWritten returns the content of a segment, which is preallocated, without the 64 KiB chunks at its end that
 // hold only zeros.
 func readWritten(f *os.File) ([]byte, error) {
-	const step = 64 << 10
+	const chunkSize = 64 << 10
 	info, err := f.Stat()
 	if err != nil {
 		return nil, err
 	}
 	end := info.Size()
-	buffer := make([]byte, min(info.Size(), step))
+	buffer := make([]byte, min(info.Size(), chunkSize))
 	for end > 0 {
-		begin := (end - 1) / step * step
+		begin := (end - 1) / chunkSize * chunkSize
 		chunk := buffer[:end-begin]
 		if err := readAt(f, chunk, begin); err != nil {
 			return nil, err
