@@ -93,22 +93,22 @@ func (s *syncer) run(ctx context.Context) {
 	outputTimer := time.NewTimer(time.Hour)
 	defer outputTimer.Stop()
 	retryDelay := minRetryDelay
-	compared := false // if false, the next sync is a full sync
+	partialSync := false // if false, the next sync is a full sync
 	for {
 		var waiting []chan struct{}
 		select {
 		case <-ctx.Done():
 			return
 		case <-s.fullSyncNow:
-			compared = false
+			partialSync = false
 		case <-fullSyncTimer.C:
-			compared = false
+			partialSync = false
 		case <-outputTimer.C:
 		case <-s.pushNow:
 		case pushed := <-s.flushes:
 			waiting = append(s.pendingFlushes(), pushed)
 		}
-		err := s.sync(ctx, !compared)
+		err := s.sync(ctx, !partialSync)
 		if ctx.Err() != nil {
 			return
 		}
@@ -120,10 +120,10 @@ func (s *syncer) run(ctx context.Context) {
 			s.log.Warn("anti-entropy sync failed, retrying", "error", err)
 			fullSyncTimer.Reset(withJitter(retryDelay))
 			retryDelay = min(2*retryDelay, maxRetryDelay)
-			compared = false
-		case !compared:
+			partialSync = false
+		case !partialSync:
 			fullSyncTimer.Reset(withJitter(scaledInterval(s.config.Members())))
-			compared, retryDelay = true, minRetryDelay
+			partialSync, retryDelay = true, minRetryDelay
 		}
 		outputTimer.Reset(s.queueDueOutputs())
 	}
