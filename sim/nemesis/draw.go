@@ -27,7 +27,7 @@ type Injection struct {
 	Candidates []string `json:",omitempty"`
 
 	// From is the time of the branch that generated the injection. Until is the time of the branch that cancels
-	// the injection unless it has already begun. Each is 0 if there is no such branch.
+	// the injection unless it has begun or its trigger has been hit. Each is 0 if there is no such branch.
 	From, Until time.Duration
 }
 

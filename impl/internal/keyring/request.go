@@ -41,7 +41,7 @@ func PoolName(datacenter string, wan bool) string {
 	return datacenter + " (LAN)"
 }
 
-// Request asks all members of gossip pools to perform an operation.
+// Request asks the live members of gossip pools to perform an operation.
 type Request struct {
 	Op          Op
 	Key         string // base64; empty for List
