@@ -1,6 +1,7 @@
 // Package definition reads definitions of services and checks from a decoded tree of JSON or HCL,
 // with keys as in configuration files (enable_tag_override) or as in the HTTP API
-// (EnableTagOverride). Both spellings are accepted in both places.
+// (EnableTagOverride). Both spellings are accepted in both places, except inside the service mesh
+// objects of a request body, which package httpapi decodes.
 package definition
 
 import (
