@@ -1,6 +1,6 @@
 about: >
-  Several clients request the ACL bootstrap at once, and the first leaders lose power while they handle
-  the requests. Exactly one management token must result.
+  Several clients request the ACL bootstrap at once, and the first leaders lose power soon after
+  their election. Exactly one management token must result.
 topology: {servers: 3, clients: 1}
 agent: {acl_bootstrap: true}
 disk: {sync: 100ms}

@@ -254,8 +254,8 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 		for i, q := range received {
 			if q.Node != "remote" || q.Token != "secret" || !q.AllowStale || q.MaxStaleDuration == 0 ||
 				q.MaxQueryTime != time.Minute || i > 0 && q.MinQueryIndex != 10 {
-				t.Errorf("query %d = %+v, want a stale blocking query for the aliased node with the check's token",
-					i, q)
+				t.Errorf("query %d = %+v, want Node remote, Token secret, AllowStale, a MaxStaleDuration, "+
+					"MaxQueryTime 1m and, after the first query, MinQueryIndex 10", i, q)
 			}
 		}
 		w.wantNoResult()
