@@ -68,7 +68,8 @@ func (c *pageCache) Update(b []byte, offset int64) {
 	}
 }
 
-// Scan implements simdisk.Mapping. It skips the holes of the copy, which the program has never touched.
+// Scan implements simdisk.Mapping. Before each batch of pages it seeks past any hole in the copy, since the program
+// has not written there.
 func (c *pageCache) Scan(offset, size int64, visit func(page []byte, offset int64)) {
 	if !c.writable {
 		return
