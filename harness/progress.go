@@ -29,7 +29,7 @@ type progress struct {
 	ops       map[linearizability.Outcome]int
 	exercised exercise.Summary
 	warnings  []warning
-	reached   map[string]bool
+	reached   map[string]bool // the states that the runs reached; see nemesis.Reached
 }
 
 // warning is a kind of warning in the runs of a search, with its first example.
@@ -109,7 +109,7 @@ func (p *progress) logPass() {
 		warnings = append(warnings, "no fault was injected in any case")
 	}
 	p.logf("%s: %s: %s", p.system, passText(len(warnings)), p.summary())
-	p.logf("%s: operations: %d done (%s), %d that did not take effect, %d with unknown outcome", p.system,
+	p.logf("%s: operations: %d succeeded (%s), %d that did not take effect, %d with unknown outcome", p.system,
 		p.ops[linearizability.OK], exercise.List(p.exercised.Operations), p.ops[linearizability.Failed],
 		p.ops[linearizability.Unknown])
 	faults := cmp.Or(exercise.List(p.exercised.Faults), "none")

@@ -98,7 +98,7 @@ func (l *list) branches() {
 }
 
 // withoutParts adds scenarios that each lack one whole part: datacenters, the client agents, a client group, an
-// audit, or the routing of clients through agents.
+// audit, or the routing of clients through client agents.
 func (l *list) withoutParts() {
 	if n := len(l.From.Datacenters); n > 0 {
 		l.Add("one datacenter", func(s *spec.Scenario) { s.Datacenters = nil })
