@@ -5,8 +5,8 @@ import (
 	"tribune/impl/store"
 )
 
-// Effective marks the non-critical checks in found as critical if their node's agent is down. The stored
-// status and output become part of the new output.
+// Effective marks the non-critical checks in found as critical if their node's serfHealth check is critical.
+// The stored status and output become part of the new output.
 func Effective(tx *store.Txn, found []api.HealthCheck) error {
 	for i := range found {
 		c := &found[i]

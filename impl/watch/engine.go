@@ -150,7 +150,7 @@ func (e *Engine) start(id string, w *Watch) {
 
 // tokenTransport sends requests to the agent itself, with the given token, if any. Consul's client takes
 // settings from the environment: a namespace, a scheme, a token or a token file. That suits interactive
-// commands, but the watches of an agent depend on its configuration alone.
+// commands, but not the watches of an agent.
 type tokenTransport struct {
 	token string
 	next  http.RoundTripper

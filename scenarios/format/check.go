@@ -166,8 +166,8 @@ func (c *checker) groups() {
 	others := w.Groups.With(spec.Restorers, 0).With(spec.Fuzzers, 0)
 	if w.Groups[spec.Restorers] > 0 &&
 		(len(others) > 0 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
-		c.fail("workload.restorers", "workload.restorers: a restore undoes the work of client agents, further "+
-			"datacenters and other groups of clients except fuzzers; remove those")
+		c.fail("workload.restorers", "workload.restorers: a restore undoes writes, so restorers cannot be combined "+
+			"with client agents, further datacenters or other groups of clients except fuzzers; remove those")
 	}
 	c.oneOf("workload.sessions", w.Sessions, []string{spec.SessionsTTL, spec.SessionsHealth})
 	if w.Sessions == spec.SessionsHealth {

@@ -25,7 +25,7 @@ func failoverAddress(dc int) string { return fmt.Sprint("192.0.2.", dc+1) }
 // critical there.
 type failoverQuery struct {
 	name    string
-	home    int
+	home    int             // the datacenter that stores the query
 	healthy []int           // datacenters in which the service passes, nearest first
 	rtt     []time.Duration // true round-trip times from home, by datacenter
 }
