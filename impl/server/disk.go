@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"path"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -112,7 +113,7 @@ func errDiskFull() error {
 // So a leader that has had an entry to write for stallTimeout, and has written none in that time,
 // suspends its raft traffic: it stops responding as the leader, and its followers, without heartbeats,
 // elect another one. When its disk recovers, it finds that it no longer leads, and resumes sending.
-// The only server of a group keeps leading.
+// The only voter of a group keeps leading.
 const stallTimeout = 10 * time.Second
 
 // watchStall starts the stall timer for an entry that is about to be written. Call done after the write.
@@ -123,8 +124,10 @@ func (s *Server) watchStall() (done func() bool) {
 		if s.Raft().Status().Last > lastIndex {
 			return // only the other servers are slow
 		}
-		if _, servers, err := s.inGroup(); err != nil || servers < 2 {
-			return // no other server could take over
+		group, err := s.Raft().Servers()
+		canTakeOver := func(m consensus.Server) bool { return m.Voter && m.ID != s.Raft().ID() }
+		if err != nil || !slices.ContainsFunc(group, canTakeOver) {
+			return
 		}
 		s.leadership.forfeit(epoch, func() {
 			s.log.Error("the disk has stalled on a log entry; suspending raft traffic so that another server can take over",

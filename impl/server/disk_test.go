@@ -107,3 +107,18 @@ func TestSingleServerKeepsLeadershipOnStalledDisk(t *testing.T) {
 		w.wantGet(1, "key", consistent(), "v") // still the leader: no other server could take over
 	})
 }
+
+func TestOnlyVoterKeepsLeadershipOnStalledDisk(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		w.start(1)
+		w.leader()
+		w.must(w.server(1).Raft().AddNonvoter(id(2), addr(2).String()+":8300"))
+		resume := w.stallSyncs(1, "")
+		time.AfterFunc(time.Minute, resume)
+		w.mustPut(1, "key", "stalled")
+		w.mustPut(1, "key", "after") // the non-voter could not take over
+		if n := w.groupSize(1); n != 2 {
+			w.Errorf("the group has %d servers, want the voter and the non-voter", n)
+		}
+	})
+}
