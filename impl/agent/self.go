@@ -70,7 +70,7 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 	}
 	return map[string]any{
 		"AdvertiseAddrLAN": advertise, "BindAddr": c.BindAddr, "SerfAdvertiseAddrLAN": gossip(advertise),
-		"SerfBindAddrLAN": gossip(c.BindAddr), "ClientAddrs": strings.Fields(c.ClientAddr),
+		"SerfBindAddrLAN": gossip(cmp.Or(c.SerfLAN, c.BindAddr)), "ClientAddrs": strings.Fields(c.ClientAddr),
 		"Bootstrap": c.Bootstrap, "BootstrapExpect": c.BootstrapExpect, "ServerMode": c.Server,
 		"DataDir": c.DataDir, "Datacenter": c.Datacenter, "PrimaryDatacenter": cmp.Or(c.Primary, c.Datacenter),
 		"NodeID": c.NodeID, "NodeMeta": c.NodeMeta, "NodeName": c.NodeName, "Version": api.ConsulVersion,

@@ -111,7 +111,7 @@ func (cc *cachedCert) current(ctx context.Context, a Authority, service, root st
 	}
 	err := cc.renew(ctx, a, service, o)
 	if err != nil && time.Now().Before(cc.leaf.ValidBefore) {
-		cc.due = time.Now().Add(retryDelay)
+		cc.due = time.Now().Add(min(retryDelay, time.Until(cc.leaf.ValidBefore)))
 		return cc.leaf, cc.due, nil
 	}
 	return cc.leaf, cc.due, err

@@ -128,8 +128,12 @@ func isWebURL(s string) bool {
 
 // checkTarget returns what a check probes, if the catalog knows it.
 func checkTarget(d api.HealthCheckDefinition) string {
-	if u, err := url.Parse(d.HTTP); err == nil && d.HTTP != "" {
-		return u.Redacted()
+	if d.HTTP == "" {
+		return cmp.Or(d.TCP, d.UDP, d.GRPC, d.H2PING, d.OSService)
 	}
-	return cmp.Or(d.HTTP, d.TCP, d.UDP, d.GRPC, d.H2PING, d.OSService)
+	u, err := url.Parse(d.HTTP)
+	if err != nil {
+		return "an invalid URL" // it may contain a password
+	}
+	return u.Redacted()
 }

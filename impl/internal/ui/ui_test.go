@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"tribune/impl/api"
 )
 
 // The pages are tested against running agents, in package agent and in impl/interop/browser.
@@ -87,6 +89,17 @@ func TestFormatting(t *testing.T) {
 	} {
 		if c.got != c.want {
 			t.Errorf("%s = %q, want %q", c.call, c.got, c.want)
+		}
+	}
+}
+
+func TestCheckTargetHidesPassword(t *testing.T) {
+	for address, want := range map[string]string{
+		"http://ann:secret@db/health":    "http://ann:xxxxx@db/health",
+		"http://ann:secret%zz@db/health": "an invalid URL",
+	} {
+		if got := checkTarget(api.HealthCheckDefinition{HTTP: address}); got != want {
+			t.Errorf("checkTarget(%q) = %q, want %q", address, got, want)
 		}
 	}
 }
