@@ -6,7 +6,7 @@ import (
 )
 
 // TestRefusedCASKeepsWrites checks that the second put is not removable, although no read returns its value:
-// nothing else explains the refusal.
+// nothing else explains why the CAS was refused.
 func TestRefusedCASKeepsWrites(t *testing.T) {
 	history := []Op{
 		{Kind: Put, Value: "a", Outcome: OK, Call: 0, Return: 1},

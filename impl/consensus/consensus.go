@@ -217,7 +217,7 @@ func (n *Node) settings(c Config) *raft.Config {
 	n.lease = lease
 	rc.NotifyCh = n.leadership
 	rc.ShutdownOnRemove = false
-	rc.NoSnapshotRestoreOnStart = n.state.resumes
+	rc.NoSnapshotRestoreOnStart = n.state.skipRestore
 	compact := c.Compaction.withDefaults()
 	rc.SnapshotThreshold = compact.Threshold
 	rc.SnapshotInterval = compact.Interval

@@ -16,15 +16,15 @@ type state struct {
 	applyMu sync.Mutex    // held while the state machine and index disagree
 	index   atomic.Uint64 // index of the last applied entry, or of the restored snapshot
 
-	// resumes is set if raft restarts after a disk-full error and the state machine already covers the snapshot.
-	// raft then skips the restore and delivers the entries after the snapshot again; ApplyBatch skips duplicates.
-	resumes   bool
-	delivered uint64 // index of the last entry that raft has delivered, or of the snapshot it continues from
+	// skipRestore is set if raft restarts after a disk-full error and the state machine already covers the snapshot.
+	// raft then delivers the entries after the snapshot again; ApplyBatch skips duplicates.
+	skipRestore bool
+	delivered   uint64 // index of the last entry that raft has delivered, or of the snapshot it continues from
 }
 
 // resume prepares for raft to start. snapshot is the index of the newest snapshot, or 0.
 func (s *state) resume(snapshot uint64) {
-	s.resumes = s.index.Load() > 0 && s.index.Load() >= snapshot
+	s.skipRestore = s.index.Load() > 0 && s.index.Load() >= snapshot
 	s.delivered = snapshot
 }
 

@@ -55,7 +55,7 @@ func TestLossSlowsSpreading(t *testing.T) {
 }
 
 // TestRumours compares the residue (the fraction of members that stay uninformed) and the traffic (updates sent per
-// member) with the tables of Demers et al. for 1,000 members.
+// member) with the tables of Demers et al. for 1,000 members. "Blind" is their term for no feedback.
 func TestRumours(t *testing.T) {
 	const n, runs = 1000, 60
 	blind := func(k int) epidemic.Rumour { return epidemic.Rumour{Direction: epidemic.Push, Coin: true, K: k} }
@@ -74,7 +74,7 @@ func TestRumours(t *testing.T) {
 		r, residue, traffic, diedOut := newRand(9), 0.0, 0.0, 0
 		for range runs {
 			o := c.rumour.Run(r, n)
-			if o.Residue > .9 { // skip rumours that died out among the first few members
+			if o.Residue > .9 { // skip rumours that died out before they reached a tenth of the members
 				diedOut++
 				continue
 			}

@@ -14,7 +14,7 @@ type Dump struct {
 	Policies       []api.ACLPolicy
 	Roles          []api.ACLRole
 	Seeds          []string // digests of the secrets of the initial tokens that were created
-	BootstrapIndex uint64   // the reset index; 0 before the first bootstrap
+	BootstrapIndex uint64   // index of the last bootstrap, or 0; see ResetIndex
 	Index          uint64   // index of the last change, or of the snapshot archive that the Dump was read from
 }
 
