@@ -72,7 +72,7 @@ func (e Encryption) configure(c *memberlist.Config, ring *keyring.Keyring) {
 }
 
 // memberlist does not authenticate the version byte of an encrypted message. If that byte is changed
-// from 1 to 0, memberlist strips nonexistent padding, and panics on a short message. No member
+// from 1 to 0, memberlist strips nonexistent padding, and can panic on a short message. No member
 // sends version 0, so the sockets of a pool that accepts only encrypted messages reject it.
 const (
 	paddedVersion       = 0

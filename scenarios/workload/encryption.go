@@ -95,9 +95,9 @@ func (e *encryption) inFaultPhase() bool { return !e.machines.Calm && !e.Closed(
 
 // rollOut takes all agents through the stages, and reports whether it finished.
 func (e *encryption) rollOut() bool {
-	order := e.World.Stream("roll-out")
+	rng := e.World.Stream("roll-out")
 	for stage := secrets.Installed; stage <= secrets.Enforced; stage++ {
-		for _, i := range order.Perm(len(e.Secrets.Names)) {
+		for _, i := range rng.Perm(len(e.Secrets.Names)) {
 			if !e.inFaultPhase() {
 				return false
 			}

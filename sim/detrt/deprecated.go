@@ -2,7 +2,7 @@ package detrt
 
 // GoVersions is the oldest supported major release of Go.
 //
-// Deprecated: [Patches] reports whether a release is supported.
+// Deprecated: Use [Patches], which returns an error for an unsupported release.
 const GoVersions = "go1.26"
 
 // Deprecated: Use [NoVariables].
