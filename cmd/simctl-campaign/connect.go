@@ -109,10 +109,10 @@ func retry(ctx context.Context, out *console, op func() error) error {
 // with its next leader election.
 func permanent(err error) bool {
 	const replicasNotSupported = 10074 // JetStream's error code when a single server is asked for replicas
-	var api *jetstream.APIError
-	if errors.As(err, &api) {
+	var apiErr *jetstream.APIError
+	if errors.As(err, &apiErr) {
 		return slices.Contains([]jetstream.ErrorCode{jetstream.JSErrCodeJetStreamNotEnabled,
-			jetstream.JSErrCodeJetStreamNotEnabledForAccount, replicasNotSupported}, api.ErrorCode)
+			jetstream.JSErrCodeJetStreamNotEnabledForAccount, replicasNotSupported}, apiErr.ErrorCode)
 	}
 	return errors.As(err, new(inputError)) || errors.As(err, new(fatalError)) ||
 		errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrMaxPayload)

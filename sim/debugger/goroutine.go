@@ -21,7 +21,7 @@ type goroutine struct {
 }
 
 type frame struct {
-	function string // with the name of its package, but not the whole import path
+	function string // qualified by the last element of its import path; begins with "started by " for a go statement
 	file     string // with the name of its directory, and the line number
 	stdlib   bool   // whether the function is in the standard library, judging by its import path
 }
