@@ -163,7 +163,7 @@ func TestOldSnapshotIsNotInstalled(t *testing.T) {
 
 // Regression test for scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
 // resent the snapshot forever.
-func TestRepeatedSnapshotIsAcknowledged(t *testing.T) {
+func TestDuplicateSnapshotIsAcknowledged(t *testing.T) {
 	f, leader := startFollower(t)
 	for range 3 {
 		if !leader.install(2, 10, 2, "one\ntwo") {
@@ -204,7 +204,7 @@ func TestEntriesOverlappingSnapshotAreAppended(t *testing.T) {
 	}
 }
 
-func TestEntriesAfterSnapshotCanBeRepeated(t *testing.T) {
+func TestEntriesAfterSnapshotCanBeResent(t *testing.T) {
 	f, leader := startFollower(t)
 	if !leader.install(2, 10, 2, "one") {
 		t.Fatal("InstallSnapshot() at index 10 was refused, want success")

@@ -150,12 +150,12 @@ func busyOthers(out io.Writer) {
 func busyLocks(out io.Writer) {
 	detrt.NewNode("busy", 1).Go(func() {
 		var mu sync.Mutex
-		steps := 0
+		counter := 0
 		add := func(n int) int {
 			mu.Lock()
 			defer mu.Unlock()
-			steps += n
-			return steps
+			counter += n
+			return counter
 		}
 		go add(1)
 		time.AfterFunc(25*time.Millisecond, func() { add(1) })
