@@ -215,8 +215,8 @@ func (c *coordinator) issue(ctx context.Context) error {
 }
 
 // requeue queues again the tasks that are neither queued nor recorded: those of a coordinator that failed between
-// saving and queueing, and those that a worker of an earlier build took. A task must be missing twice in a row, since
-// its result may be in flight.
+// saving and queueing, and those that a worker with an earlier build or input took. A task must be missing twice in a
+// row, since its result may be in flight.
 func (c *coordinator) requeue(ctx context.Context) error {
 	queued, err := c.store.queued(ctx)
 	if err != nil {
