@@ -162,7 +162,7 @@ func TestWarningHysteresis(t *testing.T) {
 		wantLogLines := func(step string, want int) {
 			f.Helper()
 			if got := f.log.String(); strings.Count(got, "\n") != want {
-				f.Errorf("%s: log = %q, want %d lines", step, got, want)
+				f.Errorf("%s: log = %q, want a line count of %d", step, got, want)
 			}
 		}
 		exceed := func() {
