@@ -15,7 +15,7 @@ type status struct {
 	Name, Build   string
 	Cases         uint64        // cases run with the current identity (build and input)
 	Total         uint64        // Cases plus those of earlier identities
-	Busy, Elapsed time.Duration // as in the type state
+	Busy, Elapsed time.Duration // see state.Busy and state.Elapsed
 	States        int
 	Growth        []growthPoint // one for each corpus entry that reached a new state
 	Findings      []group

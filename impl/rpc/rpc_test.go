@@ -280,7 +280,7 @@ func TestKeep(t *testing.T) {
 			}
 			l.Quiesce()
 			if n := p.serverHost.Stack().Streams(); n != c.want {
-				t.Errorf("after Keep(%q): %d connections, want %d", c.keep, n, c.want)
+				t.Errorf("open connections after Keep(%q) = %d, want %d", c.keep, n, c.want)
 			}
 		}
 		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
@@ -353,7 +353,7 @@ func TestCloseEndsRaftConnections(t *testing.T) {
 			}
 		}
 		if n := p.serverHost.Stack().Streams() + p.clientHost.Stack().Streams(); n != 0 {
-			t.Errorf("%d connections are open after Close(), want 0", n)
+			t.Errorf("open connections after Close() = %d, want 0", n)
 		}
 		if _, err := p.clientPort.Raft().Dial("10.0.0.1:8300", time.Second); err == nil {
 			t.Error("Dial() on a closed port succeeded, want an error")

@@ -136,8 +136,8 @@ const (
 func (s *Server) establish(ctx context.Context) bool {
 	for {
 		term := s.Raft().Status().Term
-		barrier, cancel := context.WithTimeout(ctx, barrierTimeout)
-		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrier) })
+		barrierCtx, cancel := context.WithTimeout(ctx, barrierTimeout)
+		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrierCtx) })
 		cancel()
 		if st := s.Raft().Status(); err == nil && st.Leader && st.Term == term {
 			_ = s.activateACLs(ctx) // so that the first request finds its token; maintainACLs retries and logs

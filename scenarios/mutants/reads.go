@@ -32,8 +32,8 @@ func serveBeforeBarrier() Mutant {
 			Name: "serve-before-barrier",
 			Why:  "a read misses a write acknowledged by the previous leader",
 			File: "tribune/impl/server/leadership.go",
-			Old:  "		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrier) })\n",
-			New:  "		err := barrier.Err()\n",
+			Old:  "		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrierCtx) })\n",
+			New:  "		err := barrierCtx.Err()\n",
 		}},
 	}
 }

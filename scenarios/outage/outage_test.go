@@ -29,7 +29,7 @@ func TestOutageByKind(t *testing.T) {
 	}{{3, 5 * s, 8 * s}, {2, 1 * s, 7 * s}, {1, 5 * s, 8 * s}} {
 		o := got[i]
 		if o.Leaderless.Count != want.count || o.Leaderless.Max != want.leader || o.Writeless.Max != want.write {
-			t.Errorf("ByKind()[%d] = %+v, want %d injections, a maximum of %v without a leader and %v without a write",
+			t.Errorf("ByKind()[%d] = %+v, want count %d, a maximum of %v without a leader and %v without a write",
 				i, o, want.count, want.leader, want.write)
 		}
 	}
