@@ -18,7 +18,7 @@ import (
 // ACL connects the handlers to an agent's access control.
 type ACL struct {
 	DefaultPolicy string
-	DownPolicy    string // applies when the servers cannot resolve a token (acl.down_policy)
+	DownPolicy    string // applies when an outage prevents resolving a token (acl.down_policy)
 	// Authorize resolves a secret for the routes that the agent serves itself.
 	Authorize     func(ctx context.Context, secret string) (*acl.Authorizer, error)
 	DefaultToken  func() string

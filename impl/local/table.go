@@ -17,7 +17,7 @@ type table struct {
 	services      map[string]*service
 	checks        map[string]*check
 	nodeSynced    bool          // the catalog has the current node, or denied a write that included it
-	changed       chan struct{} // closed at the next change
+	changed       chan struct{} // closed at the next change of a service or a check
 
 	// These indexes make the cost of a push independent of the size of the table.
 	byService     map[string]map[string]*check // checks by service ID, "" for the node, then by check ID

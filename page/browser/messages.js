@@ -37,7 +37,8 @@ function wantedMessage(run, layout, filter, m) {
   return !filter.node || from.name === filter.node || to.name === filter.node;
 }
 
-// drawArrow draws a packet. The arrow of a lost one ends halfway with a cross. Delivered UDP packets are dashed.
+// drawArrow draws a packet. The arrow of a dropped one (m.fate is the reason) ends halfway with a cross.
+// Delivered UDP packets are dashed.
 function drawArrow(scene, m) {
   const { ctx, view, layout, colors } = scene;
   const a = layout.byNode.get(m.from);
