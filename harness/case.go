@@ -78,7 +78,7 @@ type Result struct {
 	hits               []nemesis.Hit
 	blocks             []explore.Moment // when each block of code first ran, if Search.Cover is set
 	verdict            linearizability.Result
-	took               time.Duration // real time
+	realTime           time.Duration // length of the run, in real time
 }
 
 // End records that a node's process panicked, exited with a nonzero status or was ended by a signal that it does
@@ -142,7 +142,7 @@ func (all Systems) spec(c *Case, o runs.Options) (System, runs.Spec, error) {
 }
 
 // run runs and checks a case. It returns the trace of the run if o.Trace is set.
-func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, recording []byte, err error) {
+func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, traceData []byte, err error) {
 	s, spec, err := all.spec(&c, o)
 	if err != nil {
 		return Result{Case: c}, nil, err
@@ -154,9 +154,9 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 	r = Result{
 		Case: c, Fingerprint: facts.Fingerprint, Reached: nemesis.Reached(facts.Passages, facts.Faults),
 		Virtual: facts.Virtual, Healed: facts.Healed, History: result.History, Faults: facts.Faults, Roles: result.Roles,
-		Violations: facts.Violations, Ends: result.Ends, Said: facts.Stderr, hits: facts.Passages, took: time.Since(start),
+		Violations: facts.Violations, Ends: result.Ends, Said: facts.Stderr, hits: facts.Passages,
 		afterFaults: result.AfterFaults, atEnd: result.AtEnd, health: result.Health, missed: facts.Missed,
-		loopback: result.Loopback, blocks: facts.Blocks,
+		loopback: result.Loopback, blocks: facts.Blocks, realTime: time.Since(start),
 	}
 	switch {
 	case err != nil:

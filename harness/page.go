@@ -70,7 +70,7 @@ func (r Result) writePage(s System, file string, recording []byte, w io.Writer) 
 func (r Result) facts() page.Facts {
 	f := page.Facts{
 		Scenario: r.Case.System, Seed: r.Case.Seed, OK: r.Problem == "", Fingerprint: r.Fingerprint,
-		Virtual: int64(r.Virtual), Healed: int64(r.Case.end()), Took: int64(r.took),
+		Virtual: int64(r.Virtual), Healed: int64(r.Case.end()), Took: int64(r.realTime),
 	}
 	for _, o := range r.History {
 		switch o.Outcome {

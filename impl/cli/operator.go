@@ -77,17 +77,17 @@ func printPeers(out io.Writer, servers []*capi.RaftServer) error {
 	fmt.Fprintln(w, "Node\tID\tAddress\tState\tVoter\tRaftProtocol\tCommit Index\tTrails Leader By")
 	for _, s := range servers {
 		state := "follower"
-		behind := "-"
+		lag := "-"
 		switch {
 		case s.Leader:
 			state = "leader"
 		case leaderIndex == s.LastIndex+1:
-			behind = "1 commit"
+			lag = "1 commit"
 		case leaderIndex >= s.LastIndex:
-			behind = fmt.Sprintf("%d commits", leaderIndex-s.LastIndex)
+			lag = fmt.Sprintf("%d commits", leaderIndex-s.LastIndex)
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%t\t%s\t%d\t%s\n", s.Node, s.ID, s.Address, state, s.Voter,
-			s.ProtocolVersion, s.LastIndex, behind)
+			s.ProtocolVersion, s.LastIndex, lag)
 	}
 	return w.Flush()
 }

@@ -38,8 +38,8 @@ func Operators() []Operator { return []Operator{Negate, Drop, Compare, Clock} }
 // A Mutant is one change to a source file.
 type Mutant struct {
 	// Name consists of the package, the function, the operator and a hash: "kv.Set-negate-3fa1c2". It changes only
-	// with the qualified name of the function, with the mutated code, or when an identical piece of code enters or
-	// leaves the function.
+	// with the qualified name of the function, with the mutated code, or when an identical piece of code in the
+	// function is added, removed or reordered.
 	Name     string
 	Operator Operator
 	// File is the import path of the package followed by the name of the file.
