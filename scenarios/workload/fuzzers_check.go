@@ -31,8 +31,9 @@ var fuzzersInvariants = []verdict.Invariant{
 		Source: "Consul, \"Blocking queries\"",
 	},
 	{
-		Names:  "expiry",
-		Means:  "a session expires two TTLs after its last renewal; no lock-delay and no token ends early",
+		Names: "expiry",
+		Means: "a session expires two TTLs after its last renewal, or later after a fault; " +
+			"no lock-delay or token ends early",
 		Source: "Consul, \"Sessions\" and \"ACL Token HTTP API\"",
 	},
 	{
