@@ -58,7 +58,7 @@ type Disk struct {
 // tree is the directory tree of a disk.
 type tree struct {
 	root       *inode
-	inodes     uint64 // number of inodes that ever had a name
+	inodes     uint64 // the latest inode number assigned
 	journal    journal
 	lastChange uint64       // sequence number of the latest change of directory entries
 	clock      func() int64 // the machine's wall clock, in ns since 1970
@@ -177,8 +177,8 @@ func (d *Disk) record(kind trace.Kind, name string, size int64, sum uint64, text
 	d.rec.Record(trace.Event{At: d.sched.Now(), Node: d.name, Kind: kind, Peer: name, Size: size, Sum: sum, Text: text})
 }
 
-// Kill simulates the end of the process: it invalidates its handles, releases its locks and detaches its mappings.
-// The page cache remains.
+// Kill simulates the end of the process: it invalidates its handles, releases its locks and detaches its memory
+// mappings. The page cache remains.
 func (d *Disk) Kill() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
