@@ -58,7 +58,7 @@ type Disk struct {
 // tree is the directory tree of a disk.
 type tree struct {
 	root       *inode
-	inodes     uint64 // the latest inode number assigned
+	inodes     uint64 // number of inodes that ever had a name
 	journal    journal
 	lastChange uint64       // sequence number of the latest change of directory entries
 	clock      func() int64 // the machine's wall clock, in ns since 1970
