@@ -36,7 +36,7 @@ type Outcome string
 const (
 	OK      Outcome = "ok"      // it returned a result
 	Failed  Outcome = "failed"  // it certainly did not take effect
-	Unknown Outcome = "unknown" // it may take effect at any later time, or never
+	Unknown Outcome = "unknown" // it may take effect at any time after its call, or never
 )
 
 // Op is an operation as its client saw it. All values written to a key must differ.
@@ -209,7 +209,7 @@ func withoutRefusals(history []Op) []Op {
 }
 
 // operations converts a key's history to porcupine's form. An operation with an unknown
-// outcome may take effect at any later time. Its client continues under a new client ID,
+// outcome may take effect at any time after its call. Its client continues under a new client ID,
 // since porcupine's visualization draws the operations of a client in one row.
 func operations(history []Op) []porcupine.Operation {
 	newID := map[int]int{}

@@ -2,7 +2,7 @@ package simnet
 
 import "net/netip"
 
-// Socket describes a socket of a host, like an entry in a kernel's list.
+// Socket describes a socket of a host, like an entry in a kernel's socket table.
 type Socket struct {
 	Protocol string // "tcp" or "udp"
 	// State is "listen", "connecting", "answered" (SYN-RECEIVED), "established", "closed" (by its program) or
