@@ -23,8 +23,8 @@ func nanotime() int64
 //go:linkname simNanotime runtime.simNanotime
 func simNanotime() int64
 
-// page is the only supported size of a memory page, in bytes.
-const page = 4096
+// pageSize is the only supported size of a memory page, in bytes.
+const pageSize = 4096
 
 // redirectAll redirects to the simulation the functions by which libraries bypass packages syscall and time.
 //
@@ -35,8 +35,8 @@ const page = 4096
 // Some libraries, such as ristretto, read the clock with runtime.nanotime. The runtime's own calls are
 // inlined, so they are not redirected, unless inlining is disabled.
 func redirectAll() error {
-	if size := syscall.Getpagesize(); size != page {
-		return fmt.Errorf("detrt: the simulation needs a kernel with pages of %d bytes; this one has %d", page, size)
+	if size := syscall.Getpagesize(); size != pageSize {
+		return fmt.Errorf("detrt: the simulation needs a kernel with pages of %d bytes; this one has %d", pageSize, size)
 	}
 	raw, plain, replacement := unixNoError()
 	clock, virtual := reflect.ValueOf(nanotime).Pointer(), reflect.ValueOf(simNanotime).Pointer()
@@ -53,8 +53,8 @@ func redirectAll() error {
 // code in that page, and CPUs may have cached its instructions.
 func redirect(from, to uintptr) error {
 	const maxJumpSize = 8
-	pageStart := from &^ (page - 1)
-	size := int(from+maxJumpSize-pageStart+page-1) &^ (page - 1)
+	pageStart := from &^ (pageSize - 1)
+	size := int(from+maxJumpSize-pageStart+pageSize-1) &^ (pageSize - 1)
 	patched, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
 	if err != nil {
 		return err

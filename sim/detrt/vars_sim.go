@@ -20,9 +20,9 @@ func simNoVariables()
 // SetVariables sets the package-level variables of which each node may have its own copy, and their initial
 // values. Call it once, before Run.
 func SetVariables(v Variables) {
-	first := v.Pieces[0].At &^ (page - 1)
+	first := v.Pieces[0].At &^ (pageSize - 1)
 	last := v.Pieces[len(v.Pieces)-1]
-	varBytes := make([]int, (last.At+last.Size-first)/page+1) // bytes of variables in each page
+	varBytes := make([]int, (last.At+last.Size-first)/pageSize+1) // bytes of variables in each page
 	unchanged := make([]bool, len(varBytes))
 	for i := range unchanged {
 		unchanged[i] = true
@@ -33,7 +33,7 @@ func SetVariables(v Variables) {
 	for _, p := range v.Pieces {
 		for done := uintptr(0); done < p.Size; {
 			from := p.At + done
-			n := min(p.Size-done, page-from%page)
+			n := min(p.Size-done, pageSize-from%pageSize)
 			end = (end+7)&^7 + from%8 // keeps words aligned, for the garbage collector
 			addrs, sizes, offsets = append(addrs, from), append(sizes, n), append(offsets, end)
 			end += n
@@ -50,7 +50,7 @@ func SetVariables(v Variables) {
 				copy(initialBytes, p.Initial[done:])
 			}
 			current := unsafe.Slice((*byte)(*(*unsafe.Pointer)(unsafe.Pointer(&addrs[i]))), sizes[i])
-			pageIndex := (addrs[i] - first) / page
+			pageIndex := (addrs[i] - first) / pageSize
 			varBytes[pageIndex] += int(sizes[i])
 			unchanged[pageIndex] = unchanged[pageIndex] && string(current) == string(initialBytes)
 			done += sizes[i]
@@ -59,7 +59,7 @@ func SetVariables(v Variables) {
 	// A cold page holds only per-process variables that still have their initial values.
 	cold := make([]bool, len(varBytes))
 	for pageIndex := range cold {
-		cold[pageIndex] = unchanged[pageIndex] && varBytes[pageIndex] == page
+		cold[pageIndex] = unchanged[pageIndex] && varBytes[pageIndex] == pageSize
 	}
 	simSetVars(addrs, sizes, offsets, initial, v.Inits, first, cold)
 }
