@@ -91,12 +91,13 @@ func Commands(dir string) ([]string, error) {
 
 // parseDir parses the Go files in a directory.
 func parseDir(dir string) ([]source, error) {
-	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	names, err := fs.Glob(os.DirFS(filepath.Clean(dir)), "*.go") // dir may contain brackets
 	if err != nil {
 		return nil, err
 	}
 	var files []source
 	for _, name := range names {
+		name = filepath.Join(dir, name)
 		text, err := os.ReadFile(name)
 		if err != nil {
 			return nil, err

@@ -65,3 +65,16 @@ func TestFindCommandPrefersTheGivenDirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestFindCommandInDirectoryWithBrackets(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "app[1]")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte("package main\nfunc main() {}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if p, err := findCommand(dir); err != nil || p.Dir != dir {
+		t.Errorf("findCommand(%q) = the command in %q, %v; want the one in that directory", dir, p.Dir, err)
+	}
+}

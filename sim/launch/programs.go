@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"go/parser"
 	"go/token"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -109,7 +110,7 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 	if name != "main" {
 		return nil, fmt.Errorf("%s is not a program, but package %s", program, name)
 	}
-	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	files, err := fs.Glob(os.DirFS(dir), "*.go") // dir may contain brackets
 	if err != nil {
 		return nil, err
 	}
@@ -119,6 +120,7 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 		New: entrySource,
 	}}
 	for _, file := range files {
+		file = filepath.Join(dir, file)
 		b, err := os.ReadFile(file)
 		if err != nil {
 			return nil, err

@@ -3,6 +3,8 @@ package commands
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -23,11 +25,13 @@ func (c *Console) list(_ context.Context, args []string) error {
 		files = namedScenarios()
 	}
 	for _, dir := range dirs {
-		found, err := filepath.Glob(filepath.Join(dir, "*"+scenarioExt))
+		found, err := fs.Glob(os.DirFS(dir), "*"+scenarioExt)
 		if err != nil || len(found) == 0 {
 			return fmt.Errorf("%w: no scenario files (*%s) in %s", errInput, scenarioExt, dir)
 		}
-		files = append(files, found...)
+		for _, name := range found {
+			files = append(files, filepath.Join(dir, name))
+		}
 	}
 	all, err := load(files, 0)
 	if err != nil {
