@@ -13,8 +13,8 @@ import (
 	"tribune/impl/fault"
 )
 
-// Catalog is the catalog of nodes, services and checks. The items of a response, and its map, belong
-// to the caller. The data that they refer to (a service, its tags, a list of checks) may be shared
+// Catalog is the catalog of nodes, services and checks. The top-level slice or map of a response belongs
+// to the caller. The data that its elements refer to (a service, its tags, a list of checks) may be shared
 // with the store or other readers of the cache, so the caller must not modify it in place.
 type Catalog interface {
 	Register(context.Context, api.RegisterRequest) (api.WriteResponse, error)

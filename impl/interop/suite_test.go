@@ -71,7 +71,8 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 		}
 		pending = slices.DeleteFunc(pending, func(name string) bool { _, done := results[name]; return done })
 	}
-	t.Logf("%d tests of the official client pass, %d fail, %d are not run", passed, failed, len(all)-passed-failed)
+	t.Logf("%d tests of the official client pass, %d fail or skip themselves, %d are not run", passed, failed,
+		len(all)-passed-failed)
 }
 
 // exception is the reason why a test is not expected to pass.

@@ -58,7 +58,7 @@ func forgottenVote() Mutant {
 }
 
 // unstoredVote repeats a bug that a storm found in the agent: a failed write of a vote reports success once the
-// server shuts down. The response must still be sent during that shutdown, so few seeds catch it.
+// server shuts down. It has an effect only if the response is sent during that shutdown, so few seeds catch it.
 func unstoredVote() Mutant {
 	return Mutant{
 		Name:     "unstored-vote",

@@ -27,7 +27,8 @@ func TestReadScenario(t *testing.T) {
 		file, text, err := readScenario(c.name)
 		if file != c.file || (err == nil) != (c.file != "") ||
 			c.file != "" && !strings.Contains(string(text), "kind: partition") {
-			t.Errorf("readScenario(%q) = %q, %v; want %q", c.name, file, err, c.file)
+			t.Errorf(`readScenario(%q) = %q, %q, %v; want the file %q with "kind: partition" (no file: an error)`,
+				c.name, file, text, err, c.file)
 		}
 	}
 	for _, local := range []string{"scenarios/partition.yaml", "partition.yaml", "partition"} {
