@@ -130,7 +130,7 @@ func (p *Pool) superseded(q *serf.Query) bool {
 }
 
 // Keyring performs an operation on the keyrings of all live members. A change is sent as a dry run first, and
-// is not made if any live member refuses that or does not respond.
+// is not made if any live member refuses the dry run or does not respond to it.
 // The caller fills in the fields of the response that name the pool.
 func (p *Pool) Keyring(ctx context.Context, r keyring.Request) keyring.Response {
 	if p.keys.ring == nil {

@@ -93,13 +93,13 @@ func flowStyle(v, defaults reflect.Value) string {
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case reflect.String:
-		return quoted(v.String())
+		return quoteIfNeeded(v.String())
 	}
 	return fmt.Sprint(v.Interface())
 }
 
-// quoted quotes a string unless it is a simple word or path that YAML reads as a string.
-func quoted(s string) string {
+// quoteIfNeeded quotes a string unless it is a simple word or path that YAML reads as a string.
+func quoteIfNeeded(s string) string {
 	plain := regexp.MustCompile(`^[A-Za-z/_][\w/.-]*$`)
 	keyword := regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n|nan|inf)$`)
 	if plain.MatchString(s) && !keyword.MatchString(s) {
