@@ -10,6 +10,6 @@
 //   - write.go, browser/: the page itself, which uses no JavaScript library.
 //
 // The page must work offline as a local file, and be fast for a run of ten minutes with tens
-// of thousands of operations. So it is a single file, draws on a canvas, and limits the number of
-// operations, messages and events.
+// of thousands of operations. So it is a single file (except for [PictureFile]), draws on a canvas, and
+// limits the number of operations, messages and events.
 package page
