@@ -41,9 +41,11 @@ type Config struct {
 	Sink    Sink
 	// TLS is the base configuration of checks over TLS (root CAs, this agent's certificate); nil: the system's
 	// root CAs.
-	TLS           *tls.Config
-	Scripts       bool // script checks may run
-	OutputMaxSize int  // bytes kept of a response body or a script, TTL or aliased check's output; default: 4096
+	TLS     *tls.Config
+	Scripts bool // script checks may run
+	// OutputMaxSize limits the bytes kept of an HTTP response body, or of the output of a script, a TTL update or
+	// an aliased check; default: 4096.
+	OutputMaxSize int
 	Logger        *slog.Logger
 	// PrivateOutput keeps local aliases from repeating the output of the checks that they mirror:
 	// with ACLs, the owner of an alias may have no right to read it.

@@ -10,7 +10,7 @@
 // # When a handler runs
 //
 // A handler runs for the first state, and then whenever the state differs from the one it last received. A plan
-// forgets that state after an error, a reload or a restart, so Follow compares hashes itself, and an Engine
+// forgets that state after an error or a restart, so Follow compares hashes itself, and an Engine
 // persists them in a file. A handler that failed is not run again for the same state; a handler that was
 // interrupted is.
 //

@@ -51,8 +51,8 @@ func TestSeenBitsAreCounted(t *testing.T) {
 	}
 }
 
-// combinationLock is a subject that fails for exactly one word. Its features show the length of
-// the correct prefix.
+// combinationLock is a subject that fails for exactly one word, with the Failure "open" (the lock has opened).
+// Its features show the length of the correct prefix.
 type combinationLock struct {
 	word         string
 	divergeAfter int // number of runs after which runs of one case differ; 0: never
