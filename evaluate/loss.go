@@ -72,7 +72,7 @@ func lossFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "detection-loss", Title: "Healthy members declared dead under packet loss", X: "packets lost (%)",
 		Y:       "incidents per member per hour",
-		Caption: "memberlist with all of Lifeguard. Below 30 % loss there are almost none.",
+		Caption: "memberlist with all of Lifeguard. Below 30 % loss, almost no healthy member is declared dead.",
 	}
 	for i, kind := range []lossyPool{{members: 32, alpha: defaultAlpha}, {members: 100, alpha: defaultAlpha},
 		{members: 32, alpha: 2 * defaultAlpha}} {
