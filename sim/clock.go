@@ -45,10 +45,10 @@ type Clock struct {
 
 // ClockAt returns a clock that runs at the given rate relative to true time, rounded to 5 decimal places.
 func ClockAt(rate float64) Clock {
-	const unit, coarse = 100_000, 1000 // denominators; coarse is used if it represents the rate exactly
-	c := Clock{Num: int64(math.Round(rate * unit)), Den: unit}
-	if c.Num%(unit/coarse) == 0 {
-		c.Num, c.Den = c.Num/(unit/coarse), coarse
+	const fineDen, coarseDen = 100_000, 1000 // coarseDen is used if it represents the rate exactly
+	c := Clock{Num: int64(math.Round(rate * fineDen)), Den: fineDen}
+	if c.Num%(fineDen/coarseDen) == 0 {
+		c.Num, c.Den = c.Num/(fineDen/coarseDen), coarseDen
 	}
 	return c
 }

@@ -227,7 +227,7 @@ func (d *Duties) registration(m api.Member) api.RegisterRequest {
 		Check: &api.HealthCheck{CheckID: api.SerfCheckID, Name: api.SerfCheckName, Status: api.HealthPassing,
 			Output: api.SerfAliveOutput},
 	}
-	// These apply only to a new node, until its agent has registered it.
+	// The metadata and tagged addresses apply only to a new node, until its agent has registered it.
 	r.NodeMeta = map[string]string{"consul-network-segment": "", "consul-version": m.Tags["build"]}
 	r.TaggedAddresses = map[string]string{"lan": m.Addr}
 	if m.Name == d.NodeName && d.Node != nil {
@@ -288,7 +288,7 @@ func (d *Duties) remove(ctx context.Context, name string) error {
 	if err != nil || node == nil {
 		return err
 	}
-	d.Logger.Info("deregistering a former member", "member", name)
+	d.Logger.Info("deregistering a node", "node", name)
 	if err := d.commit(ctx, fsm.DeregisterType, api.DeregisterRequest{Node: name}); err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func (r *Result) leaks(expected string) {
 	r.problems("leaks", expected, strings.Join(texts, "; "), problems)
 }
 
-// exclusive checks that no write of a lock's holder arrived after one of a later holder.
+// exclusive checks that no write of a lock's holder arrived after a later holder's write.
 func (r *Result) exclusive(expected string) {
 	got, text := spec.Holds, fmt.Sprintf("%d writes with %d fencing tokens", r.Lock.Writes, r.Lock.Tokens)
 	if late := r.Lock.Late; len(late) > 0 {

@@ -45,8 +45,8 @@ func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []muta
 		p.nameWidth = max(p.nameWidth, len(m.Name))
 	}
 	m.Ran = p.countRun
-	c.printf("%d of %d generated mutants against %s, saved in %s\n", len(wanted), len(m.All), text.Count(runs, "run"),
-		m.Journal.Name())
+	c.printf("%d of %d generated mutants against %s; results are saved in %s\n", len(wanted), len(m.All),
+		text.Count(runs, "run"), m.Journal.Name())
 	for _, name := range slices.Sorted(maps.Keys(p.equivalent)) {
 		if !slices.ContainsFunc(m.All, func(m mutate.Mutant) bool { return m.Name == name }) {
 			c.printError("NOTE %s is listed as equivalent, but no such mutant exists; its code may have changed", name)
