@@ -40,7 +40,7 @@ func TestResumeFromJournal(t *testing.T) {
 	}
 	want, all := got, linesOf(t, file)
 	if len(all) != 1+4+1 {
-		t.Fatalf("lines of the journal = %q, want a header, four runs and an empty line", all)
+		t.Fatalf("lines of the journal = %q, want a header, four runs and nothing after the last newline", all)
 	}
 	replaceLines(t, file, append(all[:3:3], all[3][:20]))
 	if n, err := measure(true, 1, 2); n != 2 || err != nil || !reflect.DeepEqual(got, want) {
