@@ -118,11 +118,11 @@ func (r *request) alias(name string, ttl time.Duration) entry {
 
 // namedLocation returns the location of an instance for an SRV record, whose target must be a name.
 func (r *request) namedLocation(n api.CheckServiceNode) location {
-	loc, ofNode := r.location(n, dns.TypeSRV)
+	loc, isNodeAddr := r.location(n, dns.TypeSRV)
 	if !loc.ip.IsValid() {
 		return loc
 	}
-	if name, ok := r.dnsName(n.Node.Node, "node"); ok && ofNode {
+	if name, ok := r.dnsName(n.Node.Node, "node"); ok && isNodeAddr {
 		return location{name, loc.ip}
 	}
 	return location{r.addressName(loc.ip), loc.ip}
@@ -136,7 +136,7 @@ func (r *request) hasIPAddress(n api.CheckServiceNode, qtype uint16) bool {
 
 // location returns an instance's service address, or else that of its node: an IP address without a name, a
 // host name, or neither. The type of the question selects between IPv4 and IPv6.
-func (r *request) location(n api.CheckServiceNode, qtype uint16) (loc location, ofNode bool) {
+func (r *request) location(n api.CheckServiceNode, qtype uint16) (loc location, isNodeAddr bool) {
 	serviceAddr := r.selectAddress(qtype, n.Service.Address,
 		func(name string) string { return n.Service.TaggedAddresses[name].Address })
 	nodeAddr := r.nodeAddress(qtype, n.Node)

@@ -26,8 +26,8 @@ type mark struct {
 
 func newTombstones(d *Duties) *tombstones { return &tombstones{Duties: d} }
 
-// due records the latest index, and drops the marks that are at least tombstoneTTL old. It returns the index of
-// the last mark that it dropped, or 0 if it dropped none.
+// due adds a mark for the index latest, unless it is 0 or does not exceed the last mark's. It then drops the marks
+// that are at least tombstoneTTL old, and returns the index of the last one that it dropped, or 0 if there is none.
 func (t *tombstones) due(now time.Time, latest uint64) uint64 {
 	if n := len(t.marks); latest > 0 && (n == 0 || t.marks[n-1].index < latest) {
 		t.marks = append(t.marks, mark{now, latest})

@@ -57,7 +57,7 @@ func (s *State) setMaintenance(on bool, d api.CheckDefinition) error {
 		s.log.Info("maintenance mode disabled", "check", d.CheckID)
 		return s.removeCheck(d.CheckID)
 	case !on:
-		return s.files.deleteChecks(d.CheckID) // it may exist only on disk, and must not be loaded again
+		return s.files.deleteChecks(d.CheckID) // the check may still be on disk, and must not be loaded again
 	}
 	return nil
 }
