@@ -2,7 +2,7 @@ package consensus
 
 import "github.com/hashicorp/raft"
 
-// ErrStaleSnapshotSender is the error of a snapshot that a server may not send.
+// ErrStaleSnapshotSender is the error with which the transport refuses to send a snapshot.
 var ErrStaleSnapshotSender = errStaleSnapshotSender
 
 // SendSnapshot passes r to a transport without a network, so r must be a request that the transport refuses.

@@ -56,8 +56,8 @@ func (g *groupSyncer) apply(c change) error {
 			c.server.Address, "why", c.reason)
 		return g.Server.RemoveServer(c.server.ID)
 	}
-	g.Logger.Info("adding a server to the raft group", "server", c.name, "id", c.server.ID, "address",
-		c.server.Address)
+	g.Logger.Info("adding a server to the raft group, or changing its address", "server", c.name, "id", c.server.ID,
+		"address", c.server.Address)
 	return g.Server.SetServer(c.server)
 }
 
@@ -70,13 +70,13 @@ func (g *groupSyncer) admissible(ctx context.Context, members []consensus.Server
 	}
 	theirs, err := g.Server.GroupOf(ctx, c.server.Address)
 	if err != nil {
-		g.Logger.Warn("not adding a server to the raft group: could not read its group", "server", c.name,
-			"address", c.server.Address, "error", err)
+		g.Logger.Warn("not adding a server to the raft group or changing its address: could not read its group",
+			"server", c.name, "address", c.server.Address, "error", err)
 		return false
 	}
 	if disjoint(members, theirs) {
-		g.Logger.Error("not adding a server to the raft group: it belongs to another cluster; clear its data "+
-			"directory to join it to this one", "server", c.name, "address", c.server.Address)
+		g.Logger.Error("not adding a server to the raft group or changing its address: it belongs to another cluster; "+
+			"clear its data directory to join it to this one", "server", c.name, "address", c.server.Address)
 		return false
 	}
 	return true
