@@ -29,7 +29,7 @@ const (
 	roleClient = "node"
 )
 
-// Tags returns the tags of an agent whose gossip address is advertise. port is the RPC port of a
+// Tags returns the tags of an agent whose LAN gossip address is advertise. port is the RPC port of a
 // server, or "" for a client agent.
 func Tags(datacenter, id, build string, advertise netip.AddrPort, port string) map[string]string {
 	tags := map[string]string{tagRole: roleClient, tagDatacenter: datacenter, tagID: id, "build": build,

@@ -19,7 +19,7 @@ var memberlist = []overlay.Patch{{
 	New:  memberlistAdded,
 }, {
 	Name: "memberlist-decode",
-	Why:  "a new msgpack decoder for each message takes longer than the decoding",
+	Why:  "creating a msgpack decoder for each message takes longer than the decoding",
 	File: util,
 	Old: `	r := bytes.NewReader(buf)
 	hd := codec.MsgpackHandle{}
@@ -60,7 +60,7 @@ var memberlist = []overlay.Patch{{
 	New: "",
 }, {
 	Name: "memberlist-alive",
-	Why:  "each agent would decode the same alive messages about all others, each a dozen times",
+	Why:  "each agent would decode the same alive messages about all others, and their retransmissions",
 	File: "github.com/hashicorp/memberlist/net.go",
 	Old:  "	if err := decode(buf, &live); err != nil {\n",
 	New:  "	if err := decodeAlive(buf, &live); err != nil {\n",

@@ -37,7 +37,7 @@ func decodeJoin(data []byte, join *messageJoin) (err error) {
 `,
 }, {
 	Name: "serf-decode",
-	Why:  "a new msgpack decoder for each message takes longer than the decoding",
+	Why:  "creating a msgpack decoder for each message takes longer than the decoding",
 	File: "github.com/hashicorp/serf/serf/messages.go",
 	Old: `	handle := codec.MsgpackHandle{}
 	return codec.NewDecoder(bytes.NewReader(buf), &handle).Decode(out)
@@ -46,7 +46,7 @@ func decodeJoin(data []byte, join *messageJoin) (err error) {
 `,
 }, {
 	Name: "serf-join",
-	Why:  "each agent would decode the same messages about all others, each a dozen times",
+	Why:  "each agent would decode the same join messages of all others, and their retransmissions",
 	File: "github.com/hashicorp/serf/serf/delegate.go",
 	Old:  "		if err := decodeMessage(buf[1:], &join); err != nil {\n",
 	New:  "		if err := decodeJoin(buf[1:], &join); err != nil {\n",

@@ -217,7 +217,7 @@ func TestCheck(t *testing.T) {
 			s.now += 61 * second
 			s.op(tokenGet{accessor: "t"}, 200, body).Index = 1
 		}, "want 403"},
-		"token on a slow clock": {func(s *script) {
+		"token on a clock with an offset": {func(s *script) {
 			body := s.token()
 			s.now, s.Clocks.Offset = s.now+61*second, 2*second
 			s.op(tokenGet{accessor: "t"}, 200, body).Index = 1
