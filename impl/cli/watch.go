@@ -32,8 +32,8 @@ func watchCommand() command {
 		usage:    "[options] [HANDLER...]",
 		synopsis: "Watches for changes in the cluster",
 		about: "Prints the data that -type selects as JSON. With a HANDLER, runs that command\n" +
-			"with the JSON on its standard input, at once and after each change, until it\n" +
-			"fails. In its environment, CONSUL_INDEX is the index of the data,\n" +
+			"with the JSON on its standard input, at once and when the data changes, until\n" +
+			"it fails. In its environment, CONSUL_INDEX is the index of the data,\n" +
 			"CONSUL_PREVIOUS_INDEX that of the previous run. When tribune receives a\n" +
 			"termination signal, a running HANDLER is sent SIGTERM (Ctrl-Break on Windows)\n" +
 			"and killed after 5 seconds, or at a second signal.",

@@ -47,7 +47,7 @@ type Progress struct {
 // Listener receives the output of a run while it is in progress. Each field may be nil.
 type Listener = runs.Listener[Progress]
 
-// ExitError is the error of a run whose process ended without a result.
+// ExitError is the error of a run whose process failed or ended without a result.
 type ExitError = runs.ExitError
 
 const child = "scenario"

@@ -95,7 +95,7 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	checkEachFaultIsNeeded(t, reloaded, want)
 }
 
-// checkEachFaultIsNeeded checks that a scenario does not fail in the same way without one of its faults.
+// checkEachFaultIsNeeded checks that removing any one fault of a scenario changes or removes its failure.
 func checkEachFaultIsNeeded(t *testing.T, s spec.Scenario, signature []string) {
 	t.Helper()
 	for i, f := range s.Faults {
@@ -122,7 +122,7 @@ func TestShrinkingStopsWhenItsContextEnds(t *testing.T) {
 	cancel()
 	if _, _, err := (search.Shrinking{}).Shrink(cancelledCtx, *s); !errors.Is(err, context.Canceled) ||
 		errors.Is(err, search.ErrPasses) {
-		t.Errorf("Shrink() with a cancelled context = %v, want context.Canceled", err)
+		t.Errorf("Shrink() with a cancelled context = %v, want context.Canceled and not ErrPasses", err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
