@@ -94,8 +94,7 @@ func selects(out io.Writer) {
 func timerOrder(out io.Writer) {
 	fired := make(chan int, 40)
 	for i := range cap(fired) {
-		// With NewTimer, unlike AfterFunc, the runtime sends on t.C as the timer fires, so the order of
-		// the timers decides the order in which the goroutines become runnable.
+		// The order in which the timers fire decides the order in which the goroutines become runnable.
 		t := time.NewTimer(time.Second)
 		go func() { <-t.C; fired <- i }()
 	}
@@ -135,8 +134,7 @@ func selectTimers(out io.Writer) {
 
 func crypto(out io.Writer) { fmt.Fprintln(out, rand.Text()) }
 
-// identity iterates over maps keyed by pointers, channels and interfaces, as hashicorp/raft and
-// go-memdb do.
+// identity iterates over maps keyed by pointers (as hashicorp/raft does), channels (as go-memdb does) and interfaces.
 func identity(out io.Writer) {
 	pointers, channels, interfaces := map[*int]int{}, map[chan int]int{}, map[any]int{}
 	for i := range 100 {
